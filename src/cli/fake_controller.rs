@@ -28,14 +28,17 @@ pub(super) struct FakeControllerOptions {
     /// Seed of all chance: one seed gives one story.
     #[arg(long, value_name = "SEED", default_value_t = 1)]
     seed: u64,
-    /// How many jobs are judged at the same time [default: that of the switches file, else 16].
+    /// How many jobs are judged at the same time; 0 means that no judger is connected [default: that of the switches file, else 16].
     #[arg(long, value_name = "N")]
     judgers: Option<usize>,
+    /// How many of the judgers fail every job at once [default: that of the switches file, else 0].
+    #[arg(long, value_name = "N")]
+    broken_judgers: Option<usize>,
     /// How many seconds a judging takes, before --time-scale [default: that of the switches file, else 0.5].
     #[arg(long, value_name = "SECONDS")]
     judge_time: Option<f64>,
     /// How many callbacks are under way at the same time; the real one has one per process [default: that of the switches file,
-    /// else 4].
+    /// else 1].
     #[arg(long, value_name = "N")]
     callback_workers: Option<usize>,
     /// The access key that may create jobs.
@@ -44,6 +47,12 @@ pub(super) struct FakeControllerOptions {
     /// Its secret.
     #[arg(long, value_name = "KEY", env = "HENG_SK", hide_env_values = true, default_value = Config::SECRET_KEY)]
     secret_key: String,
+    /// The access key that may read GET /judger/systemStatus.
+    #[arg(long, value_name = "KEY", env = "HENG_OBSERVER_AK", default_value = Config::OBSERVER_ACCESS_KEY)]
+    observer_access_key: String,
+    /// Its secret.
+    #[arg(long, value_name = "KEY", env = "HENG_OBSERVER_SK", hide_env_values = true, default_value = Config::OBSERVER_SECRET_KEY)]
+    observer_secret_key: String,
     /// A JSON file with switches, of the form that GET /_fake/switches shows; those left out stay as they are.
     #[arg(long, value_name = "FILE")]
     switches: Option<PathBuf>,
@@ -66,6 +75,7 @@ Steering it while it runs, without authentication:
   GET  /_fake/switches  everything that can go wrong, and how often it does
   PUT  /_fake/switches  changes those that the JSON object names
   POST /_fake/restart   it dies and comes back: {\"flush\": true, \"lose_held\": false, \"down_seconds\": 3}
+  POST /_fake/flush     it forgets all jobs and runs on: {\"keep_keys\": true}
   POST /_fake/keys      knows its keys again after a flush
 
 The next three jobs lose their answer, one in ten is finished twice:
@@ -97,17 +107,22 @@ fn config(options: FakeControllerOptions) -> anyhow::Result<Config> {
     let is_time = |seconds: f64| Duration::try_from_secs_f64(seconds).is_ok();
     ensure!(is_time(options.time_scale), "--time-scale must be a positive number");
     ensure!(options.judge_time.is_none_or(is_time), "--judge-time must be a number of seconds");
-    let mut switches = Switches { judge_parallel: 16, judge_seconds: 0.5, cb_workers: 4, ..Switches::default() };
+    let mut switches = Switches { judge_parallel: 16, judge_seconds: 0.5, ..Switches::default() };
     if let Some(file) = &options.switches {
         switches = read_switches(&switches, file)?;
     }
     switches.judge_parallel = options.judgers.unwrap_or(switches.judge_parallel);
+    switches.judge_broken = options.broken_judgers.unwrap_or(switches.judge_broken);
     switches.judge_seconds = options.judge_time.unwrap_or(switches.judge_seconds);
     switches.cb_workers = options.callback_workers.unwrap_or(switches.cb_workers);
     Ok(Config {
         address: options.listen,
         prefix: prefix(&options.prefix)?,
-        keys: [(options.access_key, Key::user(&options.secret_key))].into(),
+        keys: [
+            (options.observer_access_key, Key::observer(&options.observer_secret_key)),
+            (options.access_key, Key::user(&options.secret_key)),
+        ]
+        .into(),
         timing: Timing::scaled(options.time_scale),
         seed: options.seed,
         // It may run for days.
@@ -158,9 +173,16 @@ mod tests {
         let config = of(&["--switches", file.to_str().unwrap(), "--judge-time", "2"]).unwrap();
         assert_eq!(
             (config.switches.judge_parallel, config.switches.judge_seconds, config.switches.cb_workers),
-            (3, 2.0, 4)
+            (3, 2.0, 1)
         );
         assert_eq!(config.switches.cb_dup_finish.when, fake_controller::When::Always);
+    }
+
+    #[test]
+    fn the_observer_key_and_broken_judgers_are_options() {
+        let config =
+            of(&["--observer-access-key", "a", "--observer-secret-key", "s", "--broken-judgers", "2"]).unwrap();
+        assert_eq!((&config.keys["a"], config.switches.judge_broken), (&Key::observer("s"), 2));
     }
 
     #[test]

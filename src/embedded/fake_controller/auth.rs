@@ -1,4 +1,4 @@
-//! Who may create a job: the controller's checks in the controller's order. What the client hears is decided elsewhere.
+//! Authentication and roles: the controller's checks in the controller's order.
 
 use std::fmt;
 use std::sync::Arc;
@@ -6,6 +6,7 @@ use std::sync::Arc;
 use subtle::ConstantTimeEq;
 use tokio::time::Instant;
 
+use super::answer::Answer;
 use super::config::{Key, Role};
 use super::head::Head;
 use super::ledger::Refusal;
@@ -30,12 +31,20 @@ impl fmt::Debug for KnownKey {
     }
 }
 
+/// Admits a request signed by the root key or a key of one of `roles`; otherwise records the reason and returns the answer.
+pub(super) fn guard(shared: &Shared, head: &Head, canonical: &str, roles: &[Role]) -> Result<(), Answer> {
+    check(shared, head, canonical, roles).map_err(|refusal| {
+        shared.change(|world| world.ledger.refused(refusal));
+        if refusal == Refusal::UnknownKey { Answer::server_error() } else { Answer::forbidden() }
+    })
+}
+
 /// Checks a request whose canonical text is known. A refused one has still used up its nonce, unless the key or the
 /// timestamp was refused.
-pub(super) fn check(shared: &Shared, head: &Head, canonical: &str) -> Result<(), Refusal> {
+fn check(shared: &Shared, head: &Head, canonical: &str, roles: &[Role]) -> Result<(), Refusal> {
     let now = shared.now();
     let key = shared.with(|world| world.admit(head, now))?;
-    if !matches!(key.role, Role::Root | Role::User) {
+    if key.role != Role::Root && !roles.contains(&key.role) {
         return Err(Refusal::Role);
     }
     let expected = key.credentials.signature(canonical);

@@ -37,6 +37,11 @@ impl Key {
     pub fn user(secret: &str) -> Self {
         Self { secret: secret.to_owned(), role: Role::User }
     }
+
+    /// A key that may read the system's status.
+    pub fn observer(secret: &str) -> Self {
+        Self { secret: secret.to_owned(), role: Role::Observer }
+    }
 }
 
 impl fmt::Debug for Key {
@@ -60,6 +65,8 @@ pub struct Timing {
     pub retry_block: Duration,
     /// Within this long after a restart the jobs that judgers held are queued again.
     pub held_again: Duration,
+    /// How often judgers report their load; `systemStatus` shows the last report.
+    pub report_interval: Duration,
     /// How far a request's timestamp may be off.
     pub skew_limit: Duration,
     /// How long a nonce is remembered.
@@ -78,6 +85,7 @@ impl Timing {
             retry_expire: Duration::from_secs(30),
             retry_block: Duration::from_secs(10),
             held_again: Duration::from_secs(6),
+            report_interval: Duration::from_secs(3),
             skew_limit: Duration::from_secs(60),
             nonce_lifetime: Duration::from_secs(120),
             judging_scale: 1.0,
@@ -148,9 +156,9 @@ pub enum Measurements {
 pub enum LedgerDetail {
     /// Nothing: for benches.
     Counters,
-    /// The newest jobs and the newest callback attempts, at most this many of each.
+    /// The newest jobs, judgings, rejections and callback attempts, at most this many of each.
     Records {
-        /// How many jobs, and how many callback attempts.
+        /// How many records of each kind.
         max: usize,
     },
 }
@@ -187,10 +195,14 @@ impl Config {
     pub const JUDGER_ACCESS_KEY: &str = "ak-demo-judger-0001";
     /// Its secret, made up and public.
     pub const JUDGER_SECRET_KEY: &str = "sk-demo-judger-0001-made-up";
+    /// The access key of [`Config::default`] that may read the system's status.
+    pub const OBSERVER_ACCESS_KEY: &str = "ak-demo-observer-0001";
+    /// Its secret, made up and public.
+    pub const OBSERVER_SECRET_KEY: &str = "sk-demo-observer-0001-made-up";
 }
 
 impl Default for Config {
-    /// For tests: a free local port, two made-up keys, a retry clock a hundred times faster, instant judging.
+    /// For tests: a free local port, three made-up keys, a retry clock a hundred times faster, instant judging.
     fn default() -> Self {
         let judger = Key { secret: Self::JUDGER_SECRET_KEY.to_owned(), role: Role::Judger };
         Self {
@@ -199,6 +211,7 @@ impl Default for Config {
             keys: BTreeMap::from([
                 (Self::ACCESS_KEY.to_owned(), Key::user(Self::SECRET_KEY)),
                 (Self::JUDGER_ACCESS_KEY.to_owned(), judger),
+                (Self::OBSERVER_ACCESS_KEY.to_owned(), Key::observer(Self::OBSERVER_SECRET_KEY)),
             ]),
             timing: Timing::scaled(0.01),
             weights: Weights::default(),

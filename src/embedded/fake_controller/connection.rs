@@ -2,16 +2,19 @@
 
 use std::sync::Arc;
 
+use serde_json::{Value, json};
 use tokio::net::TcpStream;
 
 use super::answer::{self, Answer};
+use super::auth;
 use super::clock::DateText;
+use super::config::Role;
 use super::control::{self, Afterwards};
 use super::create::{self, Reply};
 use super::head::{self, Head, Parsed};
 use super::ledger::Refusal;
 use super::wire::Wire;
-use super::world::Shared;
+use super::world::{Shared, World};
 use crate::protocol::heng::signing::BODY_BYTES_MAX;
 
 /// How a connection ends.
@@ -118,7 +121,17 @@ impl Connection {
             Ok(received) => received,
             Err((refusal, answer)) => return self.refused(refusal, answer),
         };
+        let get = |roles: &[Role], body: fn(&World) -> Value| {
+            Reply::Answer(match auth::guard(&self.shared, head, &received.canonical, roles) {
+                Ok(()) => Answer::json(200, &self.shared.with(|world| body(world))),
+                Err(answer) => answer,
+            })
+        };
         match route {
+            Route::SystemStatus => get(&[Role::Admin, Role::Observer], World::system_status),
+            Route::RoleTypes => get(&[Role::Admin, Role::Observer, Role::Judger, Role::User], |_| {
+                json!(["admin", "observer", "judger", "user"])
+            }),
             Route::Root => Reply::Answer(Answer::hello()),
             Route::Test => Reply::Answer(Answer::created()),
             Route::Judges => create::create(&self.shared, head, received).await,
@@ -162,6 +175,8 @@ enum Route {
     Root,
     Judges,
     Test,
+    SystemStatus,
+    RoleTypes,
     None,
 }
 
@@ -176,6 +191,8 @@ impl Route {
         let rest = rest.strip_suffix('/').unwrap_or(rest);
         match head.method.as_str() {
             "GET" if rest.is_empty() => Route::Root,
+            "GET" if rest.eq_ignore_ascii_case("/judger/systemStatus") => Route::SystemStatus,
+            "GET" if rest.eq_ignore_ascii_case("/key/allRoleType") => Route::RoleTypes,
             "POST" if rest.eq_ignore_ascii_case("/judges") => Route::Judges,
             "POST" if rest.eq_ignore_ascii_case("/judges/testurl") => Route::Test,
             _ => Route::None,

@@ -4,14 +4,16 @@
 //! * `GET /_fake/switches`: all switches. `PUT /_fake/switches` with some of them as a JSON object changes these.
 //! * `POST /_fake/restart` with `{"flush": false, "lose_held": false, "down_seconds": 0}`, every member optional: 202, then
 //!   the restart.
+//! * `POST /_fake/flush` with `{"keep_keys": false}` or no body: empties Redis without a restart.
 //! * `POST /_fake/keys`: fills the configured keys in again after a flush.
 
 use std::sync::Arc;
 
+use serde::de::DeserializeOwned;
 use serde_json::{Value, json};
 
 use super::answer::Answer;
-use super::door::{Order, Restart};
+use super::door::Order;
 use super::head::Head;
 use super::world::Shared;
 
@@ -34,7 +36,14 @@ pub(super) fn answer(shared: &Arc<Shared>, head: &Head, body: &[u8]) -> (Answer,
             shared.with(|world| world.restore_keys());
             (Answer::json(200, &json!({})), None)
         }
-        ("POST", "restart") => match restart_of(body) {
+        ("POST", "flush") => match options(body) {
+            Ok(flush) => {
+                shared.change(|world| world.forget(flush));
+                (Answer::json(200, &json!(flush)), None)
+            }
+            Err(message) => (Answer::bad_request(message), None),
+        },
+        ("POST", "restart") => match options(body) {
             Ok(restart) => {
                 let order = Order::Restart(restart, None);
                 (Answer::json(202, &json!(restart)), Some(Afterwards::Order(order)))
@@ -75,9 +84,9 @@ fn change_switches(shared: &Arc<Shared>, body: &[u8]) -> Answer {
     }
 }
 
-fn restart_of(body: &[u8]) -> Result<Restart, String> {
+fn options<T: Default + DeserializeOwned>(body: &[u8]) -> Result<T, String> {
     if body.is_empty() {
-        return Ok(Restart::default());
+        return Ok(T::default());
     }
     serde_json::from_slice(body).map_err(|error| error.to_string())
 }

@@ -5,6 +5,7 @@ use std::time::SystemTime;
 
 use super::answer::Answer;
 use super::clock::seconds;
+use super::config::Role;
 use super::directive;
 use super::head::Head;
 use super::judge::{Kind, Task};
@@ -89,10 +90,13 @@ fn syntax_message(body: &[u8]) -> String {
 
 /// Everything after the route is known.
 pub(super) async fn create(shared: &Arc<Shared>, head: &Head, received: Received) -> Reply {
-    if let Err(refusal) = auth::check(shared, head, &received.canonical) {
-        shared.change(|world| world.ledger.refused(refusal));
-        let is_key = refusal == Refusal::UnknownKey;
-        return Reply::Answer(if is_key { Answer::server_error() } else { Answer::forbidden() });
+    if let Err(answer) = auth::guard(shared, head, &received.canonical, &[Role::User]) {
+        return Reply::Answer(answer);
+    }
+    if has_constructor(&received.body) {
+        let finish_url = received.body.get("callbackUrls").and_then(|urls| urls.get("finish")?.as_str());
+        shared.change(|world| world.ledger.rejected(finish_url.unwrap_or_default()));
+        return Reply::Answer(Answer::server_error());
     }
     let problems = request::validate(&received.body, Expected::Present);
     let wanted = wanted(&received.body);
@@ -105,6 +109,18 @@ pub(super) async fn create(shared: &Arc<Shared>, head: &Head, received: Received
     let fate = shared.change(|world| world.write_down(wanted, body_sha256));
     runs::start(shared);
     settle(shared, fate).await
+}
+
+/// Do a program's options have a truthy field `constructor`? The controller throws while it converts such a body.
+fn has_constructor(body: &Value) -> bool {
+    let field = |program| body.get("judge")?.get(program)?.get("environment")?.get("options")?.get("constructor");
+    ["user", "spj", "interactor"].into_iter().filter_map(field).any(|value| match value {
+        Value::Null => false,
+        Value::Bool(value) => *value,
+        Value::Number(number) => number.as_f64() != 0.0,
+        Value::String(text) => !text.is_empty(),
+        Value::Array(_) | Value::Object(_) => true,
+    })
 }
 
 async fn settle(shared: &Shared, fate: Fate) -> Reply {

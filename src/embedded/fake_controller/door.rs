@@ -13,8 +13,8 @@ use tokio::time::Instant;
 
 use super::clock::seconds;
 use super::runs::{self, Run};
-use super::world::{Shared, World, report};
-use super::{callbacks, connection};
+use super::world::{Flush, Shared, World, report};
+use super::{callbacks, connection, judgers};
 
 /// How the controller's process ends and comes back.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Serialize, Deserialize)]
@@ -22,7 +22,7 @@ use super::{callbacks, connection};
 pub struct Restart {
     /// Redis is lost with it: everything is forgotten, the keys included.
     pub flush: bool,
-    /// The new process has the old one's id: what judgers held is never judged again.
+    /// The new process has the old one's id: what judgers held is never judged again, and the dead judgers stay `online`.
     pub lose_held: bool,
     /// For how many seconds connections are refused.
     pub down_seconds: f64,
@@ -124,6 +124,7 @@ impl Door {
             shared.work.start(runs::resume_held(shared.clone(), held, after));
         }
         runs::start(shared);
+        shared.work.start(judgers::report(shared.clone()));
     }
 
     /// Refuses connections and drops those there are.
@@ -172,16 +173,16 @@ impl World {
     fn restarted(&mut self, restart: Restart) -> Vec<Run> {
         self.ledger.counters.restarts += 1;
         self.workers.clear();
-        let mut held: Vec<(u64, Run)> = self.held.drain().collect();
-        held.sort_by_key(|(number, _)| *number);
+        let mut held = self.abort_runs();
+        self.judgers.disconnect(restart.lose_held);
         if restart.flush {
-            self.forget();
+            self.forget(Flush::default());
         }
         if restart.flush || restart.lose_held {
-            for (_, run) in held.drain(..) {
+            for run in held.drain(..) {
                 self.ledger.change_job(run.job.number, |record| record.lost = true);
             }
         }
-        held.into_iter().map(|(_, run)| run).collect()
+        held
     }
 }

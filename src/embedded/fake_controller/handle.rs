@@ -17,7 +17,7 @@ use super::config::{Config, Key};
 use super::door::{self, Door, Order, Restart};
 use super::ledger::Ledger;
 use super::switches::Switches;
-use super::world::Shared;
+use super::world::{Flush, Shared};
 use super::{callbacks, runs};
 
 /// A running fake controller; dropping it ends it.
@@ -192,6 +192,12 @@ impl FakeHandle {
     /// Removes a key, as an administrator would.
     pub fn remove_key(&self, access_key: &str) {
         self.shared.with(|world| world.keys.remove(access_key));
+    }
+
+    /// Empties the controller's Redis while its process runs on. The judgers reconnect at once; real ones must be restarted,
+    /// and `judge_parallel = 0` plays the time until then.
+    pub fn flush(&self, flush: Flush) {
+        self.shared.change(|world| world.forget(flush));
     }
 
     /// Makes the configured keys known again, after a flush.

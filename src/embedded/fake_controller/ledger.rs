@@ -35,6 +35,8 @@ pub enum Refusal {
     Signature,
     /// A field of the body is wrong (400).
     Invalid,
+    /// The options of a program have a field `constructor` (500).
+    Constructor,
     /// A switch said so.
     Switch,
 }
@@ -117,6 +119,28 @@ pub struct JobRecord {
     pub finishes_delivered: u32,
 }
 
+/// One judging of a job.
+#[derive(Clone, Copy, Debug)]
+pub struct RunRecord {
+    /// The job's number.
+    pub job: u64,
+    /// The slot that judged it, counted from 0. The broken slots come first.
+    pub slot: usize,
+    /// When it started, by this machine's clock.
+    pub started_at: SystemTime,
+    /// When it ended, with a result or by a restart or a flush.
+    pub ended_at: Option<SystemTime>,
+}
+
+/// One request that was answered 500 because of its content: see [`Refusal::Constructor`].
+#[derive(Clone, Debug)]
+pub struct RejectionRecord {
+    /// Where its finish would have gone.
+    pub finish_url: String,
+    /// When it was answered, by this machine's clock.
+    pub at: SystemTime,
+}
+
 /// One attempt of a callback.
 #[derive(Clone, Debug)]
 pub struct CallbackRecord {
@@ -193,6 +217,8 @@ pub struct Ledger {
     first_job: u64,
     jobs: VecDeque<JobRecord>,
     callbacks: VecDeque<CallbackRecord>,
+    runs: VecDeque<RunRecord>,
+    rejections: VecDeque<RejectionRecord>,
 }
 
 impl Ledger {
@@ -201,8 +227,8 @@ impl Ledger {
             LedgerDetail::Counters => 0,
             LedgerDetail::Records { max } => max,
         };
-        let (counters, pending) = Default::default();
-        Self { counters, pending, max, first_job: 0, jobs: VecDeque::new(), callbacks: VecDeque::new() }
+        let (counters, pending, jobs, callbacks, runs, rejections) = Default::default();
+        Self { counters, pending, max, first_job: 0, jobs, callbacks, runs, rejections }
     }
 
     /// The kept jobs, oldest first.
@@ -213,6 +239,16 @@ impl Ledger {
     /// The kept attempts of callbacks, in the order they ended.
     pub fn callbacks(&self) -> impl DoubleEndedIterator<Item = &CallbackRecord> + ExactSizeIterator {
         self.callbacks.iter()
+    }
+
+    /// The kept judgings, in the order they started.
+    pub fn runs(&self) -> impl DoubleEndedIterator<Item = &RunRecord> + ExactSizeIterator {
+        self.runs.iter()
+    }
+
+    /// The kept requests that were answered 500 because of their content, oldest first.
+    pub fn rejections(&self) -> impl DoubleEndedIterator<Item = &RejectionRecord> + ExactSizeIterator {
+        self.rejections.iter()
     }
 
     /// A kept job by its number.
@@ -263,9 +299,25 @@ impl Ledger {
         }
     }
 
-    pub(super) fn run_began(&mut self, job: u64) {
+    pub(super) fn rejected(&mut self, finish_url: &str) {
+        self.refused(Refusal::Constructor);
+        let record = RejectionRecord { finish_url: finish_url.to_owned(), at: SystemTime::now() };
+        keep(&mut self.rejections, self.max, record);
+    }
+
+    /// Returns the number of the judging, counted from 1.
+    pub(super) fn run_began(&mut self, job: u64, slot: usize) -> u64 {
         self.counters.runs += 1;
         self.change_job(job, |record| record.runs += 1);
+        keep(&mut self.runs, self.max, RunRecord { job, slot, started_at: SystemTime::now(), ended_at: None });
+        self.counters.runs
+    }
+
+    pub(super) fn run_ended(&mut self, number: u64) {
+        let later = usize::try_from(self.counters.runs - number).unwrap_or(usize::MAX);
+        if let Some(record) = self.runs.iter_mut().nth_back(later) {
+            record.ended_at = Some(SystemTime::now());
+        }
     }
 
     pub(super) fn tried(&mut self, record: CallbackRecord) {
@@ -278,13 +330,7 @@ impl Ledger {
                 job.finishes_delivered += u32::from(outcome.is_delivered());
             }
         });
-        if self.max == 0 {
-            return;
-        }
-        if self.callbacks.len() == self.max {
-            self.callbacks.pop_front();
-        }
-        self.callbacks.push_back(record);
+        keep(&mut self.callbacks, self.max, record);
     }
 
     fn count(&mut self, kind: CallbackKind, outcome: Outcome) {
@@ -306,5 +352,13 @@ impl Ledger {
                 counters.finishes_swallowed += u64::from(matches!(outcome, Outcome::Delivered { swallowed: true, .. }));
             }
         }
+    }
+}
+
+/// Appends a record and keeps the newest `max`.
+fn keep<T>(records: &mut VecDeque<T>, max: usize, record: T) {
+    records.push_back(record);
+    if records.len() > max {
+        records.pop_front();
     }
 }

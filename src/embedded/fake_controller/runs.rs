@@ -5,6 +5,7 @@ use std::time::Duration;
 
 use super::callbacks::Callback;
 use super::clock::seconds;
+use super::directive::Ruling;
 use super::judge::{self, Judge};
 use super::switches::{DuplicateAfter, OddBody};
 use super::world::{Job, Shared, World};
@@ -18,16 +19,22 @@ pub(super) struct Run {
     pub(super) turn: u32,
 }
 
+/// A judging that occupies a slot.
+pub(super) struct Held {
+    run: Run,
+    pub(super) slot: usize,
+    pub(super) is_compiled: bool,
+}
+
 /// A judging that has begun.
 struct Begun {
     number: u64,
-    run: Run,
     duration: Duration,
 }
 
 /// Begins as many judgings as there is capacity for. Those that take no time are over when this returns.
 pub(super) fn start(shared: &Arc<Shared>) {
-    for begun in shared.with(World::begin_runs) {
+    for begun in shared.change(World::begin_runs) {
         shared.work.start(judge_slowly(shared.clone(), begun));
     }
 }
@@ -35,7 +42,8 @@ pub(super) fn start(shared: &Arc<Shared>) {
 /// Queues judgings that a dead process held.
 pub(super) async fn resume_held(shared: Arc<Shared>, runs: Vec<Run>, after: Duration) {
     tokio::time::sleep(after).await;
-    shared.with(|world| world.queue.extend(runs));
+    // A flush may have taken their jobs away in the meantime.
+    shared.with(|world| world.queue.extend(runs.into_iter().filter(|run| world.jobs.contains_key(&run.job.number))));
     start(&shared);
 }
 
@@ -43,14 +51,9 @@ async fn judge_slowly(shared: Arc<Shared>, begun: Begun) {
     // Preparing is the smaller part of it.
     let preparing = begun.duration.mul_f64(0.2);
     tokio::time::sleep(preparing).await;
-    shared.change(|world| world.tell_state(&begun.run.job, "judging"));
+    shared.change(|world| world.compiled(begun.number));
     tokio::time::sleep(begun.duration - preparing).await;
-    shared.change(|world| {
-        // A flush may have taken it away in the meantime.
-        if world.held.remove(&begun.number).is_some() {
-            world.conclude(&begun.run);
-        }
-    });
+    shared.change(|world| world.end_run(begun.number));
     start(&shared);
 }
 
@@ -62,23 +65,64 @@ impl World {
 
     fn begin_runs(&mut self) -> Vec<Begun> {
         let mut slow = Vec::new();
-        while self.held.len() < self.switches.judge_parallel.max(1) {
-            let Some(run) = self.queue.pop_front() else { break };
-            self.ledger.run_began(run.job.number);
+        self.connect_judgers();
+        while !self.queue.is_empty()
+            && let Some(slot) = self.judgers.take_slot()
+            && let Some(run) = self.queue.pop_front()
+        {
+            let number = self.ledger.run_began(run.job.number, slot);
+            if slot < self.switches.judge_broken {
+                self.fail(run.job);
+                self.release(number, slot);
+                continue;
+            }
             let directed = run.job.task.directive.slow;
             let duration = seconds(self.switches.judge_seconds).saturating_add(directed);
             let duration = duration.mul_f64(self.config.timing.judging_scale);
             self.tell_state(&run.job, "preparing");
+            self.held.insert(number, Held { run, slot, is_compiled: false });
             if duration.is_zero() {
-                self.tell_state(&run.job, "judging");
-                self.conclude(&run);
+                self.compiled(number);
+                self.end_run(number);
             } else {
-                let number = self.number();
-                self.held.insert(number, run.clone());
-                slow.push(Begun { number, run, duration });
+                slow.push(Begun { number, duration });
             }
         }
         slow
+    }
+
+    /// Moves a judging from `preparing` to `judging`, unless a flush has taken it away.
+    fn compiled(&mut self, number: u64) {
+        let Some(held) = self.held.get_mut(&number) else { return };
+        held.is_compiled = true;
+        let job = held.run.job.clone();
+        self.tell_state(&job, "judging");
+    }
+
+    /// Ends a judging, unless a flush has taken it away.
+    fn end_run(&mut self, number: u64) {
+        let Some(held) = self.held.remove(&number) else { return };
+        self.conclude(&held.run);
+        self.release(number, held.slot);
+    }
+
+    fn release(&mut self, number: u64, slot: usize) {
+        self.ledger.run_ended(number);
+        self.judgers.release(slot);
+    }
+
+    /// Ends all judgings without a result, and returns them in the order in which they began.
+    pub(super) fn abort_runs(&mut self) -> Vec<Run> {
+        let held = std::mem::take(&mut self.held);
+        held.keys().for_each(|number| self.ledger.run_ended(*number));
+        held.into_values().map(|held| held.run).collect()
+    }
+
+    /// A broken judger fails while it sets up the job's files, which is before its first update.
+    fn fail(&mut self, job: Arc<Job>) {
+        let judge = Judge { weights: &self.config.weights, measurements: self.config.measurements };
+        let body = judge.finish(&job.task, Ruling::SystemError, &mut self.random);
+        self.push_callback(Callback::new(job, CallbackKind::Finish, body));
     }
 
     fn tell_state(&mut self, job: &Arc<Job>, state: &str) {

@@ -208,9 +208,12 @@ pub struct Switches {
     #[serde(rename = "auth.forget_keys")]
     pub auth_forget_keys: Switch,
 
-    /// How many jobs are judged at the same time.
+    /// How many jobs are judged at the same time; 0 means that no judger is connected.
     #[serde(rename = "judge.parallel")]
     pub judge_parallel: usize,
+    /// How many of these slots fail every job at once, with `SystemError` and without an update. Under load they get most jobs.
+    #[serde(rename = "judge.broken")]
+    pub judge_broken: usize,
     /// How long judging takes, besides what a directive in the source adds; scaled as the judging is.
     #[serde(rename = "judge.seconds")]
     pub judge_seconds: f64,
@@ -271,6 +274,7 @@ impl Default for Switches {
             auth_skew: 0.0,
             auth_forget_keys: Switch::default(),
             judge_parallel: 1024,
+            judge_broken: 0,
             judge_seconds: 0.0,
             judge_updates: true,
             job_lost: Switch::default(),

@@ -5,6 +5,7 @@ use std::future::Future;
 use std::sync::atomic::{AtomicI64, Ordering};
 use std::sync::{Arc, Mutex, PoisonError};
 
+use serde::{Deserialize, Serialize};
 use tokio::runtime::Handle;
 use tokio::sync::{Notify, mpsc};
 use tokio::task::JoinSet;
@@ -16,10 +17,11 @@ use super::clock;
 use super::config::{Config, Key};
 use super::door::Order;
 use super::judge::Task;
+use super::judgers::Judgers;
 use super::ledger::{Ledger, Pending};
 use super::nonces::Nonces;
 use super::random::Random;
-use super::runs::Run;
+use super::runs::{Held, Run};
 use super::switches::{DuplicateFinish, OddBody, Rejudge, Switches};
 
 /// A job as it was written down.
@@ -44,6 +46,14 @@ pub(super) struct JobFaults {
     pub(super) odd_body: Option<OddBody>,
 }
 
+/// How the controller's Redis is emptied.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(default, deny_unknown_fields)]
+pub struct Flush {
+    /// The key table survives, so no answer tells a client that its jobs are gone.
+    pub keep_keys: bool,
+}
+
 /// What the lock protects.
 pub(super) struct World {
     pub(super) config: Arc<Config>,
@@ -57,8 +67,9 @@ pub(super) struct World {
     pub(super) jobs: HashMap<u64, Arc<Job>>,
     /// Judgings waiting for a judger, first in, first out.
     pub(super) queue: VecDeque<Run>,
-    /// Judgings that take time and are under way.
-    pub(super) held: HashMap<u64, Run>,
+    /// Judgings that take time and are under way, by their number in the ledger.
+    pub(super) held: BTreeMap<u64, Held>,
+    pub(super) judgers: Judgers,
     /// Callbacks waiting for a worker.
     pub(super) callbacks: VecDeque<Callback>,
     /// Callbacks under way or failed.
@@ -90,13 +101,19 @@ impl World {
         self.keys.insert(access_key.to_owned(), Arc::new(KnownKey::new(access_key, key)));
     }
 
-    /// Redis is flushed: jobs, callbacks, nonces and keys are gone. The ledger is not the controller's.
-    pub(super) fn forget(&mut self) {
-        self.keys.clear();
+    /// Redis is flushed: jobs, callbacks and nonces are gone, and the judgers connect anew. The ledger is not the controller's.
+    pub(super) fn forget(&mut self, flush: Flush) {
+        if !flush.keep_keys {
+            self.keys.clear();
+        }
         self.nonces.clear();
-        self.jobs.clear();
+        for (number, _) in self.jobs.drain() {
+            self.ledger.change_job(number, |record| record.lost = true);
+        }
         self.queue.clear();
-        self.held.clear();
+        self.abort_runs();
+        self.judgers = Judgers::default();
+        self.connect_judgers();
         self.callbacks.clear();
         self.backups.clear();
     }
@@ -138,7 +155,8 @@ impl Shared {
             nonces: Nonces::new(config.timing.nonce_lifetime),
             jobs: HashMap::new(),
             queue: VecDeque::new(),
-            held: HashMap::new(),
+            held: BTreeMap::new(),
+            judgers: Judgers::default(),
             callbacks: VecDeque::new(),
             backups: HashMap::new(),
             workers: BTreeSet::new(),

@@ -8,6 +8,7 @@ mod control;
 mod create_faults;
 mod deliveries;
 mod job_faults;
+mod judgers;
 mod restarts;
 mod sink;
 
