@@ -11,7 +11,7 @@ groups:
         annotations:
           summary: No process of judge-relay is heard
           action: >-
-            Look whether its pods run and why they ended (exit codes: README), then whether Prometheus reaches /metrics. Submissions cannot be
+            Look whether its pods run and why they ended (exit codes: docs/deployment.md), then whether Prometheus reaches /metrics. Submissions cannot be
             made, and the controller repeats its callbacks for a while only.
 
       - alert: JudgeRelayCollectorFailed

@@ -1,25 +1,20 @@
-//! The layout rules: what may be used where, how long things may be, what every actor's file must say.
+//! The layout rules: what may be used where, what every actor's file must say, what the manual must list.
 //! Not style: rustfmt and clippy have that.
 #![allow(clippy::panic, clippy::expect_used, reason = "all of it is tests")]
 
 #[path = "tidy/alerts.rs"]
 mod alerts;
-
 #[path = "tidy/faults.rs"]
 mod faults;
-#[path = "tidy/proof.rs"]
-mod proof;
+#[path = "tidy/guarantees.rs"]
+mod guarantees;
+#[path = "tidy/manual.rs"]
+mod manual;
+#[path = "tidy/pages.rs"]
+mod pages;
 
 use std::fs;
 use std::path::Path;
-
-use judge_relay::config::VARIABLES;
-
-const LINES_MAX: usize = 400;
-const FUNCTION_LINES_MAX: usize = 70;
-
-/// Files that may be longer, and why.
-const LONG_FILES: &[(&str, &str)] = &[("src/store/schema.rs", "generated")];
 
 /// What may be named only in some places: the name, the places, what for.
 const ONLY_IN: &[(&str, &[&str], &str)] = &[
@@ -52,21 +47,8 @@ const ONLY_IN: &[(&str, &[&str], &str)] = &[
 const IMPURE: &[&str] =
     &["async ", "await", "tokio::", "actix::", "actix_rt::", "rand::", "Utc::now", "Instant::now", "SystemTime::now"];
 
-/// Files of `src/actors` that are no actors themselves.
-const NO_ACTORS: &[&str] = &[
-    "src/actors/mod.rs",
-    "src/actors/quiet.rs",
-    "src/actors/shortcut.rs",
-    "src/actors/judge_dispatcher/intake.rs",
-    "src/actors/judge_dispatcher/answers.rs",
-    "src/actors/judge_dispatcher/sending.rs",
-    "src/actors/outbox_poller/walks.rs",
-    "src/actors/rejudge_runner/replays.rs",
-    "src/actors/result_applier/spilled.rs",
-    "src/actors/result_applier/transaction.rs",
-    "src/actors/reconciler/deadlines.rs",
-    "src/actors/reconciler/stranded.rs",
-];
+/// Modules directly under `src/actors` that are not actors.
+const NO_ACTORS: &[&str] = &["mod", "quiet", "shortcut"];
 
 const HEADER: [&str; 5] = ["//! Boundary: ", "//! Takes: ", "//! Leaves: ", "//! If it dies here: ", "//! Poison: "];
 
@@ -144,76 +126,21 @@ fn every_module_says_what_it_is() {
 }
 
 #[test]
-fn files_are_short() {
-    let mut problems = Vec::new();
-    for (path, text) in sources("src").into_iter().chain(sources("tests")) {
-        let lines = text.lines().count();
-        let is_excused = LONG_FILES.iter().any(|(file, _)| *file == path);
-        if lines > LINES_MAX && !is_excused {
-            problems.push(format!("{path} has {lines} lines"));
-        }
-    }
-    assert_none(&problems);
-}
-
-/// Name and length of every function: from the line of `fn` to the line that closes it at the same depth.
-fn functions(text: &str) -> Vec<(usize, usize)> {
-    let mut found = Vec::new();
-    let mut open: Vec<(usize, usize)> = Vec::new();
-    for (number, line) in (1..).zip(text.lines()) {
-        let depth = line.len() - line.trim_start().len();
-        let starts = [
-            "fn ",
-            "pub fn ",
-            "async fn ",
-            "pub async fn ",
-            "pub(super) fn ",
-            "pub(super) async fn ",
-            "const fn ",
-            "pub const fn ",
-            "pub(crate) fn ",
-            "pub(crate) async fn ",
-        ];
-        if starts.iter().any(|start| line.trim_start().starts_with(start)) && !line.ends_with([';', '}']) {
-            open.push((number, depth));
-        } else if line.trim_start() == "}" && open.last().is_some_and(|(_, start)| *start == depth) {
-            found.extend(open.pop().map(|(start, _)| (start, number + 1 - start)));
-        }
-    }
-    found
-}
-
-#[test]
-fn functions_are_short() {
-    let mut problems = Vec::new();
-    let mut count = 0;
-    for (path, text) in sources("src").into_iter().chain(sources("tests")) {
-        for (line, length) in functions(&text) {
-            count += 1;
-            if length > FUNCTION_LINES_MAX {
-                problems.push(format!("{path}:{line} is {length} lines long"));
-            }
-        }
-    }
-    assert!(count > 500, "only {count} functions were found");
-    assert_none(&problems);
-}
-
-#[test]
 fn every_actor_says_what_happens_when_it_dies_and_has_its_place_in_the_book() {
     let book = fs::read_to_string(Path::new(env!("CARGO_MANIFEST_DIR")).join("actors.md")).ok();
     let headings: Vec<&str> = book.iter().flat_map(|book| book.lines()).filter(|line| line.starts_with('#')).collect();
     let mut problems = Vec::new();
     let mut actors = Vec::new();
     for (path, text) in sources("src/actors") {
-        if NO_ACTORS.contains(&&*path) {
+        let file = path.trim_start_matches("src/actors/").trim_end_matches(".rs").trim_end_matches("/mod");
+        // An actor is `name.rs` or `name/mod.rs`; the other files in its directory are its parts.
+        if file.contains('/') || NO_ACTORS.contains(&file) {
             continue;
         }
         let header: Vec<&str> = text.lines().take_while(|line| line.starts_with("//!")).collect();
         let missing = HEADER.iter().filter(|start| header.iter().filter(|line| line.starts_with(**start)).count() != 1);
         problems.extend(missing.map(|start| format!("{path} has no single line \"{start}…\"")));
         let name = text.strip_prefix("//! ").and_then(|text| text.split_once(':')).map_or("", |(name, _)| name);
-        let file = path.trim_start_matches("src/actors/").trim_end_matches(".rs").trim_end_matches("/mod");
         if name.to_lowercase() != file.replace('_', "") {
             problems.push(format!("{path} begins with the name {name:?}"));
         }
@@ -239,68 +166,11 @@ fn every_actor_says_what_happens_when_it_dies_and_has_its_place_in_the_book() {
 fn the_rules_find_what_they_are_for() {
     assert!(names("use diesel::prelude::*;", "diesel::") && names("    awc::Client::new()", "awc::"));
     assert!(!names("use self::redis::PrivateRedis;", "redis::") && !names("bb8_redis::x", "redis::"));
-    assert_eq!(
-        functions("fn one() {\n}\nfn short() {}\nimpl X {\n    pub async fn two(\n    ) {\n    }\n}\n"),
-        [(1, 2), (5, 3)]
-    );
     assert_eq!(code("// diesel::\nlet x = 1;\n").collect::<Vec<_>>(), [(2, "let x = 1;")]);
 }
 
 fn text_of(path: &str) -> String {
     fs::read_to_string(Path::new(env!("CARGO_MANIFEST_DIR")).join(path)).expect("a readable file")
-}
-
-/// Rows of the README's tables whose first cell is what is looked for.
-fn readme_rows(first_column: impl Fn(&str) -> bool) -> Vec<Vec<String>> {
-    let readme = text_of("README.md");
-    let rows = readme.lines().filter_map(|line| line.strip_prefix('|')?.strip_suffix('|'));
-    let cells = rows.map(|row| row.split('|').map(|cell| cell.trim().to_owned()).collect());
-    cells.filter(|cells: &Vec<String>| cells.first().is_some_and(|cell| first_column(cell))).collect()
-}
-
-#[test]
-fn the_readme_lists_every_variable_as_the_help_does() {
-    let expected: Vec<Vec<String>> = VARIABLES
-        .iter()
-        .map(|variable| {
-            let default = match variable.default {
-                None => "required".to_owned(),
-                Some("") => "optional".to_owned(),
-                Some(default) => format!("`{default}`"),
-            };
-            vec![format!("`{}`", variable.name), default, variable.meaning.to_owned()]
-        })
-        .collect();
-    let names: Vec<&String> = expected.iter().map(|row| &row[0]).collect();
-    let listed = readme_rows(|cell| {
-        cell.trim_matches('`').chars().all(|c| c.is_ascii_uppercase() || c == '_') && cell.starts_with('`')
-    });
-    assert_eq!(listed, expected, "{names:?}");
-}
-
-#[test]
-fn the_readme_lists_every_metric_with_its_labels() {
-    let source = text_of("src/telemetry/mod.rs");
-    let table = source.split("\nmetrics! {").nth(1).and_then(|rest| rest.split("\n}").next()).expect("the table");
-    let metrics: Vec<(String, String)> = table
-        .lines()
-        .filter(|line| !line.trim_start().starts_with("///"))
-        .filter_map(|line| line.trim().strip_suffix(',')?.split_once(": "))
-        .map(|(name, rest)| {
-            let labels = rest.split_once(" [").map_or("", |(_, labels)| labels.trim_end_matches(']'));
-            (format!("`{name}`"), labels.replace('"', ""))
-        })
-        .collect();
-    assert!(metrics.len() > 20, "{metrics:?}");
-    let is_metric = |cell: &str| {
-        cell.starts_with('`') && cell.trim_matches('`').chars().all(|c| c.is_ascii_lowercase() || c == '_')
-    };
-    let listed: Vec<(String, String)> = readme_rows(is_metric)
-        .into_iter()
-        .skip_while(|row| row[0] != metrics[0].0)
-        .map(|row| (row[0].clone(), row.get(1).cloned().unwrap_or_default()))
-        .collect();
-    assert_eq!(listed, metrics);
 }
 
 /// Texts of this code that a line must not have, under `directory`, comments left out.

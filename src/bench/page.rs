@@ -1,4 +1,4 @@
-//! Puts what was measured into a page of the documentation: between marks, so that everything that people wrote stays.
+//! Puts what was measured into a page of the documentation: between marks, so that the text around them stays.
 
 use std::fs;
 use std::path::Path;
@@ -48,16 +48,14 @@ fn figures(report: &Report) -> String {
     let mut text = format!("{}\n", measured(report));
     let rows = report.rows(&Shown { targets: true, earlier: None });
     for (number, row) in rows.iter().enumerate() {
-        let cells = row.cells.iter().map(|cell| cell.trim().replace('|', "\\|")).collect::<Vec<_>>();
-        text.push_str(&format!("| {} |\n", cells.join(" | ")));
+        let note = if number == 0 { "note".to_owned() } else { row.notes.join("; ") };
+        let cells = row.cells.iter().chain([&note]).map(|cell| cell.trim().replace('|', "\\|")).collect::<Vec<_>>();
+        // Markdown drops the indentation that ties a detail to the figure above it.
+        let indent = if row.cells.first().is_some_and(|name| name.starts_with(' ')) { "↳ " } else { "" };
+        text.push_str(&format!("| {indent}{} |\n", cells.join(" | ")));
         if number == 0 {
-            text.push_str("|---|--:|--:|--:|---|\n");
+            text.push_str("|---|--:|--:|--:|---|---|\n");
         }
-    }
-    let notes = report.figures.iter().filter_map(|figure| Some((figure.name.trim(), figure.note.as_ref()?)));
-    let notes: Vec<String> = notes.map(|(name, note)| format!("* {name}: {note}")).collect();
-    if !notes.is_empty() {
-        text.push_str(&format!("\n{}\n", notes.join("\n")));
     }
     text
 }
@@ -114,6 +112,16 @@ mod tests {
         let error = between(page, "c", "new").unwrap_err().to_string();
         assert!(error.contains("<!-- measured: c -->"), "{error}");
         assert!(between("<!-- end: a --><!-- measured: a -->", "a", "").is_err());
+    }
+
+    #[test]
+    fn a_detail_is_indented_and_has_its_note_in_its_row() {
+        let detail = Figure { note: Some("a|b".to_owned()), ..Figure::alone("part/cost", "  cost", 2.0) };
+        let all = vec![Figure::alone("part/speed", "speed", 1.0), detail];
+        let report =
+            Report { machine: Machine::default(), options: Options::default(), figures: all, curves: Vec::new() };
+        let text = figures(&report);
+        assert!(text.ends_with("| speed | 1 | - | - |  |  |\n| ↳ cost | 2 | - | - |  | a\\|b |\n"), "{text}");
     }
 
     #[test]

@@ -22,13 +22,13 @@ pub(super) struct DemoOptions {
     /// How many requests are sent at the same time.
     #[arg(long, value_name = "N", default_value_t = 64, value_parser = clap::value_parser!(u32).range(1..=1_000))]
     concurrency: u32,
-    /// Seed of all chance: the sources, and when the controller fails.
+    /// Seed for the generated sources and the injected faults.
     #[arg(long, value_name = "SEED", default_value_t = 1)]
     seed: u64,
     /// Let the judge fail every time for one in fifty of the first half: they end parked, each with a dead letter.
     #[arg(long)]
     hopeless: bool,
-    /// Stay afterwards, with the dashboard's address and a token to sign in with, until Ctrl-C.
+    /// Keep running until Ctrl-C, and print the dashboard's address and the variables for the manual's examples.
     #[arg(long)]
     serve: bool,
     /// Print the result as JSON.
@@ -38,12 +38,14 @@ pub(super) struct DemoOptions {
 
 /// What the help says at its end.
 pub(super) const HELP: &str = "\
-It starts a PostgreSQL and a Redis of its own, a heng-controller that only plays judging, and the service between them; \
-submits by HTTP, one by one and in batches; waits for the verdicts; and compares every count: verdicts with what the sources \
-ask for, events and statistics with verdicts, jobs with attempts. Nothing is configured, and nothing stays behind.
+Starts a private PostgreSQL and Redis, a fake heng-controller and the service. Submits over HTTP, waits for the verdicts, and \
+checks that verdicts, events, counters and jobs add up. All data is deleted at the end.
 
-The controller is in trouble on purpose: it loses answers to jobs that it created, judges twice, sends finishes again, the \
-same and different ones, sends them before it has answered, fails, and asks for a pause.
+The fake controller injects faults during this run: lost answers, early, duplicate and conflicting callbacks, system errors \
+and rate limiting. With --serve the faults stop after the run.
+
+The fake controller runs no program. A comment in the source chooses the verdict, for example \
+`// verdict: wrong_answer, case 2, slow 3s`. Without one the verdict is random.
 
 PostgreSQL and Redis must be installed, not running: apt-get install postgresql redis-server.
 
@@ -78,6 +80,7 @@ pub(super) fn demo(arguments: &DemoOptions) -> ExitCode {
             Some(Ok(report)) => {
                 let code = show(&report, arguments.json);
                 if arguments.serve {
+                    demo::stop_faults(&stack);
                     invite(&stack);
                     interrupted.await;
                 }
@@ -110,15 +113,24 @@ fn print(report: &Report, as_json: bool) -> serde_json::Result<()> {
 #[expect(clippy::print_stderr, reason = "whoever ran the command reads it there")]
 fn invite(stack: &Stack) {
     let (base, controller) = (stack.base_url(), stack.controller.address());
+    // redis-cli would send the empty user name of `redis://:password@`, which Redis rejects.
+    let redis = stack.redis.url().replacen("://:", "://default:", 1);
     eprintln!(
-        "\nThe dashboard: {base}/dashboard/\
-         \nSign in with:  {ADMIN_TOKEN}\n\
-         \nThe service stays at {base} until Ctrl-C. For example:\n\
-         \n  curl -H 'Authorization: Bearer {ADMIN_TOKEN}' '{base}/v1/submissions?state=judged'\
-         \n  curl {base}/metrics\
-         \n  curl http://{controller}/_fake/ledger\n\
-         \nPostgreSQL: {}\nRedis: {}",
+        "\nPaste this into another terminal to run the manual's examples:\n\
+         \nexport RELAY={base}\
+         \nexport TOKEN={ADMIN_TOKEN}\
+         \nexport DATABASE_URL={}\
+         \nexport REDIS_URL={redis}",
         stack.postgres.url(),
-        stack.redis.url(),
+    );
+    if let Ok(program) = std::env::current_exe()
+        && let Some(directory) = program.parent()
+    {
+        eprintln!("export PATH='{}':\"$PATH\"", directory.to_string_lossy().replace('\'', r"'\''"));
+    }
+    eprintln!(
+        "\nDashboard: {base}/dashboard/ (sign in with the value of TOKEN)\
+         \nRecords of the fake controller: http://{controller}/_fake/ledger\
+         \nThe demo runs until Ctrl-C."
     );
 }

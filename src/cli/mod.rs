@@ -25,7 +25,7 @@ mod tokens;
 
 use std::process::ExitCode;
 
-use clap::{Parser, Subcommand};
+use clap::{CommandFactory, Parser, Subcommand};
 
 /// Delivers the submissions of an online judge to heng-controller and applies each verdict exactly once.
 #[derive(Parser)]
@@ -88,6 +88,11 @@ enum Command {
     /// Measure this version on this machine, with stores and a controller of its own, beside floors of the same run.
     #[command(after_long_help = bench::HELP)]
     Bench(bench::Arguments),
+}
+
+/// Every command with its options; the manual is checked against it.
+pub fn definition() -> clap::Command {
+    Cli::command()
 }
 
 /// Runs the command that the command line names.

@@ -144,7 +144,7 @@ impl std::fmt::Debug for Secret {
     }
 }
 
-/// One variable, for `--help` and the README.
+/// One variable, for `--help` and docs/configuration.md.
 #[derive(Clone, Copy, Debug)]
 pub struct Variable {
     /// Its name.
@@ -189,20 +189,20 @@ pub const VARIABLES: &[Variable] = &[
     optional(
         "JUDGE_RELAY_SECURE_COOKIES",
         "false",
-        "send the dashboard's session over TLS only, also behind a proxy that does not say that it speaks TLS",
+        "mark the dashboard's cookie Secure even without X-Forwarded-Proto: https",
     ),
     optional("JUDGE_RELAY_LISTEN", "0.0.0.0:8080", "address of the HTTP server"),
     optional("JUDGE_RELAY_HTTP_WORKERS", "2", "threads of the HTTP server"),
     optional(
         "JUDGE_RELAY_REDIS_PREFIX",
         "{judge-relay}",
-        "before every Redis key; the braces keep all keys in one slot of a cluster",
+        "prefix of every Redis key; the braces keep all keys in one slot of a cluster",
     ),
     optional("JUDGE_RELAY_MIGRATE", "true", "apply pending migrations at start"),
     optional("JUDGE_RELAY_BATCH", "200", "rows per claim, script call and transaction (1..500)"),
     optional("JUDGE_RELAY_LEASE_MS", "10000", "how long a claim on outbox rows lasts"),
     optional("JUDGE_RELAY_DEDUP_TTL_MS", "600000", "how long a stream entry's deduplication key lives"),
-    optional("JUDGE_RELAY_POLL_MS", "200", "longest wait before the outbox is looked at unwoken; a second if idle"),
+    optional("JUDGE_RELAY_POLL_MS", "200", "interval between polls of the outbox; one second in idle mode"),
     optional("JUDGE_RELAY_IN_FLIGHT_CAP", "512", "submissions at the controller at once, all replicas together"),
     optional("JUDGE_RELAY_CONTROLLER_TIMEOUT_MS", "5000", "longest wait for the controller's answer to a POST"),
     optional("JUDGE_RELAY_CONTROLLER_CONCURRENCY", "64", "POSTs under way at once, each replica"),
@@ -215,7 +215,7 @@ pub const VARIABLES: &[Variable] = &[
     optional(
         "JUDGE_RELAY_DELIVERIES_MAX",
         "10",
-        "how often in a row a judging may be taken over from a process that was gone before it is parked",
+        "consecutive takeovers of an entry from dead replicas before its submission is parked",
     ),
     optional("JUDGE_RELAY_RETRY_BASE_MS", "2000", "first wait after a system error; doubles, with full jitter"),
     optional("JUDGE_RELAY_RETRY_MAX_MS", "300000", "longest wait after a system error"),
@@ -230,32 +230,28 @@ pub const VARIABLES: &[Variable] = &[
     optional("JUDGE_RELAY_DEADLINE_CEILING_MS", "7200000", "no deadline is longer"),
     optional("JUDGE_RELAY_CALLBACK_CONCURRENCY", "512", "callbacks being read or applied at once"),
     optional("JUDGE_RELAY_CALLBACK_BYTES", "134217728", "bytes of callback bodies being held at once"),
-    optional("JUDGE_RELAY_SPILL_MAX", "50000", "finishes that may wait in Redis while PostgreSQL is silent"),
+    optional("JUDGE_RELAY_SPILL_MAX", "50000", "results that may be buffered in Redis while PostgreSQL is unavailable"),
     optional("JUDGE_RELAY_EVENTS_AGE_MS", "604800000", "how long events stay in the events stream"),
     optional(
         "JUDGE_RELAY_EVENTS_RESEND_MS",
         "600000",
-        "events published within this before Redis lost them are sent again; nine tenths of their age at most",
+        "after data loss in Redis, events up to this age are sent again; at most 90 % of JUDGE_RELAY_EVENTS_AGE_MS",
     ),
-    optional(keep::HISTORY, "90", "days that a finished submission's history is kept beside what stands; 0: for ever"),
-    optional(keep::REPORTS, "0", "days that the report behind what stands is kept; 0: as long as its submission"),
-    optional(keep::SUBMISSIONS, "0", "days that a finished submission is kept at all; 0: for ever"),
-    optional(keep::ACTIONS, "365", "days that it is kept what people did by hand; 0: for ever"),
-    optional("JUDGE_RELAY_DRAIN_MS", "25000", "longest time between SIGTERM and the end"),
-    optional(
-        "JUDGE_RELAY_CLOCK_OFFSET_MS",
-        "0",
-        "puts this process's clock forward or back, to rehearse a clock that is off",
-    ),
+    optional(keep::HISTORY, "90", "days to keep the history of a finished submission; 0: for ever"),
+    optional(keep::REPORTS, "0", "days to keep the report of the current verdict; 0: as long as its submission"),
+    optional(keep::SUBMISSIONS, "0", "days to keep a finished submission; 0: for ever"),
+    optional(keep::ACTIONS, "365", "days to keep the audit log; 0: for ever"),
+    optional("JUDGE_RELAY_DRAIN_MS", "25000", "longest time between SIGTERM and exit"),
+    optional("JUDGE_RELAY_CLOCK_OFFSET_MS", "0", "shifts this process's clock, to test clock skew"),
     optional(
         "JUDGE_RELAY_HANG_AFTER_MS",
         "60000",
-        "an actor that takes no turn for this long is restarted; one of its passes may take a third of it",
+        "an actor that makes no progress for this long is restarted; one pass may take a third of it",
     ),
     optional(
         "JUDGE_RELAY_DRILLS",
         "false",
-        "operators may make actors of this process panic, stop or hang, to rehearse it; not for a contest day",
+        "lets operators make actors of this process panic, stop or hang; for tests only",
     ),
 ];
 

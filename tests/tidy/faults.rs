@@ -1,4 +1,4 @@
-//! The table of faults in `docs/faults.md` against the tests that it names. Whether a test shows what its row says, only a reader can tell.
+//! The known faults in `tests/fixtures/faults.tsv` against the tests that they name. Whether a test shows what its row says, only a reader can tell.
 
 use std::collections::HashSet;
 use std::fs;
@@ -12,9 +12,6 @@ fn files_of(test: &str) -> Vec<String> {
     let mut parts: Vec<&str> = test.split("::").collect();
     parts.pop();
     let directory = match parts.first() {
-        Some(&"tidy") => {
-            return ["", "/faults", "/proof", "/alerts"].map(|file| format!("tests/tidy{file}.rs")).to_vec();
-        }
         Some(&"judge_relay") | None => "src".to_owned(),
         Some(binary) => format!("tests/{binary}"),
     };
@@ -43,37 +40,23 @@ pub(super) fn is_a_test(test: &str) -> bool {
 }
 
 #[test]
-fn the_table_of_faults_names_tests_that_exist_and_counts_itself_rightly() {
-    let page = text_of("docs/faults.md");
-    let rows = page.lines().filter_map(|line| line.strip_prefix("| ")?.strip_suffix(" |"));
+fn every_known_fault_names_existing_tests_or_says_why_not() {
+    let data = text_of("tests/fixtures/faults.tsv");
     let rows: Vec<Vec<&str>> =
-        rows.map(|row| row.split(" | ").collect()).filter(|row: &Vec<_>| row[0] != "id").collect();
-    let (mut problems, mut ids, mut counts) = (Vec::new(), HashSet::new(), [0, 0, 0]);
+        data.lines().filter(|line| !line.starts_with('#')).map(|line| line.split('\t').collect()).collect();
+    let (mut problems, mut ids) = (Vec::new(), HashSet::new());
     for row in &rows {
-        let [id, fault, mechanism, shown_by] = row[..] else { panic!("not four cells: {row:?}") };
-        if !ids.insert(id) || fault.is_empty() {
-            problems.push(format!("{id} is there twice, or empty"));
+        let [id, _area, _fault, defence, tests] = row[..] else { panic!("not five columns: {row:?}") };
+        if !ids.insert(id) || row.contains(&"") {
+            problems.push(format!("{id} is there twice, or has an empty column"));
         }
-        let tests: Vec<&str> =
-            shown_by.split(", ").filter(|cell| *cell != "–").map(|cell| cell.trim_matches('`')).collect();
-        let kind = if mechanism.starts_with("cannot happen: ") {
-            1
-        } else if mechanism.starts_with("not yet: ") {
-            2
-        } else {
-            0
-        };
-        counts[kind] += 1;
-        if tests.is_empty() == (kind == 0) {
-            problems.push(format!("{id}: what is covered names tests, and nothing else does"));
+        let is_covered = !defence.starts_with("cannot happen: ") && !defence.starts_with("not yet: ");
+        if is_covered {
+            let missing = tests.split(' ').filter(|test| !test.contains("::") || !is_a_test(test));
+            problems.extend(missing.map(|test| format!("{id}: there is no test {test}")));
+        } else if tests != "-" {
+            problems.push(format!("{id} is not covered, but names tests"));
         }
-        problems
-            .extend(tests.iter().filter(|test| !is_a_test(test)).map(|test| format!("{id}: there is no test {test}")));
-    }
-    let [covered, impossible, missing] = counts;
-    let head = format!("**{} faults: {covered} covered, {impossible} cannot happen, {missing} not yet.**", rows.len());
-    if !page.contains(&head) {
-        problems.push(format!("the page does not say {head}"));
     }
     assert!(rows.len() > 250, "only {} rows were found", rows.len());
     assert_none(&problems);

@@ -21,7 +21,7 @@ use super::fake_controller::{
     Timing, When,
 };
 use super::stack::{Stack, StackOptions};
-use super::stores::StoreOptions;
+use super::stores::{Listen, StoreOptions};
 use crate::store::pool::PoolOptions;
 use crate::store::tally::{self, Progress};
 use crate::store::{Pool, lanes, outbox};
@@ -59,7 +59,8 @@ pub async fn start(options: &Options) -> anyhow::Result<Stack> {
         variables.push(("JUDGE_RELAY_STREAK_MAX", "1000"));
     }
     let options = StackOptions {
-        stores: StoreOptions::durable(),
+        // Over TCP, because redis-cli takes no URL of a Unix socket.
+        stores: StoreOptions::durable().listen(Listen::Loopback),
         controller: controller(options.seed),
         variables: variables.into_iter().map(|(name, value)| (name.to_owned(), value.to_owned())).collect(),
     };
@@ -97,19 +98,25 @@ pub fn abandon(stack: Stack) {
     drop(postgres);
 }
 
+/// Stops injecting faults, so that a user's own submission gets the verdict that its source asks for, without delay.
+pub fn stop_faults(stack: &Stack) {
+    stack.controller.set(|switches| *switches = without_faults());
+}
+
+fn without_faults() -> Switches {
+    Switches { judge_parallel: 128, judge_seconds: 0.02, cb_workers: 16, ..Switches::default() }
+}
+
 /// A controller in moderate trouble from the start.
 fn controller(seed: u64) -> FakeConfig {
     let switches = Switches {
-        judge_parallel: 128,
-        judge_seconds: 0.02,
-        cb_workers: 16,
         create_lose_answer: When::Chance(0.03).with(LoseAnswer::Close),
         cb_before_201: When::Chance(0.03).into(),
         cb_dup_finish: When::Chance(SECOND_FINISHES).into(),
         cb_late_update: When::Chance(0.03).into(),
         cb_abort_after_send: When::Chance(0.005).into(),
         cb_odd_body: When::Chance(0.02).with(OddBody::Text(JUDGE_FAILED.to_owned())),
-        ..Switches::default()
+        ..without_faults()
     };
     let timing = Timing { judging_scale: 1.0, ..Timing::scaled(RETRY_CLOCK) };
     FakeConfig { timing, seed, switches, ledger: LedgerDetail::Records { max: 200_000 }, ..FakeConfig::default() }

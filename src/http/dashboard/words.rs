@@ -1,4 +1,4 @@
-//! The table of labels: name, English, Chinese. Short sentences; the words of the README.
+//! The table of labels: name, English, Chinese. Short sentences; the terms of the manual.
 
 use super::labels::Language;
 

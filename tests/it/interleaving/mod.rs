@@ -1,4 +1,4 @@
-//! The crash sweep: the actors of several processes take turns by a seed, and are cut where it says. docs/proof.md says what a seed
+//! The crash sweep: the actors of several processes take turns by a seed, and are cut where it says. docs/testing.md says what a seed
 //! determines, and how more of them are told.
 
 mod callers;

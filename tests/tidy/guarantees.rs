@@ -1,18 +1,14 @@
-//! The claims in `docs/proof.md` against the drills and tests that they name. Whether one shows what its row says, only a reader can tell.
+//! The claims in `docs/testing.md` against the drills and tests that they name. Whether one shows what its row says, only a reader can tell.
 
 use judge_relay::drill::DRILLS;
 
 use super::faults::is_a_test;
+use super::pages::quoted;
 use super::{assert_none, text_of};
-
-/// What stands between backticks.
-fn quoted(page: &str) -> impl Iterator<Item = &str> {
-    page.lines().flat_map(|line| line.split('`').skip(1).step_by(2))
-}
 
 #[test]
 fn every_claim_names_drills_and_tests_that_exist_and_every_drill_is_named() {
-    let page = text_of("docs/proof.md");
+    let page = text_of("docs/testing.md");
     let mut problems = Vec::new();
     for name in quoted(&page) {
         let exists = match name.strip_prefix("drill ") {
@@ -27,7 +23,7 @@ fn every_claim_names_drills_and_tests_that_exist_and_every_drill_is_named() {
     problems.extend(
         DRILLS.iter().filter(|drill| !is_named(drill.name)).map(|drill| format!("no claim names {}", drill.name)),
     );
-    let guaranteed = page.split("\n## ").find(|section| section.starts_with("Guaranteed\n")).expect("the section");
+    let guaranteed = page.split("\n## ").find(|section| section.starts_with("Guarantees\n")).expect("the section");
     let claims: Vec<&str> = guaranteed.lines().filter(|line| line.starts_with("| ")).skip(1).collect();
     assert!(claims.len() > 10, "only {} claims were found", claims.len());
     let bare = claims.iter().filter(|claim| !claim.contains('`'));

@@ -1,0 +1,190 @@
+//! Runs the manual's examples against one demo. docs/testing.md explains the marks that a page may use.
+#![allow(clippy::panic, clippy::expect_used, clippy::unwrap_used, reason = "all of it is tests")]
+
+#[path = "tidy/pages.rs"]
+mod pages;
+
+use std::fs;
+use std::io::{BufRead, BufReader};
+use std::process::{Child, Command, Stdio};
+use std::sync::mpsc;
+use std::thread;
+use std::time::Duration;
+
+use rustix::process::{Pid, Signal, kill_process};
+
+use pages::{pages, quoted};
+
+/// Only ends a test that has failed, such as an example that polls for something that never happens.
+const LIMIT: Duration = Duration::from_secs(120);
+
+/// Makes every failure end the shell: by default, these clients exit with 0 after an error from the server.
+const STRICT: &str = r#"
+set -euo pipefail
+shopt -s inherit_errexit
+curl() { command curl --fail-with-body "$@"; }
+psql() { command psql -v ON_ERROR_STOP=1 "$@"; }
+redis-cli() { command redis-cli -e "$@"; }
+"#;
+
+/// A code block of shell commands or SQL.
+struct Example {
+    line: usize,
+    script: String,
+    is_run: bool,
+}
+
+fn examples(page: &str) -> Vec<Example> {
+    let mut found = Vec::new();
+    let mut lines = (1..).zip(page.lines());
+    let mut previous = "";
+    while let Some((line, text)) = lines.next() {
+        let above = std::mem::replace(&mut previous, text.trim());
+        let Some(language) = text.trim().strip_prefix("```") else { continue };
+        let code: Vec<&str> = lines.by_ref().map(|(_, text)| text).take_while(|text| text.trim() != "```").collect();
+        let script = match language {
+            "sh" => code.join("\n"),
+            "sql" => format!("psql \"$DATABASE_URL\" <<'SQL'\n{}\nSQL", code.join("\n")),
+            "text" | "json" => continue,
+            _ => panic!("line {line}: a code block is sh, sql, json or text, not {language:?}: {code:?}"),
+        };
+        let reason = above.strip_prefix("<!-- not run:").and_then(|rest| rest.strip_suffix("-->"));
+        assert!(reason.is_none_or(|reason| !reason.trim().is_empty()), "line {line}: no reason is given: {code:?}");
+        found.push(Example { line, script, is_run: reason.is_none() });
+    }
+    found
+}
+
+/// Runs the examples of a page in one shell, in order. Returns how many ran, or the first failure.
+fn run(page: &str, exports: &str) -> Result<usize, String> {
+    let examples: Vec<Example> = examples(page).into_iter().filter(|example| example.is_run).collect();
+    // Examples read files under docs/, and write their own into the working directory.
+    let directory = tempfile::tempdir().unwrap();
+    std::os::unix::fs::symlink(concat!(env!("CARGO_MANIFEST_DIR"), "/docs"), directory.path().join("docs")).unwrap();
+    let mut all = format!("{STRICT}{exports}");
+    for Example { line, script, .. } in &examples {
+        all.push_str(&format!("exec >{line}.out 2>&1\n{script}\ntouch {line}.done\n"));
+    }
+    // Without the caller's environment, no example can reach a server other than the demo's.
+    let status = Command::new("timeout")
+        .args([&LIMIT.as_secs().to_string(), "bash", "-c", &all])
+        .env_clear()
+        .env("PATH", std::env::var_os("PATH").unwrap())
+        .env("HOME", directory.path())
+        .current_dir(&directory)
+        .stdin(Stdio::null())
+        .status()
+        .unwrap();
+    for Example { line, script, .. } in &examples {
+        let output = fs::read_to_string(directory.path().join(format!("{line}.out"))).unwrap_or_default();
+        if !directory.path().join(format!("{line}.done")).exists() {
+            return Err(format!("{line}: failed with {status}\n{script}\n--- output:\n{output}"));
+        }
+        let mut promised = script.lines().filter_map(|text| Some(text.split_once("# prints: ")?.1));
+        if let Some(missing) = promised.find(|text| !output.contains(text)) {
+            return Err(format!("{line}: did not print {missing}\n--- output:\n{output}"));
+        }
+    }
+    Ok(examples.len())
+}
+
+/// `judge-relay demo --serve`, with the lines that it asks the user to paste.
+struct Demo {
+    process: Child,
+    exports: String,
+}
+
+impl Demo {
+    fn start() -> Demo {
+        let mut command = Command::new(env!("CARGO_BIN_EXE_judge-relay"));
+        command.args(["demo", "--serve"]).stdin(Stdio::null()).stdout(Stdio::null()).stderr(Stdio::piped());
+        let mut demo = Demo { process: command.spawn().unwrap(), exports: String::new() };
+        let stderr = BufReader::new(demo.process.stderr.take().unwrap());
+        let (sender, lines) = mpsc::channel();
+        // Reads to the end, so that later log lines cannot fill the pipe.
+        thread::spawn(move || stderr.lines().map_while(Result::ok).for_each(|line| drop(sender.send(line))));
+        let mut log = String::new();
+        while !log.ends_with("until Ctrl-C.\n") {
+            let line = lines.recv_timeout(LIMIT).unwrap_or_else(|error| panic!("no demo ({error}):\n{log}"));
+            log.push_str(&format!("{line}\n"));
+        }
+        demo.exports = log.split_inclusive('\n').filter(|line| line.starts_with("export ")).collect();
+        demo
+    }
+}
+
+impl Drop for Demo {
+    fn drop(&mut self) {
+        kill_process(Pid::from_child(&self.process), Signal::INT).ok();
+        self.process.wait().ok();
+    }
+}
+
+#[test]
+fn every_example_works_against_the_demo() {
+    let demo = Demo::start();
+    let (mut count, mut problems) = (0, Vec::new());
+    for (path, page) in pages() {
+        match run(&page, &demo.exports) {
+            Ok(ran) => count += ran,
+            Err(problem) => problems.push(format!("{path}:{problem}")),
+        }
+    }
+    assert!(problems.is_empty(), "\n{}", problems.join("\n\n"));
+    assert!(count >= 20, "only {count} examples were found");
+
+    for broken in [
+        "sh\ncurl -sS \"$RELAY/v1/nothing\" | jq .\ntrue",
+        "sh\nredis-cli -u \"$REDIS_URL\" XLEN",
+        "sh\njudge-relay lanes pause nothing",
+        "sh\necho one # prints: two",
+        "sql\nselect nothing;\nselect 1;",
+    ] {
+        assert!(run(&format!("```{broken}\n```"), &demo.exports).is_err(), "not noticed: {broken}");
+    }
+}
+
+/// The first subcommand or option of a `judge-relay` command line that the program does not have. Values are not checked.
+fn unknown_word(line: &str) -> Option<&str> {
+    let mut program = judge_relay::cli::definition();
+    program.build();
+    let mut words = line.split_whitespace().take_while(|word| !word.starts_with(['#', '|', '>', '&']));
+    let name = words.find(|word| *word == "scripts/demo" || word.rsplit(['/', '(']).next() == Some("judge-relay"))?;
+    let mut command = if name == "scripts/demo" { program.find_subcommand("demo").unwrap() } else { &program };
+    while let Some(word) = words.next() {
+        if let Some(option) = word.strip_prefix("--") {
+            match command.get_arguments().find(|known| known.get_long() == option.split('=').next()) {
+                Some(known)
+                    if known.get_action().takes_values() && command.has_subcommands() && !word.contains('=') =>
+                {
+                    words.next();
+                }
+                // The script takes --release itself.
+                None if (name, word) != ("scripts/demo", "--release") => return Some(word),
+                _ => {}
+            }
+        } else if command.has_subcommands() {
+            let Some(subcommand) = command.find_subcommand(word) else { return Some(word) };
+            command = subcommand;
+        }
+    }
+    None
+}
+
+#[test]
+fn commands_that_are_not_run_have_existing_names_and_options() {
+    assert_eq!(unknown_word("judge-relay lanes --tenant a set default --weight 2 # --comment"), None);
+    assert_eq!(unknown_word("target/release/judge-relay lanes stop default"), Some("stop"));
+    assert_eq!(unknown_word("judge-relay bench --curves --everything"), Some("--everything"));
+    assert_eq!(unknown_word("scripts/demo --release --stay"), Some("--stay"));
+
+    let mut problems = Vec::new();
+    for (path, page) in pages() {
+        let not_run = examples(&page).into_iter().filter(|example| !example.is_run);
+        let scripts: Vec<String> = not_run.map(|example| example.script.replace("\\\n", " ")).collect();
+        for line in scripts.iter().flat_map(|script| script.lines()).chain(quoted(&page)) {
+            problems.extend(unknown_word(line).map(|word| format!("{path}: {word} is unknown in: {line}")));
+        }
+    }
+    assert!(problems.is_empty(), "\n{}", problems.join("\n"));
+}

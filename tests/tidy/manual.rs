@@ -1,0 +1,120 @@
+//! The manual against the code: its tables, links, paths and routes. `tests/examples.rs` checks its examples.
+
+use std::path::Path;
+
+use judge_relay::config::VARIABLES;
+
+use super::pages::{pages, prose, quoted};
+use super::{assert_none, text_of};
+
+/// Compares all tables of `page` whose first column is headed `heading` with `expected`, the first cells of each row. Order is free.
+fn assert_table(page: &str, heading: &str, expected: impl Iterator<Item = String>) {
+    let text = text_of(page);
+    let tables = text.split("\n\n").filter(|block| block.starts_with(&format!("| {heading} |")));
+    let mut rows: Vec<&str> = tables.flat_map(|table| table.lines().skip(2)).collect();
+    assert!(rows.len() > 10, "{page} has no table headed {heading:?}");
+    let mut problems = Vec::new();
+    for start in expected {
+        match rows.iter().position(|row| row.starts_with(&start)) {
+            Some(at) => drop(rows.remove(at)),
+            None => problems.push(format!("{page} lacks: {start}")),
+        }
+    }
+    problems.extend(rows.iter().map(|row| format!("{page} must not have: {row}")));
+    assert_none(&problems);
+}
+
+#[test]
+fn every_variable_is_listed_as_in_the_help() {
+    let rows = VARIABLES.iter().map(|variable| {
+        let default = match variable.default {
+            None => "required".to_owned(),
+            Some("") => "optional".to_owned(),
+            Some(default) => format!("`{default}`"),
+        };
+        format!("| `{}` | {default} | {} |", variable.name, variable.meaning)
+    });
+    assert_table("docs/configuration.md", "variable", rows);
+}
+
+#[test]
+fn every_metric_is_listed_with_its_labels() {
+    let source = text_of("src/telemetry/mod.rs");
+    let table = source.split("\nmetrics! {").nth(1).and_then(|rest| rest.split("\n}").next()).expect("the table");
+    let rows = table
+        .lines()
+        .filter(|line| !line.trim_start().starts_with("///"))
+        .filter_map(|line| line.trim().strip_suffix(',')?.split_once(": "))
+        .map(|(name, rest)| match rest.split_once(" [") {
+            Some((_, labels)) => format!("| `{name}` | {} |", labels.replace(['"', ']'], "")),
+            None => format!("| `{name}` | |"),
+        });
+    assert_table("docs/monitoring.md", "metric", rows);
+}
+
+#[test]
+fn every_alert_is_listed() {
+    let rules = text_of("deploy/prometheus-rules.yaml");
+    let names = rules.lines().filter_map(|line| line.trim().strip_prefix("- alert: "));
+    assert_table("docs/monitoring.md", "alert", names.map(|name| format!("| `{name}` |")));
+}
+
+#[test]
+fn every_command_is_listed() {
+    let program = judge_relay::cli::definition();
+    let rows = program.get_subcommands().map(|command| format!("| `{}` |", command.get_name()));
+    assert_table("docs/operations.md", "command", rows);
+}
+
+/// The anchors that GitHub gives to a page's headings.
+fn anchors(page: &str) -> impl Iterator<Item = String> {
+    prose(page).filter(|line| line.starts_with('#')).map(|heading| {
+        let words = heading.trim_start_matches(['#', ' ']).to_lowercase().replace(' ', "-");
+        words.replace(|c: char| !c.is_alphanumeric() && c != '-' && c != '_', "")
+    })
+}
+
+#[test]
+fn every_link_leads_somewhere_and_the_readme_links_to_every_page() {
+    let (root, readme) = (Path::new(env!("CARGO_MANIFEST_DIR")), text_of("README.md"));
+    let mut problems = Vec::new();
+    for (path, text) in pages() {
+        if path != "README.md" && !readme.contains(&format!("]({path})")) {
+            problems.push(format!("README.md has no link to {path}"));
+        }
+        let links = prose(&text).flat_map(|line| line.split("](").skip(1)).filter_map(|rest| rest.split(')').next());
+        for link in links.filter(|link| !link.starts_with("https://")) {
+            let (file, anchor) = link.split_once('#').unwrap_or((link, ""));
+            let target = if file.is_empty() { root.join(&path) } else { root.join(&path).with_file_name(file) };
+            let has_anchor = || anchors(&text_of(&target.to_string_lossy())).any(|known| known == anchor);
+            if !(target.exists() && (anchor.is_empty() || has_anchor())) {
+                problems.push(format!("{path}: broken link {link}"));
+            }
+        }
+    }
+    assert_none(&problems);
+}
+
+#[test]
+fn files_routes_and_variables_in_the_text_exist() {
+    let root = Path::new(env!("CARGO_MANIFEST_DIR"));
+    let endpoints = judge_relay::http::endpoints();
+    let exists = |code: &str| {
+        let first = code.split([' ', '=']).next().unwrap_or_default();
+        if ["src/", "tests/", "docs/", "deploy/", "scripts/", "fuzz/"].iter().any(|top| first.starts_with(top)) {
+            root.join(first).exists()
+        } else if first.starts_with("JUDGE_RELAY_") || first.starts_with("HENG_") {
+            VARIABLES.iter().any(|variable| variable.name == first)
+        } else if let Some((method, path)) = code.split_once(' ').filter(|(_, path)| path.starts_with("/v1/")) {
+            endpoints.iter().any(|known| known.method == method && path.split('?').next() == Some(known.path))
+        } else {
+            true
+        }
+    };
+    assert!(!exists("src/nothing.rs") && !exists("JUDGE_RELAY_NOTHING=1") && !exists("PUT /v1/status"));
+    let mut problems = Vec::new();
+    for (path, text) in pages() {
+        problems.extend(quoted(&text).filter(|code| !exists(code)).map(|code| format!("{path}: there is no {code}")));
+    }
+    assert_none(&problems);
+}
