@@ -12,7 +12,7 @@ use crate::protocol::heng::json::Problem;
 use crate::protocol::heng::request::Patch;
 use crate::store::commanded::Made;
 use crate::store::operated::Answered;
-use crate::store::rejudge::{self as single, Anew};
+use crate::store::rejudge::{self as single, Anew, Priority};
 use crate::store::rejudge_batches::{self as batches, BatchRow, Control, Difference, NewBatch};
 use crate::store::selection::{Selection, preview};
 use crate::store::{Pool, StoreResult, lanes};
@@ -80,9 +80,18 @@ struct How {
     /// A file of JSON whose members replace those of the request: data, dynamicFiles, test, limits.
     #[arg(long, value_name = "FILE")]
     patch: Option<std::path::PathBuf>,
-    /// The lane to wait in.
-    #[arg(long, default_value = single::LANE)]
-    lane: String,
+    /// How urgent it is. Submissions that still wait for their first verdict are never moved back.
+    #[arg(long, value_enum, default_value_t = Priority::Low)]
+    priority: Priority,
+    /// The lane to wait in, instead of a priority.
+    #[arg(long, conflicts_with = "priority")]
+    lane: Option<String>,
+}
+
+impl How {
+    fn lane(&self) -> &str {
+        self.lane.as_deref().unwrap_or(self.priority.lane())
+    }
 }
 
 #[derive(Args)]
@@ -150,8 +159,8 @@ fn in_words(problems: Vec<Problem>) -> String {
 /// The patch of the file, or what is wrong with it or with the lane.
 async fn checked(pool: &Pool, how: &How) -> StoreResult<Result<Option<Patch>, String>> {
     let lanes: Vec<String> = lanes::list(pool).await?.into_iter().map(|lane| lane.name).collect();
-    if !lanes.contains(&how.lane) {
-        return Ok(Err(format!("there is no lane {}; the lanes are {}", how.lane, lanes.join(", "))));
+    if !lanes.iter().any(|lane| lane == how.lane()) {
+        return Ok(Err(format!("there is no lane {}; the lanes are {}", how.lane(), lanes.join(", "))));
     }
     let Some(file) = &how.patch else { return Ok(Ok(None)) };
     Ok(match std::fs::read(file) {
@@ -174,7 +183,7 @@ async fn one(pool: &Pool, tenant: &str, id: SubmissionId, how: &How) -> StoreRes
         Err(problems) => return Ok(refused(in_words(problems))),
     };
     let by = actor();
-    let command = single::Command { tenant, lane: &how.lane, by: &by };
+    let command = single::Command { tenant, lane: how.lane(), by: &by };
     match single::rejudge(pool, Anew { submission: id, from, request }, &command).await? {
         Answered::Done(generation) => {
             let json = serde_json::json!({ "id": id, "generation": generation });
@@ -201,7 +210,7 @@ async fn make(pool: &Pool, tenant: &str, batch: &BatchArguments) -> StoreResult<
         created_by: actor(),
         selection,
         patch: patch.map(|patch| patch.text),
-        lane: batch.how.lane.clone(),
+        lane: batch.how.lane().to_owned(),
         open_max: batch.open_max,
         is_shadow: batch.shadow,
         idempotency_key: Some(batch.idempotency_key.clone().unwrap_or_else(|| Uuid::new_v4().to_string())),

@@ -4,6 +4,31 @@
 
 use std::time::Duration;
 
+/// Where a retry waits in its lane.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Place {
+    /// Where the submission stood.
+    Kept,
+    /// Behind all first attempts, also those that arrive later.
+    Behind,
+}
+
+/// When a submission is due again, and where it waits.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct Retry {
+    /// From now.
+    pub delay: Duration,
+    /// In its lane.
+    pub place: Place,
+}
+
+impl Retry {
+    /// Due after `delay`, in its place.
+    pub const fn after(delay: Duration) -> Retry {
+        Retry { delay, place: Place::Kept }
+    }
+}
+
 /// Waits that double with each failure in a row.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Backoff {

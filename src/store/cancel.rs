@@ -9,7 +9,7 @@ use uuid::Uuid;
 use super::operated::{self, Answered, Operated};
 use super::operator_actions::{self, Action, DONE};
 use super::statement::command;
-use super::{Pool, StoreError, StoreResult};
+use super::{Pool, StoreError, StoreResult, transitions};
 use crate::protocol::submission::operator::{self, Cancelled};
 use crate::protocol::{Generation, SubmissionId};
 
@@ -22,8 +22,7 @@ pub struct Withdrawn {
     pub left: Cancelled,
 }
 
-/// The state changes, intents that have not left are superseded under a higher fence, a live attempt is closed (its late verdict is
-/// stale), an open dead letter is resolved, and the judge's consumers are told.
+/// The state changes, and the judge's consumers get the event.
 const CANCEL: &str = "
     with asked as (
         select * from unnest($1::uuid[], $2::text[], $3::int[], $4::int[], $5::uuid[])
@@ -33,19 +32,6 @@ const CANCEL: &str = "
         set state = a.state, generation = a.generation, updated_at = clock_timestamp(), last_sequence = s.last_sequence + 1
         from asked a where s.id = a.id and s.generation = a.withdrawn and s.state in ('pending', 'judging', 'parked')
         returning s.id, s.last_sequence, s.tenant, s.external_id, s.state, s.verdict, s.verdict_generation, a.withdrawn, a.event_id
-    ), superseded as (
-        update outbox_events o
-        set superseded_at = clock_timestamp(), claimed_by = null, claim_until = null, claim_fence = o.claim_fence + 1,
-            quarantined_at = null
-        from cancelled c
-        where o.aggregate_id = c.id and o.destination <> 'events' and o.published_at is null and o.superseded_at is null
-    ), closed as (
-        update judge_attempts a set state = 'closed', close_reason = 'cancelled', finished_at = clock_timestamp()
-        from cancelled c
-        where a.submission_id = c.id and a.purpose = 'live' and a.finished_at is null
-    ), resolved as (
-        update dead_letters d set resolved_at = clock_timestamp(), resolved_by = $6, resolution = 'cancelled'
-        from cancelled c where d.submission_id = c.id and d.resolved_at is null
     )
     insert into outbox_events (event_id, aggregate_id, aggregate_sequence, generation, destination, event_type, cause, superseded_at,
                                payload)
@@ -141,13 +127,14 @@ async fn write(connection: &mut AsyncPgConnection, done: &[(SubmissionId, Withdr
     if done.is_empty() {
         return Ok(());
     }
+    let ids: Vec<Uuid> = done.iter().map(|one| one.0.0).collect();
+    transitions::end_open_work(connection, &ids, "cancelled", by).await?;
     let written = command(CANCEL)
-        .bind::<Array<SqlUuid>, _>(done.iter().map(|one| one.0.0).collect::<Vec<_>>())
+        .bind::<Array<SqlUuid>, _>(&ids)
         .bind::<Array<Text>, _>(done.iter().map(|one| one.1.left.state.as_str()).collect::<Vec<_>>())
         .bind::<Array<Integer>, _>(done.iter().map(|one| one.1.left.generation.0).collect::<Vec<_>>())
         .bind::<Array<Integer>, _>(done.iter().map(|one| one.1.generation.0).collect::<Vec<_>>())
         .bind::<Array<SqlUuid>, _>(done.iter().map(|_| Uuid::now_v7()).collect::<Vec<_>>())
-        .bind::<Text, _>(by)
         .execute(connection)
         .await?;
     // Decided under the locks that are still held, so a row that does not fit is a mistake of this file.

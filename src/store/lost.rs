@@ -3,13 +3,15 @@
 
 use chrono::{DateTime, Utc};
 use diesel::sql_types::{Array, BigInt, Bool, Integer, Nullable, Text, Timestamptz, Uuid as SqlUuid};
-use diesel_async::RunQueryDsl;
+use diesel_async::{AsyncConnection, AsyncPgConnection, RunQueryDsl};
 use std::time::Duration;
 use uuid::Uuid;
 
 use super::outbox::milliseconds;
 use super::statement::{command, statement};
+use super::transitions::{self, BudgetChange, Requeue};
 use super::{Pool, StoreResult};
+use crate::protocol::model::Cause;
 
 /// A published judging.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -91,34 +93,27 @@ pub async fn settle_until(pool: &Pool, destination: &str, until: DateTime<Utc>) 
     Ok(())
 }
 
-/// A new intent for each submission that still waits for one of these rows. Whoever began an attempt meanwhile has left `pending`.
-const DUE_AGAIN: &str = "
-    with lost as (
-        select o.aggregate_id, o.generation, suspect.last_sequence
-        from unnest($1::uuid[], $2::bigint[]) as suspect (event_id, last_sequence)
-        join outbox_events o using (event_id)
-    ), pending as (
-        update submissions s set last_sequence = s.last_sequence + 1, updated_at = clock_timestamp()
-        from lost
-        where s.id = lost.aggregate_id and s.generation = lost.generation and s.state = 'pending'
-          and s.last_sequence = lost.last_sequence
-          and not exists (
-              select 1 from judge_attempts a
-              where a.submission_id = s.id and a.purpose = 'live' and a.finished_at is null)
-        returning s.id, s.generation, s.lane, s.fair_tag, s.last_sequence
-    )
-    insert into outbox_events (event_id, aggregate_id, aggregate_sequence, generation, destination, event_type, cause, fair_tag)
-    select gen_random_uuid(), id, last_sequence, generation, 'judge:' || lane, 'JudgeRequested', 'loss', fair_tag
-    from pending";
+/// Locks the submissions that still wait for these rows. One that began an attempt meanwhile has left `pending`.
+const STILL_WAITING: &str = "
+    select s.id
+    from unnest($1::uuid[], $2::bigint[]) as suspect (event_id, last_sequence)
+    join outbox_events o using (event_id)
+    join submissions s on s.id = o.aggregate_id
+    where s.generation = o.generation and s.state = 'pending' and s.last_sequence = suspect.last_sequence
+      and not exists (
+          select 1 from judge_attempts a where a.submission_id = s.id and a.purpose = 'live' and a.finished_at is null)
+    order by s.id for update of s";
 
 /// Makes the work of lost entries due again; returns how many submissions it was.
 pub async fn due_again(pool: &Pool, lost: &[&Suspect]) -> StoreResult<usize> {
-    let due = command(DUE_AGAIN)
+    let locked = statement::<SqlUuid>(STILL_WAITING)
         .bind::<Array<SqlUuid>, _>(lost.iter().map(|suspect| suspect.event_id).collect::<Vec<_>>())
-        .bind::<Array<BigInt>, _>(lost.iter().map(|suspect| suspect.last_sequence).collect::<Vec<_>>())
-        .execute(&mut pool.get().await?)
-        .await?;
-    Ok(due)
+        .bind::<Array<BigInt>, _>(lost.iter().map(|suspect| suspect.last_sequence).collect::<Vec<_>>());
+    pool.get().await?.transaction(async |connection| requeue(&locked.load(connection).await?, connection).await).await
+}
+
+async fn requeue(ids: &[Uuid], connection: &mut AsyncPgConnection) -> StoreResult<usize> {
+    transitions::requeue(connection, &Requeue::at_once(ids, Cause::Loss, BudgetChange::Keep)).await
 }
 
 /// An open submission that nothing holds any more.
@@ -182,28 +177,17 @@ pub async fn astray(pool: &Pool, after: Uuid, age: Duration, limit: i32) -> Stor
     Ok((rows.into_iter().filter_map(astray).collect(), next))
 }
 
-const BACK: &str = "
-    with astray as (
-        select * from unnest($1::uuid[], $2::bigint[], $3::timestamptz[]) as astray (id, last_sequence, updated_at)
-    ), pending as (
-        update submissions s
-        set state = 'pending', last_sequence = s.last_sequence + 1, updated_at = clock_timestamp()
-        from astray
-        where s.id = astray.id and s.last_sequence = astray.last_sequence and s.updated_at = astray.updated_at
-          and s.state in ('pending', 'judging')
-        returning s.id, s.generation, s.lane, s.fair_tag, s.last_sequence
-    )
-    insert into outbox_events (event_id, aggregate_id, aggregate_sequence, generation, destination, event_type, cause, fair_tag)
-    select gen_random_uuid(), id, last_sequence, generation, 'judge:' || lane, 'JudgeRequested', 'loss', fair_tag
-    from pending";
+const UNCHANGED: &str = "
+    select s.id from submissions s
+    join unnest($1::uuid[], $2::bigint[], $3::timestamptz[]) as seen (id, last_sequence, updated_at)
+        using (id, last_sequence, updated_at)
+    where s.state in ('pending', 'judging') order by s.id for update of s";
 
 /// Makes them due again unless they have changed since; returns how many it was.
 pub async fn back(pool: &Pool, astray: &[Astray]) -> StoreResult<usize> {
-    let due = command(BACK)
+    let locked = statement::<SqlUuid>(UNCHANGED)
         .bind::<Array<SqlUuid>, _>(astray.iter().map(|one| one.submission).collect::<Vec<_>>())
         .bind::<Array<BigInt>, _>(astray.iter().map(|one| one.last_sequence).collect::<Vec<_>>())
-        .bind::<Array<Timestamptz>, _>(astray.iter().map(|one| one.updated_at).collect::<Vec<_>>())
-        .execute(&mut pool.get().await?)
-        .await?;
-    Ok(due)
+        .bind::<Array<Timestamptz>, _>(astray.iter().map(|one| one.updated_at).collect::<Vec<_>>());
+    pool.get().await?.transaction(async |connection| requeue(&locked.load(connection).await?, connection).await).await
 }

@@ -18,6 +18,8 @@ pub mod lanes;
 
 pub mod submissions;
 
+pub mod transitions;
+
 pub mod outbox;
 
 pub mod clock;

@@ -14,6 +14,9 @@ use crate::protocol::{Fence, Generation};
 
 pub use crate::protocol::outgoing::EVENTS;
 
+/// An intent whose fair tag is this far above its lane's clock waits behind all others. Its claim does not move the clock.
+pub(super) const BEHIND: i64 = 1 << 40;
+
 /// What a row is given by the statement that writes it: its process may publish it at once, and nobody else for so long.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Lease {
@@ -123,7 +126,9 @@ const CLAIM_LANES: &str = "
                   (extract(epoch from o.occurred_at) * 1000)::bigint as occurred_ms, o.replay
     ), clock as (
         update lane_clocks c set virtual_tag = newest.tag
-        from (select substr(destination, 7) as lane, max(fair_tag) as tag from claimed group by 1) newest
+        from (select known.lane, max(fair_tag) as tag
+              from claimed join lane_clocks known on known.lane = substr(destination, 7)
+              where fair_tag < known.virtual_tag + $6 group by 1) newest
         where c.lane = newest.lane and c.virtual_tag < newest.tag
     )
     select event_id, claim_fence, aggregate_id, aggregate_sequence, generation, destination, event_type, schema_version,
@@ -155,6 +160,7 @@ pub async fn claim_lanes_from(
         .bind::<Array<Text>, _>(destinations)
         .bind::<Array<Integer>, _>(limits)
         .bind::<Array<BigInt>, _>(from_tags)
+        .bind::<BigInt, _>(BEHIND / 2)
         .load(&mut pool.get().await?)
         .await?;
     Ok(rows.into_iter().map(Leased::from).collect())

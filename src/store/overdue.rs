@@ -5,9 +5,9 @@ use diesel_async::{AsyncConnection, AsyncPgConnection, RunQueryDsl};
 use std::time::Duration;
 use uuid::Uuid;
 
-use super::dead_letters::{self, Park};
 use super::outbox::milliseconds;
 use super::statement::{command, statement};
+use super::transitions::{self, Park};
 use super::{Pool, StoreResult};
 use crate::protocol::retry::Backoff;
 use crate::protocol::submission::Budget;
@@ -220,7 +220,7 @@ pub async fn end(pool: &Pool, rules: &Rules, which: Which<'_>, random: f64) -> S
             let (spent, left): (Vec<_>, Vec<_>) = rows.into_iter().partition(is_spent);
             let parks: Vec<Park> = spent.iter().map(park).collect();
             if !parks.is_empty() {
-                dead_letters::park(connection, &parks).await?;
+                transitions::park(connection, &parks).await?;
             }
             let due_again = due_again(connection, &left, rules, random, true).await?;
             Ok(Ended { due_again, parked: parks.len() })

@@ -8,9 +8,11 @@ use uuid::Uuid;
 
 use super::operated::{self, Answered};
 use super::operator_actions::{self, Action, DONE};
-use super::statement::{command, statement};
+use super::statement::statement;
+use super::transitions::{self, BudgetChange, Requeue};
 use super::{Pool, StoreResult};
 use crate::protocol::SubmissionId;
+use crate::protocol::model::Cause;
 use crate::protocol::submission::operator;
 
 /// Most submissions that are redriven in one transaction.
@@ -37,32 +39,6 @@ pub struct Command<'a> {
     /// What was named: a submission, a cause class, a number of letters.
     pub target: &'a str,
 }
-
-/// Older intents that have not left are superseded under a higher fence, so that a publisher that still holds one cannot mark it; the
-/// new one's fence is above all of them.
-const REDRIVE: &str = "
-    with pending as (
-        update submissions s
-        set state = 'pending', attempts_used = 0, rescues_used = 0, updated_at = clock_timestamp(),
-            last_sequence = s.last_sequence + 1
-        from unnest($1::uuid[], $2::uuid[]) as redrive (id, event_id)
-        where s.id = redrive.id and s.state = 'parked'
-        returning s.id, s.generation, s.lane, s.fair_tag, s.last_sequence, redrive.event_id
-    ), superseded as (
-        update outbox_events o
-        set superseded_at = clock_timestamp(), claimed_by = null, claim_until = null, claim_fence = o.claim_fence + 1,
-            quarantined_at = null
-        from pending p
-        where o.aggregate_id = p.id and o.destination <> 'events' and o.published_at is null and o.superseded_at is null
-    ), resolved as (
-        update dead_letters d set resolved_at = clock_timestamp(), resolved_by = $3, resolution = 'redriven'
-        from pending p where d.submission_id = p.id and d.resolved_at is null
-    )
-    insert into outbox_events (event_id, aggregate_id, aggregate_sequence, generation, destination, event_type, cause,
-                               fair_tag, claim_fence)
-    select p.event_id, p.id, p.last_sequence, p.generation, 'judge:' || p.lane, 'JudgeRequested', 'redrive', p.fair_tag,
-           coalesce((select max(o.claim_fence) from outbox_events o where o.aggregate_id = p.id), 0) + 1
-    from pending p";
 
 /// In their place: events must keep their sequence.
 const RELEASE: &str = "
@@ -96,7 +72,8 @@ async fn redrive_locked(
     }
     let parked: Vec<Uuid> =
         answered.iter().filter(|(_, one)| **one == Answered::Done(Redriven::Again)).map(|(id, _)| id.0).collect();
-    send_again(connection, &parked, command.by).await?;
+    transitions::end_open_work(connection, &parked, "redriven", command.by).await?;
+    transitions::requeue(connection, &Requeue::at_once(&parked, Cause::Redrive, BudgetChange::Reset)).await?;
     let answers = ids.iter().map(|id| answered.get(id).cloned().unwrap_or(Answered::Missing)).collect::<Vec<_>>();
     record(connection, &answered, command).await?;
     Ok(answers)
@@ -109,19 +86,6 @@ async fn release(
     let ids: Vec<Uuid> = ids.map(|id| id.0).collect();
     let released: Vec<Uuid> = statement::<SqlUuid>(RELEASE).bind::<Array<SqlUuid>, _>(ids).load(connection).await?;
     Ok(released.into_iter().collect())
-}
-
-async fn send_again(connection: &mut AsyncPgConnection, ids: &[Uuid], by: &str) -> StoreResult<()> {
-    if ids.is_empty() {
-        return Ok(());
-    }
-    command(REDRIVE)
-        .bind::<Array<SqlUuid>, _>(ids)
-        .bind::<Array<SqlUuid>, _>(ids.iter().map(|_| Uuid::now_v7()).collect::<Vec<_>>())
-        .bind::<Text, _>(by)
-        .execute(connection)
-        .await?;
-    Ok(())
 }
 
 async fn record(

@@ -9,13 +9,40 @@ use uuid::Uuid;
 use super::operated::{self, Answered};
 use super::operator_actions::{self, Action, DONE};
 use super::statement::statement;
+use super::transitions::{self, BudgetChange, Requeue};
 use super::{Pool, StoreResult};
 use crate::protocol::heng::request::JudgeRequest;
+use crate::protocol::model::Cause;
 use crate::protocol::submission::operator;
 use crate::protocol::{Generation, SubmissionId};
 
 /// The lane of rejudges unless another one is named.
 pub const LANE: &str = "rejudge";
+
+/// How urgent a rejudge is. Each priority stands for one of the three standard lanes.
+#[derive(
+    Clone, Copy, Debug, PartialEq, Eq, serde::Serialize, serde::Deserialize, utoipa::ToSchema, clap::ValueEnum,
+)]
+#[serde(rename_all = "snake_case")]
+pub enum Priority {
+    /// Lane `rejudge`: after new submissions.
+    Low,
+    /// Lane `default`: with ordinary submissions.
+    Normal,
+    /// Lane `contest`: with contest submissions.
+    High,
+}
+
+impl Priority {
+    /// The lane that it stands for.
+    pub const fn lane(self) -> &'static str {
+        match self {
+            Priority::Low => LANE,
+            Priority::Normal => "default",
+            Priority::High => "contest",
+        }
+    }
+}
 
 /// A submission that is to be judged anew.
 #[derive(Clone, Debug)]
@@ -39,26 +66,26 @@ pub struct Command<'a> {
     pub by: &'a str,
 }
 
-/// Mints the generation with its text (a submission without one of the generation before is left out), moves the submission to the lane,
-/// supersedes intents that have not left under a higher fence, closes a live attempt, resolves an open dead letter, and writes the
-/// new intent.
+/// Mints the generation with its text; a submission without a text of the generation before is left out.
 ///
-/// The fair tag is the lane's, as for a new submission: users take turns in rejudges, too.
+/// The submission moves to the lane and gets a fair tag there, like a new one. One that still waits for its first verdict keeps lane
+/// and tag, unless the named lane goes before its own.
 const MINT: &str = "
     with item as (
         select *
-        from unnest($1::uuid[], $2::int[], $3::int[], $4::text[], $5::int[], $6::int[], $7::int[], $8::uuid[])
-            with ordinality as item (id, from_generation, generation, body, case_count, cpu_time_ms, compile_time_ms,
-                                     event_id, place)
+        from unnest($1::uuid[], $2::int[], $3::int[], $4::text[], $5::int[], $6::int[], $7::int[])
+            with ordinality as item (id, from_generation, generation, body, case_count, cpu_time_ms, compile_time_ms, place)
     ), tagged as (
         select item.*,
+               s.verdict is null and s.state in ('pending', 'judging')
+                   and (select position from lanes where name = s.lane) <= (select position from lanes where name = $8) as keeps_place,
                greatest(clock.virtual_tag, coalesce(last.fair_tag, 0))
                    + row_number() over (partition by s.user_id order by item.place) as fair_tag
         from item join submissions s on s.id = item.id and s.generation = item.from_generation
-        join lane_clocks clock on clock.lane = $9
+        join lane_clocks clock on clock.lane = $8
         left join lateral (
             select newest.fair_tag from submissions newest
-            where newest.tenant = s.tenant and newest.user_id = s.user_id and newest.lane = $9
+            where newest.tenant = s.tenant and newest.user_id = s.user_id and newest.lane = $8
             order by newest.id desc limit 1
         ) last on true
     ), request as (
@@ -69,32 +96,14 @@ const MINT: &str = "
                case when t.body is null then old.compile_time_ms else t.compile_time_ms end
         from tagged t join judge_requests old on old.submission_id = t.id and old.generation = t.from_generation
         returning submission_id
-    ), pending as (
-        update submissions s
-        set state = 'pending', generation = t.generation, last_generation = t.generation, lane = $9, fair_tag = t.fair_tag,
-            attempts_used = 0, rescues_used = 0, updated_at = clock_timestamp(), last_sequence = s.last_sequence + 1
-        from tagged t join request r on r.submission_id = t.id
-        where s.id = t.id and s.generation = t.from_generation
-        returning s.id, s.generation, s.fair_tag, s.last_sequence, t.event_id
-    ), superseded as (
-        update outbox_events o
-        set superseded_at = clock_timestamp(), claimed_by = null, claim_until = null, claim_fence = o.claim_fence + 1,
-            quarantined_at = null
-        from pending p
-        where o.aggregate_id = p.id and o.destination <> 'events' and o.published_at is null and o.superseded_at is null
-    ), closed as (
-        update judge_attempts a set state = 'closed', close_reason = 'rejudged', finished_at = clock_timestamp()
-        from pending p
-        where a.submission_id = p.id and a.purpose = 'live' and a.finished_at is null
-    ), resolved as (
-        update dead_letters d set resolved_at = clock_timestamp(), resolved_by = $10, resolution = 'rejudged'
-        from pending p where d.submission_id = p.id and d.resolved_at is null
-    ), intents as (
-        insert into outbox_events (event_id, aggregate_id, aggregate_sequence, generation, destination, event_type, cause,
-                                   fair_tag)
-        select event_id, id, last_sequence, generation, 'judge:' || $9, 'JudgeRequested', 'rejudge', fair_tag from pending
     )
-    select id, generation from pending";
+    update submissions s
+    set state = 'pending', generation = t.generation, last_generation = t.generation,
+        lane = case when t.keeps_place then s.lane else $8 end,
+        fair_tag = case when t.keeps_place then s.fair_tag else t.fair_tag end
+    from tagged t join request r on r.submission_id = t.id
+    where s.id = t.id and s.generation = t.from_generation
+    returning s.id, s.generation";
 
 /// Begins the new generations inside the caller's transaction and says which were begun. Not in the answer: submissions that are not
 /// the tenant's, have moved on, or have no request text.
@@ -130,11 +139,12 @@ pub(super) async fn mint(
         .bind::<Array<Nullable<Integer>>, _>(fact(|request| request.facts.cases))
         .bind::<Array<Nullable<Integer>>, _>(fact(|request| request.facts.cpu_time_ms))
         .bind::<Array<Nullable<Integer>>, _>(fact(|request| request.facts.compile_time_ms))
-        .bind::<Array<SqlUuid>, _>(planned.iter().map(|_| Uuid::now_v7()).collect::<Vec<_>>())
         .bind::<Text, _>(command.lane)
-        .bind::<Text, _>(command.by)
         .load(connection)
         .await?;
+    let ids: Vec<Uuid> = minted.iter().map(|(id, _)| *id).collect();
+    transitions::end_open_work(connection, &ids, "rejudged", command.by).await?;
+    transitions::requeue(connection, &Requeue::at_once(&ids, Cause::Rejudge, BudgetChange::Reset)).await?;
     Ok(minted.into_iter().map(|(id, generation)| (SubmissionId(id), Generation(generation))).collect())
 }
 

@@ -2,13 +2,15 @@
 //! Nothing here asks Redis.
 
 use diesel::sql_types::{Array, Integer, Text, Uuid as SqlUuid};
-use diesel_async::RunQueryDsl;
+use diesel_async::{AsyncConnection, RunQueryDsl};
 use uuid::Uuid;
 
 use super::instances::DEAD_AFTER_SECONDS;
-use super::statement::{command, statement};
+use super::statement::statement;
+use super::transitions::{self, BudgetChange, Requeue};
 use super::{Pool, StoreResult};
 use crate::protocol::JudgeId;
+use crate::protocol::model::Cause;
 
 /// An attempt whose sender has died before it wrote the outcome down.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -56,37 +58,27 @@ pub async fn unrecorded(pool: &Pool, rescues_max: u32, limit: i32) -> StoreResul
     Ok(rows.into_iter().map(unrecorded).collect())
 }
 
-/// As a rescue by the next holder of the entry would have it: closed as `sender_died`, and the next attempt is paid from the budget of
-/// rescues. Submissions first, as everybody locks them; one that somebody else has locked is left to the next pass.
-const DUE_AGAIN: &str = "
-    with locked as materialized (
-        select s.id, a.judge_id
-        from judge_attempts a join submissions s on s.id = a.submission_id
-        where a.judge_id = any($1) and a.state = 'sending' and s.state = 'judging' and s.generation = a.generation
-          and s.rescues_used < $2
-        for update of s, a skip locked
-    ), closed as (
-        update judge_attempts a set state = 'closed', close_reason = 'sender_died', finished_at = clock_timestamp()
-        from locked where a.judge_id = locked.judge_id and a.state = 'sending'
-        returning a.submission_id
-    ), pending as (
-        update submissions s
-        set state = 'pending', updated_at = clock_timestamp(), last_sequence = s.last_sequence + 1,
-            attempts_used = greatest(s.attempts_used - 1, 0), rescues_used = s.rescues_used + 1
-        from closed where s.id = closed.submission_id
-        returning s.id, s.generation, s.lane, s.fair_tag, s.last_sequence
-    )
-    insert into outbox_events (event_id, aggregate_id, aggregate_sequence, generation, destination, event_type, cause, fair_tag)
-    select gen_random_uuid(), id, last_sequence, generation, 'judge:' || lane, 'JudgeRequested', 'loss', fair_tag
-    from pending";
+/// A row that another transaction has locked is left to the next pass.
+const LOCK: &str = "
+    select s.id, a.judge_id
+    from judge_attempts a join submissions s on s.id = a.submission_id
+    where a.judge_id = any($1) and a.state = 'sending' and s.state = 'judging' and s.generation = a.generation
+      and s.rescues_used < $2
+    for update of s, a skip locked";
 
 /// Makes the submissions of stranded attempts due again, unless they have moved on; returns how many it was. A verdict of the closed
 /// attempt still counts if the POST had arrived after all.
 pub async fn due_again(pool: &Pool, stranded: &[JudgeId], rescues_max: u32) -> StoreResult<usize> {
-    let due = command(DUE_AGAIN)
+    let locked = statement::<(SqlUuid, SqlUuid)>(LOCK)
         .bind::<Array<SqlUuid>, _>(stranded.iter().map(|judge_id| judge_id.0).collect::<Vec<_>>())
-        .bind::<Integer, _>(i32::try_from(rescues_max).unwrap_or(i32::MAX))
-        .execute(&mut pool.get().await?)
-        .await?;
-    Ok(due)
+        .bind::<Integer, _>(i32::try_from(rescues_max).unwrap_or(i32::MAX));
+    let mut connection = pool.get().await?;
+    connection
+        .transaction(async |connection| {
+            let (ids, judge_ids): (Vec<Uuid>, Vec<Uuid>) =
+                locked.load::<(Uuid, Uuid)>(connection).await?.into_iter().unzip();
+            transitions::close_attempts(connection, &judge_ids, "sender_died").await?;
+            transitions::requeue(connection, &Requeue::at_once(&ids, Cause::Loss, BudgetChange::Rescue)).await
+        })
+        .await
 }

@@ -10,6 +10,7 @@ use super::selection_body::{SelectionBody, selection_of};
 use super::submissions::{lane_of, patch_of};
 use super::typed;
 use crate::protocol::heng::request::Patch;
+use crate::store::rejudge::Priority;
 use crate::store::selection::Selection;
 
 /// Open generations of a batch unless another number is given.
@@ -25,7 +26,9 @@ pub struct BatchBody {
     /// Members of every request to be replaced, as for a single rejudge. A request that it does not fit fails alone.
     #[schema(value_type = Option<Object>)]
     pub patch: Option<Box<RawValue>>,
-    /// The lane to wait in; `rejudge` if it is not given.
+    /// How urgent it is; `low` if neither this nor `lane` is given. Submissions that still wait for their first verdict are never moved back.
+    pub priority: Option<Priority>,
+    /// The lane to wait in, instead of a priority.
     pub lane: Option<String>,
     /// Why, for people.
     pub reason: Option<String>,
@@ -52,7 +55,7 @@ pub(super) struct Asked {
 
 /// Reads the body; lists everything that is wrong with it.
 pub(super) fn checked(raw: &RawValue, lanes: &[String]) -> Result<Asked, Vec<InvalidMember>> {
-    let known = ["selection", "patch", "lane", "reason", "open_max", "shadow", "dry_run"];
+    let known = ["selection", "patch", "priority", "lane", "reason", "open_max", "shadow", "dry_run"];
     let mut members = Members::of(raw, "$", &known).map_err(|problem| vec![problem])?;
     let selection = selection_of(&mut members, lanes);
     let patch = patch_of(&mut members);
@@ -105,6 +108,17 @@ mod tests {
     fn a_batch_over_everything_must_be_asked_for_in_some_words() {
         assert_eq!(refused(r#"{"selection":{}}"#), ["$.selection"]);
         assert_eq!(refused("{}"), ["$.selection"]);
+    }
+
+    #[test]
+    fn a_priority_stands_for_a_lane() {
+        let lanes = ["contest", "default", "rejudge"].map(str::to_owned);
+        for (priority, lane) in ["high", "normal", "low"].iter().zip(&lanes) {
+            let text = format!(r#"{{"selection":{{"problem_id":"p"}},"priority":"{priority}"}}"#);
+            assert_eq!(checked(&RawValue::from_string(text).unwrap(), &lanes).unwrap().lane, *lane);
+        }
+        assert_eq!(refused(r#"{"selection":{"problem_id":"p"},"priority":"urgent"}"#), ["$.priority"]);
+        assert_eq!(refused(r#"{"selection":{"problem_id":"p"},"priority":"high","lane":"rejudge"}"#), ["$.priority"]);
     }
 
     #[test]

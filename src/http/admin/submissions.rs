@@ -12,11 +12,11 @@ use super::super::error::{ApiError, InvalidMember, ProblemDetails};
 use super::super::members::Members;
 use super::super::submission_body::unknown_lane;
 use super::super::{Api, reads};
-use super::{done, id_in, optional_json};
+use super::{done, id_in, optional_json, typed};
 use crate::protocol::heng::request::Patch;
 use crate::protocol::{Generation, SubmissionId};
 use crate::store::redrive::{self, Redriven};
-use crate::store::rejudge::{self, Anew};
+use crate::store::rejudge::{self, Anew, Priority};
 use crate::store::{cancel as store_cancel, operated::Answered};
 
 /// What a redrive did.
@@ -59,7 +59,9 @@ pub struct CancelAnswer {
 /// What may be said of a rejudge, for the documentation. All of it may be left out.
 #[derive(Debug, Serialize, Deserialize, ToSchema)]
 pub struct RejudgeBody {
-    /// The lane to wait in; `rejudge` if it is not given.
+    /// How urgent it is; `low` if neither this nor `lane` is given. Submissions that still wait for their first verdict are never moved back.
+    pub priority: Option<Priority>,
+    /// The lane to wait in, instead of a priority.
     pub lane: Option<String>,
     /// Members of the request to be replaced: `data`, `dynamicFiles`, `test` as wholes, and `limits` with the limits of `user`,
     /// `spj` or `interactor`. The patched request is checked as at intake.
@@ -149,7 +151,7 @@ pub async fn rejudge(
 }
 
 fn checked(raw: &RawValue, lanes: &[String]) -> Result<(String, Option<Patch>), Vec<InvalidMember>> {
-    let mut members = Members::of(raw, "$", &["lane", "patch"]).map_err(|problem| vec![problem])?;
+    let mut members = Members::of(raw, "$", &["priority", "lane", "patch"]).map_err(|problem| vec![problem])?;
     let (lane, patch) = (lane_of(&mut members, lanes), patch_of(&mut members));
     let problems = members.into_problems();
     if problems.is_empty() { Ok((lane, patch)) } else { Err(problems) }
@@ -157,7 +159,11 @@ fn checked(raw: &RawValue, lanes: &[String]) -> Result<(String, Option<Patch>), 
 
 /// The lane that a rejudge waits in.
 pub(super) fn lane_of(members: &mut Members<'_>, lanes: &[String]) -> String {
-    let lane = members.text("lane").unwrap_or_else(|| rejudge::LANE.to_owned());
+    let priority: Option<Priority> = typed(members, "priority", "must be low, normal or high");
+    let lane = members.text("lane").unwrap_or_else(|| priority.map_or(rejudge::LANE, Priority::lane).to_owned());
+    if let Some(other) = priority.map(Priority::lane).filter(|other| *other != lane) {
+        members.report("priority", format!("stands for lane {other}: give either priority or lane"));
+    }
     if !lanes.contains(&lane) {
         members.report("lane", unknown_lane(lanes));
     }

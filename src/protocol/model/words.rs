@@ -47,6 +47,11 @@ impl Cause {
         (Cause::Cancelled, "cancelled"),
     ];
 
+    /// The word in the database.
+    pub fn as_str(self) -> &'static str {
+        Cause::ALL.into_iter().find(|(cause, _)| *cause == self).map_or("", |(_, word)| word)
+    }
+
     /// Is the row an event for the judge's consumers? Otherwise it asks for a judging.
     pub const fn is_event(self) -> bool {
         matches!(self, Cause::Verdict | Cause::Parked | Cause::Cancelled)

@@ -11,10 +11,10 @@ use crate::protocol::deadline::{DeadlinePolicy, Deadlines};
 use crate::protocol::heng::request::JudgeRequest;
 use crate::protocol::submission::{AttemptState, Begin, Budget, LiveAttempt, NoNeed, Standing, State, begin as decide};
 use crate::protocol::{Generation, JudgeId, SubmissionId};
-use crate::store::dead_letters::{self, Park};
 use crate::store::outbox::milliseconds;
 use crate::store::statement::{command, statement};
 use crate::store::transaction::Transaction;
+use crate::store::transitions::{self, Park};
 use crate::store::{Pool, StoreError, StoreResult};
 
 /// A stream entry that asks for a judging.
@@ -201,16 +201,11 @@ pub async fn begin(pool: &Pool, requests: &[Request], rules: &Rules) -> StoreRes
 }
 
 async fn write_step_by_step(connection: &mut AsyncPgConnection, plan: &Plan, instance: Uuid) -> StoreResult<()> {
-    if !plan.rescued.is_empty() {
-        close_rescued(connection, &plan.rescued).await?;
-    }
+    transitions::close_attempts(connection, &plan.rescued, "sender_died").await?;
     if !plan.planned.is_empty() {
         insert(connection, INSERT, &plan.planned, instance).await?;
     }
-    if !plan.parked.is_empty() {
-        dead_letters::park(connection, &plan.parked).await?;
-    }
-    Ok(())
+    transitions::park(connection, &plan.parked).await
 }
 
 fn decide_all(requests: &[Request], mut found: HashMap<Uuid, Locked>, rules: &Rules) -> Plan {
@@ -317,14 +312,6 @@ fn park(request: &Request, cause_class: &'static str, message: &str) -> Park {
         message: message.to_owned(),
         event_id: Some(request.event_id),
     }
-}
-
-async fn close_rescued(connection: &mut AsyncPgConnection, judge_ids: &[Uuid]) -> StoreResult<()> {
-    let sql =
-        "update judge_attempts set state = 'closed', close_reason = 'sender_died', finished_at = clock_timestamp()
-               where judge_id = any($1) and state = 'sending'";
-    command(sql).bind::<Array<SqlUuid>, _>(judge_ids).execute(connection).await?;
-    Ok(())
 }
 
 macro_rules! insert_sql {

@@ -9,10 +9,10 @@ use uuid::Uuid;
 use super::begin::LOCK;
 use crate::protocol::submission::AttemptState;
 use crate::protocol::{Generation, JudgeId, SubmissionId};
-use crate::store::dead_letters::{self, Park};
 use crate::store::door;
 use crate::store::outbox::milliseconds;
 use crate::store::statement::command;
+use crate::store::transitions::{self, Park};
 use crate::store::{Pool, StoreResult};
 
 /// How a POST ended.
@@ -147,7 +147,7 @@ async fn record_refused(connection: &mut AsyncPgConnection, sent: &[Sent]) -> St
         .execute(connection)
         .await?;
     let parks: Vec<Park> = rows.into_iter().map(|row| row.1).collect();
-    dead_letters::park(connection, &parks).await
+    transitions::park(connection, &parks).await
 }
 
 /// A progress update of an attempt.

@@ -4,18 +4,19 @@ use std::collections::HashMap;
 
 use diesel::sql_types::{Array, Binary, Bool, Integer, Nullable, Text, Uuid as SqlUuid};
 use diesel_async::{AsyncPgConnection, RunQueryDsl};
-use std::time::Duration;
 use uuid::Uuid;
 
 use super::verdicts::{PLAIN_VERDICTS, VERDICTS, number_events, write_verdicts};
 use super::{Decided, Row, Rules, counters};
 use crate::protocol::Verdict;
+use crate::protocol::model::Cause;
+use crate::protocol::retry::Retry;
 use crate::protocol::submission::{Applied, State};
 use crate::store::StoreResult;
-use crate::store::dead_letters::{self, Park};
 use crate::store::outbox::{Lease, Leased, milliseconds};
 use crate::store::statement::command;
 use crate::store::streak::HOLD;
+use crate::store::transitions::{self, BudgetChange, Park, Requeue};
 
 /// Writes everything.
 pub(super) async fn write(
@@ -29,7 +30,7 @@ pub(super) async fn write(
     lock_attempts(connection, decided).await?;
     write_verdicts_with(VERDICTS, connection, decided, rows, before, None).await?;
     write_retries(connection, decided, rows, rules, random).await?;
-    write_parks(connection, decided, rows).await
+    write_parks(connection, decided).await
 }
 
 /// The attempts of these finishes and those that they overtake, in the one order in which everybody locks attempts: outcomes of POSTs are written
@@ -181,33 +182,6 @@ async fn write_results(connection: &AsyncPgConnection, decided: &[Decided<'_>]) 
     Ok(())
 }
 
-/// After a system error: pending again, with a new intent that becomes due after the back-off, or waits for the judge to be well.
-const RETRIES: &str = "
-    with retry as (
-        select * from unnest($1::uuid[], $2::uuid[], $3::int[], $4::text[], $5::int[])
-            as retry (id, event_id, delay_ms, cause, given_back)
-    ), pending as (
-        update submissions s
-        set state = 'pending', updated_at = clock_timestamp(), last_sequence = s.last_sequence + 1,
-            attempts_used = greatest(s.attempts_used - retry.given_back, 0)
-        from retry where s.id = any($1) and s.id = retry.id
-        returning s.id, s.generation, s.lane, s.fair_tag, s.last_sequence, retry.event_id, retry.delay_ms, retry.cause
-    )
-    insert into outbox_events (event_id, aggregate_id, aggregate_sequence, generation, destination, event_type, cause,
-                               fair_tag, available_at)
-    select event_id, id, last_sequence, generation, 'judge:' || lane, 'JudgeRequested', cause, fair_tag,
-           clock_timestamp() + delay_ms * interval '1 ms'
-    from pending";
-
-/// A submission that is tried again after a system error.
-struct Again {
-    submission: Uuid,
-    delay: Duration,
-    cause: &'static str,
-    /// Places of its budget that were not used after all.
-    given_back: i32,
-}
-
 async fn write_retries(
     connection: &mut AsyncPgConnection,
     decided: &[Decided<'_>],
@@ -215,51 +189,31 @@ async fn write_retries(
     rules: &Rules,
     random: f64,
 ) -> StoreResult<()> {
-    let mut all: Vec<Again> = Vec::new();
+    let mut all: Vec<Requeue> = Vec::new();
     for one in decided {
         let submission = one.incoming.submission.0;
-        let is_held = match one.applied {
-            Applied::Retry(_) => false,
-            Applied::Held(_) => true,
+        // A later finish of the same batch may have judged it: then nothing is to be tried again.
+        let Some(row) = rows.get(&submission).filter(|row| row.standing.state == State::Pending) else { continue };
+        let (cause, retry) = match one.applied {
+            Applied::Retry(_) => {
+                (Cause::SystemError, Retry::after(rules.retry.delay(row.standing.attempts_used, random)))
+            }
+            Applied::Held(_) => (Cause::Streak, Retry::after(HOLD)),
             _ => continue,
         };
-        let Some(row) = rows.get_mut(&submission) else { continue };
-        let given_back = i32::from(is_held && one.attempt_is_known);
-        if let Some(again) = all.iter_mut().find(|again| again.submission == submission) {
-            again.given_back += given_back;
-            continue;
+        // An attempt whose row was lost took nothing from the budget.
+        let is_refunded = cause == Cause::Streak && one.attempt_is_known;
+        let budget = if is_refunded { BudgetChange::Refund } else { BudgetChange::Keep };
+        match all.iter_mut().find(|earlier| earlier.submission == submission) {
+            Some(earlier) if is_refunded => earlier.budget = budget,
+            Some(_) => {}
+            None => all.push(Requeue { submission, cause, budget, retry }),
         }
-        // A later finish of the same batch may have judged it: then nothing is to be tried again.
-        if row.standing.state != State::Pending {
-            continue;
-        }
-        row.last_sequence += 1;
-        let (delay, cause) = if is_held {
-            (HOLD, "streak")
-        } else {
-            (rules.retry.delay(row.standing.attempts_used, random), "system_error")
-        };
-        all.push(Again { submission, delay, cause, given_back });
     }
-    if all.is_empty() {
-        return Ok(());
-    }
-    command(RETRIES)
-        .bind::<Array<SqlUuid>, _>(all.iter().map(|again| again.submission).collect::<Vec<_>>())
-        .bind::<Array<SqlUuid>, _>(all.iter().map(|_| Uuid::now_v7()).collect::<Vec<_>>())
-        .bind::<Array<Integer>, _>(all.iter().map(|again| milliseconds(again.delay)).collect::<Vec<_>>())
-        .bind::<Array<Text>, _>(all.iter().map(|again| again.cause).collect::<Vec<_>>())
-        .bind::<Array<Integer>, _>(all.iter().map(|again| again.given_back).collect::<Vec<_>>())
-        .execute(connection)
-        .await?;
-    Ok(())
+    transitions::requeue(connection, &all).await.map(drop)
 }
 
-async fn write_parks(
-    connection: &mut AsyncPgConnection,
-    decided: &[Decided<'_>],
-    rows: &mut HashMap<Uuid, Row>,
-) -> StoreResult<()> {
+async fn write_parks(connection: &mut AsyncPgConnection, decided: &[Decided<'_>]) -> StoreResult<()> {
     let park = |one: &Decided<'_>| match &one.applied {
         Applied::Park(reason) => Some(Park {
             submission: one.incoming.submission,
@@ -272,10 +226,5 @@ async fn write_parks(
         _ => None,
     };
     let parks: Vec<Park> = decided.iter().filter_map(park).collect();
-    for park in &parks {
-        if let Some(row) = rows.get_mut(&park.submission.0) {
-            row.last_sequence += 1;
-        }
-    }
-    if parks.is_empty() { Ok(()) } else { dead_letters::park(connection, &parks).await }
+    transitions::park(connection, &parks).await
 }

@@ -109,7 +109,7 @@ async fn a_publisher_that_still_holds_an_old_intent_cannot_mark_it_after_a_redri
     let lease = std::time::Duration::from_secs(10);
     let held = outbox::claim_lanes(&database.pool, Uuid::new_v4(), lease, &rooms).await.unwrap().remove(0);
     // Parked while its second intent is on its way to Redis.
-    let park = judge_relay::store::dead_letters::Park {
+    let park = judge_relay::store::transitions::Park {
         submission,
         generation: judge_relay::protocol::Generation(1),
         boundary: "test",
@@ -117,13 +117,13 @@ async fn a_publisher_that_still_holds_an_old_intent_cannot_mark_it_after_a_redri
         message: "test".to_owned(),
         event_id: None,
     };
-    judge_relay::store::dead_letters::park(&mut database.pool.get().await.unwrap(), &[park]).await.unwrap();
+    judge_relay::store::transitions::park(&mut database.pool.get().await.unwrap(), &[park]).await.unwrap();
     assert_eq!(database.redrive(submission).await, Answered::Done(Redriven::Again));
     let published = Published { event_id: held.event_id, fence: held.fence, stream_id: "1-1".to_owned() };
     assert_eq!(outbox::mark_published(&database.pool, &[published]).await.unwrap(), 0);
     let fences = "select cause, superseded_at is not null, claim_fence from outbox_events
                   where destination <> 'events' order by aggregate_sequence";
-    assert_eq!(database.rows(fences).await, ["submit f 0", "system_error t 2", "redrive f 2"]);
+    assert_eq!(database.rows(fences).await, ["submit f 0", "system_error t 2", "redrive f 3"]);
     let attempt = database.accepted(submission).await;
     database.apply(&[finish(&attempt, "Accepted")]).await;
     database.publish_the_rest().await;

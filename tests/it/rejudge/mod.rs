@@ -203,3 +203,22 @@ fn a_rejudged_submission_goes_the_whole_way_through_the_relay() {
         assert_eq!(relay.database.rows(told).await, ["1 SubmissionJudged", "2 SubmissionJudged"]);
     });
 }
+
+#[tokio::test]
+async fn a_submission_that_waits_for_its_first_verdict_keeps_its_place() {
+    let database = TestDatabase::fresh().await;
+    let mut waiting = Vec::new();
+    for second in 0..6 {
+        // Different users have the same fair tag: the time in their ids decides.
+        let mut item = new_submission(&second.to_string());
+        item.id.0 = uuid::Uuid::new_v7(uuid::Timestamp::from_unix(uuid::NoContext, 1_700_000_000 + second, 0));
+        (item.user_id, item.lane) = (second.to_string(), "contest".to_owned());
+        waiting.extend(database.submit_all(&[item]).await);
+    }
+    for id in waiting[..3].iter().rev() {
+        database.rejudge(*id).await;
+    }
+    let order = "select aggregate_id from outbox_events where destination = 'judge:contest' and superseded_at is null
+                 order by fair_tag, event_id";
+    assert_eq!(database.rows(order).await, waiting.iter().map(ToString::to_string).collect::<Vec<_>>());
+}

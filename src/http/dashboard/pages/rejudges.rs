@@ -13,6 +13,7 @@ use super::super::parts::{Button, badge, choice, empty, maybe_time, number, page
 use super::differences::{Differences, decision, told};
 use crate::protocol::Verdict;
 use crate::protocol::submission::State;
+use crate::store::rejudge::Priority;
 use crate::store::rejudge_batches as store;
 
 /// The page.
@@ -33,15 +34,24 @@ pub(super) async fn page(desk: &Desk) -> Result<Page, ApiError> {
     Ok(Page::live(desk.say(L::Rejudges), body))
 }
 
+/// The lanes that priorities stand for, the default first.
+const PRIORITIES: [(&str, L); 3] = [
+    (Priority::Low.lane(), L::PriorityLow),
+    (Priority::Normal.lane(), L::PriorityNormal),
+    (Priority::High.lane(), L::PriorityHigh),
+];
+
 /// What may be otherwise than the first time: the request and the lane; and how many of a batch are under way at once.
 pub(super) fn otherwise(desk: &Desk, lanes: &[String], is_batch: bool, more: &Markup) -> Markup {
     html! {
         details {
             summary { (desk.say(L::PatchRequest)) }
             label { span { (desk.say(L::PatchHelp)) } textarea name="patch" data-kind="json" spellcheck="false" placeholder="{\"test\": …}" {} }
-            label { span { (desk.say(L::Lane)) } select name="lane" {
-                option value="" { "rejudge" }
-                @for lane in lanes.iter().filter(|lane| *lane != "rejudge") { option value=(lane) { (lane) } }
+            label { span { (desk.say(L::Priority)) } select name="lane" {
+                @for (lane, label) in PRIORITIES { option value=(lane) { (desk.say(label)) } }
+                @for lane in lanes.iter().filter(|lane| PRIORITIES.iter().all(|(standard, _)| standard != lane)) {
+                    option value=(lane) { (desk.say(L::Lane)) " " (lane) }
+                }
             } }
             @if is_batch { label { span { (desk.say(L::OpenMax)) } input type="number" name="open_max" min="1" data-kind="number"; } }
             (more)
