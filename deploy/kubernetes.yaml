@@ -24,6 +24,9 @@ stringData:
   REDIS_URL: "redis://:CHANGE-ME@redis:6379/0"
   HENG_AK: "CHANGE-ME"
   HENG_SK: "CHANGE-ME"
+  # Optional: a second key, of role observer.
+  HENG_OBSERVER_AK: ""
+  HENG_OBSERVER_SK: ""
   JUDGE_RELAY_CALLBACK_KEYS: "CHANGE-ME"
   JUDGE_RELAY_ADMIN_TOKEN: "CHANGE-ME"
 ---

@@ -138,6 +138,36 @@ tests:
         eval_time: 35m
         exp_samples:
           - { labels: '{alertname="JudgeRelayJudgeSick"}', value: 1 }
+  - name: JudgeRelayJudgerBroken
+    interval: 1m
+    input_series:
+      - { series: 'judge_relay_actor_up{actor="OutboxPoller", instance="a"}', values: '1x40' }
+      - { series: 'judge_relay_controller_problem{problem="judgers_at_fault"}', values: '0x20 1x20' }
+    promql_expr_test:
+      - expr: count by (alertname) (ALERTS{alertstate="firing"})
+        eval_time: 35m
+        exp_samples:
+          - { labels: '{alertname="JudgeRelayJudgerBroken"}', value: 1 }
+  - name: JudgeRelayNoJudger
+    interval: 1m
+    input_series:
+      - { series: 'judge_relay_actor_up{actor="OutboxPoller", instance="a"}', values: '1x40' }
+      - { series: 'judge_relay_controller_problem{problem="no_judger"}', values: '0x20 1x20' }
+    promql_expr_test:
+      - expr: count by (alertname) (ALERTS{alertstate="firing"})
+        eval_time: 35m
+        exp_samples:
+          - { labels: '{alertname="JudgeRelayNoJudger"}', value: 1 }
+  - name: JudgeRelayCallbacksUndelivered
+    interval: 1m
+    input_series:
+      - { series: 'judge_relay_actor_up{actor="OutboxPoller", instance="a"}', values: '1x40' }
+      - { series: 'judge_relay_controller_problem{problem="undelivered_pile_up"}', values: '0x20 1x20' }
+    promql_expr_test:
+      - expr: count by (alertname) (ALERTS{alertstate="firing"})
+        eval_time: 35m
+        exp_samples:
+          - { labels: '{alertname="JudgeRelayCallbacksUndelivered"}', value: 1 }
   - name: JudgeRelayReconcilerFindings
     interval: 1m
     input_series:

@@ -46,8 +46,8 @@ groups:
         annotations:
           summary: A submission has waited for {{ $value | humanizeDuration }} to be sent to {{ $labels.destination }}
           action: >-
-            GET /v1/status: is the lane paused, the breaker open, the in-flight cap reached? If none of these, the controller judges more slowly than
-            submissions come: add judgers, or raise JUDGE_RELAY_IN_FLIGHT_CAP if it is not busy.
+            GET /v1/status: is the lane paused or at its cap, or the controller not available? If none of these, the controller judges more slowly than
+            submissions come: add judgers, or raise JUDGE_RELAY_RESERVE_MIN if they are idle.
 
       - alert: JudgeRelayEventsWait
         expr: max(judge_relay_outbox_oldest_seconds{destination="events"}) > 120
@@ -79,10 +79,9 @@ groups:
         for: 2m
         labels: { severity: page }
         annotations:
-          summary: The controller's door is shut; nothing is judged
+          summary: The controller is unreachable or rejects all requests
           action: >-
-            The log of JudgeDispatcher has the controller's answer. 401 and 403: HENG_AK, HENG_SK, its role; 404: the prefix in HENG_BASE_URL;
-            no connection: is the controller up? Submissions wait and go out by themselves.
+            judge-relay status and the log of ControllerMonitor name the cause and the fix. Submissions wait and go on by themselves.
 
       - alert: JudgeRelayControllerSilent
         expr: max(judge_relay_controller_silent_seconds) > 180 and sum(max by (state) (judge_relay_attempts_live)) > 0
@@ -92,16 +91,39 @@ groups:
           summary: Submissions are at the controller, and nothing has come back for {{ $value | humanizeDuration }}
           action: >-
             Either no judger works, or callbacks do not reach BASE_URL. Look at the controller's judgers first, then call BASE_URL from its network.
-            One submission a minute is tried; the others go on as soon as it is heard.
+            Submissions lose no attempt, and go on with the first callback.
 
       - alert: JudgeRelayJudgeSick
         expr: max(judge_relay_controller_failing_seconds) > 60
         labels: { severity: page }
         annotations:
-          summary: The judge has failed on one submission after the other for {{ $value | humanizeDuration }}
+          summary: The judgers have failed on every job for {{ $value | humanizeDuration }}
           action: >-
             The timeline of any waiting submission has the judger's message. Repair judgers or test data storage; no submission is parked for this, and
             the first verdict lets all go.
+
+      - alert: JudgeRelayJudgerBroken
+        expr: max(judge_relay_controller_problem{problem="judgers_at_fault"}) == 1
+        labels: { severity: page }
+        annotations:
+          summary: Several problems end in system errors; a judger is broken
+          action: The history of a waiting submission has the judger's message. Find the judger by its log and stop it. These errors cost no attempt.
+
+      - alert: JudgeRelayNoJudger
+        expr: max(judge_relay_controller_problem{problem="no_judger"}) == 1
+        for: 1m
+        labels: { severity: page }
+        annotations:
+          summary: No judger is connected to the controller
+          action: Start the judgers. Without an observer key this also fires when callbacks do not reach BASE_URL.
+
+      - alert: JudgeRelayCallbacksUndelivered
+        expr: max(judge_relay_controller_problem{problem="undelivered_pile_up"}) == 1
+        for: 1m
+        labels: { severity: page }
+        annotations:
+          summary: Results pile up at the controller
+          action: Check that the controller reaches BASE_URL, and the callback addresses of its other clients. Jobs that it has lost stay in this count.
 
       - alert: JudgeRelayReconcilerFindings
         expr: sum by (kind) (increase(judge_relay_reconciler_findings_total{kind!="astray"}[15m])) > 10

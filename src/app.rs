@@ -2,7 +2,7 @@
 
 use std::net::{SocketAddr, TcpListener};
 use std::sync::Arc;
-use std::sync::atomic::{AtomicBool, AtomicI64, AtomicUsize, Ordering};
+use std::sync::atomic::{AtomicUsize, Ordering};
 use std::time::Duration;
 
 use actix_web::dev::ServerHandle;
@@ -145,10 +145,8 @@ fn engine(config: &Arc<Config>) -> anyhow::Result<Engine> {
         pool: pool(config, "judge-relay engine", 8, Duration::from_secs(10))?,
         streams: streams(config, 4)?,
         instance: Uuid::new_v4(),
-        in_flight_delta: AtomicI64::new(0),
         dispatching: AtomicUsize::new(0),
-        controller_is_open: AtomicBool::new(true),
-        controller_was_heard: AtomicBool::new(false),
+        signals: Default::default(),
         quiet: Default::default(),
         shortcut: Default::default(),
     })

@@ -1,95 +1,70 @@
-//! The only code that calls the judge controller: signs a POST, sends it, and says of whom its answer speaks.
+//! The only code that calls the controller: it signs requests and sends them. `protocol::controller` says what the answers mean.
 //!
 //! It never repeats a POST whose outcome is unknown, and it knows no table and no stream.
 
+use std::cell::Cell;
 use std::rc::Rc;
 use std::sync::Arc;
-use std::sync::atomic::{AtomicI64, Ordering};
 use std::time::Duration;
 
+use actix_web::web::Bytes;
 use awc::error::{ConnectError, SendRequestError};
-use awc::http::StatusCode;
+use awc::http::Method;
 use awc::http::header::{DATE, HeaderMap, RETRY_AFTER};
+use tokio::time::Instant;
 
 use crate::config::Config;
-use crate::protocol::CallbackKind;
+use crate::protocol::controller::answer::{Answer, Fault, Forbidden, Latency, Response};
 use crate::protocol::heng::request::with_callback_urls;
-use crate::protocol::heng::signing::sign;
-use crate::protocol::{Generation, JudgeId, SubmissionId};
+use crate::protocol::heng::signing::{Credentials, sign};
+use crate::protocol::{CallbackKind, Generation, JudgeId, SubmissionId};
 
-/// The controller closes idle connections after five seconds; a POST on a connection that it is closing is a POST whose outcome
-/// nobody knows.
+/// The controller closes idle connections after five seconds; a POST on a connection that it is closing has an unknown outcome.
 const IDLE_MAX: Duration = Duration::from_secs(2);
-/// An answer's text is read up to here; only refusals have one.
-const ANSWER_BYTES_MAX: usize = 64 * 1024;
+/// An answer is read up to here: the status of some thousand judgers.
+const ANSWER_BYTES_MAX: usize = 2 * 1024 * 1024;
 /// As much of an answer is kept.
 const ANSWER_KEPT_MAX: usize = 2_000;
-
-/// Of whom the answer speaks.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub enum Answer {
-    /// 201: the controller has the job.
-    Accepted,
-    /// Of the door: nothing was begun, every other submission would be told the same.
-    Door {
-        /// What it said.
-        why: String,
-        /// The HTTP status, if one came.
-        status: Option<u16>,
-        /// How long it wants to be left alone.
-        retry_after: Option<Duration>,
-    },
-    /// Of this very request: it would be refused again.
-    Refused {
-        /// What it said.
-        message: String,
-        /// 400 or 413.
-        status: u16,
-    },
-    /// Nobody knows: sent, and the answer was lost or says nothing.
-    Ambiguous {
-        /// What happened.
-        why: String,
-        /// The HTTP status, if one came.
-        status: Option<u16>,
-    },
-}
+/// The controller has no such route. Its 404 names the path that it saw.
+const NO_ROUTE: &str = "/judge-relay-path-check";
 
 /// A client of the controller; it lives on one thread.
 #[derive(Clone)]
 pub struct Controller {
     client: awc::Client,
-    url: String,
     config: Arc<Config>,
     /// The controller's clock minus ours, milliseconds; corrects the timestamp that is signed and nothing else.
-    clock_offset_ms: Rc<AtomicI64>,
+    clock_offset_ms: Rc<Cell<Option<i64>>>,
+    latency: Rc<Cell<Latency>>,
 }
 
 impl Controller {
     /// A client that connects when first used, on the thread that makes it.
     pub fn new(config: Arc<Config>, tls: Arc<rustls::ClientConfig>) -> Controller {
+        // TCP and TLS together give up before the request does. Only then is it known that nothing was sent.
+        let connect_limit = config.controller.timeout * 9 / 20;
         let connector = awc::Connector::new()
             .rustls_0_23(tls)
-            .timeout(config.controller.timeout)
+            .timeout(connect_limit)
+            .handshake_timeout(connect_limit)
             .conn_keep_alive(IDLE_MAX)
             .conn_lifetime(Duration::from_secs(300))
-            .limit(config.controller.concurrency);
-        let client = awc::Client::builder()
-            .connector(connector)
-            .disable_redirects()
-            .timeout(config.controller.timeout)
-            .no_default_headers()
-            .finish();
-        let url = format!("{}/judges", config.controller.base_url);
-        Controller { client, url, config, clock_offset_ms: Rc::new(AtomicI64::new(0)) }
+            .limit(config.controller.concurrency + 1);
+        let client = awc::Client::builder().connector(connector).disable_redirects().no_default_headers().finish();
+        Controller { client, config, clock_offset_ms: Rc::default(), latency: Rc::default() }
     }
 
     /// The controller's clock minus ours, as its answers show it.
     pub fn clock_offset_ms(&self) -> i64 {
-        self.clock_offset_ms.load(Ordering::Relaxed)
+        self.clock_offset_ms.get().unwrap_or(0)
     }
 
-    /// Sends one attempt. A 403 is tried once more with the controller's own time: a clock that is off looks the same as a wrong key.
+    /// How many POSTs may be under way now.
+    pub fn concurrency(&self) -> usize {
+        self.latency.get().concurrency(self.config.controller.concurrency)
+    }
+
+    /// Sends one attempt.
     pub async fn post(
         &self,
         submission: SubmissionId,
@@ -99,34 +74,97 @@ impl Controller {
     ) -> Answer {
         let callbacks = &self.config.callbacks;
         let url = |kind| callbacks.keys.url(&callbacks.base_url, kind, submission, generation, judge_id);
-        let body = with_callback_urls(request, &url(CallbackKind::Update), &url(CallbackKind::Finish));
-        match self.post_once(body.clone()).await {
-            Answer::Door { status: Some(403), .. } => self.post_once(body).await,
-            answer => answer,
+        self.create(&with_callback_urls(request, &url(CallbackKind::Update), &url(CallbackKind::Finish))).await
+    }
+
+    /// Sends the check request, which creates no job, and says what is wrong with the controller.
+    pub async fn check(&self) -> Option<Fault> {
+        let mut answer = self.create("{}").await;
+        if matches!(answer, Answer::Unknown { .. }) {
+            // A slow controller gets the longer wait, and one broken connection is no outage.
+            answer = self.create("{}").await;
+        }
+        if answer.status() != Some(403) {
+            return answer.fault_of_check();
+        }
+        let config = &self.config.controller;
+        let get = async |route| self.request(&config.credentials, Method::GET, route, "").await.ok();
+        let is_signature_valid = get("/key/allRoleType").await.is_some_and(|(response, _)| response.status == 200);
+        let seen = get(NO_ROUTE).await.and_then(|(response, _)| response.path_seen());
+        let prefix =
+            seen.as_deref().and_then(|path| path.strip_suffix(NO_ROUTE)).filter(|seen| *seen != config.signed_prefix);
+        let other_prefix = prefix.map(|prefix| if prefix.is_empty() { "/" } else { prefix }.to_owned());
+        Some(
+            Forbidden { is_signature_valid, other_prefix, is_clock_known: self.clock_offset_ms.get().is_some() }
+                .fault(),
+        )
+    }
+
+    /// The body of `GET /judger/systemStatus`. Errors: why there is none, for people.
+    pub async fn system_status(&self, observer: &Credentials) -> Result<Bytes, String> {
+        let answer = self.request(observer, Method::GET, "/judger/systemStatus", "").await;
+        let (response, body) = answer.map_err(|error| error.to_string())?;
+        match response.status {
+            200 => Ok(body),
+            403 => Err("403: HENG_OBSERVER_SK is wrong, or the key does not have the role observer".to_owned()),
+            500 => Err("500: the controller does not know the access key in HENG_OBSERVER_AK".to_owned()),
+            status => Err(format!("{status} for GET /judger/systemStatus")),
         }
     }
 
-    async fn post_once(&self, body: String) -> Answer {
+    async fn create(&self, body: &str) -> Answer {
+        let began = Instant::now();
+        let answer = match self.request(&self.config.controller.credentials, Method::POST, "/judges", body).await {
+            Ok((Response { status: 201, .. }, _)) => Answer::Accepted,
+            Ok((response, _)) => Answer::Rejected(response),
+            Err(error) => by_error(&error),
+        };
+        self.latency.set(self.latency.get().after(began.elapsed()));
+        answer
+    }
+
+    /// A 403 is tried once more with the controller's own time: a clock that is off looks the same as a wrong key.
+    async fn request(
+        &self,
+        key: &Credentials,
+        method: Method,
+        route: &str,
+        body: &str,
+    ) -> Result<(Response, Bytes), SendRequestError> {
+        match self.request_once(key, method.clone(), route, body).await? {
+            (Response { status: 403, .. }, _) => self.request_once(key, method, route, body).await,
+            answer => Ok(answer),
+        }
+    }
+
+    async fn request_once(
+        &self,
+        key: &Credentials,
+        method: Method,
+        route: &str,
+        body: &str,
+    ) -> Result<(Response, Bytes), SendRequestError> {
+        let config = &self.config.controller;
         let timestamp = crate::clock::now().timestamp_millis().saturating_add(self.clock_offset_ms()) / 1000;
         // Digits only: a letter's case is not signed, so a nonce with letters could be replayed.
         let nonce = format!("{:020}{:010}", rand::random::<u64>(), rand::random::<u32>());
-        let headers = sign(&self.config.controller.credentials, "POST", &self.url, &body, &nonce, timestamp);
-        let mut request = self.client.post(&self.url);
-        for (name, value) in headers.pairs() {
-            request = request.insert_header((name, value));
+        let headers = sign(key, method.as_str(), &format!("{}{route}", config.signed_prefix), body, &nonce, timestamp);
+        let timeout = self.latency.get().timeout(config.timeout);
+        let mut request = self.client.request(method, format!("{}{route}", config.base_url)).timeout(timeout);
+        for header in headers.pairs().into_iter().filter(|(_, value)| !value.is_empty()) {
+            request = request.insert_header(header);
         }
-        match request.send_body(body).await {
-            Ok(mut response) => {
-                self.learn_clock(response.headers());
-                let (status, retry_after) = (response.status(), retry_after(response.headers()));
-                if status == StatusCode::CREATED {
-                    return Answer::Accepted;
-                }
-                let text = response.body().limit(ANSWER_BYTES_MAX).await.unwrap_or_default();
-                by_status(status, storable(&text), retry_after)
+        let mut response = if body.is_empty() { request.send() } else { request.send_body(body.to_owned()) }.await?;
+        self.learn_clock(response.headers());
+        let (status, retry_after) = (response.status().as_u16(), retry_after(response.headers()));
+        let body = match status {
+            201 => Bytes::new(),
+            _ => {
+                let read = tokio::time::timeout(config.timeout, response.body().limit(ANSWER_BYTES_MAX)).await;
+                read.ok().and_then(Result::ok).unwrap_or_default()
             }
-            Err(error) => by_error(&error),
-        }
+        };
+        Ok((Response { status, text: storable(&body), retry_after }, body))
     }
 
     fn learn_clock(&self, headers: &HeaderMap) {
@@ -135,8 +173,7 @@ impl Controller {
         // The header has whole seconds, cut off: half a second is the best guess of the rest.
         let offset = theirs.timestamp_millis() + 500 - crate::clock::now().timestamp_millis();
         // Within a second and a half it says nothing but the cut and the way here.
-        let offset = if offset.abs() <= 1_500 { 0 } else { offset };
-        self.clock_offset_ms.store(offset, Ordering::Relaxed);
+        self.clock_offset_ms.set(Some(if offset.abs() <= 1_500 { 0 } else { offset }));
     }
 }
 
@@ -154,34 +191,15 @@ fn retry_after(headers: &HeaderMap) -> Option<Duration> {
     Some(Duration::from_secs(seconds))
 }
 
-/// Of whom a status speaks.
-fn by_status(status: StatusCode, text: String, retry_after: Option<Duration>) -> Answer {
-    let code = status.as_u16();
-    match code {
-        400 | 413 => Answer::Refused { message: text, status: code },
-        401 | 403 | 404 | 405 | 415 | 429 | 300..=399 => {
-            let why = match code {
-                403 => "403: access key, role, signature or clock; check HENG_AK, HENG_SK and the clocks".to_owned(),
-                404 => "404: no such route; check HENG_BASE_URL, it must include the controller's prefix".to_owned(),
-                300..=399 => format!("{code}: a redirect; check HENG_BASE_URL"),
-                _ => format!("{code}: {text}"),
-            };
-            Answer::Door { why, status: Some(code), retry_after }
-        }
-        503 if retry_after.is_some() => Answer::Door { why: format!("503: {text}"), status: Some(code), retry_after },
-        _ => Answer::Ambiguous { why: format!("{code}: {text}"), status: Some(code) },
-    }
-}
-
-/// Before a connection stood nothing was sent; after that nobody knows.
+/// Before a connection stood nothing was sent; after that the outcome is unknown.
 fn by_error(error: &SendRequestError) -> Answer {
+    let why = error.to_string();
     match error {
-        SendRequestError::Connect(ConnectError::Disconnected) | SendRequestError::Timeout => {
-            Answer::Ambiguous { why: error.to_string(), status: None }
+        SendRequestError::Connect(ConnectError::Disconnected) => Answer::Unknown { why, timed_out: false },
+        SendRequestError::Connect(_) | SendRequestError::Url(_) => Answer::NotSent(why),
+        SendRequestError::Http(_) => {
+            Answer::NotSent(format!("{why}: HENG_AK or HENG_BASE_URL has an invalid character"))
         }
-        SendRequestError::Connect(_) | SendRequestError::Url(_) => {
-            Answer::Door { why: error.to_string(), status: None, retry_after: None }
-        }
-        _ => Answer::Ambiguous { why: error.to_string(), status: None },
+        _ => Answer::Unknown { why, timed_out: matches!(error, SendRequestError::Timeout) },
     }
 }

@@ -8,6 +8,7 @@ use actix_rt::{Arbiter, ArbiterHandle};
 
 use crate::actors::Engine;
 use crate::actors::callback_verifier::{self, CallbackVerifier};
+use crate::actors::controller_monitor::{self, ControllerMonitor};
 use crate::actors::counter_keeper::{self, CounterKeeper};
 use crate::actors::gauge_collector::{self, GaugeCollector};
 use crate::actors::heartbeat::{self, Heartbeat};
@@ -53,9 +54,9 @@ pub(crate) fn start(engine: &Arc<Engine>, registry: &Registry, watchdog: &Watchd
         let make = move |handle| StreamPublisher::new(handle, engine, Some(reconciler));
         supervise(&relay, registry, timed(stream_publisher::supervised())?, make)
     };
+    let tls = Arc::new(crate::tls::client_config(engine.config.controller.ca_file.as_deref())?);
     let dispatcher = {
-        let engine = Arc::clone(engine);
-        let tls = Arc::new(crate::tls::client_config(engine.config.controller.ca_file.as_deref())?);
+        let (engine, tls) = (Arc::clone(engine), Arc::clone(&tls));
         let make = move |handle| {
             let controller = Controller::new(Arc::clone(&engine.config), tls);
             JudgeDispatcher::new(handle, engine, controller)
@@ -67,6 +68,16 @@ pub(crate) fn start(engine: &Arc<Engine>, registry: &Registry, watchdog: &Watchd
         let make = move |handle| OutboxPoller::new(handle, engine, publisher, Some(dispatcher));
         supervise(&relay, registry, timed(outbox_poller::supervised(poll))?, make)
     };
+    engine.signals.dispatcher.connect(dispatcher.clone().recipient());
+    engine.signals.poller.connect(poller.clone().recipient());
+    let monitor = {
+        let engine = Arc::clone(engine);
+        move |handle| {
+            let controller = Controller::new(Arc::clone(&engine.config), tls);
+            ControllerMonitor::new(handle, engine, controller)
+        }
+    };
+    drop(supervise(&dispatch, registry, timed(controller_monitor::supervised())?, monitor));
     let onward = Onward {
         engine: Arc::clone(engine),
         poller: Some(poller.clone().recipient()),

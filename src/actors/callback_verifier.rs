@@ -11,7 +11,6 @@ use std::cell::RefCell;
 use std::collections::HashMap;
 use std::rc::Rc;
 use std::sync::Arc;
-use std::sync::atomic::Ordering;
 use std::time::Duration;
 
 use actix::{Actor, Addr, Context, Handler, ResponseActFuture, Supervised, WrapFuture};
@@ -25,8 +24,8 @@ use crate::kill_point::KillPoint;
 use crate::protocol::callback_url::AuthenticCallback;
 use crate::protocol::heng::result::{UpdateState, parse_finish, parse_update};
 use crate::protocol::{CallbackKind, JudgeId};
+use crate::store::attempts;
 use crate::store::results::{Incoming, Via};
-use crate::store::{attempts, instances};
 use crate::stream::{SpilledFinish, StreamError};
 use crate::supervision::{ActorHandle, CheckedPolicy, Escalation, PassLoop, PolicyError, Progress, catch_item};
 
@@ -40,8 +39,8 @@ const SPILL_LIMIT: Duration = Duration::from_millis(700);
 /// stores are slow. With ten mebibytes the answer still leaves three of the controller's ten seconds for the way of the body.
 const APPLY_MORE: Duration = Duration::from_millis(300);
 const SPILL_MORE: Duration = Duration::from_millis(200);
-/// Progress is written down this often at most.
-const FLUSH: Duration = Duration::from_millis(200);
+/// Between two writes of progress. Short, because the next job waits for the news of a start.
+const GATHER: Duration = Duration::from_millis(5);
 /// Attempts whose progress is held; more are dropped, they are hints.
 const PROGRESS_MAX: usize = 20_000;
 
@@ -77,19 +76,12 @@ struct Door {
     applier: Addr<ResultApplier>,
     /// The newest progress of each attempt that is not written down yet.
     progress: RefCell<HashMap<JudgeId, attempts::Progress>>,
-    flush_after: Duration,
 }
 
 impl CallbackVerifier {
     /// An actor that has finishes applied by `applier`.
     pub fn new(handle: ActorHandle, engine: Arc<Engine>, applier: Addr<ResultApplier>) -> CallbackVerifier {
-        CallbackVerifier { handle, door: Door::new(engine, applier, FLUSH) }
-    }
-
-    /// The same, but progress is gathered for so long before it is written down.
-    pub fn gathering_for(self, time: Duration) -> CallbackVerifier {
-        let door = Door::new(Arc::clone(&self.door.engine), self.door.applier.clone(), time);
-        CallbackVerifier { door, ..self }
+        CallbackVerifier { handle, door: Door::new(engine, applier) }
     }
 }
 
@@ -104,7 +96,7 @@ impl Actor for CallbackVerifier {
 
 impl Supervised for CallbackVerifier {
     fn restarting(&mut self, _: &mut Self::Context) {
-        self.door = Door::new(Arc::clone(&self.door.engine), self.door.applier.clone(), self.door.flush_after);
+        self.door = Door::new(Arc::clone(&self.door.engine), self.door.applier.clone());
     }
 }
 
@@ -114,8 +106,8 @@ impl Handler<VerifyCallback> for CallbackVerifier {
     fn handle(&mut self, message: VerifyCallback, _: &mut Self::Context) -> Self::Result {
         let (door, handle) = (Rc::clone(&self.door), self.handle.clone());
         let work = async move {
-            door.engine.controller_was_heard.store(true, Ordering::Relaxed);
             let VerifyCallback { callback, body, received_at } = message;
+            door.engine.signals.lock().heard().has_update |= callback.kind() == CallbackKind::Update;
             match callback.kind() {
                 CallbackKind::Update => {
                     door.note_progress(&callback, &body);
@@ -138,8 +130,8 @@ impl Handler<Wake> for CallbackVerifier {
 }
 
 impl Door {
-    fn new(engine: Arc<Engine>, applier: Addr<ResultApplier>, flush_after: Duration) -> Rc<Door> {
-        Rc::new(Door { engine, applier, progress: RefCell::default(), flush_after })
+    fn new(engine: Arc<Engine>, applier: Addr<ResultApplier>) -> Rc<Door> {
+        Rc::new(Door { engine, applier, progress: RefCell::default() })
     }
 
     /// Keeps the newest progress of an attempt in memory, never in front of a finish.
@@ -147,7 +139,7 @@ impl Door {
         let state = parse_update(body);
         let progress = attempts::Progress {
             judge_id: callback.judge_id(),
-            is_running: state == UpdateState::Judging,
+            is_running: matches!(state, UpdateState::Preparing | UpdateState::Judging),
             // PostgreSQL's text cannot hold it, and one such hint must not fail its neighbours.
             state: state.as_str().replace('\0', "\u{fffd}"),
         };
@@ -157,20 +149,21 @@ impl Door {
         }
     }
 
-    /// One pass: writes down progress, and that the controller was heard.
+    /// One pass: stores progress, and tells the dispatcher which jobs have started.
     async fn flush(&self) -> anyhow::Result<Progress> {
-        // Gathered for a moment: one statement for many attempts.
-        tokio::time::sleep(self.flush_after).await;
-        let pool = &self.engine.pool;
-        if self.engine.controller_was_heard.load(Ordering::Relaxed) {
-            instances::controller_heard(pool).await?;
-            self.engine.controller_was_heard.store(false, Ordering::Relaxed);
+        let held: Vec<attempts::Progress> = self.progress.borrow().values().cloned().collect();
+        if held.is_empty() {
+            return Ok(Progress::Idle);
         }
-        let held: Vec<attempts::Progress> = self.progress.borrow_mut().drain().map(|(_, progress)| progress).collect();
-        if !held.is_empty() {
-            attempts::progress(pool, &held).await?;
+        let progressed = attempts::progress(&self.engine.pool, &held).await?;
+        self.engine.signals.make_room(&progressed.starts, 0);
+        let mut waiting = self.progress.borrow_mut();
+        for stored in held.iter().filter(|progress| !progressed.locked.contains(&progress.judge_id)) {
+            if waiting.get(&stored.judge_id) == Some(stored) {
+                waiting.remove(&stored.judge_id);
+            }
         }
-        Ok(Progress::Idle)
+        Ok(Progress::Little(GATHER))
     }
 
     /// Has a finish applied, or keeps it in Redis; `Ok` says where it is stored.

@@ -13,7 +13,9 @@ use actix::{Actor, Context, Supervised};
 use tokio::time::Instant;
 
 use super::{Engine, policy};
+use crate::protocol::controller::{Availability, elapsed};
 use crate::self_test::SelfTest;
+use crate::store::controller::status::{self, ControllerStatus};
 use crate::store::gauges;
 use crate::store::ledger::{self, Books};
 use crate::supervision::{ActorHandle, CheckedPolicy, Escalation, PassLoop, PolicyError, Progress};
@@ -88,10 +90,16 @@ fn clear_tables(metrics: &Metrics) {
         &metrics.table_dead_rows,
         &metrics.submissions_open,
         &metrics.ledger,
+        &metrics.controller_state,
+        &metrics.controller_problem,
     ] {
         gauges.reset();
     }
-    metrics.outbox_oldest_seconds.reset();
+    for gauges in
+        [&metrics.outbox_oldest_seconds, &metrics.controller_jobs, &metrics.judger_capacity, &metrics.judger_load]
+    {
+        gauges.reset();
+    }
     metrics.outbox_quarantined.set(f64::NAN);
     metrics.outbox_held.set(f64::NAN);
     metrics.controller_silent_seconds.set(f64::NAN);
@@ -109,7 +117,7 @@ async fn tables(engine: &Engine, metrics: &Metrics) -> anyhow::Result<()> {
     let backlog = gauges::backlog(&engine.pool).await?;
     let books = ledger::read(&engine.pool).await?;
     let counts = gauges::counts(&engine.pool).await?;
-    let controller = gauges::controller(&engine.pool).await?;
+    let controller = status::read(&engine.pool).await?;
     // A lane or a cause that is no more must not keep its last number.
     clear_tables(metrics);
     for row in &backlog {
@@ -127,11 +135,41 @@ async fn tables(engine: &Engine, metrics: &Metrics) -> anyhow::Result<()> {
     metrics.submissions_open.with_label_values(&["pending"]).set(books.waiting);
     metrics.submissions_open.with_label_values(&["judging"]).set(books.at_controller);
     show_ledger(metrics, &books);
-    metrics.controller_silent_seconds.set(controller.silent_seconds.unwrap_or(-1.0));
-    metrics.controller_failing_seconds.set(controller.failing_seconds);
-    metrics.outbox_held.set(controller.held as f64);
+    show_controller(metrics, &controller);
     reading.is_shown = true;
     Ok(())
+}
+
+fn show_controller(metrics: &Metrics, controller: &ControllerStatus) {
+    let since = |at| elapsed(at, controller.now).as_secs_f64();
+    metrics.controller_silent_seconds.set(controller.last_heard_at.map_or(-1.0, since));
+    metrics.controller_failing_seconds.set(controller.failing_since.map_or(0.0, since));
+    metrics.outbox_held.set(controller.held as f64);
+    for state in Availability::ALL {
+        metrics.controller_state.with_label_values(&[state.as_str()]).set(i64::from(state == controller.state));
+    }
+    for (problem, is_so) in [
+        ("judgers_at_fault", controller.judgers_at_fault),
+        ("no_judger", controller.no_judger),
+        ("updates_missing", controller.updates_missing),
+        ("undelivered_pile_up", controller.undelivered_pile_up),
+        ("observer_error", controller.observer_error.is_some()),
+    ] {
+        metrics.controller_problem.with_label_values(&[problem]).set(i64::from(is_so));
+    }
+    for (stage, jobs) in [
+        ("unstarted", Some(controller.unstarted)),
+        ("queued", controller.queued),
+        ("undelivered", controller.undelivered),
+    ] {
+        if let Some(jobs) = jobs {
+            metrics.controller_jobs.with_label_values(&[stage]).set(jobs as f64);
+        }
+    }
+    for judger in controller.judgers.iter().flatten() {
+        metrics.judger_capacity.with_label_values(&[&judger.name]).add(judger.capacity as f64);
+        metrics.judger_load.with_label_values(&[&judger.name]).add(judger.load as f64);
+    }
 }
 
 /// An equation of which one side was not counted to its end is not shown.

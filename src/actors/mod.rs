@@ -9,6 +9,8 @@ pub mod stream_publisher;
 
 pub mod judge_dispatcher;
 
+pub mod controller_monitor;
+
 pub mod pel_reaper;
 
 pub mod callback_verifier;
@@ -35,8 +37,10 @@ pub mod quiet;
 
 pub mod shortcut;
 
+pub mod signals;
+
 use std::sync::Arc;
-use std::sync::atomic::{AtomicBool, AtomicI64, AtomicUsize};
+use std::sync::atomic::AtomicUsize;
 use std::time::Duration;
 
 use actix::{Message, Recipient};
@@ -47,6 +51,7 @@ use uuid::Uuid;
 
 use self::quiet::Quiet;
 use self::shortcut::Shortcut;
+use self::signals::Signals;
 use crate::config::Config;
 use crate::protocol::callback_url::AuthenticCallback;
 use crate::protocol::submission::Applied;
@@ -66,14 +71,10 @@ pub struct Engine {
     pub streams: Streams,
     /// This process: the owner of leases, the name of its consumers.
     pub instance: Uuid,
-    /// Minus the attempts that ended here since PostgreSQL was last asked how many are in flight.
-    pub in_flight_delta: AtomicI64,
     /// Batches whose POSTs or outcomes are under way.
     pub dispatching: AtomicUsize,
-    /// Does the dispatcher take the controller's door for open?
-    pub controller_is_open: AtomicBool,
-    /// Something authentic has come from the controller since this was last written down.
-    pub controller_was_heard: AtomicBool,
+    /// What this process knows of the controller beyond the shared model.
+    pub signals: Signals,
     /// Is nothing under way?
     pub quiet: Quiet,
     /// May rows be published that nobody has claimed?

@@ -8,7 +8,6 @@
 
 use std::collections::HashSet;
 use std::sync::Arc;
-use std::sync::atomic::Ordering;
 use std::time::Duration;
 
 use actix::{Actor, Addr, Context, MailboxError, Supervised};
@@ -114,8 +113,8 @@ impl Passes {
             return Ok(Progress::Idle);
         }
         let mut destinations = vec![RESULTS.to_owned()];
-        // The same for the controller's door, and for lanes that are paused.
-        if self.engine.controller_is_open.load(Ordering::Relaxed) {
+        // The same for a controller that takes no requests, and for lanes that are paused.
+        if self.engine.signals.lock().blocked_by().is_none() {
             destinations.extend(lanes.iter().filter(|lane| !lane.paused).map(|lane| format!("judge:{}", lane.name)));
         }
         let alive: HashSet<String> = living.iter().map(ToString::to_string).collect();

@@ -41,6 +41,11 @@ impl Shortcut {
         self.lanes_rest(0);
     }
 
+    /// May rows wait in PostgreSQL for room in a stream?
+    pub fn may_lanes_wait(&self) -> bool {
+        self.room.load(Ordering::Relaxed) == 0
+    }
+
     /// Have events been written since the last time that are to be claimed?
     pub fn have_events_waited(&self) -> bool {
         self.events_wait.swap(false, Ordering::Relaxed)
@@ -104,14 +109,13 @@ impl Onward {
         }
     }
 
-    /// Results have ended attempts, and `unleased` events of theirs are to be claimed. The lanes are looked at, too, if something may wait
-    /// there: an end makes room.
+    /// Results have written `unleased` outbox rows that are to be claimed.
     pub fn have_ended(&self, unleased: usize) {
-        if unleased > 0 {
-            self.engine.shortcut.events_wait.store(true, Ordering::Relaxed);
+        if unleased == 0 {
+            return;
         }
-        let may_wait = unleased > 0 || self.engine.shortcut.room.load(Ordering::Relaxed) == 0;
-        if let (true, Some(poller)) = (may_wait, &self.poller) {
+        self.engine.shortcut.events_wait.store(true, Ordering::Relaxed);
+        if let Some(poller) = &self.poller {
             // A full mailbox holds a wake-up already.
             drop(poller.try_send(Wake));
         }

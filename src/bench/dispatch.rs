@@ -11,8 +11,9 @@ use super::load::{self, Job};
 use super::report::Figure;
 use super::rounds::{Effort, Rounds, nothing, observed, timed};
 use super::{Options, Progress, TENANT, relay};
-use crate::controller::{Answer, Controller};
+use crate::controller::Controller;
 use crate::embedded::fake_controller::{Switches, When};
+use crate::protocol::controller::answer::Answer;
 use crate::protocol::{Generation, JudgeId, SubmissionId};
 use crate::store::floor::{self, Stage};
 
@@ -25,13 +26,15 @@ pub(super) fn holding(switches: &Switches) -> Switches {
 }
 
 /// The service's variables for that.
-pub(super) const CAP: (&str, &str) = ("JUDGE_RELAY_IN_FLIGHT_CAP", "100000");
+pub(super) fn unlimited() -> [(&'static str, String); 2] {
+    ["JUDGE_RELAY_IN_FLIGHT_CAP", "JUDGE_RELAY_RESERVE_MIN"].map(|name| (name, "100000".to_owned()))
+}
 
 /// Measures the dispatcher. What is at the controller at once is limited, so a round has at most so many.
 pub(super) async fn measure(options: &Options, progress: Progress<'_>) -> anyhow::Result<Vec<Figure>> {
     let plan = Plan::default();
     let mut here = Installation::without_service(Plan { switches: holding(&plan.switches), ..plan }).await?;
-    here.serve(1, &[(CAP.0, CAP.1.to_owned())]).await?;
+    here.serve(1, &unlimited()).await?;
     let count = options.submissions.min(100_000);
     let tls = Arc::new(crate::tls::client_config(None)?);
     let controller = Controller::new(here.config()?, tls);

@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use super::dispatch::{CAP, holding};
+use super::dispatch::{holding, unlimited};
 use super::installation::{Installation, Plan};
 use super::load::Job;
 use super::processor_time::resident_bytes;
@@ -19,7 +19,7 @@ const MADE: usize = 20_000;
 pub(super) async fn measure(options: &Options, progress: Progress<'_>) -> anyhow::Result<Vec<Figure>> {
     let plan = Plan::default();
     let mut here = Installation::without_service(Plan { switches: holding(&plan.switches), ..plan }).await?;
-    here.serve(1, &[(CAP.0, CAP.1.to_owned())]).await?;
+    here.serve(1, &unlimited()).await?;
     let service = here.process_ids()[0];
     let (idle, _) = resident_bytes(service)?;
     let (count, request) = (options.in_flight, Job::default().request);

@@ -35,7 +35,7 @@ pub(super) struct RunOptions {
     #[arg(long, value_name = "N", default_value_t = 1)]
     seed: u64,
     /// How many submissions, instead of each drill's own number.
-    #[arg(long, value_name = "N", value_parser = clap::value_parser!(u32).range(10..=1_000_000))]
+    #[arg(long, value_name = "N", value_parser = clap::value_parser!(u32).range(1..=1_000_000))]
     count: Option<u32>,
     /// How many processes of the service, instead of each drill's own number.
     #[arg(long, value_name = "N", value_parser = clap::value_parser!(u32).range(1..=16))]
@@ -43,6 +43,12 @@ pub(super) struct RunOptions {
     /// Over how many seconds the submissions are spread, instead of each drill's own. Without --count their number grows with it.
     #[arg(long, value_name = "SECONDS", value_parser = clap::value_parser!(u32).range(1..=86_400))]
     duration: Option<u32>,
+    /// Run only this variant; `drill list` shows the drills that have variants.
+    #[arg(long, value_name = "NAME", conflicts_with = "all")]
+    variant: Option<String>,
+    /// For drills with variants on a debug build or a busy machine: longer jobs, shorter deadlines, looser limits on times, no baseline run.
+    #[arg(long)]
+    short: bool,
     /// Print the result as JSON.
     #[arg(long)]
     json: bool,
@@ -86,7 +92,11 @@ fn list() -> ExitCode {
     for drill in DRILLS {
         let Drill { name, boundary, what, size, .. } = drill;
         println!("{name}\n  boundary: {boundary}\n  {what}");
-        println!("  {} submissions, {} replicas, {} s of load", size.count, size.replicas, size.seconds);
+        let load = match drill.variants().join(", ") {
+            variants if variants.is_empty() => format!("{} s of load", size.seconds),
+            variants => format!("variants: {variants}"),
+        };
+        println!("  {} submissions, {} replicas, {load}", size.count, size.replicas);
         if let Some(why) = drill.lacks() {
             println!("  cannot run: {why}");
         }
@@ -103,8 +113,15 @@ fn run(arguments: RunOptions) -> ExitCode {
         count: arguments.count.map(|count| count as usize),
         replicas: arguments.replicas.map(|replicas| replicas as usize),
         seconds: arguments.duration.map(f64::from),
+        variant: arguments.variant,
+        is_short: arguments.short,
         directory: arguments.report,
     };
+    if let Some(variant) = options.variant.as_deref()
+        && let Some(drill) = options.drills.iter().find(|drill| !drill.variants().contains(&variant))
+    {
+        return fail(&format!("{} has no variant {variant}; `drill list` shows the variants", drill.name));
+    }
     if let Some(directory) = &options.directory
         && let Err(error) = std::fs::create_dir_all(directory)
     {

@@ -62,7 +62,16 @@ fn text(status: &Status) -> String {
     let lanes = table(&["lane", "", "waiting", "at the controller"], &lanes);
     let hosts: Vec<&str> = status.facts.processes.iter().map(|process| process.hostname.as_str()).collect();
     let processes = if hosts.is_empty() { "none".to_owned() } else { hosts.join(", ") };
-    format!("{problems}\n{lanes}\n\nprocesses: {processes}\n{}", books(&status.submissions))
+    let controller = &status.facts.controller;
+    let state = controller.state.as_str();
+    let judgers = controller.judgers.as_ref().map_or_else(String::new, |all| {
+        let (load, capacity) = all.iter().fold((0, 0), |sum, judger| (sum.0 + judger.load, sum.1 + judger.capacity));
+        format!("; {} judgers hold {load} of at most {capacity} jobs", all.len())
+    });
+    format!(
+        "{problems}\n{lanes}\n\ncontroller: {state}{judgers}\nprocesses: {processes}\n{}",
+        books(&status.submissions)
+    )
 }
 
 /// The equation that the metrics show, too.

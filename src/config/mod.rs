@@ -9,9 +9,10 @@ use std::path::PathBuf;
 use std::time::Duration;
 
 use crate::protocol::callback_url::CallbackKeys;
+use crate::protocol::controller::limit::Bounds;
 use crate::protocol::deadline::DeadlinePolicy;
 use crate::protocol::heng::request::callback_host_problem;
-use crate::protocol::heng::signing::Credentials;
+use crate::protocol::heng::signing::{Credentials, path_of};
 use crate::protocol::retry::Backoff;
 use crate::protocol::submission::Budget;
 use crate::store::retention::Keep;
@@ -66,6 +67,10 @@ pub struct ControllerConfig {
     pub base_url: String,
     /// Access key and secret key.
     pub credentials: Credentials,
+    /// A second key, of role `observer`.
+    pub observer: Option<Credentials>,
+    /// The prefix of paths as the controller sees it, without a trailing slash.
+    pub signed_prefix: String,
     /// Certificate authorities beside the system's.
     pub ca_file: Option<PathBuf>,
     /// Longest wait for the answer to a POST.
@@ -102,15 +107,17 @@ pub struct Pace {
     pub dedup_ttl: Duration,
     /// Longest wait before the outbox is looked at again without a wake-up.
     pub poll: Duration,
-    /// Submissions at the controller at once, all replicas together.
-    pub in_flight_cap: usize,
+    /// What bounds the jobs at the controller, all replicas together.
+    pub in_flight: Bounds,
+    /// A job is lost this long after a later one has started.
+    pub lost_after: Duration,
     /// How many tries a generation has.
     pub budget: Budget,
     /// How often a stream entry may be handed out.
     pub deliveries_max: usize,
     /// Wait before the attempt after a system error.
     pub retry: Backoff,
-    /// System errors of so many different submissions in a row are the judge's fault.
+    /// Judgers are blamed only for system errors of at least so many submissions.
     pub streak_max: usize,
     /// How long an attempt may be silent.
     pub deadlines: DeadlinePolicy,
@@ -184,6 +191,13 @@ pub const VARIABLES: &[Variable] = &[
         "id:secret,id:secret of the callback tags; the first signs, all verify; secrets of 32 bytes or more",
     ),
     optional("HENG_CA_FILE", "", "PEM file of certificate authorities for the controller, beside the system's"),
+    optional("HENG_OBSERVER_AK", "", "second access key, role observer: shows the judgers and finds lost jobs sooner"),
+    optional("HENG_OBSERVER_SK", "", "secret key of that access key"),
+    optional(
+        "HENG_SIGNED_PREFIX",
+        "",
+        "the controller's own prefix, such as /c/v1, if a proxy rewrites the path of HENG_BASE_URL",
+    ),
     optional("JUDGE_RELAY_ADMIN_TOKEN", "", "first administrator's bearer token, 32 characters or more; or new,old"),
     optional("JUDGE_RELAY_ADMIN_TENANT", "default", "the tenant of that token"),
     optional(
@@ -203,26 +217,40 @@ pub const VARIABLES: &[Variable] = &[
     optional("JUDGE_RELAY_LEASE_MS", "10000", "how long a claim on outbox rows lasts"),
     optional("JUDGE_RELAY_DEDUP_TTL_MS", "600000", "how long a stream entry's deduplication key lives"),
     optional("JUDGE_RELAY_POLL_MS", "200", "interval between polls of the outbox; one second in idle mode"),
-    optional("JUDGE_RELAY_IN_FLIGHT_CAP", "512", "submissions at the controller at once, all replicas together"),
-    optional("JUDGE_RELAY_CONTROLLER_TIMEOUT_MS", "5000", "longest wait for the controller's answer to a POST"),
-    optional("JUDGE_RELAY_CONTROLLER_CONCURRENCY", "64", "POSTs under way at once, each replica"),
+    optional("JUDGE_RELAY_IN_FLIGHT_CAP", "512", "most jobs at the controller, started or not, all replicas together"),
     optional(
-        "JUDGE_RELAY_ATTEMPTS_MAX",
-        "5",
-        "attempts of a generation that may end in a system error before it is parked",
+        "JUDGE_RELAY_RESERVE_MIN",
+        "1",
+        "smallest limit on unstarted jobs; raise it if other clients use the controller too",
     ),
+    optional(
+        "JUDGE_RELAY_LOST_AFTER_MS",
+        "80000",
+        "a job without a callback is lost this long after a later job started; at most JUDGE_RELAY_DEADLINE_FLOOR_MS counts",
+    ),
+    optional(
+        "JUDGE_RELAY_CONTROLLER_TIMEOUT_MS",
+        "5000",
+        "wait for the controller's answer to a POST; up to 12 s more while POSTs are slow",
+    ),
+    optional(
+        "JUDGE_RELAY_CONTROLLER_CONCURRENCY",
+        "64",
+        "POSTs under way at once, each replica; fewer while they are slow",
+    ),
+    optional("JUDGE_RELAY_ATTEMPTS_MAX", "5", "failed attempts that count against a submission before it is parked"),
     optional("JUDGE_RELAY_RESCUES_MAX", "5", "attempts repeated after a crash before the submission is parked"),
     optional(
         "JUDGE_RELAY_DELIVERIES_MAX",
         "10",
         "consecutive takeovers of an entry from dead replicas before its submission is parked",
     ),
-    optional("JUDGE_RELAY_RETRY_BASE_MS", "2000", "first wait after a system error; doubles, with full jitter"),
-    optional("JUDGE_RELAY_RETRY_MAX_MS", "300000", "longest wait after a system error"),
+    optional("JUDGE_RELAY_RETRY_BASE_MS", "2000", "longest wait before the first retry"),
+    optional("JUDGE_RELAY_RETRY_MAX_MS", "300000", "longest wait before any retry or probe"),
     optional(
         "JUDGE_RELAY_STREAK_MAX",
         "3",
-        "system errors of so many different submissions in a row, no verdict between: the judge is sick, none of them counts",
+        "judgers are blamed only for system errors of at least this many submissions",
     ),
     optional("JUDGE_RELAY_DEADLINE_FACTOR", "3", "judging may take the sum of the CPU limits times this"),
     optional("JUDGE_RELAY_DEADLINE_QUEUE_MS", "600000", "allowance for the controller's own queue"),
@@ -312,12 +340,25 @@ fn read_controller(reader: &mut Reader<'_>) -> Option<ControllerConfig> {
     }
     let timeout = reader.duration("JUDGE_RELAY_CONTROLLER_TIMEOUT_MS", 100, 60_000);
     let concurrency = reader.number("JUDGE_RELAY_CONTROLLER_CONCURRENCY", 1, 1024);
+    let (observer_key, observer_secret) = (reader.text("HENG_OBSERVER_AK"), reader.text("HENG_OBSERVER_SK"));
+    if observer_key.is_empty() != observer_secret.is_empty() {
+        reader.problem("HENG_OBSERVER_AK", "and HENG_OBSERVER_SK must both be set, or neither");
+    }
+    let prefix = reader.text("HENG_SIGNED_PREFIX");
+    if !prefix.is_empty()
+        && (!prefix.starts_with('/') || prefix.contains(|c: char| !c.is_ascii_graphic() || "?#".contains(c)))
+    {
+        reader.problem("HENG_SIGNED_PREFIX", "must be a path without spaces or query, such as /c/v1, or / for none");
+    }
+    let prefix = if prefix.is_empty() { path_of(&base_url) } else { &prefix };
     if access_key.is_empty() || secret_key.is_empty() {
         return None;
     }
     Some(ControllerConfig {
         base_url: base_url.trim_end_matches('/').to_owned(),
         credentials: Credentials::new(access_key, &secret_key),
+        observer: (!observer_key.is_empty()).then(|| Credentials::new(observer_key, &observer_secret)),
+        signed_prefix: prefix.trim_end_matches('/').to_owned(),
         ca_file: (!ca_file.is_empty()).then(|| PathBuf::from(ca_file)),
         timeout,
         concurrency,
@@ -351,13 +392,18 @@ fn read_callbacks(reader: &mut Reader<'_>) -> Option<CallbackConfig> {
 fn read_pace(reader: &mut Reader<'_>) -> Pace {
     let events_age = reader.duration("JUDGE_RELAY_EVENTS_AGE_MS", 60_000, 31_536_000_000);
     let events_resend = reader.duration("JUDGE_RELAY_EVENTS_RESEND_MS", 1_000, 604_800_000);
+    let floor = reader.duration("JUDGE_RELAY_DEADLINE_FLOOR_MS", 1_000, 86_400_000);
     let pace = Pace {
         batch: reader.number("JUDGE_RELAY_BATCH", 1, 500),
         lease: reader.duration("JUDGE_RELAY_LEASE_MS", 2_000, 300_000),
         lease_margin: Duration::from_secs(1),
         dedup_ttl: reader.duration("JUDGE_RELAY_DEDUP_TTL_MS", 10_000, 86_400_000),
         poll: reader.duration("JUDGE_RELAY_POLL_MS", 10, 60_000),
-        in_flight_cap: reader.number("JUDGE_RELAY_IN_FLIGHT_CAP", 1, 100_000),
+        in_flight: Bounds {
+            reserve_min: reader.number("JUDGE_RELAY_RESERVE_MIN", 1, 100_000),
+            cap: reader.number("JUDGE_RELAY_IN_FLIGHT_CAP", 1, 100_000),
+        },
+        lost_after: reader.duration("JUDGE_RELAY_LOST_AFTER_MS", 500, 86_400_000).min(floor),
         budget: Budget {
             attempts_max: reader.number("JUDGE_RELAY_ATTEMPTS_MAX", 1, 100),
             rescues_max: reader.number("JUDGE_RELAY_RESCUES_MAX", 1, 100),
@@ -371,7 +417,7 @@ fn read_pace(reader: &mut Reader<'_>) -> Pace {
         deadlines: DeadlinePolicy {
             factor: reader.factor("JUDGE_RELAY_DEADLINE_FACTOR", 1.0, 100.0),
             queue_allowance: reader.duration("JUDGE_RELAY_DEADLINE_QUEUE_MS", 0, 86_400_000),
-            floor: reader.duration("JUDGE_RELAY_DEADLINE_FLOOR_MS", 1_000, 86_400_000),
+            floor,
             ceiling: reader.duration("JUDGE_RELAY_DEADLINE_CEILING_MS", 1_000, 604_800_000),
         },
         events_age,

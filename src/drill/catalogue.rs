@@ -1,6 +1,7 @@
 //! The drills: what each is about, how large it is, and how its faults are drawn from the seed. Nothing runs here.
 
 use super::fault::{Act, Fault, Line, Moment, Plan, Trouble};
+use super::scenarios::{self, Variant};
 use super::{plans, troubles};
 use crate::embedded::fake_controller::{LoseAnswer, Random, Switches, When};
 use crate::kill_point::KillPoint;
@@ -35,6 +36,8 @@ pub(super) enum Kind {
     Fairness,
     /// Load, and actors that fail one after the other.
     Restart,
+    /// Scripted scenarios of the controller side.
+    Scenarios(&'static [Variant]),
 }
 
 /// One drill.
@@ -54,6 +57,12 @@ pub struct Drill {
 }
 
 impl Drill {
+    /// The names of its variants, if it has any.
+    pub fn variants(&self) -> Vec<&'static str> {
+        let Kind::Scenarios(variants) = self.kind else { return Vec::new() };
+        variants.iter().map(|variant| variant.name).collect()
+    }
+
     /// What this build lacks for it, and how to get it.
     pub fn lacks(&self) -> Option<&'static str> {
         (self.dies_at_points && !KillPoint::ARE_BUILT)
@@ -192,6 +201,13 @@ pub const DRILLS: &[Drill] = &[
         (5_000, 2, 125.0),
         troubles::controller_faults,
     ),
+    scenarios::PRIORITY,
+    scenarios::BAD_REQUESTS,
+    scenarios::BROKEN_CHECKER,
+    scenarios::SLOW_CONTROLLER,
+    scenarios::LOST_JOBS,
+    scenarios::BROKEN_JUDGERS,
+    scenarios::RECOVERY,
     drill(
         "callback-storm",
         "the callback door: what is repeated, late, contradicting, forged or huge",

@@ -111,8 +111,8 @@ impl Client {
         Ok(request.send_body(body).await.map_err(|error| anyhow!("{error}"))?.status().as_u16())
     }
 
-    /// Submits many in one request.
-    pub(super) async fn submit_batch(&self, batch: &[Submission]) -> anyhow::Result<()> {
+    /// Submits many in one request and returns their ids.
+    pub(super) async fn submit_batch(&self, batch: &[Submission]) -> anyhow::Result<Vec<String>> {
         let item = |submission: &Submission| {
             let mut item = submission.body.clone();
             item["idempotency_key"] = json!(submission.key);
@@ -120,18 +120,33 @@ impl Client {
         };
         let body = json!({ "items": batch.iter().map(item).collect::<Vec<_>>() });
         let answer = self.send("/v1/submissions:batch", None, &body, 200).await?;
+        let mut ids = Vec::new();
         for (number, submission) in batch.iter().enumerate() {
             let item = &answer["items"][number];
             let Some(id) = item["submission"]["id"].as_str().filter(|_| item["status"] == 202) else {
                 bail!("{} of a batch was answered {item}", submission.key);
             };
             self.heard.borrow_mut().answered.insert(id.to_owned(), submission.key.clone());
+            ids.push(id.to_owned());
         }
-        Ok(())
+        Ok(ids)
+    }
+
+    /// Reads a JSON answer of the first replica, whatever its status.
+    pub(super) async fn get(&self, path: &str) -> anyhow::Result<Value> {
+        let request = self.http.get(format!("{}{path}", self.replicas[0])).bearer_auth(ADMIN_TOKEN);
+        let mut response = request.send().await.map_err(|error| anyhow!("{error}"))?;
+        response.json().await.map_err(|error| anyhow!("{error}"))
     }
 
     /// Sends until the answer is the expected one; the key makes that safe.
-    async fn send(&self, path: &str, key: Option<&str>, body: &Value, expected: u16) -> anyhow::Result<Value> {
+    pub(super) async fn send(
+        &self,
+        path: &str,
+        key: Option<&str>,
+        body: &Value,
+        expected: u16,
+    ) -> anyhow::Result<Value> {
         let began = Instant::now();
         loop {
             let last = match self.send_once(path, key, body).await {

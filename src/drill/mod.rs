@@ -18,6 +18,7 @@ mod plans;
 mod report;
 mod restart;
 mod run;
+mod scenarios;
 mod site;
 pub mod trace;
 mod troubles;
@@ -50,6 +51,10 @@ pub struct Options {
     pub replicas: Option<usize>,
     /// Seconds of load, instead of each drill's own. Without a number of submissions there are as many more, or fewer.
     pub seconds: Option<f64>,
+    /// Only this variant of a drill that has variants.
+    pub variant: Option<String>,
+    /// The short form of a drill that has variants: longer jobs, shorter deadlines and looser limits on times.
+    pub is_short: bool,
     /// Where reports and logs are kept.
     pub directory: Option<PathBuf>,
 }
@@ -79,10 +84,18 @@ async fn one(drill: &'static Drill, options: &Options, say: &dyn Fn(&str, &str))
     let say = |text: &str| say(drill.name, text);
     say(&format!("{} submissions, {} replicas, seed {}: {}", size.count, size.replicas, options.seed, drill.what));
     let logs = Logs::open(options.directory.as_deref(), drill.name)?;
-    let course = Course { size, seed: options.seed, logs: logs.path(), say: &say };
+    let course = Course {
+        size,
+        seed: options.seed,
+        logs: logs.path(),
+        say: &say,
+        variant: options.variant.as_deref(),
+        is_short: options.is_short,
+    };
     let ran = match drill.kind {
         Kind::Faults(plan) => run::run(&plan(&size, &mut Random::new(options.seed)), &course).await,
         Kind::Fairness => fairness::run(&course).await,
+        Kind::Scenarios(variants) => scenarios::run(variants, &course).await,
         Kind::Restart => restart::run(&course).await,
     };
     let mut report = ran.unwrap_or_else(|error| DrillReport {

@@ -31,6 +31,8 @@ pub(super) struct Course<'a> {
     pub(super) seed: u64,
     pub(super) logs: &'a Path,
     pub(super) say: &'a dyn Fn(&str),
+    pub(super) variant: Option<&'a str>,
+    pub(super) is_short: bool,
 }
 
 /// Runs a plan, and before it the same without faults if it wishes so.
@@ -59,7 +61,7 @@ pub(super) async fn run(plan: &Plan, course: &Course<'_>) -> anyhow::Result<Dril
 }
 
 async fn once(plan: &Plan, course: &Course<'_>) -> anyhow::Result<DrillReport> {
-    let Course { size, seed, logs, say } = *course;
+    let Course { size, seed, logs, say, .. } = *course;
     let templates = client::submissions(size.count.min(TEMPLATES_MAX), seed);
     let site = Site::start(plan, size.replicas, seed, logs).await?;
     let client = Client::new(site.urls());

@@ -16,8 +16,7 @@ use crate::store::Pool;
 use crate::store::pool::PoolOptions;
 use crate::store::tally::{self, Progress};
 
-/// Without any change for so long, a drill has failed. Longer than the grace of three minutes that open attempts get when no replica
-/// listened for a while, and the minute more that one has which may be on its way: what waits that long does as it should.
+/// A drill fails if nothing changes for this long. It exceeds the time after which a job counts as lost in any drill.
 const STANDSTILL: Duration = Duration::from_secs(300);
 /// More than twice the minute after which the service clears them away.
 const CONSUMERS_GO_AFTER: Duration = Duration::from_secs(150);

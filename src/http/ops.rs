@@ -4,7 +4,6 @@
 
 use actix_web::http::header::ContentType;
 use actix_web::{HttpRequest, HttpResponse, web};
-use chrono::{DateTime, Utc};
 use serde::Serialize;
 use utoipa::ToSchema;
 
@@ -14,8 +13,9 @@ use super::auth::{Permission, caller};
 use super::dashboard::{Facts, Problem, oldest_seconds};
 use super::error::{ApiError, ProblemDetails};
 use crate::self_test::{self, Arrival};
+use crate::store::controller::status::{self as controller, ControllerStatus};
 use crate::store::lanes::{self, Lane};
-use crate::store::{Pool, StoreResult, streak};
+use crate::store::{Pool, StoreResult};
 use crate::supervision::ActorStatus;
 
 /// The format of Prometheus's text.
@@ -54,20 +54,6 @@ pub struct LaneStatus {
     pub paused: bool,
     /// Live attempts whose deadline has not passed.
     pub in_flight: i64,
-}
-
-/// What is known of the controller and the judgers behind it.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, ToSchema)]
-pub struct ControllerStatus {
-    /// When anything authentic last came from it; null: never.
-    pub last_heard_at: Option<DateTime<Utc>>,
-    /// Since when it has failed on one submission after the other; null: it does not. While it does, system errors cost no attempt, and
-    /// what failed waits.
-    pub failing_since: Option<DateTime<Utc>>,
-    /// Different submissions that ended in a system error since a verdict last came; not counted beyond `JUDGE_RELAY_STREAK_MAX`.
-    pub failing: i64,
-    /// Submissions that wait for it to be well; counted up to 100,000.
-    pub held: i64,
 }
 
 /// The state of the service as this process sees it.
@@ -138,7 +124,7 @@ pub async fn status(api: web::Data<Api>, request: HttpRequest) -> Result<HttpRes
     if let Err(cause) = &lanes {
         log::warn!("the status is shown without its lanes: {cause}");
     }
-    let controller = if lanes.is_ok() { api.within_limit(controller_status(&api.pool)).await.ok() } else { None };
+    let controller = if lanes.is_ok() { api.within_limit(controller::read(&api.pool)).await.ok() } else { None };
     // Apart from the rest: with much waiting it takes longest, and without it the rest is still worth an answer.
     let facts = Facts::read(&api.pool, whose(&caller), oldest_seconds());
     let facts = if controller.is_some() { api.within_limit(facts).await.ok() } else { None };
@@ -155,12 +141,6 @@ pub async fn status(api: web::Data<Api>, request: HttpRequest) -> Result<HttpRes
         callbacks: self_test::found(),
         actors: api.registry.snapshot(),
     }))
-}
-
-pub(super) async fn controller_status(pool: &Pool) -> StoreResult<ControllerStatus> {
-    let health = streak::health(pool).await?;
-    let (last_heard_at, failing_since) = (health.last_heard_at, health.failing_since);
-    Ok(ControllerStatus { last_heard_at, failing_since, failing: health.failing, held: health.held })
 }
 
 async fn lane_statuses(pool: &Pool) -> StoreResult<Vec<LaneStatus>> {

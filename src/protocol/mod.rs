@@ -11,17 +11,13 @@ pub mod retry;
 
 pub mod deadline;
 
-pub mod breaker;
-
-pub mod refusals;
+pub mod controller;
 
 pub mod shares;
 
 pub mod suspects;
 
 pub mod outgoing;
-
-pub mod streak;
 
 pub mod histogram;
 

@@ -38,7 +38,30 @@ pub struct Backoff {
     pub max: Duration,
 }
 
+/// The retries of a submission are spread over this before it is parked: time for a person to repair the cause.
+const SPREAD: Duration = Duration::from_secs(600);
+
 impl Backoff {
+    /// The same, with no wait longer than `max`.
+    pub fn capped(self, max: Duration) -> Backoff {
+        Backoff { max: self.max.min(max), ..self }
+    }
+
+    /// The retry after so many failed attempts. The first is quick and keeps its place; later ones wait behind first attempts.
+    pub fn retry(&self, failures: u32, random: f64) -> Retry {
+        Retry {
+            delay: self.delay(failures.max(1), random),
+            place: if failures > 1 { Place::Behind } else { Place::Kept },
+        }
+    }
+
+    /// The same for attempts that count against a budget of `attempts_max`: the later waits add up to ten minutes, as far as `max` allows.
+    pub fn counted_retry(&self, used: u32, attempts_max: u32, random: f64) -> Retry {
+        let retry = self.retry(used, random);
+        let share = if used > 1 { SPREAD / attempts_max.saturating_sub(2).max(1) } else { Duration::ZERO };
+        Retry { delay: retry.delay.saturating_add(share).min(self.max), ..retry }
+    }
+
     /// The longest wait after so many failures in a row; none after no failure.
     pub fn ceiling(&self, failures: u32) -> Duration {
         let Some(doublings) = failures.checked_sub(1) else {
@@ -68,6 +91,18 @@ mod tests {
     fn ceilings_double_up_to_the_cap() {
         let ceilings: Vec<u128> = (0..12).map(|failures| BACKOFF.ceiling(failures).as_millis()).collect();
         assert_eq!(ceilings, [0, 200, 400, 800, 1_600, 3_200, 6_400, 12_800, 25_600, 51_200, 60_000, 60_000]);
+    }
+
+    #[test]
+    fn the_first_retry_is_quick_and_the_later_ones_take_ten_minutes_behind_others() {
+        let backoff = Backoff { base: Duration::from_secs(2), max: Duration::from_secs(300) };
+        for attempts_max in [4, 5, 12] {
+            assert_eq!(backoff.counted_retry(1, attempts_max, 1.0), Retry::after(backoff.base));
+            let later: Vec<Retry> =
+                (2..attempts_max).map(|used| backoff.counted_retry(used, attempts_max, 0.0)).collect();
+            assert!(later.iter().all(|retry| retry.place == Place::Behind && retry.delay <= backoff.max));
+            assert_eq!(later.iter().map(|retry| retry.delay).sum::<Duration>(), SPREAD);
+        }
     }
 
     #[test]

@@ -54,6 +54,29 @@ fn in_turn<'a>(claimants: &[Claimant], wanting: &'a [usize], turn: usize) -> imp
     wanting[first..].iter().chain(&wanting[..first]).copied()
 }
 
+/// Start-time fair queueing between lanes, for places that become free one by one. Lanes that wait share by weight. A lane that was
+/// empty is next as soon as it has work, and earns nothing by being empty.
+#[derive(Clone, Debug, Default)]
+pub struct Turns {
+    clock: u128,
+    /// By lane: the time of its next turn.
+    next: Vec<u128>,
+}
+
+impl Turns {
+    /// The time that one place costs a lane of weight 1.
+    const COST: u128 = 1 << 32;
+
+    /// Gives one place to the claimant whose turn it is, among those that `may` have it.
+    pub fn give(&mut self, weights: &[u32], may: impl Fn(usize) -> bool) -> Option<usize> {
+        self.next.resize(weights.len(), 0);
+        let lane = (0..weights.len()).filter(|lane| may(*lane)).min_by_key(|lane| self.next[*lane].max(self.clock))?;
+        self.clock = self.clock.max(self.next[lane]);
+        self.next[lane] = self.clock + Turns::COST.div_ceil(weights[lane].max(1).into());
+        Some(lane)
+    }
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;
@@ -65,6 +88,20 @@ mod tests {
     #[test]
     fn waiting_lanes_share_by_weight() {
         assert_eq!(share(130, &lanes([1000, 1000, 1000]), 0), [80, 40, 10]);
+    }
+
+    #[test]
+    fn a_lane_that_was_empty_is_next_and_then_shares_by_weight() {
+        let (mut turns, weights) = (Turns::default(), [8, 4, 1]);
+        for others in 2..30 {
+            for _ in 0..others {
+                turns.give(&weights, |lane| lane > 0);
+            }
+            assert_eq!(turns.clone().give(&weights, |_| true), Some(0));
+        }
+        let mut got = [0_i32; 3];
+        (0..130).for_each(|_| got[turns.give(&weights, |_| true).unwrap()] += 1);
+        assert!(got.iter().zip([80, 40, 10]).all(|(got, share)| (got - share).abs() <= 1), "{got:?}");
     }
 
     #[test]

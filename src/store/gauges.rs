@@ -1,11 +1,10 @@
 //! What the metrics show of the tables, read in one go. Counts are bounded: a gauge must not cost a scan of millions of rows.
 
-use chrono::{DateTime, Utc};
 use diesel::sql_types::{BigInt, Double, Text};
 use diesel_async::RunQueryDsl;
 
 use super::statement::statement;
-use super::{Pool, StoreResult, streak};
+use super::{Pool, StoreResult};
 
 /// No count goes further.
 pub const COUNT_MAX: i64 = 100_000;
@@ -54,26 +53,4 @@ pub async fn counts(pool: &Pool) -> StoreResult<Vec<(String, String, i64)>> {
         select 'dead_rows', relname, n_dead_tup from pg_stat_user_tables
         where relname in ('submissions', 'outbox_events', 'judge_attempts', 'lane_clocks')";
     Ok(statement::<(Text, Text, BigInt)>(sql).load(&mut pool.get().await?).await?)
-}
-
-/// What is shown of the controller.
-#[derive(Clone, Copy, Debug, PartialEq)]
-pub struct Controller {
-    /// Seconds since it was heard; none: never.
-    pub silent_seconds: Option<f64>,
-    /// Seconds since it fails one submission after the other; 0: it does not.
-    pub failing_seconds: f64,
-    /// Submissions that wait for it to be well, at most `COUNT_MAX`.
-    pub held: i64,
-}
-
-/// Reads what is shown of the controller.
-pub async fn controller(pool: &Pool) -> StoreResult<Controller> {
-    let health = streak::health(pool).await?;
-    let since = |at: DateTime<Utc>| (health.now - at).as_seconds_f64();
-    Ok(Controller {
-        silent_seconds: health.last_heard_at.map(since),
-        failing_seconds: health.failing_since.map_or(0.0, |at| since(at).max(0.0)),
-        held: health.held,
-    })
 }

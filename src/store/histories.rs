@@ -75,6 +75,8 @@ pub struct Tried {
     pub started: i64,
     /// When its answer was written down, or its first progress.
     pub answered: Option<i64>,
+    /// When it was taken off the budget.
+    pub refunded: Option<i64>,
 }
 
 /// A finish.
@@ -106,6 +108,7 @@ const HISTORIES: &str = "
                 'judge_id', a.judge_id, 'generation', a.generation, 'event_id', a.event_id, 'stream_id', a.stream_id,
                 'is_rescue', a.is_rescue, 'state', a.state, 'close_reason', a.close_reason,
                 'started', (extract(epoch from a.started_at) * 1000000)::bigint,
+                'refunded', (extract(epoch from a.refunded_at) * 1000000)::bigint,
                 'answered', (extract(epoch from a.answered_at) * 1000000)::bigint) order by a.started_at)
             from judge_attempts a where a.submission_id = s.id and a.purpose = 'live'), '[]'),
         'results', coalesce((

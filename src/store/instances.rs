@@ -1,4 +1,4 @@
-//! The `instances` and `controller_state` tables: who runs, and what was heard of the controller.
+//! The `instances` table: which processes run.
 
 use chrono::{DateTime, Utc};
 use diesel::sql_types::{Bool, Integer, Text, Uuid as SqlUuid};
@@ -114,39 +114,6 @@ pub async fn leave(pool: &Pool, instance: Uuid) -> StoreResult<()> {
         .execute(&mut pool.get().await?)
         .await?;
     Ok(())
-}
-
-/// Something authentic came from the controller just now. After a minute of silence the callbacks that it holds back come within
-/// a minute or so: open deadlines move to at least three minutes from now. Each once: where nothing else is judged, the controller is silent
-/// again afterwards, and what it has lost would otherwise be waited for without end.
-const HEARD: &str = "
-    with heard as (
-        update controller_state set last_heard_at = clock_timestamp()
-        from (select last_heard_at as before from controller_state) old
-        where last_heard_at is null or last_heard_at < clock_timestamp() - interval '1 second'
-        returning old.before
-    )
-    update judge_attempts set deadline_at = clock_timestamp() + interval '180 seconds', is_graced = true
-    where finished_at is null and judge_id = any(array(
-        select judge_id from judge_attempts
-        where finished_at is null and not is_graced and deadline_at < clock_timestamp() + interval '180 seconds'
-          and exists (select 1 from heard where before is null or before < clock_timestamp() - interval '60 seconds')
-        order by judge_id for no key update))";
-
-/// Writes down that something authentic came from the controller just now.
-pub async fn controller_heard(pool: &Pool) -> StoreResult<()> {
-    command(HEARD).execute(&mut pool.get().await?).await?;
-    Ok(())
-}
-
-/// Moves open deadlines to at least three minutes from now: while nobody listened, the controller could not be heard.
-pub async fn grant_grace(pool: &Pool) -> StoreResult<usize> {
-    let sql = "update judge_attempts set deadline_at = clock_timestamp() + interval '180 seconds'
-               where finished_at is null and judge_id = any(array(
-                   select judge_id from judge_attempts
-                   where finished_at is null and deadline_at < clock_timestamp() + interval '180 seconds'
-                   order by judge_id for no key update))";
-    Ok(command(sql).execute(&mut pool.get().await?).await?)
 }
 
 /// Does PostgreSQL take writes at all just now? Writes something that changes nothing.

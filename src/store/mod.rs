@@ -26,7 +26,7 @@ pub mod clock;
 
 pub mod attempts;
 
-pub mod door;
+pub mod controller;
 
 pub mod results;
 
@@ -38,10 +38,7 @@ pub mod instances;
 
 pub mod actors;
 
-pub mod overdue;
-
 pub mod stranded;
-pub mod streak;
 
 pub mod losses;
 

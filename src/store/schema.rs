@@ -27,6 +27,15 @@ diesel::table! {
 }
 
 diesel::table! {
+    controller_reports (only_row) {
+        only_row -> Bool,
+        polled_at -> Nullable<Timestamptz>,
+        report -> Nullable<Jsonb>,
+        error -> Nullable<Text>,
+    }
+}
+
+diesel::table! {
     controller_state (only_row) {
         only_row -> Bool,
         last_heard_at -> Nullable<Timestamptz>,
@@ -35,6 +44,9 @@ diesel::table! {
         failing -> Array<Uuid>,
         failing_since -> Nullable<Timestamptz>,
         recovered_at -> Nullable<Timestamptz>,
+        state -> Text,
+        model -> Jsonb,
+        started_until -> Nullable<Timestamptz>,
     }
 }
 
@@ -180,6 +192,8 @@ diesel::table! {
         duplicate_count -> Int4,
         conflict_count -> Int4,
         is_graced -> Bool,
+        overtaken_at -> Nullable<Timestamptz>,
+        refunded_at -> Nullable<Timestamptz>,
     }
 }
 
@@ -442,6 +456,12 @@ diesel::table! {
     }
 }
 
+diesel::table! {
+    withdrawn_jobs (judge_id) {
+        judge_id -> Uuid,
+    }
+}
+
 diesel::joinable!(actor_orders -> instances (instance_id));
 diesel::joinable!(event_replay_items -> event_replays (replay_id));
 diesel::joinable!(instance_actors -> instances (instance_id));
@@ -455,6 +475,7 @@ diesel::joinable!(submissions -> lanes (lane));
 diesel::allow_tables_to_appear_in_same_query!(
     actor_orders,
     api_tokens,
+    controller_reports,
     controller_state,
     counter_moves,
     dead_letters,
@@ -485,4 +506,5 @@ diesel::allow_tables_to_appear_in_same_query!(
     submissions,
     sweeps,
     user_stats,
+    withdrawn_jobs,
 );

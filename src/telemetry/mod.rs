@@ -65,7 +65,7 @@ metrics! {
     outbox_oldest_seconds: GaugeVec ["destination"],
     /// Rows in quarantine now.
     outbox_quarantined: Gauge,
-    /// Rows that wait for a judge that fails on one submission after the other.
+    /// Submissions that failed by the judgers' fault and wait for their retry.
     outbox_held: Gauge,
     /// Entries in a stream.
     stream_length: IntGaugeVec ["stream"],
@@ -89,14 +89,26 @@ metrics! {
     attempts_in_flight: IntGaugeVec ["lane"],
     /// Live attempts by state.
     attempts_live: IntGaugeVec ["state"],
-    /// 1 while the breaker keeps the dispatcher from the controller.
+    /// 1 while this process sends no job because the controller is unreachable or rejecting.
     breaker_open: IntGauge,
     /// Offset of the controller's clock.
     controller_clock_offset_seconds: Gauge,
     /// Seconds since anything authentic came from the controller; -1: never.
     controller_silent_seconds: Gauge,
-    /// Seconds since the controller fails on one submission after the other; 0: it does not.
+    /// Seconds since the judgers fail whatever they get; 0: they do not.
     controller_failing_seconds: Gauge,
+    /// 1 for the state that the controller is in, 0 for the others.
+    controller_state: IntGaugeVec ["state"],
+    /// 1 while the controller has this problem, else 0.
+    controller_problem: IntGaugeVec ["problem"],
+    /// Jobs that were sent and have not started; with the observer key also queued and undelivered jobs.
+    controller_jobs: GaugeVec ["stage"],
+    /// The current limit on unstarted jobs.
+    controller_unstarted_limit: Gauge,
+    /// Jobs that the judgers of this name take at once; needs the observer key.
+    judger_capacity: GaugeVec ["judger"],
+    /// Jobs that the judgers of this name hold; needs the observer key.
+    judger_load: GaugeVec ["judger"],
     /// Callbacks, by kind and outcome.
     callbacks_total: IntCounterVec ["kind", "outcome"],
     /// 1 when this process reaches its own callback door through BASE_URL, 0 when it does not, -1 while that is not known.

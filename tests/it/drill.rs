@@ -77,10 +77,14 @@ fn the_list_names_every_drill_with_its_boundary() {
     let unknown = drill(&["nonsense"]).output().unwrap();
     assert_eq!(unknown.status.code(), Some(2));
     assert!(String::from_utf8_lossy(&unknown.stderr).contains("there is no such drill; there are: storm"));
+    assert!(list.contains("variants: unreachable, rejecting, silent, failing\n"), "{list}");
+    let unknown = drill(&["recovery", "--variant", "nonsense"]).output().unwrap();
+    assert!(!unknown.status.success());
+    assert!(String::from_utf8_lossy(&unknown.stderr).contains("recovery has no variant nonsense"));
 }
 
 /// Runs a drill in a small form, which must be clean; returns its report and what was injected.
-fn clean(arguments: &[&str]) -> (Value, Vec<String>) {
+pub fn clean(arguments: &[&str]) -> (Value, Vec<String>) {
     let output = drill(arguments).arg("--json").output().unwrap();
     let said = String::from_utf8_lossy(&output.stderr);
     let report: Value = serde_json::from_slice(&output.stdout).unwrap_or_else(|error| panic!("{error}; {said}"));

@@ -10,8 +10,10 @@ use crate::kill_nine::{JUDGED, STANDSTILL, Service, World, assert_exactly_once, 
 const COUNT: usize = 240;
 const ALL: i64 = 240;
 /// Nobody may have to wait for a lease, nor for an entry to idle, to go on: either would look like a standstill.
-const PATIENT: [(&str, &str); 3] = [
+const PATIENT: [(&str, &str); 4] = [
     ("JUDGE_RELAY_LEASE_MS", "300000"),
+    // Every replica has POSTs under way.
+    ("JUDGE_RELAY_RESERVE_MIN", "512"),
     ("JUDGE_RELAY_CONTROLLER_TIMEOUT_MS", "60000"),
     ("JUDGE_RELAY_CONTROLLER_CONCURRENCY", "16"),
 ];
@@ -103,7 +105,8 @@ async fn let_judging_begin(world: &World, database: &tokio_postgres::Client) {
 /// Jobs that the controller created, and requests that reached it.
 fn posts(world: &World) -> (u64, u64) {
     let counters = world.controller.ledger().counters;
-    (counters.created, counters.requests)
+    // Each of the three replicas sends one check request at start.
+    (counters.created, counters.requests - 3)
 }
 
 #[test]

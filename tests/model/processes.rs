@@ -113,7 +113,7 @@ impl World {
 
     pub(super) fn deliver(&mut self, attempt: usize, says: Says, protocol: &Protocol) {
         let generation = self.rows.attempts[attempt].generation;
-        self.rows.finish(Callback { attempt: Some(attempt), generation, says, is_streak: false }, &protocol.rules);
+        self.rows.finish(Callback { attempt: Some(attempt), generation, says, is_uncounted: false }, &protocol.rules);
     }
 
     /// What is left when the one transaction is none: a 2xx without a verdict, or a verdict without its event.

@@ -4,9 +4,9 @@
 //! Takes: entries of the lanes' streams, one permit each, and entries that the PelReaper took over.
 //! Leaves: the attempt row, the POST, its outcome on the row; then the entry is acked and deleted.
 //! If it dies here: the entry stays pending; whoever gets it next closes an attempt that was being sent and sends a new one.
-//! Poison: a request that the controller refuses is parked with the controller's words; an entry that cannot be read is a dead letter.
+//! Poison: a request that a healthy controller rejects is parked with the answer; an entry that cannot be read is a dead letter.
 
-mod answers;
+mod capacity;
 mod intake;
 mod sending;
 
@@ -22,21 +22,19 @@ use futures_util::{FutureExt, StreamExt};
 use tokio::sync::{OwnedSemaphorePermit, Semaphore, mpsc};
 use tokio::time::Instant;
 
+use self::capacity::Capacity;
 use super::quiet::Rounds;
 use super::{Dispatch, Engine, Wake, policy};
 use crate::controller::Controller;
-use crate::protocol::breaker::Breaker;
-use crate::protocol::refusals::Refusals;
-use crate::protocol::retry::Backoff;
+use crate::protocol::shares::Turns;
 use crate::store::attempts::Rules;
 use crate::store::clock::DatabaseClock;
 use crate::stream::Entry;
 use crate::supervision::{ActorHandle, CheckedPolicy, Escalation, PassLoop, PolicyError};
+use crate::telemetry::METRICS;
 
 /// The actor's name.
 pub const NAME: &str = "JudgeDispatcher";
-/// Pauses of the breaker.
-const BREAKER: Backoff = Backoff { base: Duration::from_secs(1), max: Duration::from_secs(30) };
 
 /// How it is supervised.
 pub fn supervised(poll: Duration) -> Result<CheckedPolicy, PolicyError> {
@@ -55,8 +53,6 @@ pub struct JudgeDispatcher {
 struct Batch {
     entries: Vec<Entry>,
     permits: OwnedSemaphorePermit,
-    /// It is what finds out whether the controller's door is open again.
-    is_probe: bool,
 }
 
 /// What the passes and the batches under way share on the actor's thread. Everything in it can be lost: it is rebuilt from the
@@ -67,11 +63,6 @@ pub struct Desk {
     rules: Rules,
     /// One for each POST that may be under way.
     permits: Arc<Semaphore>,
-    breaker: RefCell<Breaker>,
-    /// What the controller, or the way to it, last had against a POST.
-    last_refusal: RefCell<String>,
-    refusals: RefCell<Refusals>,
-    aftermath: RefCell<answers::Aftermath>,
     database_clock: Cell<Option<DatabaseClock>>,
     /// Entries whose attempts PostgreSQL does not take although it answers, and since when.
     failing: RefCell<HashMap<(String, String), Instant>>,
@@ -83,35 +74,29 @@ pub struct Desk {
     reread: Cell<bool>,
     /// How often anything was left there.
     left: Cell<u64>,
-    lanes: RefCell<intake::Lanes>,
-    /// Whose turn it is when there is too little room for all lanes.
-    turn: Cell<usize>,
-    /// By stream: what this process adds to the counts in `lanes`.
-    taken: RefCell<HashMap<String, intake::Taken>>,
+    capacity: RefCell<Capacity>,
+    /// Which lane gets the next place.
+    turns: RefCell<Turns>,
 }
 
 impl Desk {
     /// A desk with nothing on it.
     pub fn new(engine: Arc<Engine>, controller: Controller) -> Desk {
         let pace = &engine.config.pace;
-        let rules = Rules { instance: engine.instance, budget: pace.budget, deadlines: pace.deadlines };
+        let rules =
+            Rules { instance: engine.instance, budget: pace.budget, retry: pace.retry, deadlines: pace.deadlines };
         Desk {
             permits: Arc::new(Semaphore::new(engine.config.controller.concurrency)),
             controller,
             rules,
-            breaker: RefCell::new(Breaker::new(BREAKER)),
-            last_refusal: RefCell::default(),
-            refusals: RefCell::default(),
-            aftermath: RefCell::default(),
             database_clock: Cell::new(None),
             failing: RefCell::default(),
             begun_at: Cell::new(None),
             in_hand: RefCell::new(HashSet::new()),
             reread: Cell::new(true),
             left: Cell::new(0),
-            lanes: RefCell::new(intake::Lanes::default()),
-            turn: Cell::new(0),
-            taken: RefCell::default(),
+            capacity: RefCell::default(),
+            turns: RefCell::default(),
             engine,
         }
     }
@@ -126,11 +111,11 @@ impl Desk {
 
     /// Takes entries into the hand that are not in it yet.
     fn pick_up(&self, entries: Vec<Entry>) -> Vec<Entry> {
-        let (mut in_hand, mut taken) = (self.in_hand.borrow_mut(), self.taken.borrow_mut());
+        let (mut in_hand, mut capacity) = (self.in_hand.borrow_mut(), self.capacity.borrow_mut());
         let fresh: Vec<Entry> =
             entries.into_iter().filter(|entry| in_hand.insert((entry.key.clone(), entry.id.clone()))).collect();
         for entry in &fresh {
-            taken.entry(entry.key.clone()).or_default().unbegun += 1;
+            capacity.take(&entry.key);
         }
         fresh
     }
@@ -158,7 +143,9 @@ impl Actor for JudgeDispatcher {
         let desk = Rc::clone(&self.desk);
         let (rounds, handle) = (Rounds::of(&desk.engine), self.handle.clone());
         PassLoop::spawn(&self.handle, ctx, async move || {
-            handle.is_hindered_by(desk.hindrance().as_deref());
+            let fault = desk.engine.signals.lock().blocked_by().cloned();
+            METRICS.breaker_open.set(i64::from(fault.is_some()));
+            handle.is_hindered_by(fault.as_ref().map(|fault| &*fault.cause));
             rounds.pass(intake::pass(&desk, &batches)).await
         });
     }
@@ -209,13 +196,8 @@ impl Handler<Dispatch> for JudgeDispatcher {
             let count = u32::try_from(entries.len()).unwrap_or(1);
             let Ok(permits) = Arc::clone(&desk.permits).acquire_many_owned(count).await else { return };
             let entries = desk.pick_up(entries);
-            desk.handle_batch(Batch { entries, permits, is_probe: false }).await;
+            desk.handle_batch(Batch { entries, permits }).await;
         };
         Box::pin(work.into_actor(self))
     }
-}
-
-/// Since when something is so.
-fn seconds_since(then: Instant) -> f64 {
-    then.elapsed().as_secs_f64()
 }

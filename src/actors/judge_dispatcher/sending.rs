@@ -8,14 +8,15 @@ use futures_util::StreamExt;
 use futures_util::stream::FuturesUnordered;
 use tokio::time::Instant;
 
-use super::{Batch, Desk, NAME, seconds_since};
+use super::{Batch, Desk, NAME};
 use crate::actors::Engine;
-use crate::controller::Answer;
+use crate::chance;
 use crate::kill_point::KillPoint;
+use crate::protocol::controller::answer::{Answer, Fault};
 use crate::protocol::retry::Backoff;
 use crate::store::attempts::{self, Begun, Request, SendOutcome, Sent, ToSend};
 use crate::store::dead_letters::{self, DeadEntry};
-use crate::store::{StoreError, StoreResult};
+use crate::store::{StoreError, StoreResult, controller};
 use crate::stream::{Entry, JudgeRequested, Undecodable};
 use crate::supervision::catch_item;
 use crate::telemetry::METRICS;
@@ -36,7 +37,7 @@ const GATHER: Duration = Duration::from_millis(3);
 impl Desk {
     /// Handles a batch to the end. What fails for an outside reason stays pending and is met again.
     pub(super) async fn handle_batch(&self, batch: Batch) {
-        let Batch { entries, permits, is_probe } = batch;
+        let (Batch { entries, permits }, read_at) = (batch, Instant::now());
         let _under_way = UnderWay::begin(&self.engine);
         let left_before = self.left.get();
         let mut requests = Vec::with_capacity(entries.len());
@@ -57,12 +58,18 @@ impl Desk {
             }
         }
         let begun = self.begin(&requests).await;
-        self.settle_taken(&entries, requests.iter().zip(&begun).map(|((entry, _), begun)| (*entry, begun)));
-        let sends = FuturesUnordered::new();
+        for entry in &entries {
+            let attempt = requests.iter().zip(&begun).find_map(|((asking, _), begun)| match begun {
+                Some(Begun::Send(to_send)) if std::ptr::eq(*asking, entry) => Some(to_send.judge_id),
+                _ => None,
+            });
+            self.capacity.borrow_mut().begun(&entry.key, attempt);
+        }
+        let mut sends = FuturesUnordered::new();
         let mut needless = Vec::new();
         for ((entry, _), begun) in requests.iter().zip(begun) {
             match begun {
-                Some(Begun::Send(to_send)) => sends.push(self.send(entry, to_send)),
+                Some(Begun::Send(to_send)) => sends.push(self.send(entry, to_send, read_at)),
                 Some(Begun::NoNeed(reason)) => {
                     METRICS.dispatch_skipped_total.with_label_values(&[reason.as_str()]).inc();
                     needless.push(*entry);
@@ -75,17 +82,15 @@ impl Desk {
                 None => {}
             }
         }
-        if is_probe && sends.is_empty() {
-            self.breaker.borrow_mut().probe_dropped();
-        }
         self.ack(&needless).await;
-        let mut sends = sends;
         while let Some(first) = sends.next().await {
-            let (posted, mut sent) = gathered(first, &mut sends).await;
-            self.forgive(&mut sent);
+            let (posted, sent) = gathered(first, &mut sends).await;
             let recorded = self.record(&sent).await;
             KillPoint::Recorded.pass();
-            self.pardon().await;
+            for rejected in sent.iter().filter(|sent| !sent.outcome.is_in_flight()) {
+                self.capacity.borrow_mut().rejected(rejected.judge_id);
+                self.engine.signals.lock().ended += 1;
+            }
             let done: Vec<&Entry> =
                 posted.into_iter().zip(recorded).filter(|(_, is)| *is).map(|(entry, _)| entry).collect();
             self.ack(&done).await;
@@ -171,33 +176,48 @@ impl Desk {
             .unwrap_or_else(|panic| Err(StoreError::Refused(panic.to_string())))
     }
 
-    /// Sends one attempt; a panic is an outcome that nobody knows.
-    async fn send<'a>(&self, entry: &'a Entry, to_send: ToSend) -> (&'a Entry, Sent) {
-        let started = Instant::now();
+    /// Sends one attempt, and the check request if the answer leaves open whose fault it is. A panic is an unknown outcome.
+    async fn send<'a>(&self, entry: &'a Entry, to_send: ToSend, read_at: Instant) -> (&'a Entry, Sent) {
+        let (started, ToSend { judge_id, submission, generation, body, .. }) = (Instant::now(), to_send);
         KillPoint::Begun.pass();
-        let post = self.controller.post(to_send.submission, to_send.generation, to_send.judge_id, &to_send.body);
-        let answer =
-            catch_item(post).await.unwrap_or_else(|panic| Answer::Ambiguous { why: panic.to_string(), status: None });
+        let answer = catch_item(self.controller.post(submission, generation, judge_id, &body)).await;
+        let answer = answer.unwrap_or_else(|panic| Answer::Unknown { why: panic.to_string(), timed_out: false });
         KillPoint::Posted.pass();
-        METRICS.dispatch_seconds.observe(seconds_since(started));
-        let (outcome, http_status) = self.understand(to_send.submission, to_send.judge_id, answer);
+        let (took, http_status) = (started.elapsed(), answer.status());
+        METRICS.dispatch_seconds.observe(took.as_secs_f64());
+        if answer == Answer::Accepted {
+            self.capacity.borrow_mut().accepted(read_at.elapsed());
+        } else if answer.timed_out() {
+            self.engine.signals.lock().needs_check = true;
+        }
+        let fault = if answer.needs_check() { self.fault_behind(&answer).await } else { None };
+        let outcome = answer.outcome(fault.as_ref());
         METRICS.dispatch_total.with_label_values(&[outcome_word(&outcome)]).inc();
-        let sent = Sent {
-            judge_id: to_send.judge_id,
-            submission: to_send.submission,
-            generation: to_send.generation,
-            outcome,
-            http_status,
-            took: started.elapsed(),
+        (entry, Sent { judge_id, submission, generation, outcome, http_status, took })
+    }
+
+    /// What is wrong with the controller, if anything. A new fault stops all replicas until a check of the ControllerMonitor passes.
+    async fn fault_behind(&self, answer: &Answer) -> Option<Fault> {
+        let known = self.engine.signals.lock().own_fault.clone();
+        let fault = match answer.evident_fault().or(known) {
+            Some(fault) => fault,
+            None => self.controller.check().await?,
         };
-        (entry, sent)
+        let is_new = self.engine.signals.lock().own_fault.replace(fault.clone()).is_none();
+        if is_new
+            && let Err(error) =
+                controller::change(&self.engine.pool, |model, now| model.requests.begin(fault.clone(), now)).await
+        {
+            log::warn!(
+                "{NAME}: the other replicas must find out by themselves that the controller is not available: {error}"
+            );
+        }
+        Some(fault)
     }
 
     /// Writes outcomes down; says of each whether it is. One that cannot be is left to its entry, which then stays pending: whoever
     /// meets it closes the attempt as one whose sender died.
     async fn record(&self, sent: &[Sent]) -> Vec<bool> {
-        let gone = sent.iter().filter(|sent| !is_at_controller(sent)).count();
-        self.in_flight_shrinks(gone);
         match self.record_together(sent).await {
             Ok(()) => return vec![true; sent.len()],
             Err(why) => {
@@ -223,7 +243,7 @@ impl Desk {
     async fn record_together(&self, sent: &[Sent]) -> Result<(), String> {
         let mut failures = 0;
         loop {
-            let why = match attempts::record(&self.engine.pool, sent).await {
+            let why = match attempts::record(&self.engine.pool, sent, &self.rules, chance::fraction()).await {
                 Ok(()) => return Ok(()),
                 Err(StoreError::Refused(why)) => return Err(why),
                 Err(StoreError::Unavailable(why)) => why,
@@ -247,6 +267,8 @@ impl Desk {
         if let Err(error) = self.engine.streams.ack_entries(entries.iter().copied()).await {
             log::warn!("{NAME}: {} settled entries stay pending: {error}", entries.len());
             self.leaves();
+        } else if self.engine.shortcut.may_lanes_wait() {
+            self.engine.signals.poller.wake();
         }
     }
 
@@ -274,21 +296,6 @@ impl Desk {
             Err(_) => self.leaves(),
         }
         None
-    }
-
-    /// Attempts have begun, or will not: what is sent is in PostgreSQL from here on.
-    fn settle_taken<'a>(&self, entries: &[Entry], begun: impl Iterator<Item = (&'a Entry, &'a Option<Begun>)>) {
-        let mut taken = self.taken.borrow_mut();
-        for entry in entries {
-            taken.entry(entry.key.clone()).or_default().unbegun -= 1;
-        }
-        for (entry, _) in begun.filter(|(_, begun)| matches!(begun, Some(Begun::Send(_)))) {
-            taken.entry(entry.key.clone()).or_default().begun += 1;
-        }
-    }
-
-    fn in_flight_shrinks(&self, by: usize) {
-        self.engine.in_flight_delta.fetch_sub(i64::try_from(by).unwrap_or(i64::MAX), Ordering::Relaxed);
     }
 }
 
@@ -337,15 +344,11 @@ fn request(entry: &Entry, wanted: &JudgeRequested) -> Request {
     }
 }
 
-fn is_at_controller(sent: &Sent) -> bool {
-    matches!(sent.outcome, SendOutcome::Accepted | SendOutcome::Ambiguous(_))
-}
-
 fn outcome_word(outcome: &SendOutcome) -> &'static str {
     match outcome {
         SendOutcome::Accepted => "accepted",
-        SendOutcome::Ambiguous(_) => "ambiguous",
-        SendOutcome::Door(..) => "door",
-        SendOutcome::Refused(_) => "refused",
+        SendOutcome::Unknown(_) => "ambiguous",
+        SendOutcome::Unavailable(_) => "door",
+        SendOutcome::Failed(_) | SendOutcome::Refused(_) => "refused",
     }
 }

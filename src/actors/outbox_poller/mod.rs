@@ -29,7 +29,9 @@ use crate::supervision::{ActorHandle, CheckedPolicy, Escalation, PassLoop, Polic
 
 /// The actor's name.
 pub const NAME: &str = "OutboxPoller";
-/// No lane's window is smaller, so that a lane of little weight does not wait for a round trip per entry.
+/// A window holds at most so many entries for each job of the in-flight limit. In a stream nothing can overtake.
+const WINDOW_PER_JOB: usize = 4;
+/// No lane's share of the cap counts as smaller, so that a lane of little weight does not wait for a round trip per entry.
 const WINDOW_MIN: usize = 16;
 /// Rows are left to come together for no longer.
 const GATHER_MAX: Duration = Duration::from_millis(10);
@@ -185,7 +187,8 @@ impl Passes {
         let lanes: Vec<Lane> = lanes?.into_iter().filter(|lane| !lane.paused).collect();
         let destinations: Vec<String> = lanes.iter().map(|lane| format!("judge:{}", lane.name)).collect();
         let lengths = if destinations == expected { lengths? } else { engine.streams.lengths(&destinations).await? };
-        let rooms = rooms(&lanes, &lengths, engine.config.pace.in_flight_cap);
+        let bounds = engine.config.pace.in_flight;
+        let rooms = rooms(&lanes, &lengths, bounds.cap, engine.signals.lock().limit.max(bounds.reserve_min));
         Ok(destinations.into_iter().zip(rooms).map(|(destination, room)| Window { destination, room }).collect())
     }
 
@@ -279,12 +282,14 @@ impl Passes {
     }
 }
 
-/// How many rows of each lane may be claimed: the free part of its window, which is twice its share of the in-flight cap. None while more than
-/// half of it is taken: a claim of few rows costs as much as one of many, and nobody waits for them yet.
-fn rooms(lanes: &[Lane], lengths: &[usize], in_flight_cap: usize) -> Vec<Claimant> {
+/// How many rows of each lane may be claimed: the free part of its window, which follows the limit up to twice its share of the cap. None while
+/// more than half of it is taken: a claim of few rows costs as much as one of many, and nobody waits for them yet.
+fn rooms(lanes: &[Lane], lengths: &[usize], cap: usize, limit: usize) -> Vec<Claimant> {
     let weight = |lane: &Lane| lane.weight.unsigned_abs();
     let weights: usize = lanes.iter().map(|lane| weight(lane) as usize).sum();
-    let window = |lane: &Lane| (2 * in_flight_cap * weight(lane) as usize).div_ceil(weights.max(1)).max(WINDOW_MIN);
+    let window = |lane: &Lane| {
+        (2 * cap * weight(lane) as usize).div_ceil(weights.max(1)).max(WINDOW_MIN).min(WINDOW_PER_JOB * limit)
+    };
     let room = |(lane, length): (&Lane, &usize)| {
         let free = window(lane).saturating_sub(*length);
         Claimant { weight: weight(lane), wants: if 2 * free < window(lane) { 0 } else { free } }

@@ -1,5 +1,5 @@
-//! How the Reconciler ends what is overdue, and finds what nothing holds: together, or one by one where together it fails although
-//! PostgreSQL takes writes.
+//! How the Reconciler gives up lost jobs, probes a silent or failing controller, and finds orphaned submissions. Jobs are given up
+//! together, or one by one if that fails although PostgreSQL takes writes.
 
 use std::cell::{Cell, RefCell};
 use std::collections::HashMap;
@@ -11,15 +11,18 @@ use uuid::Uuid;
 use super::{Engine, NAME, PAGE, found};
 use crate::chance;
 use crate::protocol::SubmissionId;
+use crate::protocol::controller::lost::Watch;
+use crate::protocol::controller::{Model, Outage, PROBE_JOBS, Time};
 use crate::protocol::suspects::Suspects;
+use crate::store::controller::lost::{self as jobs, Job};
+use crate::store::controller::{self, held};
 use crate::store::dead_letters::{self, DeadEntry};
-use crate::store::overdue::{self, Ended, Overdue, Rules, Which};
-use crate::store::{StoreError, StoreResult, instances, lost, streak};
+use crate::store::{StoreError, StoreResult, instances, lost};
 use crate::supervision::catch_item;
 
 /// Overdue attempts that one pass ends.
 const OVERDUE_MAX: i32 = 100;
-/// Submissions held by a streak of system errors that one pass makes due once it is over.
+/// Held submissions that one pass releases.
 const RELEASED_MAX: i32 = 500;
 /// A submission that has not changed for this long is looked at for what holds it.
 const UNCHANGED: Duration = Duration::from_secs(60);
@@ -66,23 +69,25 @@ impl Memory {
     }
 }
 
-/// Ends what is overdue, lets go what a streak held, and walks on over the submissions for those that nothing holds. Returns how many
-/// submissions that were.
-pub(super) async fn look(engine: &Engine, memory: &Memory) -> anyhow::Result<usize> {
-    let ended = end(engine, memory).await?;
-    found("overdue", ended.due_again + ended.parked);
-    if ended.due_again + ended.parked > 0 {
-        log::warn!("{NAME}: {} overdue attempts are due again, {} submissions parked", ended.due_again, ended.parked);
+/// Gives up lost jobs, lets held submissions go, and scans on for orphaned submissions. Returns how many submissions that were.
+pub(super) async fn look(engine: &Engine, memory: &Memory, listening_for: Duration) -> anyhow::Result<usize> {
+    let (pool, pace) = (&engine.pool, &engine.config.pace);
+    let report = controller::report(pool).await?;
+    let (model, now) = controller::read(pool).await?;
+    let watch = Watch { lost_after: pace.lost_after, listening_for, report: report.as_ref(), now };
+    jobs::mark_overtaken(pool, &model, pace.deadlines.ceiling).await?;
+    let mut lost = jobs::find(pool, &model, model.lost(&watch), &memory.aside(), OVERDUE_MAX).await?;
+    if lost.is_empty() {
+        lost.extend(watch_silence(engine, &model, &watch).await?);
     }
-    let released = streak::release(&engine.pool, RELEASED_MAX).await?;
-    if released.probes > 0 {
+    let ended = end(engine, memory, &lost).await?;
+    found("overdue", ended);
+    if ended > 0 {
         log::warn!(
-            "{NAME}: one submission after the other ends in a system error; one goes out to see whether that lasts"
+            "{NAME}: the controller sent no result for {ended} jobs; they are sent again, or parked if their attempts are spent"
         );
     }
-    if released.recovered > 0 {
-        log::warn!("{NAME}: the streak of system errors is over, {} held submissions are due", released.recovered);
-    }
+    let released = release_held(engine, &model).await?;
     let (astray, next) = lost::astray(&engine.pool, memory.walked_to.get(), UNCHANGED, PAGE).await?;
     let mut back = 0;
     if !astray.is_empty() {
@@ -91,7 +96,41 @@ pub(super) async fn look(engine: &Engine, memory: &Memory) -> anyhow::Result<usi
         log::warn!("{NAME}: {back} open submissions that nothing held are due again");
     }
     memory.walked_to.set(next);
-    Ok(ended.due_again + ended.parked + released.probes + released.recovered + back)
+    Ok(ended + released + back)
+}
+
+/// Finds out whether the controller is silent. Returns the overdue job to send again as a probe, if no newer job serves as one.
+async fn watch_silence(engine: &Engine, model: &Model, watch: &Watch<'_>) -> StoreResult<Option<Job>> {
+    let Some(overdue) = jobs::most_overdue(&engine.pool).await? else { return Ok(None) };
+    if !model.callbacks.is_active() {
+        controller::change(&engine.pool, |model, _| model.overdue(watch)).await?;
+        return Ok(None);
+    }
+    // Without a judger, a probe would only be one more copy in the queue.
+    let is_futile = watch.report.is_some_and(|report| report.is_fresh(watch.now) && !report.has_judger());
+    Ok((!is_futile && takes_probe(engine, model.callbacks.changed_at, |model| &mut model.callbacks).await?)
+        .then_some(overdue))
+}
+
+/// Refunds what was the judgers' fault. Releases all held submissions once judgers work, and one as a probe until then.
+async fn release_held(engine: &Engine, model: &Model) -> StoreResult<usize> {
+    if !model.failures.to_refund.is_empty() {
+        held::refund(&engine.pool, &model.failures.to_refund).await?;
+    }
+    if !model.judging.is_active() {
+        held::release(&engine.pool, RELEASED_MAX).await
+    } else if takes_probe(engine, model.judging.probed_at, |model| &mut model.judging).await? {
+        held::release_probe(&engine.pool).await
+    } else {
+        Ok(0)
+    }
+}
+
+/// Is a job that has failed to be sent as a probe? Not while another job, sent after `since`, is under way. One replica gets each turn.
+async fn takes_probe(engine: &Engine, since: Option<Time>, outage: fn(&mut Model) -> &mut Outage) -> StoreResult<bool> {
+    let backoff = PROBE_JOBS.capped(engine.config.pace.retry.max);
+    let take = |model: &mut Model, now| !model.requests.is_active() && outage(model).take_probe(backoff, now);
+    Ok(controller::change(&engine.pool, take).await? && !jobs::has_probe(&engine.pool, since).await?)
 }
 
 /// Why a transaction did not commit.
@@ -105,30 +144,30 @@ enum Failure {
 }
 
 /// Errors: PostgreSQL is unavailable.
-async fn end(engine: &Engine, memory: &Memory) -> StoreResult<Ended> {
-    let aside = memory.aside();
-    match transaction(engine, Which::AllBut(&aside, OVERDUE_MAX)).await {
+async fn end(engine: &Engine, memory: &Memory, lost: &[Job]) -> StoreResult<usize> {
+    if lost.is_empty() {
+        return Ok(0);
+    }
+    match transaction(engine, lost).await {
         Ok(ended) => return Ok(ended),
         Err(Failure::Refused(_)) => {}
         Err(Failure::Unexplained(_) | Failure::Slow) => instances::takes_writes(&engine.pool).await?,
     }
-    let mut all = Ended::default();
+    let mut all = 0;
     let began = Instant::now();
-    for one in overdue::list(&engine.pool, OVERDUE_MAX, &aside).await? {
+    for one in lost {
         if began.elapsed() > ONE_BY_ONE_FOR {
             break;
         }
-        let ended = end_alone(engine, memory, &one).await?;
-        all.due_again += ended.due_again;
-        all.parked += ended.parked;
+        all += end_alone(engine, memory, one).await?;
     }
     Ok(all)
 }
 
-async fn end_alone(engine: &Engine, memory: &Memory, one: &Overdue) -> StoreResult<Ended> {
-    let why = match transaction(engine, Which::Of(one.submission)).await {
+async fn end_alone(engine: &Engine, memory: &Memory, one: &Job) -> StoreResult<usize> {
+    let why = match transaction(engine, &[*one]).await {
         Ok(ended) => {
-            if ended != Ended::default() {
+            if ended > 0 {
                 memory.suspects.borrow_mut().got_through(&one.submission);
             }
             return Ok(ended);
@@ -153,14 +192,13 @@ async fn end_alone(engine: &Engine, memory: &Memory, one: &Overdue) -> StoreResu
         bury(engine, one, why).await?;
         memory.suspects.borrow_mut().given_up(&one.submission);
     }
-    Ok(Ended::default())
+    Ok(0)
 }
 
 /// A panic over these rows is a refusal of these rows.
-async fn transaction(engine: &Engine, which: Which<'_>) -> Result<Ended, Failure> {
+async fn transaction(engine: &Engine, lost: &[Job]) -> Result<usize, Failure> {
     let pace = &engine.config.pace;
-    let rules = Rules { budget: pace.budget, retry: pace.retry, ceiling: pace.deadlines.ceiling };
-    let work = catch_item(overdue::end(&engine.pool, &rules, which, chance::fraction()));
+    let work = catch_item(jobs::give_up(&engine.pool, lost, pace.budget, pace.retry, chance::fraction()));
     match tokio::time::timeout(TRANSACTION_LIMIT, work).await {
         Ok(Ok(Ok(ended))) => Ok(ended),
         Ok(Ok(Err(StoreError::Refused(why)))) => Err(Failure::Refused(why)),
@@ -171,7 +209,7 @@ async fn transaction(engine: &Engine, which: Which<'_>) -> Result<Ended, Failure
 }
 
 /// One letter for each attempt. What keeps its submission from being parked, too, must not keep the letter from being written.
-async fn bury(engine: &Engine, one: &Overdue, why: String) -> StoreResult<()> {
+async fn bury(engine: &Engine, one: &Job, why: String) -> StoreResult<()> {
     log::error!("{NAME}: the end of attempt {} is a dead letter: {why}", one.judge_id);
     let mut letter = DeadEntry {
         boundary: NAME,

@@ -2,7 +2,7 @@
 //! appends.
 //!
 //! Boundary: silence.
-//! Takes: streams or groups that are missing, entries that are not in their stream, attempts whose deadline has passed, and
+//! Takes: streams or groups that are missing, entries that are not in their stream, jobs that the controller has lost, and
 //! open submissions that nothing holds.
 //! Leaves: the loss recorded, the stream created, unfinished work due again as new outbox rows, lost events due again as themselves.
 //! If it dies here: the next pass finds the same; every change is a compare-and-set.
@@ -25,7 +25,7 @@ use crate::store::losses::{self, Loss};
 use crate::store::lost::{self, Suspect};
 use crate::store::lost_events::{self, Sent};
 use crate::store::outbox::EVENTS;
-use crate::store::{StoreError, instances, lanes};
+use crate::store::{StoreError, lanes};
 use crate::supervision::{ActorHandle, CheckedPolicy, Escalation, PassLoop, PolicyError, Progress};
 use crate::telemetry::METRICS;
 
@@ -67,17 +67,22 @@ impl Reconciler {
     }
 }
 
-/// Passes that know of each other: whether nobody listened before this one, and what the look at deadlines remembers.
+/// Passes that know of each other: since when callbacks can be stored, and what the look at deadlines remembers.
 pub struct Passes {
     engine: Arc<Engine>,
-    owes_grace: Cell<bool>,
+    listening_since: Cell<Option<Instant>>,
     memory: Memory,
 }
 
 impl Passes {
     /// The passes of a process that has just started.
     pub fn new(engine: Arc<Engine>) -> Passes {
-        Passes { engine, owes_grace: Cell::new(true), memory: Memory::default() }
+        Passes { engine, listening_since: Cell::new(None), memory: Memory::default() }
+    }
+
+    /// The same for a process that has stored callbacks since then.
+    pub fn listening_since(self, since: Instant) -> Passes {
+        Passes { listening_since: Cell::new(Some(since)), ..self }
     }
 
     /// The same, but what cannot be ended is tried again after so long.
@@ -85,19 +90,19 @@ impl Passes {
         Passes { memory: self.memory.setting_aside_for(time), ..self }
     }
 
-    /// One pass. While this process was not there, or PostgreSQL was away, what the controller said may not have been heard: open
-    /// deadlines move first.
+    /// One pass. While this process was not there, or PostgreSQL was away, callbacks may have failed: the controller gets the time to
+    /// repeat them before a job counts as lost.
     pub async fn pass(&self) -> anyhow::Result<Progress> {
         let began = Instant::now();
-        // Whatever ends this pass before its deadlines are looked at leaves the debt.
-        if self.owes_grace.replace(true) {
-            instances::grant_grace(&self.engine.pool).await?;
-        }
-        let deadlines = deadlines::look(&self.engine, &self.memory).await;
-        self.owes_grace.set(deadlines.is_err());
+        // Taken out, so that a pass that fails or is dropped starts this time anew.
+        let listening_since = self.listening_since.take().unwrap_or(began);
+        let deadlines = deadlines::look(&self.engine, &self.memory, listening_since.elapsed()).await;
+        self.listening_since.set(deadlines.is_ok().then_some(listening_since));
         let streams = restore_streams(&self.engine).await;
         let is_away = |error: &anyhow::Error| matches!(error.downcast_ref(), Some(StoreError::Unavailable(_)));
-        self.owes_grace.set(deadlines.as_ref().err().or(streams.as_ref().err()).is_some_and(is_away));
+        if streams.as_ref().is_err_and(is_away) {
+            self.listening_since.set(None);
+        }
         // There may be more of what was found, and it has waited long enough.
         let findings = deadlines? + streams?;
         Ok(if findings > 0 { Progress::Idle } else { Progress::idle_after(began.elapsed(), REST_MAX) })
@@ -107,7 +112,7 @@ impl Passes {
 /// One pass that knows of no other. Neither a Redis that is away keeps deadlines from passing, nor an attempt that cannot be ended the
 /// streams from being restored; the first error is the pass's.
 pub async fn pass(engine: &Engine) -> anyhow::Result<Progress> {
-    let deadlines = deadlines::look(engine, &Memory::default()).await;
+    let deadlines = deadlines::look(engine, &Memory::default(), Duration::MAX).await;
     let streams = restore_streams(engine).await;
     deadlines.and(streams).map(|_| Progress::Idle)
 }

@@ -1,6 +1,6 @@
 //! What the applier does with finishes that it has in hand: together in one transaction, or one by one where that fails.
 
-use std::sync::atomic::Ordering;
+use std::collections::HashSet;
 use std::time::Duration;
 
 use tokio::time::Instant;
@@ -11,7 +11,7 @@ use crate::chance;
 use crate::protocol::JudgeId;
 use crate::protocol::submission::Applied;
 use crate::store::dead_letters::{self, DeadEntry};
-use crate::store::results::{self, Incoming, Rules};
+use crate::store::results::{self, Incoming, Rules, Via};
 use crate::store::{StoreError, StoreResult, instances};
 use crate::supervision::catch_item;
 use crate::telemetry::METRICS;
@@ -97,6 +97,17 @@ impl Bench {
         };
         METRICS.apply_seconds.observe(started.elapsed().as_secs_f64());
         let ended = self.count(&done.applied);
+        let unannounced: HashSet<_> = done.starts.iter().map(|start| start.judge_id).collect();
+        let is_bare = |(one, applied): (&Incoming, &Applied)| {
+            u32::from(
+                matches!(applied, Applied::Verdict(_))
+                    && one.via == Via::Callback
+                    && unannounced.contains(&one.judge_id.0),
+            )
+        };
+        self.engine.signals.lock().heard().bare_verdicts +=
+            incoming.iter().zip(&done.applied).map(is_bare).sum::<u32>();
+        self.engine.signals.make_room(&done.starts, ended);
         if let (true, Some(onward)) = (ended > 0, &self.onward) {
             onward.have_ended(ended.saturating_sub(done.leased.len()));
             if !done.leased.is_empty() {
@@ -126,7 +137,6 @@ impl Bench {
                 log::error!("a finish of an unknown {} was kept: did PostgreSQL lose its tail?", one.disposition());
             }
         }
-        self.engine.in_flight_delta.fetch_sub(i64::try_from(ended).unwrap_or(i64::MAX), Ordering::Relaxed);
         ended
     }
 

@@ -108,6 +108,7 @@ fn items(history: &History) -> Vec<Item> {
         if attempt.event_id.is_some() {
             items.push(exactly(Happened::Begun(at), attempt.started));
         }
+        items.extend(attempt.refunded.map(|refunded| exactly(Happened::Refunded(at), refunded)));
         // These ends are written with the answer.
         let is_end = matches!(attempt.close_reason.as_deref(), Some("door" | "refused"));
         if let Some(answered) = attempt.answered.filter(|_| !is_end) {
@@ -136,6 +137,7 @@ fn words(happened: Happened, history: &History) -> String {
             format!("attempt {} of generation {} was begun", attempt.judge_id.simple(), attempt.generation)
         }
         Happened::Answered(at) => format!("attempt {} was answered", history.attempts[at].judge_id.simple()),
+        Happened::Refunded(at) => format!("attempt {} was refunded", history.attempts[at].judge_id.simple()),
         Happened::Came(at) => {
             let result = &history.results[at];
             format!("a result of attempt {} was {}", result.judge_id.simple(), result.disposition)

@@ -12,6 +12,8 @@ pub(super) enum Happened {
     Begun(usize),
     /// The answer to its POST, or its first progress, was written down.
     Answered(usize),
+    /// An attempt was taken off the budget.
+    Refunded(usize),
     /// A finish was applied.
     Came(usize),
     /// An event was marked as published.
@@ -46,6 +48,7 @@ impl Place {
                 let live = place.names[attempt].filter(|name| place.rows.attempts[*name].state.is_live());
                 place.rows.heard(live.ok_or("it was over already")?);
             }
+            Happened::Refunded(_) => place.rows.refund(),
             Happened::Came(result) => place.apply(result, history, rules)?,
             Happened::Published(row) => {
                 if !place.rows.outbox.get(row).is_some_and(|_| place.rows.is_due(row, rules)) {
@@ -101,7 +104,7 @@ impl Place {
             _ => None,
         };
         let callback =
-            |says| Callback { attempt: known, generation: came.generation, says, is_streak: next == Some("streak") };
+            |says| Callback { attempt: known, generation: came.generation, says, is_uncounted: next == Some("streak") };
         let Some(says) = says else {
             // What it said is not known: one of both must have been without an effect.
             let is_vain = |says| !self.rows.clone().finish(callback(says), rules).has_effect();
@@ -150,13 +153,18 @@ impl Place {
                 place.rows.rejudge(Some(next.generation - 1));
                 true
             }),
-            "door" => match closed_as("door") {
-                Some(attempt) => way(&|place| {
-                    place.rows.shut_out(attempt);
-                    true
-                }),
-                None => way(&|place| place.rows.pardon()),
-            },
+            "door" => {
+                if let Some(attempt) = closed_as("door") {
+                    way(&|place| {
+                        place.rows.shut_out(attempt);
+                        true
+                    });
+                }
+                if let Some(attempt) = closed_as("refused") {
+                    way(&|place| place.rows.failed(attempt, rules));
+                }
+            }
+            "streak" => way(&|place| place.rows.reinstate(rules)),
             "deadline" => {
                 for (reason, is_probe) in [("deadline", false), ("probe", true)] {
                     if let Some(attempt) = closed_as(reason) {

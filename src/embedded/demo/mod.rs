@@ -54,10 +54,12 @@ pub struct Options {
 pub async fn start(options: &Options) -> anyhow::Result<Stack> {
     // The waits of a production system would make a demo of minutes.
     let mut variables = vec![("JUDGE_RELAY_RETRY_BASE_MS", "200"), ("JUDGE_RELAY_RETRY_MAX_MS", "1000")];
-    if options.hopeless {
-        // When only hopeless ones are left, the judge looks sick, and they would be held instead of parked.
-        variables.push(("JUDGE_RELAY_STREAK_MAX", "1000"));
-    }
+    variables.extend([
+        ("HENG_OBSERVER_AK", FakeConfig::OBSERVER_ACCESS_KEY),
+        ("HENG_OBSERVER_SK", FakeConfig::OBSERVER_SECRET_KEY),
+    ]);
+    // The injected system errors hit several problems, and would be reported as a broken judger. Hopeless submissions would not be parked.
+    variables.push(("JUDGE_RELAY_STREAK_MAX", "1000"));
     let options = StackOptions {
         // Over TCP, because redis-cli takes no URL of a Unix socket.
         stores: StoreOptions::durable().listen(Listen::Loopback),

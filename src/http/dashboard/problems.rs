@@ -6,19 +6,18 @@ use maud::{Markup, html};
 use serde::Serialize;
 use utoipa::ToSchema;
 
-use super::super::ops::{ControllerStatus, controller_status};
 use super::desk::Desk;
 use super::labels::{Label as L, Language, fill};
 use super::look::Look;
 use super::parts::{number, span};
+use crate::protocol::controller::Availability;
 use crate::self_test;
 use crate::store::actors::{self, ToldActor, ToldActors};
+use crate::store::controller::status::{self, ControllerStatus};
 use crate::store::lanes::{self, LaneReport};
 use crate::store::letters::{self, Filter, Group, Whose};
 use crate::store::{Pool, StoreResult, clock, quarantine};
 
-/// Attempts are there and nothing was heard for so long: judging may take a while, silence of everything may not.
-const SILENT_AFTER: TimeDelta = TimeDelta::seconds(60);
 /// The oldest waits for so long although nothing holds it.
 const SLOW_AFTER_SECONDS: f64 = 120.0;
 /// Errors in a row of an actor that are worth a word; one or two happen whenever a store restarts.
@@ -70,15 +69,15 @@ impl Facts {
             lanes: lanes::report(pool).await?,
             letters: letters::groups(pool, whose, &open).await?,
             quarantined: i64::try_from(quarantined).unwrap_or(i64::MAX),
-            controller: controller_status(pool).await?,
+            controller: status::read(pool).await?,
             processes: actors::living(pool).await?,
             would_not_arrive: self_test::found().problem,
             oldest_seconds,
         })
     }
 
-    /// Who cannot bring anything to the controller, and why.
-    pub(super) fn turned_away(&self) -> impl Iterator<Item = (&str, &str)> {
+    /// The replicas that send no job, and why.
+    fn blocked_replicas(&self) -> impl Iterator<Item = (&str, &str)> {
         self.processes.iter().filter_map(|process| {
             let why = process.actors.iter().find_map(|actor| actor.hindrance.as_deref())?;
             Some((process.hostname.as_str(), why))
@@ -94,6 +93,7 @@ impl Facts {
     pub(super) fn problems_for(&self, look: Look) -> Vec<Problem> {
         let mut found = Found { look, problems: Vec::new() };
         self.processes_and_controller(&mut found);
+        self.judgers(&mut found);
         self.waiting_for_people(&mut found);
         self.backlog(&mut found);
         self.actors(&mut found);
@@ -107,18 +107,49 @@ impl Facts {
         if self.processes.is_empty() {
             found.urgent(L::NobodyRuns, &[], L::NobodyRunsAdvice, Some("actors"));
         }
-        if let Some(at) = controller.failing_since {
-            found.urgent(L::JudgeFails, &[&since(at), &number(controller.held)], L::JudgeFailsAdvice, None);
+        let lasts = since(controller.since.unwrap_or(self.now));
+        let cause = controller.cause.as_deref().unwrap_or_default();
+        match controller.state {
+            Availability::Available => {}
+            Availability::Unreachable => {
+                found.urgent(L::ControllerIsUnreachable, &[&lasts, cause], L::OutageAdvice, None)
+            }
+            Availability::Rejecting => found.urgent(L::ControllerRejects, &[&lasts, cause], L::OutageAdvice, None),
+            Availability::Silent => found.urgent(L::ControllerIsSilent, &[&lasts], L::SilentAdvice, None),
+            Availability::Failing => {
+                found.urgent(L::JudgeFails, &[&lasts, &number(controller.held)], L::JudgeFailsAdvice, None)
+            }
         }
-        for (host, why) in self.turned_away() {
-            found.urgent(L::DoorIsShut, &[host, why], L::DoorAdvice, None);
+        if !matches!(controller.state, Availability::Unreachable | Availability::Rejecting) {
+            for (host, why) in self.blocked_replicas() {
+                found.urgent(L::ReplicaIsBlocked, &[host, why], L::ReplicaAdvice, None);
+            }
+            if let Some(why) = &controller.observer_error {
+                found.add(false, L::ObserverFails, &[why], L::ObserverAdvice, None);
+            }
         }
         if let Some(why) = &self.would_not_arrive {
             found.known(L::WouldNotArrive, &[why], L::WouldNotArriveAdvice, "actors");
         }
-        let in_flight: i64 = self.lanes.iter().map(|lane| lane.in_flight).sum();
-        if let Some(at) = controller.last_heard_at.filter(|at| in_flight > 0 && self.now - *at > SILENT_AFTER) {
-            found.urgent(L::ControllerIsSilent, &[&since(at), &number(in_flight)], L::SilentAdvice, None);
+    }
+
+    fn judgers(&self, found: &mut Found) {
+        let controller = &self.controller;
+        match (controller.no_judger, &controller.judgers) {
+            (true, Some(_)) => found.urgent(L::NoJudger, &[], L::NoJudgerAdvice, None),
+            (true, None) => found.urgent(L::NothingStarts, &[], L::SilentAdvice, None),
+            (false, _) => {}
+        }
+        match controller.failing_since {
+            None if controller.judgers_at_fault => found.urgent(L::JudgerIsBroken, &[], L::BrokenJudgerAdvice, None),
+            None if controller.failing > 1 => found.known(L::SystemErrors, &[], L::SystemErrorsAdvice, "submissions"),
+            _ => {}
+        }
+        if let Some(undelivered) = controller.undelivered.filter(|_| controller.undelivered_pile_up) {
+            found.urgent(L::ResultsPileUp, &[&number(undelivered)], L::PileAdvice, None);
+        }
+        if controller.updates_missing {
+            found.known(L::UpdatesAreMissing, &[], L::UpdatesAdvice, "lanes");
         }
     }
 
@@ -139,9 +170,18 @@ impl Facts {
             let values = [lane.name.as_str(), &number(lane.waiting)];
             found.known(L::LaneIsPaused, &values, L::LaneIsPausedAdvice, "lanes");
         }
+        // More judgers help only if nothing else explains the wait.
+        let controller = &self.controller;
+        let is_at_cap = |lane: &LaneReport| lane.in_flight_cap.is_some_and(|cap| lane.in_flight >= cap.into());
+        let is_full = controller.unstarted > 0 || self.lanes.iter().any(is_at_cap);
+        let is_explained = controller.state != Availability::Available
+            || controller.no_judger
+            || controller.held > 0
+            || !is_full
+            || self.lanes.iter().any(|lane| lane.paused && lane.waiting > 0);
         match self.oldest_seconds {
             None => found.known(L::NumbersAreMissing, &[], L::NumbersAdvice, "actors"),
-            Some(oldest) if oldest > SLOW_AFTER_SECONDS && self.controller.held == 0 => {
+            Some(oldest) if oldest > SLOW_AFTER_SECONDS && !is_explained => {
                 let waited = span(found.look, TimeDelta::seconds(oldest as i64));
                 found.known(L::BacklogIsOld, &[&waited], L::BacklogAdvice, "lanes");
             }

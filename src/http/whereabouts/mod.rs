@@ -234,8 +234,8 @@ fn pending(journey: &Journey) -> Whereabouts {
 fn retry_text(intent: &IntentRow) -> String {
     let text = match intent.cause.as_str() {
         "streak" => {
-            "The judgers fail on every submission: look at them. It is due when one of them is judged, or before that when its turn \
-             comes to be tried alone, one a minute. It costs no attempt."
+            "The judgers were at fault: look at them. It waits for its back-off, and for the next verdict if every job fails. \
+             It costs no attempt."
         }
         _ => "It is due again after its back-off.",
     };
@@ -306,10 +306,10 @@ fn unheld(journey: &Journey) -> Whereabouts {
 pub(super) fn cause_text(cause: &str) -> &str {
     match cause {
         "submit" => "submitted",
-        "deadline" => "the attempt before it passed its deadline",
+        "deadline" => "no result of the attempt before it arrived",
         "system_error" => "the judge failed on the attempt before it",
-        "streak" => "the judge failed on it, as on one submission after the other",
-        "door" => "the controller's door was shut",
+        "streak" => "a judger failed on the attempt before it, which does not count",
+        "door" => "the controller did not accept the attempt before it",
         "redrive" => "an operator redrove it",
         "rejudge" => "an operator had it rejudged",
         "loss" => "its stream entry was lost",

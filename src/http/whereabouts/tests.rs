@@ -43,8 +43,8 @@ fn what_a_streak_holds_says_what_it_waits_for() {
     journey.intents.push(held);
     let place = whereabouts(&journey);
     assert_eq!((place.stage, place.next_at), (Stage::WaitingForRetry, Some(later(3_600))));
-    assert!(place.holder.contains("as on one submission after the other"), "{}", place.holder);
-    assert!(place.next.contains("when one of them is judged"), "{}", place.next);
+    assert!(place.holder.contains("which does not count"), "{}", place.holder);
+    assert!(place.next.contains("the next verdict"), "{}", place.next);
 }
 
 #[test]

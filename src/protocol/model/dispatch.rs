@@ -82,7 +82,7 @@ impl Rows {
         }
     }
 
-    /// The door was shut, as its answer says or, for one without an answer, as turned out later: the place in the budget is given back.
+    /// The controller was not available: the attempt does not count.
     pub fn shut_out(&mut self, attempt: usize) {
         self.attempts[attempt].state = AttemptState::Closed;
         if self.state.is_open() && self.attempts[attempt].generation == self.generation {
@@ -98,18 +98,34 @@ impl Rows {
         }
     }
 
-    /// Refused alone it was parked; then the controller turned out to refuse everybody.
-    pub fn pardon(&mut self) -> bool {
-        let is_pardoned = self.letter == Some(Letter::Refused);
-        if is_pardoned {
-            self.letter = None;
-            self.attempts_used = (self.attempts_used - 1).max(0);
+    /// The controller is well and failed on this request: the attempt counts.
+    pub fn failed(&mut self, attempt: usize, rules: &Rules) -> bool {
+        let is_retried = self.attempts_used.unsigned_abs() < rules.budget.attempts_max;
+        if is_retried {
+            self.attempts[attempt].state = AttemptState::Closed;
             self.due_again(Cause::Door);
         }
-        is_pardoned
+        is_retried
     }
 
-    /// Nothing came by the deadline. A probe costs no budget.
+    /// A system error that was counted turned out to be the judgers' fault.
+    pub fn refund(&mut self) {
+        self.attempts_used = (self.attempts_used - 1).max(0);
+    }
+
+    /// A refund has left a parked submission another attempt.
+    pub fn reinstate(&mut self, rules: &Rules) -> bool {
+        let has_budget =
+            self.letter == Some(Letter::Attempts) && self.attempts_used.unsigned_abs() < rules.budget.attempts_max;
+        if has_budget {
+            self.letter = None;
+            self.supersede();
+            self.due_again(Cause::Streak);
+        }
+        has_budget
+    }
+
+    /// The job is lost. That costs no budget if it is sent again as a probe, or the controller was not available.
     pub fn overdue(&mut self, attempt: usize, is_probe: bool, rules: &Rules) -> bool {
         let Attempt { generation, state, .. } = self.attempts[attempt];
         if !state.is_live() || !self.state.is_open() || generation != self.generation {

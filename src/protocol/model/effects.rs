@@ -1,11 +1,8 @@
 //! What a finish does: one transaction with its inbox row.
 
-use uuid::Uuid;
-
 use super::{Attempt, Cause, Letter, Mechanism, Rows, Rules, Says};
-use crate::protocol::streak::Streak;
 use crate::protocol::submission::{Applied, AttemptState, Finish, State};
-use crate::protocol::{Generation, SubmissionId, Verdict};
+use crate::protocol::{Generation, Verdict};
 
 /// A finish as it comes.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
@@ -16,8 +13,8 @@ pub struct Callback {
     pub generation: i32,
     /// What its body says.
     pub says: Says,
-    /// Is the judge sick, as one submission after the other fails?
-    pub is_streak: bool,
+    /// Is a system error the judgers' fault?
+    pub is_uncounted: bool,
 }
 
 impl Rows {
@@ -31,9 +28,7 @@ impl Rows {
             same_body_as_before: known.is_some_and(|attempt| attempt.said == Some(callback.says)),
         };
         let alone = (rules.finish)(Some(&self.standing()), &finish, rules.budget);
-        // Of this submission alone, two failures are no streak.
-        let mut streak = Streak::new(Vec::new(), if callback.is_streak { 1 } else { 2 });
-        let applied = streak.note(SubmissionId(Uuid::nil()), alone);
+        let applied = if callback.is_uncounted { alone.uncounted() } else { alone };
         if !applied.has_effect() {
             return applied;
         }

@@ -12,9 +12,9 @@ pub enum Cause {
     Submit,
     /// An attempt ended in a system error.
     SystemError,
-    /// The same, while one submission after the other failed.
+    /// The same, and the judgers were at fault.
     Streak,
-    /// The controller's door was shut.
+    /// The controller did not accept the POST.
     Door,
     /// An attempt was silent beyond its deadline.
     Deadline,
@@ -77,7 +77,7 @@ pub enum Answer {
     Accepted,
     /// Nobody knows.
     Ambiguous,
-    /// The controller's door was shut.
+    /// The controller was not available.
     Door,
     /// The controller refused this very request.
     Refused,

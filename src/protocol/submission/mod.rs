@@ -17,7 +17,7 @@ use super::{Generation, JudgeId, Verdict};
 /// Where a submission is. The words are the database's.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 pub enum State {
-    /// Its intent waits in the outbox or in a stream. In: submit, system error, the door's refusal, redrive, rejudge. Out: an
+    /// Its intent waits in the outbox or in a stream. In: submit, system error, a failed POST, redrive, rejudge. Out: an
     /// attempt begins, a late verdict, cancel, park. A crash here loses nothing: the row is the intent.
     Pending,
     /// An attempt is, or may be, at the controller. In: the attempt row. Out: a verdict, a system error, a refusal, cancel. A
@@ -244,7 +244,7 @@ pub enum Applied {
     Retry(String),
     /// The attempt failed on the judge's side and the budget is spent: a person must look.
     Park(String),
-    /// The attempt failed as one submission after the other does: another one waits until the judge is well, uncounted.
+    /// The attempt failed, and the controller or its judgers are at fault: another one follows, and this one does not count.
     Held(String),
     /// The same again: no effect.
     Duplicate,
@@ -269,6 +269,14 @@ impl Applied {
             Applied::Stale => "stale",
             Applied::Future => "future",
             Applied::Unknown => "unknown",
+        }
+    }
+
+    /// The same, but a system error is not the submission's fault.
+    pub fn uncounted(self) -> Applied {
+        match self {
+            Applied::Retry(reason) | Applied::Park(reason) => Applied::Held(reason),
+            other => other,
         }
     }
 

@@ -9,6 +9,7 @@ use uuid::Uuid;
 use super::at_once;
 use crate::protocol::deadline::{DeadlinePolicy, Deadlines};
 use crate::protocol::heng::request::JudgeRequest;
+use crate::protocol::retry::Backoff;
 use crate::protocol::submission::{AttemptState, Begin, Budget, LiveAttempt, NoNeed, Standing, State, begin as decide};
 use crate::protocol::{Generation, JudgeId, SubmissionId};
 use crate::store::outbox::milliseconds;
@@ -63,6 +64,8 @@ pub struct Rules {
     pub instance: Uuid,
     /// How many tries a generation has.
     pub budget: Budget,
+    /// The wait after a failed POST.
+    pub retry: Backoff,
     /// How long an attempt may be silent.
     pub deadlines: DeadlinePolicy,
 }

@@ -11,9 +11,10 @@ use diesel::sql_types::{Bool, Double, Integer, Nullable, Text, Uuid as SqlUuid};
 use diesel_async::RunQueryDsl;
 
 pub use self::begin::{Begun, Request, Rules, ToSend, begin};
-pub use self::record::{Progress, SendOutcome, Sent, progress, record};
+pub use self::record::{Progress, Progressed, Sent, progress, record};
 use super::statement::statement;
 use super::{Pool, StoreResult};
+pub use crate::protocol::controller::answer::SendOutcome;
 use crate::protocol::{Generation, SubmissionId};
 
 /// Does this entry's generation still need an attempt that nobody else is making?

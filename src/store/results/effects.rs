@@ -7,15 +7,13 @@ use diesel_async::{AsyncPgConnection, RunQueryDsl};
 use uuid::Uuid;
 
 use super::verdicts::{PLAIN_VERDICTS, VERDICTS, number_events, write_verdicts};
-use super::{Decided, Row, Rules, counters};
+use super::{Blame, Decided, Row, Rules, counters};
 use crate::protocol::Verdict;
 use crate::protocol::model::Cause;
-use crate::protocol::retry::Retry;
 use crate::protocol::submission::{Applied, State};
 use crate::store::StoreResult;
 use crate::store::outbox::{Lease, Leased, milliseconds};
 use crate::store::statement::command;
-use crate::store::streak::HOLD;
 use crate::store::transitions::{self, BudgetChange, Park, Requeue};
 
 /// Writes everything.
@@ -24,12 +22,15 @@ pub(super) async fn write(
     decided: &[Decided<'_>],
     rows: &mut HashMap<Uuid, Row>,
     before: &HashMap<Uuid, Option<Verdict>>,
+    blame: Option<&Blame>,
     rules: &Rules,
     random: f64,
 ) -> StoreResult<()> {
     lock_attempts(connection, decided).await?;
     write_verdicts_with(VERDICTS, connection, decided, rows, before, None).await?;
-    write_retries(connection, decided, rows, rules, random).await?;
+    write_retries(connection, decided, rows, blame, rules, random).await?;
+    let finished: Vec<Uuid> = decided.iter().map(|one| one.incoming.judge_id.0).collect();
+    transitions::forget_withdrawn(connection, &finished).await?;
     write_parks(connection, decided).await
 }
 
@@ -186,19 +187,22 @@ async fn write_retries(
     connection: &mut AsyncPgConnection,
     decided: &[Decided<'_>],
     rows: &mut HashMap<Uuid, Row>,
+    blame: Option<&Blame>,
     rules: &Rules,
     random: f64,
 ) -> StoreResult<()> {
+    let Some(blame) = blame else { return Ok(()) };
     let mut all: Vec<Requeue> = Vec::new();
     for one in decided {
         let submission = one.incoming.submission.0;
         // A later finish of the same batch may have judged it: then nothing is to be tried again.
         let Some(row) = rows.get(&submission).filter(|row| row.standing.state == State::Pending) else { continue };
         let (cause, retry) = match one.applied {
-            Applied::Retry(_) => {
-                (Cause::SystemError, Retry::after(rules.retry.delay(row.standing.attempts_used, random)))
-            }
-            Applied::Held(_) => (Cause::Streak, Retry::after(HOLD)),
+            Applied::Retry(_) => (
+                Cause::SystemError,
+                rules.retry.counted_retry(row.standing.attempts_used, rules.budget.attempts_max, random),
+            ),
+            Applied::Held(_) => (Cause::Streak, blame.uncounted_retry(submission, rules, random)),
             _ => continue,
         };
         // An attempt whose row was lost took nothing from the budget.

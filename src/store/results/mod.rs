@@ -3,6 +3,7 @@
 //! A batch of finishes is one transaction: lock the submissions, decide (`protocol::submission`), write the inbox rows, then all
 //! effects together. Nothing here parses a callback or answers it.
 
+mod blame;
 mod counters;
 mod effects;
 mod read;
@@ -15,16 +16,16 @@ use diesel_async::{AsyncPgConnection, RunQueryDsl};
 use std::time::Duration;
 use uuid::Uuid;
 
+use self::blame::Blame;
 use self::read::{AttemptRow, Read, Row, lock_and_read};
 use super::outbox::{Lease, Leased};
 use super::statement::{command, statement};
-use super::streak::{self, Noted};
 use super::transaction::Transaction;
-use super::{Pool, StoreError, StoreResult};
+use super::{Pool, StoreError, StoreResult, controller};
 use crate::kill_point::KillPoint;
+use crate::protocol::controller::limit::Start;
 use crate::protocol::heng::result::{Outcome, Report};
 use crate::protocol::retry::Backoff;
-use crate::protocol::streak::Streak;
 use crate::protocol::submission::{Applied, AttemptState, Budget, Finish, State, finish as decide};
 use crate::protocol::{Generation, JudgeId, SubmissionId, Verdict};
 
@@ -80,7 +81,7 @@ pub struct Rules {
     pub budget: Budget,
     /// Wait before the attempt after a system error.
     pub retry: Backoff,
-    /// System errors of so many different submissions in a row are the judge's fault.
+    /// Judgers are blamed only for system errors of at least so many submissions.
     pub streak_max: usize,
 }
 
@@ -104,6 +105,8 @@ pub struct Done {
     pub not_kept: usize,
     /// Events that were leased when they were written: the caller publishes them.
     pub leased: Vec<Leased>,
+    /// Jobs whose finish was their first callback.
+    pub starts: Vec<Start>,
 }
 
 /// Applies finishes in one transaction and says what they did.
@@ -136,7 +139,7 @@ enum Pace {
 async fn apply_as(pool: &Pool, incoming: &[Incoming], rules: &Rules, random: f64, pace: Pace) -> StoreResult<Done> {
     let mut connection = pool.get().await?;
     let mut transaction = Transaction::on(&mut connection);
-    let (begun, read) = tokio::join!(biased; transaction.begin(), lock_and_read(transaction.shared(), incoming, rules));
+    let (begun, read) = tokio::join!(biased; transaction.begin(), lock_and_read(transaction.shared(), incoming));
     begun?;
     let mut batch = decide_all(transaction.alone(), incoming, read?, rules).await?;
     if let (Pace::Together(lease), true) = (pace, batch.is_plain()) {
@@ -157,7 +160,7 @@ pub(super) async fn apply_in(
     rules: &Rules,
     random: f64,
 ) -> StoreResult<Done> {
-    let read = lock_and_read(connection, incoming, rules).await?;
+    let read = lock_and_read(connection, incoming).await?;
     let mut batch = decide_all(connection, incoming, read, rules).await?;
     let not_kept = write_step_by_step(connection, &mut batch, rules, random).await?;
     Ok(batch.done(not_kept))
@@ -169,37 +172,39 @@ struct Batch<'a> {
     rows: HashMap<Uuid, Row>,
     /// What each submission was counted as.
     before: HashMap<Uuid, Option<Verdict>>,
-    noted: Noted,
+    /// None for ordinary traffic, which neither changes nor locks the model.
+    blame: Option<Blame>,
+    starts: Vec<Start>,
 }
 
 impl Batch<'_> {
     /// Are there only verdicts that nothing else waits for, and nothing to be noted of the judge's health?
     fn is_plain(&self) -> bool {
         let is_plain = |one: &Decided<'_>| one.is_only && matches!(one.applied, Applied::Verdict(_));
-        self.noted.is_calm() && self.decided.iter().all(is_plain)
+        self.blame.is_none() && self.decided.iter().all(is_plain)
     }
 
     fn done(self, not_kept: usize) -> Done {
         let applied = self.decided.into_iter().map(|one| one.applied).collect();
-        Done { applied, not_kept, leased: Vec::new() }
+        Done { applied, not_kept, leased: Vec::new(), starts: self.starts }
     }
 }
 
 async fn decide_all<'a>(
     connection: &mut AsyncPgConnection,
     incoming: &'a [Incoming],
-    (mut rows, mut attempts, read): Read,
+    (mut rows, mut attempts, model, starts): Read,
     rules: &Rules,
 ) -> StoreResult<Batch<'a>> {
-    let is_failure =
-        |one: &Incoming| matches!(one.report.outcome(case_count(rows.get(&one.submission.0))), Outcome::SystemError(_));
-    // Whoever may add to the streak decides with it in hand, one after the other; ordinary traffic does not stop here.
-    let noted = if incoming.iter().any(is_failure) { streak::lock(connection, rules.streak_max).await? } else { read };
+    let is_failure = |one: &&Incoming| {
+        matches!(one.report.outcome(case_count(rows.get(&one.submission.0))), Outcome::SystemError(_))
+    };
+    let failed: Vec<Uuid> = incoming.iter().filter(is_failure).map(|one| one.submission.0).collect();
+    let is_ordinary = failed.is_empty() && !model.needs_verdict();
+    let mut blame = if is_ordinary { None } else { Some(Blame::lock(connection, &failed).await?) };
     let before = rows.iter().map(|(id, row)| (*id, row.counted)).collect();
-    let mut streak = noted.streak.clone();
-    let decided =
-        incoming.iter().map(|one| decide_one(one, &mut rows, &mut attempts, &mut streak, rules.budget)).collect();
-    Ok(Batch { decided, rows, before, noted })
+    let decided = incoming.iter().map(|one| decide_one(one, &mut rows, &mut attempts, blame.as_mut(), rules)).collect();
+    Ok(Batch { decided, rows, before, blame, starts })
 }
 
 /// Plain verdicts: everything travels at once. Errors: `Refused` also when an inbox row is there already.
@@ -230,14 +235,13 @@ async fn write_step_by_step(
     rules: &Rules,
     random: f64,
 ) -> StoreResult<usize> {
-    let Batch { decided, rows, before, noted } = batch;
+    let Batch { decided, rows, before, blame, .. } = batch;
     enter_inbox(connection, decided).await?;
-    // What a shadow came to says nothing of how the judge is now.
-    let now = decided.iter().filter(|one| one.incoming.via != Via::Shadow);
-    let did = now.map(|one| (one.incoming.submission, &one.applied));
-    streak::note(connection, noted, rules.streak_max, did).await?;
+    if let Some(blame) = blame {
+        controller::write(connection, &blame.model).await?;
+    }
     let not_kept = choose_kept(connection, decided).await?;
-    effects::write(connection, decided, rows, before, rules, random).await?;
+    effects::write(connection, decided, rows, before, blame.as_ref(), rules, random).await?;
     KillPoint::Applying.pass();
     Ok(not_kept)
 }
@@ -251,8 +255,8 @@ fn decide_one<'a>(
     incoming: &'a Incoming,
     rows: &mut HashMap<Uuid, Row>,
     attempts: &mut HashMap<Uuid, AttemptRow>,
-    streak: &mut Streak,
-    budget: Budget,
+    blame: Option<&mut Blame>,
+    rules: &Rules,
 ) -> Decided<'a> {
     let row = rows.get_mut(&incoming.submission.0);
     let attempt = attempts.get(&incoming.judge_id.0);
@@ -263,8 +267,11 @@ fn decide_one<'a>(
         same_body_as_before: attempt
             .is_some_and(|attempt| attempt.finish_hash.as_deref() == Some(&incoming.body_hash[..])),
     };
-    let alone = decide(row.as_ref().map(|row| &row.standing), &finish, budget);
-    let applied = streak.note(incoming.submission, alone);
+    let alone = decide(row.as_ref().map(|row| &row.standing), &finish, rules.budget);
+    let applied = match (blame, &row) {
+        (Some(blame), Some(row)) => blame.note(incoming, row, alone, rules),
+        _ => alone,
+    };
     let attempt_is_known = attempt.is_some();
     let is_live = attempt.is_some_and(|attempt| attempt.state.is_live());
     let is_only = is_live && row.as_ref().is_some_and(|row| !row.has_letter);

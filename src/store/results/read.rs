@@ -1,18 +1,20 @@
-//! What a batch of finishes is decided by: its submissions, under their row locks, their attempts, and how the judge is.
+//! What a batch of finishes is decided by: its submissions, under their row locks, their attempts, and the model of the controller.
 
 use std::collections::HashMap;
+use std::time::Duration;
 
-use diesel::sql_types::{Array, Binary, Bool, Integer, Nullable, Text, Uuid as SqlUuid};
+use diesel::sql_types::{Array, Binary, Bool, Integer, Nullable, Text, Timestamptz, Uuid as SqlUuid};
 use diesel_async::{AsyncPgConnection, RunQueryDsl};
 use uuid::Uuid;
 
-use super::{Incoming, Rules};
+use super::Incoming;
+use crate::protocol::controller::limit::Start;
+use crate::protocol::controller::{Model, Time, elapsed};
 use crate::protocol::heng::request::JudgeRequest;
 use crate::protocol::submission::{AttemptState, Standing};
 use crate::protocol::{Generation, Verdict};
 use crate::store::statement::{command, statement};
-use crate::store::streak::{self, Noted};
-use crate::store::{StoreError, StoreResult};
+use crate::store::{StoreError, StoreResult, controller};
 
 /// What the row lock shows of a submission, as far as its verdict needs it.
 pub(super) struct Row {
@@ -58,21 +60,20 @@ type SubmissionRow = (
     (Option<i32>, Option<String>, bool),
 );
 
-const READ_ATTEMPTS: &str = "select judge_id, state, finish_hash from judge_attempts where judge_id = any($1)";
+const READ_ATTEMPTS: &str = "
+    select judge_id, state, finish_hash,
+           case when progress_at is null and finish_hash is null and event_id is not null then started_at end, answered_at
+    from judge_attempts where judge_id = any($1)";
 
-pub(super) type Read = (HashMap<Uuid, Row>, HashMap<Uuid, AttemptRow>, Noted);
+pub(super) type Read = (HashMap<Uuid, Row>, HashMap<Uuid, AttemptRow>, Model, Vec<Start>);
 
 /// Locks first, reads with a newer snapshot; all statements travel together.
-pub(super) async fn lock_and_read(
-    shared: &AsyncPgConnection,
-    incoming: &[Incoming],
-    rules: &Rules,
-) -> StoreResult<Read> {
+pub(super) async fn lock_and_read(shared: &AsyncPgConnection, incoming: &[Incoming]) -> StoreResult<Read> {
     let ids: Vec<Uuid> = incoming.iter().map(|one| one.submission.0).collect();
     let judge_ids: Vec<Uuid> = incoming.iter().map(|one| one.judge_id.0).collect();
-    type AttemptTypes = (SqlUuid, Text, Nullable<Binary>);
+    type AttemptTypes = ((SqlUuid, Text, Nullable<Binary>), Nullable<Timestamptz>, Nullable<Timestamptz>);
     // The lock is sent first whatever the runtime does: `join!` would otherwise begin each poll with another one.
-    let (lock, rows, attempts, noted) = tokio::join!(
+    let (lock, rows, attempts, model) = tokio::join!(
         biased;
         command(LOCK).bind::<Array<SqlUuid>, _>(&ids).execute(&mut &*shared),
         statement::<SubmissionTypes>(READ_SUBMISSIONS)
@@ -80,13 +81,25 @@ pub(super) async fn lock_and_read(
             .load::<SubmissionRow>(&mut &*shared),
         statement::<AttemptTypes>(READ_ATTEMPTS)
             .bind::<Array<SqlUuid>, _>(&judge_ids)
-            .load::<(Uuid, String, Option<Vec<u8>>)>(&mut &*shared),
-        async { streak::read(&mut &*shared, rules.streak_max).await },
+            .load::<((Uuid, String, Option<Vec<u8>>), Option<Time>, Option<Time>)>(&mut &*shared),
+        controller::read_in(shared),
     );
     lock?;
     let rows = rows?.into_iter().map(submission_row).collect::<StoreResult<_>>()?;
-    let attempts = attempts?.into_iter().map(attempt_row).collect::<StoreResult<_>>()?;
-    Ok((rows, attempts, noted?))
+    let (attempts, (model, now)) = (attempts?, model?);
+    let starts = attempts
+        .iter()
+        .filter_map(|((judge_id, ..), sent_at, answered_at)| {
+            Some(Start {
+                judge_id: *judge_id,
+                sent_at: (*sent_at)?,
+                waited: elapsed(answered_at.unwrap_or(now), now),
+                since_finish: Duration::ZERO,
+            })
+        })
+        .collect();
+    let attempts = attempts.into_iter().map(|row| attempt_row(row.0)).collect::<StoreResult<_>>()?;
+    Ok((rows, attempts, model, starts))
 }
 
 fn submission_row(row: SubmissionRow) -> StoreResult<(Uuid, Row)> {

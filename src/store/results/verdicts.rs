@@ -69,6 +69,9 @@ pub(super) const VERDICTS: &str = verdicts_sql!(
                 select b.judge_id from judge_attempts b
                 where b.submission_id = v.id and b.judge_id <> v.judge_id and b.purpose = 'live' and b.finished_at is null
                 offset 0) other))
+        returning a.judge_id
+    ), withdrawn as (
+        insert into withdrawn_jobs select judge_id from overtaken
     ), resolved as (
         update dead_letters d set resolved_at = clock_timestamp(), resolved_by = 'judge-relay', resolution = 'a late verdict came'
         where d.id = any(array(

@@ -41,6 +41,9 @@ const END_OPEN_WORK: &str = "
     ), closed as (
         update judge_attempts set state = 'closed', close_reason = $2, finished_at = clock_timestamp()
         where submission_id = any($1) and purpose = 'live' and finished_at is null
+        returning judge_id
+    ), withdrawn as (
+        insert into withdrawn_jobs select judge_id from closed
     )
     update dead_letters set resolved_at = clock_timestamp(), resolved_by = $3, resolution = $2
     where submission_id = any($1) and resolved_at is null";
@@ -59,6 +62,15 @@ pub(super) async fn end_open_work(
         .bind::<Array<SqlUuid>, _>(ids)
         .bind::<Text, _>(reason)
         .bind::<Text, _>(by)
+        .execute(connection)
+        .await?;
+    Ok(())
+}
+
+/// These jobs are not in flight any more, if they were withdrawn: they have finished, are lost, or were never created.
+pub(super) async fn forget_withdrawn(connection: &mut AsyncPgConnection, judge_ids: &[Uuid]) -> StoreResult<()> {
+    command("delete from withdrawn_jobs where judge_id = any($1)")
+        .bind::<Array<SqlUuid>, _>(judge_ids)
         .execute(connection)
         .await?;
     Ok(())

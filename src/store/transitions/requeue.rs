@@ -46,8 +46,8 @@ impl Requeue {
     fn event_id(&self) -> Uuid {
         let mut id = Uuid::now_v7().into_bytes();
         if self.retry.place == Place::Kept {
-            id = Uuid::new_v4().into_bytes();
-            id[..8].copy_from_slice(&self.submission.as_bytes()[..8]);
+            // Time and counter; the last four bytes are random.
+            id[..12].copy_from_slice(&self.submission.as_bytes()[..12]);
         }
         Uuid::from_bytes(id)
     }

@@ -71,10 +71,17 @@ impl Desk {
 
     /// Two submissions that the controller refuses: they are parked, each with a dead letter.
     async fn refuse_two(&self) -> [String; 2] {
-        let refusal = StatusAnswer { status: 400, ..StatusAnswer::default() };
-        self.stack.controller.set(|switches| switches.create_status = When::Next(2).with(refusal));
-        let ids = [self.submit("refused-1", ACCEPTED).await, self.submit("refused-2", ACCEPTED).await];
-        for id in &ids {
+        let mut ids = ["refused-1", "refused-2"].map(str::to_owned);
+        let checked = self
+            .stack
+            .controller
+            .wait_until(crate::harness::engine::PATIENCE, |ledger| ledger.counters.answers.contains_key(&400));
+        checked.await.expect("the check request at start is over");
+        for id in &mut ids {
+            // One by one: the check request that follows each must pass.
+            let refusal = StatusAnswer { status: 400, ..StatusAnswer::default() };
+            self.stack.controller.set(|switches| switches.create_status = When::Next(1).with(refusal));
+            *id = self.submit(id, ACCEPTED).await;
             read_until(&self.client, &self.stack.base_url(), id, "parked").await;
         }
         ids

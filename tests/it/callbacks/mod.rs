@@ -214,7 +214,7 @@ fn an_update_is_progress_and_never_goes_before_a_finish() {
         let update = relay.callback_url(id, CallbackKind::Update).await;
         assert_eq!(post(&update, r#"{"state":"judging"}"#).await.0, 200);
         relay.until("select state, progress from judge_attempts", "accepted judging").await;
-        relay.until("select last_heard_at is not null from controller_state", "t").await;
+        relay.rounds_until("select last_heard_at is not null from controller_state", "t").await;
         for body in ["", "{}", r#"{"state":"\u0000"}"#, r#"{"state":5}"#, "\u{0}"] {
             assert_eq!(post(&update, body.to_owned()).await.0, 200, "{body}");
         }

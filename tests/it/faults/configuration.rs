@@ -44,6 +44,10 @@ fn what_would_fail_at_the_first_submission_or_callback_is_found_at_the_start() {
         ("JUDGE_RELAY_DEADLINE_CEILING_MS", "1000"),
         ("JUDGE_RELAY_RETRY_MAX_MS", "1"),
         ("JUDGE_RELAY_MIGRATE", "perhaps"),
+        ("HENG_OBSERVER_AK", "without-a-secret"),
+        ("HENG_OBSERVER_SK", "without-a-key"),
+        ("HENG_SIGNED_PREFIX", "c/v1"),
+        ("JUDGE_RELAY_RESERVE_MIN", "0"),
         ("HENG_CA_FILE", "/does/not/exist.pem"),
     ];
     for (name, value) in bad {

@@ -26,7 +26,7 @@ const READ: &str = "
         select p.name into name from pg_prepared_statements p
         where statement like '%with claimed as%' and statement like '%unnest%' and not from_sql;
         for line in execute format(
-            'explain (analyze, timing off, summary off) execute %I(gen_random_uuid(), 10000, array[''judge:default''], array[10], array[0::bigint])',
+            'explain (analyze, timing off, summary off) execute %I(gen_random_uuid(), 10000, array[''judge:default''], array[10], array[0::bigint], 1000000)',
             name)
         loop
             plan := plan || line || chr(10);

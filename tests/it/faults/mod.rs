@@ -15,7 +15,7 @@ mod replicas;
 mod replies;
 mod secrets;
 mod servers;
-mod service;
+pub mod service;
 mod texts;
 mod transactions;
 mod versions;

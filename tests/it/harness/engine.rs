@@ -11,6 +11,8 @@ use judge_relay::actors::{Engine, counter_keeper, reconciler};
 use judge_relay::embedded::fake_controller::{Config as FakeConfig, FakeController};
 use judge_relay::embedded::stack::variables_for;
 use judge_relay::protocol::SubmissionId;
+use judge_relay::protocol::controller::Model;
+use judge_relay::store::controller::status::{self, ControllerStatus};
 use judge_relay::store::instances;
 use judge_relay::store::submissions::NewSubmission;
 use judge_relay::supervision::Registry;
@@ -85,6 +87,8 @@ impl Relay {
         let controller_url = fake.base_url().replace(&fake.address().to_string(), &to_controller.address().to_string());
         let mut variables = variables_for(&database_url, &redis_url, &controller_url, port);
         variables.push(("JUDGE_RELAY_REDIS_PREFIX".to_owned(), prefix(&database)));
+        // Most tests hold many jobs at the controller. Those of the limit set 1.
+        variables.push(("JUDGE_RELAY_RESERVE_MIN".to_owned(), "512".to_owned()));
         variables.extend(options.variables.iter().map(|(name, value)| ((*name).to_owned(), (*value).to_owned())));
         let config = Arc::new(config(&variables));
         let engine = engine(&config);
@@ -165,10 +169,37 @@ impl Relay {
         note("heartbeat", beat.map_err(|error| error.to_string()));
         note("reconciler", reconciler::pass(&process.engine).await.map(drop).map_err(text));
         note("poller", process.poller.pass().await.map(drop).map_err(text));
+        note("monitor", process.monitor.lock().await.pass().await.map(drop).map_err(text));
         note("dispatcher", process.desk.pass().await.map(drop).map_err(text));
         note("applier", process.bench.pass().await.map(drop).map_err(text));
         note("reaper", process.reaper.pass().await.map(drop).map_err(text));
         errors
+    }
+
+    /// Repeats all passes until a query's rows are these. Waits and leases end at once.
+    pub async fn rounds_until(&self, sql: &str, expected: &str) {
+        let started = Instant::now();
+        while self.database.rows(sql).await.join("; ") != expected {
+            assert!(started.elapsed() < PATIENCE, "{sql}: {:?}, not {expected:?}", self.database.rows(sql).await);
+            self.round().await;
+            self.time_passes().await;
+            tokio::time::sleep(Duration::from_millis(5)).await;
+        }
+    }
+
+    /// The controller as people see it.
+    pub async fn controller(&self) -> ControllerStatus {
+        status::read(&self.database.pool).await.expect("PostgreSQL answers")
+    }
+
+    /// The last probe, and the end of the last silence, were two minutes earlier.
+    pub async fn probe_interval_passes(&self) {
+        let earlier = |model: &mut Model, _| {
+            for at in [&mut model.callbacks.probed_at, &mut model.callbacks.changed_at, &mut model.judging.probed_at] {
+                *at = at.map(|at| at - Duration::from_secs(120));
+            }
+        };
+        judge_relay::store::controller::change(&self.database.pool, earlier).await.expect("PostgreSQL answers");
     }
 
     /// Repeats all passes until every submission is at its end and every promise was kept. Waits and leases end at once.
@@ -208,15 +239,17 @@ impl Relay {
             .await;
     }
 
-    /// The deadline of every live attempt has passed, long ago; was the controller heard just now?
+    /// The deadline of every live attempt has passed, long ago; have later jobs called back, until just now?
     pub async fn deadlines_pass(&self, is_heard: bool) {
         let ago = if is_heard { "0 seconds" } else { "90 seconds" };
         self.database
             .execute(&format!(
                 "update judge_attempts set deadline_at = clock_timestamp() - interval '5 minutes',
-                                           started_at = clock_timestamp() - interval '10 minutes'
+                                           started_at = clock_timestamp() - interval '10 minutes',
+                                           overtaken_at = case when {is_heard} then clock_timestamp() - interval '5 minutes' end
                  where state in ('sending', 'accepted', 'ambiguous');
-                 update controller_state set last_heard_at = clock_timestamp() - interval '{ago}'"
+                 update controller_state set last_heard_at = clock_timestamp() - interval '{ago}',
+                                             started_until = case when {is_heard} then clock_timestamp() - interval '1 minute' end"
             ))
             .await;
     }

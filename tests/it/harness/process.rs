@@ -2,7 +2,7 @@
 
 use std::net::TcpListener;
 use std::sync::Arc;
-use std::sync::atomic::{AtomicBool, AtomicI64, AtomicUsize};
+use std::sync::atomic::AtomicUsize;
 use std::time::Duration;
 
 use actix::{Addr, Arbiter};
@@ -12,7 +12,7 @@ use judge_relay::actors::callback_verifier::{self, CallbackVerifier};
 use judge_relay::actors::judge_dispatcher::{self, Desk, JudgeDispatcher};
 use judge_relay::actors::result_applier::{self, Bench, ResultApplier};
 use judge_relay::actors::stream_publisher::{self, StreamPublisher};
-use judge_relay::actors::{Engine, outbox_poller, pel_reaper};
+use judge_relay::actors::{Engine, controller_monitor, outbox_poller, pel_reaper};
 use judge_relay::config::Config;
 use judge_relay::controller::Controller;
 use judge_relay::http::callbacks::{self, CallbackDoor};
@@ -34,6 +34,8 @@ pub struct Process {
     pub poller: outbox_poller::Passes,
     /// Reads entries and POSTs.
     pub desk: Desk,
+    /// Sends the check request and polls the status.
+    pub monitor: tokio::sync::Mutex<controller_monitor::Passes>,
     /// Applies what waits in Redis.
     pub bench: Bench,
     /// Takes over from the dead.
@@ -69,6 +71,7 @@ impl Process {
             poller: outbox_poller::Passes::new(shared(), publisher.clone(), None),
             publisher,
             desk: Desk::new(shared(), controller(&engine)),
+            monitor: controller_monitor::Passes::new(shared(), controller(&engine)).into(),
             bench: Bench::new(shared(), None),
             reaper: pel_reaper::Passes::new(shared(), dispatcher.clone(), applier.clone()),
             dispatcher,
@@ -119,10 +122,8 @@ pub fn engine(config: &Arc<Config>) -> Arc<Engine> {
         pool: judge_relay::store::Pool::new(config.database_url.expose(), &options).expect("a pool"),
         streams: Streams::new(config.redis_url.expose(), &streams).expect("a pool"),
         instance: Uuid::new_v4(),
-        in_flight_delta: AtomicI64::new(0),
         dispatching: AtomicUsize::new(0),
-        controller_is_open: AtomicBool::new(true),
-        controller_was_heard: AtomicBool::new(false),
+        signals: Default::default(),
         quiet: Default::default(),
         shortcut: Default::default(),
     })
@@ -135,10 +136,8 @@ pub fn reborn(engine: &Engine, instance: Uuid) -> Arc<Engine> {
         pool: engine.pool.clone(),
         streams: engine.streams.clone(),
         instance,
-        in_flight_delta: AtomicI64::new(0),
         dispatching: AtomicUsize::new(0),
-        controller_is_open: AtomicBool::new(true),
-        controller_was_heard: AtomicBool::new(false),
+        signals: Default::default(),
         quiet: Default::default(),
         shortcut: Default::default(),
     })

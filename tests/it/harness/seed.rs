@@ -101,13 +101,13 @@ pub fn attempt_rules() -> attempts::Rules {
         floor: Duration::from_secs(30),
         ceiling: Duration::from_secs(3600),
     };
-    attempts::Rules { instance: Uuid::from_u128(1), budget: BUDGET, deadlines }
+    attempts::Rules { instance: Uuid::from_u128(1), budget: BUDGET, retry: result_rules().retry, deadlines }
 }
 
 /// The rules under which seeded finishes apply.
 pub fn result_rules() -> results::Rules {
     let retry = Backoff { base: Duration::from_secs(1), max: Duration::from_secs(60) };
-    // What a streak does is a test's own subject; all others may fail as many as they like.
+    // Blaming the judgers is a test's own subject; all others may fail as many as they like.
     results::Rules { budget: BUDGET, retry, streak_max: 1_000 }
 }
 
@@ -170,7 +170,7 @@ impl TestDatabase {
 
     /// Records how the POST of an attempt ended.
     pub async fn record(&self, attempt: &ToSend, outcome: SendOutcome, http_status: Option<u16>) {
-        attempts::record(&self.pool, &[sent(attempt, outcome, http_status)]).await.unwrap();
+        attempts::record(&self.pool, &[sent(attempt, outcome, http_status)], &attempt_rules(), 0.5).await.unwrap();
     }
 
     /// Applies finishes together.

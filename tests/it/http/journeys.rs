@@ -74,7 +74,12 @@ impl Walk {
         };
         let deadlines =
             DeadlinePolicy { factor: 2.0, queue_allowance: SECOND, floor: 60 * SECOND, ceiling: 600 * SECOND };
-        let rules = attempts::Rules { instance: self.instance, budget: BUDGET, deadlines };
+        let rules = attempts::Rules {
+            instance: self.instance,
+            budget: BUDGET,
+            deadlines,
+            ..crate::harness::seed::attempt_rules()
+        };
         match attempts::begin(&self.scene.pool, &[request], &rules).await.expect("begun").pop() {
             Some(Begun::Send(to_send)) => to_send.judge_id,
             other => panic!("{other:?}"),
@@ -84,7 +89,9 @@ impl Walk {
     async fn record(&self, judge_id: JudgeId, outcome: SendOutcome, http_status: Option<u16>) {
         let (submission, generation, took) = (self.id, Generation(1), Duration::from_millis(12));
         let sent = Sent { judge_id, submission, generation, outcome, http_status, took };
-        attempts::record(&self.scene.pool, &[sent]).await.expect("recorded");
+        attempts::record(&self.scene.pool, &[sent], &crate::harness::seed::attempt_rules(), 0.5)
+            .await
+            .expect("recorded");
     }
 
     async fn finish(&self, judge_id: JudgeId, body: &Value) {
@@ -141,7 +148,7 @@ async fn every_step_to_a_verdict_shows_where_the_submission_is() {
     assert_eq!(walk.place("entry 17-0 of the Redis stream judge:default", "dispatcher").await, "in_stream");
     let judge_id = walk.begin_attempt(&leased, "17-0").await;
     assert_eq!(walk.place(&format!("attempt {judge_id}"), "The controller answers").await, "being_sent");
-    walk.record(judge_id, SendOutcome::Ambiguous("connection reset".to_owned()), None).await;
+    walk.record(judge_id, SendOutcome::Unknown("connection reset".to_owned()), None).await;
     assert_eq!(walk.place("connection reset", "sent again").await, "answer_ambiguous");
     let progress = Progress { judge_id, state: "judging".to_owned(), is_running: true };
     attempts::progress(&walk.scene.pool, &[progress]).await.expect("stored");

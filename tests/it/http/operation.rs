@@ -127,7 +127,11 @@ async fn the_status_shows_the_lanes_to_those_who_may_see_it() {
     let names: Vec<&Value> = status["lanes"].as_array().expect("lanes").iter().map(|lane| &lane["name"]).collect();
     assert_eq!(names, ["contest", "default", "rejudge"]);
     assert_eq!((&status["store_answers"], &status["draining"]), (&json!(true), &json!(false)));
-    let well = json!({ "last_heard_at": null, "failing_since": null, "failing": 0, "held": 0 });
+    let well = json!({
+        "state": "available", "since": null, "cause": null, "last_heard_at": null, "failing_since": null, "failing": 0, "held": 0,
+        "judgers_at_fault": false, "no_judger": false, "updates_missing": false, "unstarted": 0, "judgers": null, "queued": null,
+        "undelivered": null, "undelivered_pile_up": false, "observer_error": null,
+    });
     assert_eq!(status["controller"], well);
     scene.get("/v1/status", CLIENT).await.problem(403);
     super::token_row(&scene.pool, "t-viewer", "judge", "viewer").await.expect("a token");

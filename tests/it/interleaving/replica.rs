@@ -16,6 +16,7 @@ use futures_util::FutureExt;
 use futures_util::future::LocalBoxFuture;
 use judge_relay::actors::Engine;
 use judge_relay::actors::callback_verifier::{self, CallbackVerifier};
+use judge_relay::actors::controller_monitor::{self, ControllerMonitor};
 use judge_relay::actors::counter_keeper::{self, CounterKeeper};
 use judge_relay::actors::gauge_collector::{self, GaugeCollector};
 use judge_relay::actors::heartbeat::{self, Heartbeat};
@@ -159,10 +160,13 @@ impl Replica {
         let verifier = nursery.start(
             callback_verifier::NAME,
             move || Rc::strong_count(&called) > 2,
-            |handle| CallbackVerifier::new(handle, shared(), applier.clone()).gathering_for(Duration::ZERO),
+            |handle| CallbackVerifier::new(handle, shared(), applier.clone()),
         );
         nursery
             .start(pel_reaper::NAME, loop_only, |handle| PelReaper::new(handle, shared(), dispatcher, applier.clone()));
+        nursery.start(controller_monitor::NAME, loop_only, |handle| {
+            ControllerMonitor::new(handle, shared(), controller.clone())
+        });
         nursery.start(reconciler::NAME, loop_only, |handle| Reconciler::new(handle, shared()));
         nursery.start(rejudge_runner::NAME, loop_only, |handle| RejudgeRunner::new(handle, shared()));
         nursery.start(counter_keeper::NAME, loop_only, |handle| CounterKeeper::new(handle, shared()));

@@ -6,8 +6,8 @@ use std::time::Instant;
 
 use actix_web::test::TestRequest;
 use judge_relay::actors::{
-    callback_verifier, counter_keeper, gauge_collector, heartbeat, judge_dispatcher, outbox_poller, pel_reaper,
-    reconciler, rejudge_runner, result_applier, retention_sweeper, steward, stream_publisher,
+    callback_verifier, controller_monitor, counter_keeper, gauge_collector, heartbeat, judge_dispatcher, outbox_poller,
+    pel_reaper, reconciler, rejudge_runner, result_applier, retention_sweeper, steward, stream_publisher,
 };
 use judge_relay::chance;
 use judge_relay::embedded::fake_controller::Random;
@@ -31,12 +31,13 @@ const ROUNDS: usize = 20;
 
 /// Everything that can be cut, as cuts are counted, and how many steps it may take. Beside the actors: somebody who submits, one who operates,
 /// and a callback at the door.
-pub const PLACES: [(&str, usize); 16] = [
+pub const PLACES: [(&str, usize); 17] = [
     (outbox_poller::NAME, 4),
     (stream_publisher::NAME, 2),
     (judge_dispatcher::NAME, 8),
     (result_applier::NAME, 10),
     (callback_verifier::NAME, 5),
+    (controller_monitor::NAME, 2),
     (pel_reaper::NAME, 8),
     (reconciler::NAME, 40),
     (rejudge_runner::NAME, 12),
@@ -58,11 +59,12 @@ fn aim(seed: u64) -> (&'static str, usize) {
 }
 
 /// Whose pauses end, and how often beside the others'.
-const LOOPS: [(&str, u64); 12] = [
+const LOOPS: [(&str, u64); 13] = [
     (outbox_poller::NAME, 12),
     (judge_dispatcher::NAME, 12),
     (result_applier::NAME, 4),
     (callback_verifier::NAME, 2),
+    (controller_monitor::NAME, 2),
     (pel_reaper::NAME, 8),
     (reconciler::NAME, 6),
     (rejudge_runner::NAME, 6),
@@ -289,13 +291,14 @@ impl<'a> Story<'a> {
     async fn round(&mut self) {
         self.calms_down().await;
         self.world.pass(200, &[self.replicas[0].engine.instance]).await;
-        let calm = "update lanes set paused = false; update controller_state set last_heard_at = clock_timestamp()";
+        let calm = "update lanes set paused = false";
         awake(self.world.database.execute(calm)).await;
         self.resubmit();
         // The reaper first: a process that has not beaten for three seconds takes nobody for dead.
         self.world.has_lived(&self.replicas[0].engine).await;
         let all = [
             pel_reaper::NAME,
+            controller_monitor::NAME,
             reconciler::NAME,
             rejudge_runner::NAME,
             outbox_poller::NAME,

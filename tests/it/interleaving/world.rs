@@ -81,6 +81,8 @@ impl World {
         variables.push(("JUDGE_RELAY_REDIS_PREFIX".to_owned(), prefix(&database)));
         // A story lasts for days, and every event of it is to be found at its end.
         variables.push(("JUDGE_RELAY_EVENTS_RESEND_MS".to_owned(), "500000000".to_owned()));
+        // Several jobs at once, so that their steps interleave.
+        variables.push(("JUDGE_RELAY_RESERVE_MIN".to_owned(), "8".to_owned()));
         let config = Arc::new(config(&variables));
         let engines: Vec<Arc<Engine>> = (0..PROCESSES).map(|_| engine(&config)).collect();
         let tls = Arc::new(judge_relay::tls::client_config(None).expect("the system's authorities can be read"));
@@ -199,7 +201,7 @@ impl World {
 /// Empties all tables and fills those again that the migrations have filled.
 async fn anew(database: &TestDatabase) -> String {
     let filled = "select table_name from information_schema.tables
-                  where table_schema = 'public' and table_name in ('lanes', 'lane_clocks', 'controller_state')";
+                  where table_schema = 'public' and table_name in ('lanes', 'lane_clocks', 'controller_state', 'controller_reports')";
     let mut copies = String::from("create schema first");
     for table in database.rows(filled).await {
         copies += &format!("; create table first.{table} as table public.{table}");

@@ -67,7 +67,8 @@ fn a_shut_door_is_told_with_its_reason_until_it_opens() {
         let item = with_source("// verdict: ac");
         assert_eq!(submissions::submit(&outside.pool, TENANT, &[item]).await.unwrap(), [Submitted::New]);
     });
-    let is_turned_away = |text: &str| text.starts_with("The controller takes nothing from ") && text.contains("429");
+    let is_turned_away =
+        |text: &str| text.starts_with("The controller has rejected all requests for ") && text.contains("429");
     assert_eq!(until("turned away", &is_turned_away), Some(1));
     stack.controller.set(|switches| *switches = Default::default());
     assert_eq!(until("well again", &|text| text == "none"), Some(0));

@@ -1,7 +1,5 @@
 //! Attempts: which entry begins one, how a POST's end is recorded, and what progress changes.
 
-use std::time::Duration;
-
 use judge_relay::protocol::submission::{Applied, NoNeed};
 use judge_relay::protocol::{Generation, SubmissionId, Verdict};
 use judge_relay::store::attempts::{Begun, Progress, Request, SendOutcome, begin, progress, record};
@@ -144,7 +142,7 @@ async fn an_entry_that_was_recorded_but_not_acked_is_not_sent_again() {
     let submission = database.submit(1).await[0];
     let entry = database.entry(submission).await;
     let attempt = database.begin(std::slice::from_ref(&entry)).await.remove(0);
-    database.record(&attempt, SendOutcome::Ambiguous("reset".to_owned()), None).await;
+    database.record(&attempt, SendOutcome::Unknown("reset".to_owned()), None).await;
     assert_eq!(database.begin_any(&[entry]).await, [Begun::NoNeed(NoNeed::LiveElsewhere)]);
     assert_eq!(database.rows(ATTEMPTS).await, ["ambiguous - ∅"]);
 }
@@ -183,8 +181,8 @@ async fn each_end_of_a_post_is_recorded() {
     let database = TestDatabase::fresh().await;
     let outcomes = [
         (SendOutcome::Accepted, Some(201), "judging 1 0", "accepted - 201"),
-        (SendOutcome::Ambiguous("reset".to_owned()), None, "judging 1 0", "ambiguous - ∅"),
-        (SendOutcome::Door("429".to_owned(), Duration::from_secs(5)), Some(429), "pending 0 0", "closed door 429"),
+        (SendOutcome::Unknown("reset".to_owned()), None, "judging 1 0", "ambiguous - ∅"),
+        (SendOutcome::Unavailable("429".to_owned()), Some(429), "pending 0 0", "closed door 429"),
         (SendOutcome::Refused("no".to_owned()), Some(400), "parked 1 0", "closed refused 400"),
     ];
     let mut batch = Vec::new();
@@ -194,18 +192,18 @@ async fn each_end_of_a_post_is_recorded() {
         let attempt = database.begin(&[entry]).await.remove(0);
         batch.push(sent(&attempt, outcome.clone(), *status));
     }
-    record(&database.pool, &batch).await.unwrap();
+    record(&database.pool, &batch, &attempt_rules(), 0.5).await.unwrap();
     let rows = database.rows(&format!("{ROW} order by id")).await;
     assert_eq!(rows, outcomes.iter().map(|row| row.2).collect::<Vec<_>>());
     assert_eq!(database.rows(ATTEMPTS).await, outcomes.iter().map(|row| row.3).collect::<Vec<_>>());
-    let due = "select cause, aggregate_sequence, available_at > clock_timestamp() + interval '4 seconds'
+    let due = "select cause, aggregate_sequence, available_at <= clock_timestamp()
                from outbox_events where destination <> 'events' and published_at is null";
     assert_eq!(database.rows(due).await, ["door 2 t"]);
     assert_eq!(database.rows("select cause_class, message from dead_letters").await, ["refused_400 no"]);
     let events = "select event_type, payload ->> 'cause' from outbox_events where destination = 'events'";
     assert_eq!(database.rows(events).await, ["SubmissionParked refused_400"]);
 
-    record(&database.pool, &batch).await.unwrap();
+    record(&database.pool, &batch, &attempt_rules(), 0.5).await.unwrap();
     assert_eq!(database.rows(&format!("{ROW} order by id")).await, rows, "recording again changes nothing");
     assert_eq!(database.rows(due).await, ["door 2 t"]);
 }
@@ -225,8 +223,7 @@ async fn a_callback_that_came_before_the_answer_is_left_as_it_is() {
     let before = database.rows("select state, close_reason from judge_attempts order by started_at").await;
     assert_eq!(before, ["accepted ∅", "finished ∅", "closed system_error"]);
     for attempt in &attempts {
-        for outcome in [SendOutcome::Ambiguous("timeout".to_owned()), SendOutcome::Door("x".to_owned(), Duration::ZERO)]
-        {
+        for outcome in [SendOutcome::Unknown("timeout".to_owned()), SendOutcome::Unavailable("x".to_owned())] {
             database.record(attempt, outcome, None).await;
         }
     }
@@ -242,7 +239,7 @@ async fn a_door_that_shuts_on_a_rescue_gives_the_budgets_place_back() {
     database.begin(std::slice::from_ref(&entry)).await;
     let rescue = database.begin(&[entry]).await.remove(0);
     assert_eq!(database.row(ROW).await, "judging 1 1");
-    database.record(&rescue, SendOutcome::Door("refused".to_owned(), Duration::ZERO), None).await;
+    database.record(&rescue, SendOutcome::Unavailable("refused".to_owned()), None).await;
     assert_eq!(database.row(ROW).await, "pending 0 1");
     database.accepted(submission).await;
     assert_eq!(database.row(ROW).await, "judging 1 1");
@@ -258,7 +255,7 @@ async fn a_door_that_shuts_after_a_lost_attempts_system_error_loses_nothing() {
     assert!(matches!(database.apply(&[finish(&lost, "SystemError")]).await[0], Applied::Retry(_)));
     let retry = database.entry(submission).await;
     assert_eq!(database.begin_any(&[retry]).await, [Begun::NoNeed(NoNeed::LiveElsewhere)], "acked");
-    database.record(&attempt, SendOutcome::Door("refused".to_owned(), Duration::ZERO), None).await;
+    database.record(&attempt, SendOutcome::Unavailable("refused".to_owned()), None).await;
     let due = "select count(*) from outbox_events where published_at is null and superseded_at is null";
     assert_eq!(database.row(due).await, "1");
     database.accepted(submission).await;
@@ -270,17 +267,25 @@ async fn progress_proves_that_the_controller_has_it_and_starts_the_running_deadl
     let submission = database.submit(1).await[0];
     let entry = database.entry(submission).await;
     let attempt = database.begin(&[entry]).await.remove(0);
-    database.record(&attempt, SendOutcome::Ambiguous("timeout".to_owned()), None).await;
-    assert_eq!(progress(&database.pool, &[progress_of(&attempt, "pending")]).await.unwrap(), 1);
+    database.record(&attempt, SendOutcome::Unknown("timeout".to_owned()), None).await;
+    assert_eq!(progress(&database.pool, &[progress_of(&attempt, "pending")]).await.unwrap().starts.len(), 1);
     let row =
         "select state, progress, round(extract(epoch from deadline_at - clock_timestamp()) / 10) from judge_attempts";
     assert_eq!(database.row(row).await, "accepted pending 7");
-    assert_eq!(progress(&database.pool, &[progress_of(&attempt, "judging")]).await.unwrap(), 1);
+    assert_eq!(
+        progress(&database.pool, &[progress_of(&attempt, "judging")]).await.unwrap().starts,
+        [],
+        "it starts once"
+    );
     assert_eq!(database.row(row).await, "accepted judging 3");
 
     database.apply(&[finish(&attempt, "Accepted")]).await;
-    assert_eq!(progress(&database.pool, &[progress_of(&attempt, "pending")]).await.unwrap(), 0, "it is over");
-    assert_eq!(progress(&database.pool, &[progress_of(&unknown_attempt(submission, 1), "judging")]).await.unwrap(), 0);
+    progress(&database.pool, &[progress_of(&attempt, "pending")]).await.unwrap();
+    assert_eq!(database.row("select progress from judge_attempts").await, "judging", "it is over");
+    assert_eq!(
+        progress(&database.pool, &[progress_of(&unknown_attempt(submission, 1), "judging")]).await.unwrap(),
+        Default::default()
+    );
     assert_eq!(database.row("select state, progress from judge_attempts").await, "finished judging");
 }
 
@@ -296,7 +301,9 @@ async fn progress_waits_for_no_row_that_somebody_else_is_writing() {
     let writer = &database.client;
     let lock = "begin; select from judge_attempts where judge_id = (select min(judge_id::text)::uuid from judge_attempts) for update";
     writer.batch_execute(lock).await.unwrap();
-    assert_eq!(progress(&database.pool, &rows).await.unwrap(), 1, "the other one is stored at once");
+    let first = progress(&database.pool, &rows).await.unwrap();
+    assert_eq!((first.starts.len(), first.locked.len()), (1, 1), "the other one is stored at once");
     writer.batch_execute("rollback").await.unwrap();
-    assert_eq!(progress(&database.pool, &rows).await.unwrap(), 2);
+    let second = progress(&database.pool, &rows).await.unwrap();
+    assert_eq!((second.starts[0].judge_id, second.locked.len()), (first.locked[0].0, 0));
 }

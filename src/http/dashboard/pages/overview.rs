@@ -11,6 +11,7 @@ use super::super::parts::{maybe_time, number, span};
 use super::super::problems::{self, Facts};
 use super::{actors, charts, lanes};
 use crate::actors::steward::told;
+use crate::protocol::controller::Availability;
 use crate::store::attempts;
 use crate::store::statistics::{self, Span, Statistics};
 use crate::telemetry::{METRICS, by_label};
@@ -166,18 +167,32 @@ fn stage(desk: &Desk, stage: &Stage<'_>, facts: &Facts, statistics: &Statistics)
 }
 
 fn controller(desk: &Desk, facts: &Facts) -> Markup {
-    let (controller, is_shut) = (&facts.controller, facts.turned_away().next().is_some());
+    let controller = &facts.controller;
+    let state = match controller.state {
+        Availability::Available => L::Available,
+        Availability::Unreachable => L::NotReached,
+        Availability::Rejecting => L::Rejecting,
+        Availability::Silent => L::Silent,
+        Availability::Failing => L::JudgersFail,
+    };
+    let is_available = controller.state == Availability::Available;
     html! {
         dl.facts {
+            div { dt { (desk.say(L::State)) } dd { span.badge.good[is_available].bad[!is_available] { (desk.say(state)) } } }
             div { dt { (desk.say(L::LastHeard)) } dd { (maybe_time(desk, controller.last_heard_at)) } }
-            div { dt { (desk.say(L::Door)) } dd {
-                @if is_shut { span.badge.bad { (desk.say(L::Shut)) } } @else { span.badge.good { (desk.say(L::Open)) } }
-            } }
-            div { dt { (desk.say(L::Judge)) } dd {
-                @if let Some(since) = controller.failing_since { span.badge.bad { (desk.say(L::Fails)) } " " (maybe_time(desk, Some(since))) }
-                @else { span.badge.good { (desk.say(L::Works)) } }
-            } }
+            div { dt { (desk.say(L::Unstarted)) } dd { (number(controller.unstarted)) } }
             div { dt { (desk.say(L::HeldForTheJudge)) } dd { (number(controller.held)) } }
+            @if let Some(undelivered) = controller.undelivered { div { dt { (desk.say(L::Undelivered)) } dd { (number(undelivered)) } } }
+        }
+        @match controller.judgers.as_deref() {
+            None => p.quiet { (desk.say(L::JudgersUnknown)) },
+            Some([]) => p { (desk.say(L::NoJudger)) },
+            Some(judgers) => div.scroll.judgers tabindex="0" { table {
+                thead { tr { th { (desk.say(L::Judger)) } th.number { (desk.say(L::JudgerLoad)) } } }
+                tbody { @for judger in judgers {
+                    tr { td { (judger.name) } td.number { (number(judger.load)) " / " (number(judger.capacity)) } }
+                } }
+            } },
         }
     }
 }

@@ -33,3 +33,8 @@ pub(super) fn kind_of(word: &str) -> Kind {
     };
     Kind::User(verdict)
 }
+
+/// Did the problem's checker or interactor fail? Any other failure of a judger is a plain `SystemError`.
+pub(super) fn is_of_checker(word: &str) -> bool {
+    word.starts_with("System") && word != "SystemError"
+}

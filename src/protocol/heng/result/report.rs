@@ -4,7 +4,7 @@
 
 use super::super::super::Verdict;
 use super::super::json::{self, Value};
-use super::kinds::{Kind, kind_of};
+use super::kinds::{Kind, is_of_checker, kind_of};
 use super::sanitised::sanitise;
 use super::{WORD_CHARACTERS_MAX, storable};
 
@@ -36,6 +36,8 @@ pub enum Outcome {
 pub struct Report {
     /// What the cases say.
     pub decision: Decision,
+    /// Does a case say that the problem's checker or interactor failed?
+    pub checker_failed: bool,
     /// How many cases were reported.
     pub cases_reported: u32,
     /// The longest time of a case, milliseconds; none when no case has a time.
@@ -80,6 +82,7 @@ pub fn parse_finish(body: &[u8]) -> Report {
     let times = measured(listed, "time");
     Report {
         decision: decide(result, cases),
+        checker_failed: listed.iter().filter_map(|case| case.get("kind")?.as_str()).any(is_of_checker),
         cases_reported: u32::try_from(listed.len()).unwrap_or(u32::MAX),
         time_max_ms: times.clone().max(),
         time_total_ms: times.reduce(i64::saturating_add),
@@ -92,6 +95,7 @@ pub fn parse_finish(body: &[u8]) -> Report {
 fn unreadable(error: &json::ParseError) -> Report {
     Report {
         decision: Decision::SystemError(format!("the result is not JSON: {error}")),
+        checker_failed: false,
         cases_reported: 0,
         time_max_ms: None,
         time_total_ms: None,

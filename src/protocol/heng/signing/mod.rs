@@ -215,7 +215,7 @@ impl Parts<'_> {
 }
 
 /// The path as the controller's client library cuts it out of an address: nothing is decoded or normalised.
-fn path_of(url: &str) -> &str {
+pub fn path_of(url: &str) -> &str {
     let rest = url.strip_prefix("http://").or_else(|| url.strip_prefix("https://")).unwrap_or(url);
     rest.find('/').map_or("/", |slash| &rest[slash..])
 }

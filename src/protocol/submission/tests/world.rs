@@ -8,15 +8,14 @@ use super::super::{
     Applied, AttemptState, Begin, Budget, Deltas, Finish, LiveAttempt, Standing, State, begin, deltas, finish,
 };
 use super::events::{Answer, Event, Says};
-use crate::protocol::streak::Streak;
-use crate::protocol::{Generation, JudgeId, SubmissionId, Verdict};
+use crate::protocol::{Generation, JudgeId, Verdict};
 
 /// Small, so that short sequences can spend it.
 pub(super) const BUDGET: Budget = Budget { attempts_max: 2, rescues_max: 1 };
 
-/// Of this one submission alone, or of so many that the judge is sick.
-const HEALTHY: fn() -> Streak = || Streak::new(Vec::new(), 2);
-const SICK: fn() -> Streak = || Streak::new(Vec::new(), 1);
+/// What the state of the judgers makes of a system error.
+const HEALTHY: fn(Applied) -> Applied = |applied| applied;
+const UNHEALTHY: fn(Applied) -> Applied = Applied::uncounted;
 
 /// The functions under test, exchangeable so that the checks can be shown to fail, and one choice of the store's.
 #[derive(Clone, Copy)]
@@ -145,7 +144,7 @@ impl World {
                 world.finished(Some(attempt), world.attempts[attempt].generation, says, HEALTHY, rules);
             }
             Event::FailedAsAll(attempt) => {
-                world.finished(Some(attempt), world.attempts[attempt].generation, Says::Failed, SICK, rules);
+                world.finished(Some(attempt), world.attempts[attempt].generation, Says::Failed, UNHEALTHY, rules);
             }
             Event::FinishedUnknown(says) => world.finished(None, world.generation, says, HEALTHY, rules),
             Event::FinishedFuture(says) => world.finished(None, world.last_generation + 1, says, HEALTHY, rules),
@@ -261,7 +260,14 @@ impl World {
         }
     }
 
-    fn finished(&mut self, attempt: Option<usize>, generation: i32, says: Says, streak: fn() -> Streak, rules: &Rules) {
+    fn finished(
+        &mut self,
+        attempt: Option<usize>,
+        generation: i32,
+        says: Says,
+        judgers: fn(Applied) -> Applied,
+        rules: &Rules,
+    ) {
         let known = attempt.map(|at| &self.attempts[at]);
         let finish = Finish {
             generation: Generation(generation),
@@ -270,7 +276,7 @@ impl World {
             same_body_as_before: known.is_some_and(|attempt| attempt.finish == Some(says)),
         };
         let alone = (rules.finish)(Some(&self.standing()), &finish, BUDGET);
-        let applied = streak().note(SubmissionId(Uuid::nil()), alone);
+        let applied = judgers(alone);
         if !applied.has_effect() {
             return;
         }

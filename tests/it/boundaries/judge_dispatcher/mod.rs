@@ -1,8 +1,9 @@
 //! JudgeDispatcher: whatever the controller answers or does not answer to a POST, the job comes to one verdict.
 
-mod door;
+mod availability;
 mod entries;
 mod lanes;
+mod limit;
 mod outages;
 
 use judge_relay::embedded::fake_controller::{DuplicateFinish, LoseAnswer, Restart, When};
@@ -81,19 +82,20 @@ fn an_update_turns_an_ambiguous_attempt_into_an_accepted_one() {
 }
 
 #[test]
-fn a_500_is_ambiguous_whether_or_not_the_job_was_created() {
+fn a_500_of_a_healthy_controller_counts_and_a_job_that_it_created_anyway_gives_the_verdict() {
     on_relay(Options::default(), async |relay| {
         hold_judging(relay);
         relay.fake.set(|s| s.create_500_created = When::Next(1).into());
         let created = relay.send("// verdict: ac").await;
-        assert_eq!(relay.database.row(ATTEMPTS).await, "ambiguous ∅ 500");
+        assert_eq!(relay.database.row(ATTEMPTS).await, "closed refused 500");
+        assert_eq!((relay.posts(), relay.jobs()), (2, 1), "the check request creates no job");
         let_judging_begin(relay).await;
+        relay.until("select state from submissions", "judged").await;
         settles_as(relay, created, "judged 1 accepted").await;
         relay.fake.set(|s| s.create_500_not_created = When::Next(1).into());
-        let lost = relay.send("// verdict: wa").await;
-        assert_eq!(relay.standing(lost).await, "judging 1 ∅", "it waits for a callback that will not come");
-        relay.deadlines_pass(true).await;
-        settles_as(relay, lost, "judged 2 wrong_answer").await;
+        let failed = relay.send("// verdict: wa").await;
+        assert_eq!(relay.standing(failed).await, "pending 1 ∅");
+        settles_as(relay, failed, "judged 2 wrong_answer").await;
         assert_eq!(relay.jobs(), 2);
     });
 }
@@ -125,11 +127,18 @@ fn a_refusal_with_a_zero_byte_in_its_text_is_written_down_like_any_other() {
         let url = format!("http://{address}/c/v1");
         let mut server = tokio::task::JoinSet::new();
         server.spawn(async move {
-            let (mut stream, _) = listener.accept().await.unwrap();
-            let mut request = vec![0; 65_536];
-            let _ = stream.read(&mut request).await.unwrap();
-            stream.write_all(b"HTTP/1.1 400 Bad Request\r\ncontent-length: 9\r\n\r\nno\0reason").await.unwrap();
-            std::future::pending::<()>().await;
+            // The job, then the check request.
+            for body in ["no\0reason", r#"{"message":["judge should not be empty"]}"#] {
+                let (mut stream, _) = listener.accept().await.unwrap();
+                let mut request = vec![0; 65_536];
+                let _ = stream.read(&mut request).await.unwrap();
+                let answer = format!(
+                    "HTTP/1.1 400 Bad Request\r\nconnection: close\r\ncontent-length: {}\r\n\r\n{body}",
+                    body.len()
+                );
+                stream.write_all(answer.as_bytes()).await.unwrap();
+                stream.read_to_end(&mut request).await.ok();
+            }
         });
         let desk = relay.desk_towards(&url);
         let id = relay.submit("// verdict: ac").await;

@@ -1,5 +1,7 @@
 //! PelReaper: who is alive cannot be known during an outage, nor just after one.
 
+use judge_relay::protocol::controller::Availability;
+use judge_relay::protocol::controller::answer::Fault;
 use std::time::Duration;
 
 use judge_relay::store::instances;
@@ -95,11 +97,11 @@ fn with_the_door_shut_or_the_lane_paused_requests_wait_and_finishes_do_not() {
         let (finished, requested) = (spilled(relay).await, published(relay).await);
         held_by(relay, "results", DEAD).await;
         held_by(relay, LANE, DEAD).await;
-        relay.engine().controller_is_open.store(false, std::sync::atomic::Ordering::Relaxed);
+        relay.engine().signals.lock().shared_fault = Some(Fault::new(Availability::Unreachable, "down"));
         relay.process.reaper.pass().await.unwrap();
         assert_eq!(relay.standing(finished).await, "judged 1 accepted");
         assert_eq!(pending(relay, LANE).await[0].consumer, DEAD);
-        relay.engine().controller_is_open.store(true, std::sync::atomic::Ordering::Relaxed);
+        relay.engine().signals.lock().shared_fault = None;
         relay.database.execute("update lanes set paused = true").await;
         relay.process.reaper.pass().await.unwrap();
         assert_eq!(pending(relay, LANE).await[0].consumer, DEAD);

@@ -1,7 +1,8 @@
-//! Reconciler: deadlines pass only while the controller is heard, and what each of them costs.
+//! Reconciler: a job is lost only while other callbacks arrive, and what a loss costs.
 
 use judge_relay::actors::reconciler;
-use judge_relay::store::instances;
+use judge_relay::protocol::controller::Availability;
+use std::sync::Arc;
 
 use crate::harness::engine::{Options, Relay, on_relay};
 
@@ -86,11 +87,16 @@ fn an_attempt_that_is_being_sent_is_left_to_its_sender_for_a_minute() {
         hold_judging(relay);
         relay.send("// verdict: ac, never").await;
         relay.deadlines_pass(true).await;
-        let sending = "update judge_attempts set state = 'sending', deadline_at = clock_timestamp() - interval";
-        relay.database.execute(&format!("{sending} '50 seconds'")).await;
-        relay.reconcile().await;
-        assert_eq!(relay.database.rows(ATTEMPTS).await, ["sending ∅ f"]);
-        relay.database.execute(&format!("{sending} '61 seconds'")).await;
+        relay.database.execute("update controller_state set started_until = clock_timestamp()").await;
+        for (seconds, overtaken) in [(50, "f"), (90, "t")] {
+            let sending =
+                "update judge_attempts set state = 'sending', answered_at = null, overtaken_at = null, started_at =";
+            relay.database.execute(&format!("{sending} clock_timestamp() - interval '{seconds} s'")).await;
+            relay.reconcile().await;
+            assert_eq!(relay.database.row("select overtaken_at is not null from judge_attempts").await, overtaken);
+            assert_eq!(relay.database.rows(ATTEMPTS).await, ["sending ∅ f"]);
+        }
+        relay.deadlines_pass(true).await;
         relay.reconcile().await;
         assert_eq!(relay.database.rows(ATTEMPTS).await, ["closed deadline f"]);
     });
@@ -136,10 +142,8 @@ fn an_attempt_whose_end_fails_for_no_reason_keeps_no_other_from_ending_and_is_a_
     on_relay(Options::default(), async |relay| {
         let [bad, one, other] = one_bad_of_three(relay).await;
         raise(relay, "submissions", &format!("new.id = '{}'", bad.0)).await;
-        let passes = reconciler::Passes::new(std::sync::Arc::clone(relay.engine()));
+        let passes = long_running(relay);
         let passes = passes.setting_aside_for(std::time::Duration::ZERO);
-        passes.pass().await.unwrap();
-        overdue(relay, bad).await;
         for nth in 1..=3 {
             assert_eq!(relay.database.rows(LETTERS).await, Vec::<String>::new(), "{nth}");
             passes.pass().await.unwrap();
@@ -172,7 +176,7 @@ fn more_bad_ones_than_a_pass_looks_at_hide_nothing_behind_them() {
                 relay.dispatch().await;
             }
             raise(relay, "submissions", &format!("new.id <> '{}'", good.0)).await;
-            let passes = reconciler::Passes::new(std::sync::Arc::clone(relay.engine()));
+            let passes = long_running(relay);
             passes.pass().await.unwrap();
             relay.deadlines_pass(true).await;
             let last =
@@ -206,37 +210,36 @@ fn a_locked_attempt_is_left_to_whoever_has_it_and_keeps_no_other_from_ending() {
     });
 }
 
-async fn a_minute_passes(relay: &Relay) {
-    relay
-        .database
-        .execute(
-            "update controller_state set probed_at = probed_at - interval '61 seconds';
-             update judge_attempts set started_at = started_at - interval '61 seconds'",
-        )
-        .await;
+/// So many jobs are overdue, and nothing was heard.
+async fn silence(relay: &Relay, jobs: usize) {
+    hold_judging(relay);
+    for _ in 0..jobs {
+        relay.send("// verdict: ac, never").await;
+    }
+    relay.deadlines_pass(false).await;
+    relay.reconcile().await;
+    assert_eq!(relay.controller().await.state, Availability::Silent);
 }
 
 #[test]
-fn while_the_controller_is_silent_one_submission_a_minute_goes_out_at_no_cost_and_nothing_expires() {
+fn while_the_controller_is_silent_one_probe_at_a_time_goes_out_at_no_cost_and_nothing_expires() {
     on_relay(attempts_max("1"), async |relay| {
-        hold_judging(relay);
-        for _ in 0..3 {
-            relay.send("// verdict: ac, never").await;
+        silence(relay, 3).await;
+        relay.probe_interval_passes().await;
+        for result in futures_util::future::join_all((0..4).map(|_| reconciler::pass(relay.engine()))).await {
+            result.unwrap();
         }
-        relay.deadlines_pass(false).await;
-        for _ in 0..3 {
-            relay.reconcile().await;
-        }
-        assert_eq!(relay.database.row(CLOSED).await, "1", "one of three, however often they are looked at");
+        assert_eq!(relay.database.row(CLOSED).await, "1", "one of three, however many replicas look");
         let probe = "select s.state, s.attempts_used, o.cause, o.available_at <= clock_timestamp()
                      from submissions s join outbox_events o on o.aggregate_id = s.id and o.published_at is null";
         assert_eq!(relay.database.row(probe).await, "pending 0 deadline t", "at once, and its budget is whole");
         relay.publish().await;
         assert_eq!(relay.dispatch().await, 1);
+        relay.probe_interval_passes().await;
         relay.reconcile().await;
         assert_eq!(relay.database.row(CLOSED).await, "1", "it is still out");
-        a_minute_passes(relay).await;
-        relay.reconcile().await;
+        relay.deadlines_pass(false).await;
+        relay.probe_interval_passes().await;
         relay.reconcile().await;
         assert_eq!(relay.database.row(CLOSED).await, "2");
         let states = "select count(*) filter (where state = 'parked'), sum(attempts_used) from submissions";
@@ -245,83 +248,39 @@ fn while_the_controller_is_silent_one_submission_a_minute_goes_out_at_no_cost_an
 }
 
 #[test]
-fn of_two_processes_that_find_the_controller_silent_one_sends_a_probe() {
-    on_relay(Options::default(), async |relay| {
-        hold_judging(relay);
-        for _ in 0..4 {
-            relay.send("// verdict: ac, never").await;
-        }
-        relay.deadlines_pass(false).await;
-        let passes = (0..4).map(|_| reconciler::pass(relay.engine()));
-        for result in futures_util::future::join_all(passes).await {
-            result.unwrap();
-        }
-        assert_eq!(relay.database.row(CLOSED).await, "1");
-    });
-}
-
-#[test]
-fn when_the_controller_is_heard_again_open_deadlines_move_and_nothing_expires() {
-    on_relay(Options::default(), async |relay| {
-        hold_judging(relay);
-        relay.send("// verdict: ac, never").await;
-        relay.deadlines_pass(false).await;
-        instances::controller_heard(&relay.engine().pool).await.unwrap();
-        let grace = "select deadline_at between clock_timestamp() + interval '170 seconds'
-                                            and clock_timestamp() + interval '180 seconds' from judge_attempts";
-        assert_eq!(relay.database.row(grace).await, "t");
-        relay.reconcile().await;
-        assert_eq!(relay.database.rows(ATTEMPTS).await, ["accepted ∅ f"]);
-        // Heard all the time, it is given nothing.
-        relay.deadlines_pass(true).await;
-        relay
-            .database
-            .execute("update controller_state set last_heard_at = clock_timestamp() - interval '30 seconds'")
-            .await;
-        instances::controller_heard(&relay.engine().pool).await.unwrap();
-        relay.reconcile().await;
-        assert_eq!(relay.database.rows(ATTEMPTS).await, ["closed deadline f"]);
-    });
-}
-
-/// Where nothing else is judged, the controller is silent whenever nobody asks it something.
-#[test]
-fn what_a_controller_has_lost_is_given_more_time_once_and_then_goes_out_together_at_no_cost() {
+fn after_a_silence_late_callbacks_get_time_and_then_lost_jobs_go_out_together_at_no_cost() {
     on_relay(attempts_max("1"), async |relay| {
-        hold_judging(relay);
-        for _ in 0..3 {
-            relay.send("// verdict: ac, never").await;
-        }
-        relay.deadlines_pass(false).await;
-        instances::controller_heard(&relay.engine().pool).await.unwrap();
+        silence(relay, 3).await;
+        relay.fake.set(|s| s.judge_seconds = 0.0);
+        relay.send("// verdict: ac").await;
+        relay.rounds_until("select state from controller_state", "available").await;
+        relay.until("select count(*) from submissions where state = 'judged'", "1").await;
+        relay.deadlines_pass(true).await;
         relay.reconcile().await;
-        assert_eq!(relay.database.row(CLOSED).await, "0", "they have more time");
-        relay.deadlines_pass(false).await;
-        instances::controller_heard(&relay.engine().pool).await.unwrap();
-        relay.deadlines_pass(false).await;
-        relay.database.execute("update controller_state set failing_since = clock_timestamp()").await;
+        assert_eq!(relay.database.row(CLOSED).await, "0", "the controller may still repeat their callbacks");
+        relay.probe_interval_passes().await;
         relay.reconcile().await;
-        assert_eq!(relay.database.row(CLOSED).await, "1", "a sick judge gets one at a time");
-        relay.database.execute("update controller_state set failing_since = null").await;
-        relay.reconcile().await;
-        assert_eq!(relay.database.row(CLOSED).await, "3", "not one a minute");
-        let states = "select count(*) filter (where state = 'pending'), sum(attempts_used) from submissions";
+        let states = "select count(*), sum(attempts_used) from submissions where state = 'pending'";
         assert_eq!(relay.database.row(states).await, "3 0");
     });
 }
 
 #[test]
-fn a_controller_that_was_never_heard_is_silent() {
+fn a_started_job_is_not_lost_while_only_older_jobs_call_back() {
     on_relay(Options::default(), async |relay| {
-        hold_judging(relay);
-        for _ in 0..2 {
-            relay.send("// verdict: ac, never").await;
+        let id = relay.send("// verdict: ac, never").await;
+        relay.until("select progress from judge_attempts", "judging").await;
+        relay.deadlines_pass(true).await;
+        for (minutes, standing) in [(6, "judging 1 ∅"), (4, "pending 1 ∅")] {
+            relay
+                .database
+                .execute(&format!(
+                    "update controller_state set started_until = clock_timestamp() - interval '{minutes} min'"
+                ))
+                .await;
+            relay.reconcile().await;
+            assert_eq!(relay.standing(id).await, standing);
         }
-        relay.deadlines_pass(false).await;
-        relay.database.execute("update controller_state set last_heard_at = null").await;
-        relay.reconcile().await;
-        relay.reconcile().await;
-        assert_eq!(relay.database.row(CLOSED).await, "1");
     });
 }
 
@@ -330,18 +289,18 @@ fn after_the_clock_jumped_back_no_deadline_is_further_off_than_the_longest_and_t
     on_relay(Options::default(), async |relay| {
         hold_judging(relay);
         relay.send("// verdict: ac, never").await;
-        relay
-            .database
-            .execute(
-                "update judge_attempts set deadline_at = clock_timestamp() + interval '3 days';
-                 update controller_state set last_heard_at = clock_timestamp() + interval '3 days', probed_at = clock_timestamp() + interval '3 days'",
-            )
-            .await;
+        let ahead = "clock_timestamp() + interval '3 days'";
+        let jumped = format!(
+            "update judge_attempts set deadline_at = {ahead};
+             update controller_state set last_heard_at = {ahead}, started_until = {ahead}"
+        );
+        relay.database.execute(&jumped).await;
         relay.reconcile().await;
-        let near = "select deadline_at <= clock_timestamp() + interval '2 hours', deadline_at > clock_timestamp() + interval '1 hour',
-                           last_heard_at <= clock_timestamp(), probed_at <= clock_timestamp()
-                    from judge_attempts, controller_state";
-        assert_eq!(relay.database.row(near).await, "t t t t");
+        let near = "select deadline_at - clock_timestamp() between interval '1 hour' and interval '2 hours' from judge_attempts";
+        assert_eq!(relay.database.row(near).await, "t");
+        relay.database.execute("update judge_attempts set deadline_at = clock_timestamp()").await;
+        relay.reconcile().await;
+        assert_eq!(relay.controller().await.state, Availability::Silent);
     });
 }
 
@@ -351,19 +310,23 @@ fn a_process_that_starts_and_one_that_finds_postgresql_again_give_the_controller
         hold_judging(relay);
         relay.send("// verdict: ac, never").await;
         relay.deadlines_pass(true).await;
-        let passes = reconciler::Passes::new(std::sync::Arc::clone(relay.engine()));
-        passes.pass().await.unwrap();
+        reconciler::Passes::new(Arc::clone(relay.engine())).pass().await.unwrap();
         assert_eq!(relay.database.rows(ATTEMPTS).await, ["accepted ∅ f"], "nobody listened before the start");
+        let passes = long_running(relay);
         relay.postgresql.cut();
         passes.pass().await.unwrap_err();
         relay.postgresql.restore();
-        relay.deadlines_pass(true).await;
         passes_again(async || passes.pass().await).await;
         assert_eq!(relay.database.rows(ATTEMPTS).await, ["accepted ∅ f"], "finishes could not be applied meanwhile");
-        relay.deadlines_pass(true).await;
         relay.redis.cut();
-        passes.pass().await.unwrap_err();
+        long_running(relay).pass().await.unwrap_err();
         assert_eq!(relay.database.rows(ATTEMPTS).await, ["closed deadline f"], "without Redis they could");
         relay.redis.restore();
     });
+}
+
+/// The passes of a process that has listened for callbacks long enough.
+fn long_running(relay: &Relay) -> reconciler::Passes {
+    let since = tokio::time::Instant::now() - relay.engine().config.pace.lost_after;
+    reconciler::Passes::new(Arc::clone(relay.engine())).listening_since(since)
 }

@@ -29,7 +29,8 @@ async fn begun_by(relay: &Relay, instance: Uuid, id: SubmissionId) -> ToSend {
     let event_id = event_id.parse().unwrap();
     let request = Request { event_id, submission: id, generation: Generation(1), stream_id: stream_id.to_owned() };
     let pace = &relay.engine().config.pace;
-    let rules = Rules { instance, budget: pace.budget, deadlines: pace.deadlines };
+    let rules =
+        Rules { instance, retry: relay.engine().config.pace.retry, budget: pace.budget, deadlines: pace.deadlines };
     let consumer = instance.to_string();
     relay.engine().streams.read_new(&consumer, &[("judge:default".to_owned(), 10)]).await.unwrap();
     match attempts::begin(&relay.database.pool, &[request], &rules).await.unwrap().remove(0) {

@@ -1,23 +1,24 @@
-//! One submission after the other ends in a system error: the judge is sick, which costs no submission anything, however long.
+//! System errors count against the submissions of one problem, and against nobody when the judgers are at fault.
 
 use judge_relay::actors::gauge_collector::collect;
 use judge_relay::embedded::fake_controller::{OddBody, When};
+use judge_relay::protocol::controller::Availability;
 use judge_relay::protocol::submission::Applied;
 use judge_relay::protocol::{Generation, JudgeId, SubmissionId};
 use judge_relay::store::attempts::ToSend;
-use judge_relay::store::instances;
 use judge_relay::store::results::{self, Incoming};
+use judge_relay::store::submissions::NewSubmission;
+use judge_relay::store::{instances, outbox};
 use judge_relay::stream::SpilledFinish;
 use judge_relay::telemetry::Metrics;
 
 use crate::harness::database::TestDatabase;
-use crate::harness::engine::{Options, Relay, on_relay};
+use crate::harness::engine::{Options, Relay, on_relay, with_source};
 use crate::harness::seed::{CASES, finish, finish_body, result_rules, unknown_attempt};
 use crate::harness::settled::violations;
 use crate::harness::sweep::{cut_points, polled};
 
-const STATE: &str =
-    "select cardinality(failing), failing_since is not null, recovered_at is not null from controller_state";
+const STATE: &str = "select state from controller_state";
 const HELD: &str = "select count(*) from outbox_events where cause = 'streak' and published_at is null
                     and superseded_at is null and available_at > clock_timestamp() + interval '50 minutes'";
 const DUE: &str = "select count(*) from outbox_events where cause = 'streak' and published_at is null
@@ -30,8 +31,8 @@ fn attempts_max(most: &'static str) -> Options {
 }
 
 /// Every judging ends as a system error, or none does any more.
-fn sick(relay: &Relay, is_sick: bool) {
-    let when = if is_sick { When::Always } else { When::Never };
+fn break_judgers(relay: &Relay, are_broken: bool) {
+    let when = if are_broken { When::Always } else { When::Never };
     relay.fake.set(|s| s.cb_odd_body = when.with(OddBody::UnknownKind));
 }
 
@@ -42,17 +43,16 @@ async fn round_trip(relay: &Relay) {
     relay.until(JUDGING, "0").await;
 }
 
-async fn a_minute_passes(relay: &Relay) {
-    relay.database.execute("update controller_state set probed_at = probed_at - interval '61 seconds'").await;
+/// A submission for a problem of its own.
+fn of_new_problem(source: &str) -> NewSubmission {
+    NewSubmission { problem_id: uuid::Uuid::new_v4().to_string(), ..with_source(source) }
 }
 
-/// Submits so many while every judging fails.
+/// Submits for so many problems while every judging fails.
 async fn fail(relay: &Relay, count: usize) -> Vec<SubmissionId> {
-    sick(relay, true);
-    let mut all = Vec::new();
-    for _ in 0..count {
-        all.push(relay.submit("// verdict: ac").await);
-    }
+    break_judgers(relay, true);
+    let items: Vec<_> = (0..count).map(|_| of_new_problem("// verdict: ac")).collect();
+    let all = relay.database.submit_all(&items).await;
     round_trip(relay).await;
     // The first two were counted; their back-off, which may be short, is not what these tests are about.
     let later = "update outbox_events set available_at = clock_timestamp() + interval '30 minutes' where cause = 'system_error'";
@@ -61,27 +61,71 @@ async fn fail(relay: &Relay, count: usize) -> Vec<SubmissionId> {
 }
 
 #[test]
-fn however_long_the_judge_is_sick_nothing_is_parked_and_no_budget_is_spent() {
-    on_relay(attempts_max("2"), async |relay| {
-        let all = fail(relay, 6).await;
-        for _ in 0..8 {
-            relay.time_passes().await;
+fn however_long_the_judgers_fail_nothing_stays_parked_and_not_even_the_evidence_counts() {
+    for most in ["1", "2"] {
+        on_relay(attempts_max(most), async |relay| {
+            let all = fail(relay, 6).await;
+            for _ in 0..8 {
+                relay.time_passes().await;
+                relay.reconcile().await;
+                round_trip(relay).await;
+            }
+            let begun = "select count(*) >= 40 from judge_attempts where close_reason = 'system_error'";
+            assert_eq!(relay.database.row(begun).await, "t", "they were all tried again and again");
+            assert_eq!(relay.database.row(PARKED).await, "0");
+            assert_eq!(relay.database.row("select sum(attempts_used) from submissions").await, "0");
+            assert_eq!(relay.controller().await.state, Availability::Failing);
+            break_judgers(relay, false);
+            relay.run_until_settled().await;
+            for id in all {
+                assert_eq!(relay.standing(id).await, "judged 1 accepted");
+            }
+            assert_eq!(relay.controller().await.state, Availability::Available);
+        });
+    }
+}
+
+#[test]
+fn errors_of_one_problem_count_and_park_once_the_judgers_are_known_to_work() {
+    for (error, parked) in [("system_compile_error", "6"), ("system_error", "0")] {
+        on_relay(Options::default(), async |relay| {
+            for _ in 0..6 {
+                relay.submit(&format!("// verdict: {error}")).await;
+            }
+            for _ in 0..5 {
+                assert_eq!(relay.controller().await.state, Availability::Available);
+                relay.time_passes().await;
+                round_trip(relay).await;
+            }
+            assert_eq!((relay.database.row(PARKED).await.as_str(), relay.jobs()), (parked, 30), "{error}");
             relay.reconcile().await;
-            round_trip(relay).await;
-        }
-        let begun = "select count(*) >= 40 from judge_attempts where close_reason = 'system_error'";
-        assert_eq!(relay.database.row(begun).await, "t", "they were all tried again and again");
-        assert_eq!(relay.database.row(PARKED).await, "0");
-        let used = "select sum(attempts_used), max(attempts_used) from submissions";
-        assert_eq!(relay.database.row(used).await, "2 1", "two had failed when it was not yet known");
-        assert_eq!(relay.database.row(STATE).await, "3 t f");
-        sick(relay, false);
-        relay.run_until_settled().await;
-        for id in all {
-            assert!(relay.standing(id).await.ends_with("accepted"));
-        }
-        assert_eq!(relay.database.row("select cardinality(failing), failing_since from controller_state").await, "0 ∅");
-    });
+            let spent = "select count(*) from submissions where attempts_used > 0";
+            assert_eq!(relay.database.row(spent).await, parked, "the evidence against the judgers does not count");
+            for _ in 0..6 {
+                relay.submit_item(of_new_problem("// verdict: ac")).await;
+                relay.time_passes().await;
+                round_trip(relay).await;
+            }
+            relay.run_until_settled().await;
+            assert_eq!(relay.database.row(PARKED).await, "6");
+        });
+    }
+}
+
+#[tokio::test]
+async fn the_first_retry_keeps_its_place_and_later_ones_wait_behind_first_attempts() {
+    let database = TestDatabase::fresh().await;
+    let ids = database.submit(2).await;
+    for failing in [ids[0], ids[0], ids[1]] {
+        database.apply(&[finish(&database.accepted(failing).await, "SystemError")]).await;
+    }
+    let fresh = database.submit(2).await;
+    database.execute("update outbox_events set available_at = clock_timestamp()").await;
+    let (lease, rooms) = (std::time::Duration::from_secs(60), [("judge:default".to_owned(), 9)]);
+    let claimed = outbox::claim_lanes(&database.pool, uuid::Uuid::nil(), lease, &rooms).await.unwrap();
+    let order: Vec<_> = claimed.iter().map(|row| SubmissionId(row.aggregate_id)).collect();
+    assert_eq!(order, [ids[1], fresh[0], fresh[1], ids[0]]);
+    assert_eq!(database.row("select virtual_tag from lane_clocks where lane = 'default'").await, "4");
 }
 
 #[test]
@@ -108,10 +152,11 @@ fn a_submission_that_always_fails_is_parked_after_its_budget_alone_and_while_oth
 }
 
 #[test]
-fn one_held_submission_a_minute_is_tried_and_the_first_verdict_lets_all_others_go() {
+fn one_held_submission_at_a_time_is_tried_and_the_first_verdict_lets_all_others_go() {
     on_relay(Options::default(), async |relay| {
         fail(relay, 7).await;
         assert_eq!(relay.database.row(HELD).await, "5");
+        relay.probe_interval_passes().await;
         for _ in 0..3 {
             relay.reconcile().await;
         }
@@ -121,17 +166,18 @@ fn one_held_submission_a_minute_is_tried_and_the_first_verdict_lets_all_others_g
         assert_eq!((relay.database.row(DUE).await, relay.database.row(HELD).await), ("0".to_owned(), "5".to_owned()));
         let tried = "select count(distinct submission_id) from judge_attempts";
         assert_eq!(relay.database.row(tried).await, "7");
-        a_minute_passes(relay).await;
+        relay.probe_interval_passes().await;
         relay.reconcile().await;
         let last =
             "select (select count(*) from judge_attempts a where a.submission_id = o.aggregate_id) from outbox_events o
                     where o.cause = 'streak' and o.published_at is null and o.available_at <= clock_timestamp()";
         assert_eq!(relay.database.row(last).await, "1", "the one that was tried last waits behind the others");
-        sick(relay, false);
+        break_judgers(relay, false);
         round_trip(relay).await;
-        assert_eq!(relay.database.row(STATE).await, "0 f t");
+        assert_eq!(relay.database.row(STATE).await, "available");
         relay.reconcile().await;
-        assert_eq!((relay.database.row(DUE).await, relay.database.row(HELD).await), ("4".to_owned(), "0".to_owned()));
+        assert_eq!(relay.database.row(HELD).await, "0");
+        relay.until(DUE, "4").await;
         relay.run_until_settled().await;
         assert_eq!(relay.database.row("select count(*) from submissions where verdict = 'accepted'").await, "7");
     });
@@ -146,9 +192,11 @@ fn none_is_tried_while_another_one_is_out_and_one_only_of_all_replicas() {
             s.judge_seconds = 1e6;
         });
         relay.send("// verdict: ac").await;
+        relay.probe_interval_passes().await;
         relay.reconcile().await;
         assert_eq!(relay.database.row(DUE).await, "0", "the new one is as good as a probe");
-        relay.database.execute("update judge_attempts set started_at = started_at - interval '61 seconds'").await;
+        relay.database.execute("update judge_attempts set started_at = started_at - interval '5 minutes'").await;
+        relay.probe_interval_passes().await;
         let passes = (0..4).map(|_| judge_relay::actors::reconciler::pass(relay.engine()));
         for result in futures_util::future::join_all(passes).await {
             result.unwrap();
@@ -158,38 +206,15 @@ fn none_is_tried_while_another_one_is_out_and_one_only_of_all_replicas() {
 }
 
 #[test]
-fn while_the_judge_is_sick_deadlines_do_not_pass_and_afterwards_the_open_ones_move() {
+fn a_job_that_is_lost_while_the_judgers_fail_does_not_count() {
     on_relay(attempts_max("1"), async |relay| {
-        relay.fake.set(|s| s.judge_updates = false);
-        for _ in 0..3 {
-            relay.send("// verdict: ac, never").await;
-        }
-        sick(relay, true);
-        for _ in 0..3 {
-            relay.submit("// verdict: ac").await;
-        }
-        relay.publish().await;
-        relay.dispatch().await;
-        relay.until(JUDGING, "3").await;
-        // With a budget of one the two that failed before it was known are parked: nobody can tell them from poison.
-        assert_eq!(relay.database.row(PARKED).await, "2");
+        let lost = relay.database.accepted(relay.submit("// verdict: ac").await).await.submission;
+        let failed: Vec<_> =
+            at_controller(&relay.database, 2).await.iter().map(|one| finish(one, "SystemError")).collect();
+        apply(&relay.database, &failed).await;
         relay.deadlines_pass(true).await;
-        for _ in 0..3 {
-            relay.reconcile().await;
-        }
-        let closed =
-            "select close_reason, count(*) from judge_attempts where close_reason in ('probe', 'deadline') group by 1";
-        assert_eq!(relay.database.rows(closed).await, ["probe 1"], "one goes out, the others have not expired");
-        assert_eq!(relay.database.row(PARKED).await, "2");
-        sick(relay, false);
-        relay.send("// verdict: ac").await;
-        relay.until("select failing_since from controller_state", "∅").await;
         relay.reconcile().await;
-        let moved = "select count(*) from judge_attempts where state = 'accepted'
-                     and started_at < clock_timestamp() - interval '9 minutes' and deadline_at > clock_timestamp() + interval '170 seconds'";
-        assert_eq!(relay.database.row(moved).await, "2");
-        assert_eq!(relay.database.row("select recovered_at from controller_state").await, "∅");
-        assert_eq!(relay.database.rows(closed).await, ["probe 1"]);
+        assert_eq!(relay.standing(lost).await, "pending 0 ∅");
     });
 }
 
@@ -204,13 +229,13 @@ fn it_is_shown_as_long_as_it_lasts() {
         assert_eq!(shown(relay).await, (false, 0.0));
         fail(relay, 4).await;
         assert_eq!(shown(relay).await, (true, 2.0));
-        sick(relay, false);
+        break_judgers(relay, false);
         relay.run_until_settled().await;
         assert_eq!(shown(relay).await, (false, 0.0));
     });
 }
 
-/// Rules by which two are a streak.
+/// Rules by which two submissions are enough to blame the judgers.
 fn rules() -> results::Rules {
     results::Rules { streak_max: 2, ..result_rules() }
 }
@@ -221,31 +246,22 @@ async fn apply(database: &TestDatabase, incoming: &[Incoming]) -> Vec<Applied> {
 
 async fn at_controller(database: &TestDatabase, count: usize) -> Vec<ToSend> {
     let mut attempts = Vec::new();
-    for submission in database.submit(count).await {
+    let items: Vec<_> = (0..count).map(|_| of_new_problem("")).collect();
+    for submission in database.submit_all(&items).await {
         attempts.push(database.accepted(submission).await);
     }
     attempts
 }
 
 #[tokio::test]
-async fn the_row_is_written_only_when_it_changes() {
-    const VERSION: &str = "select xmin from controller_state";
+async fn ordinary_verdicts_neither_write_nor_lock_the_model() {
+    const VERSION: &str = "select xmin, xmax from controller_state";
     let database = TestDatabase::fresh().await;
-    let all = at_controller(&database, 8).await;
+    let all = at_controller(&database, 4).await;
+    apply(&database, &[finish(&all[0], "SystemError"), finish(&all[1], "Accepted")]).await;
     let before = database.row(VERSION).await;
-    apply(&database, &[finish(&all[0], "Accepted"), finish(&all[1], "WrongAnswer")]).await;
-    apply(&database, &[finish(&all[2], "SystemError"), finish(&all[3], "Accepted")]).await;
-    assert_eq!(database.row(VERSION).await, before, "verdicts, and what one of them ended at once");
-    apply(&database, &[finish(&all[2], "SystemError"), finish(&all[4], "SystemError")]).await;
-    assert_ne!(database.row(VERSION).await, before);
-    apply(&database, &[finish(&all[5], "SystemError")]).await;
-    assert_eq!(database.row(STATE).await, "2 t f");
-    let sick = database.row(VERSION).await;
-    for attempt in &all[6..] {
-        let applied = apply(&database, &[finish(attempt, "SystemError")]).await;
-        assert!(matches!(applied[0], Applied::Held(_)), "{applied:?}");
-    }
-    assert_eq!(database.row(VERSION).await, sick, "what is sick already");
+    apply(&database, &[finish(&all[2], "Accepted"), finish(&all[3], "WrongAnswer")]).await;
+    assert_eq!(database.row(VERSION).await, before);
 }
 
 #[tokio::test]
@@ -256,8 +272,8 @@ async fn finishes_of_one_batch_are_looked_at_in_their_order() {
     let batch: Vec<Incoming> = all.iter().zip(kinds).map(|(attempt, kind)| finish(attempt, kind)).collect();
     let applied = apply(&database, &batch).await;
     let is_held: Vec<bool> = applied.iter().map(|one| matches!(one, Applied::Held(_))).collect();
-    assert_eq!(is_held, [false, true, false, false, true], "{applied:?}");
-    assert_eq!(database.row(STATE).await, "2 t f");
+    assert_eq!(is_held, [false, true, false, true, true], "{applied:?}");
+    assert_eq!(database.row(STATE).await, "available", "one judger works");
     let of = |attempt: &ToSend| {
         format!("select attempts_used, state from submissions where id = '{}'", attempt.submission.0)
     };
@@ -266,7 +282,7 @@ async fn finishes_of_one_batch_are_looked_at_in_their_order() {
     // The same again changes nothing, and a verdict of one that was held ends it.
     assert!(apply(&database, &batch[4..]).await.iter().all(|one| *one == Applied::Duplicate));
     apply(&database, &[finish(&all[4], "Accepted")]).await;
-    assert_eq!(database.row(STATE).await, "0 f t");
+    assert_eq!(database.row(STATE).await, "available");
     let superseded = "select count(*) from outbox_events where cause = 'streak' and superseded_at is not null";
     assert_eq!(database.row(superseded).await, "1");
     database.publish_the_rest().await;
@@ -310,11 +326,10 @@ async fn another_limit_is_believed_from_the_next_finish_on() {
     for at in 0..3 {
         assert!(matches!(with(at, 10).await, Applied::Retry(_)));
     }
-    assert_eq!(database.row(STATE).await, "3 f f");
+    assert_eq!(database.row(STATE).await, "available");
     assert!(matches!(with(3, 2).await, Applied::Held(_)));
-    assert_eq!(database.row(STATE).await, "3 t f");
-    assert!(matches!(with(4, 10).await, Applied::Retry(_)));
-    assert_eq!(database.row(STATE).await, "4 f t");
+    assert_eq!(database.row(STATE).await, "failing");
+    assert!(matches!(with(4, 10).await, Applied::Held(_)), "only a verdict ends the state");
 }
 
 #[tokio::test]
@@ -328,7 +343,7 @@ async fn processes_that_apply_side_by_side_count_together() {
     for applied in futures_util::future::join_all(applied).await {
         applied.unwrap();
     }
-    assert_eq!(database.row(STATE).await, "5 t f");
+    assert_eq!(database.row(STATE).await, "failing");
     assert_eq!(database.row("select sum(attempts_used) from submissions").await, "4");
 }
 
@@ -345,7 +360,9 @@ async fn spill(relay: &Relay, attempt: &ToSend, kind: &str) {
 
 /// A submission at the controller, which never calls back, and its attempt.
 async fn never_called_back(relay: &Relay) -> ToSend {
-    let submission = relay.send("// verdict: never").await;
+    let submission = relay.submit_item(of_new_problem("// verdict: never")).await;
+    relay.publish().await;
+    relay.dispatch().await;
     let row = format!("select judge_id from judge_attempts where submission_id = '{}'", submission.0);
     let judge_id = JudgeId(relay.database.row(&row).await.parse().unwrap());
     ToSend { judge_id, submission, generation: Generation(1), body: String::new(), is_rescue: false }
@@ -356,6 +373,7 @@ fn a_crash_at_any_await_of_the_pass_counts_no_failure_twice_and_leaves_none_out(
     on_relay(Options { has_results_loop: false, ..Options::default() }, async |relay| {
         relay.fake.set(|s| s.judge_updates = false);
         for polls in cut_points() {
+            relay.database.execute("update controller_state set model = '{}'").await;
             relay.restart_actors().await;
             relay.process.bench.pass().await.unwrap();
             let mut attempts = Vec::new();
@@ -384,7 +402,7 @@ fn a_crash_at_any_await_of_the_pass_counts_no_failure_twice_and_leaves_none_out(
             }
             let used = "select sum(attempts_used) from submissions where state = 'pending'";
             assert_eq!(relay.database.row(used).await, "2", "cut after {polls} polls");
-            assert_eq!(relay.database.row(STATE).await.split(' ').next(), Some("3"), "cut after {polls} polls");
+            assert_eq!(relay.database.row(STATE).await, "failing", "cut after {polls} polls");
             relay.database.execute("update judge_requests set body = replace(body, 'never', 'ac')").await;
             relay.run_until_settled().await;
             if done.is_some() {

@@ -1,0 +1,177 @@
+//! ControllerMonitor: asks the controller how it is, by the check request and with the observer key. It sends no job.
+//!
+//! Boundary: the controller's condition → the shared model.
+//! Takes: the start of the process, POSTs that timed out, outages whose probe is due, and one poll a second of all replicas together.
+//! Leaves: `unreachable` or `rejecting` begun or ended, the controller's report, and one log line for each change.
+//! If it dies here: neither request changes anything at the controller; it checks again when it restarts.
+//! Poison: none; an answer that cannot be read is reported as such.
+
+use std::sync::Arc;
+use std::time::Duration;
+
+use actix::{Actor, Context, Supervised};
+use futures_util::FutureExt;
+use futures_util::future::LocalBoxFuture;
+use tokio::time::{Instant, timeout};
+
+use super::{Engine, policy};
+use crate::controller::Controller;
+use crate::protocol::controller::answer::Fault;
+use crate::protocol::controller::report::Report;
+use crate::protocol::controller::{CHECKS, Model};
+use crate::protocol::retry::Backoff;
+use crate::store::{StoreResult, controller as stored};
+use crate::supervision::{ActorHandle, CheckedPolicy, Escalation, PassLoop, PolicyError, Progress};
+
+/// The actor's name.
+pub const NAME: &str = "ControllerMonitor";
+/// Between two passes.
+const EVERY: Duration = Duration::from_secs(1);
+/// A pass waits so long for the check request, and leaves it to the next pass then.
+const CHECK_SLICE: Duration = Duration::from_millis(250);
+/// A report that takes longer is too old to use.
+const POLL_LIMIT: Duration = Duration::from_secs(3);
+
+/// How it is supervised.
+pub fn supervised() -> Result<CheckedPolicy, PolicyError> {
+    let mut policy = policy(NAME, Escalation::EndProcess);
+    policy.passes.idle = EVERY;
+    policy.checked()
+}
+
+/// The actor.
+pub struct ControllerMonitor {
+    handle: ActorHandle,
+    engine: Arc<Engine>,
+    controller: Controller,
+}
+
+impl ControllerMonitor {
+    /// An actor that asks this controller.
+    pub fn new(handle: ActorHandle, engine: Arc<Engine>, controller: Controller) -> ControllerMonitor {
+        ControllerMonitor { handle, engine, controller }
+    }
+}
+
+impl Actor for ControllerMonitor {
+    type Context = Context<Self>;
+
+    fn started(&mut self, ctx: &mut Self::Context) {
+        self.engine.signals.lock().needs_check = true;
+        let mut passes = Passes::new(Arc::clone(&self.engine), self.controller.clone());
+        PassLoop::spawn(&self.handle, ctx, async move || passes.pass().await);
+    }
+}
+
+impl Supervised for ControllerMonitor {}
+
+/// What one pass leaves to the next.
+pub struct Passes {
+    engine: Arc<Engine>,
+    controller: Controller,
+    /// As last read.
+    model: Model,
+    /// The check request under way. A slow controller can take longer than a pass may.
+    checking: Option<LocalBoxFuture<'static, Option<Fault>>>,
+    /// The result of a check that the model has not taken in, and whether the request before it had succeeded.
+    checked: Option<(Option<Fault>, bool)>,
+    /// Since when this replica waits for its next probe.
+    waiting_since: Option<Instant>,
+    logged: Option<Fault>,
+    logged_poll: Option<String>,
+}
+
+impl Passes {
+    /// Passes without an actor around them.
+    pub fn new(engine: Arc<Engine>, controller: Controller) -> Passes {
+        Passes {
+            engine,
+            controller,
+            model: Model::default(),
+            checking: None,
+            checked: None,
+            waiting_since: None,
+            logged: None,
+            logged_poll: None,
+        }
+    }
+
+    /// One pass. The check and its log line do not need PostgreSQL.
+    pub async fn pass(&mut self) -> anyhow::Result<Progress> {
+        self.check().await;
+        let synced = self.sync().await;
+        // The stored cause may be that of a predecessor with other settings: the own check has the last word.
+        if self.checking.is_none() {
+            self.log();
+        }
+        synced?;
+        self.poll().await?;
+        Ok(if self.checking.is_some() { Progress::More } else { Progress::Rest(EVERY) })
+    }
+
+    fn backoff(&self) -> Backoff {
+        CHECKS.capped(self.engine.config.pace.retry.max)
+    }
+
+    /// Every replica probes: one that is cut off must not keep the others from finding the controller well.
+    async fn check(&mut self) {
+        let is_due =
+            self.waiting_since.is_some_and(|since| since.elapsed() >= self.model.requests.interval(self.backoff()));
+        let is_requested = std::mem::take(&mut self.engine.signals.lock().needs_check);
+        if self.checking.is_none() && (is_due || is_requested && self.waiting_since.is_none()) {
+            let controller = self.controller.clone();
+            self.checking = Some(async move { controller.check().await }.boxed_local());
+        }
+        let Some(checking) = &mut self.checking else { return };
+        if let Ok(fault) = timeout(CHECK_SLICE, checking).await {
+            let was_well = std::mem::replace(&mut self.engine.signals.lock().own_fault, fault.clone()).is_none();
+            (self.checking, self.waiting_since, self.checked) = (None, None, Some((fault, was_well)));
+        }
+    }
+
+    /// Stores the result of the check, and reads what the other replicas have found.
+    async fn sync(&mut self) -> StoreResult<()> {
+        let (engine, backoff) = (&self.engine, self.backoff());
+        if let Some((fault, was_well)) = self.checked.clone() {
+            stored::change(&engine.pool, |model, now| model.checked(fault, was_well, backoff, now)).await?;
+            self.checked = None;
+        } else if self.logged.is_none() && engine.quiet.lasts(engine).await {
+            return Ok(());
+        }
+        self.model = stored::read(&engine.pool).await?.0;
+        let mut signals = engine.signals.lock();
+        signals.shared_fault.clone_from(&self.model.requests.fault);
+        self.waiting_since = signals.blocked_by().map(|_| self.waiting_since.unwrap_or_else(Instant::now));
+        Ok(())
+    }
+
+    fn log(&mut self) {
+        let fault = self.engine.signals.lock().blocked_by().or(self.model.fault()).cloned();
+        match &fault {
+            _ if fault == self.logged => return,
+            Some(Fault { state, cause, .. }) => log::error!(
+                "{NAME}: the controller is {}: {cause}. Submissions wait and lose no attempt",
+                state.as_str()
+            ),
+            None => log::info!("{NAME}: the controller is available again"),
+        }
+        self.logged = fault;
+        self.engine.signals.dispatcher.wake();
+    }
+
+    async fn poll(&mut self) -> StoreResult<()> {
+        let Some(observer) = &self.engine.config.controller.observer else { return Ok(()) };
+        let Some((before, at)) = stored::claim_poll(&self.engine.pool).await? else { return Ok(()) };
+        let body = timeout(POLL_LIMIT, self.controller.system_status(observer)).await;
+        let body = body.unwrap_or_else(|_| Err(format!("no answer within {POLL_LIMIT:?}")));
+        let polled = body
+            .and_then(|body| Report::read(&body, &before, at).ok_or_else(|| "the answer has no job counts".to_owned()));
+        // An outage of the controller has its own line.
+        let error = polled.as_ref().err().filter(|_| self.logged.is_none());
+        if let Some(why) = error.filter(|_| error != self.logged_poll.as_ref()) {
+            log::warn!("{NAME}: the observer key gets no status: {why}. Judging goes on without it");
+        }
+        self.logged_poll = error.cloned();
+        stored::store_poll(&self.engine.pool, &polled).await
+    }
+}

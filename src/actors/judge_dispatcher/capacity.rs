@@ -1,0 +1,224 @@
+//! How many jobs the dispatcher may send: PostgreSQL's last count, carried forward by what this process has sent and heard since.
+
+use std::collections::HashMap;
+use std::time::Duration;
+
+use tokio::time::Instant;
+
+use super::Desk;
+use crate::protocol::JudgeId;
+use crate::protocol::controller::limit::Room;
+use crate::protocol::controller::{Model, Time};
+use crate::store::clock::DatabaseClock;
+use crate::store::controller::{self, in_flight};
+use crate::store::lanes::{self, Lane};
+use crate::store::{StoreResult, instances};
+use crate::telemetry::METRICS;
+
+/// Lanes, model and counts are read this often; half as often while only the cap applies, which does not adapt.
+const REFRESH: Duration = Duration::from_millis(250);
+/// Counting takes at most one part of this of the time: while another transaction stays open, PostgreSQL keeps all attempts that
+/// ended since in the index of live ones.
+const COUNTING_SHARE: u32 = 20;
+/// No count is older: it is the only news of what other replicas send and end.
+const COUNT_AGE_MAX: Duration = Duration::from_secs(10);
+
+/// The dispatcher's view of lanes and jobs.
+#[derive(Debug, Default)]
+pub(super) struct Capacity {
+    pub(super) lanes: Vec<Lane>,
+    replicas: usize,
+    refresh_at: Option<Instant>,
+    count_at: Option<Instant>,
+    /// Jobs in flight by lane, as counted.
+    counted: HashMap<String, i64>,
+    /// By stream: entries that were read here and are not in that count.
+    taken: HashMap<String, Taken>,
+    /// Under the limit on unstarted jobs; none while only the cap applies.
+    room: Option<Room>,
+    /// Jobs that were sent (true) or rejected since `room` was last brought up to date. They wait here, because a count that is under
+    /// way may or may not include them.
+    changes: Vec<(JudgeId, bool)>,
+    /// From reading an entry to the controller's answer: the shortest since the model was written, and the one written then.
+    send_time: (Option<Duration>, Duration),
+}
+
+/// Entries count from when they are read: the next pass may come before their attempts begin.
+#[derive(Clone, Copy, Debug, Default)]
+struct Taken {
+    unbegun: i64,
+    begun: i64,
+}
+
+impl Capacity {
+    /// An entry of this stream was read.
+    pub(super) fn take(&mut self, stream: &str) {
+        self.taken.entry(stream.to_owned()).or_default().unbegun += 1;
+    }
+
+    /// The attempt of such an entry has begun, or none will.
+    pub(super) fn begun(&mut self, stream: &str, attempt: Option<JudgeId>) {
+        if let Some(taken) = self.taken.get_mut(stream) {
+            taken.unbegun -= 1;
+            taken.begun += i64::from(attempt.is_some());
+        }
+        self.changes.extend(attempt.map(|judge_id| (judge_id, true)));
+    }
+
+    /// A job reached the controller this long after its entry was read.
+    pub(super) fn accepted(&mut self, took: Duration) {
+        self.send_time.0 = Some(self.send_time.0.map_or(took, |shortest| shortest.min(took)));
+    }
+
+    /// The controller did not take this job.
+    pub(super) fn rejected(&mut self, judge_id: JudgeId) {
+        self.changes.push((judge_id, false));
+    }
+}
+
+/// The places that are free now.
+#[derive(Clone, Debug)]
+pub(super) struct Places {
+    /// For this replica, all lanes together.
+    pub(super) total: usize,
+    /// Those that any lane may use.
+    common: usize,
+    /// By lane: what its own cap leaves, and what its reserve keeps for it.
+    lanes: Vec<(usize, usize)>,
+}
+
+impl Places {
+    pub(super) fn has_one_for(&self, lane: usize) -> bool {
+        let (own, kept) = self.lanes[lane];
+        self.total > 0 && own > 0 && kept + self.common > 0
+    }
+
+    pub(super) fn take(&mut self, lane: usize) {
+        let (own, kept) = &mut self.lanes[lane];
+        for count in [&mut self.total, own, if *kept > 0 { kept } else { &mut self.common }] {
+            *count = count.saturating_sub(1);
+        }
+    }
+
+    /// The lane's stream is empty.
+    pub(super) fn close(&mut self, lane: usize) {
+        self.lanes[lane].0 = 0;
+    }
+}
+
+impl Desk {
+    /// Writes what callbacks have shown into the model, then reads model, lanes and counts, if it is time to.
+    pub(super) async fn refresh(&self) -> StoreResult<()> {
+        if self.capacity.borrow().refresh_at.is_some_and(|at| Instant::now() < at) {
+            return Ok(());
+        }
+        let pool = &self.engine.pool;
+        let ((model, now), lanes, alive, clock) =
+            tokio::try_join!(self.sync_model(), lanes::list(pool), instances::alive(pool), DatabaseClock::read(pool))?;
+        let limit = model.limit(self.engine.config.pace.in_flight, now);
+        self.database_clock.set(Some(clock));
+        self.count(&model, limit, alive.len()).await?;
+        let (mut capacity, mut signals) = (self.capacity.borrow_mut(), self.engine.signals.lock());
+        (signals.limit, signals.shared_fault) = (limit, model.requests.fault);
+        METRICS.controller_clock_offset_seconds.set(self.controller.clock_offset_ms() as f64 / 1000.0);
+        METRICS.controller_unstarted_limit.set(limit as f64);
+        for lane in &lanes {
+            METRICS
+                .attempts_in_flight
+                .with_label_values(&[&lane.name])
+                .set(capacity.counted.get(&lane.name).copied().unwrap_or(0));
+        }
+        let rest = if capacity.room.is_some() { REFRESH } else { 2 * REFRESH };
+        (capacity.lanes, capacity.replicas, capacity.refresh_at) = (lanes, alive.len(), Some(Instant::now() + rest));
+        Ok(())
+    }
+
+    async fn sync_model(&self) -> StoreResult<(Model, Time)> {
+        let Some(news) = self.engine.signals.lock().news.take() else {
+            return controller::read(&self.engine.pool).await;
+        };
+        let (shortest, before) = self.capacity.borrow().send_time;
+        let send_time = shortest.unwrap_or(before);
+        self.capacity.borrow_mut().send_time = (None, send_time);
+        controller::change(&self.engine.pool, |model, now| {
+            model.hear(&news, send_time, now);
+            (model.clone(), now)
+        })
+        .await
+    }
+
+    async fn count(&self, model: &Model, limit: usize, replicas: usize) -> StoreResult<()> {
+        let engine = &self.engine;
+        if self.capacity.borrow().count_at.is_some_and(|at| Instant::now() < at) {
+            return Ok(());
+        }
+        let is_limited = limit < engine.config.pace.in_flight.cap;
+        let report = if is_limited && engine.config.controller.observer.is_some() {
+            controller::report(&engine.pool).await?
+        } else {
+            None
+        };
+        // What began or ended before the question is in its answer; what does so meanwhile stays counted here.
+        self.catch_up();
+        let (ended, taken, began) = (engine.signals.lock().ended, self.capacity.borrow().taken.clone(), Instant::now());
+        let jobs = in_flight::count(&engine.pool, is_limited, model.started_until).await?;
+        engine.signals.lock().ended -= ended;
+        let mut capacity = self.capacity.borrow_mut();
+        for (stream, taken) in taken {
+            capacity.taken.entry(stream).or_default().begun -= taken.begun;
+        }
+        capacity.room = is_limited.then(|| Room::new(model, limit, jobs.unstarted, report.as_ref(), replicas, jobs.at));
+        capacity.counted = jobs.lanes;
+        capacity.count_at = Some(Instant::now() + (began.elapsed() * COUNTING_SHARE).min(COUNT_AGE_MAX));
+        Ok(())
+    }
+
+    /// Brings the room up to date with own sends and with starts.
+    fn catch_up(&self) {
+        let mut capacity = self.capacity.borrow_mut();
+        let (changes, starts) =
+            (std::mem::take(&mut capacity.changes), std::mem::take(&mut self.engine.signals.lock().starts));
+        let Some(room) = &mut capacity.room else { return };
+        for (judge_id, is_sent) in changes {
+            if is_sent {
+                room.sent(judge_id.0);
+            } else {
+                room.release(judge_id.0);
+            }
+        }
+        starts.iter().for_each(|start| room.started(start));
+    }
+
+    /// The free places for these lanes. Ends are known for all lanes together, so a lane with a cap of its own gets their places back
+    /// with the next count.
+    pub(super) fn places(&self, lanes: &[Lane]) -> Places {
+        self.catch_up();
+        let (capacity, signals) = (self.capacity.borrow(), self.engine.signals.lock());
+        let positive = |count: i64| usize::try_from(count).unwrap_or(0);
+        let cap = self.engine.config.pace.in_flight.cap;
+        let unbegun: i64 = capacity.taken.values().map(|taken| taken.unbegun).sum();
+        let begun: i64 = capacity.taken.values().map(|taken| taken.begun).sum();
+        let under_cap =
+            cap.saturating_sub(positive(capacity.counted.values().sum::<i64>() + unbegun + begun - signals.ended));
+        let under_limit =
+            |kept| capacity.room.as_ref().map_or(cap, |room| room.free(kept).saturating_sub(positive(unbegun)));
+        let of_lane = |lane: &Lane| {
+            let taken = capacity.taken.get(&self.key_of(lane)).copied().unwrap_or_default();
+            let jobs = capacity.counted.get(&lane.name).copied().unwrap_or(0) + taken.unbegun + taken.begun;
+            (
+                lane.in_flight_cap.map_or(cap, |own| positive(i64::from(own) - jobs)),
+                positive(i64::from(lane.reserve) - jobs),
+            )
+        };
+        let lanes: Vec<(usize, usize)> = lanes.iter().map(of_lane).collect();
+        // Lane reserves keep the same part of the limit free as of the cap.
+        let kept: usize = lanes.iter().map(|(_, kept)| kept).sum();
+        Places {
+            total: under_limit(0).min(under_cap.div_ceil(capacity.replicas.max(1))),
+            common: under_cap
+                .saturating_sub(kept)
+                .min(under_limit(kept * signals.limit / cap / capacity.replicas.max(1))),
+            lanes,
+        }
+    }
+}

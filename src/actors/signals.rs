@@ -1,0 +1,95 @@
+//! What the actors of one process tell each other about the controller between two readings of the shared model.
+//!
+//! Not an actor. Any of it may be lost: PostgreSQL's next count corrects the numbers, and the next request finds a fault again.
+
+use std::sync::{Mutex, MutexGuard, OnceLock, PoisonError};
+
+use actix::Recipient;
+
+use super::Wake;
+use crate::protocol::controller::answer::Fault;
+use crate::protocol::controller::limit::{News, Start};
+
+/// Starts beyond this are dropped while the dispatcher takes none.
+const STARTS_MAX: usize = 20_000;
+
+/// The signals of one process.
+#[derive(Default)]
+pub struct Signals {
+    pending: Mutex<Pending>,
+    /// Woken when there may be room at the controller.
+    pub dispatcher: Waker,
+    /// Woken when there is room in the streams.
+    pub poller: Waker,
+}
+
+/// What is known and not yet stored or acted on.
+#[derive(Debug, Default)]
+pub struct Pending {
+    /// Callbacks that the model has not taken in; none: there were none.
+    pub news: Option<News>,
+    /// Starts that the dispatcher has not seen.
+    pub starts: Vec<Start>,
+    /// Attempts that ended here since PostgreSQL last counted.
+    pub ended: i64,
+    /// The limit on unstarted jobs, as last read.
+    pub limit: usize,
+    /// Why this process's own last request failed. It may be the only one with a wrong key or a broken route.
+    pub own_fault: Option<Fault>,
+    /// Why requests fail according to the model, as last read.
+    pub shared_fault: Option<Fault>,
+    /// A POST timed out: the ControllerMonitor is to send the check request.
+    pub needs_check: bool,
+}
+
+impl Pending {
+    /// Why this process sends no job.
+    pub fn blocked_by(&self) -> Option<&Fault> {
+        self.own_fault.as_ref().or(self.shared_fault.as_ref())
+    }
+
+    /// Notes that a callback has arrived.
+    pub fn heard(&mut self) -> &mut News {
+        self.news.get_or_insert_default()
+    }
+}
+
+impl Signals {
+    /// The signals, for a moment.
+    pub fn lock(&self) -> MutexGuard<'_, Pending> {
+        self.pending.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+
+    /// Jobs have started or ended, and PostgreSQL knows: the dispatcher may send the next ones.
+    pub fn make_room(&self, starts: &[Start], ended: usize) {
+        if starts.is_empty() && ended == 0 {
+            return;
+        }
+        let mut pending = self.lock();
+        pending.ended += i64::try_from(ended).unwrap_or_default();
+        if pending.starts.len() < STARTS_MAX {
+            pending.starts.extend(starts);
+            pending.heard().starts.extend(starts);
+        }
+        drop(pending);
+        self.dispatcher.wake();
+    }
+}
+
+/// The address of an actor that starts after those that wake it.
+#[derive(Default)]
+pub struct Waker(OnceLock<Recipient<Wake>>);
+
+impl Waker {
+    /// The actor has started.
+    pub fn connect(&self, actor: Recipient<Wake>) {
+        self.0.get_or_init(|| actor);
+    }
+
+    /// Wakes it. A full mailbox holds a wake-up already.
+    pub fn wake(&self) {
+        if let Some(actor) = self.0.get() {
+            drop(actor.try_send(Wake));
+        }
+    }
+}

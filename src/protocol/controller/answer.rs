@@ -1,0 +1,258 @@
+//! What the answer to a request means: for its submission, and for the controller as a whole.
+
+use std::time::Duration;
+
+use serde::{Deserialize, Serialize};
+
+use super::Availability;
+
+/// `Retry-After` is obeyed up to this.
+const RETRY_AFTER_MAX: Duration = Duration::from_secs(300);
+/// A controller without its Redis answers 500 for a few seconds and then exits.
+const REDIS_OUTAGE_MAX: Duration = Duration::from_secs(10);
+const KEY_OR_REDIS: &str = "500: the controller does not know the access key in HENG_AK, or has just lost its Redis. \
+    If this lasts longer than 10 s, correct HENG_AK or create the key again";
+const UNKNOWN_KEY: &str = "500: the controller does not know the access key. Correct HENG_AK, or create the key again";
+
+/// How one request ended.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum Answer {
+    /// The controller has the job.
+    Accepted,
+    /// Any other status arrived.
+    Rejected(Response),
+    /// The request never left: no connection, or an invalid header or URL.
+    NotSent(String),
+    /// It was sent, and no answer arrived.
+    Unknown {
+        /// What happened.
+        why: String,
+        /// The controller may still be working on it.
+        timed_out: bool,
+    },
+}
+
+/// An HTTP response.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Response {
+    /// Its status.
+    pub status: u16,
+    /// The beginning of its body.
+    pub text: String,
+    /// Its `Retry-After` header.
+    pub retry_after: Option<Duration>,
+}
+
+impl Response {
+    fn message(&self) -> serde_json::Value {
+        let body = serde_json::from_str::<serde_json::Value>(&self.text).unwrap_or_default();
+        body.get("message").cloned().unwrap_or_default()
+    }
+
+    /// The controller's list of invalid fields. A proxy's 400 has none.
+    fn invalid_fields(&self) -> Vec<String> {
+        if self.status == 400 { serde_json::from_value(self.message()).unwrap_or_default() } else { Vec::new() }
+    }
+
+    /// The path that the controller saw, from its `Cannot POST /path`.
+    pub fn path_seen(&self) -> Option<String> {
+        Some(self.message().as_str()?.strip_prefix("Cannot ")?.split_once(' ')?.1.to_owned())
+    }
+}
+
+/// Why the controller is not available.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Fault {
+    /// The state that follows from it.
+    pub state: Availability,
+    /// What happened and what to do, for people.
+    pub cause: String,
+    /// The pause that the controller asked for.
+    #[serde(default)]
+    pub retry_after: Duration,
+}
+
+impl Fault {
+    /// A fault without a requested pause. The cause may quote an answer, and PostgreSQL cannot store U+0000.
+    pub fn new(state: Availability, cause: &str) -> Fault {
+        Fault { state, cause: cause.replace('\0', ""), retry_after: Duration::ZERO }
+    }
+
+    /// The cause, as it is known once the fault has lasted this long.
+    pub fn cause_after(&self, lasted: Duration) -> &str {
+        if self.cause == KEY_OR_REDIS && lasted > REDIS_OUTAGE_MAX { UNKNOWN_KEY } else { &self.cause }
+    }
+}
+
+/// What follows from a POST for its attempt.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum SendOutcome {
+    /// The controller has the job.
+    Accepted,
+    /// The job may exist. The attempt stays live until it calls back or counts as lost.
+    Unknown(String),
+    /// The controller is at fault. The submission is due again in its place, and the attempt does not count.
+    Unavailable(String),
+    /// The controller is well and failed on this request. The attempt counts.
+    Failed(String),
+    /// The request is invalid and would be refused again. The submission is parked.
+    Refused(String),
+}
+
+impl SendOutcome {
+    /// What went wrong, for people.
+    pub fn message(&self) -> Option<&str> {
+        match self {
+            Self::Accepted => None,
+            Self::Unknown(text) | Self::Unavailable(text) | Self::Failed(text) | Self::Refused(text) => Some(text),
+        }
+    }
+
+    /// Does the controller have the job, or may it?
+    pub fn is_in_flight(&self) -> bool {
+        matches!(self, SendOutcome::Accepted | SendOutcome::Unknown(_))
+    }
+}
+
+impl Answer {
+    /// The HTTP status, if one arrived.
+    pub fn status(&self) -> Option<u16> {
+        match self {
+            Answer::Accepted => Some(201),
+            Answer::Rejected(response) => Some(response.status),
+            Answer::NotSent(_) | Answer::Unknown { .. } => None,
+        }
+    }
+
+    /// Did we, or a gateway, stop waiting?
+    pub fn timed_out(&self) -> bool {
+        matches!(self, Answer::Unknown { timed_out: true, .. }) || self.status() == Some(504)
+    }
+
+    /// Must the check request tell whose fault this is?
+    pub fn needs_check(&self) -> bool {
+        *self != Answer::Accepted && !self.timed_out()
+    }
+
+    /// The fault that this answer to a job shows without a check: no submission can have caused it.
+    pub fn evident_fault(&self) -> Option<Fault> {
+        match self {
+            Answer::NotSent(_) => self.fault_of_check(),
+            Answer::Rejected(Response { status: 429, .. } | Response { status: 503, retry_after: Some(_), .. }) => {
+                self.fault_of_check()
+            }
+            Answer::Rejected(response) => {
+                let fields = response.invalid_fields();
+                let cause = format!("400: {}. Correct BASE_URL", fields.first()?);
+                fields
+                    .iter()
+                    .all(|field| field.starts_with("callbackUrls."))
+                    .then(|| Fault::new(Availability::Rejecting, &cause))
+            }
+            Answer::Accepted | Answer::Unknown { .. } => None,
+        }
+    }
+
+    /// The fault that this answer to the check request shows. A controller that is well lists the fields that `{}` lacks.
+    pub fn fault_of_check(&self) -> Option<Fault> {
+        let unreachable = |why: &str| {
+            Fault::new(Availability::Unreachable, &format!("{why}. Check that the controller runs, and HENG_BASE_URL"))
+        };
+        let rejecting = |cause: &str| Fault::new(Availability::Rejecting, cause);
+        let response = match self {
+            Answer::NotSent(why) | Answer::Unknown { why, .. } => return Some(unreachable(why)),
+            Answer::Accepted => {
+                return Some(rejecting("201 for an empty request: HENG_BASE_URL does not lead to heng-controller"));
+            }
+            Answer::Rejected(response) if !response.invalid_fields().is_empty() => return None,
+            Answer::Rejected(response) => response,
+        };
+        let fault = match (response.status, response.path_seen()) {
+            (500, _) => rejecting(KEY_OR_REDIS),
+            (status @ 502..=504, _) => unreachable(&format!("{status} from a gateway")),
+            (404, Some(path)) => rejecting(&format!(
+                "404: the controller has no route {path}. HENG_BASE_URL must end with its prefix, by default /c/v1"
+            )),
+            (429, _) => {
+                rejecting("429: too many requests. Raise the rate limit of the proxy in front of the controller")
+            }
+            (status @ 300..=399, _) => {
+                rejecting(&format!("{status}: a redirect. Set HENG_BASE_URL to the final address"))
+            }
+            (status, _) => rejecting(&format!(
+                "{status} for every request. Check HENG_BASE_URL and the proxy in front of the controller"
+            )),
+        };
+        Some(Fault { retry_after: response.retry_after.unwrap_or_default().min(RETRY_AFTER_MAX), ..fault })
+    }
+
+    /// What follows for the attempt, given what is wrong with the controller.
+    pub fn outcome(self, fault: Option<&Fault>) -> SendOutcome {
+        if let Some(fault) = fault.filter(|_| self.needs_check()) {
+            return SendOutcome::Unavailable(fault.cause.clone());
+        }
+        match self {
+            Answer::Accepted => SendOutcome::Accepted,
+            Answer::NotSent(why) => SendOutcome::Unavailable(why),
+            Answer::Unknown { why, .. } => SendOutcome::Unknown(why),
+            Answer::Rejected(Response { status: 400 | 413, text, .. }) if !text.is_empty() => {
+                SendOutcome::Refused(text)
+            }
+            Answer::Rejected(Response { status, text, .. }) => match status {
+                200..=299 | 502 | 504 => SendOutcome::Unknown(format!("{status}: {text}")),
+                _ => SendOutcome::Failed(format!("{status}: {text}")),
+            },
+        }
+    }
+}
+
+/// What further requests found out after the check request got 403. The controller gives no reason itself.
+#[derive(Clone, Debug)]
+pub struct Forbidden {
+    /// A route that takes any role accepted the signature.
+    pub is_signature_valid: bool,
+    /// The prefix that the controller sees, if it is not the signed one.
+    pub other_prefix: Option<String>,
+    /// Answers have a `Date` header, by which the signed time is corrected.
+    pub is_clock_known: bool,
+}
+
+impl Forbidden {
+    /// Names the cause.
+    pub fn fault(&self) -> Fault {
+        let cause = match &self.other_prefix {
+            _ if self.is_signature_valid => "the key in HENG_AK has the wrong role. Use a key of role user",
+            Some(prefix) => &format!("a proxy rewrites the path, which is signed. Set HENG_SIGNED_PREFIX={prefix}"),
+            None if self.is_clock_known => {
+                "the signature is wrong. Check that HENG_SK is the secret of HENG_AK; \
+                if a proxy sets the Date header, compare the controller's clock, too"
+            }
+            None => {
+                "the signature or the time is wrong, and the answer has no Date header. \
+                Check HENG_SK, and that the clocks differ by less than 60 s"
+            }
+        };
+        Fault::new(Availability::Rejecting, &format!("403: {cause}"))
+    }
+}
+
+/// How long POSTs take lately. While they are slow, fewer are sent at once and each is waited for longer.
+#[derive(Clone, Copy, Debug, Default)]
+pub struct Latency(Duration);
+
+impl Latency {
+    /// Takes in one POST. The estimate rises at once and falls gradually.
+    pub fn after(self, took: Duration) -> Latency {
+        Latency(took.max((self.0 * 3 + took) / 4))
+    }
+
+    /// The wait for the next answer. PelReaper's patience with a living replica covers two of the longest.
+    pub fn timeout(self, configured: Duration) -> Duration {
+        (self.0 * 3).clamp(configured, configured + Duration::from_secs(12))
+    }
+
+    /// How many POSTs may be under way: the setting, divided by the whole seconds that one takes.
+    pub fn concurrency(self, configured: usize) -> usize {
+        configured.div_ceil(usize::try_from(self.0.as_secs()).unwrap_or(usize::MAX).max(1))
+    }
+}

@@ -1,0 +1,72 @@
+//! Which jobs the controller has forgotten. It reports no loss, and has no way to look a job up.
+
+use std::time::Duration;
+
+use super::answer::Fault;
+use super::report::Report;
+use super::{Availability, Model, Time, is_recent};
+
+/// With so many callbacks in the controller's queue, callbacks in general are late.
+const CALLBACK_BACKLOG: usize = 100;
+/// A finish that was buffered in Redis is applied within this after PostgreSQL answers again.
+const BUFFERED: Duration = Duration::from_secs(5);
+
+/// The times that separate lost jobs from the others; none: that rule finds nothing now.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub struct Lost {
+    /// A job without any callback is lost if a later one started before this.
+    pub overtaken_before: Option<Time>,
+    /// A started job is lost if its deadline was before this.
+    pub deadline_before: Option<Time>,
+    /// A job is lost if the controller accepted it before this: at that time it held no job.
+    pub accepted_before: Option<Time>,
+}
+
+/// The circumstances in which jobs are looked at.
+#[derive(Clone, Copy, Debug)]
+pub struct Watch<'a> {
+    /// The time in which the controller repeats a failed callback.
+    pub lost_after: Duration,
+    /// For how long this replica has been able to store callbacks.
+    pub listening_for: Duration,
+    /// The controller's counts.
+    pub report: Option<&'a Report>,
+    /// The time.
+    pub now: Time,
+}
+
+impl Model {
+    /// Has the controller had the time to repeat callbacks that failed in an outage?
+    fn has_caught_up(&self, watch: &Watch<'_>) -> bool {
+        watch.listening_for >= watch.lost_after
+            && !self.callbacks.is_active()
+            && !is_recent(self.callbacks.changed_at, watch.lost_after, watch.now)
+    }
+
+    /// Which jobs are lost. While callbacks in general are late, only the controller's counts can prove a loss.
+    pub fn lost(&self, watch: &Watch<'_>) -> Lost {
+        let has_backlog = watch
+            .report
+            .is_some_and(|report| report.is_fresh(watch.now) && report.callbacks_queued >= CALLBACK_BACKLOG);
+        let is_timely = self.has_caught_up(watch) && !has_backlog && !self.requests.is_active();
+        let long_ago = is_timely.then(|| watch.now - watch.lost_after);
+        Lost {
+            overtaken_before: long_ago,
+            // Callbacks arrive in order. Once a job sent after the deadline has called back, the finish is not merely queued. It may
+            // have failed, though, and gets the time to be repeated.
+            deadline_before: self.started_until.min(long_ago),
+            accepted_before: watch
+                .report
+                .and_then(|report| report.empty_at)
+                .filter(|at| *at <= watch.now && watch.listening_for >= BUFFERED),
+        }
+    }
+
+    /// A job is overdue and not known to be lost. The controller is silent unless other callbacks arrive.
+    pub fn overdue(&mut self, watch: &Watch<'_>) {
+        if self.has_caught_up(watch) && !is_recent(self.last_heard_at, watch.lost_after, watch.now) {
+            let cause = "a result is overdue, and no callback arrives. Check that judgers are connected and that the controller reaches BASE_URL";
+            self.callbacks.begin(Fault::new(Availability::Silent, cause), watch.now);
+        }
+    }
+}

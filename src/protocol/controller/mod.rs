@@ -1,0 +1,198 @@
+//! The model of the controller: whether it is available, whose fault a failure is, how many jobs it gets, which jobs it has lost.
+//!
+//! All replicas share one [`Model`] in PostgreSQL. Every time in here is the database's. `docs/controller.md` describes the rules.
+
+pub mod answer;
+pub mod failures;
+pub mod limit;
+pub mod lost;
+pub mod report;
+#[cfg(test)]
+mod tests;
+
+use std::time::Duration;
+
+use chrono::{DateTime, Utc};
+use serde::{Deserialize, Serialize};
+use utoipa::ToSchema;
+
+use self::answer::Fault;
+use self::failures::Failures;
+use self::limit::{News, Reserve};
+use super::retry::Backoff;
+
+/// A time of the database's clock.
+pub type Time = DateTime<Utc>;
+
+/// An outage that returns within this continues with the interval between probes that it had reached.
+const RELAPSE: Duration = Duration::from_secs(600);
+/// Between two check requests.
+pub const CHECKS: Backoff = Backoff { base: Duration::from_secs(1), max: Duration::from_secs(30) };
+/// Between two jobs that are sent as probes.
+pub const PROBE_JOBS: Backoff = Backoff { base: Duration::from_secs(5), max: Duration::from_secs(60) };
+
+/// The time from `then` to `now`; zero if `then` is later.
+pub fn elapsed(then: Time, now: Time) -> Duration {
+    (now - then).to_std().unwrap_or_default()
+}
+
+/// Did it happen less than `span` ago? A time far ahead was written before the clock jumped back, and is not recent.
+fn is_recent(then: Option<Time>, span: Duration, now: Time) -> bool {
+    then.is_some_and(|then| elapsed(then, now).max(elapsed(now, then)) < span)
+}
+
+/// The state of the controller. Unless it is `available`, no attempt counts against a submission.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+#[serde(rename_all = "snake_case")]
+pub enum Availability {
+    /// Nothing is known to be wrong.
+    Available,
+    /// No connection, or no answer.
+    Unreachable,
+    /// It rejects all requests.
+    Rejecting,
+    /// A callback is overdue, and no other arrives.
+    Silent,
+    /// The judgers fail whatever they get.
+    Failing,
+}
+
+impl Availability {
+    /// All states.
+    pub const ALL: [Self; 5] = [Self::Available, Self::Unreachable, Self::Rejecting, Self::Silent, Self::Failing];
+
+    /// The word in the database, the API and the metrics.
+    pub const fn as_str(self) -> &'static str {
+        match self {
+            Self::Available => "available",
+            Self::Unreachable => "unreachable",
+            Self::Rejecting => "rejecting",
+            Self::Silent => "silent",
+            Self::Failing => "failing",
+        }
+    }
+}
+
+/// Whether one thing works: requests, callbacks or judging. Only its own success ends its outage.
+#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
+#[serde(default)]
+pub struct Outage {
+    /// What is wrong; none while it works.
+    pub fault: Option<Fault>,
+    /// When the outage began, or when the last one ended.
+    pub changed_at: Option<Time>,
+    /// When the last probe was sent.
+    pub probed_at: Option<Time>,
+    probes: u32,
+}
+
+impl Outage {
+    /// Is something wrong now?
+    pub fn is_active(&self) -> bool {
+        self.fault.is_some()
+    }
+
+    /// Begins the outage, or replaces its cause.
+    pub fn begin(&mut self, fault: Fault, now: Time) {
+        if !self.is_active() {
+            if !is_recent(self.changed_at, RELAPSE, now) {
+                self.probes = 0;
+            }
+            self.changed_at = Some(now);
+            (self.probed_at, self.probes) = (Some(now), self.probes.saturating_add(1));
+        }
+        self.fault = Some(fault);
+    }
+
+    /// What failed has succeeded.
+    pub fn end(&mut self, now: Time) {
+        if self.fault.take().is_some() {
+            self.changed_at = Some(now);
+        }
+    }
+
+    /// The wait before the next probe.
+    pub fn interval(&self, backoff: Backoff) -> Duration {
+        let requested = self.fault.as_ref().map(|fault| fault.retry_after).unwrap_or_default();
+        backoff.ceiling(self.probes.max(1)).max(requested)
+    }
+
+    /// Is a probe due? If so it is counted, and the next interval is longer.
+    pub fn take_probe(&mut self, backoff: Backoff, now: Time) -> bool {
+        let is_due = self.is_active() && !is_recent(self.probed_at, self.interval(backoff), now);
+        if is_due {
+            (self.probed_at, self.probes) = (Some(now), self.probes.saturating_add(1));
+        }
+        is_due
+    }
+}
+
+/// What all replicas know of the controller.
+#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
+#[serde(default)]
+pub struct Model {
+    /// `unreachable` or `rejecting`, until the check request passes.
+    pub requests: Outage,
+    /// `silent`, until a callback arrives.
+    pub callbacks: Outage,
+    /// `failing`, until a verdict arrives.
+    pub judging: Outage,
+    /// Recent system errors.
+    pub failures: Failures,
+    /// How many unstarted jobs the controller gets.
+    pub reserve: Reserve,
+    /// When a callback last arrived. Stored in a column of its own, like the next field.
+    #[serde(skip)]
+    pub last_heard_at: Option<Time>,
+    /// When the newest job that has called back was sent.
+    #[serde(skip)]
+    pub started_until: Option<Time>,
+}
+
+impl Model {
+    fn outages(&self) -> [&Outage; 3] {
+        [&self.requests, &self.callbacks, &self.judging]
+    }
+
+    /// The outage that a job meets first.
+    pub fn outage(&self) -> Option<&Outage> {
+        self.outages().into_iter().find(|outage| outage.is_active())
+    }
+
+    /// What is wrong.
+    pub fn fault(&self) -> Option<&Fault> {
+        self.outage()?.fault.as_ref()
+    }
+
+    /// The state in one word.
+    pub fn state(&self) -> Availability {
+        self.fault().map_or(Availability::Available, |fault| fault.state)
+    }
+
+    /// Has the controller been available all the time since then?
+    pub fn is_available_since(&self, then: Time) -> bool {
+        self.outages().iter().all(|outage| !outage.is_active() && outage.changed_at <= Some(then))
+    }
+
+    /// Takes in a replica's check request. `was_well`: its request before had succeeded. A replica that keeps failing after another has
+    /// ended the outage is at fault itself, and does not stop the others again.
+    pub fn checked(&mut self, fault: Option<Fault>, was_well: bool, backoff: Backoff, now: Time) {
+        match fault {
+            None => self.requests.end(now),
+            Some(fault) if was_well || self.requests.is_active() => {
+                self.requests.take_probe(backoff, now);
+                self.requests.begin(fault, now);
+            }
+            Some(_) => {}
+        }
+    }
+
+    /// Takes in the callbacks that a replica has received. `send_time` is how long that replica needs to send a job.
+    pub fn hear(&mut self, news: &News, send_time: Duration, now: Time) {
+        self.last_heard_at = Some(now);
+        self.started_until = self.started_until.max(news.starts.iter().map(|start| start.sent_at).max());
+        self.callbacks.end(now);
+        self.failures.forget_old(now);
+        self.reserve.adapt(news, send_time, now);
+    }
+}

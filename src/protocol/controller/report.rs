@@ -1,0 +1,102 @@
+//! What the controller reports of itself to a key of role `observer`.
+
+use std::time::Duration;
+
+use serde::{Deserialize, Serialize};
+use serde_json::Value;
+use utoipa::ToSchema;
+
+use super::{Time, elapsed, is_recent};
+
+/// An older report decides nothing and is not shown.
+const FRESH: Duration = Duration::from_secs(5);
+/// More undelivered results than this, for this long, are a problem. Judgers report every 3 s, so a few are only noise.
+const PILE: usize = 20;
+const PILE_FOR: Duration = Duration::from_secs(60);
+const NAME_CHARACTERS_MAX: usize = 64;
+
+/// A judger that the controller takes for connected.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+pub struct Judger {
+    /// The name that it gave itself; not unique.
+    pub name: String,
+    /// Jobs that it takes at once; 0 if it is disabled.
+    pub capacity: usize,
+    /// Jobs that it held at its last report, up to 3 s ago.
+    pub load: usize,
+}
+
+/// One answer of `GET /judger/systemStatus`. The counts include the jobs of other clients.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(default)]
+pub struct Report {
+    /// Just before it was requested.
+    pub at: Time,
+    /// Jobs that wait for a judger.
+    pub queued: usize,
+    /// Callbacks that wait for their first try.
+    pub callbacks_queued: usize,
+    /// Jobs that neither wait nor run: undelivered results and lost jobs.
+    pub undelivered: usize,
+    /// The judgers, by name.
+    pub judgers: Vec<Judger>,
+    /// When the controller last held no job at all.
+    pub empty_at: Option<Time>,
+    pile_since: Option<Time>,
+}
+
+impl Report {
+    /// Reads an answer that follows the report `before`; none if it lacks the counts.
+    pub fn read(body: &[u8], before: &Report, at: Time) -> Option<Report> {
+        let status: Value = serde_json::from_slice(body).ok()?;
+        let task = &status["controller"]["task"];
+        let (known, queued) = (count(&task["inDb"])?, count(&task["inQueue"])?);
+        let mut judgers: Vec<Judger> = status["judgers"].as_array()?.iter().filter_map(judger).collect();
+        judgers.sort_by(|one, other| one.name.cmp(&other.name));
+        let undelivered = known.saturating_sub(queued + judgers.iter().map(|judger| judger.load).sum::<usize>());
+        Some(Report {
+            at,
+            queued,
+            callbacks_queued: count(&task["cbQueue"])?,
+            undelivered,
+            judgers,
+            empty_at: if known == 0 { Some(at) } else { before.empty_at },
+            pile_since: (undelivered > PILE).then(|| before.pile_since.unwrap_or(at)),
+        })
+    }
+
+    /// Does it still describe the controller?
+    pub fn is_fresh(&self, now: Time) -> bool {
+        is_recent(Some(self.at), FRESH, now)
+    }
+
+    /// Does any judger take jobs?
+    pub fn has_judger(&self) -> bool {
+        self.judgers.iter().any(|judger| judger.capacity > 0)
+    }
+
+    /// Have undelivered results piled up?
+    pub fn has_pile(&self) -> bool {
+        self.pile_since.is_some_and(|since| elapsed(since, self.at) >= PILE_FOR)
+    }
+}
+
+fn count(value: &Value) -> Option<usize> {
+    usize::try_from(u32::try_from(value.as_u64()?).ok()?).ok()
+}
+
+/// The controller passes on unchecked what a judger says of itself.
+fn judger(listed: &Value) -> Option<Judger> {
+    let capacity = match listed["status"].as_str()? {
+        "online" => count(&listed["info"]["maxTaskCount"]).unwrap_or(0),
+        "disabled" => 0,
+        _ => return None,
+    };
+    let name = listed["info"]["name"].as_str().unwrap_or("unnamed");
+    let jobs = |field| count(&listed["report"]["judge"][field]).unwrap_or(0);
+    Some(Judger {
+        name: name.chars().filter(|character| !character.is_control()).take(NAME_CHARACTERS_MAX).collect(),
+        capacity,
+        load: jobs("total").saturating_sub(jobs("finished")),
+    })
+}

@@ -1,0 +1,122 @@
+//! ControllerMonitor: each wrong setting is named, and the controller's report is shown and used.
+
+use judge_relay::actors::gauge_collector::collect;
+use judge_relay::embedded::fake_controller::{Config as Fake, Flush, When};
+use judge_relay::http::Facts;
+use judge_relay::store::letters::Whose;
+use judge_relay::telemetry::{Metrics, by_label};
+
+use crate::faults::service::Service;
+use crate::harness::engine::{Options, PATIENCE, Relay, on_relay};
+use crate::harness::seed::TENANT;
+
+const STATE: &str = "select state from controller_state";
+
+fn with(variables: &[(&'static str, &'static str)]) -> Options {
+    Options { variables: variables.to_vec(), ..Options::default() }
+}
+
+fn observed() -> Options {
+    with(&[("HENG_OBSERVER_AK", Fake::OBSERVER_ACCESS_KEY), ("HENG_OBSERVER_SK", Fake::OBSERVER_SECRET_KEY)])
+}
+
+async fn poll(relay: &Relay) {
+    relay.database.execute("update controller_reports set polled_at = null").await;
+    relay.process.monitor.lock().await.pass().await.unwrap();
+}
+
+async fn problems(relay: &Relay) -> String {
+    let facts =
+        Facts::read(&relay.database.pool, Whose { tenant: TENANT, also_nobodys: true }, Some(999.0)).await.unwrap();
+    facts.problems().iter().map(|problem| format!("{}. {}\n", problem.text, problem.advice)).collect()
+}
+
+#[test]
+fn each_wrong_setting_is_named() {
+    let cases: [(&[_], _); 4] = [
+        (&[("HENG_AK", "typo")], "does not know the access key"),
+        (&[("HENG_SK", "typo")], "HENG_SK is the secret"),
+        (&[("HENG_AK", Fake::JUDGER_ACCESS_KEY), ("HENG_SK", Fake::JUDGER_SECRET_KEY)], "wrong role"),
+        (&[("HENG_SIGNED_PREFIX", "/outer/")], "Set HENG_SIGNED_PREFIX=/c/v1"),
+    ];
+    for (variables, cause) in cases {
+        on_relay(with(variables), async |relay| {
+            relay.engine().signals.lock().needs_check = true;
+            relay.rounds_until(STATE, "rejecting").await;
+            let shown = problems(relay).await;
+            assert!(shown.contains(cause) && !shown.contains("typo") && !shown.contains("add judgers"), "{shown}");
+        });
+    }
+    on_relay(Options::default(), async |relay| {
+        relay.submit("// verdict: ac").await;
+        relay.publish().await;
+        relay.desk_towards(&format!("http://{}/v1", relay.fake.address())).pass().await.unwrap();
+        assert!(problems(relay).await.contains("has no route /v1/judges"));
+    });
+}
+
+#[actix::test]
+async fn a_wrong_key_gives_one_log_line_without_any_submission() {
+    let service = Service::start(&[("HENG_AK", "typo")], "info").await;
+    service.controller.wait_until(PATIENCE, |ledger| ledger.counters.requests >= 3).await.unwrap();
+    let log = service.log();
+    assert_eq!(log.lines().filter(|line| line.contains("HENG_AK")).count(), 1, "{log}");
+}
+
+#[test]
+fn a_controller_that_hangs_is_unreachable_and_the_post_is_not_repeated() {
+    on_relay(with(&[("JUDGE_RELAY_CONTROLLER_TIMEOUT_MS", "500")]), async |relay| {
+        relay.fake.set(|s| s.create_delay = When::Always.with(3_600.0));
+        relay.send("// verdict: ac").await;
+        relay.rounds_until(STATE, "unreachable").await;
+        relay.fake.set(|s| s.create_delay = When::Never.with(0.0));
+        relay.rounds_until(STATE, "available").await;
+        assert_eq!(relay.database.rows("select state from judge_attempts").await, ["ambiguous"]);
+    });
+}
+
+#[test]
+fn the_observer_key_shows_the_judgers_and_at_once_that_there_is_none() {
+    on_relay(observed(), async |relay| {
+        for judgers in [3, 0] {
+            relay.fake.set(|s| s.judge_parallel = judgers);
+            poll(relay).await;
+            let metrics = Metrics::fresh();
+            collect(relay.engine(), &metrics).await.unwrap();
+            let capacity: f64 = by_label(&metrics.judger_capacity).iter().map(|(_, capacity)| capacity).sum();
+            assert_eq!(capacity as usize, judgers);
+            assert_eq!(problems(relay).await.contains("No judger connected"), judgers == 0);
+        }
+        relay.fake.remove_key(Fake::OBSERVER_ACCESS_KEY);
+        poll(relay).await;
+        assert!(problems(relay).await.contains("does not know the access key in HENG_OBSERVER_AK"));
+        assert_eq!(relay.database.row(STATE).await, "available");
+    });
+}
+
+#[test]
+fn without_the_observer_key_no_judger_is_reported_after_30_seconds() {
+    on_relay(Options::default(), async |relay| {
+        relay.fake.set(|s| s.judge_parallel = 0);
+        relay.send("// verdict: ac").await;
+        assert!(!problems(relay).await.contains("No judger connected"));
+        relay.database.execute("update judge_attempts set answered_at = answered_at - interval '30 s'").await;
+        assert!(problems(relay).await.contains("No judger connected"));
+    });
+}
+
+#[test]
+fn a_controller_that_holds_no_job_has_lost_ours_and_that_costs_no_attempt() {
+    on_relay(observed(), async |relay| {
+        relay.fake.set(|s| s.judge_parallel = 0);
+        poll(relay).await;
+        let id = relay.send("// verdict: ac").await;
+        poll(relay).await;
+        relay.reconcile().await;
+        assert_eq!(relay.standing(id).await, "judging 1 ∅", "it was empty only before");
+        relay.fake.flush(Flush { keep_keys: true });
+        poll(relay).await;
+        relay.reconcile().await;
+        assert_eq!(relay.standing(id).await, "pending 0 ∅");
+    });
+}
