@@ -69,7 +69,8 @@ pub struct Command<'a> {
 /// Mints the generation with its text; a submission without a text of the generation before is left out.
 ///
 /// The submission moves to the lane and gets a fair tag there, like a new one. One that still waits for its first verdict keeps lane
-/// and tag, unless the named lane goes before its own.
+/// and tag, unless the named lane goes before its own. A batch takes time to reach a submission, so there it is enough to have
+/// waited when the batch was created.
 const MINT: &str = "
     with item as (
         select *
@@ -77,7 +78,8 @@ const MINT: &str = "
             with ordinality as item (id, from_generation, generation, body, case_count, cpu_time_ms, compile_time_ms, place)
     ), tagged as (
         select item.*,
-               s.verdict is null and s.state in ('pending', 'judging')
+               (s.verdict is null and s.state in ('pending', 'judging')
+                or s.verdict_generation = 1 and s.judged_at > (select created_at from rejudge_batches where id = $9))
                    and (select position from lanes where name = s.lane) <= (select position from lanes where name = $8) as keeps_place,
                greatest(clock.virtual_tag, coalesce(last.fair_tag, 0))
                    + row_number() over (partition by s.user_id order by item.place) as fair_tag
@@ -111,6 +113,7 @@ pub(super) async fn mint(
     connection: &mut AsyncPgConnection,
     items: &[Anew],
     command: &Command<'_>,
+    batch: Option<Uuid>,
 ) -> StoreResult<HashMap<SubmissionId, Generation>> {
     let ids: Vec<SubmissionId> = items.iter().map(|item| item.submission).collect();
     let found = operated::lock(connection, command.tenant, &ids).await?;
@@ -140,6 +143,7 @@ pub(super) async fn mint(
         .bind::<Array<Nullable<Integer>>, _>(fact(|request| request.facts.cpu_time_ms))
         .bind::<Array<Nullable<Integer>>, _>(fact(|request| request.facts.compile_time_ms))
         .bind::<Text, _>(command.lane)
+        .bind::<Nullable<SqlUuid>, _>(batch)
         .load(connection)
         .await?;
     let ids: Vec<Uuid> = minted.iter().map(|(id, _)| *id).collect();
@@ -155,7 +159,7 @@ pub async fn rejudge(pool: &Pool, item: Anew, command: &Command<'_>) -> StoreRes
         .transaction(async |connection| {
             let is_patched = item.request.is_some();
             let (id, from) = (item.submission, item.from);
-            let Some(generation) = mint(connection, &[item], command).await?.remove(&id) else {
+            let Some(generation) = mint(connection, &[item], command, None).await?.remove(&id) else {
                 let reason = "it moved on while its request was read, or has no request text; try again".to_owned();
                 return Ok(Answered::Refused(reason));
             };

@@ -230,7 +230,7 @@ async fn apply_these(
     let items: Vec<Anew> = rows.iter().map(anew).collect::<StoreResult<_>>()?;
     let cancelled = cancelled_among(connection, &items).await?;
     let items: Vec<Anew> = items.into_iter().filter(|item| !cancelled.contains(&item.submission.0)).collect();
-    let minted = rejudge::mint(connection, &items, by).await?;
+    let minted = rejudge::mint(connection, &items, by, None).await?;
     let finish = |row: &Judged| {
         let generation = *minted.get(&row.submission)?;
         // A name of its own: the shadow's attempt has had its effect, on the shadow.

@@ -143,7 +143,7 @@ pub async fn begin(pool: &Pool, batch: Uuid, items: &[Anew]) -> StoreResult<Opti
             if is_shadow {
                 return shadows::begin(connection, batch, &items, &command).await.map(Some);
             }
-            let minted = rejudge::mint(connection, &items, &command).await?;
+            let minted = rejudge::mint(connection, &items, &command, Some(batch)).await?;
             mark_begun(connection, batch, &minted).await?;
             Ok(Some(minted.len()))
         })

@@ -127,6 +127,22 @@ fn a_batch_rejudges_what_was_selected_and_says_what_it_changed() {
 }
 
 #[test]
+fn a_submission_judged_after_the_batch_was_created_keeps_its_place() {
+    on_relay(Options::default(), async |relay| {
+        let in_contest = |user| NewSubmission { lane: "contest".to_owned(), ..item("p", user) };
+        relay.submit_item(in_contest("judged")).await;
+        relay.run_until_settled().await;
+        relay.submit_item(in_contest("waiting")).await;
+        let id = make(relay, for_problem("p"), None, 1_000).await;
+        relay.run_until_settled().await;
+        let places = "select user_id, verdict_generation, lane from submissions order by 1";
+        assert_eq!(relay.database.rows(places).await, ["judged 1 contest", "waiting 1 contest"]);
+        run_to_the_end(relay, id).await;
+        assert_eq!(relay.database.rows(places).await, ["judged 2 rejudge", "waiting 2 contest"]);
+    });
+}
+
+#[test]
 fn a_runner_that_dies_at_any_await_loses_nothing_and_begins_nothing_twice() {
     on_relay(Options::default(), async |relay| {
         let mut number = 0;
