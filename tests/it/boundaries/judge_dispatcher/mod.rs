@@ -74,7 +74,8 @@ fn an_update_turns_an_ambiguous_attempt_into_an_accepted_one() {
             s.create_lose_answer = When::Next(1).with(LoseAnswer::Reset);
         });
         let id = relay.send("// verdict: ac, never").await;
-        relay.until("select state from judge_attempts", "accepted").await;
+        // Wait for the last update, because each one renews the deadline.
+        relay.until("select state, progress from judge_attempts", "accepted judging").await;
         relay.deadlines_pass(true).await;
         relay.database.execute("update judge_requests set body = replace(body, ', never', '')").await;
         settles_as(relay, id, "judged 2 accepted").await;
