@@ -117,19 +117,23 @@ impl App {
             body_limits: http::BodyLimits::default(),
             store_limit: http::STORE_LIMIT,
             secure_cookies: self.config.secure_cookies,
+            access: self.config.access.clone(),
         }));
         let door = web::Data::new(CallbackDoor::new(Arc::clone(&self.config), self.crew.verifier.clone()));
         let server = HttpServer::new(move || {
             let (api, door) = (api.clone(), door.clone());
             WebApp::new()
+                .wrap(actix_web::middleware::from_fn(http::limit_anonymous))
                 .configure(|service| callbacks::configure(service, door))
                 .configure(|service| http::configure(service, api))
         });
+        let connections = http::Connections::new(&self.config.access);
         let server = server
+            .on_connect(move |stream, data| connections.admit(stream, data))
             .workers(self.config.http_workers)
             // Longer than the controller's own five seconds, so that it is never us who closes a connection that it reuses.
             .keep_alive(Duration::from_secs(75))
-            .client_request_timeout(Duration::from_secs(10))
+            .client_request_timeout(self.config.access.anonymous_timeout)
             // For the callbacks that are being answered when the rest is done. The server counts in seconds, and 0 cuts them off.
             .shutdown_timeout(last_quarter(&self.config).as_secs().max(1))
             .disable_signals()

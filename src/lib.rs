@@ -36,6 +36,8 @@ pub mod telemetry;
 
 pub mod tls;
 
+pub mod visible;
+
 pub mod chance;
 pub mod clock;
 

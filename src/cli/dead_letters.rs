@@ -152,7 +152,7 @@ async fn show(pool: &Pool, whose: Whose<'_>, id: Uuid) -> StoreResult<Said> {
     let payload = payload.map(|bytes| String::from_utf8_lossy(&bytes).into_owned());
     let mut text = letter_table(std::slice::from_ref(&letter));
     if let Some(payload) = &payload {
-        text += &format!("\n\n{payload}");
+        text += &format!("\n\n{}", crate::visible::line(payload));
     }
     let mut said = Said::of(&letter, text, true);
     said.json["payload"] = payload.into();

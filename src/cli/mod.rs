@@ -152,6 +152,6 @@ fn print(document: &impl serde::Serialize) -> ExitCode {
 /// Says on standard error why the command failed.
 #[expect(clippy::print_stderr, reason = "whoever ran the command reads it there")]
 fn fail(why: &str) -> ExitCode {
-    eprintln!("judge-relay: {why}");
+    eprintln!("judge-relay: {}", crate::visible::lines(why));
     ExitCode::FAILURE
 }

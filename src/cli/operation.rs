@@ -13,6 +13,7 @@ use serde::Serialize;
 use crate::store::pool::PoolOptions;
 use crate::store::{Pool, StoreError, StoreResult};
 use crate::telemetry::logging;
+use crate::visible;
 
 /// At the end of the help of each of them.
 pub(super) const HELP: &str = "Works on the database directly; what it begins is carried out by the services that run on it. Every action\n\
@@ -66,7 +67,7 @@ impl Operation {
         });
         match worked {
             Ok(said) => self.print(&said),
-            Err(error) => super::fail(&error.to_string()),
+            Err(error) => super::fail(&visible::line(&error.to_string())),
         }
     }
 
@@ -75,7 +76,7 @@ impl Operation {
         if self.json {
             super::print(&said.json);
         } else {
-            println!("{}", said.text);
+            println!("{}", visible::lines(&said.text));
         }
         if said.is_done { ExitCode::SUCCESS } else { ExitCode::FAILURE }
     }
@@ -83,7 +84,7 @@ impl Operation {
 
 /// What was asked for cannot be done, said in words.
 pub(super) fn refused(why: String) -> Said {
-    Said { json: serde_json::json!({ "refused": why }), text: why, is_done: false }
+    Said { json: serde_json::json!({ "refused": why }), text: visible::line(&why), is_done: false }
 }
 
 /// Who acts, for the record: the user of the machine, as far as the environment tells.
@@ -116,6 +117,7 @@ pub(super) fn time(at: DateTime<Utc>) -> String {
 
 /// Columns side by side, each as wide as its widest value.
 pub(super) fn table(head: &[&str], rows: &[Vec<String>]) -> String {
+    let rows: Vec<Vec<String>> = rows.iter().map(|row| row.iter().map(|cell| visible::line(cell)).collect()).collect();
     let width = |column: usize| {
         let cells = rows.iter().filter_map(|row| row.get(column)).map(|cell| cell.chars().count());
         cells.chain(head.get(column).map(|name| name.chars().count())).max().unwrap_or(0)

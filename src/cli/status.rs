@@ -11,6 +11,7 @@ use crate::store::ledger::{self, Books};
 use crate::store::letters::Whose;
 use crate::store::outbox::EVENTS;
 use crate::store::{Pool, StoreResult, gauges};
+use crate::visible;
 
 const HELP: &str = "Reads the database directly, so it answers with no service running, too.\n\n\
                     Exit codes: 0 nothing is urgent, 1 something is, or the database does not answer, 2 the command line cannot be read.";
@@ -50,7 +51,7 @@ async fn look(pool: &Pool, whose: Whose<'_>) -> StoreResult<Said> {
 fn text(status: &Status) -> String {
     let problem = |problem: &Problem| {
         let mark = if problem.urgent { "URGENT" } else { "note" };
-        format!("{mark:<8}{}\n        {}\n", problem.text, problem.advice)
+        format!("{mark:<8}{}\n        {}\n", visible::line(&problem.text), problem.advice)
     };
     let problems: String = status.problems.iter().map(problem).collect();
     let problems = if problems.is_empty() { "Nothing needs a person.\n".to_owned() } else { problems };
@@ -61,7 +62,7 @@ fn text(status: &Status) -> String {
     let lanes: Vec<Vec<String>> = status.facts.lanes.iter().map(lane).collect();
     let lanes = table(&["lane", "", "waiting", "at the controller"], &lanes);
     let hosts: Vec<&str> = status.facts.processes.iter().map(|process| process.hostname.as_str()).collect();
-    let processes = if hosts.is_empty() { "none".to_owned() } else { hosts.join(", ") };
+    let processes = if hosts.is_empty() { "none".to_owned() } else { visible::line(&hosts.join(", ")) };
     let controller = &status.facts.controller;
     let state = controller.state.as_str();
     let judgers = controller.judgers.as_ref().map_or_else(String::new, |all| {

@@ -47,6 +47,9 @@ enum Verb {
     Find {
         /// What is at hand.
         text: String,
+        /// Continue a search that stopped at its limit.
+        #[arg(long, value_name = "ID")]
+        after: Option<Uuid>,
     },
     /// Make a submission, as POST /v1/submissions does. The services find it by themselves.
     Submit {
@@ -78,10 +81,7 @@ pub(super) fn submissions(arguments: &Arguments) -> ExitCode {
             let count = selection::count(pool, tenant, &conditions.selection()).await?;
             Ok(Said::of(&count, number(count), true))
         }
-        Verb::Find { text } => {
-            let ids = Some(selection::look_up(pool, tenant, text).await?);
-            list(pool, tenant, &Selection { ids, ..Selection::default() }, FOUND_MAX, None).await
-        }
+        Verb::Find { text, after } => find(pool, tenant, text, *after).await,
         Verb::Submit { file, key } => submit(pool, tenant, file, key).await,
         Verb::Show { id, request, report } => show(pool, tenant, *id, (*request, *report)).await,
     })
@@ -116,6 +116,15 @@ async fn submit(pool: &Pool, tenant: &str, file: &Path, key: &str) -> StoreResul
         }
         Some(Submitted::NoLane) | None => refused(format!("lane {} was deleted just now", items[0].lane)),
     })
+}
+
+#[expect(clippy::print_stderr, reason = "the notice must not change the JSON on standard output")]
+async fn find(pool: &Pool, tenant: &str, text: &str, after: Option<Uuid>) -> StoreResult<Said> {
+    let found = selection::look_up(pool, tenant, text, after).await?;
+    if let Some(next) = found.next {
+        eprintln!("The search stopped at its limit. Continue it with --after {next}");
+    }
+    list(pool, tenant, &Selection { ids: Some(found.ids), ..Selection::default() }, FOUND_MAX, None).await
 }
 
 /// No text finds more.

@@ -2,12 +2,12 @@
 
 use std::process::ExitCode;
 
+use chrono::{DateTime, Utc};
 use clap::{Args, Subcommand, ValueEnum};
 
 use super::operation::{self, Operation, Said, actor, refused, table, time};
-use crate::http::{Role, fresh_token, hash_of, name_problem};
-use crate::store::operated::Answered;
-use crate::store::tokens::{self as store, TokenReport, TokenRow};
+use crate::http::{Role, fresh_token, hash_of, name_problem, parse_expiry, token_tenant_problem};
+use crate::store::tokens::{self as store, Change, Manager, Refusal, Settings, Token, TokenReport, TokenRow};
 use crate::store::{Pool, StoreError, StoreResult};
 
 /// What to do.
@@ -32,8 +32,18 @@ enum Verb {
         /// What it may do.
         #[arg(long, value_enum)]
         role: RoleWord,
+        #[command(flatten)]
+        options: Options,
     },
-    /// Make a second token of the same name, tenant and role. Both are valid until the older one is revoked.
+    /// Change a token's expiry date, or its right to control lanes and actors.
+    #[command(mut_group("Options", |group| group.required(true)))]
+    Set {
+        /// The token's name.
+        name: String,
+        #[command(flatten)]
+        options: Options,
+    },
+    /// Make a second token of the same name, tenant, role and settings. Both are valid until the older one is revoked.
     Rotate {
         /// The token's name.
         name: String,
@@ -46,6 +56,26 @@ enum Verb {
         #[arg(long)]
         older: bool,
     },
+}
+
+#[derive(Args)]
+struct Options {
+    /// May it control the lanes and actors that all tenants share? New operator and admin tokens may while only one tenant exists.
+    #[arg(long, value_name = "BOOL", num_args = 0..=1, default_missing_value = "true")]
+    shared_controls: Option<bool>,
+    /// When it expires: 2030-01-31T12:00:00Z.
+    #[arg(long, value_name = "TIME", value_parser = parse_expiry)]
+    expires_at: Option<DateTime<Utc>>,
+    /// It never expires. This is the default for a new token.
+    #[arg(long, conflicts_with = "expires_at")]
+    no_expiry: bool,
+}
+
+impl Options {
+    fn settings(&self) -> Settings {
+        let expires_at = (self.no_expiry || self.expires_at.is_some()).then_some(self.expires_at);
+        Settings { shared_controls: self.shared_controls, expires_at }
+    }
 }
 
 #[derive(Clone, Copy, ValueEnum)]
@@ -84,74 +114,83 @@ pub(super) fn tokens(arguments: &Arguments) -> ExitCode {
             let text = token_table(&rows);
             Ok(Said::of(&rows, text, true))
         }
-        Verb::Make { name, role } => {
-            let token = fresh_token();
-            let role = Role::from(*role).as_str().to_owned();
-            let row = TokenRow { name: name.clone(), tenant: tenant.to_owned(), role };
-            match store::create(pool, &actor(), &row, &hash_of(&token)).await {
-                Ok(()) => Ok(made(&row, &token)),
-                Err(StoreError::Refused(_)) => {
-                    Ok(refused(format!("a live token is called {name}; rotate or revoke it")))
-                }
-                Err(error) => Err(error),
-            }
+        Verb::Make { name, role, options } => make(pool, tenant, name, (*role).into(), options.settings()).await,
+        Verb::Set { name, options } => {
+            let said = |token: &Token| Said::of(token, described(token), true);
+            change(pool, tenant, name, Change::Set(options.settings()), said).await
         }
         Verb::Rotate { name } => {
-            if !is_ours(pool, tenant, name).await? {
-                return Ok(refused(format!("tenant {tenant} has no live token {name}")));
-            }
-            let token = fresh_token();
-            Ok(match store::rotate(pool, &actor(), name, &hash_of(&token)).await? {
-                Answered::Done(row) => made(&row, &token),
-                Answered::Refused(why) => refused(why),
-                Answered::Missing => refused(format!("there is no live token {name} any more")),
-            })
+            let secret = fresh_token();
+            change(pool, tenant, name, Change::Rotate(&hash_of(&secret)), |token| made(token, &secret)).await
         }
-        Verb::Revoke { name, older } => revoke(pool, tenant, name, *older).await,
-    })
-}
-
-async fn is_ours(pool: &Pool, tenant: &str, name: &str) -> StoreResult<bool> {
-    Ok(store::list(pool, tenant).await?.iter().any(|token| token.name == name))
-}
-
-async fn revoke(pool: &Pool, tenant: &str, name: &str, is_older_meant: bool) -> StoreResult<Said> {
-    let missing = || refused(format!("tenant {tenant} has no live token {name}"));
-    if !is_ours(pool, tenant, name).await? {
-        return Ok(missing());
-    }
-    let answered = if is_older_meant {
-        store::revoke_older(pool, &actor(), name).await?
-    } else if store::revoke(pool, &actor(), name).await? {
-        Answered::Done(())
-    } else {
-        Answered::Missing
-    };
-    Ok(match answered {
-        Answered::Done(()) => {
+        Verb::Revoke { name, older } => {
             let text = format!("revoked; a replica that used {name} just now may believe it for ten seconds more");
-            Said { json: serde_json::json!({ "name": name, "outcome": "revoked" }), text, is_done: true }
+            let said = Said::of(&serde_json::json!({ "name": name, "outcome": "revoked" }), text, true);
+            change(pool, tenant, name, if *older { Change::RevokeOlder } else { Change::Revoke }, |_| said).await
         }
-        Answered::Refused(why) => refused(why),
-        Answered::Missing => missing(),
     })
 }
 
-fn made(row: &TokenRow, token: &str) -> Said {
-    let json = serde_json::json!({ "name": row.name, "tenant": row.tenant, "role": row.role, "token": token });
-    Said {
-        json,
-        text: format!("{token}\n\nIt is shown this once: role {}, tenant {}.", row.role, row.tenant),
-        is_done: true,
+async fn make(pool: &Pool, tenant: &str, name: &str, role: Role, settings: Settings) -> StoreResult<Said> {
+    if let Some(rule) = token_tenant_problem(tenant) {
+        return Ok(refused(format!("--tenant {rule}")));
     }
+    if settings.shared_controls == Some(true) && !role.operates() {
+        return Ok(refused("--shared-controls needs the role operator or admin".to_owned()));
+    }
+    let secret = fresh_token();
+    let row = TokenRow { name: name.to_owned(), tenant: tenant.to_owned(), role: role.as_str().to_owned() };
+    match store::create(pool, &actor(), &row, settings, &hash_of(&secret)).await {
+        Ok(token) => Ok(made(&token, &secret)),
+        Err(StoreError::Refused(_)) => Ok(refused(format!("a live token is called {name}; rotate or revoke it"))),
+        Err(error) => Err(error),
+    }
+}
+
+async fn change(
+    pool: &Pool,
+    tenant: &str,
+    name: &str,
+    change: Change<'_>,
+    said: impl FnOnce(&Token) -> Said,
+) -> StoreResult<Said> {
+    let by = Manager { name: &actor(), tenant: Some(tenant), shared_controls: true };
+    Ok(match store::change(pool, by, name, change).await? {
+        Ok(token) => said(&token),
+        Err(Refusal::Missing) => refused(format!("tenant {tenant} has no live token {name}")),
+        Err(refusal) => refused(refusal.to_string()),
+    })
+}
+
+fn made(token: &Token, secret: &str) -> Said {
+    let mut said = Said::of(token, format!("{secret}\n\nIt is shown this once: {}", described(token)), true);
+    said.json["token"] = secret.into();
+    said
+}
+
+fn described(token: &Token) -> String {
+    let (right, expiry) = (yes_or_no(token.shared_controls), expiry(token.expires_at));
+    format!("role {}, tenant {}.\nShared controls: {right}. Expires: {expiry}.", token.role, token.tenant)
+}
+
+fn expiry(at: Option<DateTime<Utc>>) -> String {
+    at.map_or_else(|| "never".to_owned(), time)
+}
+
+fn yes_or_no(value: bool) -> &'static str {
+    if value { "yes" } else { "no" }
 }
 
 fn token_table(rows: &[TokenReport]) -> String {
     let row = |row: &TokenReport| {
         let used = row.last_used_at.map_or_else(|| "never".to_owned(), time);
         let mut cells = vec![row.name.clone(), row.role.clone(), time(row.created_at), used];
+        cells.extend([expiry(row.expires_at), yes_or_no(row.shared_controls).to_owned()]);
         cells.push(if row.is_replaced { "has a successor: revoke it with --older" } else { "" }.to_owned());
         cells
     };
-    table(&["name", "role", "made", "last used", ""], &rows.iter().map(row).collect::<Vec<_>>())
+    table(
+        &["name", "role", "made", "last used", "expires", "shared controls", ""],
+        &rows.iter().map(row).collect::<Vec<_>>(),
+    )
 }

@@ -2,6 +2,7 @@
 //!
 //! Relations between limits are checked here, each with its reason; nothing else reads the environment.
 
+mod access;
 mod keep;
 mod read;
 
@@ -17,6 +18,7 @@ use crate::protocol::retry::Backoff;
 use crate::protocol::submission::Budget;
 use crate::store::retention::Keep;
 
+pub use access::{AccessConfig, host_of};
 pub use read::Environment;
 use read::Reader;
 
@@ -44,6 +46,8 @@ pub struct Config {
     pub admin_tenant: String,
     /// Send the dashboard's session over TLS only, whatever the request looks like.
     pub secure_cookies: bool,
+    /// Limits of the HTTP server.
+    pub access: AccessConfig,
     /// How work is paced.
     pub pace: Pace,
     /// How long what is over is kept.
@@ -205,6 +209,32 @@ pub const VARIABLES: &[Variable] = &[
         "false",
         "mark the dashboard's cookie Secure even without X-Forwarded-Proto: https",
     ),
+    optional(
+        "JUDGE_RELAY_DASHBOARD_HOSTS",
+        "",
+        "host names under which browsers open the dashboard, comma-separated; needed if a proxy changes the Host header",
+    ),
+    optional(
+        "JUDGE_RELAY_LIVE_PAGES_PER_TOKEN",
+        "32",
+        "dashboard pages with live updates for each token; further pages poll",
+    ),
+    optional(
+        "JUDGE_RELAY_BODY_BYTES",
+        "50331648",
+        "bytes of API request bodies in progress at once; one tenant gets at most half",
+    ),
+    optional("JUDGE_RELAY_BODY_TIMEOUT_MS", "30000", "longest wait for the body of an API request"),
+    optional(
+        "JUDGE_RELAY_ANONYMOUS_CONNECTIONS",
+        "256",
+        "connections that have not authenticated after one second; beyond it the oldest is closed",
+    ),
+    optional(
+        "JUDGE_RELAY_ANONYMOUS_TIMEOUT_MS",
+        "10000",
+        "longest wait for the headers of a new connection, and for a body without a token",
+    ),
     optional("JUDGE_RELAY_LISTEN", "0.0.0.0:8080", "address of the HTTP server"),
     optional("JUDGE_RELAY_HTTP_WORKERS", "2", "threads of the HTTP server"),
     optional(
@@ -307,6 +337,7 @@ impl Config {
             admin_token_hashes: admin_tokens.iter().map(|token| crate::http::hash_of(token)).collect(),
             admin_tenant: reader.text("JUDGE_RELAY_ADMIN_TENANT"),
             secure_cookies: reader.boolean("JUDGE_RELAY_SECURE_COOKIES"),
+            access: access::read(&mut reader),
             http_workers: reader.number("JUDGE_RELAY_HTTP_WORKERS", 1, 64),
             migrate_at_start: reader.boolean("JUDGE_RELAY_MIGRATE"),
             clock_offset_ms: reader.number("JUDGE_RELAY_CLOCK_OFFSET_MS", -DAY_MS, DAY_MS),

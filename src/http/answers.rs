@@ -44,11 +44,18 @@ shared! {
         "403" "Not an operator"
         "503" "PostgreSQL does not answer"
     }
+    /// Of the controls that all tenants share.
+    ForSharedControls {
+        "401" "No valid token"
+        "403" "The token lacks the right shared_controls"
+        "503" "PostgreSQL does not answer"
+    }
     /// Of every address that takes a JSON body.
     WithBody {
         "400" "The body is not JSON"
         "408" "The body came too slowly"
         "413" "Too large"
+        "503" "PostgreSQL does not answer, or too many bodies are in progress; send it again after Retry-After"
         "415" "Not declared as JSON"
     }
 }

@@ -6,16 +6,18 @@ use std::collections::HashMap;
 use std::sync::{Mutex, PoisonError};
 use std::time::{Duration, Instant};
 
-use actix_web::HttpRequest;
 use actix_web::http::header::AUTHORIZATION;
+use actix_web::{HttpMessage, HttpRequest};
 use serde::{Deserialize, Serialize};
 use sha2::{Digest, Sha256};
 use subtle::ConstantTimeEq;
 use utoipa::ToSchema;
 
+use super::limits::connections;
+use super::limits::lookups::Lookups;
 use super::{Api, ApiError};
 use crate::store::StoreError;
-use crate::store::tokens::{self, TokenRow};
+use crate::store::tokens::{self, Token};
 
 /// A revoked token may be believed this long by the replicas that did not revoke it.
 const KNOWN_FOR: Duration = Duration::from_secs(10);
@@ -35,7 +37,7 @@ pub enum Role {
     Client,
     /// Reads its tenant's submissions and the service's status.
     Viewer,
-    /// A viewer who may also act: submit, redrive, rejudge, pause.
+    /// A viewer who may also act: submit, redrive, rejudge, cancel.
     Operator,
     /// An operator who may also make and delete tokens of its tenant.
     Admin,
@@ -53,6 +55,11 @@ impl Role {
             Role::Operator => "operator",
             Role::Admin => "admin",
         }
+    }
+
+    /// Is it an operator or an administrator?
+    pub const fn operates(self) -> bool {
+        matches!(self, Role::Operator | Role::Admin)
     }
 
     /// The role of that word.
@@ -74,6 +81,8 @@ pub enum Permission {
     Operate,
     /// Make and delete tokens.
     ManageTokens,
+    /// Change, pause and resume lanes; restart and crash actors. The role alone does not give it.
+    SharedControls,
 }
 
 impl Permission {
@@ -82,7 +91,7 @@ impl Permission {
             Permission::Submit => !matches!(role, Role::Viewer),
             Permission::Read => true,
             Permission::ReadStatus => !matches!(role, Role::Client),
-            Permission::Operate => matches!(role, Role::Operator | Role::Admin),
+            Permission::Operate | Permission::SharedControls => role.operates(),
             Permission::ManageTokens => matches!(role, Role::Admin),
         }
     }
@@ -92,7 +101,7 @@ impl Permission {
             Permission::Submit => "client, operator, admin",
             Permission::Read => "client, viewer, operator, admin",
             Permission::ReadStatus => "viewer, operator, admin",
-            Permission::Operate => "operator, admin",
+            Permission::Operate | Permission::SharedControls => "operator, admin",
             Permission::ManageTokens => "admin",
         }
     }
@@ -109,23 +118,30 @@ pub struct Caller {
     pub role: Role,
     /// Is it the environment's token? Only that one reaches beyond its tenant.
     pub is_environment_admin: bool,
+    /// May it control the lanes and actors that all tenants share?
+    pub shared_controls: bool,
 }
 
 impl Caller {
     /// May it do this, too?
     pub(super) const fn may(&self, permission: Permission) -> bool {
-        permission.is_given_to(self.role)
+        permission.is_given_to(self.role) && (self.shared_controls || !matches!(permission, Permission::SharedControls))
     }
 
     /// Refuses whoever may not.
     pub(super) fn must(&self, permission: Permission) -> Result<(), ApiError> {
-        if self.may(permission) { Ok(()) } else { Err(ApiError::Forbidden(permission.roles())) }
+        match permission {
+            _ if self.may(permission) => Ok(()),
+            Permission::SharedControls => Err(ApiError::NeedsSharedControls),
+            _ => Err(ApiError::Forbidden(permission.roles())),
+        }
     }
 }
 
 /// The caller of this request, if it may do what it wants to do.
 pub async fn caller(api: &Api, request: &HttpRequest, permission: Permission) -> Result<Caller, ApiError> {
     let mut caller = authenticate(api, request).await?;
+    connections::authenticated(request);
     caller.must(permission)?;
     if let Some(tenant) = tenant_asked_for(request)? {
         if !caller.is_environment_admin && tenant != caller.tenant {
@@ -133,11 +149,15 @@ pub async fn caller(api: &Api, request: &HttpRequest, permission: Permission) ->
         }
         caller.tenant = tenant;
     }
+    request.extensions_mut().insert(Tenant(caller.tenant.clone()));
     Ok(caller)
 }
 
+/// The tenant that an authenticated request acts for; kept in the request's extensions.
+pub(super) struct Tenant(pub(super) String);
+
 /// `?tenant=`, which is part of every address that needs a token.
-fn tenant_asked_for(request: &HttpRequest) -> Result<Option<String>, ApiError> {
+pub(super) fn tenant_asked_for(request: &HttpRequest) -> Result<Option<String>, ApiError> {
     let query = super::query::Query::parse(request.query_string());
     super::query::single_id(&query, "tenant").map_err(|problem| ApiError::Invalid(vec![problem]))
 }
@@ -151,15 +171,20 @@ pub(super) async fn holder(api: &Api, token: &str) -> Result<Caller, ApiError> {
     let hash = hash_of(token);
     if api.admin_token_hashes.iter().any(|admin| bool::from(admin.ct_eq(&hash))) {
         let (name, tenant) = (ENVIRONMENT_ADMIN.to_owned(), api.admin_tenant.clone());
-        return Ok(Caller { name, tenant, role: Role::Admin, is_environment_admin: true });
+        return Ok(Caller { name, tenant, role: Role::Admin, is_environment_admin: true, shared_controls: true });
     }
     let remembered = api.tokens.get(&hash, Instant::now());
     let found = match remembered {
         Some(answer) => answer,
         None => {
-            let row = api.store(tokens::find(&api.pool, &hash)).await?;
+            let asked_at = Instant::now();
+            let was_valid = api.tokens.entries().known.contains_key(&hash);
+            let lookups = if was_valid { &api.tokens.rechecks } else { &api.tokens.first_checks };
+            let row = api.store(lookups.find(&api.pool, hash)).await?;
+            let left = row.as_ref().and_then(|row| row.seconds_left);
+            let left = left.map_or(KNOWN_FOR, |left| Duration::try_from_secs_f64(left).unwrap_or_default());
             let found = row.map(caller_of).transpose()?;
-            api.tokens.put(hash, found.clone(), Instant::now());
+            api.tokens.put(hash, found.clone(), asked_at, left);
             if found.is_some()
                 && let Err(error) = api.within_limit(tokens::note_use(&api.pool, &hash)).await
             {
@@ -171,10 +196,16 @@ pub(super) async fn holder(api: &Api, token: &str) -> Result<Caller, ApiError> {
     found.ok_or(ApiError::Unauthenticated)
 }
 
-fn caller_of(row: TokenRow) -> Result<Caller, ApiError> {
+fn caller_of(row: Token) -> Result<Caller, ApiError> {
     let unknown = || StoreError::Refused(format!("token {:?} has a role this version does not know", row.name));
     let role = Role::of(&row.role).ok_or_else(unknown)?;
-    Ok(Caller { name: row.name, tenant: row.tenant, role, is_environment_admin: false })
+    Ok(Caller {
+        name: row.name,
+        tenant: row.tenant,
+        role,
+        is_environment_admin: false,
+        shared_controls: row.shared_controls,
+    })
 }
 
 /// The token of the only `Authorization` header.
@@ -196,10 +227,14 @@ pub fn hash_of(token: &str) -> [u8; 32] {
 #[derive(Default)]
 pub(super) struct TokenCache {
     entries: Mutex<Entries>,
+    /// Tokens that were valid before do not queue behind unknown ones.
+    rechecks: Lookups,
+    first_checks: Lookups,
 }
 
 #[derive(Default)]
 struct Entries {
+    /// Each with the time at which it must be checked again.
     known: HashMap<[u8; 32], (Instant, Caller)>,
     unknown: HashMap<[u8; 32], Instant>,
 }
@@ -215,34 +250,35 @@ impl TokenCache {
         let entries = self.entries();
         let is_fresh = |since: &Instant, limit| now.saturating_duration_since(*since) < limit;
         match entries.known.get(hash) {
-            Some((since, caller)) if is_fresh(since, KNOWN_FOR) => Some(Some(caller.clone())),
+            Some((until, caller)) if now < *until => Some(Some(caller.clone())),
             _ => entries.unknown.get(hash).filter(|since| is_fresh(since, UNKNOWN_FOR)).map(|_| None),
         }
     }
 
-    fn put(&self, hash: [u8; 32], found: Option<Caller>, now: Instant) {
+    fn put(&self, hash: [u8; 32], found: Option<Caller>, now: Instant, expires_in: Duration) {
         let entries = &mut *self.entries();
         match found {
             Some(caller) => {
                 if entries.known.len() >= ENTRIES_MAX {
-                    entries.known.retain(|_, (since, _)| now.saturating_duration_since(*since) < KNOWN_FOR);
+                    entries.known.retain(|_, (until, _)| now < *until);
                 }
                 if entries.known.len() >= ENTRIES_MAX {
                     entries.known.clear();
                 }
                 entries.unknown.remove(&hash);
-                entries.known.insert(hash, (now, caller));
+                entries.known.insert(hash, (now + expires_in.min(KNOWN_FOR), caller));
             }
             None => {
                 if entries.unknown.len() >= ENTRIES_MAX {
                     entries.unknown.clear();
                 }
+                entries.known.remove(&hash);
                 entries.unknown.insert(hash, now);
             }
         }
     }
 
-    /// Forgets a token that was revoked.
+    /// Forgets a token that was revoked or changed.
     pub(super) fn forget(&self, name: &str) {
         self.entries().known.retain(|_, (_, caller)| caller.name != name);
     }
@@ -257,7 +293,7 @@ mod tests {
 
     fn someone(name: &str) -> Caller {
         let (name, tenant) = (name.to_owned(), "t".to_owned());
-        Caller { name, tenant, role: Role::Client, is_environment_admin: false }
+        Caller { name, tenant, role: Role::Client, is_environment_admin: false, shared_controls: false }
     }
 
     fn number(n: usize) -> [u8; 32] {
@@ -267,8 +303,8 @@ mod tests {
     #[test]
     fn what_is_known_of_a_token_ends_by_itself() {
         let (cache, start) = (TokenCache::default(), Instant::now());
-        cache.put(number(1), Some(someone("a")), start);
-        cache.put(number(2), None, start);
+        cache.put(number(1), Some(someone("a")), start, Duration::MAX);
+        cache.put(number(2), None, start, Duration::MAX);
         assert_eq!(cache.get(&number(1), start + KNOWN_FOR / 2), Some(Some(someone("a"))));
         assert_eq!(cache.get(&number(1), start + KNOWN_FOR), None);
         assert_eq!(cache.get(&number(2), start + UNKNOWN_FOR / 2), Some(None));
@@ -278,9 +314,9 @@ mod tests {
     #[test]
     fn made_up_tokens_neither_grow_the_cache_nor_push_out_good_ones() {
         let (cache, start) = (TokenCache::default(), Instant::now());
-        cache.put(number(0), Some(someone("a")), start);
+        cache.put(number(0), Some(someone("a")), start, Duration::MAX);
         for n in 1..3 * ENTRIES_MAX {
-            cache.put(number(n), None, start);
+            cache.put(number(n), None, start, Duration::MAX);
         }
         assert!(cache.entries().unknown.len() <= ENTRIES_MAX);
         assert_eq!(cache.get(&number(0), start), Some(Some(someone("a"))));
@@ -290,7 +326,7 @@ mod tests {
     fn good_tokens_are_bounded_too() {
         let (cache, start) = (TokenCache::default(), Instant::now());
         for n in 0..3 * ENTRIES_MAX {
-            cache.put(number(n), Some(someone("a")), start);
+            cache.put(number(n), Some(someone("a")), start, Duration::MAX);
         }
         assert!(cache.entries().known.len() <= ENTRIES_MAX);
     }
@@ -298,8 +334,8 @@ mod tests {
     #[test]
     fn a_token_that_was_made_after_it_was_tried_is_believed() {
         let (cache, start) = (TokenCache::default(), Instant::now());
-        cache.put(number(1), None, start);
-        cache.put(number(1), Some(someone("a")), start);
+        cache.put(number(1), None, start, Duration::MAX);
+        cache.put(number(1), Some(someone("a")), start, Duration::MAX);
         assert_eq!(cache.get(&number(1), start), Some(Some(someone("a"))));
         cache.forget("a");
         assert_eq!(cache.get(&number(1), start), None);

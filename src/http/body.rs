@@ -1,7 +1,5 @@
 //! Reading a request's body: declared as JSON, bounded in size and in time. What it means is read elsewhere.
 
-use std::time::Duration;
-
 use actix_web::http::header::{CONTENT_ENCODING, CONTENT_LENGTH};
 use actix_web::web::{BytesMut, Payload};
 use actix_web::{HttpMessage, HttpRequest};
@@ -9,9 +7,7 @@ use futures_util::StreamExt;
 use serde_json::value::RawValue;
 
 use super::ApiError;
-
-/// The longest wait for a whole body.
-const BODY_LIMIT: Duration = Duration::from_secs(30);
+use super::limits::bodies::within_budget;
 
 /// As much is kept free for a body of which only the length has come.
 const ROOM_MAX: usize = 1 << 20;
@@ -26,8 +22,8 @@ pub(super) async fn read_json(request: &HttpRequest, body: Payload, limit: usize
         return Err(ApiError::BodyTooLarge(limit));
     }
     let room = declared.unwrap_or_default().min(ROOM_MAX);
-    let bytes =
-        tokio::time::timeout(BODY_LIMIT, collect(body, room, limit)).await.map_err(|_| ApiError::BodyTooSlow)??;
+    let size = declared.unwrap_or(limit);
+    let bytes = within_budget(request, body, size, async |body| collect(body, room, size).await).await?;
     serde_json::from_slice(&bytes).map_err(|error| {
         let (line, column) = (error.line(), error.column());
         let what = if error.is_eof() { "The JSON ends too early" } else { "The body is not valid JSON" };

@@ -1,6 +1,7 @@
 //! The door for the controller's callbacks: tag first, then a permit, then the body. What a body means is decided elsewhere.
 //!
 //! 2xx means stored. 404: not authentic, whatever is wrong with it. 503: not stored, the controller comes again. Never a redirect.
+//! A refusal closes the connection.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -104,9 +105,10 @@ async fn receive(
         Ok(callback) => callback,
         Err(rejection) => {
             count(kind, rejection.as_str());
-            return HttpResponse::NotFound().body("no such callback");
+            return HttpResponse::NotFound().force_close().body("no such callback");
         }
     };
+    super::limits::connections::authenticated(request);
     let length = request.headers().get(header::CONTENT_LENGTH).and_then(|value| value.to_str().ok()?.parse().ok());
     let Some(permits) = door.permits(length.unwrap_or(BODY_BYTES_MAX).min(BODY_BYTES_MAX)).await else {
         return again(kind, "busy");
@@ -136,7 +138,10 @@ fn count(kind: CallbackKind, outcome: &str) {
 /// The controller sends again after 30 to 70 seconds, whatever is said here.
 fn again(kind: CallbackKind, why: &str) -> HttpResponse {
     count(kind, why);
-    HttpResponse::ServiceUnavailable().insert_header((header::RETRY_AFTER, "30")).body("not stored, send again")
+    HttpResponse::ServiceUnavailable()
+        .force_close()
+        .insert_header((header::RETRY_AFTER, "30"))
+        .body("not stored, send again")
 }
 
 /// The whole body, cut at the limit; none when it broke off or took too long.

@@ -32,6 +32,8 @@ pub enum ApiError {
     Unauthenticated,
     /// 403: the token is good, its role does not allow this. The text says which roles do.
     Forbidden(&'static str),
+    /// 403: the token may not control what all tenants share.
+    NeedsSharedControls,
     /// 403: a browser's session was used by something else than our own pages.
     NotFromOurPages,
     /// 404: no such address.
@@ -60,6 +62,8 @@ pub enum ApiError {
     Invalid(Vec<InvalidMember>),
     /// 503: PostgreSQL did not answer in time. Nothing is known to have happened, so the same request may be sent again.
     StoreUnavailable,
+    /// 503: the budget for request bodies is used up.
+    Busy,
     /// 503: Redis did not answer in time.
     StreamsUnavailable,
     /// 500: the rows broke a rule of the schema, which this service should have seen before.
@@ -120,7 +124,7 @@ impl ApiError {
         match self {
             ApiError::BadBody(_) => StatusCode::BAD_REQUEST,
             ApiError::Unauthenticated => StatusCode::UNAUTHORIZED,
-            ApiError::Forbidden(_) | ApiError::NotFromOurPages => StatusCode::FORBIDDEN,
+            ApiError::Forbidden(_) | ApiError::NeedsSharedControls | ApiError::NotFromOurPages => StatusCode::FORBIDDEN,
             ApiError::NoSuchRoute | ApiError::NotFound(_) | ApiError::NoSuchName(..) => StatusCode::NOT_FOUND,
             ApiError::MethodNotAllowed(_) => StatusCode::METHOD_NOT_ALLOWED,
             ApiError::BodyTooSlow => StatusCode::REQUEST_TIMEOUT,
@@ -130,7 +134,9 @@ impl ApiError {
             ApiError::BodyTooLarge(_) => StatusCode::PAYLOAD_TOO_LARGE,
             ApiError::NotJson => StatusCode::UNSUPPORTED_MEDIA_TYPE,
             ApiError::Invalid(_) => StatusCode::UNPROCESSABLE_ENTITY,
-            ApiError::StoreUnavailable | ApiError::StreamsUnavailable => StatusCode::SERVICE_UNAVAILABLE,
+            ApiError::StoreUnavailable | ApiError::StreamsUnavailable | ApiError::Busy => {
+                StatusCode::SERVICE_UNAVAILABLE
+            }
             ApiError::Internal => StatusCode::INTERNAL_SERVER_ERROR,
         }
     }
@@ -141,6 +147,8 @@ impl ApiError {
             ApiError::BadBody(_) => ("bad-body", "The body is not JSON"),
             ApiError::Unauthenticated => ("unauthenticated", "A valid bearer token is needed"),
             ApiError::Forbidden(_) => ("forbidden", "The token's role does not allow this"),
+            ApiError::NeedsSharedControls => ("forbidden", "The token lacks the right shared_controls"),
+            ApiError::Busy => ("busy", "Too many request bodies are in progress"),
             ApiError::NotFromOurPages => ("not-from-our-pages", "The request does not come from the dashboard"),
             ApiError::NoSuchRoute => ("no-such-route", "There is nothing at this address"),
             ApiError::NotFound(_) | ApiError::NoSuchName(..) => ("not-found", "It does not exist"),
@@ -164,9 +172,17 @@ impl ApiError {
         match self {
             ApiError::BadBody(what) => format!("{what}. Send one JSON document in UTF-8."),
             ApiError::Unauthenticated => {
-                "Send the header Authorization: Bearer <token> with a token that an administrator made.".to_owned()
+                "Send the header Authorization: Bearer <token> with a token that is neither revoked nor expired.".to_owned()
             }
             ApiError::Forbidden(roles) => format!("Use a token with one of these roles: {roles}."),
+            ApiError::NeedsSharedControls => "All tenants share the lanes and actors. To give an operator or admin token \
+                 the right to control them, run `judge-relay tokens --tenant TENANT set NAME --shared-controls`, or send \
+                 PATCH /v1/admin/tokens/NAME with {\"shared_controls\": true} and JUDGE_RELAY_ADMIN_TOKEN."
+                .to_owned(),
+            ApiError::Busy => format!(
+                "Nothing was changed. Send the request again in {RETRY_AFTER_SECONDS} seconds. If this happens often, send \
+                 fewer large requests at once, or raise JUDGE_RELAY_BODY_BYTES."
+            ),
             ApiError::NotFromOurPages => {
                 "Load the page again and repeat it there. Programs send a bearer token to /v1, not to the dashboard."
                     .to_owned()
@@ -213,7 +229,9 @@ impl ApiError {
         match self {
             ApiError::Invalid(found) => problems.clone_from(found),
             ApiError::KeyTaken(id) => submission_id = Some(id.to_string()),
-            ApiError::StoreUnavailable | ApiError::StreamsUnavailable => retry_after = Some(RETRY_AFTER_SECONDS),
+            ApiError::StoreUnavailable | ApiError::StreamsUnavailable | ApiError::Busy => {
+                retry_after = Some(RETRY_AFTER_SECONDS)
+            }
             _ => {}
         }
         ProblemDetails {
@@ -235,7 +253,7 @@ impl ApiError {
             ApiError::MethodNotAllowed(methods) => {
                 response.insert_header((ALLOW, listed(methods)));
             }
-            ApiError::StoreUnavailable | ApiError::StreamsUnavailable => {
+            ApiError::StoreUnavailable | ApiError::StreamsUnavailable | ApiError::Busy => {
                 response.insert_header((RETRY_AFTER, RETRY_AFTER_SECONDS));
             }
             _ => {}

@@ -42,6 +42,9 @@ pub struct SubmissionList {
     pub next: Option<String>,
     /// The address of the next page; null on the last one.
     pub next_url: Option<String>,
+    /// Present if the search by `q` stopped at its limit. The next page continues it.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub search_incomplete: bool,
 }
 
 /// Which submissions, for the documentation.
@@ -97,6 +100,8 @@ pub(super) struct Asked {
     text: Option<String>,
     pub(super) before: Option<Uuid>,
     pub(super) limit: i64,
+    /// Where the search for the text stopped at its limit.
+    pub(super) search_next: Option<Uuid>,
 }
 
 /// Lists submissions of the tenant, newest first. All conditions that are given must hold.
@@ -115,9 +120,14 @@ pub async fn list(api: web::Data<Api>, request: HttpRequest) -> Result<HttpRespo
     let asked = asked(&api, &caller.tenant, &Query::parse(request.query_string())).await?;
     let found = selection::page(&api.pool, &caller.tenant, &asked.selection, asked.before, asked.limit);
     let found = api.store(found).await?;
-    let Paged { rows, next, next_url } = Paged::until(&request, found.rows, found.next);
+    let Paged { rows, next, next_url } = Paged::until(&request, found.rows, found.next.or(asked.search_next));
     let items = rows.into_iter().map(SubmissionSummary::from).collect();
-    Ok(HttpResponse::Ok().json(SubmissionList { items, next, next_url }))
+    Ok(HttpResponse::Ok().json(SubmissionList {
+        items,
+        next,
+        next_url,
+        search_incomplete: asked.search_next.is_some(),
+    }))
 }
 
 /// Counts what a list with the same conditions has: exactly up to ten thousand, an estimate that says so beyond.
@@ -134,7 +144,9 @@ pub async fn list(api: web::Data<Api>, request: HttpRequest) -> Result<HttpRespo
 pub async fn count(api: web::Data<Api>, request: HttpRequest) -> Result<HttpResponse, ApiError> {
     let caller = caller(&api, &request, Permission::Read).await?;
     let asked = asked(&api, &caller.tenant, &Query::parse(request.query_string())).await?;
-    Ok(HttpResponse::Ok().json(api.store(selection::count(&api.pool, &caller.tenant, &asked.selection)).await?))
+    let mut count = api.store(selection::count(&api.pool, &caller.tenant, &asked.selection)).await?;
+    count.is_exact &= asked.search_next.is_none();
+    Ok(HttpResponse::Ok().json(count))
 }
 
 /// The conditions of a request, with the submissions that its text speaks of.
@@ -142,7 +154,8 @@ pub(super) async fn asked(api: &Api, tenant: &str, query: &Query) -> Result<Aske
     let lanes = api.lane_names().await?;
     let mut asked = Asked::of(query, &lanes).map_err(ApiError::Invalid)?;
     if let Some(text) = &asked.text {
-        asked.selection.ids = Some(api.store(selection::look_up(&api.pool, tenant, text)).await?);
+        let found = api.store(selection::look_up(&api.pool, tenant, text, asked.before)).await?;
+        (asked.selection.ids, asked.search_next) = (Some(found.ids), found.next);
     }
     Ok(asked)
 }
@@ -165,7 +178,7 @@ impl Asked {
             stuck_seconds: parameters.seconds("stuck_seconds"),
         };
         let (text, before, limit) = (parameters.text("q"), parameters.after(), parameters.limit());
-        parameters.checked(Asked { selection, text, before, limit })
+        parameters.checked(Asked { selection, text, before, limit, search_next: None })
     }
 }
 

@@ -13,6 +13,7 @@ mod dashboard;
 mod error;
 mod idempotency;
 mod intake;
+mod limits;
 mod listing;
 mod members;
 mod openapi;
@@ -20,10 +21,12 @@ mod ops;
 mod paging;
 mod query;
 mod reads;
+mod redaction;
 mod routes;
 mod submission_body;
 mod submissions;
 mod timeline;
+mod token_rules;
 mod tokens;
 mod whereabouts;
 
@@ -37,15 +40,18 @@ pub use auth::{Caller, ENVIRONMENT_ADMIN, Permission, Role, hash_of};
 pub use dashboard::{Facts, Problem};
 pub use error::{ApiError, InvalidMember, PROBLEM_JSON, ProblemDetails};
 pub use intake::Intake;
+pub use limits::connections::{Connections, limit_anonymous};
 pub use openapi::{CALLBACK_PATHS, document};
 pub use reads::SubmissionSummary;
 pub use routes::{Endpoint, configure, endpoints};
 pub use submission_body::{BATCH_ITEMS_MAX, read_submission};
 pub use timeline::{TimelineEvent, timeline};
-pub use tokens::{fresh_token, name_problem};
+pub use token_rules::{name_problem, parse_expiry, token_tenant_problem};
+pub use tokens::fresh_token;
 pub use whereabouts::{Whereabouts, whereabouts};
 
 use crate::actors::shortcut::Onward;
+use crate::config::AccessConfig;
 use crate::store::{Pool, StoreError, StoreResult, lanes};
 use crate::stream::Streams;
 use crate::supervision::Registry;
@@ -80,6 +86,8 @@ pub struct ApiOptions {
     pub store_limit: Duration,
     /// Send the dashboard's session over TLS only, whatever the request looks like.
     pub secure_cookies: bool,
+    /// What one caller can use.
+    pub access: AccessConfig,
 }
 
 /// The largest bodies, in bytes.
@@ -109,6 +117,9 @@ pub struct Api {
     body_limits: BodyLimits,
     store_limit: Duration,
     secure_cookies: bool,
+    access: AccessConfig,
+    bodies: Arc<limits::bodies::Budget>,
+    live_pages: limits::live::Places,
     tokens: auth::TokenCache,
     lanes: Mutex<Option<KnownLanes>>,
     intake: Intake,
@@ -138,6 +149,9 @@ impl Api {
             body_limits: options.body_limits,
             store_limit: options.store_limit,
             secure_cookies: options.secure_cookies,
+            bodies: Arc::new(limits::bodies::Budget::new(options.access.body_bytes)),
+            live_pages: limits::live::Places::new(options.access.live_pages_per_token),
+            access: options.access,
             tokens: auth::TokenCache::default(),
             lanes: Mutex::default(),
         }

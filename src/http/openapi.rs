@@ -79,6 +79,7 @@ pub fn document() -> utoipa::openapi::OpenApi {
         tokens::make,
         tokens::list,
         tokens::rotate,
+        tokens::set_token,
         tokens::revoke,
         ops::healthz,
         ops::readyz,

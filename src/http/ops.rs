@@ -12,6 +12,7 @@ use super::admin::letter_reads::whose;
 use super::auth::{Permission, caller};
 use super::dashboard::{Facts, Problem, oldest_seconds};
 use super::error::{ApiError, ProblemDetails};
+use super::redaction::Clearance;
 use crate::self_test::{self, Arrival};
 use crate::store::controller::status::{self as controller, ControllerStatus};
 use crate::store::lanes::{self, Lane};
@@ -35,7 +36,7 @@ pub struct Readiness {
     pub ready: bool,
     /// Every reason against it. Outages of stores and of the controller are none.
     pub reasons: Vec<String>,
-    /// The actors.
+    /// The actors, without error texts.
     pub actors: Vec<ActorStatus>,
 }
 
@@ -94,7 +95,8 @@ pub async fn healthz() -> HttpResponse {
 )]
 pub async fn readyz(api: web::Data<Api>) -> HttpResponse {
     let reasons = api.registry.ready().err().unwrap_or_default();
-    let readiness = Readiness { ready: reasons.is_empty(), reasons, actors: api.registry.snapshot() };
+    let readiness =
+        Readiness { ready: reasons.is_empty(), reasons, actors: Clearance::Nothing.view(api.registry.snapshot()) };
     let mut response = if readiness.ready { HttpResponse::Ok() } else { HttpResponse::ServiceUnavailable() };
     response.json(readiness)
 }
@@ -135,11 +137,11 @@ pub async fn status(api: web::Data<Api>, request: HttpRequest) -> Result<HttpRes
         reasons,
         draining: api.registry.draining(),
         store_answers: lanes.is_ok(),
-        problems: facts.as_ref().map(Facts::problems),
+        problems: caller.view(facts).as_ref().map(Facts::problems),
         lanes: lanes.ok(),
-        controller,
-        callbacks: self_test::found(),
-        actors: api.registry.snapshot(),
+        controller: caller.view(controller),
+        callbacks: caller.view(self_test::found()),
+        actors: caller.view(api.registry.snapshot()),
     }))
 }
 

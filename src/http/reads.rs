@@ -182,23 +182,8 @@ pub async fn read(api: web::Data<Api>, request: HttpRequest, id: web::Path<Strin
 pub(super) async fn journey(api: &Api, caller: &Caller, id: &str) -> Result<Journey, ApiError> {
     let missing = || ApiError::NotFound("submission");
     let id = Uuid::parse_str(id).map_err(|_| missing())?;
-    let mut journey = api.store(reports::journey(&api.pool, &caller.tenant, id)).await?.ok_or_else(missing)?;
-    if !caller.may(Permission::Submit) {
-        redact_words(&mut journey);
-    }
-    Ok(journey)
-}
-
-/// What the controller and the judgers said of it may quote the program.
-fn redact_words(journey: &mut Journey) {
-    let answers = journey.attempts.iter_mut().filter_map(|attempt| attempt.answer.as_mut());
-    let reasons = journey.results.iter_mut().filter_map(|result| result.reason.as_mut());
-    for words in answers.chain(reasons) {
-        "not shown to viewers".clone_into(words);
-    }
-    for message in journey.letters.iter_mut().map(|letter| &mut letter.message) {
-        message.truncate(message.find(": ").unwrap_or(message.len()));
-    }
+    let journey = api.store(reports::journey(&api.pool, &caller.tenant, id)).await?.ok_or_else(missing)?;
+    Ok(caller.view(journey))
 }
 
 #[cfg(test)]

@@ -79,6 +79,7 @@ pub fn endpoints() -> Vec<Endpoint> {
         post("/v1/admin/tokens", |route| route.to(tokens::make)),
         get("/v1/admin/tokens", |route| route.to(tokens::list)),
         post("/v1/admin/tokens/{name}:rotate", |route| route.to(tokens::rotate)),
+        Endpoint { method: Method::PATCH, path: "/v1/admin/tokens/{name}", mount: |route| route.to(tokens::set_token) },
         Endpoint { method: Method::DELETE, path: "/v1/admin/tokens/{name}", mount: |route| route.to(tokens::revoke) },
         get("/v1/status", |route| route.to(ops::status)),
         get("/healthz", |route| route.to(ops::healthz)),

@@ -7,22 +7,22 @@ use std::fmt;
 use actix_web::{HttpRequest, HttpResponse, web};
 use base64::Engine;
 use base64::engine::general_purpose::URL_SAFE_NO_PAD;
+use chrono::{DateTime, Utc};
 use serde::{Deserialize, Serialize};
 use serde_json::value::RawValue;
 use utoipa::ToSchema;
 
 use super::Api;
 use super::answers::{WithBody, WithToken};
-use super::auth::{Caller, ENVIRONMENT_ADMIN, Permission, Role, caller, hash_of};
+use super::auth::{Caller, Permission, Role, caller, hash_of, tenant_asked_for};
 use super::body::read_json;
 use super::error::{ApiError, InvalidMember, ProblemDetails};
-use super::members::{Members, id_problem};
+use super::members::Members;
 use super::paging::Parameters;
 use super::query::Query;
+use super::token_rules::{name_problem, parse_expiry, token_tenant_problem};
 use crate::store::StoreError;
-use crate::store::operated::Answered;
-use crate::store::reports::tenant_of_token;
-use crate::store::tokens::{self as store, TokenReport, TokenRow};
+use crate::store::tokens::{self as store, Change, Manager, Refusal, Settings, Token, TokenReport, TokenRow};
 
 /// Marks our tokens, so that a leaked one is recognised.
 const PREFIX: &str = "jr_";
@@ -38,6 +38,19 @@ pub struct NewToken {
     pub tenant: String,
     /// What it may do.
     pub role: Role,
+    /// May it control the lanes and actors that all tenants share? Left out: operators and administrators may while only one tenant exists.
+    pub shared_controls: Option<bool>,
+    /// When it expires; left out: never.
+    pub expires_at: Option<DateTime<Utc>>,
+}
+
+/// The settings of a token. In a request, what is left out stays as it is.
+#[derive(Clone, Debug, Serialize, ToSchema)]
+pub struct TokenSettings {
+    /// May it control the lanes and actors that all tenants share?
+    pub shared_controls: Option<bool>,
+    /// When it expires; null: never.
+    pub expires_at: Option<DateTime<Utc>>,
 }
 
 /// A token that was made.
@@ -49,6 +62,10 @@ pub struct MadeToken {
     pub tenant: String,
     /// What it may do.
     pub role: Role,
+    /// May it control the lanes and actors that all tenants share?
+    pub shared_controls: bool,
+    /// When it expires; null: never.
+    pub expires_at: Option<DateTime<Utc>>,
     /// The token itself. It is shown this once and cannot be read again.
     #[schema(example = "jr_…")]
     pub token: String,
@@ -76,18 +93,27 @@ pub async fn make(api: web::Data<Api>, request: HttpRequest, body: web::Payload)
     let caller = caller(&api, &request, Permission::ManageTokens).await?;
     let body = read_json(&request, body, api.body_limits.single).await?;
     let new = checked(&body).map_err(ApiError::Invalid)?;
-    if !may_manage(&caller, &new.tenant) {
+    if !caller.is_environment_admin && caller.tenant != new.tenant {
         return Err(ApiError::Forbidden("admin of that tenant, or the administrator's token of the environment"));
     }
-    let token = fresh_token();
-    let row = TokenRow { name: new.name.clone(), tenant: new.tenant.clone(), role: new.role.as_str().to_owned() };
-    match api.within_limit(store::create(&api.pool, &caller.name, &row, &hash_of(&token))).await {
-        Ok(()) => {}
-        // The only rule that checked values can break.
-        Err(StoreError::Refused(_)) => return Err(ApiError::TokenNameTaken),
-        Err(error) => return Err(error.into()),
+    if new.shared_controls == Some(true) {
+        caller.must(Permission::SharedControls)?;
     }
-    Ok(HttpResponse::Created().json(MadeToken { name: new.name, tenant: new.tenant, role: new.role, token }))
+    let secret = fresh_token();
+    let row = TokenRow { name: new.name, tenant: new.tenant, role: new.role.as_str().to_owned() };
+    let settings = Settings { shared_controls: new.shared_controls, expires_at: Some(new.expires_at) };
+    match api.within_limit(store::create(&api.pool, &caller.name, &row, settings, &hash_of(&secret))).await {
+        Ok(token) => created(token, secret),
+        // The only rule that checked values can break.
+        Err(StoreError::Refused(_)) => Err(ApiError::TokenNameTaken),
+        Err(error) => Err(error.into()),
+    }
+}
+
+fn created(stored: Token, token: String) -> Result<HttpResponse, ApiError> {
+    let Token { name, tenant, role, shared_controls, expires_at, .. } = stored;
+    let role = Role::of(&role).ok_or(ApiError::Internal)?;
+    Ok(HttpResponse::Created().json(MadeToken { name, tenant, role, shared_controls, expires_at, token }))
 }
 
 /// Live tokens.
@@ -113,7 +139,7 @@ pub async fn list(api: web::Data<Api>, request: HttpRequest) -> Result<HttpRespo
     Ok(HttpResponse::Ok().json(TokenList { items }))
 }
 
-/// Makes a second live token of the same name, tenant and role. Both are valid until the older one is revoked.
+/// Makes a second live token of the same name, tenant, role and settings. Both are valid until the older one is revoked.
 #[utoipa::path(
     post, path = "/v1/admin/tokens/{name}:rotate", tag = "tokens", security(("bearer" = [])),
     params(("name" = String, Path, description = "The token's name")),
@@ -121,7 +147,7 @@ pub async fn list(api: web::Data<Api>, request: HttpRequest) -> Result<HttpRespo
         (status = 201, description = "The new token, shown once", body = MadeToken),
         (status = 403, description = "Not an administrator", body = ProblemDetails, content_type = "application/problem+json"),
         (status = 404, description = "No live token of that name", body = ProblemDetails, content_type = "application/problem+json"),
-        (status = 409, description = "Two live tokens have this name already", body = ProblemDetails, content_type = "application/problem+json"),
+        (status = 409, description = "Two live tokens have this name already, or the token has expired", body = ProblemDetails, content_type = "application/problem+json"),
         WithToken,
     )
 )]
@@ -130,27 +156,67 @@ pub async fn rotate(
     request: HttpRequest,
     name: web::Path<String>,
 ) -> Result<HttpResponse, ApiError> {
-    let caller = managing(&api, &request, &name).await?;
-    let token = fresh_token();
-    match api.store(store::rotate(&api.pool, &caller.name, &name, &hash_of(&token))).await? {
-        Answered::Done(TokenRow { name, tenant, role }) => {
-            let role = Role::of(&role).ok_or(ApiError::Internal)?;
-            Ok(HttpResponse::Created().json(MadeToken { name, tenant, role, token }))
-        }
-        Answered::Refused(why) => Err(ApiError::NotNow(why)),
-        Answered::Missing => Err(ApiError::NotFound("token")),
-    }
+    let caller = caller(&api, &request, Permission::ManageTokens).await?;
+    let secret = fresh_token();
+    created(change(&api, &request, &caller, &name, Change::Rotate(&hash_of(&secret))).await?, secret)
 }
 
-/// The caller, if it may manage the token of that name.
-async fn managing(api: &Api, request: &HttpRequest, name: &str) -> Result<Caller, ApiError> {
-    let caller = caller(api, request, Permission::ManageTokens).await?;
-    // PostgreSQL has no text with U+0000; it would refuse the question itself.
-    let tenant = if name.contains('\0') { None } else { api.store(tenant_of_token(&api.pool, name)).await? };
-    match tenant {
-        Some(tenant) if may_manage(&caller, &tenant) => Ok(caller),
-        _ => Err(ApiError::NotFound("token")),
+/// Changes the expiry date of a token, or its right to control lanes and actors. Other replicas follow within ten seconds.
+#[utoipa::path(
+    patch, path = "/v1/admin/tokens/{name}", tag = "tokens", security(("bearer" = [])),
+    params(("name" = String, Path, description = "The token's name")),
+    request_body(content = TokenSettings),
+    responses(
+        (status = 200, description = "The settings after the change", body = TokenSettings),
+        (status = 403, description = "Not an administrator, or one without shared_controls while the token would have it", body = ProblemDetails, content_type = "application/problem+json"),
+        (status = 404, description = "No live token of that name", body = ProblemDetails, content_type = "application/problem+json"),
+        (status = 409, description = "The token's role cannot have shared_controls", body = ProblemDetails, content_type = "application/problem+json"),
+        (status = 422, description = "Every problem of the body", body = ProblemDetails, content_type = "application/problem+json"),
+        WithToken, WithBody,
+    )
+)]
+pub async fn set_token(
+    api: web::Data<Api>,
+    request: HttpRequest,
+    name: web::Path<String>,
+    body: web::Payload,
+) -> Result<HttpResponse, ApiError> {
+    let caller = caller(&api, &request, Permission::ManageTokens).await?;
+    let body = read_json(&request, body, api.body_limits.single).await?;
+    let settings = checked_settings(&body).map_err(ApiError::Invalid)?;
+    let token = change(&api, &request, &caller, &name, Change::Set(settings)).await?;
+    Ok(HttpResponse::Ok()
+        .json(TokenSettings { shared_controls: Some(token.shared_controls), expires_at: token.expires_at }))
+}
+
+fn checked_settings(raw: &RawValue) -> Result<Settings, Vec<InvalidMember>> {
+    let mut members = Members::of(raw, "$", &["shared_controls", "expires_at"]).map_err(|problem| vec![problem])?;
+    let settings = settings_in(&mut members);
+    let mut problems = members.into_problems();
+    if problems.is_empty() && settings == Settings::default() {
+        problems.push(InvalidMember::new("$", "must have at least one of shared_controls, expires_at"));
     }
+    if problems.is_empty() { Ok(settings) } else { Err(problems) }
+}
+
+/// Names are unique across tenants, so the environment's administrator need not name the tenant.
+async fn change(
+    api: &Api,
+    request: &HttpRequest,
+    caller: &Caller,
+    name: &str,
+    change: Change<'_>,
+) -> Result<Token, ApiError> {
+    let is_bound = !caller.is_environment_admin || tenant_asked_for(request)?.is_some();
+    let tenant = is_bound.then_some(&*caller.tenant);
+    let by = Manager { name: &caller.name, tenant, shared_controls: caller.shared_controls };
+    let token = api.store(store::change(&api.pool, by, name, change)).await?.map_err(|refusal| match refusal {
+        Refusal::Missing => ApiError::NotFound("token"),
+        Refusal::NeedsSharedControls => ApiError::NeedsSharedControls,
+        Refusal::Conflict(why) => ApiError::NotNow(why.to_owned()),
+    })?;
+    api.tokens.forget(name);
+    Ok(token)
 }
 
 /// Revokes the live tokens of a name, or only the older of two. Replicas that used one within the last ten seconds may believe it for that
@@ -175,52 +241,51 @@ pub async fn revoke(
     request: HttpRequest,
     name: web::Path<String>,
 ) -> Result<HttpResponse, ApiError> {
-    let caller = managing(&api, &request, &name).await?;
+    let caller = caller(&api, &request, Permission::ManageTokens).await?;
     let query = Query::parse(request.query_string());
     let mut parameters = Parameters::of(&query, &["which", "tenant"]);
     let which = parameters.word("which", &["older"]);
     let is_older_meant = parameters.checked(which.is_some()).map_err(ApiError::Invalid)?;
-    let answered = if is_older_meant {
-        api.store(store::revoke_older(&api.pool, &caller.name, &name)).await?
-    } else {
-        let was_revoked = api.store(store::revoke(&api.pool, &caller.name, &name)).await?;
-        if was_revoked { Answered::Done(()) } else { Answered::Missing }
-    };
-    api.tokens.forget(&name);
-    match answered {
-        Answered::Done(()) => Ok(HttpResponse::NoContent().finish()),
-        Answered::Refused(why) => Err(ApiError::NotNow(why)),
-        Answered::Missing => Err(ApiError::NotFound("token")),
-    }
-}
-
-fn may_manage(caller: &Caller, tenant: &str) -> bool {
-    caller.is_environment_admin || caller.tenant == tenant
+    change(&api, &request, &caller, &name, if is_older_meant { Change::RevokeOlder } else { Change::Revoke }).await?;
+    Ok(HttpResponse::NoContent().finish())
 }
 
 fn checked(raw: &RawValue) -> Result<NewToken, Vec<InvalidMember>> {
-    let mut members = Members::of(raw, "$", &["name", "tenant", "role"]).map_err(|problem| vec![problem])?;
+    let mut members = Members::of(raw, "$", &["name", "tenant", "role", "shared_controls", "expires_at"])
+        .map_err(|problem| vec![problem])?;
     let name = members.required_id("name");
     if let Some(rule) = name.as_deref().and_then(name_problem) {
         members.report("name", rule);
     }
     let tenant = members.required_id("tenant");
+    if let Some(rule) = tenant.as_deref().and_then(token_tenant_problem) {
+        members.report("tenant", rule);
+    }
     let word = members.required_raw("role").and_then(|_| members.text("role"));
     let role = word.as_deref().and_then(Role::of);
     if word.is_some() && role.is_none() {
         members.report("role", format!("must be one of: {}", Role::ALL.map(Role::as_str).join(", ")));
     }
+    let Settings { shared_controls, expires_at } = settings_in(&mut members);
+    if shared_controls == Some(true) && role.is_some_and(|role| !role.operates()) {
+        members.report("shared_controls", "needs the role operator or admin");
+    }
     let problems = members.into_problems();
     match (problems.is_empty(), name, tenant, role) {
-        (true, Some(name), Some(tenant), Some(role)) => Ok(NewToken { name, tenant, role }),
+        (true, Some(name), Some(tenant), Some(role)) => {
+            Ok(NewToken { name, tenant, role, shared_controls, expires_at: expires_at.flatten() })
+        }
         _ => Err(problems),
     }
 }
 
-/// The rule that the name of a token breaks.
-pub fn name_problem(name: &str) -> Option<&'static str> {
-    let is_taken = name == ENVIRONMENT_ADMIN;
-    id_problem(name).or(is_taken.then_some("must not be the name of the environment's own token"))
+fn settings_in(members: &mut Members<'_>) -> Settings {
+    let right = members.raw("shared_controls").map(|raw| serde_json::from_str(raw.get()));
+    let shared_controls =
+        right.and_then(|right| right.map_err(|_| members.report("shared_controls", "must be true or false")).ok());
+    let date = members.text("expires_at").map(|text| parse_expiry(&text));
+    let date = date.and_then(|date| date.map_err(|rule| members.report("expires_at", rule)).ok());
+    Settings { shared_controls, expires_at: (date.is_some() || members.is_null("expires_at")).then_some(date) }
 }
 
 /// A token that nobody has. 256 random bits: nothing to guess, so one round of SHA-256 is enough to keep it by.
@@ -245,8 +310,14 @@ mod tests {
 
     #[test]
     fn a_made_token_does_not_show_itself_to_logs() {
-        let made =
-            MadeToken { name: "n".to_owned(), tenant: "t".to_owned(), role: Role::Client, token: "jr_x".to_owned() };
+        let made = MadeToken {
+            name: "n".to_owned(),
+            tenant: "t".to_owned(),
+            role: Role::Client,
+            shared_controls: false,
+            expires_at: None,
+            token: "jr_x".to_owned(),
+        };
         assert!(!format!("{made:?}").contains("jr_"));
     }
 

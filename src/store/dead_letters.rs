@@ -28,9 +28,23 @@ pub struct DeadEntry {
     pub submission: Option<(SubmissionId, Generation)>,
 }
 
+impl DeadEntry {
+    /// What happened, without the foreign text that `message` may hold.
+    fn summary(&self) -> &'static str {
+        match self.cause_class {
+            "undecodable_entry" => "a stream entry could not be read",
+            "attempt_refused" => "its attempt could not be stored",
+            "result_refused" => "its result could not be stored",
+            "deadline_refused" => "its attempt has passed its deadline and cannot be ended",
+            "delivery_budget_spent" => "every process that read its stream entry died",
+            _ => "it could not be processed",
+        }
+    }
+}
+
 const KEEP: &str = "
-    insert into dead_letters (id, boundary, cause_class, message, stream, stream_id, payload, submission_id, generation)
-    values ($1, $2, $3, $4, $5, $6, $7, $8, $9)
+    insert into dead_letters (id, boundary, cause_class, message, stream, stream_id, payload, submission_id, generation, summary)
+    values ($1, $2, $3, $4, $5, $6, $7, $8, $9, $10)
     on conflict (stream, stream_id) where stream is not null do nothing";
 
 /// Keeps something as a dead letter and parks the submission it speaks of; an entry may be acked afterwards. The same twice is
@@ -49,6 +63,7 @@ pub async fn keep(pool: &Pool, entry: &DeadEntry) -> StoreResult<()> {
                 generation,
                 boundary: entry.boundary,
                 cause_class: entry.cause_class.to_owned(),
+                summary: entry.summary(),
                 message: entry.message.clone(),
                 event_id: None,
             };
@@ -70,6 +85,7 @@ async fn insert(connection: &mut AsyncPgConnection, entry: &DeadEntry, payload: 
         .bind::<Binary, _>(payload)
         .bind::<Nullable<SqlUuid>, _>(entry.submission.map(|(submission, _)| submission.0))
         .bind::<Nullable<Integer>, _>(entry.submission.map(|(_, generation)| generation.0))
+        .bind::<Text, _>(entry.summary())
         .execute(connection)
         .await?;
     Ok(inserted > 0)

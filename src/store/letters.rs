@@ -56,7 +56,9 @@ pub struct Letter {
     /// Letters of one cause are shown together.
     #[schema(example = "refused_400")]
     pub cause_class: String,
-    /// What happened.
+    /// What happened, without error texts of the controller, a judger or a store.
+    pub summary: String,
+    /// What happened. Only operators see error texts here; others get the summary.
     pub message: String,
     /// When it was written.
     pub created_at: DateTime<Utc>,
@@ -103,7 +105,7 @@ macro_rules! letters_sql {
     ($before:literal, $leading:literal, $after:literal) => {
         concat!(
             $before,
-            " (select d.id, d.boundary, d.cause_class, d.message, d.created_at, d.submission_id, d.generation,
+            " (select d.id, d.boundary, d.cause_class, d.summary, d.message, d.created_at, d.submission_id, d.generation,
                       s.problem_id, s.state as submission_state, octet_length(d.payload) as payload_bytes,
                       coalesce(d.resolved_at is null and s.state = 'parked'
                                and coalesce(d.generation = s.generation, true), false) as is_waited_for,

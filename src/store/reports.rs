@@ -161,7 +161,9 @@ pub struct LetterRow {
     pub boundary: String,
     /// Letters of one cause are shown together.
     pub cause_class: String,
-    /// What happened.
+    /// What happened, without error texts of the controller, a judger or a store.
+    pub summary: String,
+    /// What happened. Only operators see error texts here; others get the summary.
     pub message: String,
     /// When.
     pub created_at: DateTime<Utc>,
@@ -231,7 +233,7 @@ const JOURNEY: &str = "
             ) r), '[]'),
         'letters', coalesce((
             select json_agg(d order by d.created_at) from (
-                select boundary, cause_class, message, created_at, resolved_at, resolved_by, resolution
+                select boundary, cause_class, summary, message, created_at, resolved_at, resolved_by, resolution
                 from dead_letters where submission_id = $1 order by created_at desc limit 100
             ) d), '[]'),
         'report', (
@@ -256,13 +258,6 @@ pub async fn report_text(pool: &Pool, tenant: &str, id: Uuid) -> StoreResult<Opt
                order by r.applied_at desc limit 1";
     let rows: Vec<String> =
         statement::<Text>(sql).bind::<SqlUuid, _>(id).bind::<Text, _>(tenant).load(&mut pool.get().await?).await?;
-    Ok(rows.into_iter().next())
-}
-
-/// The tenant of the live token with that name.
-pub async fn tenant_of_token(pool: &Pool, name: &str) -> StoreResult<Option<String>> {
-    let sql = "select tenant from api_tokens where name = $1 and revoked_at is null";
-    let rows: Vec<String> = statement::<Text>(sql).bind::<Text, _>(name).load(&mut pool.get().await?).await?;
     Ok(rows.into_iter().next())
 }
 

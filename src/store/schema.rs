@@ -23,6 +23,8 @@ diesel::table! {
         revoked_at -> Nullable<Timestamptz>,
         place -> Int2,
         last_used_at -> Nullable<Timestamptz>,
+        shared_controls -> Bool,
+        expires_at -> Nullable<Timestamptz>,
     }
 }
 
@@ -81,6 +83,7 @@ diesel::table! {
         resolved_at -> Nullable<Timestamptz>,
         resolved_by -> Nullable<Text>,
         resolution -> Nullable<Text>,
+        summary -> Text,
     }
 }
 

@@ -2,13 +2,14 @@
 //!
 //! While callers change from one token to the next, two live ones may have one name: the older in place 1, the newer in place 2.
 
+use std::collections::HashMap;
+
 use chrono::{DateTime, Utc};
-use diesel::sql_types::{Binary, Text};
+use diesel::sql_types::{Array, Binary, Bool, Nullable, Text, Timestamptz};
 use diesel_async::{AsyncConnection, AsyncPgConnection, RunQueryDsl};
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
-use super::operated::Answered;
 use super::operator_actions::{self, Action, DONE};
 use super::reports::decoded;
 use super::statement::{command, statement};
@@ -25,12 +26,57 @@ pub struct TokenRow {
     pub role: String,
 }
 
-/// The token with this hash, unless it was revoked.
-pub async fn find(pool: &Pool, token_hash: &[u8; 32]) -> StoreResult<Option<TokenRow>> {
-    let sql = "select name, tenant, role from api_tokens where token_hash = $1 and revoked_at is null";
-    let rows: Vec<(String, String, String)> =
-        statement::<(Text, Text, Text)>(sql).bind::<Binary, _>(&token_hash[..]).load(&mut pool.get().await?).await?;
-    Ok(rows.into_iter().next().map(|(name, tenant, role)| TokenRow { name, tenant, role }))
+/// The settings of a token. What is `None` gets its default in a new token, and stays as it is in an existing one.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub struct Settings {
+    /// May it control lanes and actors? By default operators and administrators may, while only one tenant exists.
+    pub shared_controls: Option<bool>,
+    /// When it expires; by default never.
+    pub expires_at: Option<Option<DateTime<Utc>>>,
+}
+
+/// A stored token.
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+pub struct Token {
+    /// Its name.
+    pub name: String,
+    /// Its tenant.
+    pub tenant: String,
+    /// Its role.
+    pub role: String,
+    /// May it control lanes and actors?
+    pub shared_controls: bool,
+    /// When it expires.
+    pub expires_at: Option<DateTime<Utc>>,
+    /// The time until then, by the database's clock.
+    #[serde(skip_serializing)]
+    pub seconds_left: Option<f64>,
+}
+
+/// A statement that returns rows of `api_tokens` as [`Token`]s.
+macro_rules! token_sql {
+    ($before:literal, $after:literal) => {
+        concat!(
+            $before,
+            " json_build_object('name', name, 'tenant', tenant, 'role', role, 'shared_controls', shared_controls,
+                  'expires_at', expires_at, 'seconds_left', extract(epoch from expires_at - clock_timestamp()))::text ",
+            $after
+        )
+    };
+}
+
+/// The tokens with these hashes that are neither revoked nor expired.
+pub async fn find(pool: &Pool, hashes: &[[u8; 32]]) -> StoreResult<HashMap<Vec<u8>, Token>> {
+    let sql = token_sql!(
+        "select token_hash,",
+        "from api_tokens
+         where token_hash = any($1) and revoked_at is null and (expires_at is null or expires_at > clock_timestamp())"
+    );
+    let rows: Vec<(Vec<u8>, String)> = statement::<(Binary, Text)>(sql)
+        .bind::<Array<Binary>, _>(hashes.iter().map(|hash| &hash[..]).collect::<Vec<_>>())
+        .load(&mut pool.get().await?)
+        .await?;
+    rows.into_iter().map(|(hash, text)| Ok((hash, decoded(&text)?))).collect()
 }
 
 /// Notes that a token was used, once a minute at most.
@@ -57,12 +103,16 @@ pub struct TokenReport {
     pub last_used_at: Option<DateTime<Utc>>,
     /// Is there a newer one of its name? Then it is the one that goes.
     pub is_replaced: bool,
+    /// May it control the lanes and actors that all tenants share?
+    pub shared_controls: bool,
+    /// When it expires; null: never. An expired token is listed until it is revoked.
+    pub expires_at: Option<DateTime<Utc>>,
 }
 
 /// The live tokens of a tenant by name, the older of two first.
 pub async fn list(pool: &Pool, tenant: &str) -> StoreResult<Vec<TokenReport>> {
     let sql = "select row_to_json(t)::text from (
-                   select name, tenant, role, created_at, last_used_at,
+                   select name, tenant, role, created_at, last_used_at, shared_controls, expires_at,
                           lead(place) over (partition by name order by place) is not null as is_replaced
                    from api_tokens where revoked_at is null and tenant = $1 order by name, place
                ) t";
@@ -70,100 +120,182 @@ pub async fn list(pool: &Pool, tenant: &str) -> StoreResult<Vec<TokenReport>> {
     rows.iter().map(|text| decoded(text)).collect()
 }
 
-const INSERT: &str = "insert into api_tokens (token_hash, name, tenant, role) values ($1, $2, $3, $4)";
-
 /// Stores a new token and the record of who made it. Errors: `Refused` when the name is taken.
-pub async fn create(pool: &Pool, made_by: &str, row: &TokenRow, token_hash: &[u8; 32]) -> StoreResult<()> {
+pub async fn create(pool: &Pool, by: &str, row: &TokenRow, settings: Settings, hash: &[u8; 32]) -> StoreResult<Token> {
+    let sql = token_sql!(
+        "insert into api_tokens (token_hash, name, tenant, role, shared_controls, expires_at)
+         values ($1, $2, $3, $4, $5, $6) returning",
+        ""
+    );
     let mut connection = pool.get().await?;
     connection
         .transaction(async |connection| {
-            command(INSERT)
-                .bind::<Binary, _>(&token_hash[..])
+            let text: String = statement::<Text>(sql)
+                .bind::<Binary, _>(&hash[..])
                 .bind::<Text, _>(&row.name)
                 .bind::<Text, _>(&row.tenant)
                 .bind::<Text, _>(&row.role)
-                .execute(connection)
+                .bind::<Nullable<Bool>, _>(settings.shared_controls)
+                .bind::<Nullable<Timestamptz>, _>(settings.expires_at.flatten())
+                .get_result(connection)
                 .await?;
-            let details = serde_json::json!({ "tenant": row.tenant, "role": row.role });
-            record(connection, made_by, "token.create", &row.name, details).await
+            let token: Token = decoded(&text)?;
+            record(connection, by, "token.create", &token.name, described(&token)).await?;
+            Ok::<_, StoreError>(token)
         })
         .await
 }
 
-/// Gives the live token of that name a successor of the same tenant and role. Both live until the older is revoked.
-pub async fn rotate(pool: &Pool, by: &str, name: &str, token_hash: &[u8; 32]) -> StoreResult<Answered<TokenRow>> {
+/// Who changes a token.
+#[derive(Clone, Copy, Debug)]
+pub struct Manager<'a> {
+    /// The name for the audit log.
+    pub name: &'a str,
+    /// The tenant that the token must belong to; none: any.
+    pub tenant: Option<&'a str>,
+    /// Without this right, the manager cannot obtain or prolong a token that has it.
+    pub shared_controls: bool,
+}
+
+/// A change to the live tokens of one name.
+#[derive(Clone, Copy)]
+pub enum Change<'a> {
+    /// Adds a successor with this hash and the same settings. Both are valid until the older one is revoked.
+    Rotate(&'a [u8; 32]),
+    /// Changes the settings.
+    Set(Settings),
+    /// Revokes all of them.
+    Revoke,
+    /// Revokes the older of two.
+    RevokeOlder,
+}
+
+/// Why a token was not changed.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
+pub enum Refusal {
+    /// There is none, or it belongs to another tenant.
+    #[error("the tenant has no live token of this name")]
+    Missing,
+    /// The manager would gain a right.
+    #[error("this needs the right shared_controls")]
+    NeedsSharedControls,
+    /// The token's state does not allow the change.
+    #[error("{0}")]
+    Conflict(&'static str),
+}
+
+/// Makes a change and records it. Returns the newest token of that name.
+pub async fn change(
+    pool: &Pool,
+    by: Manager<'_>,
+    name: &str,
+    change: Change<'_>,
+) -> StoreResult<Result<Token, Refusal>> {
+    // PostgreSQL has no text with U+0000, and would refuse the statement.
+    if name.contains('\0') {
+        return Ok(Err(Refusal::Missing));
+    }
+    let sql = token_sql!(
+        "select",
+        "from api_tokens where name = $1 and ($2::text is null or tenant = $2) and revoked_at is null
+         order by place for update"
+    );
     let mut connection = pool.get().await?;
     connection
         .transaction(async |connection| {
-            let mut live = live(connection, name).await?;
-            let row = match (live.pop(), live.is_empty()) {
-                (None, _) => return Ok(Answered::Missing),
-                (Some(_), false) => {
-                    let why = "two live tokens have this name already; revoke the older one first";
-                    return Ok(Answered::Refused(why.to_owned()));
-                }
-                (Some(row), true) => row,
-            };
-            let sql = "insert into api_tokens (token_hash, name, tenant, role, place) values ($1, $2, $3, $4, 2)";
-            command(sql)
-                .bind::<Binary, _>(&token_hash[..])
-                .bind::<Text, _>(&row.name)
-                .bind::<Text, _>(&row.tenant)
-                .bind::<Text, _>(&row.role)
-                .execute(connection)
+            let live: Vec<String> = statement::<Text>(sql)
+                .bind::<Text, _>(name)
+                .bind::<Nullable<Text>, _>(by.tenant)
+                .load(connection)
                 .await?;
-            let details = serde_json::json!({ "tenant": row.tenant, "role": row.role });
-            record(connection, by, "token.rotate", name, details).await?;
-            Ok::<_, StoreError>(Answered::Done(row))
-        })
-        .await
-}
-
-/// The live tokens of a name under their locks, the older first.
-async fn live(connection: &mut AsyncPgConnection, name: &str) -> StoreResult<Vec<TokenRow>> {
-    let sql =
-        "select name, tenant, role from api_tokens where name = $1 and revoked_at is null order by place for update";
-    let rows: Vec<(String, String, String)> =
-        statement::<(Text, Text, Text)>(sql).bind::<Text, _>(name).load(connection).await?;
-    Ok(rows.into_iter().map(|(name, tenant, role)| TokenRow { name, tenant, role }).collect())
-}
-
-/// Revokes every live token of that name; false when there is none.
-pub async fn revoke(pool: &Pool, revoked_by: &str, name: &str) -> StoreResult<bool> {
-    let mut connection = pool.get().await?;
-    connection
-        .transaction(async |connection| {
-            let Some(row) = live(connection, name).await?.pop() else { return Ok(false) };
-            let sql = "update api_tokens set revoked_at = clock_timestamp() where name = $1 and revoked_at is null";
-            let count = command(sql).bind::<Text, _>(name).execute(connection).await?;
-            let details = serde_json::json!({ "tenant": row.tenant, "count": count });
-            record(connection, revoked_by, "token.revoke", name, details).await?;
-            Ok::<_, StoreError>(true)
-        })
-        .await
-}
-
-/// Revokes the older of two live tokens of that name; the newer takes its place.
-pub async fn revoke_older(pool: &Pool, by: &str, name: &str) -> StoreResult<Answered<()>> {
-    let mut connection = pool.get().await?;
-    connection
-        .transaction(async |connection| {
-            let mut live = live(connection, name).await?;
-            let Some(row) = live.pop() else { return Ok(Answered::Missing) };
-            if live.is_empty() {
-                return Ok(Answered::Refused("only one live token has this name".to_owned()));
+            let Some(newest) = live.last() else { return Ok(Err(Refusal::Missing)) };
+            let mut token: Token = decoded(newest)?;
+            if let Some(refusal) = refusal(by, &token, live.len() > 1, change) {
+                return Ok(Err(refusal));
             }
+            let (action, details) = apply(connection, &mut token, change).await?;
+            record(connection, by.name, action, name, details).await?;
+            Ok::<_, StoreError>(Ok(token))
+        })
+        .await
+}
+
+fn refusal(by: Manager<'_>, token: &Token, has_two: bool, change: Change<'_>) -> Option<Refusal> {
+    let has_right_afterwards = match change {
+        Change::Rotate(_) => token.shared_controls,
+        Change::Set(settings) => settings.shared_controls.unwrap_or(token.shared_controls),
+        Change::Revoke | Change::RevokeOlder => false,
+    };
+    if has_right_afterwards && !by.shared_controls {
+        return Some(Refusal::NeedsSharedControls);
+    }
+    Some(Refusal::Conflict(match change {
+        Change::Rotate(_) if has_two => "two live tokens have this name already; revoke the older one first",
+        Change::Rotate(_) if token.seconds_left.is_some_and(|left| left <= 0.0) => {
+            "the token has expired; set a later expiry date first, or revoke it and create a new one"
+        }
+        Change::Rotate(_) if token.tenant.starts_with("~shadow:") => {
+            "tenants that begin with ~shadow: get no new tokens; read them with JUDGE_RELAY_ADMIN_TOKEN"
+        }
+        Change::Set(_) if has_right_afterwards && !matches!(&*token.role, "operator" | "admin") => {
+            "only tokens of role operator or admin can have shared_controls"
+        }
+        Change::RevokeOlder if !has_two => "only one live token has this name",
+        _ => return None,
+    }))
+}
+
+/// Returns the action and its details for the audit log.
+async fn apply(
+    connection: &mut AsyncPgConnection,
+    token: &mut Token,
+    change: Change<'_>,
+) -> StoreResult<(&'static str, serde_json::Value)> {
+    let named = |sql| command(sql).bind::<Text, _>(&token.name).bind::<Text, _>(&token.tenant);
+    match change {
+        Change::Rotate(hash) => {
+            // The trigger api_tokens_defaults copies the settings.
+            named("insert into api_tokens (name, tenant, role, token_hash, place) values ($1, $2, $3, $4, 2)")
+                .bind::<Text, _>(&token.role)
+                .bind::<Binary, _>(&hash[..])
+                .execute(connection)
+                .await?;
+            Ok(("token.rotate", described(token)))
+        }
+        Change::Set(settings) => {
+            token.shared_controls = settings.shared_controls.unwrap_or(token.shared_controls);
+            token.expires_at = settings.expires_at.unwrap_or(token.expires_at);
+            let sql = "update api_tokens set shared_controls = $3, expires_at = $4
+                       where name = $1 and tenant = $2 and revoked_at is null";
+            named(sql)
+                .bind::<Bool, _>(token.shared_controls)
+                .bind::<Nullable<Timestamptz>, _>(token.expires_at)
+                .execute(connection)
+                .await?;
+            Ok(("token.set", described(token)))
+        }
+        Change::Revoke => {
+            let sql = "update api_tokens set revoked_at = clock_timestamp()
+                       where name = $1 and tenant = $2 and revoked_at is null";
+            let count = named(sql).execute(connection).await?;
+            Ok(("token.revoke", serde_json::json!({ "tenant": token.tenant, "count": count })))
+        }
+        Change::RevokeOlder => {
             for sql in [
-                "update api_tokens set revoked_at = clock_timestamp() where name = $1 and place = 1 and revoked_at is null",
-                "update api_tokens set place = 1 where name = $1 and place = 2 and revoked_at is null",
+                "update api_tokens set revoked_at = clock_timestamp()
+                 where name = $1 and tenant = $2 and place = 1 and revoked_at is null",
+                "update api_tokens set place = 1 where name = $1 and tenant = $2 and place = 2 and revoked_at is null",
             ] {
-                command(sql).bind::<Text, _>(name).execute(connection).await?;
+                named(sql).execute(connection).await?;
             }
-            let details = serde_json::json!({ "tenant": row.tenant, "count": 1, "which": "the older" });
-            record(connection, by, "token.revoke", name, details).await?;
-            Ok::<_, StoreError>(Answered::Done(()))
-        })
-        .await
+            Ok(("token.revoke", serde_json::json!({ "tenant": token.tenant, "count": 1, "which": "the older" })))
+        }
+    }
+}
+
+fn described(token: &Token) -> serde_json::Value {
+    let Token { tenant, role, shared_controls, expires_at, .. } = token;
+    serde_json::json!({ "tenant": tenant, "role": role, "shared_controls": shared_controls, "expires_at": expires_at })
 }
 
 async fn record(

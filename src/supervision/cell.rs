@@ -270,7 +270,7 @@ impl StatusCell {
         }
     }
 
-    /// Why this actor is not ready, in words, or `None` if it is.
+    /// Why this actor is not ready, in words, or `None` if it is. Anyone can read this, so it quotes no error.
     pub(super) fn unready(&self) -> Option<String> {
         let (name, life) = (&self.policy.name, self.life());
         let now = Instant::now();
@@ -280,8 +280,7 @@ impl StatusCell {
         } else if now <= life.ready_until {
             life.unstarted().map(|what| format!("{name} {what}"))
         } else if life.back_off.is_some() {
-            let failure = life.last_failure.as_ref().map_or("unknown", |failure| &failure.text);
-            Some(format!("{name} is backing off after a failure ({failure}), its last turn was {silence:.1?} ago"))
+            Some(format!("{name} is backing off after a failure, its last turn was {silence:.1?} ago"))
         } else {
             Some(format!("{name} has taken no turn for {silence:.1?}"))
         }

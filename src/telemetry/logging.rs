@@ -2,18 +2,31 @@
 
 use std::io::Write;
 
+use crate::visible;
+
 /// Starts logging to standard error; `RUST_LOG` chooses what, by default warnings of libraries and information of ours.
 pub fn start(default_filter: &str) {
     let environment = env_logger::Env::default().default_filter_or(default_filter.to_owned());
     let started = env_logger::Builder::from_env(environment)
         .format(|out, record| {
             let time = crate::clock::now().format("%Y-%m-%dT%H:%M:%S%.3fZ");
-            writeln!(out, "{time} {:5} {}: {}", record.level(), record.target(), record.args())
+            let message = visible::line(&record.args().to_string());
+            writeln!(out, "{time} {:5} {}: {message}", record.level(), record.target())
         })
         .try_init();
-    if started.is_err() {
-        log::debug!("logging was started before");
+    match started {
+        Ok(()) => escape_panics(),
+        Err(_) => log::debug!("logging was started before"),
     }
+}
+
+/// A panic message can quote foreign text, which the default hook would print as it is.
+fn escape_panics() {
+    let default_hook = std::panic::take_hook();
+    std::panic::set_hook(Box::new(move |panic| match panic.payload_as_str() {
+        Some(message) if visible::line(message) != message => log::error!("{panic}"),
+        _ => default_hook(panic),
+    }));
 }
 
 /// What `serve` logs unless `RUST_LOG` says otherwise.

@@ -43,6 +43,10 @@ metrics! {
     submissions_total: IntCounterVec ["answer"],
     /// Submissions that came one by one and are not committed yet.
     intake_uncommitted: IntGauge,
+    /// Requests refused and connections closed by a resource limit.
+    http_limited_total: IntCounterVec ["limit"],
+    /// Bytes reserved for API request bodies.
+    http_body_bytes: IntGauge,
     /// Outbox rows leased, by destination kind.
     outbox_claimed_total: IntCounterVec ["destination"],
     /// Outbox rows appended to a stream, or found there already.
@@ -203,6 +207,9 @@ impl Metrics {
         for (kind, outcome) in ["update", "finish"].iter().flat_map(|kind| [(kind, "unknown_key"), (kind, "wrong_tag")])
         {
             self.callbacks_total.with_label_values(&[*kind, outcome]);
+        }
+        for limit in ["body_bytes", "body_time", "anonymous_connections", "anonymous_time", "live_pages"] {
+            self.http_limited_total.with_label_values(&[limit]);
         }
         for disposition in ["future", "unknown"] {
             self.results_total.with_label_values(&[disposition]);

@@ -8,7 +8,7 @@ use utoipa::ToSchema;
 use uuid::Uuid;
 
 use super::super::Api;
-use super::super::answers::{ForOperators, ForViewers, WithBody};
+use super::super::answers::{ForSharedControls, ForViewers, WithBody};
 use super::super::auth::{Permission, caller};
 use super::super::error::{ApiError, InvalidMember, ProblemDetails};
 use super::super::members::Members;
@@ -59,8 +59,8 @@ pub struct OrderAnswer {
     )
 )]
 pub async fn list(api: web::Data<Api>, request: HttpRequest) -> Result<HttpResponse, ApiError> {
-    caller(&api, &request, Permission::ReadStatus).await?;
-    let items = api.store(store::living(&api.pool)).await?;
+    let caller = caller(&api, &request, Permission::ReadStatus).await?;
+    let items = caller.view(api.store(store::living(&api.pool)).await?);
     Ok(HttpResponse::Ok().json(ActorList { items }))
 }
 
@@ -75,7 +75,7 @@ pub async fn list(api: web::Data<Api>, request: HttpRequest) -> Result<HttpRespo
         (status = 404, description = "There is no such actor; the names that there are", body = ProblemDetails, content_type = "application/problem+json"),
         (status = 409, description = "No such process lives", body = ProblemDetails, content_type = "application/problem+json"),
         (status = 422, description = "Every problem of the body", body = ProblemDetails, content_type = "application/problem+json"),
-        ForOperators, WithBody,
+        ForSharedControls, WithBody,
     )
 )]
 pub async fn restart(
@@ -84,7 +84,7 @@ pub async fn restart(
     name: web::Path<String>,
     body: web::Payload,
 ) -> Result<HttpResponse, ApiError> {
-    let caller = caller(&api, &request, Permission::Operate).await?;
+    let caller = caller(&api, &request, Permission::SharedControls).await?;
     let body = optional_json(&request, body, api.body_limits.single).await?;
     let instance = match &body {
         Some(body) => checked(body, &["instance"]).map_err(ApiError::Invalid)?.1,
@@ -103,7 +103,7 @@ pub async fn restart(
         (status = 404, description = "There is no such actor; the names that there are", body = ProblemDetails, content_type = "application/problem+json"),
         (status = 409, description = "Drills are not enabled, or no such process lives", body = ProblemDetails, content_type = "application/problem+json"),
         (status = 422, description = "Every problem of the body", body = ProblemDetails, content_type = "application/problem+json"),
-        ForOperators, WithBody,
+        ForSharedControls, WithBody,
     )
 )]
 pub async fn crash(
@@ -112,7 +112,7 @@ pub async fn crash(
     name: web::Path<String>,
     body: web::Payload,
 ) -> Result<HttpResponse, ApiError> {
-    let caller = caller(&api, &request, Permission::Operate).await?;
+    let caller = caller(&api, &request, Permission::SharedControls).await?;
     let body = super::super::body::read_json(&request, body, api.body_limits.single).await?;
     let (deed, instance) = checked(&body, &["how", "instance"]).map_err(ApiError::Invalid)?;
     order(&api, &Wish { actor: &name, instance, deed, by: &caller.name }).await

@@ -9,7 +9,7 @@ use uuid::Uuid;
 
 use super::super::Api;
 use super::super::answers::{ForOperators, ForViewers, WithBody};
-use super::super::auth::{Permission, caller};
+use super::super::auth::{Caller, Permission, caller};
 use super::super::body::read_json;
 use super::super::error::{ApiError, ProblemDetails};
 use super::super::idempotency::{REPLAYED, optional_key};
@@ -227,7 +227,7 @@ pub async fn list(api: web::Data<Api>, request: HttpRequest) -> Result<HttpRespo
     let (before, limit) = place_of(&Query::parse(request.query_string())).map_err(ApiError::Invalid)?;
     let rows = api.store(store::list(&api.pool, &caller.tenant, before, limit + 1)).await?;
     let Paged { rows, next, next_url } = Paged::of(&request, rows, limit, |row| row.id);
-    let items = rows.into_iter().map(BatchAnswer::from).collect();
+    let items = caller.view(rows).into_iter().map(BatchAnswer::from).collect();
     Ok(HttpResponse::Ok().json(BatchList { items, next, next_url }))
 }
 
@@ -246,12 +246,12 @@ pub async fn list(api: web::Data<Api>, request: HttpRequest) -> Result<HttpRespo
 )]
 pub async fn read(api: web::Data<Api>, request: HttpRequest, id: web::Path<String>) -> Result<HttpResponse, ApiError> {
     let caller = caller(&api, &request, Permission::ReadStatus).await?;
-    answer(&api, &caller.tenant, id_in(&id, "batch")?).await
+    answer(&api, &caller, id_in(&id, "batch")?).await
 }
 
-pub(super) async fn answer(api: &Api, tenant: &str, id: Uuid) -> Result<HttpResponse, ApiError> {
-    let row = api.store(store::read(&api.pool, tenant, id)).await?.ok_or(ApiError::NotFound("batch"))?;
-    Ok(HttpResponse::Ok().json(BatchAnswer::from(row)))
+pub(super) async fn answer(api: &Api, caller: &Caller, id: Uuid) -> Result<HttpResponse, ApiError> {
+    let row = api.store(store::read(&api.pool, &caller.tenant, id)).await?.ok_or(ApiError::NotFound("batch"))?;
+    Ok(HttpResponse::Ok().json(BatchAnswer::from(caller.view(row))))
 }
 
 /// One verb at a batch: the same but for its name and what it does.
@@ -275,7 +275,7 @@ macro_rules! controls {
             let caller = caller(&api, &request, Permission::Operate).await?;
             let id = id_in(&id, "batch")?;
             done(api.store(store::control(&api.pool, &caller.tenant, id, $control, &caller.name)).await?, "batch")?;
-            answer(&api, &caller.tenant, id).await
+            answer(&api, &caller, id).await
         }
     )+};
 }

@@ -6,7 +6,7 @@ use serde_json::value::RawValue;
 use utoipa::ToSchema;
 
 use super::super::Api;
-use super::super::answers::{ForOperators, ForViewers, WithBody};
+use super::super::answers::{ForSharedControls, ForViewers, WithBody};
 use super::super::auth::{Permission, caller};
 use super::super::body::read_json;
 use super::super::error::{ApiError, InvalidMember, ProblemDetails};
@@ -59,11 +59,11 @@ macro_rules! verbs {
             responses(
                 (status = 200, description = "The lane as it is now", body = LaneReport),
                 (status = 404, description = "There is no such lane", body = ProblemDetails, content_type = "application/problem+json"),
-                ForOperators,
+                ForSharedControls,
             )
         )]
         pub async fn $name(api: web::Data<Api>, request: HttpRequest, name: web::Path<String>) -> Result<HttpResponse, ApiError> {
-            let caller = caller(&api, &request, Permission::Operate).await?;
+            let caller = caller(&api, &request, Permission::SharedControls).await?;
             change(&api, &name, $change, &caller.name).await
         }
     )+};
@@ -85,7 +85,7 @@ verbs! {
         (status = 200, description = "The lane as it is now", body = LaneReport),
         (status = 404, description = "There is no such lane", body = ProblemDetails, content_type = "application/problem+json"),
         (status = 422, description = "Every problem of the body", body = ProblemDetails, content_type = "application/problem+json"),
-        ForOperators, WithBody,
+        ForSharedControls, WithBody,
     )
 )]
 pub async fn set(
@@ -94,7 +94,7 @@ pub async fn set(
     name: web::Path<String>,
     body: web::Payload,
 ) -> Result<HttpResponse, ApiError> {
-    let caller = caller(&api, &request, Permission::Operate).await?;
+    let caller = caller(&api, &request, Permission::SharedControls).await?;
     let body = read_json(&request, body, api.body_limits.single).await?;
     let asked = checked(&body).map_err(ApiError::Invalid)?;
     change(&api, &name, asked, &caller.name).await

@@ -71,13 +71,6 @@ pub(in super::super) fn whose(caller: &Caller) -> Whose<'_> {
     Whose { tenant: &caller.tenant, also_nobodys: caller.is_environment_admin }
 }
 
-/// What somebody else said stands behind the first colon of a message. It may quote a program, so viewers do not see it.
-pub(in super::super) fn redact(caller: &Caller, message: &mut String) {
-    if let (false, Some(end)) = (caller.may(Permission::Operate), message.find(": ")) {
-        message.truncate(end);
-    }
-}
-
 /// Reads the conditions; `after` and `limit` are for lists only.
 pub(in super::super) fn conditions(query: &Query, is_list: bool) -> Result<(Filter, i64), Vec<InvalidMember>> {
     let known = ["state", "cause_class", "boundary", "problem_id", "since", "tenant", "limit", "after"];
@@ -121,8 +114,7 @@ pub(in super::super) fn conditions(query: &Query, is_list: bool) -> Result<(Filt
 pub async fn list(api: web::Data<Api>, request: HttpRequest) -> Result<HttpResponse, ApiError> {
     let caller = caller(&api, &request, Permission::ReadStatus).await?;
     let (filter, limit) = conditions(&Query::parse(request.query_string()), true).map_err(ApiError::Invalid)?;
-    let mut rows = api.store(letters::list(&api.pool, whose(&caller), &filter, limit + 1)).await?;
-    rows.iter_mut().for_each(|letter| redact(&caller, &mut letter.message));
+    let rows = caller.view(api.store(letters::list(&api.pool, whose(&caller), &filter, limit + 1)).await?);
     let Paged { rows: items, next, next_url } = Paged::of(&request, rows, limit, |letter| letter.id);
     Ok(HttpResponse::Ok().json(LetterList { items, next, next_url }))
 }
@@ -147,8 +139,7 @@ pub async fn list(api: web::Data<Api>, request: HttpRequest) -> Result<HttpRespo
 pub async fn groups(api: web::Data<Api>, request: HttpRequest) -> Result<HttpResponse, ApiError> {
     let caller = caller(&api, &request, Permission::ReadStatus).await?;
     let (filter, _) = conditions(&Query::parse(request.query_string()), false).map_err(ApiError::Invalid)?;
-    let mut items = api.store(letters::groups(&api.pool, whose(&caller), &filter)).await?;
-    items.iter_mut().for_each(|group| redact(&caller, &mut group.example.message));
+    let items = caller.view(api.store(letters::groups(&api.pool, whose(&caller), &filter)).await?);
     Ok(HttpResponse::Ok().json(GroupList { items }))
 }
 
@@ -173,8 +164,8 @@ pub async fn read(api: web::Data<Api>, request: HttpRequest, id: web::Path<Strin
 /// A letter with as much of what is kept with it as the caller may see.
 pub(in super::super) async fn whole(api: &Api, caller: &Caller, id: &str) -> Result<WholeLetter, ApiError> {
     let found = api.store(letters::read(&api.pool, whose(caller), id_in(id, "dead letter")?)).await?;
-    let (mut letter, payload) = found.ok_or(ApiError::NotFound("dead letter"))?;
-    redact(caller, &mut letter.message);
+    let (letter, payload) = found.ok_or(ApiError::NotFound("dead letter"))?;
+    let letter = caller.view(letter);
     let is_shown = caller.may(Permission::Operate);
     let payload_redacted = payload.is_some() && !is_shown;
     let payload = payload.filter(|_| is_shown).map(Payload::of);

@@ -63,7 +63,7 @@ pub(in super::super) async fn asked_for(api: &Api, caller: &Caller, query: &Quer
     let submission = parameters.uuid("submission_id");
     let asked = (parameters.after(), parameters.limit());
     let (after, limit) = parameters.checked(asked).map_err(ApiError::Invalid)?;
-    Ok(match (submission, destination) {
+    let page = match (submission, destination) {
         (Some(submission), None) => {
             let rows = api.store(store::of_submission(&api.pool, &caller.tenant, submission)).await?;
             OutboxPage { rows, next: None }
@@ -77,7 +77,8 @@ pub(in super::super) async fn asked_for(api: &Api, caller: &Caller, query: &Quer
             let rule = "must be given, or else submission_id, and not both";
             return Err(ApiError::Invalid(vec![problem("destination", rule)]));
         }
-    })
+    };
+    Ok(caller.view(page))
 }
 
 /// Lists rows that wait to be published, in the order in which they leave; or all rows of a submission.
@@ -126,7 +127,7 @@ pub async fn read(api: web::Data<Api>, request: HttpRequest, id: web::Path<Strin
 /// A row with as much of it as the caller may see.
 pub(in super::super) async fn whole(api: &Api, caller: &Caller, id: &str) -> Result<OutboxAnswer, ApiError> {
     let found = api.store(store::read(&api.pool, &caller.tenant, id_in(id, "outbox row")?)).await?;
-    let mut row = found.ok_or(ApiError::NotFound("outbox row"))?;
+    let mut row = caller.view(found).ok_or(ApiError::NotFound("outbox row"))?;
     let payload_redacted = !caller.may(Permission::Operate);
     if payload_redacted {
         row.columns.insert("payload".to_owned(), serde_json::Value::Null);

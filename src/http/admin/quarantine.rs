@@ -114,7 +114,8 @@ pub async fn list(api: web::Data<Api>, request: HttpRequest) -> Result<HttpRespo
     let caller = caller(&api, &request, Permission::ReadStatus).await?;
     let (problem_id, before, limit) = asked(&Query::parse(request.query_string())).map_err(ApiError::Invalid)?;
     let rows = store::list(&api.pool, &caller.tenant, problem_id.as_deref(), before, limit + 1);
-    let Paged { rows: items, next, next_url } = Paged::of(&request, api.store(rows).await?, limit, |row| row.event_id);
+    let Paged { rows: items, next, next_url } =
+        Paged::of(&request, caller.view(api.store(rows).await?), limit, |row| row.event_id);
     Ok(HttpResponse::Ok().json(QuarantineList { items, next, next_url }))
 }
 
@@ -149,7 +150,7 @@ pub(in super::super) async fn whole(api: &Api, caller: &Caller, id: &str) -> Res
     let (row, payload) = found.ok_or(ApiError::NotFound("row in quarantine"))?;
     let payload_redacted = !caller.may(Permission::Operate);
     let payload = if payload_redacted { serde_json::Value::Null } else { payload };
-    Ok(WholeRow { row, payload, payload_redacted })
+    Ok(WholeRow { row: caller.view(row), payload, payload_redacted })
 }
 
 /// Gives a row in quarantine another payload, checked against what its row says. It is due in its place; the old payload is kept.

@@ -96,7 +96,7 @@ pub async fn apply(
     let body = optional_json(&request, body, api.body_limits.single).await?;
     let but = body.as_deref().map_or(Ok(Vec::new()), exceptions).map_err(ApiError::Invalid)?;
     done(api.store(shadows::apply(&api.pool, &caller.tenant, id, &but, &caller.name)).await?, "batch")?;
-    batches::answer(&api, &caller.tenant, id).await
+    batches::answer(&api, &caller, id).await
 }
 
 fn exceptions(raw: &RawValue) -> Result<Vec<Uuid>, Vec<InvalidMember>> {

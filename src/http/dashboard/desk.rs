@@ -71,6 +71,11 @@ impl Desk {
         self.caller.may(Permission::Operate)
     }
 
+    /// May the reader control lanes and actors?
+    pub(super) const fn may_control(&self) -> bool {
+        self.caller.may(Permission::SharedControls)
+    }
+
     /// An address below `/dashboard/`, from this page.
     pub(super) fn to(&self, address: &str) -> String {
         let mut address = format!("{}{address}", root(&self.page));

@@ -2,14 +2,15 @@
 //! drains.
 
 use std::convert::Infallible;
-use std::sync::atomic::{AtomicUsize, Ordering};
 use std::time::{Duration, Instant};
 
 use actix_web::http::header::{CONTENT_TYPE, HeaderName, RETRY_AFTER};
-use actix_web::{HttpRequest, HttpResponse, web};
+use actix_web::{HttpRequest, HttpResponse, ResponseError, web};
 use futures_util::stream;
 
+use super::super::auth::{Permission, caller};
 use super::super::error::ApiError;
+use super::super::limits::live::Place;
 use super::look::Look;
 use super::{Api, pages, rendered};
 
@@ -19,27 +20,6 @@ pub(super) const EVENT_STREAM: &str = "text/event-stream";
 const EVERY: Duration = Duration::from_secs(2);
 /// Without anything new a sign of life is sent, by which a connection that is gone is found.
 const SIGN_OF_LIFE: Duration = Duration::from_secs(15);
-/// Readers at once; each costs the queries of its page every two seconds.
-const READERS_MAX: usize = 64;
-
-static READERS: AtomicUsize = AtomicUsize::new(0);
-
-/// One of the readers, as long as it lives.
-struct Place;
-
-impl Place {
-    fn take() -> Option<Place> {
-        let taken = READERS
-            .fetch_update(Ordering::SeqCst, Ordering::SeqCst, |readers| (readers < READERS_MAX).then_some(readers + 1));
-        taken.is_ok().then_some(Place)
-    }
-}
-
-impl Drop for Place {
-    fn drop(&mut self) {
-        READERS.fetch_sub(1, Ordering::SeqCst);
-    }
-}
 
 struct Reader {
     api: web::Data<Api>,
@@ -51,9 +31,12 @@ struct Reader {
     _place: Place,
 }
 
-/// Answers with the page now, and again whenever it has changed.
-pub(super) fn follow(api: web::Data<Api>, request: HttpRequest, page: String) -> HttpResponse {
-    let place = Place::take().filter(|_| !api.registry.draining());
+/// Answers with the page now, and again whenever it has changed. A page that gets no place polls.
+pub(super) async fn follow(api: web::Data<Api>, request: HttpRequest, page: String) -> HttpResponse {
+    let place = match caller(&api, &request, Permission::ReadStatus).await {
+        Ok(caller) => api.live_pages.take(caller).filter(|_| !api.registry.draining()),
+        Err(error) => return error.error_response(),
+    };
     let Some(place) = place else {
         return HttpResponse::ServiceUnavailable().insert_header((RETRY_AFTER, "15")).finish();
     };

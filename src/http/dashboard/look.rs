@@ -68,9 +68,11 @@ pub(super) async fn choose(request: HttpRequest) -> HttpResponse {
 /// The address of a page below `/dashboard/`, relative to it; anything that leads elsewhere leads to the first page.
 pub(super) fn way_back(to: &str) -> String {
     let path = to.split(['?', '#']).next().unwrap_or_default();
+    // Browsers take %2e for a dot, and some proxies decode slashes, or decode twice.
+    let path = percent_encoding::percent_decode_str(path).decode_utf8_lossy();
     let is_below = !path.starts_with('/')
-        && !path.contains(':')
-        && !path.split('/').any(|part| part == "..")
+        && !path.contains([':', '%', '\\'])
+        && !path.contains("..")
         && to.bytes().all(|byte| byte.is_ascii_graphic() && byte != b'\\');
     if is_below { format!("./{to}") } else { "./".to_owned() }
 }

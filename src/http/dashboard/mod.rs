@@ -66,7 +66,7 @@ async fn show(api: web::Data<Api>, request: HttpRequest, page: web::Path<String>
     let follows =
         request.headers().get(ACCEPT).is_some_and(|accept| accept.as_bytes() == live::EVENT_STREAM.as_bytes());
     if follows {
-        return live::follow(api, request, page.into_inner());
+        return live::follow(api, request, page.into_inner()).await;
     }
     if session::lost_its_cookie_on_the_way(&request) {
         return html(HttpResponse::Ok(), layout::come_again().into_string());

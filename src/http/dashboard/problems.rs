@@ -10,6 +10,7 @@ use super::desk::Desk;
 use super::labels::{Label as L, Language, fill};
 use super::look::Look;
 use super::parts::{number, span};
+use crate::http::redaction::{Clearance, Redact};
 use crate::protocol::controller::Availability;
 use crate::self_test;
 use crate::store::actors::{self, ToldActor, ToldActors};
@@ -199,6 +200,15 @@ impl Facts {
                 }
             }
         }
+    }
+}
+
+impl Redact for Facts {
+    fn redact(&mut self, clearance: Clearance) {
+        self.letters.redact(clearance);
+        self.controller.redact(clearance);
+        self.processes.redact(clearance);
+        clearance.service_text(self.would_not_arrive.as_mut());
     }
 }
 

@@ -3,8 +3,8 @@
 
 use actix_web::body::MessageBody;
 use actix_web::dev::{ServiceRequest, ServiceResponse};
-use actix_web::http::Method;
-use actix_web::http::header::{AUTHORIZATION, HeaderName, HeaderValue, LOCATION, SET_COOKIE};
+use actix_web::http::header::{AUTHORIZATION, HOST, HeaderName, HeaderValue, LOCATION, ORIGIN, SET_COOKIE};
+use actix_web::http::{Method, StatusCode};
 use actix_web::middleware::Next;
 use actix_web::{HttpRequest, HttpResponse, web};
 use base64::Engine;
@@ -19,6 +19,7 @@ use super::super::error::ApiError;
 use super::labels::Label as L;
 use super::look::{Look, cookie, way_back};
 use super::{Api, html, layout, pages};
+use crate::config::host_of;
 
 const SESSION: &str = "judge-relay-session";
 /// What a request that changes something must carry beside the cookie: only our own pages know it.
@@ -77,6 +78,19 @@ fn comes_from_elsewhere(request: &HttpRequest) -> bool {
     matches!(site, Some(b"cross-site" | b"same-site"))
 }
 
+/// Compares hosts only: proxies change the scheme and the port, and cookies ignore both.
+fn has_foreign_origin(api: &Api, request: &HttpRequest) -> bool {
+    let headers = request.headers();
+    let host_in = |value: &HeaderValue| host_of(value.to_str().ok()?);
+    let own = headers.get(HOST).and_then(host_in);
+    headers.get_all(ORIGIN).any(|origin| match origin.as_bytes() {
+        // Sent by sandboxed frames, but also by our own form if a proxy sets `Referrer-Policy: no-referrer`.
+        b"null" => headers.get(SEC_FETCH_SITE).is_none_or(|site| site != "same-origin"),
+        _ => !host_in(origin)
+            .is_some_and(|host| own.as_ref() == Some(&host) || api.access.dashboard_hosts.contains(&host)),
+    })
+}
+
 /// A strict cookie does not come along when a link in a chat or a mail is followed. The page then asks for itself once more, and it does.
 pub(super) fn lost_its_cookie_on_the_way(request: &HttpRequest) -> bool {
     comes_from_elsewhere(request) && cookie(request, SESSION).is_none()
@@ -94,6 +108,11 @@ pub(super) struct SignIn {
 pub(super) async fn sign_in(api: web::Data<Api>, request: HttpRequest, form: web::Form<SignIn>) -> HttpResponse {
     if comes_from_elsewhere(&request) {
         return sign_in_page(&request, "", None);
+    }
+    if has_foreign_origin(&api, &request) {
+        let mut page = sign_in_page(&request, "", Some(L::OriginIsForeign));
+        *page.status_mut() = StatusCode::FORBIDDEN;
+        return page;
     }
     let token = form.token.trim();
     // `to` is shown again if the token is refused.

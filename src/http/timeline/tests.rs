@@ -93,6 +93,7 @@ pub(in crate::http) fn letter() -> LetterRow {
     LetterRow {
         boundary: "JudgeDispatcher".to_owned(),
         cause_class: "refused_400".to_owned(),
+        summary: "the controller refused the request".to_owned(),
         message: "test.cases should not be empty".to_owned(),
         created_at: later(-10),
         resolved_at: None,

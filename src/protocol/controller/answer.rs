@@ -65,17 +65,30 @@ impl Response {
 pub struct Fault {
     /// The state that follows from it.
     pub state: Availability,
-    /// What happened and what to do, for people.
+    /// What happened and what to do, for people. It may quote the controller or the HTTP client.
     pub cause: String,
+    /// The same without foreign text; none if an earlier version stored the fault.
+    #[serde(default)]
+    pub summary: Option<String>,
     /// The pause that the controller asked for.
     #[serde(default)]
     pub retry_after: Duration,
 }
 
 impl Fault {
-    /// A fault without a requested pause. The cause may quote an answer, and PostgreSQL cannot store U+0000.
-    pub fn new(state: Availability, cause: &str) -> Fault {
-        Fault { state, cause: cause.replace('\0', ""), retry_after: Duration::ZERO }
+    /// A fault without a requested pause, described in our own words.
+    pub fn new(state: Availability, summary: &str) -> Fault {
+        Fault { state, cause: summary.to_owned(), summary: Some(summary.to_owned()), retry_after: Duration::ZERO }
+    }
+
+    /// Adds a cause with foreign text. PostgreSQL cannot store U+0000.
+    fn quoting(self, cause: &str) -> Fault {
+        Fault { cause: cause.replace('\0', ""), ..self }
+    }
+
+    /// The summary, as it is known once the fault has lasted this long.
+    pub fn summary_after(&self, lasted: Duration) -> Option<&str> {
+        if self.cause == KEY_OR_REDIS { Some(self.cause_after(lasted)) } else { self.summary.as_deref() }
     }
 
     /// The cause, as it is known once the fault has lasted this long.
@@ -143,11 +156,12 @@ impl Answer {
             }
             Answer::Rejected(response) => {
                 let fields = response.invalid_fields();
+                let summary = "400: the controller refuses the callback URLs. Correct BASE_URL";
                 let cause = format!("400: {}. Correct BASE_URL", fields.first()?);
                 fields
                     .iter()
                     .all(|field| field.starts_with("callbackUrls."))
-                    .then(|| Fault::new(Availability::Rejecting, &cause))
+                    .then(|| Fault::new(Availability::Rejecting, summary).quoting(&cause))
             }
             Answer::Accepted | Answer::Unknown { .. } => None,
         }
@@ -156,7 +170,8 @@ impl Answer {
     /// The fault that this answer to the check request shows. A controller that is well lists the fields that `{}` lacks.
     pub fn fault_of_check(&self) -> Option<Fault> {
         let unreachable = |why: &str| {
-            Fault::new(Availability::Unreachable, &format!("{why}. Check that the controller runs, and HENG_BASE_URL"))
+            let advice = "Check that the controller runs, and HENG_BASE_URL";
+            Fault::new(Availability::Unreachable, &format!("no answer. {advice}")).quoting(&format!("{why}. {advice}"))
         };
         let rejecting = |cause: &str| Fault::new(Availability::Rejecting, cause);
         let response = match self {
@@ -170,9 +185,11 @@ impl Answer {
         let fault = match (response.status, response.path_seen()) {
             (500, _) => rejecting(KEY_OR_REDIS),
             (status @ 502..=504, _) => unreachable(&format!("{status} from a gateway")),
-            (404, Some(path)) => rejecting(&format!(
-                "404: the controller has no route {path}. HENG_BASE_URL must end with its prefix, by default /c/v1"
-            )),
+            (404, Some(path)) => {
+                let advice = "HENG_BASE_URL must end with its prefix, by default /c/v1";
+                rejecting(&format!("404: the controller has no such route. {advice}"))
+                    .quoting(&format!("404: the controller has no route {path}. {advice}"))
+            }
             (429, _) => {
                 rejecting("429: too many requests. Raise the rate limit of the proxy in front of the controller")
             }
@@ -222,7 +239,10 @@ impl Forbidden {
     pub fn fault(&self) -> Fault {
         let cause = match &self.other_prefix {
             _ if self.is_signature_valid => "the key in HENG_AK has the wrong role. Use a key of role user",
-            Some(prefix) => &format!("a proxy rewrites the path, which is signed. Set HENG_SIGNED_PREFIX={prefix}"),
+            Some(prefix) => {
+                let summary = "403: a proxy rewrites the path, which is signed. Set HENG_SIGNED_PREFIX";
+                return Fault::new(Availability::Rejecting, summary).quoting(&format!("{summary}={prefix}"));
+            }
             None if self.is_clock_known => {
                 "the signature is wrong. Check that HENG_SK is the secret of HENG_AK; \
                 if a proxy sets the Date header, compare the controller's clock, too"

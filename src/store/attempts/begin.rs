@@ -236,7 +236,7 @@ fn decide_all(requests: &[Request], mut found: HashMap<Uuid, Locked>, rules: &Ru
             Begin::Park(judge_id) => {
                 let message = format!("every process that sent it died; the last attempt was {judge_id}");
                 taken.insert(request.submission);
-                all.parked.push(park(request, "rescue_budget_spent", &message));
+                all.parked.push(park(request, "rescue_budget_spent", "every process that sent it died", &message));
                 all.begun[position] = Some(Begun::Parked(message));
             }
             Begin::Attempt | Begin::Rescue(_) => {
@@ -249,7 +249,12 @@ fn decide_all(requests: &[Request], mut found: HashMap<Uuid, Locked>, rules: &Ru
                         all.planned.push(plan);
                     }
                     Err(message) => {
-                        all.parked.push(park(request, "unreadable_request", &message));
+                        all.parked.push(park(
+                            request,
+                            "unreadable_request",
+                            "its stored request cannot be read",
+                            &message,
+                        ));
                         all.begun[position] = Some(Begun::Parked(message));
                     }
                 }
@@ -306,12 +311,13 @@ fn plan(
     })
 }
 
-fn park(request: &Request, cause_class: &'static str, message: &str) -> Park {
+fn park(request: &Request, cause_class: &'static str, summary: &'static str, message: &str) -> Park {
     Park {
         submission: request.submission,
         generation: request.generation,
         boundary: "JudgeDispatcher",
         cause_class: cause_class.to_owned(),
+        summary,
         message: message.to_owned(),
         event_id: Some(request.event_id),
     }

@@ -128,6 +128,7 @@ async fn record_failed(
                 generation: sent.generation,
                 boundary: "JudgeDispatcher",
                 cause_class: format!("refused_{}", sent.http_status.unwrap_or_default()),
+                summary: "the controller refused the request",
                 message: sent.outcome.message().unwrap_or_default().to_owned(),
                 event_id: None,
             }),

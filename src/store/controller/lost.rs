@@ -179,6 +179,7 @@ fn park(job: &Job) -> Park {
         generation: job.generation,
         boundary: "Reconciler",
         cause_class: "attempt_budget_spent".to_owned(),
+        summary: "no result of its last attempt came, although later jobs were judged",
         message: format!("no result of its last attempt {} came, although later jobs were judged", job.judge_id),
         event_id: None,
     }

@@ -27,8 +27,11 @@ pub struct ControllerStatus {
     pub state: Availability,
     /// Since when it is not available; null: it is.
     pub since: Option<DateTime<Utc>>,
-    /// Why it is not available, and what to do.
+    /// Why it is not available, and what to do. Only the environment's administrator sees error texts here.
     pub cause: Option<String>,
+    /// The cause without error texts.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub summary: Option<String>,
     /// When a callback last arrived; null: never.
     pub last_heard_at: Option<DateTime<Utc>>,
     /// Since when the judgers fail whatever they get; null: they do not.
@@ -72,6 +75,7 @@ pub async fn read(pool: &Pool) -> StoreResult<ControllerStatus> {
     let report = super::report(pool).await?.filter(|report| report.is_fresh(now));
     let (held, observer_error) = statement::<(BigInt, Nullable<Text>)>(REST).get_result(&mut pool.get().await?).await?;
     let since = model.outage().and_then(|outage| outage.changed_at);
+    let lasted = elapsed(since.unwrap_or(now), now);
     let is_long_ago = |at| elapsed(at, now) >= NO_JUDGER_AFTER;
     let nothing_starts = model.reserve.has_updates()
         && usize::try_from(jobs.lanes.values().sum::<i64>()) == Ok(jobs.unstarted.len())
@@ -81,7 +85,8 @@ pub async fn read(pool: &Pool) -> StoreResult<ControllerStatus> {
         now,
         state: model.state(),
         since,
-        cause: model.fault().map(|fault| fault.cause_after(elapsed(since.unwrap_or(now), now)).to_owned()),
+        cause: model.fault().map(|fault| fault.cause_after(lasted).to_owned()),
+        summary: model.fault().and_then(|fault| fault.summary_after(lasted)).map(str::to_owned),
         last_heard_at: model.last_heard_at,
         failing_since: model.judging.changed_at.filter(|_| model.judging.is_active()),
         failing: model.failures.consecutive.len(),

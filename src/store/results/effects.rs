@@ -224,6 +224,7 @@ async fn write_parks(connection: &mut AsyncPgConnection, decided: &[Decided<'_>]
             generation: one.incoming.generation,
             boundary: "ResultApplier",
             cause_class: "attempt_budget_spent".to_owned(),
+            summary: "the last of its attempts ended in a system error",
             message: format!("the last of its attempts ended in a system error: {reason}"),
             event_id: None,
         }),

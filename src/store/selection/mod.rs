@@ -6,6 +6,7 @@
 mod hints;
 mod pages;
 mod preview;
+mod search;
 
 use chrono::{DateTime, TimeDelta, Utc};
 use diesel::sql_types::{Array, Integer, Nullable, Text, Timestamptz, Uuid as SqlUuid};
@@ -13,9 +14,9 @@ use diesel_async::{AsyncPgConnection, RunQueryDsl};
 use serde::{Deserialize, Serialize};
 use uuid::Uuid;
 
-pub use hints::look_up;
 pub use pages::{Page, page};
 pub use preview::{COUNTED_MAX, Count, Group, Preview, count, preview};
+pub use search::{Found, look_up};
 
 use super::StoreResult;
 use super::statement::statement;

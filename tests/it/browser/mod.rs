@@ -3,6 +3,7 @@
 //! Pictures of every page are left in `target/tmp/dashboard`, for a person to look at.
 
 mod driver;
+mod polling;
 mod proxy;
 
 use std::path::{Path, PathBuf};

@@ -36,6 +36,7 @@ pub(super) fn api(pool: &Pool, store_limit: Duration) -> web::Data<Api> {
         body_limits: BodyLimits::default(),
         store_limit,
         secure_cookies: false,
+        access: Default::default(),
     }))
 }
 

@@ -9,6 +9,7 @@ pub mod process;
 pub mod proxy;
 pub mod seed;
 pub mod settled;
+pub mod socket;
 pub mod stores;
 pub mod sweep;
 

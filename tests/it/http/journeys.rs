@@ -47,7 +47,7 @@ impl Walk {
 
     /// The stage, after the holder and the next step were found to say what they must.
     async fn place(&self, holder: &str, next: &str) -> String {
-        let place = self.read().await["where"].clone();
+        let place = self.scene.get(&format!("/v1/submissions/{}", self.id), ADMIN).await.json()["where"].clone();
         let text = |name: &str| place[name].as_str().expect("a text").to_owned();
         assert!(text("holder").contains(holder), "{place}");
         assert!(text("next").contains(next), "{place}");

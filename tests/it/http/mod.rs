@@ -16,8 +16,11 @@ mod many;
 mod operation;
 mod operators;
 mod quarantine;
+mod rights;
 mod roles;
+mod search;
 mod statistics;
+mod tenants;
 mod tokens;
 
 use std::net::SocketAddr;
@@ -29,7 +32,7 @@ use actix_web::dev::ServerHandle;
 use actix_web::{App, HttpServer, web};
 use judge_relay::http::{Api, ApiOptions, BodyLimits, configure, hash_of};
 use judge_relay::store::pool::PoolOptions;
-use judge_relay::store::tokens::{TokenRow, create};
+use judge_relay::store::tokens::{Settings, TokenRow, create};
 use judge_relay::store::{Pool, StoreResult};
 use judge_relay::stream::{StreamOptions, Streams};
 use judge_relay::supervision::Registry;
@@ -159,9 +162,15 @@ impl Scene {
             body_limits: BodyLimits { single: 200 * 1024, batch: 300 * 1024 },
             store_limit,
             secure_cookies: false,
+            access: Default::default(),
         }));
         let (address, server) = serve(api);
         Scene { pool, registry, wakes, address, server, _stores: stores }
+    }
+
+    /// A connection of the test's own.
+    pub async fn database(&self) -> tokio_postgres::Client {
+        crate::harness::database::connect(&self._stores.as_ref().expect("stores").database_url).await
     }
 
     /// How often the relay was woken.
@@ -217,7 +226,8 @@ impl Scene {
 
 pub async fn token_row(pool: &Pool, token: &str, tenant: &str, role: &str) -> StoreResult<()> {
     let row = TokenRow { name: format!("{role} of {tenant}"), tenant: tenant.to_owned(), role: role.to_owned() };
-    create(pool, "the test", &row, &hash_of(token)).await
+    let settings = Settings { shared_controls: Some(matches!(role, "operator" | "admin")), expires_at: None };
+    create(pool, "the test", &row, settings, &hash_of(token)).await.map(drop)
 }
 
 /// Serves on a thread of its own until it is stopped.

@@ -116,7 +116,7 @@ async fn readiness_lists_every_actor_with_its_last_pass() {
     let answer = with_actors.get("/readyz", "").await;
     let actor = answer.json()["actors"][0].clone();
     assert_eq!((answer.status, &actor["name"], &actor["state"]), (200, &json!("relay"), &json!("running")));
-    assert_eq!(actor["last_pass"]["outcome"]["error"], "PostgreSQL is down");
+    assert_eq!(actor["last_pass"]["outcome"]["error"], "the error text is in the service's log");
     assert_eq!((&actor["restarts"], &actor["last_failure"]), (&json!(0), &Value::Null));
 }
 

@@ -33,8 +33,8 @@ async fn rows_are_listed_page_by_page_and_payloads_are_for_operators() {
     token_row(&scene.pool, "o", "other", "operator").await.expect("a token");
     let rows = scene.quarantined(&["a", "b"]).await;
     assert_eq!((rows.len(), &rows[0]["reason"], &rows[0]["blocked_events"]), (2, &json!("no"), &json!(0)));
-    let page = scene.get(&format!("{QUARANTINE}?limit=1&problem_id=p"), "v").await.json();
-    let next = scene.get(page["next_url"].as_str().expect("a next page"), "v").await.json();
+    let page = scene.get(&format!("{QUARANTINE}?limit=1&problem_id=p"), OPERATOR).await.json();
+    let next = scene.get(page["next_url"].as_str().expect("a next page"), OPERATOR).await.json();
     assert_eq!((&page["items"][0], &next["items"][0], &next["next"]), (&rows[0], &rows[1], &Value::Null));
     assert_eq!(scene.get(QUARANTINE, "o").await.json()["items"], json!([]));
     let path = format!("{QUARANTINE}/{}", id_of(&rows[0]));

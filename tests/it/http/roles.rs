@@ -57,6 +57,7 @@ const ADDRESSES: &[(&str, &str, Role, &str)] = &[
     ("POST", "/v1/admin/tokens", Role::Admin, "tokens make"),
     ("GET", "/v1/admin/tokens", Role::Admin, "tokens list"),
     ("POST", "/v1/admin/tokens/{name}:rotate", Role::Admin, "tokens rotate"),
+    ("PATCH", "/v1/admin/tokens/{name}", Role::Admin, "tokens set"),
     ("DELETE", "/v1/admin/tokens/{name}", Role::Admin, "tokens revoke"),
 ];
 

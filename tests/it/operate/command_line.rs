@@ -61,7 +61,8 @@ async fn a_token_is_made_replaced_and_revoked_and_the_record_says_who_did() {
     let newer = hash_of(successor["token"].as_str().unwrap());
     assert!(text(&database, &["tokens", "list"]).contains("has a successor"));
     assert_eq!(run(&database, &["tokens", "revoke", "backend", "--older"]).status.code(), Some(0));
-    let (gone, alive) = (find(&database.pool, &older).await.unwrap(), find(&database.pool, &newer).await.unwrap());
+    let mut valid = find(&database.pool, &[older, newer]).await.unwrap();
+    let (gone, alive) = (valid.remove(&older[..]), valid.remove(&newer[..]));
     assert_eq!((gone, alive.map(|row| row.role)), (None, Some("client".to_owned())));
     assert_eq!(run(&database, &["tokens", "rotate", "nobody"]).status.code(), Some(1));
     assert_eq!(run(&database, &["tokens", "make", "environment-admin", "--role", "admin"]).status.code(), Some(2));

@@ -57,12 +57,16 @@ async fn a_submission_is_found_by_whatever_is_at_hand() {
     let event = database.row(&format!("select event_id from outbox_events where aggregate_id = '{id}' limit 1")).await;
     let judge_id = attempt.judge_id.to_string();
     for text in [&*id.to_string(), &judge_id, &judge_id[..20], &judge_id[..18].to_uppercase(), &event, "4711-x"] {
-        assert_eq!(look_up(&database.pool, TENANT, text).await.unwrap(), [id], "{text}");
-        assert!(look_up(&database.pool, "other", text).await.unwrap().is_empty(), "{text}");
+        assert_eq!(look_up(&database.pool, TENANT, text, None).await.unwrap().ids, [id], "{text}");
+        assert!(look_up(&database.pool, "other", text, None).await.unwrap().ids.is_empty(), "{text}");
     }
-    assert_eq!(look_up(&database.pool, TENANT, &id.to_string()[..6]).await.unwrap().len(), 2, "ids of the same hours");
+    assert_eq!(
+        look_up(&database.pool, TENANT, &id.to_string()[..6], None).await.unwrap().ids.len(),
+        2,
+        "ids of the same hours"
+    );
     for nothing in ["4711", "", "no id"] {
-        assert!(look_up(&database.pool, TENANT, nothing).await.unwrap().is_empty(), "{nothing}");
+        assert!(look_up(&database.pool, TENANT, nothing, None).await.unwrap().ids.is_empty(), "{nothing}");
     }
 }
 

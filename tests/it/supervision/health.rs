@@ -49,7 +49,7 @@ async fn an_actor_in_back_off_for_longer_than_its_limit_is_not_ready_and_says_wh
     scene.until("it backs off", |status| status.back_off_ms.is_some()).await;
     scene.until_registry("it is not ready", |registry| registry.ready().is_err()).await;
     let reason = reasons(&scene.registry).join(", ");
-    let expected = "boundary is backing off after a failure (panicked: on purpose), its last turn was ";
+    let expected = "boundary is backing off after a failure, its last turn was ";
     assert!(reason.starts_with(expected), "{reason}");
     scene.registry.restart(NAME);
     scene.until_registry("it is ready again", |registry| registry.ready().is_ok()).await;

@@ -57,6 +57,7 @@ const show = (html) => {
 
 const look = async () => {
   const answer = await fetch(location.href, { headers: { Accept: 'text/html' } });
+  if (answer.status === 401) return location.reload();
   const page = new DOMParser().parseFromString(await answer.text(), 'text/html').getElementById('main');
   if (page) become(main, page);
   recall();
@@ -80,9 +81,15 @@ const follow = () => {
     // The browser tries again by itself unless it was refused.
     if (events.readyState === EventSource.CLOSED) {
       events = null;
-      setTimeout(follow, 10000);
+      clearTimeout(poll.timer);
+      poll.timer = setTimeout(poll, 5000);
     }
   });
+};
+// A page that gets no place for live updates reloads its content, and then asks for a place again.
+const poll = async () => {
+  if (!document.hidden) await look().catch(() => lit(false));
+  follow();
 };
 const rest = () => {
   events?.close();

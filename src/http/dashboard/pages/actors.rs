@@ -12,9 +12,10 @@ use crate::store::actors::{self as store, ToldActor, ToldActors};
 
 /// The page.
 pub(super) async fn page(desk: &Desk) -> Result<Page, ApiError> {
-    let processes = desk.api.store(store::living(&desk.api.pool)).await?;
+    let processes = desk.caller.view(desk.api.store(store::living(&desk.api.pool)).await?);
     let body = html! {
         div.lead { div { h1 { (desk.say(L::Actors)) } p.quiet { (desk.say(L::ActorsHelp)) } } }
+        @if desk.may_operate() && !desk.may_control() { p.quiet { (desk.say(L::NeedsSharedControls)) } }
         @if processes.is_empty() { section.sheet.bare { (empty(desk, L::NoProcess)) } }
         @for process in &processes { (of_process(desk, process, processes.len() > 1)) }
     };
@@ -29,7 +30,7 @@ fn of_process(desk: &Desk, process: &ToldActors, has_others: bool) -> Markup {
                 thead { tr {
                     th { (desk.say(L::Actor)) } th { (desk.say(L::State)) } th { (desk.say(L::WaitsFor)) } th.number { (desk.say(L::Restarts)) }
                     th { (desk.say(L::LastPass)) } th { (desk.say(L::LastFailure)) }
-                    @if desk.may_operate() { th { span.skip { (desk.say(L::Actions)) } } }
+                    @if desk.may_control() { th { span.skip { (desk.say(L::Actions)) } } }
                 } }
                 tbody { @for actor in &process.actors { (row(desk, process, actor, has_others)) } }
             } }
@@ -52,7 +53,7 @@ fn row(desk: &Desk, process: &ToldActors, actor: &ToldActor, has_others: bool) -
             td { (maybe_time(desk, actor.last_pass.as_ref().map(|pass| pass.at)))
                 @if let Some(error) = actor.last_pass.as_ref().and_then(|pass| pass.error.as_ref()) { " " span.badge.warn { (error) } } }
             td { @if let Some(failure) = &actor.last_failure { (time(desk, failure.at)) " " (failure.text) } @else { "–" } }
-            @if desk.may_operate() { td { div.bar { (here.of(desk)) @if has_others { (everywhere.of(desk)) } @if process.drills { (failure(desk, actor, &instance)) } } } }
+            @if desk.may_control() { td { div.bar { (here.of(desk)) @if has_others { (everywhere.of(desk)) } @if process.drills { (failure(desk, actor, &instance)) } } } }
         }
     }
 }

@@ -14,8 +14,9 @@ pub(super) async fn page(desk: &Desk) -> Result<Page, ApiError> {
     let lanes = desk.api.store(store::report(&desk.api.pool)).await?;
     let body = html! {
         div.lead { div { h1 { (desk.say(L::Lanes)) } p.quiet { (desk.say(L::LanesHelp)) } } }
+        @if desk.may_operate() && !desk.may_control() { p.quiet { (desk.say(L::NeedsSharedControls)) } }
         section.sheet.bare { (table(desk, &lanes)) }
-        @if desk.may_operate() { div.three { @for lane in &lanes { (settings(desk, lane)) } } }
+        @if desk.may_control() { div.three { @for lane in &lanes { (settings(desk, lane)) } } }
     };
     Ok(Page::live(desk.say(L::Lanes), body))
 }
@@ -28,7 +29,7 @@ pub(super) fn table(desk: &Desk, lanes: &[LaneReport]) -> Markup {
                 th { (desk.say(L::Lane)) } th { (desk.say(L::State)) } th.number { (desk.say(L::Waiting)) }
                 th.number { (desk.say(L::AtTheController)) } th.number { (desk.say(L::Weight)) } th.number { (desk.say(L::Cap)) }
                 th.number { (desk.say(L::Reserve)) } th { (desk.say(L::Changed)) }
-                @if desk.may_operate() { th { span.skip { (desk.say(L::Actions)) } } }
+                @if desk.may_control() { th { span.skip { (desk.say(L::Actions)) } } }
             } }
             tbody { @for lane in lanes { (row(desk, lane)) } }
         } }
@@ -47,7 +48,7 @@ fn row(desk: &Desk, lane: &LaneReport) -> Markup {
             td.number { (cap) }
             td.number { (lane.reserve) }
             td { (time(desk, lane.updated_at)) }
-            @if desk.may_operate() { td { (switch(desk, lane)) } }
+            @if desk.may_control() { td { (switch(desk, lane)) } }
         }
     }
 }

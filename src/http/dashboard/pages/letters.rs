@@ -2,7 +2,7 @@
 
 use maud::{Markup, html};
 
-use super::super::super::admin::letter_reads::{conditions, redact, whole, whose};
+use super::super::super::admin::letter_reads::{conditions, whole, whose};
 use super::super::super::error::ApiError;
 use super::super::super::paging::next_cursor;
 use super::super::desk::Desk;
@@ -18,12 +18,8 @@ pub(super) async fn page(desk: &Desk) -> Result<Page, ApiError> {
     let (filter, limit) = conditions(&desk.query, true).map_err(ApiError::Invalid)?;
     let (api, whose) = (&desk.api, whose(&desk.caller));
     let all_pages = letters::Filter { before: None, ..filter.clone() };
-    let mut groups = api.store(letters::groups(&api.pool, whose, &all_pages)).await?;
-    let mut rows = api.store(letters::list(&api.pool, whose, &filter, limit + 1)).await?;
-    let letters = groups.iter_mut().map(|group| &mut group.example).chain(&mut rows);
-    for letter in letters {
-        redact(&desk.caller, &mut letter.message);
-    }
+    let groups = desk.caller.view(api.store(letters::groups(&api.pool, whose, &all_pages)).await?);
+    let mut rows = desk.caller.view(api.store(letters::list(&api.pool, whose, &filter, limit + 1)).await?);
     let next = next_cursor(&mut rows, limit, |letter| letter.id);
     let body = html! {
         div.lead { div { h1 { (desk.say(L::DeadLetters)) } p.quiet { (desk.say(L::LettersHelp)) } } }

@@ -66,10 +66,10 @@ fn depth(counts: &[(String, f64)], ages: &[(String, f64)], is_meant: impl Fn(&st
 /// The page.
 pub(super) async fn page(desk: &Desk) -> Result<Page, ApiError> {
     let api = &desk.api;
-    let facts = api.store(Facts::read(&api.pool, whose(&desk.caller), oldest_seconds())).await?;
+    let facts = desk.caller.view(api.store(Facts::read(&api.pool, whose(&desk.caller), oldest_seconds())).await?);
     let statistics = api.store(statistics::read(&api.pool, Span::Hour, None)).await?;
     let oldest_attempt = api.store(attempts::oldest_live_seconds(&api.pool)).await?;
-    let own: Vec<_> = api.registry.snapshot().into_iter().map(told).collect();
+    let own: Vec<_> = desk.caller.view(api.registry.snapshot()).into_iter().map(told).collect();
     let body = html! {
         div.lead { h1 { (desk.say(L::Overview)) } }
         (problems::list(desk, &facts.problems_for(desk.look)))

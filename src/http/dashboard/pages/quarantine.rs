@@ -16,7 +16,7 @@ use crate::store::quarantine::{self as store, Quarantined};
 pub(super) async fn page(desk: &Desk) -> Result<Page, ApiError> {
     let (problem_id, before, limit) = asked(&desk.query).map_err(ApiError::Invalid)?;
     let found = store::list(&desk.api.pool, &desk.caller.tenant, problem_id.as_deref(), before, limit + 1);
-    let mut rows = desk.api.store(found).await?;
+    let mut rows = desk.caller.view(desk.api.store(found).await?);
     let next = next_cursor(&mut rows, limit, |row| row.event_id);
     let body = html! {
         div.lead { div { h1 { (desk.say(L::Quarantine)) } p.quiet { (desk.say(L::QuarantineHelp)) } } }

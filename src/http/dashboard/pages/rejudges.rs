@@ -123,7 +123,8 @@ fn progress(desk: &Desk, batch: &BatchAnswer) -> Markup {
 
 /// The page of one batch.
 pub(super) async fn batch(desk: &Desk, id: &str) -> Result<Page, ApiError> {
-    let found = desk.api.store(store::read(&desk.api.pool, &desk.caller.tenant, id_in(id, "batch")?)).await?;
+    let found =
+        desk.caller.view(desk.api.store(store::read(&desk.api.pool, &desk.caller.tenant, id_in(id, "batch")?)).await?);
     let batch = BatchAnswer::from(found.ok_or(ApiError::NotFound("batch"))?);
     let differences = Differences::read(desk, batch.id).await?;
     let items = batch.items;

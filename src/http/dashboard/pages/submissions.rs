@@ -34,13 +34,14 @@ pub(super) async fn page(desk: &Desk) -> Result<Page, ApiError> {
     let asked = listing::asked(&desk.api, &desk.caller.tenant, &desk.query).await?;
     let page = selection::page(&desk.api.pool, &desk.caller.tenant, &asked.selection, asked.before, asked.limit);
     let page = desk.api.store(page).await?;
-    let (rows, next) = (page.rows, page.next.map(cursor_of));
+    let (rows, next) = (page.rows, page.next.or(asked.search_next).map(cursor_of));
     let lanes = desk.api.lane_names().await?;
     let body = html! {
         div.lead { h1 { (desk.say(L::Submissions)) } }
         (conditions(desk, &lanes))
         section.sheet.bare {
-            @if rows.is_empty() { (empty(desk, L::NoSubmissions)) } @else { (table(desk, &rows)) }
+            @if !rows.is_empty() { (table(desk, &rows)) }
+            @if asked.search_next.is_some() { (empty(desk, L::SearchStopped)) } @else if rows.is_empty() { (empty(desk, L::NoSubmissions)) }
             (pager(desk, next.as_deref()))
         }
         @if desk.may_operate() && !rows.is_empty() { (bulk(desk, &lanes)) }

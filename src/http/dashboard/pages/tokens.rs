@@ -20,6 +20,7 @@ pub(super) async fn page(desk: &Desk) -> Result<Page, ApiError> {
         form.act.sheet.bar data-url=(desk.api("admin/tokens")) data-reveal="token" {
             label { span { (desk.say(L::Name)) } input name="name" required maxlength="128" autocomplete="off"; }
             label { span { (desk.say(L::Role)) } select name="role" { @for role in Role::ALL { option value=(role.as_str()) { (role.as_str()) } } } }
+            label { span { (desk.say(L::Expires)) } input type="datetime-local" name="expires_at" data-kind="time"; }
             input type="hidden" name="tenant" value=(desk.caller.tenant);
             button { (desk.say(L::NewToken)) }
         }
@@ -33,14 +34,17 @@ fn table(desk: &Desk, tokens: &[TokenReport]) -> Markup {
         div.scroll { table {
             thead { tr {
                 th { (desk.say(L::Name)) } th { (desk.say(L::Role)) } th { (desk.say(L::Begun)) } th { (desk.say(L::LastUsed)) }
+                th { (desk.say(L::Expires)) }
                 th { span.skip { (desk.say(L::Actions)) } }
             } }
             tbody { @for token in tokens {
                 tr data-key={ (token.name) " " (token.created_at) } {
                     td { (token.name) @if token.is_replaced { " " span.badge.warn { (desk.say(L::Replaced)) } } }
-                    td { (token.role) }
+                    td { (token.role) @if token.shared_controls { " " span.badge { (desk.say(L::SharedControls)) } } }
                     td { (time(desk, token.created_at)) }
                     td { (maybe_time(desk, token.last_used_at)) }
+                    td { (maybe_time(desk, token.expires_at))
+                        @if token.expires_at.is_some_and(|at| at <= desk.now) { " " span.badge.bad { (desk.say(L::Expired)) } } }
                     td { div.bar { (ways(desk, token, tokens)) } }
                 }
             } }

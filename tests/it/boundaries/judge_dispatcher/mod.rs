@@ -112,7 +112,7 @@ fn a_request_that_the_controller_refuses_is_parked_with_its_words_and_its_neighb
         assert!(relay.standing(refused).await.starts_with("parked"));
         let letter = "select boundary, cause_class, message <> '' from dead_letters where resolved_at is null";
         assert_eq!(relay.database.row(letter).await, "JudgeDispatcher refused_400 t");
-        let same = "select d.message = a.answer and o.payload ->> 'message' = d.message
+        let same = "select d.message = a.answer and o.payload ->> 'message' = d.summary and d.summary <> d.message
                     from dead_letters d join judge_attempts a using (submission_id)
                     join outbox_events o on o.aggregate_id = d.submission_id and o.event_type = 'SubmissionParked'";
         assert_eq!(relay.database.row(same).await, "t");

@@ -1,0 +1,21 @@
+//! A page without a place for live updates.
+
+use serde_json::Value;
+
+use super::{ADMIN_TOKEN, Desk, FakeConfig, Stack, StackOptions, StoreOptions};
+
+#[test]
+fn a_page_without_a_place_for_live_updates_polls() {
+    let (stores, controller) = (StoreOptions::disposable(), FakeConfig::default());
+    let variables = vec![("JUDGE_RELAY_LIVE_PAGES_PER_TOKEN".to_owned(), "0".to_owned())];
+    let stack = Stack::start(StackOptions { stores, controller, variables }).unwrap();
+    actix::System::new().block_on(async {
+        let desk = Desk::open(stack, ADMIN_TOKEN).await;
+        desk.browser.run("window.isTheSamePage = true").await;
+        for (verb, state) in [("pause", "Paused"), ("resume", "Open")] {
+            desk.call(&format!("/v1/admin/lanes/default:{verb}"), &Value::Null).await;
+            let row = "document.querySelector('tr[data-key=default]').innerText";
+            desk.browser.until(&format!("{row}.includes('{state}') && window.isTheSamePage")).await;
+        }
+    });
+}

@@ -1,0 +1,355 @@
+//! Every route, with every role and a foreign tenant, against the tables of `docs/security.md`.
+
+use std::collections::BTreeSet;
+
+use hmac::{Hmac, KeyInit, Mac};
+use judge_relay::http::endpoints;
+use serde_json::{Value, json};
+use tokio_postgres::Client;
+use uuid::Uuid;
+
+use super::{ADMIN, Answer, SOURCE, Scene, submission};
+use crate::faults::service::Service;
+use crate::harness::database::rows;
+use crate::harness::engine::PATIENCE;
+use crate::harness::socket::{Socket, follow, session_of, status_of};
+
+/// In all data of the tenant `judge`.
+const DATA: &str = "private-data";
+/// In all error texts about its submissions.
+const TENANT_ERROR: &str = "tenant-error";
+/// In all error texts about the service.
+const SERVICE_ERROR: &str = "service-error";
+
+/// The first two cells of each row of a table of the manual.
+fn table(heading: &str) -> impl Iterator<Item = (&'static str, &'static str)> {
+    let mut blocks = include_str!("../../../docs/security.md").split("\n\n");
+    blocks.find(|block| block.starts_with(&format!("| {heading} |"))).unwrap().lines().skip(2).map(|row| {
+        let cells: Vec<&str> = row.split('|').map(str::trim).collect();
+        (cells[1], cells[2])
+    })
+}
+
+#[derive(Clone, Copy, Debug)]
+struct Route {
+    needs: &'static str,
+    method: &'static str,
+    path: &'static str,
+}
+
+fn routes() -> impl Iterator<Item = Route> {
+    table("needs").flat_map(|(needs, routes)| {
+        routes.split(", ").map(move |route| {
+            let (method, path) = route.trim_matches('`').split_once(' ').unwrap();
+            Route { needs, method, path }
+        })
+    })
+}
+
+/// actix cannot list its routes, so those outside the API's table are read from the source.
+fn mounted_in(source: &str, prefix: &str) -> Vec<String> {
+    let mounts = source.split(".route(\"").skip(1).chain(source.split("resource(\"").skip(1));
+    let route = |rest: &str| {
+        let (path, rest) = rest.split_once('"').unwrap();
+        let method = rest.split_once("web::").unwrap().1.split_once('(').unwrap().0.to_uppercase();
+        format!("{method} {prefix}{}", path.trim_start_matches(prefix))
+    };
+    mounts.map(route).collect()
+}
+
+#[test]
+fn the_manual_lists_every_route() {
+    let mut served: BTreeSet<String> = endpoints().iter().map(|one| format!("{} {}", one.method, one.path)).collect();
+    served.extend(mounted_in(include_str!("../../../src/http/callbacks.rs"), "/heng"));
+    served.extend(mounted_in(include_str!("../../../src/http/dashboard/mod.rs"), "/dashboard"));
+    assert!(served.remove("GET /dashboard/{page:.*}"));
+    for line in include_str!("../../../src/http/dashboard/pages/mod.rs").lines() {
+        let Some((pattern, _)) = line.trim().strip_prefix('[').and_then(|arm| arm.split_once(']')) else { continue };
+        let part = |part: &str| if part.starts_with('"') { part.replace('"', "") } else { format!("{{{part}}}") };
+        served.insert(format!("GET /dashboard/{}", pattern.split(", ").map(part).collect::<Vec<_>>().join("/")));
+    }
+    let listed: BTreeSet<String> = routes().map(|route| format!("{} {}", route.method, route.path)).collect();
+    let different: Vec<_> = served.symmetric_difference(&listed).collect();
+    assert!(different.is_empty(), "the routes in docs/security.md differ from the code: {different:?}");
+}
+
+#[derive(Clone, Copy, Debug)]
+struct Caller {
+    token: &'static str,
+    /// Empty: the token is not valid.
+    role: &'static str,
+    tenant: &'static str,
+    shared_controls: bool,
+}
+
+const fn caller(token: &'static str, role: &'static str, tenant: &'static str, shared_controls: bool) -> Caller {
+    Caller { token, role, tenant, shared_controls }
+}
+
+const CALLERS: [Caller; 11] = [
+    caller("", "", "", false),
+    caller("made-up", "", "", false),
+    caller("their-client", "client", "other", false),
+    caller("their-viewer", "viewer", "other", false),
+    caller("their-operator", "operator", "other", false),
+    caller("their-admin", "admin", "other", true),
+    caller("our-client", "client", "judge", false),
+    caller("our-viewer", "viewer", "judge", false),
+    caller("our-operator", "operator", "judge", true),
+    caller("our-admin", "admin", "judge", false),
+    caller(ADMIN, "admin", "judge", true),
+];
+
+async fn store_tokens(database: &Client) {
+    for Caller { token, role, tenant, shared_controls } in CALLERS {
+        if !role.is_empty() && token != ADMIN {
+            let sql = format!(
+                "insert into api_tokens (token_hash, name, tenant, role, shared_controls)
+                 values (sha256('{token}'), '{token}', '{tenant}', '{role}', {shared_controls})"
+            );
+            rows(database, &sql).await;
+        }
+    }
+}
+
+impl Caller {
+    fn may(self, needs: &str) -> bool {
+        let (_, roles) = table("permission").find(|(permission, _)| *permission == needs).unwrap();
+        roles.split(", ").any(|role| role == self.role) && (needs != "control" || self.shared_controls)
+    }
+
+    /// The status with which the manual says that the route refuses this caller.
+    fn refusal(self, route: Route) -> Option<u16> {
+        match route.needs {
+            "nothing" => None,
+            _ if self.role.is_empty() => Some(401),
+            needs if !self.may(needs) => Some(403),
+            "control" => None,
+            _ => (self.tenant != "judge" && route.path.contains('{')).then_some(404),
+        }
+    }
+
+    fn assert_content(self, route: Route, text: &str) {
+        let is_own = self.tenant == "judge" && route.needs != "nothing";
+        let operates = is_own && self.may("operate");
+        let is_environment = is_own && self.token == ADMIN;
+        for (mark, may) in
+            [(DATA, is_own), (SOURCE, operates), (TENANT_ERROR, operates), (SERVICE_ERROR, is_environment)]
+        {
+            assert!(may || !text.contains(mark), "{route:?} shows {mark} to {self:?}: {text}");
+        }
+        if route.path.starts_with("/dashboard/") && !self.may("control") {
+            assert!(
+                !text.contains("v1/admin/lanes") && !text.contains("v1/admin/actors"),
+                "{route:?} has controls for {self:?}"
+            );
+        }
+    }
+
+    /// Calls with a bearer token, or below `/dashboard` as a browser does.
+    async fn call(self, scene: &Scene, method: &str, path: &str, body: &Value) -> Answer {
+        let mac = Hmac::<sha2::Sha256>::new_from_slice(self.token.as_bytes()).unwrap();
+        let form = hex::encode(mac.chain_update("judge-relay dashboard form").finalize().into_bytes());
+        let (cookie, key) = (session_of(self.token), Uuid::new_v4().to_string());
+        let headers = [("Cookie", &*cookie), ("X-Judge-Relay-Form", &form), ("Idempotency-Key", &key)];
+        let bearer = if path.starts_with("/dashboard") { "" } else { self.token };
+        scene.send(method, path, bearer, &headers, if body.is_null() { String::new() } else { body.to_string() }).await
+    }
+}
+
+/// Makes one object of each kind in the tenant `judge`, all with the same id.
+async fn objects(database: &Client) -> Uuid {
+    let id = Uuid::now_v7();
+    let sql =
+        include_str!("rights.sql").replace("$id", &id.to_string()).replace("$request", &super::request().to_string());
+    database.batch_execute(&sql).await.unwrap();
+    id
+}
+
+impl Route {
+    /// Is it tested with tokens alone? Callbacks and the session's own routes have their own tests below.
+    fn is_plain(self) -> bool {
+        let is_session = self.path.starts_with("/dashboard") && (self.needs == "nothing" || self.method == "POST");
+        !is_session && !self.path.starts_with("/heng/")
+    }
+
+    /// Where it is served for these objects.
+    fn addresses(self, id: Uuid) -> Vec<String> {
+        let path = self.path.replace("lanes/{name}", "lanes/rejudge").replace("actors/{name}", "actors/OutboxPoller");
+        let mut path = path.replace("{name}", &format!("{DATA}-{id}")).replace("{id}", &id.to_string());
+        if path.ends_with("outbox/rows") || path.ends_with("relay/outbox") {
+            path.push_str(&format!("?submission_id={id}"));
+        }
+        if !path.starts_with("/v1/") { vec![path] } else { vec![format!("/dashboard/api{path}"), path] }
+    }
+
+    /// A valid body that names the objects of the tenant `judge`.
+    fn body(self, caller: Caller, id: Uuid) -> Value {
+        match self.path.trim_start_matches("/v1/admin/") {
+            "/v1/submissions" => submission(),
+            "/v1/submissions:batch" => json!({"items": [super::with("/idempotency_key", json!(Uuid::new_v4()))]}),
+            "dead-letters:redrive" => json!({"ids": [id]}),
+            "dead-letters:dismiss" | "quarantine:skip" => json!({"ids": [id], "reason": "test"}),
+            "quarantine/{id}:repair" => json!({"payload": {
+                "tenant": "judge", "submission_id": id, "generation": 2, "sequence": 1, "cause": "c", "message": "m",
+            }}),
+            "lanes/{name}" => json!({"weight": 2}),
+            "actors/{name}:crash" => json!({"how": "stop"}),
+            "tokens" => json!({"name": Uuid::new_v4(), "tenant": caller.tenant, "role": "client"}),
+            "tokens/{name}" if self.method == "PATCH" => json!({"expires_at": "2099-01-01T00:00:00Z"}),
+            path if !path.contains('{') => json!({"selection": {"ids": [id]}}),
+            _ => Value::Null,
+        }
+    }
+
+    /// Brings the objects into the state in which the route acts.
+    async fn prepare(self, database: &Client) -> Uuid {
+        let id = objects(database).await;
+        let change = match self.path.trim_start_matches("/v1/admin/") {
+            "rejudge-batches/{id}:resume" => "rejudge_batches set state = 'paused'",
+            "rejudge-batches/{id}:apply" => "rejudge_batches set state = 'compared', is_shadow = true",
+            "dead-letters:dismiss" => "dead_letters set generation = 1",
+            _ => return id,
+        };
+        rows(database, &format!("update {change} where id = '{id}'")).await;
+        id
+    }
+}
+
+async fn scene() -> (Scene, Client) {
+    let scene = Scene::with_registry(super::tenants::failing_actor(SERVICE_ERROR).await).await;
+    let database = scene.database().await;
+    store_tokens(&database).await;
+    (scene, database)
+}
+
+#[actix::test]
+async fn every_read_shows_each_caller_only_what_the_manual_allows() {
+    let (scene, database) = scene().await;
+    let id = objects(&database).await;
+    let mut shown = BTreeSet::new();
+    for route in routes().filter(|route| route.is_plain() && route.method == "GET") {
+        rows(&database, "update instances set heartbeat_at = clock_timestamp()").await;
+        rows(&database, "update controller_reports set polled_at = clock_timestamp()").await;
+        for (path, caller) in route.addresses(id).iter().flat_map(|path| CALLERS.map(|caller| (path, caller))) {
+            let answer = caller.call(&scene, "GET", path, &Value::Null).await;
+            assert_eq!(answer.status, caller.refusal(route).unwrap_or(200), "{path} {caller:?}: {answer:?}");
+            caller.assert_content(route, &answer.text);
+            let marks =
+                [DATA, SOURCE, TENANT_ERROR, SERVICE_ERROR].into_iter().filter(|mark| answer.text.contains(mark));
+            shown.extend(marks.map(|mark| (caller.token, mark, route.path)));
+            if caller.tenant == "other" && route.needs != "nothing" {
+                let named = format!("{}?tenant=judge", path.split('?').next().unwrap());
+                assert_eq!(caller.call(&scene, "GET", &named, &Value::Null).await.status, 403, "{named} {caller:?}");
+            }
+            if route.path.starts_with("/dashboard/") {
+                assert_live(&scene, route, path, caller).await;
+            }
+        }
+    }
+    let expected = [
+        ("our-client", DATA, "/v1/submissions /v1/submissions/{id}"),
+        ("our-operator", SOURCE, "/v1/admin/submissions/{id}/request /v1/admin/dead-letters/{id}"),
+        ("our-operator", TENANT_ERROR, "/v1/submissions/{id} /v1/admin/dead-letters /v1/admin/quarantine"),
+        (
+            "our-operator",
+            TENANT_ERROR,
+            "/v1/admin/outbox/rows /v1/admin/rejudge-batches/{id} /dashboard/submissions/{id}",
+        ),
+        (ADMIN, SERVICE_ERROR, "/v1/status /v1/submissions/{id} /v1/admin/actors /dashboard/ /dashboard/actors"),
+    ];
+    for (token, mark, paths) in expected {
+        paths
+            .split(' ')
+            .for_each(|path| assert!(shown.contains(&(token, mark, path)), "{path} hides {mark} from {token}"));
+    }
+}
+
+async fn assert_live(scene: &Scene, route: Route, path: &str, caller: Caller) {
+    let is_complete = |text: &str| text.contains("\n\n") || text.contains("problem+json");
+    let text = follow(&scene.url(""), path, caller.token).await.read_until(is_complete).await;
+    // Once the stream is open, a refusal is an event with the error page.
+    let in_page = text.split_once("data-status=\"").map(|(_, rest)| rest[..3].parse().unwrap());
+    assert_eq!(status_of(&text) == 200, caller.may("inspect"), "{path} {caller:?}: {text}");
+    assert_eq!(in_page.unwrap_or(status_of(&text)), caller.refusal(route).unwrap_or(200), "{path} {caller:?}: {text}");
+    caller.assert_content(route, &text);
+}
+
+/// Changes with every write to the objects, and with every action on record for their tenant.
+async fn versions(database: &Client, id: Uuid) -> Vec<String> {
+    let by_id = ["submissions", "dead_letters", "rejudge_batches", "event_replays"]
+        .map(|table| format!("select xmin from {table} where id = '{id}';"));
+    let rest = format!(
+        "select xmin from outbox_events where aggregate_id = '{id}'; select xmin from api_tokens where name = '{DATA}-{id}';
+         select count(*) from operator_actions where tenant = 'judge'; select count(*) from submissions where tenant = 'judge'"
+    );
+    rows(database, &(by_id.concat() + &rest)).await
+}
+
+#[actix::test]
+async fn every_write_is_done_only_for_the_callers_that_the_manual_allows() {
+    let (scene, database) = scene().await;
+    for route in routes().filter(|route| route.is_plain() && route.method != "GET") {
+        let mut id = route.prepare(&database).await;
+        for (caller, mount) in CALLERS.into_iter().flat_map(|caller| [(caller, 0), (caller, 1)]) {
+            let (path, body) = (&route.addresses(id)[mount], route.body(caller, id));
+            let before = versions(&database, id).await;
+            let answer = caller.call(&scene, route.method, path, &body).await;
+            let refusal = Some(answer.status).filter(|status| *status >= 300);
+            assert_eq!(refusal, caller.refusal(route), "{path} {caller:?}: {answer:?}");
+            caller.assert_content(route, &answer.text);
+            if caller.tenant == "other" {
+                caller.call(&scene, route.method, &format!("{path}?tenant=judge"), &body).await.problem(403);
+            }
+            let acts = refusal.is_none() && caller.tenant == "judge" && route.needs != "control";
+            assert_eq!(versions(&database, id).await != before, acts, "{path} {caller:?}: {answer:?}");
+            if refusal.is_none() {
+                id = route.prepare(&database).await;
+            }
+        }
+    }
+}
+
+#[actix::test]
+async fn callbacks_and_sessions_follow_the_manual_whatever_token_is_sent() {
+    let service = Service::start(&[], "warn").await;
+    store_tokens(&crate::harness::database::connect(&service.stores.database_url).await).await;
+    service.submit("key", "// verdict: ac").await;
+    service.controller.wait_until(PATIENCE, |ledger| ledger.jobs().next().is_some()).await.unwrap();
+    let [update, finish] = service.controller.with_ledger(|ledger| {
+        let job = ledger.jobs().next().unwrap();
+        [&job.update_url, &job.finish_url].map(|url| url.replace(&service.base, ""))
+    });
+    for (route, caller) in
+        routes().filter(|route| !route.is_plain()).flat_map(|route| CALLERS.map(|caller| (route, caller)))
+    {
+        let (method, token, path) = (route.method, caller.token, route.path.to_owned());
+        let cases = match (route.needs, route.path) {
+            ("signature", path) => {
+                let signed = if path.contains("update") { &update } else { &finish };
+                vec![(signed.clone(), 200), (signed.replace("g=1", "g=2"), 404)]
+            }
+            (needs, "/dashboard/sign-in") => vec![(path, if caller.may(needs) { 303 } else { 401 })],
+            ("nothing", "/dashboard") => vec![(path, 308)],
+            ("nothing", "/dashboard/look" | "/dashboard/sign-out") => vec![(path, 303)],
+            ("nothing", "/dashboard/assets/{name}") => vec![(path.replace("{name}", "icon.svg"), 200)],
+            ("nothing", "/heng/proof/{key_id}/{question}") => {
+                vec![(format!("/heng/proof/demo/{}", Uuid::new_v4()), 200)]
+            }
+            _ => panic!("{route:?} needs a case here"),
+        };
+        let token = if token == ADMIN { judge_relay::embedded::stack::ADMIN_TOKEN } else { token };
+        for (path, status) in cases {
+            let body = format!("form=x&token={token}");
+            let request = format!(
+                "{method} {path} HTTP/1.1\r\nHost: test\r\nConnection: close\r\nAuthorization: Bearer {token}\r\n\
+                 Content-Type: application/x-www-form-urlencoded\r\nContent-Length: {}\r\n\r\n{body}",
+                body.len()
+            );
+            let head = Socket::open(&service.base, &request).await.head().await;
+            assert_eq!(status_of(&head), status, "{path} {caller:?}: {head}");
+            let is_signed_in = path.ends_with("sign-in") && status == 303;
+            assert_eq!(head.contains("set-cookie"), is_signed_in, "{path} {caller:?}: {head}");
+        }
+    }
+}

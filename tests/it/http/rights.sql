@@ -1,0 +1,35 @@
+-- One object of each kind for rights.rs: a judged submission whose rejudge was parked, and an error text wherever one can be stored.
+insert into submissions (id, tenant, idempotency_key, body_hash, external_id, user_id, problem_id, lane, fair_tag, state, generation,
+                         last_generation, verdict_generation, verdict_judge_id, verdict, counted_verdict, judged_at, last_sequence)
+values ('$id', 'judge', '$id', sha256(''), 'private-data', 'private-data', 'private-data', 'default', 1, 'parked', 2,
+        2, 1, '$id', 'accepted', 'accepted', clock_timestamp(), 1);
+insert into judge_requests (submission_id, generation, body) values ('$id', 2, '$request');
+insert into judge_attempts (judge_id, submission_id, generation, state, close_reason, answer, answered_at, deadline_at, finished_at)
+select gen_random_uuid(), '$id', 2, 'closed', reason, answer, clock_timestamp(), clock_timestamp(), clock_timestamp()
+from (values ('refused', 'tenant-error'), ('door', 'service-error')) as closed (reason, answer);
+insert into results (id, judge_id, submission_id, generation, disposition, reason, body, body_hash, report, via, received_at)
+values (gen_random_uuid(), '$id', '$id', 1, 'applied', null, '{}', '', '{"result": {"cases": []}}', 'callback', clock_timestamp()),
+       (gen_random_uuid(), gen_random_uuid(), '$id', 2, 'system_error', 'tenant-error', '', '', null, 'callback', clock_timestamp());
+insert into dead_letters (id, boundary, cause_class, message, submission_id, generation, payload)
+values ('$id', 'JudgeDispatcher', 'refused_400', 'tenant-error', '$id', 2, '$request');
+insert into outbox_events (event_id, aggregate_id, aggregate_sequence, generation, destination, event_type, cause, payload,
+                           quarantined_at, last_error)
+values ('$id', '$id', 1, 2, 'events', 'SubmissionParked', 'parked', '{"message": "tenant-error"}', clock_timestamp(), 'tenant-error');
+insert into rejudge_batches (id, tenant, reason, created_by, selection, lane, open_max, state)
+values ('$id', 'judge', 'private-data', 'private-data', '{}', 'rejudge', 1, 'running');
+insert into rejudge_items (batch_id, submission_id, state, message) values ('$id', '$id', 'failed', 'tenant-error');
+insert into event_replays (id, tenant, reason, created_by, selection, from_at, until_at)
+values ('$id', 'judge', 'private-data', 'private-data', '{}', '2020-01-01', clock_timestamp());
+insert into api_tokens (token_hash, name, tenant, role) values (sha256('$id'), 'private-data-$id', 'judge', 'client');
+insert into operator_actions (id, actor, action, target, outcome, details)
+values ('$id', 'private-data', 'submission.rejudge', '$id', 'done', '{"tenant": "judge"}');
+
+delete from instances;
+insert into instances (instance_id, hostname, version) values ('$id', 'pod', 'test');
+insert into instance_actors (instance_id, drills, actors) values ('$id', true, '[{
+    "name": "OutboxPoller", "state": "failing", "waits_for": "work", "hindrance": "service-error", "restarts": 1, "consecutive_errors": 9,
+    "last_failure": {"kind": "panic", "text": "service-error", "at": "2020-01-01T00:00:00Z"},
+    "last_pass": {"outcome": "error", "error": "service-error", "at": "2020-01-01T00:00:00Z"}
+}]');
+update controller_state set model = '{"requests": {"fault": {"state": "rejecting", "cause": "service-error"}}}';
+update controller_reports set error = 'service-error';

@@ -1,0 +1,79 @@
+//! The search by parts of an id: how much it reads, and how it continues.
+
+use std::collections::BTreeSet;
+
+use diesel_async::RunQueryDsl;
+use judge_relay::store::selection::look_up;
+use judge_relay::store::statement::command;
+use tokio_postgres::Client;
+
+use super::{ADMIN, CLIENT, Scene};
+use crate::harness::command::run;
+use crate::harness::database::{TestDatabase, pool, rows};
+use crate::harness::socket::session_of;
+
+/// Submissions whose ids begin with `prefix`. The oldest `with_attempts` have an attempt and an event whose ids begin with `0bbbbb`.
+async fn seed(database: &Client, tenant: &str, prefix: &str, count: usize, with_attempts: usize) {
+    let sql = format!(
+        "with made as (
+             insert into submissions (id, tenant, idempotency_key, body_hash, user_id, problem_id, lane, fair_tag)
+             select ('{prefix}' || lpad(n::text, 26, '0'))::uuid, '{tenant}', n, sha256(''), 'u', 'p', 'default', 1
+             from generate_series(1, {count}) n returning id
+         ), oldest as (
+             select id, ('0bbbbb' || left(md5(id::text), 26))::uuid as other from made order by id limit {with_attempts}
+         ), attempts as (
+             insert into judge_attempts (judge_id, submission_id, generation, deadline_at) select other, id, 1, clock_timestamp() from oldest
+         )
+         insert into outbox_events (event_id, aggregate_id, aggregate_sequence, generation, destination, event_type, cause, payload)
+         select other, id, 1, 1, 'judge:default', 'JudgeRequested', 'submit', '{{}}' from oldest"
+    );
+    rows(database, &sql).await;
+}
+
+#[actix::test]
+async fn a_search_that_stops_at_its_limit_says_so_and_continues_without_gaps() {
+    let scene = Scene::set().await;
+    seed(&scene.database().await, "judge", "0aaaaa", 2_500, 300).await;
+    for (text, expected) in [("0bbbbb", 300), ("0aaaaa", 2_500)] {
+        let mut page = scene.get(&format!("/v1/submissions?q={text}&limit=150"), CLIENT).await.json();
+        assert_eq!(page["search_incomplete"], true);
+        assert_eq!(page["items"][0].is_null(), text == "0bbbbb", "the first scan ends before the first attempt");
+        let mut found = BTreeSet::new();
+        loop {
+            page["items"].as_array().unwrap().iter().for_each(|item| assert!(found.insert(item["id"].to_string())));
+            let Some(next) = page["next_url"].as_str() else { break };
+            page = scene.get(next, CLIENT).await.json();
+        }
+        assert_eq!((found.len(), page["search_incomplete"].as_bool()), (expected, None), "{text}");
+        assert_eq!(scene.get(&format!("/v1/submissions:count?q={text}"), CLIENT).await.json()["is_exact"], false);
+    }
+    let page =
+        scene.send("GET", "/dashboard/submissions?q=0bbbbb", "", &[("Cookie", &session_of(ADMIN))], "").await.text;
+    assert!(page.contains("stopped at its limit") && page.contains("rel=\"next\""), "{page}");
+}
+
+#[actix::test]
+async fn a_search_does_not_scan_another_tenant() {
+    let database = TestDatabase::fresh().await;
+    seed(&database.client, "small", "0aaaa0", 3, 3).await;
+    seed(&database.client, "tenant", "0aaaaa", 3_000, 3_000).await;
+    database.rows("analyze").await;
+    // One connection in one transaction, whose own counters say what was read.
+    let pool = pool(&database.stores.database_url, 1);
+    command("begin").execute(&mut pool.get().await.unwrap()).await.unwrap();
+    for (text, expected) in [("0bbbbb", 3), ("0aaaaa", 0)] {
+        let found = look_up(&pool, "small", text, None).await.unwrap();
+        assert_eq!((found.ids.len(), found.next), (expected, None));
+    }
+    let sql = "select sum(pg_stat_get_xact_tuples_returned(oid))::bigint from pg_class where relname ~ '^(submissions|judge_attempts|outbox_events)'";
+    let read = judge_relay::store::statement::statement::<diesel::sql_types::BigInt>(sql);
+    let read: i64 = read.get_result(&mut pool.get().await.unwrap()).await.unwrap();
+    assert!((1..100).contains(&read), "{read} rows and index entries");
+
+    let first = run(&database, &["submissions", "--json", "find", "0bbbbb"]);
+    let notice = String::from_utf8(first.stderr).unwrap();
+    let after = notice.trim().split_once("--after ").unwrap().1;
+    let second = run(&database, &["submissions", "--json", "find", "0bbbbb", "--after", after]);
+    let second: serde_json::Value = serde_json::from_slice(&second.stdout).unwrap();
+    assert_eq!(second[0]["id"], "0aaaaa00-0000-0000-0000-000000002800");
+}

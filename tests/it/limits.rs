@@ -1,0 +1,175 @@
+//! The resource limits of `docs/security.md`, on a real process.
+
+use std::time::{Duration, Instant};
+
+use futures_util::StreamExt;
+use futures_util::future::join_all;
+use futures_util::stream::FuturesUnordered;
+use judge_relay::embedded::stack::ADMIN_TOKEN;
+use serde_json::{Value, json};
+
+use crate::faults::service::Service;
+use crate::harness::database::{connect, rows, until};
+use crate::harness::engine::PATIENCE;
+use crate::harness::socket::{Socket, follow, status_of};
+
+const MIB: usize = 1 << 20;
+const NEVER: &str = "600000";
+const SIGN_IN: &str =
+    "POST /dashboard/sign-in HTTP/1.1\r\nHost: test\r\nContent-Type: application/x-www-form-urlencoded\r\n";
+const CHUNKED: &str = "Transfer-Encoding: chunked\r\n\r\n1\r\na\r\n";
+
+/// Sends the head of a batch.
+async fn batch(service: &Service, token: &str, tenant: &str, bytes: usize) -> Socket {
+    let head = format!(
+        "POST /v1/submissions:batch?tenant={tenant} HTTP/1.1\r\nHost: test\r\nAuthorization: Bearer {token}\r\n\
+         Content-Type: application/json\r\nContent-Length: {bytes}\r\n\r\n"
+    );
+    Socket::open(&service.base, &head).await
+}
+
+async fn until_metric(service: &Service, name: &str, value: usize) {
+    let started = Instant::now();
+    while !service.get("/metrics").await.unwrap().text.contains(&format!("judge_relay_{name} {value}\n")) {
+        assert!(started.elapsed() < PATIENCE, "{name} is not {value}");
+        tokio::time::sleep(Duration::from_millis(20)).await;
+    }
+}
+
+/// Makes an authenticated request, which leaves the connection open.
+async fn authenticate(socket: &mut Socket) {
+    socket
+        .send(&format!("HEAD /v1/admin/lanes HTTP/1.1\r\nHost: test\r\nAuthorization: Bearer {ADMIN_TOKEN}\r\n\r\n"))
+        .await;
+    let head = socket.head().await;
+    assert!(status_of(&head) == 200 && !head.contains("connection: close"), "{head}");
+}
+
+#[actix::test]
+async fn bodies_share_a_budget_of_which_a_tenant_gets_half() {
+    let service =
+        Service::start(&[("JUDGE_RELAY_BODY_BYTES", "16777216"), ("JUDGE_RELAY_BODY_TIMEOUT_MS", NEVER)], "warn").await;
+    let first = batch(&service, ADMIN_TOKEN, "a", 8 * MIB).await;
+    until_metric(&service, "http_body_bytes", 8 * MIB).await;
+    let mut refused = batch(&service, ADMIN_TOKEN, "a", 2).await;
+    refused.send("{}").await;
+    let refused = refused.head().await;
+    assert!(status_of(&refused) == 503 && refused.contains("retry-after: 2"), "{refused}");
+    service.submit("of-another-tenant", "// verdict: ac").await;
+    let second = batch(&service, ADMIN_TOKEN, "b", 8 * MIB).await;
+    until_metric(&service, "http_body_bytes", 16 * MIB).await;
+    assert_eq!(status_of(&batch(&service, ADMIN_TOKEN, "c", 2).await.head().await), 503);
+    assert_eq!(status_of(&batch(&service, "made-up", "c", MIB).await.head().await), 401);
+    drop((first, second));
+    until_metric(&service, "http_body_bytes", 0).await;
+}
+
+#[actix::test]
+async fn sixty_four_full_batches_at_once_stay_below_the_stated_memory() {
+    let service = Service::start(&[], "warn").await;
+    service.call("POST", "/v1/admin/lanes/default:pause", &[], "").await.unwrap();
+    let request = crate::journey::request(&"x".repeat(82_000));
+    let item =
+        |n: usize| json!({"idempotency_key": n.to_string(), "problem_id": "p", "user_id": "u", "request": request});
+    let mut body = json!({"items": (0..100).map(item).collect::<Vec<Value>>()}).to_string();
+    body.push_str(&" ".repeat(8 * MIB - body.len()));
+    let mut sockets = Vec::new();
+    for tenant in 0..64 {
+        sockets.push(batch(&service, ADMIN_TOKEN, &tenant.to_string(), body.len()).await);
+    }
+    let statuses = join_all(sockets.iter_mut().map(async |socket| {
+        socket.send(&body).await;
+        status_of(&socket.head().await)
+    }));
+    let statuses = statuses.await;
+    assert!(statuses.iter().all(|status| [200, 503].contains(status)), "{statuses:?}");
+    let peak = service.peak_memory_mib();
+    println!("peak memory: {peak} MiB; {statuses:?}");
+    assert!(peak < 400, "{peak} MiB");
+    until_metric(&service, "http_body_bytes", 0).await;
+}
+
+#[actix::test]
+async fn slow_headers_and_bodies_lose_their_connection_and_their_bytes() {
+    let service =
+        Service::start(&[("JUDGE_RELAY_ANONYMOUS_TIMEOUT_MS", "2000"), ("JUDGE_RELAY_BODY_TIMEOUT_MS", "500")], "warn")
+            .await;
+    let mut kept = Socket::open(&service.base, "").await;
+    authenticate(&mut kept).await;
+    let mut slow = vec![
+        (batch(&service, ADMIN_TOKEN, "a", MIB).await, 408),
+        (Socket::open(&service.base, "").await, 408),
+        (Socket::open(&service.base, "GET /healthz HTTP/1.1\r\nHo").await, 408),
+        (Socket::open(&service.base, "GET /healthz HTTP/1.1\r\nHost: test\r\n\r\nGET /hea").await, 200),
+    ];
+    for (request, status) in [
+        (format!("{SIGN_IN}Content-Length: 100\r\n\r\ntoken="), 408),
+        (format!("{SIGN_IN}{CHUNKED}"), 408),
+        (format!("POST /v1/submissions HTTP/1.1\r\nHost: test\r\n{CHUNKED}"), 401),
+        (format!("POST /heng/finish/a/b HTTP/1.1\r\nHost: test\r\n{CHUNKED}"), 404),
+        ("POST /heng/finish/a/b HTTP/1.1\r\nHost: test\r\nContent-Length: 0\r\n\r\n".to_owned(), 404),
+    ] {
+        // As behind a proxy, where another caller has used the connection before.
+        let mut reused = Socket::open(&service.base, "").await;
+        authenticate(&mut reused).await;
+        reused.send(&request).await;
+        slow.extend([(reused, status), (Socket::open(&service.base, &request).await, status)]);
+    }
+    for (case, (mut socket, status)) in slow.into_iter().enumerate() {
+        let answer = socket.until_closed().await;
+        assert!(answer.is_empty() || answer.contains("connection: close"), "case {case}: {answer}");
+        // The limit of the whole connection may come first.
+        assert!(status_of(&answer) == status || status == 408 && answer.is_empty(), "case {case}: {answer}");
+    }
+    until_metric(&service, "http_limited_total{limit=\"body_time\"}", 1).await;
+    until_metric(&service, "http_body_bytes", 0).await;
+    authenticate(&mut kept).await;
+}
+
+#[actix::test]
+async fn idle_anonymous_connections_are_limited_and_keep_nobody_out() {
+    let service = Service::start(
+        &[("JUDGE_RELAY_ANONYMOUS_CONNECTIONS", "8"), ("JUDGE_RELAY_ANONYMOUS_TIMEOUT_MS", NEVER)],
+        "warn",
+    )
+    .await;
+    let mut kept = Socket::open(&service.base, "").await;
+    authenticate(&mut kept).await;
+    let mut idle = join_all((0..40).map(|_| Socket::open(&service.base, "GET /"))).await;
+    let closing: FuturesUnordered<_> = idle.iter_mut().map(Socket::until_closed).collect();
+    closing.take(32).count().await;
+    for path in ["/healthz", "/readyz", "/metrics"] {
+        assert_eq!(service.get(path).await.unwrap().status, 200);
+    }
+    service.submit("key", "// verdict: ac").await;
+    until(&connect(&service.stores.database_url).await, "select state from submissions", "judged").await;
+    authenticate(&mut kept).await;
+    let signed = service.controller.with_ledger(|ledger| ledger.jobs().next().unwrap().finish_url.clone());
+    assert!(!service.call("POST", &signed, &[], "{}").await.unwrap().closes, "a signed callback is not anonymous");
+}
+
+#[actix::test]
+async fn live_updates_have_places_for_each_token_and_tenant() {
+    let service = Service::start(&[], "warn").await;
+    let tokens = "insert into api_tokens (token_hash, name, tenant, role)
+                  select sha256(name::bytea), name, 'one', 'viewer' from unnest(array['a', 'b', 'c']) name";
+    rows(&connect(&service.stores.database_url).await, tokens).await;
+    let open = async |token: &str| {
+        let mut socket = follow(&service.base, "/dashboard/lanes", token).await;
+        (status_of(&socket.head().await), socket)
+    };
+    let mut pages = Vec::new();
+    for (token, count, status) in
+        [("made-up", 3, 401), ("a", 32, 200), ("a", 2, 503), ("b", 32, 200), ("c", 1, 503), (ADMIN_TOKEN, 1, 200)]
+    {
+        for _ in 0..count {
+            pages.push(open(token).await);
+            assert_eq!(pages.last().unwrap().0, status, "{token}");
+        }
+    }
+    drop(pages);
+    let started = Instant::now();
+    while open("a").await.0 != 200 {
+        assert!(started.elapsed() < PATIENCE, "closed pages keep their places");
+    }
+}
