@@ -68,7 +68,7 @@ spec:
         # runs in one of them. Old pods go on meanwhile, as migrations only add; what they replace goes a version later.
         - name: migrate
           image: judge-relay:0.1.0 # Change: your registry. The same as below.
-          args: ["migrate"]
+          args: ["migrate", "--wait", "86400"] # Waits for PostgreSQL instead of crash-looping.
           envFrom: &environment
             - configMapRef: { name: judge-relay }
             - secretRef: { name: judge-relay }
@@ -93,14 +93,14 @@ spec:
             # The Service goes on sending requests for a moment after a pod's end has begun; SIGTERM comes after this.
             preStop:
               exec: { command: ["sleep", "5"] }
-          # Up to a minute to reach the stores for the first time; the two probes below begin after that.
+          # Not /readyz: a restart does not help a process that waits for PostgreSQL.
           startupProbe:
-            httpGet: { path: /readyz, port: http }
+            httpGet: { path: /healthz, port: http }
             periodSeconds: 2
             timeoutSeconds: 2
             failureThreshold: 30
-          # Not ready while starting, draining, or when an actor has taken no turn lately. An unreachable store or
-          # controller does not count: all pods would leave the Service at once and callbacks would find nobody.
+          # Not ready before it has reached a writable, migrated database, while draining, or when an actor is stuck.
+          # A later outage does not count: all pods would leave the Service at once and callbacks would find nobody.
           readinessProbe:
             httpGet: { path: /readyz, port: http }
             periodSeconds: 3

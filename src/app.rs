@@ -11,13 +11,13 @@ use anyhow::Context as _;
 use uuid::Uuid;
 
 use crate::actors::{Engine, Wake};
-use crate::config::{Config, EXIT_CONFIGURATION};
+use crate::config::Config;
 use crate::crew::{self, Crew};
 use crate::http::callbacks::{self, CallbackDoor};
 use crate::http::{self, Api, ApiOptions};
-use crate::protocol::retry::Backoff;
-use crate::store::pool::PoolOptions;
-use crate::store::{Pool, instances, lanes, migrations, outbox};
+use crate::pools::Pools;
+use crate::startup;
+use crate::store::{Pool, instances, lanes, outbox};
 use crate::stream::{StreamError, StreamOptions, Streams};
 use crate::supervision::{Registry, Watchdog, exit_process_hook, exit_stuck_process};
 
@@ -25,15 +25,15 @@ use crate::supervision::{Registry, Watchdog, exit_process_hook, exit_stuck_proce
 const STUCK_AFTER: Duration = Duration::from_secs(60);
 /// A process that ends waits no longer for Redis to take its pending entries back.
 const GIVE_UP_LIMIT: Duration = Duration::from_secs(1);
-/// Between tries to reach PostgreSQL at start.
-const START_AGAIN: Backoff = Backoff { base: Duration::from_millis(250), max: Duration::from_secs(5) };
+/// A process that was never ready has nothing to finish but the callbacks that it is putting into Redis.
+const EARLY_STOP_LIMIT: Duration = Duration::from_millis(500);
 
 /// A service that was built and has not been run.
 pub struct App {
     config: Arc<Config>,
     engine: Arc<Engine>,
     registry: Registry,
-    edge_pool: Pool,
+    pools: Pools,
     edge_streams: Streams,
     listener: TcpListener,
     crew: Crew,
@@ -48,11 +48,12 @@ impl App {
             .with_context(|| format!("JUDGE_RELAY_LISTEN: cannot listen on {}", config.listen))?;
         let registry = Registry::new(exit_process_hook());
         let watchdog = Watchdog::start(STUCK_AFTER, exit_stuck_process).context("the watchdog cannot start")?;
-        let engine = Arc::new(engine(&config)?);
-        let edge_pool = pool(&config, "judge-relay edge", 10, http::STORE_LIMIT)?;
+        let pools = Pools::new(&config)?;
+        let engine = Arc::new(engine(&config, pools.engine.clone())?);
         let edge_streams = streams(&config, 2)?;
-        let crew = crew::start(&engine, &registry, &watchdog)?;
-        Ok(App { config, engine, registry, edge_pool, edge_streams, listener, crew, _watchdog: watchdog })
+        startup::hold(&engine, &registry);
+        let crew = crew::start(&engine, pools.heartbeat.clone(), &registry, &watchdog)?;
+        Ok(App { config, engine, registry, pools, edge_streams, listener, crew, _watchdog: watchdog })
     }
 
     /// Where it listens.
@@ -71,14 +72,15 @@ impl App {
         let handle = server.handle();
         let serving = async { server.await.context("the HTTP server failed") };
         tokio::pin!(serving);
-        let preparing = async {
-            prepare(&self.config, &self.engine).await;
-            std::future::pending::<()>().await;
-        };
         tokio::select! {
             ended = &mut serving => return ended,
-            () = preparing => return Ok(()),
+            Err(unsupported) = startup::run(&self.engine, &self.registry) => return Err(unsupported.into()),
             () = shutdown => {}
+        }
+        if self.registry.on_hold().is_some() {
+            log::info!("stopping before PostgreSQL was ready");
+            drop(tokio::time::timeout(EARLY_STOP_LIMIT, async { tokio::join!(handle.stop(true), serving) }).await);
+            return Ok(());
         }
         log::info!("draining");
         // The server is driven all the while: dropped, it would refuse the callbacks of what is under way.
@@ -88,7 +90,7 @@ impl App {
 
     async fn drain_and_leave(&self, server: ServerHandle) {
         self.engine.shortcut.close();
-        finish_what_is_in_hand(&self.config, &self.engine, &self.registry).await;
+        finish_what_is_in_hand(&self.config, &self.engine, &self.pools.heartbeat, &self.registry).await;
         // A store that has stopped answering ends no statement of its own accord, so all of this has one limit.
         let last = last_quarter(&self.config);
         let give_back = tokio::time::timeout(last, give_back_and_leave(&self.engine));
@@ -105,7 +107,7 @@ impl App {
     fn server(&self) -> anyhow::Result<actix_web::dev::Server> {
         let poller = self.crew.poller.clone();
         let api = web::Data::new(Api::new(ApiOptions {
-            pool: self.edge_pool.clone(),
+            pool: self.pools.edge.clone(),
             streams: self.edge_streams.clone(),
             registry: self.registry.clone(),
             admin_token_hashes: self.config.admin_token_hashes.clone(),
@@ -143,10 +145,10 @@ impl App {
     }
 }
 
-fn engine(config: &Arc<Config>) -> anyhow::Result<Engine> {
+fn engine(config: &Arc<Config>, pool: Pool) -> anyhow::Result<Engine> {
     Ok(Engine {
         config: Arc::clone(config),
-        pool: pool(config, "judge-relay engine", 8, Duration::from_secs(10))?,
+        pool,
         streams: streams(config, 4)?,
         instance: Uuid::new_v4(),
         dispatching: AtomicUsize::new(0),
@@ -162,100 +164,13 @@ fn streams(config: &Config, size: u32) -> anyhow::Result<Streams> {
     Streams::new(config.redis_url.expose(), &options)
 }
 
-/// Connections of one kind.
-pub(crate) fn pool(
-    config: &Config,
-    application_name: &'static str,
-    size: u32,
-    statement_limit: Duration,
-) -> anyhow::Result<Pool> {
-    let options = PoolOptions { application_name, size, connect_limit: Duration::from_millis(1_500), statement_limit };
-    Pool::new(config.database_url.expose(), &options).map_err(anyhow::Error::from)
-}
-
-/// Migrates and checks the stores, however long they take to come. The callback door is open meanwhile.
-async fn prepare(config: &Config, engine: &Engine) {
-    refuse_pooler(config.database_url.expose()).await;
-    if config.migrate_at_start {
-        migrate(config.database_url.expose()).await;
-    }
-    check_postgresql(engine).await;
-    check_redis(engine).await;
-}
-
-/// Ends the process when PostgreSQL answers through a transaction pooler; waits until it answers at all.
-async fn refuse_pooler(database_url: &str) {
-    let mut failures = 0;
-    loop {
-        match crate::store::pool::leads_to_sessions(database_url).await {
-            Ok(true) => return,
-            Ok(false) => {
-                log::error!(
-                    "DATABASE_URL leads to a transaction pooler, which drops a session's time limits and prepared statements; \
-                     lead it to PostgreSQL itself"
-                );
-                return actix::System::current().stop_with_code(EXIT_CONFIGURATION);
-            }
-            Err(error) => log::warn!("PostgreSQL does not answer yet, callbacks are taken meanwhile: {error}"),
-        }
-        tokio::time::sleep(START_AGAIN.ceiling(failures)).await;
-        failures += 1;
-    }
-}
-
-/// Tries until it has worked; what a migration itself does wrong is tried again, too, so that a newer image can put it right.
-async fn migrate(database_url: &str) {
-    let mut failures = 0;
-    loop {
-        match migrations::run(database_url).await {
-            Ok(applied) if applied.is_empty() => return,
-            Ok(applied) => return log::info!("applied {} migrations: {}", applied.len(), applied.join(", ")),
-            Err(error) => log::warn!("PostgreSQL cannot be migrated yet, callbacks are taken meanwhile: {error}"),
-        }
-        tokio::time::sleep(START_AGAIN.ceiling(failures)).await;
-        failures += 1;
-    }
-}
-
-/// What the promises rest on; a server that breaks them is named loudly, not silently used.
-async fn check_postgresql(engine: &Engine) {
-    match instances::settings(&engine.pool).await {
-        Ok(settings) => {
-            if !settings.fsync || settings.synchronous_commit == "off" {
-                log::error!(
-                    "PostgreSQL runs with fsync or synchronous_commit off: a crash loses what was acknowledged; turn both on"
-                );
-            }
-            if settings.is_standby {
-                log::error!("DATABASE_URL leads to a standby, which takes no writes; it must lead to the primary");
-            }
-        }
-        Err(error) => log::warn!("PostgreSQL's settings are unknown: {error}"),
-    }
-}
-
-async fn check_redis(engine: &Engine) {
-    match engine.streams.settings().await {
-        Ok((policy, version)) => {
-            if policy.as_deref().is_some_and(|policy| policy != "noeviction") {
-                log::error!("Redis evicts keys ({}): set maxmemory-policy noeviction", policy.unwrap_or_default());
-            }
-            let major = version.as_deref().and_then(|version| version.split('.').next()?.parse::<u32>().ok());
-            if major.is_some_and(|major| major < 7) {
-                log::error!("Redis {} is too old: 7.0 or newer is needed", version.unwrap_or_default());
-            }
-        }
-        Err(error) => log::warn!("Redis's settings are unknown: {error}"),
-    }
-}
-
 /// What is left of the drain when the actors have had theirs.
 fn last_quarter(config: &Config) -> Duration {
     config.pace.drain / 4
 }
 
 /// Stops all intake at once and finishes what is in hand; takes three quarters of the drain at most.
-async fn finish_what_is_in_hand(config: &Config, engine: &Engine, registry: &Registry) {
+async fn finish_what_is_in_hand(config: &Config, engine: &Engine, heartbeat: &Pool, registry: &Registry) {
     registry.drain();
     let finished = async {
         if let Err(busy) = registry.drained(config.pace.drain / 2).await {
@@ -268,7 +183,7 @@ async fn finish_what_is_in_hand(config: &Config, engine: &Engine, registry: &Reg
     // The Heartbeat drains like the others; whoever takes this process for dead now would send again what is under way.
     let beating = async {
         loop {
-            if let Err(error) = instances::heartbeat(&engine.pool, engine.instance, "draining").await {
+            if let Err(error) = instances::heartbeat(heartbeat, engine.instance, "draining").await {
                 log::debug!("no heartbeat while draining: {error}");
             }
             tokio::time::sleep(Duration::from_secs(2)).await;

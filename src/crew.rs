@@ -1,7 +1,6 @@
 //! The actors of one process: which thread each lives on, whose address each needs, and so which starts first. It decides nothing.
 
 use std::sync::Arc;
-use std::time::Duration;
 
 use actix::Addr;
 use actix_rt::{Arbiter, ArbiterHandle};
@@ -23,8 +22,9 @@ use crate::actors::shortcut::Onward;
 use crate::actors::statistics_keeper::{self, StatisticsKeeper};
 use crate::actors::steward::{self, Steward};
 use crate::actors::stream_publisher::{self, StreamPublisher};
-use crate::app::pool;
 use crate::controller::Controller;
+use crate::pools::ACTOR_THREADS;
+use crate::store::Pool;
 use crate::supervision::{CheckedPolicy, PolicyError, Registry, Watchdog, supervise};
 
 /// The actors whose addresses the HTTP server needs.
@@ -36,13 +36,22 @@ pub(crate) struct Crew {
 
 /// Starts every actor after those whose address it needs. Four threads: what relays, what talks to the controller,
 /// what applies, and the heartbeat.
-pub(crate) fn start(engine: &Arc<Engine>, registry: &Registry, watchdog: &Watchdog) -> anyhow::Result<Crew> {
+pub(crate) fn start(
+    engine: &Arc<Engine>,
+    heartbeat_pool: Pool,
+    registry: &Registry,
+    watchdog: &Watchdog,
+) -> anyhow::Result<Crew> {
     let thread = |name: &'static str| {
         let arbiter = Arbiter::new().handle();
         watchdog.watch(name, &arbiter);
         arbiter
     };
-    let (relay, dispatch, results) = (thread("relay"), thread("dispatch"), thread("results"));
+    let [relay, dispatch, results] = std::array::from_fn(|part| {
+        let (arbiter, pool) = (thread(ACTOR_THREADS[part]), engine.pool.clone());
+        arbiter.spawn_fn(move || pool.assign_thread(part));
+        arbiter
+    });
     let poll = engine.config.pace.poll;
     let timed = |policy| hung_after(engine, policy);
     let reconciler = {
@@ -95,9 +104,8 @@ pub(crate) fn start(engine: &Arc<Engine>, registry: &Registry, watchdog: &Watchd
         supervise(&results, registry, timed(callback_verifier::supervised())?, make)
     };
     let beat = {
-        let (engine, pool) =
-            (Arc::clone(engine), pool(&engine.config, "judge-relay heartbeat", 1, Duration::from_secs(2))?);
-        move |handle| Heartbeat::new(handle, engine, pool)
+        let engine = Arc::clone(engine);
+        move |handle| Heartbeat::new(handle, engine, heartbeat_pool)
     };
     drop(supervise(&thread("pulse"), registry, timed(heartbeat::supervised())?, beat));
     start_side_roads(&relay, engine, registry, dispatcher, applier)?;

@@ -30,6 +30,10 @@ pub mod app;
 
 mod crew;
 
+pub mod pools;
+
+mod startup;
+
 pub mod cli;
 
 pub mod telemetry;

@@ -29,10 +29,4 @@ impl<Manager: bb8::ManageConnection> PerThread<Manager> {
     pub(crate) fn here(&self) -> &bb8::Pool<Manager> {
         self.pools.get_or(|| (self.make)())
     }
-
-    /// Connections of all threads, open and idle.
-    pub(crate) fn usage(&self) -> (u32, u32) {
-        let states = self.pools.iter().map(bb8::Pool::state);
-        states.fold((0, 0), |(open, idle), state| (open + state.connections, idle + state.idle_connections))
-    }
 }

@@ -23,7 +23,7 @@ const ONLY_IN: &[(&str, &[&str], &str)] = &[
     // The oracle must not use the store that it judges.
     (
         "tokio_postgres::",
-        &["src/store/pool.rs", "src/embedded/stores/", "src/drill/oracle/"],
+        &["src/store/connect/", "src/embedded/stores/", "src/drill/oracle/"],
         "connections are made in one place",
     ),
     // A module of the private stores is called redis, too. The oracle must not use the streams that it judges.

@@ -11,6 +11,7 @@ mod drill;
 mod events;
 mod fake_controller;
 mod lanes;
+mod migrate;
 mod operation;
 mod outbox;
 mod quarantine;
@@ -41,7 +42,7 @@ enum Command {
     #[command(after_long_help = serve::variables_help())]
     Serve,
     /// Apply pending database migrations and exit. Needs DATABASE_URL only; several at once wait for each other.
-    Migrate,
+    Migrate(migrate::Arguments),
     /// See whether anything needs a person, what to do about it, and where all submissions are.
     Status(status::Arguments),
     /// See submissions: lists, counts, what is at hand, and where one is and what happened to it.
@@ -99,7 +100,7 @@ pub fn definition() -> clap::Command {
 pub fn run() -> ExitCode {
     match Cli::parse().command {
         Command::Serve => serve::serve(),
-        Command::Migrate => serve::migrate(),
+        Command::Migrate(arguments) => migrate::migrate(&arguments),
         Command::Status(arguments) => status::status(&arguments),
         Command::Submissions(arguments) => submissions::submissions(&arguments),
         Command::Redrive(arguments) => redrive::redrive(&arguments),

@@ -27,7 +27,7 @@ pub(super) struct Operation {
     #[arg(long, env = "DATABASE_URL", hide_env_values = true)]
     database_url: String,
     /// Whose submissions.
-    #[arg(long, env = "JUDGE_RELAY_ADMIN_TENANT", default_value = "default")]
+    #[arg(long, env = "JUDGE_RELAY_ADMIN_TENANT", default_value = "default", value_parser = crate::config::clean)]
     pub(super) tenant: String,
     /// Print JSON instead of a table.
     #[arg(long)]
@@ -61,8 +61,13 @@ impl Operation {
             connect_limit: Duration::from_secs(10),
             statement_limit: Duration::from_secs(300),
         };
+        let url = match crate::config::DATABASE_URL.complete(&self.database_url) {
+            Ok(url) => url,
+            Err(problem) => return super::fail(&problem),
+        };
         let worked = actix::System::new().block_on(async {
-            let pool = Pool::new(&self.database_url, &options)?;
+            let pool = Pool::new(&url, &options)?;
+            pool.connector().check_requirements().await?;
             work(&pool).await
         });
         match worked {

@@ -1,4 +1,4 @@
-//! `serve` and `migrate`: configuration, system, signals, exit codes.
+//! `serve`: configuration, system, signals, exit codes.
 
 use std::process::ExitCode;
 
@@ -6,7 +6,8 @@ use actix_rt::Arbiter;
 
 use super::fail;
 use crate::app::App;
-use crate::config::{Config, EXIT_CONFIGURATION, VARIABLES};
+use crate::config::{Config, EXIT_CONFIGURATION, VARIABLES, from_process, unknown_variable};
+use crate::startup::Unsupported;
 use crate::telemetry::logging;
 
 /// The table of variables at the end of `serve --help`.
@@ -21,7 +22,7 @@ pub(super) fn variables_help() -> String {
         help.push_str(&format!("\n  {}  ({default})\n      {}\n", variable.name, variable.meaning));
     }
     help.push_str(
-        "\nExit codes: 0 after a drain, 64 configuration, 70 an actor kept failing, 71 a thread was stuck.\n\
+        "\nExit codes: 0 after a drain, 64 configuration or unsupported store, 70 an actor kept failing, 71 a thread was stuck.\n\
          RUST_LOG chooses what is logged (default warn,judge_relay=info).\n",
     );
     help
@@ -30,7 +31,12 @@ pub(super) fn variables_help() -> String {
 /// Runs the service until SIGTERM or SIGINT.
 pub(super) fn serve() -> ExitCode {
     logging::start(logging::SERVICE);
-    let config = match Config::read(&|name: &str| std::env::var(name).ok()) {
+    for (name, value) in std::env::vars_os() {
+        if let Some(warning) = unknown_variable(&name.to_string_lossy(), &value.to_string_lossy()) {
+            log::warn!("{warning}");
+        }
+    }
+    let config = match Config::read(&from_process) {
         Ok(config) => config,
         Err(problems) => return refuse(&problems),
     };
@@ -47,7 +53,9 @@ pub(super) fn serve() -> ExitCode {
             if let Err(error) = &ended {
                 log::error!("the service ends: {error:#}");
             }
-            actix::System::current().stop_with_code(i32::from(ended.is_err()));
+            let code =
+                ended.map_or_else(|error| if error.is::<Unsupported>() { EXIT_CONFIGURATION } else { 1 }, |()| 0);
+            actix::System::current().stop_with_code(code);
         };
         // Beside the system, not inside a `block_on`: an actor that keeps failing stops the system with its own code.
         Arbiter::current().spawn(run);
@@ -64,7 +72,7 @@ pub(super) fn serve() -> ExitCode {
 
 /// Every problem at once, each with its variable.
 #[expect(clippy::print_stderr, reason = "whoever ran the command reads it there")]
-fn refuse(problems: &[String]) -> ExitCode {
+pub(super) fn refuse(problems: &[String]) -> ExitCode {
     eprintln!("judge-relay: the configuration cannot work; `judge-relay serve --help` explains every variable");
     for problem in problems {
         eprintln!("  - {problem}");
@@ -82,19 +90,4 @@ async fn asked_to_stop() {
         _ = term.recv() => {}
         _ = int.recv() => {}
     }
-}
-
-/// Applies pending migrations and says which.
-#[expect(clippy::print_stdout, reason = "the list is what was asked for")]
-pub(super) fn migrate() -> ExitCode {
-    logging::start(logging::SERVICE);
-    let Ok(url) = std::env::var("DATABASE_URL") else {
-        return refuse(&["DATABASE_URL must be set: postgres://user:password@host/database".to_owned()]);
-    };
-    match actix::System::new().block_on(crate::store::migrations::run(&url)) {
-        Ok(applied) if applied.is_empty() => println!("nothing to apply: the database is up to date"),
-        Ok(applied) => applied.iter().for_each(|name| println!("applied {name}")),
-        Err(error) => return fail(&error.to_string()),
-    }
-    ExitCode::SUCCESS
 }

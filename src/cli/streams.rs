@@ -21,7 +21,7 @@ pub(super) struct StreamArguments {
     #[arg(long, env = "REDIS_URL", hide_env_values = true)]
     redis_url: String,
     /// Before every Redis key, as the service has it.
-    #[arg(long, env = "JUDGE_RELAY_REDIS_PREFIX", default_value = "{judge-relay}")]
+    #[arg(long, env = "JUDGE_RELAY_REDIS_PREFIX", default_value = "{judge-relay}", value_parser = crate::config::clean)]
     redis_prefix: String,
 }
 
@@ -40,7 +40,8 @@ pub(super) fn streams(arguments: &StreamArguments) -> ExitCode {
         let prefix = arguments.redis_prefix.clone();
         let options = StreamOptions { prefix, size: 1, connect_limit: limit, response_limit: limit };
         let lanes: Vec<String> = lanes::list(pool).await?.into_iter().map(|lane| lane.name).collect();
-        let streams = match Streams::new(&arguments.redis_url, &options) {
+        let url = crate::config::REDIS_URL.complete(&arguments.redis_url).map_err(anyhow::Error::msg);
+        let streams = match url.and_then(|url| Streams::new(&url, &options)) {
             Ok(streams) => streams,
             Err(error) => return Ok(refused(error.to_string())),
         };

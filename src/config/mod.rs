@@ -5,6 +5,8 @@
 mod access;
 mod keep;
 mod read;
+mod stores;
+mod values;
 
 use std::path::PathBuf;
 use std::time::Duration;
@@ -21,6 +23,8 @@ use crate::store::retention::Keep;
 pub use access::{AccessConfig, host_of};
 pub use read::Environment;
 use read::Reader;
+pub use stores::{DATABASE_URL, REDIS_URL};
+pub use values::{clean, from_process, unknown_variable};
 
 /// The exit code of a configuration that cannot work (`EX_USAGE` of sysexits).
 pub const EXIT_CONFIGURATION: i32 = 64;
@@ -32,6 +36,8 @@ pub struct Config {
     pub listen: String,
     /// PostgreSQL.
     pub database_url: Secret,
+    /// Most connections of this process to PostgreSQL.
+    pub database_connections: u32,
     /// Redis.
     pub redis_url: Secret,
     /// Before every Redis key.
@@ -180,7 +186,7 @@ const DAY_MS: i64 = 86_400_000;
 pub const VARIABLES: &[Variable] = &[
     required(
         "DATABASE_URL",
-        "PostgreSQL: postgres://user:password@host/database; TLS is verified where the server offers it, sslmode=require insists on it",
+        "PostgreSQL: postgres://user:password@host/database; takes several hosts, sslmode and sslrootcert",
     ),
     required(
         "REDIS_URL",
@@ -193,6 +199,17 @@ pub const VARIABLES: &[Variable] = &[
     required(
         "JUDGE_RELAY_CALLBACK_KEYS",
         "id:secret,id:secret of the callback tags; the first signs, all verify; secrets of 32 bytes or more",
+    ),
+    optional("JUDGE_RELAY_DATABASE_CONNECTIONS", "20", "most connections of one replica to PostgreSQL; at least 7"),
+    optional(
+        "JUDGE_RELAY_DATABASE_CA_FILE",
+        "",
+        "PEM file of the certificate authorities to trust for PostgreSQL, unless the URL has sslrootcert",
+    ),
+    optional(
+        "JUDGE_RELAY_REDIS_CA_FILE",
+        "",
+        "PEM file of the certificate authorities to trust for Redis, unless the URL has sslrootcert",
     ),
     optional("HENG_CA_FILE", "", "PEM file of certificate authorities for the controller, beside the system's"),
     optional("HENG_OBSERVER_AK", "", "second access key, role observer: shows the judgers and finds lost jobs sooner"),
@@ -237,11 +254,7 @@ pub const VARIABLES: &[Variable] = &[
     ),
     optional("JUDGE_RELAY_LISTEN", "0.0.0.0:8080", "address of the HTTP server"),
     optional("JUDGE_RELAY_HTTP_WORKERS", "2", "threads of the HTTP server"),
-    optional(
-        "JUDGE_RELAY_REDIS_PREFIX",
-        "{judge-relay}",
-        "prefix of every Redis key; the braces keep all keys in one slot of a cluster",
-    ),
+    optional("JUDGE_RELAY_REDIS_PREFIX", "{judge-relay}", "prefix of every Redis key"),
     optional("JUDGE_RELAY_MIGRATE", "true", "apply pending migrations at start"),
     optional("JUDGE_RELAY_BATCH", "200", "rows per claim, script call and transaction (1..500)"),
     optional("JUDGE_RELAY_LEASE_MS", "10000", "how long a claim on outbox rows lasts"),
@@ -328,11 +341,13 @@ impl Config {
         }
         let config = Config {
             listen: reader.text("JUDGE_RELAY_LISTEN"),
-            database_url: Secret(reader.url("DATABASE_URL", &["postgres", "postgresql"])),
-            redis_url: Secret(
-                reader
-                    .url("REDIS_URL", &["redis", "rediss", "redis+unix", "unix", "redis+sentinel", "rediss+sentinel"]),
+            database_url: Secret(DATABASE_URL.read(&mut reader)),
+            database_connections: reader.number(
+                "JUDGE_RELAY_DATABASE_CONNECTIONS",
+                crate::pools::CONNECTIONS_MIN,
+                1_000,
             ),
+            redis_url: Secret(REDIS_URL.read(&mut reader)),
             redis_prefix: reader.text("JUDGE_RELAY_REDIS_PREFIX"),
             admin_token_hashes: admin_tokens.iter().map(|token| crate::http::hash_of(token)).collect(),
             admin_tenant: reader.text("JUDGE_RELAY_ADMIN_TENANT"),

@@ -44,7 +44,14 @@ impl<'a> Reader<'a> {
             self.problem(name, "is not a known variable");
             return String::new();
         };
-        match (self.environment.get(name).filter(|value| !value.is_empty()), variable.default) {
+        let value = match self.environment.get(name).as_deref().map(super::clean).transpose() {
+            Ok(value) => value,
+            Err(problem) => {
+                self.problem(name, &problem);
+                return variable.default.unwrap_or_default().to_owned();
+            }
+        };
+        match (value.filter(|value| !value.is_empty()), variable.default) {
             (Some(value), _) => value,
             (None, Some(default)) => default.to_owned(),
             (None, None) => {
@@ -60,6 +67,12 @@ impl<'a> Reader<'a> {
         let scheme = text.split_once("://").map(|(scheme, _)| scheme);
         if !text.is_empty() && !scheme.is_some_and(|scheme| schemes.contains(&scheme)) {
             self.problem(name, &format!("must begin with {}", schemes.map_join("://, ")));
+        } else if !text.is_empty()
+            && let Err(error) = url::Url::parse(&text)
+        {
+            self.problem(name, &format!("cannot be used: {error}"));
+        } else if text.contains([' ', '"']) {
+            self.problem(name, "has a space or a quote inside; remove it");
         }
         text
     }

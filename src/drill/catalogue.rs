@@ -2,7 +2,7 @@
 
 use super::fault::{Act, Fault, Line, Moment, Plan, Trouble};
 use super::scenarios::{self, Variant};
-use super::{plans, troubles};
+use super::{failover, plans, troubles};
 use crate::embedded::fake_controller::{LoseAnswer, Random, Switches, When};
 use crate::kill_point::KillPoint;
 
@@ -38,6 +38,8 @@ pub(super) enum Kind {
     Restart,
     /// Scripted scenarios of the controller side.
     Scenarios(&'static [Variant]),
+    /// A store with standbys, whose primary fails.
+    Failover(failover::Store),
 }
 
 /// One drill.
@@ -59,8 +61,11 @@ pub struct Drill {
 impl Drill {
     /// The names of its variants, if it has any.
     pub fn variants(&self) -> Vec<&'static str> {
-        let Kind::Scenarios(variants) = self.kind else { return Vec::new() };
-        variants.iter().map(|variant| variant.name).collect()
+        match self.kind {
+            Kind::Scenarios(variants) => variants.iter().map(|variant| variant.name).collect(),
+            Kind::Failover(store) => store.variants().map(|(name, _)| name).collect(),
+            _ => Vec::new(),
+        }
     }
 
     /// What this build lacks for it, and how to get it.
@@ -208,6 +213,8 @@ pub const DRILLS: &[Drill] = &[
     scenarios::LOST_JOBS,
     scenarios::BROKEN_JUDGERS,
     scenarios::RECOVERY,
+    failover::POSTGRES,
+    failover::REDIS,
     drill(
         "callback-storm",
         "the callback door: what is repeated, late, contradicting, forged or huge",

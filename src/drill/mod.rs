@@ -7,6 +7,7 @@ mod bounds;
 mod callbacks;
 mod catalogue;
 mod client;
+mod failover;
 mod fairness;
 mod fault;
 mod front;
@@ -96,6 +97,7 @@ async fn one(drill: &'static Drill, options: &Options, say: &dyn Fn(&str, &str))
         Kind::Faults(plan) => run::run(&plan(&size, &mut Random::new(options.seed)), &course).await,
         Kind::Fairness => fairness::run(&course).await,
         Kind::Scenarios(variants) => scenarios::run(variants, &course).await,
+        Kind::Failover(store) => failover::run(store, &course).await,
         Kind::Restart => restart::run(&course).await,
     };
     let mut report = ran.unwrap_or_else(|error| DrillReport {

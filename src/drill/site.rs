@@ -26,7 +26,7 @@ pub(super) const PREFIX: &str = "{judge-relay}";
 /// The real controller sends failed callbacks again after 40 to 70 seconds; here after 2 to 3.5, so that a drill takes no hour.
 pub(super) const RETRY_CLOCK: f64 = 0.05;
 /// What the pools of one replica may hold, twice: the connections of one that was killed go a moment later.
-const CONNECTIONS_OF_REPLICA: usize = 2 * 41;
+const CONNECTIONS_OF_REPLICA: usize = 2 * super::oracle::CONNECTIONS_MAX;
 /// The drill's own, and PostgreSQL's reserve.
 const CONNECTIONS_BESIDE: usize = 20;
 const READY_LIMIT: Duration = Duration::from_secs(60);
@@ -59,7 +59,6 @@ impl Site {
     /// Starts everything; comes back when every replica is ready. Their logs go into `logs`.
     pub(super) async fn start(plan: &Plan, replicas: usize, seed: u64, logs: &Path) -> anyhow::Result<Site> {
         let stores = tokio::task::spawn_blocking(move || {
-            // PostgreSQL's default of 100 is less than three replicas may ask for.
             let connections = CONNECTIONS_OF_REPLICA * replicas + CONNECTIONS_BESIDE;
             let options = StoreOptions::durable();
             let postgres = options.clone().setting("max_connections", &connections.to_string());
@@ -177,7 +176,7 @@ async fn with<S: Send + 'static, T: Send + 'static>(
     acted.await?
 }
 
-fn controller(plan: &Plan, seed: u64) -> FakeConfig {
+pub(super) fn controller(plan: &Plan, seed: u64) -> FakeConfig {
     let mut switches = plan.calm.clone();
     if let Some(always) = plan.always {
         (always.set)(&mut switches);

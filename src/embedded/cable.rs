@@ -28,6 +28,8 @@ enum Mode {
     Slow(Duration),
     Cut,
     Hang,
+    /// Open connections hang, new ones are ended.
+    HangAndRefuse,
     /// What the client says arrives, and no answer comes back.
     OneWay,
 }
@@ -121,6 +123,11 @@ impl Cable {
         self.mode.send_replace(Mode::Hang);
     }
 
+    /// Open connections stay open and silent; new ones are ended at once.
+    pub fn hang_and_refuse(&self) {
+        self.mode.send_replace(Mode::HangAndRefuse);
+    }
+
     /// Everything goes through later by this, in both directions.
     pub fn slow_down(&self, by: Duration) {
         self.mode.send_replace(Mode::Slow(by));
@@ -170,7 +177,7 @@ async fn serve(listener: TcpListener, target: watch::Receiver<Target>, mode: wat
 async fn carry(client: TcpStream, target: Target, mut mode: watch::Receiver<Mode>) {
     let now = *mode.borrow_and_update();
     match now {
-        Mode::Cut => {}
+        Mode::Cut | Mode::HangAndRefuse => {}
         Mode::Hang => drop(mode.changed().await),
         Mode::Through | Mode::Slow(_) | Mode::OneWay => match target {
             Target::Tcp(address) => {
@@ -188,8 +195,10 @@ async fn carry(client: TcpStream, target: Target, mut mode: watch::Receiver<Mode
 async fn through(client: TcpStream, server: impl AsyncRead + AsyncWrite + Unpin, mut mode: watch::Receiver<Mode>) {
     client.set_nodelay(true).ok();
     let ((from_client, to_client), (from_server, to_server)) = (tokio::io::split(client), tokio::io::split(server));
-    let there = pump(from_client, to_server, mode.clone(), |mode| mode != Mode::Hang);
-    let back = pump(from_server, to_client, mode.clone(), |mode| !matches!(mode, Mode::Hang | Mode::OneWay));
+    let there = pump(from_client, to_server, mode.clone(), |mode| !matches!(mode, Mode::Hang | Mode::HangAndRefuse));
+    let back = pump(from_server, to_client, mode.clone(), |mode| {
+        !matches!(mode, Mode::Hang | Mode::HangAndRefuse | Mode::OneWay)
+    });
     tokio::select! {
         // One side has ended in order, the other may still say something.
         _ = futures_util::future::try_join(there, back) => {}
@@ -227,7 +236,7 @@ async fn pump(
 
 /// Comes back when a connection cannot go on: it was cut, or it is mended and something on it was lost.
 async fn until_broken(mode: &mut watch::Receiver<Mode>) {
-    let loses = |mode: Mode| matches!(mode, Mode::Hang | Mode::OneWay);
+    let loses = |mode: Mode| matches!(mode, Mode::Hang | Mode::HangAndRefuse | Mode::OneWay);
     let mut before = *mode.borrow_and_update();
     while mode.changed().await.is_ok() {
         let now = *mode.borrow_and_update();

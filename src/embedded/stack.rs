@@ -132,7 +132,7 @@ impl Stack {
         let registry = self.service.registry().clone();
         let ready = async {
             registry.until(|registry| registry.ready().is_ok()).await;
-            // The first passes may have failed while the tables were being made: working means that none fails now.
+            // Working means that none fails now.
             let works = |registry: &Registry| registry.snapshot().iter().all(|actor| actor.consecutive_errors == 0);
             registry.until(works).await;
         };

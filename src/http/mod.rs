@@ -138,7 +138,7 @@ impl Api {
     /// The API; it connects when it is first asked.
     pub fn new(options: ApiOptions) -> Api {
         Api {
-            intake: Intake::new(options.pool.clone(), options.onward),
+            intake: Intake::new(options.pool.reserved().clone(), options.onward),
             pool: options.pool,
             streams: options.streams,
             registry: options.registry,
@@ -176,7 +176,7 @@ impl Api {
         {
             return Ok(names);
         }
-        let lanes = self.store(lanes::list(&self.pool)).await?;
+        let lanes = self.store(lanes::list(self.pool.reserved())).await?;
         let names: Arc<[String]> = lanes.into_iter().map(|lane| lane.name).collect();
         *self.lanes.lock().unwrap_or_else(PoisonError::into_inner) = Some((Instant::now(), names.clone()));
         Ok(names)

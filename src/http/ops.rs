@@ -34,7 +34,7 @@ pub struct Health {
 pub struct Readiness {
     /// Should it?
     pub ready: bool,
-    /// Every reason against it. Outages of stores and of the controller are none.
+    /// Every reason against it. Once it was ready, outages of stores and of the controller are none.
     pub reasons: Vec<String>,
     /// The actors, without error texts.
     pub actors: Vec<ActorStatus>,
@@ -88,7 +88,7 @@ pub async fn healthz() -> HttpResponse {
     HttpResponse::Ok().json(Health { status: "alive" })
 }
 
-/// Should this process be given work? Stores and the controller are no part of the answer.
+/// Should this process be given work? Not before it has reached a writable, migrated database; later outages of stores do not count.
 #[utoipa::path(
     get, path = "/readyz", tag = "operation",
     responses((status = 200, description = "Ready", body = Readiness), (status = 503, description = "Not ready, and why", body = Readiness))

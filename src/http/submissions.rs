@@ -222,7 +222,7 @@ async fn commit(api: &Api, tenant: &str, items: &[Arc<NewSubmission>]) -> Result
         return Ok(vec![api.store(api.intake.submit(tenant, only)).await?]);
     }
     let items: Vec<(&str, &NewSubmission)> = items.iter().map(|item| (tenant, &**item)).collect();
-    api.store(submit_all(&api.pool, &items)).await
+    api.store(submit_all(api.pool.reserved(), &items)).await
 }
 
 /// How an item relates to what goes to the store.

@@ -121,22 +121,3 @@ pub async fn takes_writes(pool: &Pool) -> StoreResult<()> {
     command("update controller_state set only_row = only_row").execute(&mut pool.get().await?).await?;
     Ok(())
 }
-
-/// What PostgreSQL is set to, as far as durability depends on it.
-#[derive(Clone, Debug)]
-pub struct Settings {
-    /// Committed means written to disk.
-    pub fsync: bool,
-    /// A commit waits for its disk.
-    pub synchronous_commit: String,
-    /// Is this server a standby?
-    pub is_standby: bool,
-}
-
-/// Reads the settings that the promises rest on.
-pub async fn settings(pool: &Pool) -> StoreResult<Settings> {
-    let sql = "select current_setting('fsync')::bool, current_setting('synchronous_commit'), pg_is_in_recovery()";
-    let (fsync, synchronous_commit, is_standby) =
-        statement::<(Bool, Text, Bool)>(sql).get_result(&mut pool.get().await?).await?;
-    Ok(Settings { fsync, synchronous_commit, is_standby })
-}

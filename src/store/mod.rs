@@ -4,7 +4,9 @@
 //! of them; zero rows is an answer, not an error. No decision is made here that `protocol` could make, but for the beginning of
 //! attempts that need no thought (`attempts/at_once.rs`).
 
+pub mod connect;
 pub mod pool;
+pub mod timeline;
 mod transaction;
 
 pub mod statement;

@@ -1,31 +1,41 @@
-//! Connections to PostgreSQL: how they are made, checked and thrown away. Nothing here knows a table.
+//! Pools of connections to PostgreSQL: who may have how many, and which are handed out again. Nothing here knows a table.
+//!
+//! A connection is driven by the thread that made it. Used from another, each answer has to wake both, which takes longer than most of our
+//! statements. So a pool is divided into parts, and each thread keeps to one of them.
 
-use std::sync::{Arc, Mutex};
+use std::ops::{Deref, DerefMut};
+use std::sync::atomic::{AtomicUsize, Ordering};
+use std::sync::{Arc, Mutex, OnceLock, PoisonError};
 use std::time::Duration;
 
-use diesel::sql_types::{BigInt, Bool};
-use diesel::{ConnectionError, ConnectionResult, QueryResult};
-use diesel_async::pooled_connection::{
-    AsyncDieselConnectionManager, ManagerConfig, PoolableConnection, RecyclingMethod,
-};
-use diesel_async::{AsyncConnection, AsyncPgConnection, RunQueryDsl};
-use futures_util::FutureExt;
-use futures_util::future::BoxFuture;
-use tokio_postgres::config::SslMode;
+use diesel::sql_types::Bool;
+use diesel_async::{AsyncPgConnection, RunQueryDsl};
+use thread_local::ThreadLocal;
 
+use super::connect::{Cause, ConnectError, Connector, Owner, Purpose, Session};
 use super::statement::{command, statement};
+use super::timeline::Timeline;
 use super::{StoreError, StoreResult};
-use crate::per_thread::PerThread;
-use crate::suspicion::{Suspicion, moment};
+use crate::suspicion::Suspicion;
 
-/// A borrowed connection; it goes back, or is thrown away when broken, when dropped.
-pub type Connection<'a> = bb8::PooledConnection<'a, AsyncDieselConnectionManager<AsyncPgConnection>>;
+/// Connections may lead to a server that a failover has made a standby.
+pub(super) static NO_WRITES: Suspicion = Suspicion::none();
 
-/// Connections with a limit on every wait, kept apart for each thread.
-#[derive(Clone)]
-pub struct Pool {
-    inner: PerThread<AsyncDieselConnectionManager<AsyncPgConnection>>,
-    failure: LastFailure,
+/// A borrowed connection. When dropped it goes back, or is closed if it is broken or still owes an answer.
+pub struct Connection<'a>(bb8::PooledConnection<'a, Manager>);
+
+impl Deref for Connection<'_> {
+    type Target = AsyncPgConnection;
+
+    fn deref(&self) -> &AsyncPgConnection {
+        &self.0
+    }
+}
+
+impl DerefMut for Connection<'_> {
+    fn deref_mut(&mut self) -> &mut AsyncPgConnection {
+        &mut self.0
+    }
 }
 
 /// How a pool is made.
@@ -33,7 +43,7 @@ pub struct Pool {
 pub struct PoolOptions {
     /// Shown by PostgreSQL in `pg_stat_activity`.
     pub application_name: &'static str,
-    /// Most connections of each thread.
+    /// Most connections.
     pub size: u32,
     /// Longest wait for a connection.
     pub connect_limit: Duration,
@@ -41,41 +51,97 @@ pub struct PoolOptions {
     pub statement_limit: Duration,
 }
 
-impl Pool {
-    /// A pool that connects when first asked: PostgreSQL may be down now.
-    pub fn new(url: &str, options: &PoolOptions) -> StoreResult<Pool> {
-        let failure = LastFailure::default();
-        let (url, options, sink) = (url.to_owned(), options.clone(), failure.clone());
-        let inner = PerThread::new(move || {
-            let mut config = ManagerConfig::default();
-            config.recycling_method = RecyclingMethod::CustomFunction(Box::new(check));
-            let (limit, name) = (options.statement_limit, options.application_name);
-            config.custom_setup = Box::new(move |url| establish(url.to_owned(), name, limit));
+/// The connections of one thread, or of several if there are more threads than parts.
+pub struct Part {
+    manager: Manager,
+    options: PoolOptions,
+    pool: OnceLock<bb8::Pool<Manager>>,
+}
+
+impl Part {
+    /// A reserved part keeps a connection when PostgreSQL has too few for everybody.
+    pub fn new(connector: &Connector, options: PoolOptions, is_reserved: bool) -> Part {
+        static PARTS: AtomicUsize = AtomicUsize::new(0);
+        let purpose = Purpose {
+            application_name: options.application_name,
+            statement_limit: Some(options.statement_limit),
+            owner: Some(Owner { id: PARTS.fetch_add(1, Ordering::Relaxed), is_reserved }),
+        };
+        let manager = Manager { connector: connector.clone(), purpose, failure: Arc::default() };
+        Part { manager, options, pool: OnceLock::new() }
+    }
+
+    fn pool(&self) -> &bb8::Pool<Manager> {
+        self.pool.get_or_init(|| {
             bb8::Pool::builder()
-                .max_size(options.size)
-                .min_idle(None)
-                .connection_timeout(options.connect_limit)
+                .max_size(self.options.size)
+                .connection_timeout(self.options.connect_limit)
                 .idle_timeout(Some(Duration::from_secs(300)))
                 // The one that was used last knows our statements; those that a rush has left are closed after a while.
                 .queue_strategy(bb8::QueueStrategy::Lifo)
-                .error_sink(Box::new(sink.clone()))
-                .build_unchecked(AsyncDieselConnectionManager::new_with_config(&url, config))
-        });
-        Ok(Pool { inner, failure })
+                .build_unchecked(self.manager.clone())
+        })
     }
 
-    /// A connection, within the pool's limit.
-    pub async fn get(&self) -> StoreResult<Connection<'_>> {
-        match self.inner.here().get().await {
-            Ok(connection) => {
-                self.failure.forget();
-                Ok(connection)
-            }
-            Err(error) => {
-                let why = self.failure.text().unwrap_or_else(|| error.to_string());
-                Err(StoreError::Unavailable(format!("no connection: {why}")))
-            }
+    /// bb8 itself reports nothing but a time-out.
+    fn why_none(&self) -> String {
+        let failure = self.manager.failure.lock().unwrap_or_else(PoisonError::into_inner).clone();
+        let PoolOptions { size, connect_limit, .. } = self.options;
+        match failure {
+            _ if self.pool().state().connections == size => format!(
+                "all {size} for this kind of work stayed busy for {connect_limit:?}; look for slow statements, or raise \
+                 JUDGE_RELAY_DATABASE_CONNECTIONS"
+            ),
+            Some(failure) => failure.text,
+            None => format!("no answer within {connect_limit:?}"),
         }
+    }
+}
+
+/// Connections with a limit on every wait. Clones share them.
+#[derive(Clone)]
+pub struct Pool(Arc<Shared>);
+
+struct Shared {
+    connector: Connector,
+    parts: Vec<Part>,
+    part_of_thread: ThreadLocal<usize>,
+    next_part: AtomicUsize,
+    reserved: Option<Pool>,
+}
+
+impl Pool {
+    /// A pool of one part that connects when first asked: PostgreSQL may be down now.
+    pub fn new(url: &str, options: &PoolOptions) -> StoreResult<Pool> {
+        let connector = connector(url)?;
+        Ok(Pool::divided(&connector, vec![Part::new(&connector, options.clone(), false)], None))
+    }
+
+    /// A pool of one or more parts, which threads get in turn unless they are [assigned](Pool::assign_thread).
+    pub fn divided(connector: &Connector, parts: Vec<Part>, reserved: Option<Pool>) -> Pool {
+        let (part_of_thread, next_part) = Default::default();
+        Pool(Arc::new(Shared { connector: connector.clone(), parts, part_of_thread, next_part, reserved }))
+    }
+
+    /// Gives this thread that part. Call it before the thread's first use of the pool.
+    pub fn assign_thread(&self, part: usize) {
+        self.0.part_of_thread.get_or(|| part);
+    }
+
+    /// The connections that are kept for taking submissions; the pool itself if there are none.
+    pub fn reserved(&self) -> &Pool {
+        self.0.reserved.as_ref().unwrap_or(self)
+    }
+
+    /// A connection, within the pool's limit. Never call it while holding one: a part may have only one.
+    pub async fn get(&self) -> StoreResult<Connection<'_>> {
+        let Shared { connector, parts, part_of_thread, next_part, .. } = &*self.0;
+        let none = |why: String| StoreError::Unavailable(format!("no connection: {why}"));
+        if let Some(reason) = connector.on_hold() {
+            return Err(none(reason.text));
+        }
+        let part = &parts[part_of_thread.get_or(|| next_part.fetch_add(1, Ordering::Relaxed)) % parts.len()];
+        part.pool().get().await.map(Connection).map_err(|_| none(part.why_none()))
     }
 
     /// Does PostgreSQL answer the simplest question there is?
@@ -86,158 +152,83 @@ impl Pool {
 
     /// Connections open and idle.
     pub fn usage(&self) -> (u32, u32) {
-        self.inner.usage()
+        let states = self.0.parts.iter().filter_map(|part| part.pool.get()).map(bb8::Pool::state);
+        states.fold((0, 0), |(open, idle), state| (open + state.connections, idle + state.idle_connections))
+    }
+
+    /// What opens its connections.
+    pub fn connector(&self) -> &Connector {
+        &self.0.connector
+    }
+
+    /// See [`Connector::require_timeline`].
+    pub fn require_timeline(&self, timeline: Timeline) {
+        self.connector().require_timeline(timeline);
+    }
+
+    /// See [`Connector::accept_timeline`].
+    pub fn accept_timeline(&self, timeline: Timeline) {
+        self.connector().accept_timeline(timeline);
+    }
+
+    /// See [`Connector::known_timeline`].
+    pub fn known_timeline(&self) -> Option<Timeline> {
+        self.connector().known_timeline()
+    }
+
+    /// See [`Connector::outdated_server`].
+    pub fn outdated_server(&self) -> Option<Timeline> {
+        self.connector().outdated_server()
     }
 }
 
-/// Connections may lead to a server that a failover has made a standby.
-pub(super) static NO_WRITES: Suspicion = Suspicion::none();
+#[derive(Clone)]
+struct Manager {
+    connector: Connector,
+    purpose: Purpose,
+    /// Of the last attempt to connect.
+    failure: Arc<Mutex<Option<ConnectError>>>,
+}
 
-const LOOK: &str =
-    "select current_setting('transaction_read_only')::bool, current_setting('judge_relay.made_at')::bigint";
+impl bb8::ManageConnection for Manager {
+    type Connection = Session;
+    type Error = Cause;
 
-/// Looks at a connection before it is handed out. One that was closed while it lay here is seen without asking; one that is broken and does
-/// not know it fails its first statement and is thrown away then. Only under suspicion is there a question.
-fn check(connection: &mut AsyncPgConnection) -> BoxFuture<'_, QueryResult<()>> {
-    async move {
-        if connection.is_broken() {
-            return Err(diesel::result::Error::QueryBuilderError("PostgreSQL has closed the connection".into()));
+    async fn connect(&self) -> Result<Session, Cause> {
+        let opened = self.connector.open_pooled(self.purpose).await;
+        *self.failure.lock().unwrap_or_else(PoisonError::into_inner) = opened.as_ref().err().cloned();
+        let mut session = opened.map_err(|error| error.cause)?;
+        session.set_idle(true);
+        Ok(session)
+    }
+
+    /// Asks the server only after another connection was refused a write.
+    async fn is_valid(&self, session: &mut Session) -> Result<(), Cause> {
+        if !session.set_idle(false) {
+            return Err(Cause::Unreachable);
         }
-        // As old as a connection can be.
-        if !NO_WRITES.reaches(0) {
+        if !NO_WRITES.reaches(session.made_at) {
             return Ok(());
         }
-        let (takes_no_writes, made_at) =
-            statement::<(Bool, BigInt)>(LOOK).get_result::<(bool, i64)>(connection).await?;
-        let is_left_behind = takes_no_writes && NO_WRITES.reaches(made_at.unsigned_abs());
-        // Whoever waits for another one in vain is told this.
-        let why = "this server takes no writes any more; was it demoted?";
-        if is_left_behind { Err(diesel::result::Error::QueryBuilderError(why.into())) } else { Ok(()) }
-    }
-    .boxed()
-}
-
-/// Why the last connection could not be made: bb8 itself reports nothing but a time-out.
-#[derive(Clone, Debug, Default)]
-struct LastFailure(Arc<Mutex<Option<String>>>);
-
-impl LastFailure {
-    fn text(&self) -> Option<String> {
-        self.0.lock().ok()?.clone()
-    }
-
-    fn forget(&self) {
-        if let Ok(mut text) = self.0.lock() {
-            *text = None;
-        }
-    }
-}
-
-impl bb8::ErrorSink<diesel_async::pooled_connection::PoolError> for LastFailure {
-    fn sink(&self, error: diesel_async::pooled_connection::PoolError) {
-        log::debug!("postgresql connection failed: {error}");
-        if let Ok(mut text) = self.0.lock() {
-            *text = Some(error.to_string());
+        let question = statement::<Bool>("select current_setting('transaction_read_only')::bool");
+        match question.get_result::<bool>(&mut session.connection).await {
+            Ok(false) => Ok(()),
+            Ok(true) => Err(Cause::ReadOnly),
+            Err(_) => Err(Cause::Unreachable),
         }
     }
 
-    fn boxed_clone(&self) -> Box<dyn bb8::ErrorSink<diesel_async::pooled_connection::PoolError>> {
-        Box::new(self.clone())
+    fn has_broken(&self, session: &mut Session) -> bool {
+        !session.set_idle(true)
     }
 }
 
-/// Opens one connection: over verified TLS where the server offers it, in plain where it does not and `sslmode` allows that.
-pub fn establish(
-    url: String,
-    application_name: &'static str,
-    statement_limit: Duration,
-) -> BoxFuture<'static, ConnectionResult<AsyncPgConnection>> {
-    async move {
-        let mut config: tokio_postgres::Config = url.parse().map_err(|_| bad_url())?;
-        config.application_name(application_name);
-        config.connect_timeout(Duration::from_secs(3));
-        // No jit: tables of a few rows are never analysed, so statements over the lanes look expensive, and compiling them takes half a second
-        // of their few milliseconds.
-        // One plan for all values: our statements are written to need no other, and planning one of them takes longer than running it.
-        // No sequential scans where an index will do: a plan is kept, those of foreign keys included, and what was made while a table was
-        // empty reads all of it when it is full.
-        let own = config.get_options().unwrap_or_default();
-        let options = format!(
-            "-c statement_timeout={limit} -c idle_in_transaction_session_timeout=10000 -c lock_timeout={limit} \
-             -c default_transaction_isolation=read\\ committed -c TimeZone=UTC -c jit=off -c enable_seqscan=off \
-             -c plan_cache_mode=force_generic_plan -c judge_relay.made_at={made_at} {own}",
-            made_at = moment(),
-            limit = statement_limit.as_millis(),
-        );
-        config.options(options);
-        if uses_tls(&config) { connect_tls(config).await } else { connect_plain(config).await }
-    }
-    .boxed()
+/// The connector of a URL.
+pub fn connector(url: &str) -> StoreResult<Connector> {
+    Connector::new(url).map_err(|problem| StoreError::Unavailable(format!("DATABASE_URL {problem}")))
 }
 
-fn bad_url() -> ConnectionError {
-    // The parser's message may quote the URL, which holds a password.
-    ConnectionError::InvalidConnectionUrl("DATABASE_URL is not a PostgreSQL connection URL".to_owned())
-}
-
-fn uses_tls(config: &tokio_postgres::Config) -> bool {
-    let over_tcp = config.get_hosts().iter().any(|host| matches!(host, tokio_postgres::config::Host::Tcp(_)));
-    over_tcp && config.get_ssl_mode() != SslMode::Disable
-}
-
-async fn connect_plain(config: tokio_postgres::Config) -> ConnectionResult<AsyncPgConnection> {
-    let (client, connection) = config.connect(tokio_postgres::NoTls).await.map_err(cannot_connect)?;
-    AsyncPgConnection::try_from_client_and_connection(client, connection).await
-}
-
-async fn connect_tls(config: tokio_postgres::Config) -> ConnectionResult<AsyncPgConnection> {
-    let tls = tokio_postgres_rustls::MakeRustlsConnect::new(crate::tls::client_config(None).map_err(|error| {
-        ConnectionError::BadConnection(format!("the system's certificate authorities cannot be read: {error}"))
-    })?);
-    let (client, connection) = config.connect(tls).await.map_err(cannot_connect)?;
-    AsyncPgConnection::try_from_client_and_connection(client, connection).await
-}
-
-fn cannot_connect(error: tokio_postgres::Error) -> ConnectionError {
-    let mut text = error.to_string();
-    let mut source = std::error::Error::source(&error);
-    while let Some(cause) = source {
-        text = format!("{text}: {cause}");
-        source = cause.source();
-    }
-    ConnectionError::BadConnection(text)
-}
-
-/// Does this URL lead to sessions of PostgreSQL's own? A transaction pooler refuses a session's options, or drops them, and breaks
-/// prepared statements and locks.
-pub async fn leads_to_sessions(url: &str) -> StoreResult<bool> {
-    match establish(url.to_owned(), "judge-relay", Duration::from_secs(10)).await {
-        Ok(mut connection) => has_options(&mut connection).await,
-        Err(error) if error.to_string().contains("unsupported startup parameter") => Ok(false),
-        Err(error) => Err(StoreError::Unavailable(error.to_string())),
-    }
-}
-
-/// Has the session the options that it was opened with?
-pub async fn has_options(connection: &mut AsyncPgConnection) -> StoreResult<bool> {
-    let sql = "select coalesce(current_setting('judge_relay.made_at', true), '') <> ''";
-    Ok(statement::<Bool>(sql).get_result(connection).await?)
-}
-
-/// A single connection outside any pool, for migrations and tools.
-pub async fn single(url: &str) -> StoreResult<AsyncPgConnection> {
-    establish(url.to_owned(), "judge-relay", Duration::from_secs(600))
-        .await
-        .map_err(|error| StoreError::Unavailable(error.to_string()))
-}
-
-/// A shared pool handle.
-pub type SharedPool = Arc<Pool>;
-
-#[allow(dead_code)]
-fn assert_traits() {
-    fn is_send<T: Send + Sync>() {}
-    is_send::<Pool>();
-    fn is_connection<T: AsyncConnection>() {}
-    is_connection::<AsyncPgConnection>();
+/// A single connection outside any pool, for tools.
+pub async fn single(url: &str) -> StoreResult<Session> {
+    Ok(connector(url)?.single().await?)
 }

@@ -1,117 +1,236 @@
-//! How connections to Redis are made, checked and thrown away.
+//! How connections to Redis are made, checked and closed.
+//!
+//! A connection that owes an answer is never reused. One that failed takes all others with it: they lead to the same server, and finding
+//! that out one by one would cost a time limit each.
 
 use std::ops::{Deref, DerefMut};
-use std::sync::Arc;
+use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
+use bb8::ManageConnection;
 use bb8_redis::RedisConnectionManager;
-use redis::aio::MultiplexedConnection;
-use redis::sentinel::SentinelClient;
-use redis::{ErrorKind, RedisError};
-use tokio::sync::Mutex;
+use redis::aio::{ConnectionLike, MultiplexedConnection};
+use redis::{Cmd, ConnectionInfo, Pipeline, RedisFuture, RedisResult, Value};
 
-use super::error::{BROKEN, NO_WRITES};
-use super::{scripts, sentinel};
+use super::address::{Address, Route, tcp, trusting};
+use super::diagnosis::explain;
+use super::error::NO_WRITES;
+use super::scripts;
+use super::sentinel::{Master, Sentinels};
 use crate::suspicion::moment;
 
-/// Makes connections with a limit of answers, which bb8-redis leaves at half a second.
+/// For the whole exchange with one server: TCP, TLS, login and scripts.
+const CONNECT_LIMIT: Duration = Duration::from_secs(2);
+/// A connection is pinged before use at most this often: a ping costs as much as most commands.
+const PING_EVERY_MS: u64 = 5_000;
+/// A master that is cut off from its Sentinels goes on taking writes, so they are asked again this often.
+const ASK_SENTINELS_EVERY_MS: u64 = 2_000;
+/// Work goes on with the known master if they take longer.
+const ASK_SENTINELS_LIMIT: Duration = Duration::from_millis(400);
+
+/// Makes the connections of one pool, on all its threads.
 #[derive(Clone)]
-pub(super) struct Connections {
-    leads_to: LeadsTo,
+pub(super) struct Connections(Arc<Shared>);
+
+struct Shared {
+    address: Address,
+    sentinels: Sentinels,
     response_limit: Duration,
+    known: Mutex<Known>,
 }
 
-#[derive(Clone)]
-enum LeadsTo {
-    /// One server, whoever it is behind its name.
-    Server(Box<RedisConnectionManager>),
-    /// Whichever server the Sentinels call the master when a connection is made; bb8-redis knows of none.
-    Master(Arc<Mutex<SentinelClient>>),
+#[derive(Default)]
+struct Known {
+    /// Connections of an earlier generation are closed instead of used.
+    generation: u64,
+    master: Option<Master>,
+    master_asked_at: u64,
+    /// Of the last attempt to connect: bb8 itself reports nothing but a time-out.
+    failure: Option<String>,
 }
 
 impl Connections {
-    /// Errors: the URL cannot be read; it says no more, as the URL may hold a password.
     pub(super) fn new(url: &str, response_limit: Duration) -> anyhow::Result<Connections> {
-        let leads_to = match sentinel::client(url) {
-            Some(client) => LeadsTo::Master(Arc::new(Mutex::new(client?))),
-            None => LeadsTo::Server(Box::new(
-                RedisConnectionManager::new(url)
-                    .map_err(|_| anyhow::anyhow!("REDIS_URL is not a Redis connection URL (redis://host:6379/0)"))?,
-            )),
+        let address = Address::parse(url).map_err(|problem| anyhow::anyhow!("REDIS_URL {problem:#}"))?;
+        Ok(Connections(Arc::new(Shared {
+            address,
+            sentinels: Sentinels::default(),
+            response_limit,
+            known: Mutex::default(),
+        })))
+    }
+
+    /// Why the pool had no connection.
+    pub(super) fn failure(&self) -> String {
+        let unknown = "no answer in time; if Redis runs, check host, port and TLS (redis:// or rediss://) in REDIS_URL";
+        self.known().failure.clone().unwrap_or_else(|| unknown.to_owned())
+    }
+
+    fn known(&self) -> MutexGuard<'_, Known> {
+        self.0.known.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+
+    /// The server to connect to, and the generation of connections to it.
+    async fn server(&self) -> Result<(ConnectionInfo, u64), String> {
+        let (sentinels, name, login, has_tls) = match &self.0.address.route {
+            Route::Server(server) => return Ok((*server.clone(), self.known().generation)),
+            Route::Sentinels { sentinels, master, login, has_tls } => (sentinels, master, login, *has_tls),
         };
-        Ok(Connections { leads_to, response_limit })
+        let named = self.0.sentinels.master(sentinels, name, self.0.address.ca_file.as_ref()).await;
+        let mut known = self.known();
+        // Without any Sentinel there is no failover either.
+        let master = named.or_else(|failure| known.master.clone().ok_or(failure))?;
+        if known.master.replace(master.clone()).is_some_and(|before| before != master) {
+            log::info!("Redis's master is now {}:{}", master.0, master.1);
+            known.generation += 1;
+        }
+        Ok((tcp(&master.0, master.1, has_tls, login).map_err(|error| error.to_string())?, known.generation))
+    }
+
+    async fn follow_sentinels(&self) {
+        {
+            let mut known = self.known();
+            if known.master.is_none() || moment() < known.master_asked_at + ASK_SENTINELS_EVERY_MS {
+                return;
+            }
+            known.master_asked_at = moment();
+        }
+        drop(tokio::time::timeout(ASK_SENTINELS_LIMIT, self.server()).await);
+    }
+
+    async fn open(&self) -> Result<Pooled, String> {
+        let made_at = moment();
+        let (server, generation) = self.server().await?;
+        let exchange = async {
+            let manager = RedisConnectionManager::new(trusting(server.clone(), self.0.address.ca_file.as_ref())?)?;
+            let mut connection = manager.connect().await?;
+            connection.set_response_timeout(self.0.response_limit);
+            // A server that has just started knows none, and no batch is to find that out.
+            scripts::load(&connection).await?;
+            let is_usable = matches!(self.0.address.route, Route::Server(_)) || is_master(&mut connection).await?;
+            RedisResult::Ok(is_usable.then_some(connection))
+        };
+        let inner = tokio::time::timeout(CONNECT_LIMIT, exchange)
+            .await
+            .unwrap_or_else(|elapsed| Err(std::io::Error::from(elapsed).into()))
+            .map_err(|error| explain(&server, &error))?
+            .ok_or_else(|| format!("{}: the Sentinels name it as master, but it is a replica", server.addr()))?;
+        Ok(Pooled { connection: Watched { inner, state: State::Ready }, generation, made_at, pinged_at: moment() })
     }
 }
 
-/// A connection that has just answered is not asked again whether it does, as long as none has broken: the question would cost as much
-/// as most commands. An idle process uses one every second. Milliseconds.
-const PROVEN_FOR: u64 = 5_000;
+impl ManageConnection for Connections {
+    type Connection = Pooled;
+    type Error = ();
 
-/// A connection that knows its age, and when it last proved itself.
-pub(super) struct Dated {
-    connection: MultiplexedConnection,
-    made_at: u64,
-    proven_at: u64,
+    async fn connect(&self) -> Result<Pooled, ()> {
+        let opened = self.open().await;
+        self.known().failure = opened.as_ref().err().cloned();
+        opened.map_err(drop)
+    }
+
+    async fn is_valid(&self, pooled: &mut Pooled) -> Result<(), ()> {
+        self.follow_sentinels().await;
+        if pooled.generation != self.known().generation {
+            return Err(());
+        }
+        pooled.set_response_timeout(self.0.response_limit);
+        let may_be_replica = NO_WRITES.reaches(pooled.made_at);
+        if !may_be_replica && moment() < pooled.pinged_at + PING_EVERY_MS {
+            return Ok(());
+        }
+        // Set first: the pool may stop waiting before the answer's own limit.
+        pooled.state = State::Failed;
+        redis::cmd("PING").exec_async(&mut pooled.inner).await.map_err(drop)?;
+        if may_be_replica && !is_master(&mut pooled.inner).await.map_err(drop)? {
+            return Err(());
+        }
+        pooled.state = State::Ready;
+        pooled.pinged_at = moment();
+        Ok(())
+    }
+
+    fn has_broken(&self, pooled: &mut Pooled) -> bool {
+        if pooled.state == State::Failed {
+            let mut known = self.known();
+            known.generation = known.generation.max(pooled.generation + 1);
+        }
+        pooled.state != State::Ready
+    }
 }
 
-impl Deref for Dated {
-    type Target = MultiplexedConnection;
+async fn is_master(connection: &mut MultiplexedConnection) -> RedisResult<bool> {
+    let role: Vec<Value> = redis::cmd("ROLE").query_async(connection).await?;
+    Ok(matches!(role.first(), Some(Value::BulkString(word)) if word == b"master"))
+}
 
-    fn deref(&self) -> &MultiplexedConnection {
+/// A connection with what its pool knows about it.
+pub(super) struct Pooled {
+    connection: Watched,
+    generation: u64,
+    made_at: u64,
+    pinged_at: u64,
+}
+
+impl Deref for Pooled {
+    type Target = Watched;
+
+    fn deref(&self) -> &Watched {
         &self.connection
     }
 }
 
-impl DerefMut for Dated {
-    fn deref_mut(&mut self) -> &mut MultiplexedConnection {
+impl DerefMut for Pooled {
+    fn deref_mut(&mut self) -> &mut Watched {
         &mut self.connection
     }
 }
 
-impl bb8::ManageConnection for Connections {
-    type Connection = Dated;
-    type Error = RedisError;
+/// A connection that remembers how its last command ended.
+pub(super) struct Watched {
+    inner: MultiplexedConnection,
+    state: State,
+}
 
-    async fn connect(&self) -> Result<Dated, RedisError> {
-        let made_at = moment();
-        let mut connection = match &self.leads_to {
-            LeadsTo::Server(manager) => manager.connect().await?,
-            LeadsTo::Master(sentinels) => sentinels.lock().await.get_async_connection().await?,
-        };
-        connection.set_response_timeout(self.response_limit);
-        // A server that has just started knows none, and no batch is to find that out.
-        scripts::load(&connection).await?;
-        Ok(Dated { connection, made_at, proven_at: moment() })
-    }
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum State {
+    Ready,
+    /// Also after its user has stopped waiting.
+    Waiting,
+    Failed,
+}
 
-    async fn is_valid(&self, dated: &mut Dated) -> Result<(), RedisError> {
-        dated.connection.set_response_timeout(self.response_limit);
-        let is_doubted = NO_WRITES.reaches(dated.made_at);
-        if !is_doubted && !BROKEN.reaches(dated.made_at) && moment() < dated.proven_at + PROVEN_FOR {
-            return Ok(());
-        }
-        redis::cmd("PING").exec_async(&mut dated.connection).await?;
-        dated.proven_at = moment();
-        if !is_doubted {
-            return Ok(());
-        }
-        let role: redis::Value = redis::cmd("ROLE").query_async(&mut dated.connection).await?;
-        match role {
-            redis::Value::Array(parts) if parts.first().is_some_and(|first| is_text(first, b"master")) => Ok(()),
-            _ => Err((ErrorKind::Io, "a replica: the server behind this connection takes no writes").into()),
-        }
-    }
-
-    /// A broken connection shows when it is checked before its next use.
-    fn has_broken(&self, _: &mut Dated) -> bool {
-        false
+impl State {
+    async fn during<T>(&mut self, command: RedisFuture<'_, T>) -> RedisResult<T> {
+        let before = std::mem::replace(self, State::Waiting);
+        let answer = command.await;
+        let has_failed = answer.as_ref().is_err_and(|error| error.is_io_error() || error.is_unrecoverable_error());
+        *self = if has_failed { State::Failed } else { before };
+        answer
     }
 }
 
-fn is_text(value: &redis::Value, expected: &[u8]) -> bool {
-    match value {
-        redis::Value::BulkString(text) => text == expected,
-        redis::Value::SimpleString(text) => text.as_bytes() == expected,
-        _ => false,
+impl Watched {
+    pub(super) fn set_response_timeout(&mut self, limit: Duration) {
+        self.inner.set_response_timeout(limit);
+    }
+}
+
+impl ConnectionLike for Watched {
+    fn req_packed_command<'a>(&'a mut self, command: &'a Cmd) -> RedisFuture<'a, Value> {
+        Box::pin(self.state.during(self.inner.req_packed_command(command)))
+    }
+
+    fn req_packed_commands<'a>(
+        &'a mut self,
+        pipeline: &'a Pipeline,
+        offset: usize,
+        count: usize,
+    ) -> RedisFuture<'a, Vec<Value>> {
+        Box::pin(self.state.during(self.inner.req_packed_commands(pipeline, offset, count)))
+    }
+
+    fn get_db(&self) -> i64 {
+        self.inner.get_db()
     }
 }

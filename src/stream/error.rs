@@ -10,9 +10,6 @@ const TAKES_NO_WRITES: [&str; 2] = ["READONLY", "MASTERDOWN"];
 /// Connections may lead to such a server.
 pub(super) static NO_WRITES: Suspicion = Suspicion::none();
 
-/// Connections may be broken: one was. A server that restarts breaks them all.
-pub(super) static BROKEN: Suspicion = Suspicion::none();
-
 /// Redis's code for a stream or a group that is not there.
 const NO_GROUP: &str = "NOGROUP";
 
@@ -43,9 +40,6 @@ pub(super) fn note_code(refusal: &str) {
 /// A failed pipeline has no code of its own: if any of its commands missed its group, that is what must be mended first.
 pub(super) fn classify(error: RedisError, key: &str) -> StreamError {
     let message = error.to_string();
-    if error.is_io_error() || error.is_timeout() || error.is_connection_dropped() {
-        BROKEN.note();
-    }
     let code = error.code().map(str::to_owned).or_else(|| {
         let failures = error.into_server_errors()?;
         failures.iter().for_each(|(_, failure)| note_code(failure.code()));

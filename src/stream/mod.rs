@@ -3,7 +3,9 @@
 //! Work streams hold only entries that nobody has acked: ack and deletion are one script, and there is no MAXLEN. Streams are
 //! created in one place only (`create`), after their absence was recorded; everything else fails on a missing stream.
 
+mod address;
 mod connections;
+mod diagnosis;
 mod entry;
 mod error;
 mod history;
@@ -39,6 +41,7 @@ pub const GROUP: &str = "judge-relay";
 #[derive(Clone)]
 pub struct Streams {
     pool: PerThread<Connections>,
+    connections: Connections,
     prefix: String,
     /// Waits for answers as long as this, not as the options say.
     patience: Option<Duration>,
@@ -65,12 +68,18 @@ type Connection<'a> = bb8::PooledConnection<'a, Connections>;
 impl Streams {
     /// Connects when first asked: Redis may be down now. Errors: the URL cannot be read.
     pub fn new(url: &str, options: &StreamOptions) -> anyhow::Result<Streams> {
-        let manager = Connections::new(url, options.response_limit)?;
+        let connections = Connections::new(url, options.response_limit)?;
+        let manager = connections.clone();
         let (size, connect_limit) = (options.size, options.connect_limit);
         let pool = PerThread::new(move || {
             bb8::Pool::builder().max_size(size).connection_timeout(connect_limit).build_unchecked(manager.clone())
         });
-        Ok(Streams { pool, prefix: options.prefix.clone(), patience: None })
+        Ok(Streams { pool, connections, prefix: options.prefix.clone(), patience: None })
+    }
+
+    /// What is wrong with a URL, to follow the variable's name.
+    pub fn url_problem(url: &str) -> Option<String> {
+        address::Address::parse(url).err().map(|problem| format!("{problem:#}"))
     }
 
     /// The same streams, for long bodies: Redis's answers are waited for longer.
@@ -80,7 +89,8 @@ impl Streams {
 
     async fn connection(&self) -> StreamResult<Connection<'_>> {
         let connection = self.pool.here().get().await;
-        let mut connection = connection.map_err(|error| StreamError::Unavailable(format!("no connection: {error}")))?;
+        let mut connection = connection
+            .map_err(|_| StreamError::Unavailable(format!("no connection: {}", self.connections.failure())))?;
         if let Some(patience) = self.patience {
             // Until it is taken from the pool again.
             connection.set_response_timeout(patience);

@@ -1,131 +1,77 @@
-//! Redis behind Sentinels, by one address: `redis+sentinel://:password@one:26379,two:26379,three:26379/name/0`.
+//! Asks Sentinels for the master.
 //!
-//! The password is that of the Redis servers; Sentinels that want one get it by `?sentinel_password=…`. `rediss+sentinel` is for verified TLS to all.
+//! redis-rs asks them one after another and believes the first. Here all are asked at once, so that one that hangs delays little, and the
+//! newest configuration wins, so that one that was cut off with the old master misleads nobody.
 
-use anyhow::{Context, bail};
-use percent_encoding::percent_decode_str;
-use redis::sentinel::{SentinelClient, SentinelClientBuilder, SentinelServerType};
-use redis::{ConnectionAddr, TlsMode};
+use std::collections::HashMap;
+use std::path::PathBuf;
+use std::time::Duration;
 
-/// Where Sentinels listen unless told otherwise.
-const PORT: u16 = 26379;
+use futures_util::StreamExt;
+use futures_util::stream::FuturesUnordered;
+use redis::aio::MultiplexedConnection;
+use redis::{ConnectionInfo, RedisResult};
+use tokio::sync::Mutex;
 
-/// What an address says. No `Debug`: it holds passwords.
-#[derive(PartialEq, Eq)]
-struct Address {
-    with_tls: bool,
-    user: Option<String>,
-    password: Option<String>,
-    sentinels: Vec<(String, u16)>,
-    master: String,
-    database: i64,
-    sentinel_user: Option<String>,
-    sentinel_password: Option<String>,
-}
+use super::address::trusting;
+use super::diagnosis::explain;
 
-/// A client that asks the Sentinels for the master; none: the address leads to a server itself. Errors say nothing of the address, which may hold a
-/// password.
-pub(super) fn client(url: &str) -> Option<anyhow::Result<SentinelClient>> {
-    let (scheme, rest) = url.split_once("://")?;
-    let with_tls = match scheme {
-        "redis+sentinel" => false,
-        "rediss+sentinel" => true,
-        _ => return None,
-    };
-    Some(read(with_tls, rest).and_then(build).context("REDIS_URL"))
-}
+/// After an answer, the next is waited for this long.
+const OTHERS_LIMIT: Duration = Duration::from_millis(100);
 
-fn read(with_tls: bool, rest: &str) -> anyhow::Result<Address> {
-    let (rest, query) = rest.split_once('?').unwrap_or((rest, ""));
-    let (credentials, rest) = rest.rsplit_once('@').unwrap_or(("", rest));
-    let (user, password) = credentials.split_once(':').unwrap_or((credentials, ""));
-    let (hosts, path) = rest.split_once('/').unwrap_or((rest, ""));
-    let (master, database) = path.split_once('/').unwrap_or((path, ""));
-    if master.is_empty() {
-        bail!("must name the master as its Sentinels do: redis+sentinel://host:26379,host:26379/name/0");
-    }
-    let text = |text: &str| (!text.is_empty()).then(|| percent_decode_str(text).decode_utf8_lossy().into_owned());
-    let parameter = |name: &str| query.split('&').find_map(|pair| text(pair.strip_prefix(name)?.strip_prefix('=')?));
-    Ok(Address {
-        with_tls,
-        user: text(user),
-        password: text(password),
-        sentinels: hosts.split(',').map(host_and_port).collect::<anyhow::Result<_>>()?,
-        master: text(master).unwrap_or_default(),
-        database: if database.is_empty() {
-            0
-        } else {
-            database.parse().context("must end in the number of a database")?
-        },
-        sentinel_user: parameter("sentinel_user"),
-        sentinel_password: parameter("sentinel_password"),
-    })
-}
+/// Host and port.
+pub(super) type Master = (String, u16);
 
-/// An IPv6 address is in brackets.
-fn host_and_port(text: &str) -> anyhow::Result<(String, u16)> {
-    let (host, port) = match text.rsplit_once(':') {
-        Some((host, port)) if !port.ends_with(']') => {
-            (host, port.parse().context("must have a port, or none, behind each host")?)
+/// Connections to the Sentinels, by their position in the URL.
+#[derive(Default)]
+pub(super) struct Sentinels(Mutex<HashMap<usize, MultiplexedConnection>>);
+
+impl Sentinels {
+    pub(super) async fn master(
+        &self,
+        all: &[ConnectionInfo],
+        name: &str,
+        ca_file: Option<&PathBuf>,
+    ) -> Result<Master, String> {
+        let ask = |at: usize| async move { (at, self.ask(at, &all[at], name, ca_file).await) };
+        let mut asking: FuturesUnordered<_> = (0..all.len()).map(ask).collect();
+        let (mut answers, mut failures) = (Vec::new(), Vec::new());
+        loop {
+            let next = if answers.is_empty() {
+                asking.next().await
+            } else {
+                tokio::time::timeout(OTHERS_LIMIT, asking.next()).await.unwrap_or_default()
+            };
+            match next {
+                Some((_, Ok(answer))) => answers.push(answer),
+                Some((at, Err(error))) => failures.push(format!("Sentinel {}", explain(&all[at], &error))),
+                None => break,
+            }
         }
-        _ => (text, PORT),
-    };
-    let host = host.trim_start_matches('[').trim_end_matches(']');
-    if host.is_empty() {
-        bail!("must name a host between its commas");
-    }
-    Ok((host.to_owned(), port))
-}
-
-fn build(address: Address) -> anyhow::Result<SentinelClient> {
-    let sentinels = address.sentinels.into_iter().map(|(host, port)| ConnectionAddr::Tcp(host, port));
-    let mut builder = SentinelClientBuilder::new(sentinels, address.master, SentinelServerType::Master)?
-        .set_client_to_redis_db(address.database);
-    if address.with_tls {
-        builder =
-            builder.set_client_to_redis_tls_mode(TlsMode::Secure).set_client_to_sentinel_tls_mode(TlsMode::Secure);
-    }
-    if let Some(user) = address.user {
-        builder = builder.set_client_to_redis_username(user);
-    }
-    if let Some(password) = address.password {
-        builder = builder.set_client_to_redis_password(password);
-    }
-    if let Some(user) = address.sentinel_user {
-        builder = builder.set_client_to_sentinel_username(user);
-    }
-    if let Some(password) = address.sentinel_password {
-        builder = builder.set_client_to_sentinel_password(password);
-    }
-    builder.build().map_err(|_| anyhow::anyhow!("cannot be used for Sentinels"))
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn an_address_names_sentinels_master_and_credentials() {
-        let address =
-            read(false, "ann:p%40ss@one,two:5000,[::1]:26380/main/2?sentinel_password=s%2Fp").expect("readable");
-        let sentinels: Vec<(&str, u16)> = address.sentinels.iter().map(|(host, port)| (&**host, *port)).collect();
-        assert_eq!(sentinels, [("one", PORT), ("two", 5000), ("::1", 26380)]);
-        assert_eq!((&*address.master, address.database), ("main", 2));
-        assert_eq!((address.user.as_deref(), address.password.as_deref()), (Some("ann"), Some("p@ss")));
-        assert_eq!((address.sentinel_user, address.sentinel_password.as_deref()), (None, Some("s/p")));
+        answers.into_iter().max().map(|(_, master)| master).ok_or_else(|| failures.join("; "))
     }
 
-    #[test]
-    fn a_mistake_is_named_without_the_address() {
-        for url in [
-            "redis+sentinel://:secret@one",
-            "redis+sentinel://:secret@one:x/main",
-            "redis+sentinel://:secret@one,/main",
-        ] {
-            let error = client(url).expect("of Sentinels").err().expect("refused");
-            let text = format!("{error:#}");
-            assert!(text.starts_with("REDIS_URL") && !text.contains("secret"), "{text}");
-        }
-        assert!(client("redis://one/0").is_none());
+    /// The configuration's epoch, which rises with every failover, and the master.
+    async fn ask(
+        &self,
+        at: usize,
+        sentinel: &ConnectionInfo,
+        name: &str,
+        ca_file: Option<&PathBuf>,
+    ) -> RedisResult<(u64, Master)> {
+        // It is put back only after it has answered.
+        let open = self.0.lock().await.remove(&at);
+        let mut connection = match open {
+            Some(connection) => connection,
+            None => {
+                redis::Client::open(trusting(sentinel.clone(), ca_file)?)?.get_multiplexed_async_connection().await?
+            }
+        };
+        // During a failover only the second command names the promoted replica.
+        let mut questions = redis::pipe();
+        questions.cmd("SENTINEL").arg("MASTER").arg(name).cmd("SENTINEL").arg("GET-MASTER-ADDR-BY-NAME").arg(name);
+        let (state, master): (HashMap<String, String>, Master) = questions.query_async(&mut connection).await?;
+        self.0.lock().await.insert(at, connection);
+        Ok((state.get("config-epoch").and_then(|epoch| epoch.parse().ok()).unwrap_or_default(), master))
     }
 }

@@ -125,6 +125,11 @@ impl PassLoop {
 
     async fn run(mut self, mut pass: impl AsyncFnMut() -> Result<Progress, anyhow::Error>) {
         let handle = self.handle.clone();
+        let may_begin = |registry: &super::Registry| registry.on_hold().is_none();
+        while tokio::time::timeout(handle.policy().passes.limit, handle.registry.until(may_begin)).await.is_err() {
+            // Waiting is not hanging.
+            handle.cell.loop_begins();
+        }
         while let Some(running) = RunningPass::begin(&handle) {
             // Registered before the pass looks for work: what arrives after the look ends the wait, and what arrived
             // before it is seen by the look.

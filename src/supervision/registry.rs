@@ -36,6 +36,7 @@ struct Shared {
     cells: Mutex<Vec<Arc<StatusCell>>>,
     flow: Mutex<Flow>,
     draining: watch::Sender<bool>,
+    hold: watch::Sender<Option<&'static str>>,
     changes: watch::Sender<u64>,
     escalate: EscalationHook,
 }
@@ -61,6 +62,7 @@ impl Registry {
             cells: Mutex::default(),
             flow: Mutex::default(),
             draining: watch::Sender::new(false),
+            hold: watch::Sender::new(None),
             changes: watch::Sender::new(0),
             escalate: Box::new(escalate),
         };
@@ -80,9 +82,12 @@ impl Registry {
 
     /// Whether this process should be given work; else every reason against it, in words.
     ///
-    /// Ready means: not draining, every actor started, every actor's loop took a turn recently. A pass that ended in an
+    /// Ready means: not on hold, not draining, every actor started, every actor's loop took a turn recently. A pass that ended in an
     /// error is a turn, so an outage of a store never makes a process unready.
     pub fn ready(&self) -> Result<(), Vec<String>> {
+        if let Some(reason) = self.on_hold() {
+            return Err(vec![reason.to_owned()]);
+        }
         let mut reasons = Vec::new();
         if self.draining() {
             reasons.push("the process is draining".to_owned());
@@ -93,6 +98,17 @@ impl Registry {
         }
         reasons.extend(cells.iter().filter_map(|cell| cell.unready()));
         if reasons.is_empty() { Ok(()) } else { Err(reasons) }
+    }
+
+    /// While a reason is set, the process is not ready and loops wait before their first pass. Actors still answer messages.
+    pub fn hold(&self, reason: Option<&'static str>) {
+        self.shared.hold.send_replace(reason);
+        self.changed();
+    }
+
+    /// The reason of [`hold`](Self::hold).
+    pub fn on_hold(&self) -> Option<&'static str> {
+        *self.shared.hold.borrow()
     }
 
     /// Fails an actor on purpose. False if there is none of that name. An actor that is already down is left alone.

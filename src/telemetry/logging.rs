@@ -6,8 +6,9 @@ use crate::visible;
 
 /// Starts logging to standard error; `RUST_LOG` chooses what, by default warnings of libraries and information of ours.
 pub fn start(default_filter: &str) {
-    let environment = env_logger::Env::default().default_filter_or(default_filter.to_owned());
-    let started = env_logger::Builder::from_env(environment)
+    let filter = crate::config::from_process("RUST_LOG").and_then(|filter| crate::config::clean(&filter).ok());
+    let started = env_logger::Builder::new()
+        .parse_filters(filter.as_deref().filter(|filter| !filter.is_empty()).unwrap_or(default_filter))
         .format(|out, record| {
             let time = crate::clock::now().format("%Y-%m-%dT%H:%M:%S%.3fZ");
             let message = visible::line(&record.args().to_string());

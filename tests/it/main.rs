@@ -17,6 +17,7 @@ mod browser;
 mod callbacks;
 mod clock;
 mod control_characters;
+mod connections;
 mod controller_drills;
 mod corpus;
 mod demo;

@@ -269,6 +269,15 @@ async fn look_up(engine: &Engine, destination: &str, age: Duration) -> anyhow::R
     Ok(due)
 }
 
+/// Creates the streams at the start of a process, before other actors miss them.
+pub(crate) async fn create_streams(engine: &Engine) -> anyhow::Result<()> {
+    let lanes = lanes::list(&engine.pool).await?.into_iter().map(|lane| format!("judge:{}", lane.name));
+    for destination in ["results".to_owned(), EVENTS.to_owned()].into_iter().chain(lanes) {
+        create_if_missing(engine, &destination).await?;
+    }
+    Ok(())
+}
+
 impl Actor for Reconciler {
     type Context = Context<Self>;
 

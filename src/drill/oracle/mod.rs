@@ -20,8 +20,8 @@ pub use measures::{Held, Measures};
 
 /// What the drill calls its own connections.
 pub const APPLICATION_NAME: &str = "judge-relay drill";
-/// The connections that one process of the service may hold: its three pools.
-pub const CONNECTIONS_MAX: usize = 16 + 24 + 1;
+/// The connections that one process of the service may hold by default.
+pub const CONNECTIONS_MAX: usize = 20;
 /// Whose they are.
 const OWN_CONNECTIONS: &str = "datname = current_database()
     and application_name in ('judge-relay engine', 'judge-relay edge', 'judge-relay heartbeat')";
@@ -58,6 +58,11 @@ pub async fn violations(client: &Client) -> anyhow::Result<Vec<String>> {
     Ok(found)
 }
 
+/// The first column of a query, on a connection of its own.
+pub(super) async fn ask(database_url: &str, sql: &str) -> anyhow::Result<Vec<String>> {
+    sentences(&Database::connect(database_url).await?.client, sql).await
+}
+
 /// What a drill knows from outside of the service.
 #[derive(Clone, Debug)]
 pub struct Evidence {
@@ -92,6 +97,8 @@ pub struct Findings {
     pub generations: u64,
     /// Published events that consumers can no longer read.
     pub events_gone: u64,
+    /// How often the most repeated event is in the stream.
+    pub most_entries_of_an_event: u32,
     /// When the last verdict was applied.
     pub last_verdict: Option<SystemTime>,
 }
@@ -125,7 +132,8 @@ pub async fn examine(database_url: &str, redis: (&str, &str), evidence: &Evidenc
     let published =
         "select event_id::text from outbox_events where destination = 'events' and published_at is not null";
     let published = sentences(client, published).await?;
-    let gone: Vec<&String> = published.iter().filter(|event| !told.events.contains(*event)).collect();
+    let gone: Vec<&String> = published.iter().filter(|event| !told.events.contains_key(*event)).collect();
+    findings.most_entries_of_an_event = told.events.values().copied().max().unwrap_or_default();
     findings.events_gone = gone.len() as u64;
     if !evidence.events_may_be_lost {
         found.extend(gone.iter().map(|event| format!("event {event} was published and is not in the events stream")));

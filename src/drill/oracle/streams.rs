@@ -85,8 +85,8 @@ pub(super) async fn forgotten(
 /// What consumers could have read.
 #[derive(Debug, Default)]
 pub(super) struct Told {
-    /// The outbox rows that are in the stream.
-    pub(super) events: HashSet<String>,
+    /// The outbox rows that are in the stream, and how often.
+    pub(super) events: HashMap<String, u32>,
     /// What is wrong with their order.
     pub(super) violations: Vec<String>,
 }
@@ -118,7 +118,9 @@ impl Told {
             self.violations.push(format!("entry {} of the events stream has no sequence", entry.id));
             return;
         };
-        if !self.events.insert(event) {
+        let entries = self.events.entry(event).or_default();
+        *entries += 1;
+        if *entries > 1 {
             return;
         }
         let before = newest.entry(submission).or_default();

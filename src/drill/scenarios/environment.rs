@@ -135,7 +135,7 @@ impl<'a> Environment<'a> {
 }
 
 /// A submission for which the fake finds `verdict`. Each problem has a user of its own. The CPU limits are so low that the floor sets every deadline.
-pub(super) fn body(problem: &str, lane: &str, verdict: &str) -> Value {
+pub(in crate::drill) fn body(problem: &str, lane: &str, verdict: &str) -> Value {
     let program = |source: &str| {
         json!({
             "source": { "type": "direct", "content": source },

@@ -10,6 +10,7 @@ use std::time::{Duration, SystemTime};
 use anyhow::{anyhow, ensure};
 
 use self::environment::Environment;
+pub(super) use self::environment::body;
 use self::failures::{Delay, Loss, Outage};
 use self::priority::Backlog;
 use super::catalogue::{Drill, Kind, Size};
@@ -233,7 +234,8 @@ fn plan(variant: &Variant, is_short: bool) -> Plan {
     Plan { calm: Switches { judge_parallel: variant.judgers, ..Switches::default() }, variables, ..Plan::default() }
 }
 
-fn add(total: &mut DrillReport, name: &str, report: DrillReport) {
+/// Adds the report of a variant to that of its drill.
+pub(super) fn add(total: &mut DrillReport, name: &str, report: DrillReport) {
     total.submissions += report.submissions;
     total.judged += report.judged;
     total.generations += report.generations;

@@ -17,6 +17,8 @@ use super::{
     server::Server,
 };
 
+/// A server with this file in its data directory starts as a standby.
+const STANDBY_SIGNAL: &str = "data/standby.signal";
 /// Names the socket; on a socket nothing listens at this number.
 const SOCKET_PORT: u16 = 5432;
 /// The longest path of a socket that Linux takes, in bytes.
@@ -57,6 +59,41 @@ impl PrivatePostgres {
         Ok(store)
     }
 
+    /// Starts a streaming standby of this server from a base backup, with the same options and password.
+    pub fn start_standby(&self) -> Result<Self, StoreError> {
+        let mut server = self.server.prepare_peer(self.options.listen)?;
+        let (programs, data, options) =
+            (self.programs.clone(), server.directory.make_directory("data")?, self.options.clone());
+        // PATH may hold links to some of the programs only.
+        let installed = fs::canonicalize(programs.join("postgres")).unwrap_or_else(|_| programs.join("postgres"));
+        let mut backup = private_command(&installed.with_file_name("pg_basebackup"), server.account, "KILL")?;
+        backup.args(["--username=postgres", "--checkpoint=fast", "--no-sync", "--pgdata"]).arg(&data);
+        match &self.server.address {
+            Address::UnixSocket { directory } => backup.env("PGHOST", directory),
+            Address::Loopback { port, password } => {
+                backup.env("PGHOST", "127.0.0.1").env("PGPORT", port.to_string()).env("PGPASSWORD", password)
+            }
+        };
+        server.run_to_end(backup)?;
+        server.directory.write(STANDBY_SIGNAL, "")?;
+        server.launch_first(|server| command(server, &programs, &data, &options), |_, id| is_ready(&data, id))?;
+        let standby = Self { server, programs, data, options };
+        standby.follow(Some(self))?;
+        Ok(standby)
+    }
+
+    /// Has a standby replicate from this primary, or from none.
+    pub fn follow(&self, primary: Option<&Self>) -> Result<(), StoreError> {
+        self.reconfigure(&[("primary_conninfo", &primary.map(Self::url).unwrap_or_default())])
+    }
+
+    /// Starts a stopped standby as a primary without a promotion, so on the same timeline, like a restored disk snapshot.
+    pub fn start_as_primary(&mut self) -> Result<(), StoreError> {
+        let path = self.directory().join(STANDBY_SIGNAL);
+        fs::remove_file(&path).map_err(|source| StoreError::Directory { path, source })?;
+        self.start_again()
+    }
+
     /// The address of the database `postgres`, in the form that tokio-postgres takes. With [`Listen::Loopback`](super::Listen::Loopback) it
     /// contains the password.
     pub fn url(&self) -> String {
@@ -95,6 +132,11 @@ impl PrivatePostgres {
     /// The system refuses to signal the process or to wait for it.
     pub fn kill(&mut self) -> Result<(), StoreError> {
         self.server.kill()
+    }
+
+    /// Holds the server still with SIGSTOP: its kernel accepts connections, and nothing answers.
+    pub fn freeze(&mut self) -> Result<(), StoreError> {
+        self.server.freeze()
     }
 
     /// Starts a stopped or killed server on the same data and address; does nothing if it runs.

@@ -58,6 +58,38 @@ impl PrivateRedis {
         Ok(store)
     }
 
+    /// Starts a replica of this server, which must listen on loopback, with the same options and password.
+    pub fn start_replica(&self) -> Result<Self, StoreError> {
+        let (port, _) = self.port_and_password()?;
+        self.start_peer(self.options.clone().setting("replicaof", &format!("127.0.0.1 {port}")))
+    }
+
+    /// Starts one of three Sentinels that watch this server under a name, and begin a failover after five seconds of silence.
+    pub fn start_sentinel(&self, name: &str) -> Result<Self, StoreError> {
+        let (port, password) = self.port_and_password()?;
+        let options = StoreOptions::disposable()
+            .listen(self.options.listen)
+            .setting("sentinel", &format!("monitor {name} 127.0.0.1 {port} 2"))
+            .setting("sentinel", &format!("auth-pass {name} {password}"))
+            .setting("sentinel", &format!("down-after-milliseconds {name} 5000"))
+            .setting("sentinel", &format!("failover-timeout {name} 10000"));
+        self.start_peer(options)
+    }
+
+    fn start_peer(&self, options: StoreOptions) -> Result<Self, StoreError> {
+        let mut server = self.server.prepare_peer(options.listen)?;
+        server.launch_first(|server| command(server, &self.program, &options), is_ready)?;
+        Ok(Self { server, program: self.program.clone(), options })
+    }
+
+    fn port_and_password(&self) -> Result<(u16, &str), StoreError> {
+        let Address::Loopback { port, password } = &self.server.address else {
+            let source = io::Error::other("it listens on no port");
+            return Err(StoreError::Process { verb: "replicate", program: self.server.program, source });
+        };
+        Ok((*port, password))
+    }
+
     /// The address of database 0, in the form that redis-rs takes. With [`Listen::Loopback`](super::Listen::Loopback) it contains the password.
     pub fn url(&self) -> String {
         match &self.server.address {
@@ -92,6 +124,11 @@ impl PrivateRedis {
     /// The system refuses to signal the process or to wait for it.
     pub fn kill(&mut self) -> Result<(), StoreError> {
         self.server.kill()
+    }
+
+    /// Holds the server still with SIGSTOP: its kernel accepts connections, and nothing answers.
+    pub fn freeze(&mut self) -> Result<(), StoreError> {
+        self.server.freeze()
     }
 
     /// Starts a stopped or killed server on the same data and address; does nothing if it runs.
@@ -167,6 +204,9 @@ fn command(server: &Server, program: &Path, options: &StoreOptions) -> Result<Co
     let file = server.directory.write("redis.conf", &settings(server, options))?;
     let mut redis = private_command(program, server.account, OWNER_DIED)?;
     redis.arg(file);
+    if options.settings.iter().any(|(name, _)| name == "sentinel") {
+        redis.arg("--sentinel");
+    }
     Ok(redis)
 }
 
@@ -187,7 +227,7 @@ fn settings(server: &Server, options: &StoreOptions) -> String {
             lines.push(format!("unixsocket \"{}\"", directory.join(SOCKET).display()));
         }
         Address::Loopback { port, password } => {
-            lines.push(format!("bind 127.0.0.1\nport {port}\nrequirepass {password}"));
+            lines.push(format!("bind 127.0.0.1\nport {port}\nrequirepass {password}\nmasterauth {password}"));
         }
     }
     lines.extend(options.settings.iter().map(|(name, value)| format!("{name} {value}")));

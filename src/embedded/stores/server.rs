@@ -34,6 +34,7 @@ pub(super) struct Server {
     pub(super) account: Option<Account>,
     pub(super) address: Address,
     child: Option<Child>,
+    is_frozen: bool,
     spawner: SpawningThread,
     // Last: fields are dropped in this order, and the directory must outlive the process.
     pub(super) directory: StoreDirectory,
@@ -46,7 +47,18 @@ impl Server {
         let directory = StoreDirectory::create(account)?;
         let address = Address::choose(listen, directory.path()).map_err(process_error("choose a port for", program))?;
         let spawner = SpawningThread::start("private store").map_err(process_error("start the thread of", program))?;
-        Ok(Self { program, account, address, child: None, spawner, directory })
+        Ok(Self { program, account, address, child: None, is_frozen: false, spawner, directory })
+    }
+
+    /// Prepares another server of the same program, with the same password.
+    pub(super) fn prepare_peer(&self, listen: Listen) -> Result<Self, StoreError> {
+        let mut peer = Self::prepare(self.program, listen)?;
+        if let (Address::Loopback { password, .. }, Address::Loopback { password: own, .. }) =
+            (&mut peer.address, &self.address)
+        {
+            password.clone_from(own);
+        }
+        Ok(peer)
     }
 
     /// The first launch: on a port that somebody took meanwhile it tries again with another.
@@ -114,9 +126,28 @@ impl Server {
         kill_process(Pid::from_child(child), signal).map_err(|source| failed(source.into()))
     }
 
+    /// Holds the server and its workers still until it is stopped or killed.
+    pub(super) fn freeze(&mut self) -> Result<(), StoreError> {
+        self.signal(Signal::STOP)?;
+        self.is_frozen = true;
+        self.signal_workers(Signal::STOP);
+        Ok(())
+    }
+
+    fn signal_workers(&self, signal: Signal) {
+        for worker in self.id().map(workers_of).unwrap_or_default() {
+            // It may have ended meanwhile.
+            kill_process(worker, signal).ok();
+        }
+    }
+
     /// Asks the server to end with `signal`, and kills it if it does not.
     pub(super) fn stop(&mut self, signal: Signal) -> Result<(), StoreError> {
         let Some(child) = &self.child else { return Ok(()) };
+        if std::mem::take(&mut self.is_frozen) {
+            self.signal_workers(Signal::CONT);
+            self.signal(Signal::CONT)?;
+        }
         // A child that ended by itself stays a zombie until it is waited for: its id cannot have been given away.
         kill_process(Pid::from_child(child), signal)
             .map_err(|source| process_error("stop", self.program)(source.into()))?;

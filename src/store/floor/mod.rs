@@ -9,7 +9,7 @@ mod relay;
 mod seeds;
 
 use diesel::sql_types::{BigInt, Text};
-use diesel_async::{AsyncPgConnection, RunQueryDsl, SimpleAsyncConnection};
+use diesel_async::{RunQueryDsl, SimpleAsyncConnection};
 
 pub use lives::{Judged, Lives, applied, dispatched, judged, sent, spilled, submitted, tell_all, told};
 pub use relay::{Relayed, claim, relayed, seed_events};
@@ -141,7 +141,7 @@ pub async fn counts(pool: &Pool, tenant: &str, stage: Stage) -> StoreResult<Vec<
 }
 
 /// A transaction that does nothing and keeps every dead row of the server from being removed, until it is dropped.
-pub struct HeldOpen(AsyncPgConnection);
+pub struct HeldOpen(super::connect::Session);
 
 impl HeldOpen {
     /// Opens it.

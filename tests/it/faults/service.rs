@@ -37,6 +37,17 @@ pub struct Answer {
 impl Service {
     /// Starts it; comes back when it is ready.
     pub async fn start(variables: &[(&str, &str)], log_filter: &str) -> Service {
+        let service = Service::spawn(variables, log_filter);
+        let started = Instant::now();
+        while !matches!(service.get("/readyz").await, Some(Answer { status: 200, .. })) {
+            assert!(started.elapsed() < PATIENCE, "not ready: {}", service.log());
+            tokio::time::sleep(Duration::from_millis(10)).await;
+        }
+        service
+    }
+
+    /// Starts it and waits for nothing.
+    pub fn spawn(variables: &[(&str, &str)], log_filter: &str) -> Service {
         let stores = SCHEMA.fresh();
         let controller = FakeController::spawn_thread(FakeConfig::default()).unwrap();
         let port = free_port().unwrap();
@@ -48,13 +59,7 @@ impl Service {
         let (out, error) = (File::create(&log).unwrap(), File::options().append(true).open(&log).unwrap());
         command.arg("serve").envs(all).env("RUST_LOG", log_filter).stdin(Stdio::null()).stdout(out).stderr(error);
         let process = command.spawn().unwrap();
-        let service = Service { controller, stores, base: format!("http://127.0.0.1:{port}"), process, log };
-        let started = Instant::now();
-        while !matches!(service.get("/readyz").await, Some(Answer { status: 200, .. })) {
-            assert!(started.elapsed() < PATIENCE, "not ready: {}", service.log());
-            tokio::time::sleep(Duration::from_millis(10)).await;
-        }
-        service
+        Service { controller, stores, base: format!("http://127.0.0.1:{port}"), process, log }
     }
 
     /// `None`: nobody listens any more.

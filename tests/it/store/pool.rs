@@ -2,10 +2,8 @@
 
 use std::time::Duration;
 
-use diesel_async::AsyncPgConnection;
 use judge_relay::store::StoreError;
 use judge_relay::store::instances::heartbeat;
-use judge_relay::store::pool::{has_options, leads_to_sessions};
 use judge_relay::store::{Pool, pool::PoolOptions};
 use uuid::Uuid;
 
@@ -26,19 +24,6 @@ async fn a_connection_whose_server_takes_no_writes_any_more_is_thrown_away() {
     // The connection that was made meanwhile is found out by its own first write.
     drop(heartbeat(&pool, Uuid::new_v4(), "test").await);
     heartbeat(&pool, Uuid::new_v4(), "test").await.unwrap();
-}
-
-#[tokio::test]
-#[expect(clippy::disallowed_methods, reason = "drives a connection that is made by hand; it ends with the test")]
-async fn a_session_without_our_options_is_told_from_one_of_our_own() {
-    let database = TestDatabase::fresh().await;
-    let url = &database.stores.database_url;
-    assert!(leads_to_sessions(url).await.unwrap());
-    // As behind a pooler that was told to ignore them.
-    let (client, connection) = tokio_postgres::connect(url, tokio_postgres::NoTls).await.unwrap();
-    tokio::spawn(connection);
-    let mut without = AsyncPgConnection::try_from(client).await.unwrap();
-    assert!(!has_options(&mut without).await.unwrap());
 }
 
 #[tokio::test]

@@ -1,0 +1,68 @@
+//! `migrate`: waits for PostgreSQL, applies pending migrations and says which.
+
+use std::process::ExitCode;
+use std::time::{Duration, Instant};
+
+use clap::Args;
+
+use super::serve::refuse;
+use super::{asked_to_stop, fail};
+use crate::config::{DATABASE_URL, from_process};
+use crate::startup::Retries;
+use crate::store::connect::{Cause, ConnectError, Connector};
+use crate::store::migrations;
+use crate::telemetry::logging;
+
+#[derive(Args)]
+#[command(after_help = "Exit codes: 0 up to date, 1 failed, 64 an unusable DATABASE_URL or an unsupported server.")]
+pub(super) struct Arguments {
+    /// Wait this long for a PostgreSQL that is unreachable, starting or read-only. A rejected login fails at once.
+    #[arg(long, value_name = "SECONDS", default_value_t = 300)]
+    wait: u64,
+}
+
+pub(super) fn migrate(arguments: &Arguments) -> ExitCode {
+    logging::start(logging::SERVICE);
+    let url = DATABASE_URL.complete(&from_process("DATABASE_URL").unwrap_or_default());
+    let connector = match url.and_then(|url| Connector::new(&url)) {
+        Ok(connector) => connector,
+        Err(problem) => return refuse(&[problem]),
+    };
+    actix::System::new().block_on(async {
+        // The first process of a container ignores signals that it does not handle.
+        tokio::select! {
+            code = run(&connector, Duration::from_secs(arguments.wait)) => code,
+            () = asked_to_stop() => fail("stopped; a migration that was running is rolled back"),
+        }
+    })
+}
+
+#[expect(clippy::print_stdout, reason = "the list is what was asked for")]
+async fn run(connector: &Connector, wait: Duration) -> ExitCode {
+    let (began, mut retries) = (Instant::now(), Retries::default());
+    let connect = async || {
+        if connector.check_requirements().await?.is_read_only {
+            return Err(ConnectError { cause: Cause::ReadOnly, text: "it is a standby or read-only".to_owned() });
+        }
+        connector.single().await
+    };
+    loop {
+        let error = match connect().await {
+            Ok(session) => match migrations::apply(session).await {
+                Ok(applied) if applied.is_empty() => break println!("nothing to apply: the database is up to date"),
+                Ok(applied) => break applied.iter().for_each(|name| println!("applied {name}")),
+                Err(crate::store::StoreError::Unavailable(text)) => ConnectError { cause: Cause::Unreachable, text },
+                Err(error) => return fail(&error.to_string()),
+            },
+            Err(error) => error,
+        };
+        if error.cause == Cause::Unsupported {
+            return refuse(&[error.text]);
+        }
+        if error.cause == Cause::Rejected || began.elapsed() >= wait {
+            return fail(&format!("PostgreSQL is unavailable: {error}"));
+        }
+        retries.wait(format!("waiting for PostgreSQL: {error}")).await;
+    }
+    ExitCode::SUCCESS
+}

@@ -1,0 +1,100 @@
+//! Failover drills: real standbys and Sentinels, steady load, and a server that dies, hangs or comes back by mistake.
+
+mod postgres;
+mod redis_sentinel;
+mod service;
+
+use anyhow::ensure;
+
+use super::catalogue::{Drill, Kind, Size};
+use super::report::DrillReport;
+use super::run::Course;
+use super::scenarios::add;
+
+/// Which store fails.
+#[derive(Clone, Copy, Debug)]
+pub(super) enum Store {
+    Postgres,
+    Redis,
+}
+
+/// What happens to the primary.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum Failure {
+    Killed,
+    /// SIGSTOP: its kernel still accepts connections.
+    Hanging,
+    /// Open connections get no answer, new ones are refused.
+    Silent,
+    /// It is killed while its standbys are three seconds behind.
+    Lagging,
+    /// A standby is promoted while it still takes writes.
+    Split,
+    /// It starts again as a primary after the failover.
+    Returns,
+    /// It is replaced by a backup.
+    Restored,
+    /// It is replaced by a backup from before a failover, which a person must accept.
+    RestoredOlderTimeline,
+}
+
+const VARIANTS: [(&str, Failure); 8] = [
+    ("killed", Failure::Killed),
+    ("hanging", Failure::Hanging),
+    ("silent", Failure::Silent),
+    ("lagging", Failure::Lagging),
+    ("split", Failure::Split),
+    ("old-primary", Failure::Returns),
+    ("restore", Failure::Restored),
+    ("restore-older-timeline", Failure::RestoredOlderTimeline),
+];
+
+impl Store {
+    pub(super) fn variants(self) -> impl Iterator<Item = (&'static str, Failure)> {
+        VARIANTS
+            .into_iter()
+            .filter(move |(_, failure)| !matches!((self, failure), (Store::Redis, Failure::RestoredOlderTimeline)))
+    }
+}
+
+/// Half of the submissions come before the failure and half after the recovery; between them the load goes on at the same rate.
+const SIZE: Size = Size { count: 400, replicas: 2, seconds: 10.0 };
+
+pub(super) const POSTGRES: Drill = Drill {
+    name: "failover-postgres",
+    boundary: "which PostgreSQL server is written to",
+    what: "the primary dies, hangs, returns or is restored: judging goes on within 10 s of the promotion, and every loss is reported",
+    size: SIZE,
+    dies_at_points: false,
+    kind: Kind::Failover(Store::Postgres),
+};
+
+pub(super) const REDIS: Drill = Drill {
+    name: "failover-redis",
+    boundary: "which Redis server is written to",
+    what: "the master dies, hangs, returns or is restored: judging goes on within 10 s of the promotion, and no event is missing",
+    size: SIZE,
+    dies_at_points: false,
+    kind: Kind::Failover(Store::Redis),
+};
+
+/// Runs the requested variants one after another, each with servers of its own.
+pub(super) async fn run(store: Store, course: &Course<'_>) -> anyhow::Result<DrillReport> {
+    let requested: Vec<_> =
+        store.variants().filter(|(name, _)| course.variant.is_none_or(|wanted| wanted == *name)).collect();
+    ensure!(!requested.is_empty(), "there is no such variant");
+    let mut total = DrillReport::default();
+    for (name, failure) in requested {
+        (course.say)(name);
+        let logs = course.logs.join(name);
+        std::fs::create_dir_all(&logs)?;
+        let course = Course { logs: &logs, ..*course };
+        let report = match store {
+            Store::Postgres => Box::pin(postgres::run(failure, &course)).await,
+            Store::Redis => Box::pin(redis_sentinel::run(failure, &course)).await,
+        };
+        let broke_off = |error| DrillReport { violations: vec![format!("{error:#}")], ..DrillReport::default() };
+        add(&mut total, name, report.unwrap_or_else(broke_off));
+    }
+    Ok(total)
+}

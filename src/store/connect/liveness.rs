@@ -1,0 +1,87 @@
+//! Detects a server that has gone silent, and closes all connections to it.
+//!
+//! Neither TCP keepalive nor `statement_timeout` can: the kernel of a hanging server still answers, and its timers do not run.
+
+use std::sync::Arc;
+use std::time::{Duration, Instant};
+
+use super::link::{Link, Server};
+use super::session::{Login, Purpose};
+use super::{Cause, Connector};
+
+const TICK: Duration = Duration::from_millis(500);
+/// A server that has answered nobody for this long, while a statement waits, is asked on a second connection.
+const PROBE_AFTER: Duration = Duration::from_secs(2);
+/// Failed probes in a row after which the server counts as silent.
+const PROBES: u32 = 2;
+/// The server ends a statement at its limit. Its error may take this much longer.
+const GRACE: Duration = Duration::from_secs(3);
+
+/// Runs as long as the connection is open. `limit` is its `statement_timeout`.
+pub(super) async fn watch(connector: Connector, link: Arc<Link>, limit: Option<Duration>) {
+    let overdue = async {
+        match limit {
+            Some(limit) => unanswered_for(&link, limit + GRACE).await,
+            None => std::future::pending().await,
+        }
+    };
+    let unreachable = async {
+        loop {
+            unanswered_for(&link, PROBE_AFTER).await;
+            if is_silent(&connector, link.server).await {
+                return;
+            }
+        }
+    };
+    let why = tokio::select! {
+        () = overdue => "a statement is past its time limit",
+        () = unreachable => "a statement waits and new connections fail",
+    };
+    if link.state().is_retired {
+        return link.close();
+    }
+    let endpoint = &connector.target().endpoints[link.server.endpoint];
+    log::warn!("PostgreSQL at {endpoint} does not answer ({why}); closing all connections to it and connecting again");
+    connector.links().iter().filter(|other| other.server == link.server).for_each(|other| other.close());
+}
+
+/// Returns when the connection has waited this long for one answer.
+async fn unanswered_for(link: &Link, limit: Duration) {
+    let waiting = || {
+        let state = link.state();
+        (state.unanswered > 0).then_some(state.answered_at)
+    };
+    let mut waited = Duration::ZERO;
+    while waited < limit {
+        let (before, began) = (waiting(), Instant::now());
+        tokio::time::sleep(TICK).await;
+        // At most a tick counts: a pause of this process is not the server's fault.
+        waited =
+            if before.is_some() && before == waiting() { waited + began.elapsed().min(TICK) } else { Duration::ZERO };
+    }
+}
+
+async fn is_silent(connector: &Connector, server: Server) -> bool {
+    let answers_others = || {
+        let is_recent = |at: Instant| at.elapsed() < PROBE_AFTER;
+        connector.links().iter().any(|link| link.server == server && link.state().answered_at.is_some_and(is_recent))
+    };
+    // The connection budget has room for one probe.
+    let Ok(_probing) = connector.0.probing.try_lock() else { return false };
+    for _ in 0..PROBES {
+        if answers_others() {
+            return false;
+        }
+        match connector.limited(Login::to(connector.target(), server, Purpose::SINGLE)).await {
+            Ok(login) => {
+                // Behind one address there may be a new primary by now; that closes the connections to the old one.
+                drop(connector.admit(&login.link));
+                return false;
+            }
+            // A refusal is an answer, too.
+            Err(error) if error.cause != Cause::Unreachable => return false,
+            Err(_) => tokio::time::sleep(TICK).await,
+        }
+    }
+    !answers_others()
+}

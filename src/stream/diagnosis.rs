@@ -1,0 +1,76 @@
+//! Says what is wrong with a Redis: why connecting failed, or why it is not supported.
+
+use redis::{ConnectionAddr, ConnectionInfo, ErrorKind, RedisError};
+
+use super::error::classify;
+use super::{StreamResult, Streams};
+
+const OLDEST_VERSION: u32 = 7;
+const CLUSTER_SLOTS: &str = "16384";
+
+/// The server, the likely cause with its fix, and the error itself.
+pub(super) fn explain(server: &ConnectionInfo, error: &RedisError) -> String {
+    let text = error.to_string();
+    let has_tls = matches!(server.addr(), ConnectionAddr::TcpTls { .. });
+    let says = |words: &[&str]| words.iter().any(|word| text.contains(word));
+    let cause = if error.kind() == ErrorKind::AuthenticationFailed || says(&["WRONGPASS"]) {
+        "wrong user or password; correct REDIS_URL"
+    } else if says(&["NOAUTH"]) {
+        "it requires a password; add it to REDIS_URL"
+    } else if says(&["cluster mode"]) {
+        "it is a Redis Cluster, which has only the database number 0"
+    } else if says(&["switch database", "DB index"]) {
+        "it has no such database number; correct the end of REDIS_URL"
+    } else if says(&["No such master"]) {
+        "it knows no master of that name; correct REDIS_URL"
+    } else if says(&["not valid for name"]) {
+        "its TLS certificate is for another host name; use that name in REDIS_URL"
+    } else if says(&["peer certificate"]) {
+        "its TLS certificate is not trusted; name its authority with sslrootcert in REDIS_URL or with JUDGE_RELAY_REDIS_CA_FILE"
+    } else if says(&["lookup address"]) {
+        "the host name is unknown; correct REDIS_URL"
+    } else if error.is_connection_refusal() {
+        "nothing listens on that port; start Redis or correct REDIS_URL"
+    } else if error.code().is_some() {
+        "it refuses the connection"
+    } else if has_tls {
+        "no answer over TLS; if it runs, check the port, and use redis:// for a port without TLS"
+    } else {
+        "no answer; if it runs, check the port, and use rediss:// for a port with TLS"
+    };
+    format!("{}: {cause} ({text})", server.addr())
+}
+
+impl Streams {
+    /// Why this server cannot be used, as a sentence.
+    pub async fn unsupported(&self) -> StreamResult<Option<String>> {
+        let mut connection = self.connection().await?;
+        let failed = |error| classify(error, "of the server");
+        let info: String = redis::cmd("INFO").query_async(&mut **connection).await.map_err(failed)?;
+        // Valkey gives the version of Redis that it is compatible with.
+        let version = field(&info, "redis_version").unwrap_or_default();
+        if version
+            .split('.')
+            .next()
+            .and_then(|major| major.parse::<u32>().ok())
+            .is_some_and(|major| major < OLDEST_VERSION)
+        {
+            return Ok(Some(format!(
+                "REDIS_URL leads to Redis {version}; use Redis {OLDEST_VERSION} or later, or Valkey"
+            )));
+        }
+        if field(&info, "cluster_enabled") != Some("1") {
+            return Ok(None);
+        }
+        let cluster: String = redis::cmd("CLUSTER").arg("INFO").query_async(&mut **connection).await.map_err(failed)?;
+        // A single node with all slots never answers MOVED.
+        let is_single = field(&cluster, "cluster_known_nodes") == Some("1")
+            && field(&cluster, "cluster_slots_assigned") == Some(CLUSTER_SLOTS);
+        let refusal = "REDIS_URL leads to a Redis Cluster, which is not supported; use a server without cluster mode, or Sentinel";
+        Ok((!is_single).then(|| refusal.to_owned()))
+    }
+}
+
+fn field<'a>(info: &'a str, name: &str) -> Option<&'a str> {
+    info.lines().find_map(|line| line.strip_prefix(name)?.strip_prefix(':'))
+}

@@ -1,0 +1,114 @@
+//! Servers that accept connections and answer nothing, and primaries that were replaced.
+
+use std::time::Duration;
+
+use diesel_async::SimpleAsyncConnection;
+use judge_relay::embedded::stores::{PrivatePostgres, PrivateRedis, StoreOptions};
+use judge_relay::store::connect::{Cause, Connector};
+use judge_relay::store::pool::PoolOptions;
+use judge_relay::store::{Pool, timeline};
+use tokio::time::timeout;
+
+use super::{PATIENCE, connect, eventually, on_loopback, port_of, streams, until};
+use crate::harness::database::{TestDatabase, pool, rows};
+use crate::harness::proxy::Proxy;
+
+/// The URL with another port of this machine as its first host.
+fn first(port: u16, url: &str) -> String {
+    url.replace('@', &format!("@127.0.0.1:{port},"))
+}
+
+#[tokio::test]
+async fn a_silent_host_is_passed_over_and_not_tried_first_again() {
+    let (database, silent) = (TestDatabase::fresh().await, std::net::TcpListener::bind("127.0.0.1:0").unwrap());
+    let connector = Connector::new(&first(silent.local_addr().unwrap().port(), &database.stores.database_url)).unwrap();
+    for _ in 0..3 {
+        timeout(PATIENCE, connector.single()).await.unwrap().unwrap();
+    }
+    silent.set_nonblocking(true).unwrap();
+    assert_eq!(silent.incoming().map_while(Result::ok).count(), 1);
+}
+
+#[tokio::test]
+async fn a_statement_without_a_limit_runs_while_its_server_answers_and_ends_when_it_hangs() {
+    let mut postgres = PrivatePostgres::start(&StoreOptions::disposable()).unwrap();
+    let observer = connect(&postgres.url()).await;
+    rows(&observer, "alter role postgres set statement_timeout = '1s'").await;
+    let connector = Connector::new(&format!("{}?options=-cstatement_timeout=1000", postgres.url())).unwrap();
+    let (mut long, mut idle) = (connector.single().await.unwrap(), connector.single().await.unwrap());
+    let mut statement = Box::pin(long.batch_execute("select pg_sleep(3600)"));
+    // Ours, and three probes.
+    let probed = until(&observer, "select sessions >= 6 from pg_stat_database where datname = 'postgres'", "t");
+    tokio::select! {
+        ended = &mut statement => panic!("{ended:?}"),
+        () = probed => postgres.freeze().unwrap(),
+    }
+    assert!(timeout(PATIENCE, statement).await.unwrap().is_err());
+    assert!(
+        futures_util::FutureExt::now_or_never(idle.batch_execute("select 1")).is_some_and(|answer| answer.is_err())
+    );
+}
+
+#[tokio::test]
+async fn a_connection_that_was_not_waited_for_is_not_reused() {
+    let database = TestDatabase::fresh().await;
+    let pool = pool(&database.stores.database_url, 1);
+    let mut connection = pool.get().await.unwrap();
+    assert!(connection.batch_execute("select 1 / 0").await.is_err());
+    drop(connection);
+    assert_eq!(pool.usage(), (1, 1), "an error is an answer");
+    let mut connection = pool.get().await.unwrap();
+    assert!(timeout(Duration::from_millis(10), connection.batch_execute("select pg_sleep(20)")).await.is_err());
+    drop(connection);
+    assert_eq!(pool.usage(), (0, 0));
+}
+
+#[tokio::test]
+async fn a_connection_that_misses_its_limit_is_closed_although_the_server_answers_others() {
+    let database = TestDatabase::fresh().await;
+    let options = PoolOptions {
+        application_name: "test",
+        size: 1,
+        connect_limit: PATIENCE,
+        statement_limit: Duration::from_secs(1),
+    };
+    let pool = Pool::new(&database.stores.database_url, &options).unwrap();
+    let mut connection = pool.get().await.unwrap();
+    let never = connection.batch_execute("set statement_timeout = 0; select pg_sleep(3600)");
+    assert!(timeout(PATIENCE, never).await.unwrap().unwrap_err().to_string().contains("closed"));
+}
+
+#[tokio::test]
+async fn a_primary_with_a_lower_timeline_is_left_and_refused_until_it_is_accepted() {
+    let old = PrivatePostgres::start(&on_loopback()).unwrap();
+    let mut new = old.start_standby().unwrap();
+    let connector = Connector::new(&format!("{}?connect_timeout=60", first(port_of(&new.url()), &old.url()))).unwrap();
+    let mut before = connector.single().await.unwrap();
+    let first = timeline::of(&mut before).await.unwrap();
+    rows(&connect(&new.url()).await, "select pg_promote()").await;
+    let second = timeline::Timeline { number: first.number + 1, ..first };
+    connector.require_timeline(second);
+    assert!(before.batch_execute("select 1").await.is_err());
+    assert_eq!(timeline::of(&mut connector.single().await.unwrap()).await.unwrap(), second);
+    new.kill().unwrap();
+    assert_eq!(connector.single().await.err().map(|error| error.cause), Some(Cause::Outdated));
+    assert_eq!(connector.outdated_server(), Some(first));
+    connector.accept_timeline(first);
+    assert_eq!(timeline::of(&mut connector.single().await.unwrap()).await.unwrap(), first);
+}
+
+#[tokio::test]
+async fn one_missed_answer_closes_all_connections_to_a_redis() {
+    let [mut old, new] = [(); 2].map(|()| PrivateRedis::start(&StoreOptions::disposable()).unwrap());
+    let (cable, url) = Proxy::before_redis(&old.url()).await;
+    let streams = streams(&url);
+    let clients = async || {
+        futures_util::future::join_all((0..3).map(|_| streams.now_ms())).await;
+        old.tell("INFO clients").unwrap_or_default()
+    };
+    eventually("connected_clients:4", clients).await;
+    old.freeze().unwrap();
+    cable.lead_to_redis(&new.url());
+    assert!(streams.now_ms().await.is_err());
+    streams.now_ms().await.unwrap();
+}

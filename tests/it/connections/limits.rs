@@ -1,0 +1,93 @@
+//! Few connections: configured, or all that PostgreSQL allows.
+
+use std::time::Duration;
+
+use futures_util::future::join_all;
+use judge_relay::embedded::stores::{PrivatePostgres, StoreOptions};
+use judge_relay::pools::{CONNECTIONS_MIN, Shares};
+use judge_relay::store::Pool;
+use judge_relay::store::connect::Connector;
+use judge_relay::store::pool::{Part, PoolOptions};
+
+use super::{PATIENCE, Service, connect, judges_one, until};
+use crate::harness::database::rows;
+
+/// A server, and the URL of a role with this connection limit.
+async fn limited_to(limit: u32) -> (PrivatePostgres, String) {
+    let postgres = PrivatePostgres::start(&StoreOptions::disposable()).unwrap();
+    let role = format!("create role relay login connection limit {limit}; grant all on schema public to relay");
+    rows(&connect(&postgres.url()).await, &role).await;
+    let url = postgres.url().replace("postgres@", "relay@");
+    (postgres, url)
+}
+
+#[test]
+fn the_shares_add_up_to_the_maximum() {
+    for total in CONNECTIONS_MIN..=1_000 {
+        let Shares { intake, results, dispatch, reads, relay } = Shares::of(total);
+        let shares = [intake, results, dispatch, reads, relay];
+        assert!(!shares.contains(&0) && shares.iter().sum::<u32>() + 2 == total, "{total}: {shares:?}");
+    }
+    assert_eq!(Shares::of(20), Shares { intake: 4, results: 2, dispatch: 3, reads: 4, relay: 5 });
+}
+
+/// Every share has one connection here, so a task that waited for a second would never finish.
+#[actix::test]
+async fn the_smallest_maximum_holds_with_many_threads() {
+    let variables = [("JUDGE_RELAY_DATABASE_CONNECTIONS", "7"), ("JUDGE_RELAY_HTTP_WORKERS", "8")];
+    let service = Service::start(&variables, "info").await;
+    let submit_and_read = async |number| {
+        let id = service.submit(&format!("key-{number}"), "// verdict: ac").await;
+        service.get(&format!("/v1/submissions/{id}")).await
+    };
+    join_all((0..24).map(submit_and_read)).await;
+    let database = connect(&service.stores.database_url).await;
+    until(&database, "select count(verdict) from submissions", "24").await;
+    let open = "select count(*) from pg_stat_activity where datname = current_database() and application_name like 'judge-relay%'";
+    until(&database, open, "6").await;
+}
+
+#[actix::test]
+async fn submissions_are_taken_while_reads_hold_all_their_connections() {
+    let service = Service::start(&[("JUDGE_RELAY_DATABASE_CONNECTIONS", "7")], "info").await;
+    let database = connect(&service.stores.database_url).await;
+    let holder = connect(&service.stores.database_url).await;
+    rows(&holder, "begin; lock table operator_actions").await;
+    let reader = async |_| while service.get("/v1/admin/audit").await.is_some_and(|answer| answer.status == 503) {};
+    let submitting = async {
+        let waiting = "select count(*) > 0 from pg_stat_activity
+                       where datname = current_database() and application_name = 'judge-relay edge' and wait_event_type = 'Lock'";
+        until(&database, waiting, "t").await;
+        judges_one(&service, &service.stores.database_url).await;
+    };
+    tokio::select! {
+        _ = join_all((0..8).map(reader)) => panic!("the reads were not blocked"),
+        () = submitting => {}
+    }
+}
+
+#[actix::test]
+async fn a_role_with_fewer_connections_than_configured_is_reported_and_works() {
+    let (postgres, url) = limited_to(8).await;
+    let service = Service::start(&[("DATABASE_URL", &url)], "info").await;
+    judges_one(&service, &postgres.url()).await;
+    let log = service.log();
+    assert!(
+        log.contains("8 of 8 connections available") && log.contains("lower JUDGE_RELAY_DATABASE_CONNECTIONS"),
+        "{log}"
+    );
+}
+
+#[tokio::test]
+async fn background_work_gives_a_connection_up_for_intake_and_does_not_get_it_back() {
+    let (_postgres, url) = limited_to(1).await;
+    let connector = Connector::new(&url).unwrap();
+    let pool = |connect_limit, is_reserved| {
+        let options = PoolOptions { application_name: "test", size: 2, connect_limit, statement_limit: PATIENCE };
+        Pool::divided(&connector, vec![Part::new(&connector, options, is_reserved)], None)
+    };
+    let (background, intake) = (pool(PATIENCE, false), pool(PATIENCE / 6, true));
+    assert!(background.answers().await && intake.answers().await);
+    let late = pool(Duration::from_millis(500), false);
+    super::eventually("too many connections", async || late.get().await.err().expect("none is free").to_string()).await;
+}

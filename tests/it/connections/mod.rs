@@ -1,0 +1,62 @@
+//! The stores as operators have them: behind TLS and poolers, with limits, not yet started, hanging, or replaced.
+
+mod hanging;
+mod limits;
+mod poolers;
+mod start;
+mod tls;
+mod values;
+mod views;
+
+use std::time::{Duration, Instant};
+
+use judge_relay::embedded::stores::{Listen, StoreOptions};
+use judge_relay::stream::{StreamOptions, Streams};
+
+use crate::faults::service::Service;
+use crate::harness::database::{connect, until};
+use crate::harness::engine::PATIENCE;
+
+fn on_loopback() -> StoreOptions {
+    StoreOptions::disposable().listen(Listen::Loopback)
+}
+
+fn port_of(url: &str) -> u16 {
+    url::Url::parse(url).unwrap().port().unwrap()
+}
+
+/// With the limits of the service.
+fn streams(url: &str) -> Streams {
+    let (connect_limit, response_limit) = (Duration::from_secs(1), Duration::from_secs(2));
+    Streams::new(url, &StreamOptions { prefix: "{test}".to_owned(), size: 3, connect_limit, response_limit }).unwrap()
+}
+
+/// Waits until a text contains these words, and returns it.
+async fn eventually(words: &str, text: impl AsyncFn() -> String) -> String {
+    let began = Instant::now();
+    loop {
+        let text = text().await;
+        if text.contains(words) {
+            return text;
+        }
+        assert!(began.elapsed() < PATIENCE, "{words:?} is not in: {text}");
+        tokio::time::sleep(Duration::from_millis(20)).await;
+    }
+}
+
+async fn redis_answers(url: &str, words: &str) -> String {
+    let streams = streams(url);
+    eventually(words, async || format!("{:?}", streams.now_ms().await)).await
+}
+
+async fn judges_one(service: &Service, database_url: &str) {
+    let id = service.submit("one", "// verdict: ac").await;
+    until(&connect(database_url).await, &format!("select verdict from submissions where id = '{id}'"), "accepted")
+        .await;
+}
+
+async fn is_refused(variables: &[(&str, &str)], words: &str) {
+    let mut service = Service::spawn(variables, "info");
+    assert_eq!(service.ended().await.code(), Some(64), "{}", service.log());
+    assert!(service.log().contains(words), "{}", service.log());
+}

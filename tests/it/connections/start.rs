@@ -1,0 +1,101 @@
+//! The start: readiness, waiting, and stores that are not supported.
+
+use std::io::{BufRead, BufReader};
+use std::process::{Command, Stdio};
+
+use judge_relay::embedded::ports::free_port;
+use judge_relay::embedded::stores::{PrivatePostgres, PrivateRedis, StoreOptions};
+
+use super::{Service, connect, eventually, is_refused, judges_one, on_loopback};
+use crate::harness::command::run_on;
+use crate::harness::database::{TestDatabase, rows};
+
+async fn readiness(service: &Service, status: u16, words: &str) {
+    let answer = eventually(words, async || {
+        service.get("/readyz").await.map(|answer| format!("{} {}", answer.status, answer.text)).unwrap_or_default()
+    });
+    assert!(answer.await.starts_with(&status.to_string()));
+}
+
+#[actix::test]
+async fn the_first_start_on_an_empty_database_logs_no_warning() {
+    let postgres = PrivatePostgres::start(&StoreOptions::durable()).unwrap();
+    // The default from PostgreSQL 15 on.
+    rows(&connect(&postgres.url()).await, "revoke create on schema public from public").await;
+    let service = Service::start(&[("DATABASE_URL", &postgres.url())], "warn").await;
+    judges_one(&service, &postgres.url()).await;
+    assert_eq!(service.log(), "");
+}
+
+#[actix::test]
+async fn a_process_is_ready_from_the_first_writable_migrated_database_on() {
+    let mut postgres = PrivatePostgres::start(&StoreOptions::disposable()).unwrap();
+    postgres.reconfigure(&[("default_transaction_read_only", "on")]).unwrap();
+    postgres.stop().unwrap();
+    let service = Service::spawn(&[("DATABASE_URL", &postgres.url()), ("JUDGE_RELAY_MIGRATE", "false")], "info");
+    readiness(&service, 503, "PostgreSQL cannot be reached").await;
+    postgres.start_again().unwrap();
+    readiness(&service, 503, "PostgreSQL is read-only").await;
+    postgres.reconfigure(&[]).unwrap();
+    readiness(&service, 503, "not migrated; run `judge-relay migrate`").await;
+    assert!(run_on(&postgres.url(), &["migrate"]).status.success());
+    readiness(&service, 200, r#""ready":true"#).await;
+    judges_one(&service, &postgres.url()).await;
+    postgres.kill().unwrap();
+    assert_eq!(service.get("/v1/submissions").await.unwrap().status, 503);
+    assert_eq!(service.get("/readyz").await.unwrap().status, 200);
+}
+
+#[actix::test]
+async fn a_stop_before_the_stores_were_reached_waits_for_nothing() {
+    let silent = std::net::TcpListener::bind("127.0.0.1:0").unwrap();
+    let address = silent.local_addr().unwrap();
+    let (database, redis) = (format!("postgres://u@{address}/d?connect_timeout=600"), format!("redis://{address}"));
+    let mut service = Service::spawn(&[("DATABASE_URL", &database), ("REDIS_URL", &redis)], "info");
+    readiness(&service, 503, "has not been reached").await;
+    service.terminate();
+    assert!(service.ended().await.success() && !service.log().contains("draining"), "{}", service.log());
+}
+
+#[test]
+fn migrate_waits_for_postgresql_but_not_for_a_wrong_login() {
+    let mut postgres = PrivatePostgres::start(&StoreOptions::disposable()).unwrap();
+    let wrong = run_on(&postgres.url().replace("postgres@", "stranger@"), &["migrate"]);
+    assert!(wrong.status.code() == Some(1) && !String::from_utf8_lossy(&wrong.stderr).contains("waiting"), "{wrong:?}");
+    postgres.stop().unwrap();
+    assert_eq!(run_on(&postgres.url(), &["migrate", "--wait", "0"]).status.code(), Some(1));
+    let mut command = Command::new(env!("CARGO_BIN_EXE_judge-relay"));
+    command.arg("migrate").env_clear().env("DATABASE_URL", postgres.url());
+    let mut child = command.stdout(Stdio::null()).stderr(Stdio::piped()).spawn().unwrap();
+    let mut log = BufReader::new(child.stderr.take().unwrap()).lines();
+    let first = log.next().unwrap().unwrap();
+    postgres.start_again().unwrap();
+    assert!(child.wait().unwrap().success() && first.contains("waiting for PostgreSQL"), "{first}");
+}
+
+#[actix::test]
+async fn another_encoding_and_a_redis_cluster_are_refused() {
+    let postgres = PrivatePostgres::start(&StoreOptions::disposable()).unwrap();
+    rows(
+        &connect(&postgres.url()).await,
+        "create database postgres_ascii template template0 encoding 'SQL_ASCII' locale 'C'",
+    )
+    .await;
+    is_refused(&[("DATABASE_URL", &format!("{}_ascii", postgres.url()))], "SQL_ASCII, but UTF-8 is required").await;
+
+    let options =
+        on_loopback().setting("cluster-enabled", "yes").setting("cluster-port", &free_port().unwrap().to_string());
+    let node = PrivateRedis::start(&options).unwrap();
+    node.tell("CLUSTER ADDSLOTSRANGE 0 5000").unwrap();
+    is_refused(&[("REDIS_URL", &node.url())], "Redis Cluster, which is not supported").await;
+}
+
+#[actix::test]
+async fn postgresql_13_is_refused() {
+    let database = TestDatabase::fresh().await;
+    let pretend = "create function public.current_setting(text) returns text language sql
+                       return case $1 when 'server_version_num' then '130016' else pg_catalog.current_setting($1) end;
+                   do $$ begin execute format('alter database %I set search_path = public, pg_catalog', current_database()); end $$";
+    database.execute(pretend).await;
+    is_refused(&[("DATABASE_URL", &database.stores.database_url)], "PostgreSQL 13; upgrade it to 14").await;
+}

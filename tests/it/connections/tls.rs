@@ -1,0 +1,122 @@
+//! Servers with certificates of a private authority.
+
+use std::process::Command;
+
+use judge_relay::embedded::ports::free_port;
+use judge_relay::embedded::stores::{PrivatePostgres, PrivateRedis};
+use judge_relay::store::connect::{Cause, Connector};
+use tempfile::TempDir;
+
+use super::{Service, connect, judges_one, on_loopback, port_of, redis_answers};
+use crate::harness::database::rows;
+
+/// `ca` has signed `server`, which is for localhost only. `other` is self-signed.
+struct Certificates(TempDir);
+
+impl Certificates {
+    fn new() -> Certificates {
+        let script = r#"
+            make() { n=$1; shift; openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -days 2 -subj /CN=$n -keyout $n.key -out $n.crt "$@"; }
+            make ca
+            make other -addext subjectAltName=DNS:localhost
+            make server -CA ca.crt -CAkey ca.key -addext subjectAltName=DNS:localhost -addext basicConstraints=CA:FALSE
+            { printf '\357\273\277'; cat ca.crt other.crt | sed 's/$/\r/'; } >'windows bundle.crt'
+            if [ "$(id -u)" = 0 ]; then chown -R postgres . || chown -R nobody .; fi"#;
+        let directory = tempfile::tempdir().unwrap();
+        let made = Command::new("sh").args(["-ec", script]).current_dir(&directory).output().unwrap();
+        assert!(made.status.success(), "{made:?}");
+        Certificates(directory)
+    }
+
+    fn path(&self, name: &str) -> String {
+        self.0.path().join(name).display().to_string()
+    }
+
+    fn postgres(&self, name: &str) -> PrivatePostgres {
+        let options = on_loopback().setting("ssl", "on").setting("ssl_ca_file", &self.path("ca.crt"));
+        let options = options.setting("ssl_cert_file", &self.path(&format!("{name}.crt")));
+        PrivatePostgres::start(&options.setting("ssl_key_file", &self.path(&format!("{name}.key")))).unwrap()
+    }
+
+    /// The server, and the URL of its TLS port.
+    fn redis(&self) -> (PrivateRedis, String) {
+        let port = free_port().unwrap();
+        let options = on_loopback().setting("tls-port", &port.to_string()).setting("tls-auth-clients", "no");
+        let options = options.setting("tls-cert-file", &self.path("server.crt"));
+        let server = PrivateRedis::start(&options.setting("tls-key-file", &self.path("server.key"))).unwrap();
+        let url = server.url().replace(&format!("127.0.0.1:{}", port_of(&server.url())), &format!("localhost:{port}"));
+        (server, url.replace("redis:", "rediss:"))
+    }
+}
+
+#[tokio::test]
+async fn every_sslmode_verifies_what_it_should_and_errors_name_the_fix() {
+    let files = Certificates::new();
+    let (signed, self_signed) = (files.postgres("server"), files.postgres("other"));
+    let plain = PrivatePostgres::start(&on_loopback()).unwrap();
+    let cases = [
+        (&signed, "localhost", "disable", "", None),
+        (&signed, "localhost", "prefer", "", Some("sslrootcert")),
+        (&signed, "localhost", "require", "", Some("sslrootcert")),
+        (&signed, "localhost", "verify-ca", "", Some("sslrootcert")),
+        (&signed, "localhost", "prefer", "ca.crt", None),
+        (&signed, "localhost", "require", "windows%20bundle.crt", None),
+        (&signed, "localhost", "verify-full", "ca.crt", None),
+        (&signed, "127.0.0.1", "verify-full", "ca.crt", Some("host name")),
+        (&signed, "127.0.0.1", "verify-ca", "ca.crt", None),
+        (&signed, "127.0.0.1", "verify-ca", "other.crt", Some("sslrootcert")),
+        (&self_signed, "localhost", "verify-full", "other.crt", None),
+        (&self_signed, "127.0.0.1", "verify-full", "other.crt", Some("host name")),
+        (&self_signed, "localhost", "verify-ca", "ca.crt", Some("sslrootcert")),
+        (&plain, "localhost", "prefer", "ca.crt", None),
+        (&plain, "localhost", "verify-ca", "ca.crt", Some("does not support TLS")),
+    ];
+    for (server, host, mode, file, refusal) in cases {
+        let file = if file.is_empty() { String::new() } else { files.path(file) };
+        let url =
+            format!("{}?sslmode={mode}&sslrootcert={file}&connect_timeout=60", server.url().replace("127.0.0.1", host));
+        match (Connector::new(&url).unwrap().single().await.err(), refusal) {
+            (None, None) => {}
+            (Some(error), Some(words)) if error.cause == Cause::Rejected && error.text.contains(words) => {}
+            (error, _) => panic!("{url}: {error:?}"),
+        }
+    }
+}
+
+#[actix::test]
+async fn the_service_works_with_ca_files_for_both_stores_and_a_client_certificate() {
+    let files = Certificates::new();
+    let (postgres, (_redis, redis_url)) = (files.postgres("server"), files.redis());
+    let [ca, certificate, key] = ["windows bundle.crt", "server.crt", "server.key"].map(|name| files.path(name));
+    let url = format!("{}?sslmode=verify-ca&sslcert={certificate}&sslkey={key}", postgres.url());
+    let variables = [
+        ("DATABASE_URL", &*url),
+        ("REDIS_URL", &redis_url),
+        ("JUDGE_RELAY_DATABASE_CA_FILE", &ca),
+        ("JUDGE_RELAY_REDIS_CA_FILE", &ca),
+    ];
+    let service = Service::start(&variables, "info").await;
+    judges_one(&service, &postgres.url()).await;
+    let ours = "select distinct ssl, client_dn from pg_stat_ssl join pg_stat_activity using (pid) where application_name like 'judge-relay%'";
+    assert_eq!(rows(&connect(&postgres.url()).await, ours).await, ["t /CN=server"]);
+}
+
+#[tokio::test]
+async fn redis_errors_name_password_tls_port_or_database_number() {
+    let files = Certificates::new();
+    let (server, with_tls) = files.redis();
+    let (plain, port) = (server.url(), port_of(&server.url()));
+    let cases = [
+        (format!("redis://:hunter2@127.0.0.1:{port}/0"), "wrong user or password"),
+        (format!("redis://127.0.0.1:{port}/0"), "requires a password"),
+        (plain.replace("/0", "/99"), "no such database number"),
+        (format!("redis://127.0.0.1:{}", free_port().unwrap()), "nothing listens on that port"),
+        (plain.replace("redis:", "rediss:"), "use redis://"),
+        (with_tls.replace("rediss:", "redis:"), "use rediss://"),
+        (with_tls.clone(), "sslrootcert"),
+        (format!("{with_tls}?sslrootcert={}", files.path("other.crt")), "not trusted"),
+        (format!("{with_tls}?sslrootcert={}", files.path("ca.crt")), "Ok("),
+    ];
+    let answers = futures_util::future::join_all(cases.iter().map(|(url, words)| redis_answers(url, words))).await;
+    assert!(!answers.concat().contains("hunter2"), "{answers:?}");
+}
