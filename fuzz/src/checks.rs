@@ -88,6 +88,7 @@ pub fn callback_body(data: &[u8]) {
     assert!(report.time_max_ms <= report.time_total_ms && report.time_max_ms.is_none_or(|time| time >= 0));
     assert!(report.memory_max_bytes.is_none_or(|memory| memory >= 0));
     if let Outcome::Verdict(verdict) = report.outcome(3) {
+        assert!(report.cases_reported <= 3, "{verdict} by {} cases", report.cases_reported);
         let is_accepted = report.decision == Decision::AllAccepted;
         assert!(!is_accepted || report.cases_reported >= 3, "{verdict} by {} cases", report.cases_reported);
     }

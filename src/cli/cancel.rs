@@ -60,7 +60,7 @@ pub(super) fn cancel(arguments: &Arguments) -> ExitCode {
                 let answered = store::cancel_many(pool, tenant, ids, &by, target).await?;
                 Ok(ids.iter().zip(answered).map(|(id, answer)| line(id.0, answer)).collect())
             };
-            match conditions::each(pool, tenant, selection, "open", arguments.dry_run, "cancelled", work).await? {
+            match conditions::each(pool, tenant, selection, Some("open"), arguments.dry_run, "cancelled", work).await? {
                 Ok(lines) => lines,
                 Err(said) => return Ok(said),
             }

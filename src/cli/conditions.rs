@@ -34,7 +34,7 @@ pub(super) struct Conditions {
     /// With this standing verdict.
     #[arg(long, value_parser = PossibleValuesParser::new(Verdict::ALL.map(Verdict::as_str)), help_heading = "Conditions")]
     verdict: Option<String>,
-    /// In this state; open: pending, judging or parked.
+    /// In this state; open: pending, judging or parked; excluded: left out of the counters.
     #[arg(long, value_parser = PossibleValuesParser::new(selection::states()), help_heading = "Conditions")]
     state: Option<String>,
     /// Pending or judging, and unchanged for longer than so many seconds.
@@ -98,7 +98,7 @@ pub(super) async fn each<Line>(
     pool: &Pool,
     tenant: &str,
     mut selection: Selection,
-    only: &str,
+    default_state: Option<&str>,
     dry_run: bool,
     would_be: &str,
     work: impl AsyncFn(&[SubmissionId], &str) -> StoreResult<Vec<Line>>,
@@ -107,14 +107,15 @@ pub(super) async fn each<Line>(
         return Ok(Err(refused(format!("name submissions, or {NOTHING_NAMED}"))));
     }
     let target = serde_json::to_string(&selection).unwrap_or_default();
-    selection.state.get_or_insert_with(|| only.to_owned());
+    selection.state = selection.state.or_else(|| default_state.map(str::to_owned));
     if dry_run {
         return Ok(Err(preview(&selection::preview(pool, tenant, &selection).await?, would_be)));
     }
     let (mut lines, mut before) = (Vec::new(), None);
     loop {
         let page = selection::page(pool, tenant, &selection, before, TOGETHER).await?;
-        let ids: Vec<SubmissionId> = page.rows.iter().map(|row| SubmissionId(row.id)).collect();
+        let ids: Vec<SubmissionId> =
+            page.rows.iter().filter(|row| selection.commands(&row.state)).map(|row| SubmissionId(row.id)).collect();
         if !ids.is_empty() {
             lines.extend(work(&ids, &target).await?);
         }
@@ -128,7 +129,7 @@ pub(super) async fn each<Line>(
 /// Submissions as a table.
 pub(super) fn submissions(rows: &[SubmissionRow]) -> String {
     let row = |row: &SubmissionRow| {
-        let verdict = row.verdict.clone().unwrap_or_default();
+        let verdict = row.verdict.clone().unwrap_or_default() + row.excluded_at.map_or("", |_| " (excluded)");
         let mut cells = vec![row.id.to_string(), time(row.created_at), row.user_id.clone(), row.problem_id.clone()];
         cells.extend([row.lane.clone(), row.state.clone(), verdict, row.generation.to_string()]);
         cells

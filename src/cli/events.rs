@@ -3,7 +3,7 @@
 use std::process::ExitCode;
 
 use chrono::{DateTime, Utc};
-use clap::{Args, Subcommand};
+use clap::{ArgGroup, Args, Subcommand};
 use uuid::Uuid;
 
 use super::operation::{self, Operation, Said, actor, again, refused, table, time};
@@ -42,7 +42,8 @@ enum Verb {
 }
 
 #[derive(Args)]
-#[group(id = "conditions", required = true, multiple = true, args = ["ids", "problem", "from", "to"])]
+// Not `#[group]`, which adds every field of the struct to the group.
+#[command(group = ArgGroup::new("conditions").required(true).multiple(true).args(["ids", "problem", "from", "to"]))]
 struct ReplayArguments {
     /// These events; may be given several times.
     #[arg(long = "id", value_name = "EVENT")]
@@ -88,6 +89,9 @@ pub(super) fn events(arguments: &Arguments) -> ExitCode {
 async fn replay(pool: &Pool, tenant: &str, asked: &ReplayArguments) -> StoreResult<Said> {
     if asked.ids.len() > IDS_MAX {
         return Ok(refused(format!("at most {IDS_MAX} events can be named one by one")));
+    }
+    if asked.from.zip(asked.to).is_some_and(|(from, to)| from >= to) {
+        return Ok(refused("--to must be later than --from".to_owned()));
     }
     let selection = Selection {
         ids: (!asked.ids.is_empty()).then(|| asked.ids.clone()),

@@ -9,6 +9,7 @@ mod dead_letters;
 mod demo;
 mod drill;
 mod events;
+mod exclusions;
 mod fake_controller;
 mod lanes;
 mod migrate;
@@ -53,6 +54,10 @@ enum Command {
     Rejudge(rejudge::Arguments),
     /// Withdraw submissions, or rejudges of them, before their verdict.
     Cancel(cancel::Arguments),
+    /// Take judged submissions out of the counters and of first to solve. Their verdicts and history stay.
+    Exclude(exclusions::Arguments),
+    /// Count excluded submissions again.
+    Include(exclusions::Arguments),
     /// See what waits for a person, by cause or one by one, and dismiss what nothing waits for.
     DeadLetters(dead_letters::Arguments),
     /// See outbox rows that can never be published as they are and what they block; repair or skip them.
@@ -106,6 +111,8 @@ pub fn run() -> ExitCode {
         Command::Redrive(arguments) => redrive::redrive(&arguments),
         Command::Rejudge(arguments) => rejudge::rejudge(&arguments),
         Command::Cancel(arguments) => cancel::cancel(&arguments),
+        Command::Exclude(arguments) => exclusions::change(&arguments, exclusions::Change::Exclude),
+        Command::Include(arguments) => exclusions::change(&arguments, exclusions::Change::Include),
         Command::DeadLetters(arguments) => dead_letters::dead_letters(&arguments),
         Command::Quarantine(arguments) => quarantine::quarantine(&arguments),
         Command::Events(arguments) => events::events(&arguments),

@@ -52,8 +52,21 @@ impl Said {
 }
 
 impl Operation {
-    /// Does the work on a pool of its own and prints what it says.
+    /// Like `run_for_any_tenant`, but refuses a tenant that is neither known nor the configured one.
     pub(super) fn run(&self, work: impl AsyncFnOnce(&Pool) -> StoreResult<Said>) -> ExitCode {
+        let tenant = &*self.tenant;
+        let configured = std::env::var("JUDGE_RELAY_ADMIN_TENANT").unwrap_or_else(|_| "default".to_owned());
+        self.run_for_any_tenant(async |pool| {
+            if tenant != configured && !crate::store::known_tenants::exists(pool, tenant).await? {
+                let advice = "Check --tenant, or create the tenant with `judge-relay tokens make`.";
+                return Ok(refused(format!("unknown tenant {tenant:?}: it has no token and no submission. {advice}")));
+            }
+            work(pool).await
+        })
+    }
+
+    /// Does the work on a pool of its own and prints what it says.
+    pub(super) fn run_for_any_tenant(&self, work: impl AsyncFnOnce(&Pool) -> StoreResult<Said>) -> ExitCode {
         logging::start("error");
         let options = PoolOptions {
             application_name: "judge-relay command",

@@ -52,7 +52,9 @@ pub(super) fn redrive(arguments: &Arguments) -> ExitCode {
                 let (tenant, work) = (&arguments.operation.tenant, async |ids: &[SubmissionId], target: &str| {
                     together(pool, arguments, ids, "submissions.redrive", target).await
                 });
-                match conditions::each(pool, tenant, selection, "parked", arguments.dry_run, "redriven", work).await? {
+                match conditions::each(pool, tenant, selection, Some("parked"), arguments.dry_run, "redriven", work)
+                    .await?
+                {
                     Ok(lines) => lines,
                     Err(said) => return Ok(said),
                 }

@@ -7,6 +7,7 @@ use uuid::Uuid;
 
 use super::conditions::{self, Conditions, NOTHING_NAMED};
 use super::operation::{self, Operation, Said, actor, again, refused, table};
+use crate::actors::rejudge_runner;
 use crate::protocol::SubmissionId;
 use crate::protocol::heng::json::Problem;
 use crate::protocol::heng::request::Patch;
@@ -14,7 +15,7 @@ use crate::store::commanded::Made;
 use crate::store::operated::Answered;
 use crate::store::rejudge::{self as single, Anew, Priority};
 use crate::store::rejudge_batches::{self as batches, BatchRow, Control, Difference, NewBatch};
-use crate::store::selection::{Selection, preview};
+use crate::store::selection::{Selection, queued};
 use crate::store::{Pool, StoreResult, lanes};
 
 /// What to do.
@@ -35,6 +36,9 @@ enum Verb {
         id: Uuid,
         #[command(flatten)]
         how: How,
+        /// Names this command: the same key with the same submission and options is the same rejudge. One is made if none is given.
+        #[arg(long, value_name = "KEY")]
+        idempotency_key: Option<String>,
     },
     /// Have many submissions judged anew: all that fit every condition. At least one condition must be given.
     Batch(Box<BatchArguments>),
@@ -115,6 +119,9 @@ struct BatchArguments {
     /// Judge again without touching what stands: then `diff` shows what would change, and `apply` or `cancel` decides.
     #[arg(long)]
     shadow: bool,
+    /// With --verdict: also rejudge unfinished submissions that match the other conditions. True by default with --patch.
+    #[arg(long, value_name = "BOOL", num_args = 0..=1, default_missing_value = "true")]
+    include_queued: Option<bool>,
     /// Only say how many and which would be rejudged.
     #[arg(long)]
     dry_run: bool,
@@ -131,9 +138,8 @@ impl BatchArguments {
 pub(super) fn rejudge(arguments: &Arguments) -> ExitCode {
     let tenant = &arguments.operation.tenant;
     arguments.operation.run(async |pool| match &arguments.verb {
-        Verb::Submission { id, how } => one(pool, tenant, SubmissionId(*id), how).await,
-        Verb::Batch(batch) if batch.dry_run => {
-            Ok(conditions::preview(&preview(pool, tenant, &batch.selection()).await?, "rejudged"))
+        Verb::Submission { id, how, idempotency_key } => {
+            one(pool, tenant, SubmissionId(*id), how, idempotency_key.as_deref()).await
         }
         Verb::Batch(batch) => make(pool, tenant, batch).await,
         Verb::List => {
@@ -169,7 +175,7 @@ async fn checked(pool: &Pool, how: &How) -> StoreResult<Result<Option<Patch>, St
     })
 }
 
-async fn one(pool: &Pool, tenant: &str, id: SubmissionId, how: &How) -> StoreResult<Said> {
+async fn one(pool: &Pool, tenant: &str, id: SubmissionId, how: &How, key: Option<&str>) -> StoreResult<Said> {
     let patch = match checked(pool, how).await? {
         Ok(patch) => patch,
         Err(why) => return Ok(refused(why)),
@@ -178,13 +184,20 @@ async fn one(pool: &Pool, tenant: &str, id: SubmissionId, how: &How) -> StoreRes
         return Ok(refused(format!("tenant {tenant} has no submission {id}")));
     };
     let Some(text) = text else { return Ok(refused(format!("submission {id} has no request text"))) };
-    let request = match patch.map(|patch| patch.apply(&text)).transpose() {
+    let request = match patch.as_ref().map(|patch| patch.apply(&text)).transpose() {
         Ok(request) => request,
         Err(problems) => return Ok(refused(in_words(problems))),
     };
     let by = actor();
     let command = single::Command { tenant, lane: how.lane(), by: &by };
-    match single::rejudge(pool, Anew { submission: id, from, request }, &command).await? {
+    let item = Anew { submission: id, from, request };
+    let key = key.map_or_else(|| Uuid::new_v4().to_string(), str::to_owned);
+    let (made, answered) =
+        again(async || single::rejudge_once(pool, item.clone(), &command, &key, patch.as_ref()).await).await?;
+    if let Made::KeyTaken(other) = made {
+        return Ok(refused(format!("this key belongs to another rejudge, of submission {other}; use a new key")));
+    }
+    match answered {
         Answered::Done(generation) => {
             let json = serde_json::json!({ "id": id, "generation": generation });
             Ok(Said { json, text: format!("submission {id} is judged anew as generation {generation}"), is_done: true })
@@ -196,13 +209,16 @@ async fn one(pool: &Pool, tenant: &str, id: SubmissionId, how: &How) -> StoreRes
 
 async fn make(pool: &Pool, tenant: &str, batch: &BatchArguments) -> StoreResult<Said> {
     let selection = batch.selection();
-    if selection.is_everything() {
+    if selection.is_everything() && !batch.dry_run {
         return Ok(refused(NOTHING_NAMED.to_owned()));
     }
     let patch = match checked(pool, &batch.how).await? {
         Ok(patch) => patch,
         Err(why) => return Ok(refused(why)),
     };
+    if batch.dry_run {
+        return preview(pool, tenant, &selection, queued::are_included(batch.include_queued, patch.is_some())).await;
+    }
     let new = NewBatch {
         id: Uuid::now_v7(),
         tenant: tenant.to_owned(),
@@ -213,13 +229,36 @@ async fn make(pool: &Pool, tenant: &str, batch: &BatchArguments) -> StoreResult<
         lane: batch.how.lane().to_owned(),
         open_max: batch.open_max,
         is_shadow: batch.shadow,
+        include_queued: batch.include_queued,
         idempotency_key: Some(batch.idempotency_key.clone().unwrap_or_else(|| Uuid::new_v4().to_string())),
     };
     match again(async || batches::make(pool, &new).await).await? {
-        Made::New => show(pool, tenant, new.id).await,
+        Made::New => {
+            rejudge_runner::start_queued(pool, &new).await;
+            show(pool, tenant, new.id).await
+        }
         Made::Known(id) => show(pool, tenant, id).await,
         Made::KeyTaken(id) => Ok(refused(format!("batch {id} was made with this key and other conditions"))),
     }
+}
+
+async fn preview(pool: &Pool, tenant: &str, selection: &Selection, included: bool) -> StoreResult<Said> {
+    let (found, queued) = queued::preview_batch(pool, tenant, selection, included).await?;
+    let mut said = conditions::preview(&found, "rejudged");
+    let Some(queued) = queued else { return Ok(said) };
+    let ids: Vec<Uuid> = queued.examples.iter().map(|row| row.id).collect();
+    said.json["queued"] = serde_json::json!({
+        "count": queued.total.count, "is_exact": queued.total.is_exact, "included": included, "examples": ids,
+    });
+    if queued.total.count > 0 {
+        let effect = match included {
+            true => "They are included; --include-queued=false leaves them out.",
+            false => "They are not included; --include-queued rejudges them, too.",
+        };
+        let (count, list) = (conditions::number(queued.total), conditions::submissions(&queued.examples));
+        said.text += &format!("\n\nStill queued with the old tests: {count}\n{effect}\n\n{list}");
+    }
+    Ok(said)
 }
 
 async fn control(pool: &Pool, tenant: &str, id: Uuid, what: Control) -> StoreResult<Said> {

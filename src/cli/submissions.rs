@@ -188,7 +188,10 @@ async fn show(pool: &Pool, tenant: &str, id: Uuid, (request, report): (bool, boo
 impl Story {
     fn text(&self) -> String {
         let Story { summary, place, timeline, .. } = self;
-        let verdict = summary.verdict.as_deref().unwrap_or("none");
+        let mut verdict = summary.verdict.as_deref().unwrap_or("none").to_owned();
+        if summary.excluded_at.is_some() {
+            verdict += &format!(", excluded: {}", summary.exclusion_reason.as_deref().unwrap_or("no reason given"));
+        }
         let next_at = place.next_at.map(|at| format!(" (at the latest {})", time(at))).unwrap_or_default();
         let facts = [
             ("submission", summary.id.to_string()),

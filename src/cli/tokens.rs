@@ -108,7 +108,7 @@ fn name(text: &str) -> Result<String, String> {
 /// Does what the verb says.
 pub(super) fn tokens(arguments: &Arguments) -> ExitCode {
     let tenant = &*arguments.operation.tenant;
-    arguments.operation.run(async |pool| match &arguments.verb {
+    let work = async |pool: &Pool| match &arguments.verb {
         Verb::List => {
             let rows = store::list(pool, tenant).await?;
             let text = token_table(&rows);
@@ -128,7 +128,12 @@ pub(super) fn tokens(arguments: &Arguments) -> ExitCode {
             let said = Said::of(&serde_json::json!({ "name": name, "outcome": "revoked" }), text, true);
             change(pool, tenant, name, if *older { Change::RevokeOlder } else { Change::Revoke }, |_| said).await
         }
-    })
+    };
+    // The first token creates its tenant.
+    match arguments.verb {
+        Verb::Make { .. } => arguments.operation.run_for_any_tenant(work),
+        _ => arguments.operation.run(work),
+    }
 }
 
 async fn make(pool: &Pool, tenant: &str, name: &str, role: Role, settings: Settings) -> StoreResult<Said> {

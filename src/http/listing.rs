@@ -64,7 +64,7 @@ struct Conditions {
     external_id: Option<String>,
     /// In this lane.
     lane: Option<String>,
-    /// pending, judging, judged, parked or cancelled; open: one of pending, judging, parked.
+    /// pending, judging, judged, parked or cancelled; open: one of pending, judging, parked; excluded: left out of the counters.
     state: Option<String>,
     /// With this standing verdict.
     verdict: Option<String>,

@@ -154,7 +154,7 @@ impl<'a> Members<'a> {
 }
 
 /// The rule that an id breaks.
-pub(super) fn id_problem(text: &str) -> Option<&'static str> {
+pub(crate) fn id_problem(text: &str) -> Option<&'static str> {
     if text.is_empty() {
         Some("must not be empty")
     } else if text.chars().count() > ID_CHARACTERS_MAX {

@@ -41,6 +41,7 @@ pub use dashboard::{Facts, Problem};
 pub use error::{ApiError, InvalidMember, PROBLEM_JSON, ProblemDetails};
 pub use intake::Intake;
 pub use limits::connections::{Connections, limit_anonymous};
+pub(crate) use members::id_problem;
 pub use openapi::{CALLBACK_PATHS, document};
 pub use reads::SubmissionSummary;
 pub use routes::{Endpoint, configure, endpoints};

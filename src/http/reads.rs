@@ -60,6 +60,10 @@ pub struct SubmissionSummary {
     pub updated_at: DateTime<Utc>,
     /// When what stands was applied.
     pub judged_at: Option<DateTime<Utc>>,
+    /// Since when it is excluded from the counters and from first to solve; null: it is not.
+    pub excluded_at: Option<DateTime<Utc>>,
+    /// The reason that the operator gave for the exclusion.
+    pub exclusion_reason: Option<String>,
 }
 
 impl From<SubmissionRow> for SubmissionSummary {
@@ -81,6 +85,8 @@ impl From<SubmissionRow> for SubmissionSummary {
             created_at: row.created_at,
             updated_at: row.updated_at,
             judged_at: row.judged_at,
+            excluded_at: row.excluded_at,
+            exclusion_reason: row.exclusion_reason,
         }
     }
 }

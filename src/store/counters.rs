@@ -40,11 +40,12 @@ const SUM: &str = "
         from scoped where accepts <> 0 group by 1, 2, 3, 4, 5
     ), accepted as (
         insert into first_accepts as f (tenant, scope_kind, scope_id, user_id, problem_id, accepted_count, first_accepted_at)
-        select tenant, scope_kind, scope_id, user_id, problem_id, accepts, coalesce(first_accepted_at, clock_timestamp())
+        select tenant, scope_kind, scope_id, user_id, problem_id, accepts,
+               coalesce(first_accept_time(tenant, scope_kind, scope_id, user_id, problem_id), first_accepted_at, clock_timestamp())
         from accept_delta order by 1, 2, 3, 4, 5
         on conflict (tenant, scope_kind, scope_id, user_id, problem_id) do update
         set accepted_count = f.accepted_count + excluded.accepted_count,
-            first_accepted_at = least(f.first_accepted_at, excluded.first_accepted_at)
+            first_accepted_at = coalesce(first_accept_time(f.tenant, f.scope_kind, f.scope_id, f.user_id, f.problem_id), f.first_accepted_at)
         returning f.tenant, f.scope_kind, f.scope_id, f.user_id, f.problem_id, f.accepted_count
     ), solved as (
         select tenant, scope_kind, scope_id, user_id,

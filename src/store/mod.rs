@@ -60,6 +60,10 @@ pub mod quarantine;
 
 pub mod cancel;
 
+pub mod exclusions;
+
+pub mod known_tenants;
+
 pub mod rejudge;
 
 pub mod rejudge_batches;

@@ -2,7 +2,7 @@
 
 use std::collections::HashMap;
 
-use diesel::sql_types::{Array, Integer, Nullable, Text, Uuid as SqlUuid};
+use diesel::sql_types::{Array, Bool, Integer, Nullable, Text, Uuid as SqlUuid};
 use diesel_async::{AsyncPgConnection, RunQueryDsl};
 use uuid::Uuid;
 
@@ -20,6 +20,8 @@ pub struct Operated {
     pub verdict_generation: Option<Generation>,
     /// The newest generation that a finish came for although nobody had minted it: PostgreSQL forgot it in a failover.
     pub newest_heard: Option<Generation>,
+    /// Is it left out of the counters?
+    pub is_excluded: bool,
 }
 
 /// What became of a command for one submission.
@@ -37,11 +39,11 @@ const LOCK: &str = "select id from submissions where id = any($1) and tenant = $
 
 const READ: &str = "
     select s.id, s.state, s.generation, s.last_generation, s.attempts_used, s.rescues_used, s.verdict_generation,
-           (select max(r.generation) from results r where r.submission_id = s.id and r.disposition = 'future')
+           (select max(r.generation) from results r where r.submission_id = s.id and r.disposition = 'future'), s.excluded_at is not null
     from submissions s where s.id = any($1) and s.tenant = $2";
 
-type Types = (SqlUuid, Text, Integer, Integer, Integer, Integer, Nullable<Integer>, Nullable<Integer>);
-type Row = (Uuid, String, i32, i32, i32, i32, Option<i32>, Option<i32>);
+type Types = (SqlUuid, Text, Integer, Integer, Integer, Integer, Nullable<Integer>, Nullable<Integer>, Bool);
+type Row = (Uuid, String, i32, i32, i32, i32, Option<i32>, Option<i32>, bool);
 
 /// Locks the submissions of a tenant in the order of their ids, as everybody does, and reads them with a newer snapshot.
 pub(super) async fn lock(
@@ -57,7 +59,8 @@ pub(super) async fn lock(
 }
 
 fn operated(row: Row) -> StoreResult<(SubmissionId, Operated)> {
-    let (id, state, generation, last_generation, attempts, rescues, verdict_generation, newest_heard) = row;
+    let (id, state, generation, last_generation, attempts, rescues, verdict_generation, newest_heard, is_excluded) =
+        row;
     let unknown = |_| StoreError::Refused(format!("submission {id} has a state this version does not know"));
     let standing = Standing {
         state: state.parse().map_err(unknown)?,
@@ -67,5 +70,5 @@ fn operated(row: Row) -> StoreResult<(SubmissionId, Operated)> {
         rescues_used: rescues.unsigned_abs(),
     };
     let (verdict_generation, newest_heard) = (verdict_generation.map(Generation), newest_heard.map(Generation));
-    Ok((SubmissionId(id), Operated { standing, verdict_generation, newest_heard }))
+    Ok((SubmissionId(id), Operated { standing, verdict_generation, newest_heard, is_excluded }))
 }

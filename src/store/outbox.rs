@@ -278,7 +278,8 @@ const RELEASE: &str = "
         available_at = case when r.poison then o.available_at else clock_timestamp() + $5 * interval '1 ms' end,
         quarantined_at = case when r.poison then clock_timestamp() end
     from unnest($1::uuid[], $2::bigint[], $3::text[], $4::bool[]) as r (event_id, fence, error, poison)
-    where o.event_id = any($1) and o.event_id = r.event_id and o.claim_fence = r.fence and o.published_at is null";
+    where o.event_id = any($1) and o.event_id = r.event_id and o.claim_fence = r.fence and o.published_at is null
+      and o.superseded_at is null";
 
 /// Gives leases up: rows are due again after `delay`, or quarantined when they are poison.
 pub async fn release(pool: &Pool, rows: &[Unpublished], delay: Duration) -> StoreResult<usize> {

@@ -110,6 +110,39 @@ pub async fn read(pool: &Pool, tenant: &str, id: Uuid) -> StoreResult<Option<(Qu
     rows.into_iter().next().map(|(text, payload)| Ok((decoded(&text)?, payload))).transpose()
 }
 
+/// Searches the gaps between the known destinations in the index of due rows, so a backlog costs nothing. Rows of a newer version are
+/// left to that version. Replicas of the previous version leave superseded rows in quarantine; that ends here, too.
+const SWEEP: &str = "
+    with known as (
+        select 'judge:' || name as destination from lanes union all select 'events'
+    ), gap as (
+        select coalesce(lag(destination) over (order by destination) || chr(1), '') as first, destination as until from known
+    ), ended as (
+        update outbox_events set quarantined_at = null where event_id = any(array(
+            select event_id from outbox_events
+            where quarantined_at is not null and coalesce(published_at, superseded_at) is not null for update skip locked))
+    ), due as not materialized (
+        select event_id, destination from outbox_events
+        where published_at is null and superseded_at is null and quarantined_at is null and schema_version <= 1
+    )
+    update outbox_events
+    set quarantined_at = clock_timestamp(), claim_fence = claim_fence + 1, claimed_by = null, claim_until = null,
+        last_error = format('there is no stream for the destination %s; redrive its submission to correct it', to_json(destination))
+    where event_id = any(array(
+        select event_id from outbox_events
+        where coalesce(published_at, superseded_at, quarantined_at) is null and event_id = any(array(
+            select event_id from gap cross join lateral (
+                select event_id from due where destination >= gap.first and destination < gap.until order by destination limit 500) found
+            union all
+            (select event_id from due where destination > (select max(destination) from known) order by destination limit 500)))
+        for update skip locked))
+    returning event_id, last_error";
+
+/// Quarantines rows whose destination is neither `events` nor a lane, which no claim would find. Returns each with the reason.
+pub async fn sweep(pool: &Pool) -> StoreResult<Vec<(Uuid, String)>> {
+    Ok(statement::<(SqlUuid, Text)>(SWEEP).load(&mut pool.get().await?).await?)
+}
+
 /// Another payload for a row.
 #[derive(Clone, Copy, Debug)]
 pub struct Repair<'a> {

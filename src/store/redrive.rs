@@ -40,11 +40,14 @@ pub struct Command<'a> {
     pub target: &'a str,
 }
 
-/// In their place: events must keep their sequence.
+/// In their place: events must keep their sequence. A row with an unknown destination gets the one that its type calls for.
 const RELEASE: &str = "
-    update outbox_events
+    update outbox_events o
     set quarantined_at = null, claim_fence = claim_fence + 1, claimed_by = null, claim_until = null,
-        available_at = clock_timestamp()
+        available_at = clock_timestamp(),
+        destination = case when event_type <> 'JudgeRequested' then 'events'
+                           when destination in (select 'judge:' || name from lanes) then destination
+                           else (select 'judge:' || lane from submissions where id = o.aggregate_id) end
     where aggregate_id = any($1) and quarantined_at is not null and published_at is null and superseded_at is null
     returning aggregate_id";
 

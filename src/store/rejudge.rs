@@ -2,16 +2,17 @@
 
 use std::collections::HashMap;
 
-use diesel::sql_types::{Array, Integer, Nullable, Text, Uuid as SqlUuid};
+use diesel::sql_types::{Array, Binary, Bool, Integer, Nullable, Text, Uuid as SqlUuid};
 use diesel_async::{AsyncConnection, AsyncPgConnection, RunQueryDsl};
 use uuid::Uuid;
 
+use super::commanded::{Made, hash_of};
 use super::operated::{self, Answered};
 use super::operator_actions::{self, Action, DONE};
 use super::statement::statement;
 use super::transitions::{self, BudgetChange, Requeue};
 use super::{Pool, StoreResult};
-use crate::protocol::heng::request::JudgeRequest;
+use crate::protocol::heng::request::{JudgeRequest, Patch};
 use crate::protocol::model::Cause;
 use crate::protocol::submission::operator;
 use crate::protocol::{Generation, SubmissionId};
@@ -155,29 +156,70 @@ pub(super) async fn mint(
 /// Rejudges one submission and writes down who did it.
 pub async fn rejudge(pool: &Pool, item: Anew, command: &Command<'_>) -> StoreResult<Answered<Generation>> {
     let mut connection = pool.get().await?;
+    connection.transaction(async |connection| rejudge_in(connection, item, command).await).await
+}
+
+/// The same, once per idempotency key. For a key that is known, the answer has the generation that its first use started.
+pub async fn rejudge_once(
+    pool: &Pool,
+    item: Anew,
+    command: &Command<'_>,
+    key: &str,
+    patch: Option<&Patch>,
+) -> StoreResult<(Made, Answered<Generation>)> {
+    // The update changes nothing; it waits for a concurrent use of the key, and returns its row.
+    const TAKE: &str = "
+        insert into rejudge_keys as k (tenant, idempotency_key, submission_id, body_hash) values ($1, $2, $3, $4)
+        on conflict (tenant, idempotency_key) do update set generation = k.generation
+        returning submission_id, submission_id = $3 and body_hash = $4, generation";
+    const KEEP: &str = "update rejudge_keys set generation = $3 where tenant = $1 and idempotency_key = $2";
+    const FREE: &str = "delete from rejudge_keys where tenant = $1 and idempotency_key = $2";
+    let hash = hash_of(&serde_json::json!({ "lane": command.lane, "patch": patch.map(|patch| &patch.text) }));
+    let of_key = |sql| super::statement::command(sql).bind::<Text, _>(command.tenant).bind::<Text, _>(key);
+    let mut connection = pool.get().await?;
     connection
         .transaction(async |connection| {
-            let is_patched = item.request.is_some();
-            let (id, from) = (item.submission, item.from);
-            let Some(generation) = mint(connection, &[item], command, None).await?.remove(&id) else {
-                let reason = "it moved on while its request was read, or has no request text; try again".to_owned();
-                return Ok(Answered::Refused(reason));
+            let (id, is_same, earlier): (Uuid, bool, Option<i32>) =
+                statement::<(SqlUuid, Bool, Nullable<Integer>)>(TAKE)
+                    .bind::<Text, _>(command.tenant)
+                    .bind::<Text, _>(key)
+                    .bind::<SqlUuid, _>(item.submission.0)
+                    .bind::<Binary, _>(hash.to_vec())
+                    .get_result(connection)
+                    .await?;
+            if let Some(generation) = earlier {
+                let made = if is_same { Made::Known(id) } else { Made::KeyTaken(id) };
+                return Ok((made, Answered::Done(Generation(generation))));
+            }
+            let answered = rejudge_in(connection, item, command).await?;
+            match &answered {
+                Answered::Done(generation) => of_key(KEEP).bind::<Integer, _>(generation.0).execute(connection).await?,
+                _ => of_key(FREE).execute(connection).await?,
             };
-            let details = serde_json::json!({
-                "tenant": command.tenant, "count": 1, "from_generation": from, "generation": generation,
-                "lane": command.lane, "patched": is_patched,
-            });
-            let action = Action {
-                actor: command.by,
-                action: "submission.rejudge",
-                target: &id.to_string(),
-                outcome: DONE,
-                details,
-            };
-            operator_actions::record(connection, &action).await?;
-            Ok(Answered::Done(generation))
+            Ok((Made::New, answered))
         })
         .await
+}
+
+async fn rejudge_in(
+    connection: &mut AsyncPgConnection,
+    item: Anew,
+    command: &Command<'_>,
+) -> StoreResult<Answered<Generation>> {
+    let is_patched = item.request.is_some();
+    let (id, from) = (item.submission, item.from);
+    let Some(generation) = mint(connection, &[item], command, None).await?.remove(&id) else {
+        let reason = "it moved on while its request was read, or has no request text; try again".to_owned();
+        return Ok(Answered::Refused(reason));
+    };
+    let details = serde_json::json!({
+        "tenant": command.tenant, "count": 1, "from_generation": from, "generation": generation,
+        "lane": command.lane, "patched": is_patched,
+    });
+    let action =
+        Action { actor: command.by, action: "submission.rejudge", target: &id.to_string(), outcome: DONE, details };
+    operator_actions::record(connection, &action).await?;
+    Ok(Answered::Done(generation))
 }
 
 /// The generation of a submission of the tenant and its request's text; the inner `None`: there is no text.

@@ -53,6 +53,10 @@ pub struct SubmissionRow {
     pub updated_at: DateTime<Utc>,
     /// When what stands was applied.
     pub judged_at: Option<DateTime<Utc>>,
+    /// Since when it is left out of the counters.
+    pub excluded_at: Option<DateTime<Utc>>,
+    /// Why.
+    pub exclusion_reason: Option<String>,
     /// When its history up to then was removed; lists do not read it.
     pub swept_at: Option<DateTime<Utc>>,
 }
@@ -66,6 +70,8 @@ pub struct IntentRow {
     pub destination: String,
     /// What happened or is wanted.
     pub event_type: String,
+    /// `excluded` or `included`, if the event reports that.
+    pub change: Option<String>,
     /// Why it was written.
     pub cause: String,
     /// When it was written.
@@ -213,6 +219,7 @@ const JOURNEY: &str = "
         'intents', coalesce((
             select json_agg(o order by o.aggregate_sequence, o.replay) from (
                 select e.aggregate_sequence, e.replay, e.generation, e.destination, e.event_type, e.cause, e.occurred_at,
+                       e.payload ->> 'change' as change,
                        e.available_at, i.hostname as claimed_host, e.claimed_by, e.claimed_at, e.claim_until,
                        e.published_at, e.stream_id, e.superseded_at, e.quarantined_at, e.attempt_count, e.last_error
                 from outbox_events e left join instances i on i.instance_id = e.claimed_by

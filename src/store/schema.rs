@@ -2,6 +2,21 @@
 //! `JUDGE_RELAY_UPDATE_SCHEMA=1 cargo test schema_matches_the_migrations`. Not a place for anything written by hand.
 
 diesel::table! {
+    accepted_submissions (tenant, problem_id, user_id, submitted_at, submission_id) {
+        tenant -> Text,
+        problem_id -> Text,
+        user_id -> Text,
+        submitted_at -> Timestamptz,
+        submission_id -> Uuid,
+        contest_id -> Nullable<Text>,
+        course_id -> Nullable<Text>,
+        accepted_at -> Timestamptz,
+        counts -> Bool,
+        is_reconstructed -> Bool,
+    }
+}
+
+diesel::table! {
     actor_orders (id) {
         id -> Uuid,
         instance_id -> Uuid,
@@ -360,6 +375,17 @@ diesel::table! {
 }
 
 diesel::table! {
+    rejudge_keys (tenant, idempotency_key) {
+        tenant -> Text,
+        idempotency_key -> Text,
+        submission_id -> Uuid,
+        body_hash -> Bytea,
+        generation -> Nullable<Int4>,
+        created_at -> Timestamptz,
+    }
+}
+
+diesel::table! {
     results (id) {
         id -> Uuid,
         judge_id -> Uuid,
@@ -438,6 +464,8 @@ diesel::table! {
         updated_at -> Timestamptz,
         swept_sequence -> Int8,
         swept_at -> Nullable<Timestamptz>,
+        excluded_at -> Nullable<Timestamptz>,
+        exclusion_reason -> Nullable<Text>,
     }
 }
 
@@ -476,6 +504,7 @@ diesel::joinable!(rejudge_items -> rejudge_batches (batch_id));
 diesel::joinable!(submissions -> lanes (lane));
 
 diesel::allow_tables_to_appear_in_same_query!(
+    accepted_submissions,
     actor_orders,
     api_tokens,
     controller_reports,
@@ -502,6 +531,7 @@ diesel::allow_tables_to_appear_in_same_query!(
     processed_events,
     rejudge_batches,
     rejudge_items,
+    rejudge_keys,
     results,
     scope_user_stats,
     stream_losses,

@@ -65,16 +65,19 @@ pub enum Submitted {
 /// go in by the order of their keys, so that two batches with keys in common cannot deadlock. The requests, the bulk of it all, are only read
 /// where they are written: whatever else they went through would copy them.
 ///
+/// `created_at` follows the order of the items, not of their keys: it decides who solved a problem first.
+///
 /// A key that somebody's open transaction has just taken, by `enqueue()`, is waited for only a moment: others are in the same statement.
 macro_rules! submit_sql {
     ($lease:literal, $columns:literal, $values:literal, $end:literal) => {
         concat!(
             "
     with tagged as materialized (
-        select item.*, greatest(clock.virtual_tag, coalesce(last.fair_tag, 0)) + item.nth as fair_tag
+        select item.*, greatest(clock.virtual_tag, coalesce(last.fair_tag, 0)) + item.nth as fair_tag,
+               (select clock_timestamp()) - (cardinality($2::uuid[]) - item.place) * interval '1 microsecond' as created_at
         from unnest($1::text[], $2::uuid[], $3::text[], $4::bytea[], $5::text[], $6::text[], $7::text[], $8::text[], $9::text[],
-                    $10::text[], $11::int[], $12::uuid[])
-            as item (tenant, id, key, body_hash, external_id, user_id, problem_id, contest_id, course_id, lane, nth, event_id)
+                    $10::text[], $11::int[], $12::uuid[]) with ordinality
+            as item (tenant, id, key, body_hash, external_id, user_id, problem_id, contest_id, course_id, lane, nth, event_id, place)
         join lane_clocks clock on clock.lane = item.lane
         left join lateral (
             select s.fair_tag from submissions s
@@ -84,8 +87,8 @@ macro_rules! submit_sql {
         where (select set_config('lock_timeout', '300ms', true)) is not null
     ), added as (
         insert into submissions (id, tenant, idempotency_key, body_hash, external_id, user_id, problem_id, contest_id,
-                                 course_id, lane, fair_tag)
-        select id, tenant, key, body_hash, external_id, user_id, problem_id, contest_id, course_id, lane, fair_tag
+                                 course_id, lane, fair_tag, created_at)
+        select id, tenant, key, body_hash, external_id, user_id, problem_id, contest_id, course_id, lane, fair_tag, created_at
         from tagged order by tenant collate \"C\", key collate \"C\"
         on conflict (tenant, idempotency_key) do nothing
         returning id

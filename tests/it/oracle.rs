@@ -128,6 +128,9 @@ const BROKEN: &[(&str, &str)] = &[
         "problem problem has 1 accepted submissions of user user in all , not 2",
     ),
     ("delete from first_accepts where scope_kind = 'contest'", "of user user in contest contest, not 0"),
+    ("update accepted_submissions set submitted_at = accepted_at", "the first accept of user user for problem problem"),
+    ("update accepted_submissions set counts = false", "the first accept of all users for problem problem"),
+    ("update submissions set excluded_at = judged_at; delete from counter_moves", "for (0 0) in contest contest"),
 ];
 
 #[tokio::test]

@@ -9,6 +9,7 @@
 //! Poison: an attempt whose end PostgreSQL does not take is ended alone, or is a dead letter; a budget that is spent parks the submission.
 
 mod deadlines;
+mod destinations;
 mod stranded;
 
 use std::cell::Cell;
@@ -125,6 +126,7 @@ fn found(kind: &str, count: usize) {
 /// Creates what is missing, repairs what was lost, then looks for single entries that are gone. One broken stream does not stop the
 /// others. Returns how much was found.
 async fn restore_streams(engine: &Engine) -> anyhow::Result<usize> {
+    destinations::quarantine_unknown(engine).await?;
     let (mut count, mut failure) = (0, None);
     let mut note = |destination: &str, result: anyhow::Result<()>| {
         if let Err(error) = result {

@@ -12,17 +12,18 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use actix::{Actor, Context, Supervised};
+use uuid::Uuid;
 
 use super::quiet::Rounds;
 use super::{Engine, policy};
 use crate::protocol::SubmissionId;
 use crate::protocol::heng::json::Problem;
 use crate::protocol::heng::request::Patch;
-use crate::store::StoreError;
 use crate::store::rejudge::Anew;
-use crate::store::rejudge_batches::shadows;
 use crate::store::rejudge_batches::work::{self, Next, Open};
+use crate::store::rejudge_batches::{NewBatch, shadows};
 use crate::store::results::Rules;
+use crate::store::{Pool, StoreError};
 use crate::supervision::{ActorHandle, CheckedPolicy, Escalation, PassLoop, PolicyError, Progress, catch_item};
 use crate::telemetry::METRICS;
 
@@ -92,7 +93,7 @@ async fn step(engine: &Engine, batch: &Open) -> Result<bool, StoreError> {
     } else if !batch.is_running {
         false
     } else if batch.is_selected {
-        begin_next(engine, batch).await? > 0
+        begin_next(&engine.pool, batch.id, batch.patch.as_deref()).await? > 0
     } else {
         work::select(&engine.pool, batch.id, SELECTED_TOGETHER).await?.is_some()
     };
@@ -114,31 +115,39 @@ async fn apply_next(engine: &Engine, batch: &Open) -> Result<bool, StoreError> {
     match shadows::apply_next(&engine.pool, batch.id, &rules, 1).await {
         Err(StoreError::Refused(why)) => {
             let first = shadows::first_judged(&engine.pool, batch.id).await?;
-            fail(engine, batch, &first.map(|id| (id, why)).into_iter().collect::<Vec<_>>()).await?;
+            fail(&engine.pool, batch.id, &first.map(|id| (id, why)).into_iter().collect::<Vec<_>>()).await?;
         }
         other => drop(other?),
     }
     Ok(true)
 }
 
+/// Starts the first queued submissions of a new batch in the caller's task: by the next pass they might have a verdict from the old
+/// tests. What fails here, or is dropped, is left to that pass.
+pub async fn start_queued(pool: &Pool, batch: &NewBatch) {
+    if let Err(error) = begin_next(pool, batch.id, batch.patch.as_deref()).await {
+        log::warn!("batch {} starts with the next pass of {NAME}: {error}", batch.id);
+    }
+}
+
 /// Begins or fails the next waiting items; returns how many.
-async fn begin_next(engine: &Engine, batch: &Open) -> Result<usize, StoreError> {
+async fn begin_next(pool: &Pool, batch: Uuid, patch: Option<&str>) -> Result<usize, StoreError> {
     let (mut ready, mut failed) = (Vec::new(), Vec::new());
-    for item in work::next(&engine.pool, batch.id, BEGUN_TOGETHER).await? {
+    for item in work::next(pool, batch, BEGUN_TOGETHER).await? {
         let submission = item.submission;
-        match catch_item(async { prepare(item, batch.patch.as_deref()) }).await {
+        match catch_item(async { prepare(item, patch) }).await {
             Ok(Ok(anew)) => ready.push(anew),
             Ok(Err(message)) => failed.push((submission, message)),
             Err(panic) => failed.push((submission, panic.to_string())),
         }
     }
-    let reported = fail(engine, batch, &failed).await?;
+    let reported = fail(pool, batch, &failed).await?;
     if ready.is_empty() {
         return Ok(reported);
     }
-    let begun = match work::begin(&engine.pool, batch.id, &ready).await {
+    let begun = match work::begin(pool, batch, &ready).await {
         Ok(begun) => begun.unwrap_or(0),
-        Err(StoreError::Refused(_)) => return Ok(reported + begin_one_by_one(engine, batch, &ready).await?),
+        Err(StoreError::Refused(_)) => return Ok(reported + begin_one_by_one(pool, batch, &ready).await?),
         Err(error) => return Err(error),
     };
     count("begun", begun);
@@ -146,26 +155,26 @@ async fn begin_next(engine: &Engine, batch: &Open) -> Result<usize, StoreError> 
 }
 
 /// After a refusal of all together: the bad one is found alone.
-async fn begin_one_by_one(engine: &Engine, batch: &Open, ready: &[Anew]) -> Result<usize, StoreError> {
+async fn begin_one_by_one(pool: &Pool, batch: Uuid, ready: &[Anew]) -> Result<usize, StoreError> {
     let mut moved = 0;
     for item in ready {
-        match work::begin(&engine.pool, batch.id, std::slice::from_ref(item)).await {
+        match work::begin(pool, batch, std::slice::from_ref(item)).await {
             Ok(begun) => {
                 count("begun", begun.unwrap_or(0));
                 moved += begun.unwrap_or(0);
             }
-            Err(StoreError::Refused(why)) => moved += fail(engine, batch, &[(item.submission, why)]).await?,
+            Err(StoreError::Refused(why)) => moved += fail(pool, batch, &[(item.submission, why)]).await?,
             Err(error) => return Err(error),
         }
     }
     Ok(moved)
 }
 
-async fn fail(engine: &Engine, batch: &Open, failed: &[(SubmissionId, String)]) -> Result<usize, StoreError> {
+async fn fail(pool: &Pool, batch: Uuid, failed: &[(SubmissionId, String)]) -> Result<usize, StoreError> {
     if failed.is_empty() {
         return Ok(0);
     }
-    let reported = work::fail(&engine.pool, batch.id, failed).await?;
+    let reported = work::fail(pool, batch, failed).await?;
     count("failed", reported);
     Ok(reported)
 }

@@ -111,10 +111,11 @@ pub(super) const COUNTERS: &[&str] = &[
     "select format('%s standing verdicts, but problems count %s, users %s, and %s submissions have a verdict event',
                    standing, problems, users, told)
      from (select count(*) + (select removed from sweeps where kind = 'verdicts') as standing from submissions
-           where counted_verdict is not null) s,
+           where counted_verdict is not null and excluded_at is null) s,
           (select coalesce(sum(submits), 0) as problems from problem_stats_now) p,
           (select coalesce(sum(submits), 0) as users from user_stats_now) u,
           (select count(distinct aggregate_id) + (select removed from sweeps where kind = 'verdicts')
+                  - (select count(excluded_at) from submissions)
                   + (select count(*) from submissions s where swept_at is not null and counted_verdict is not null and not exists (
                          select 1 from outbox_events e where e.aggregate_id = s.id and e.event_type = 'SubmissionJudged')) as told
            from outbox_events where event_type = 'SubmissionJudged') o
@@ -124,7 +125,7 @@ pub(super) const COUNTERS: &[&str] = &[
                 format('%s %s', coalesce(a.submits, 0), coalesce(a.accepts, 0)) as anew
          from problem_stats_now k full join (
              select tenant, problem_id, count(*) as submits, count(*) filter (where counted_verdict = 'accepted') as accepts
-             from submissions where counted_verdict is not null group by 1, 2) a using (tenant, problem_id)) c
+             from submissions where counted_verdict is not null and excluded_at is null group by 1, 2) a using (tenant, problem_id)) c
      where kept <> anew and not exists (select 1 from sweeps where kind = 'submissions' and removed > 0)",
     "select format('user %s counts (%s) for (%s)', user_id, kept, anew) from (
          select tenant, user_id, format('%s %s', coalesce(k.submits, 0), coalesce(k.accepts, 0)) as kept,
@@ -132,12 +133,12 @@ pub(super) const COUNTERS: &[&str] = &[
          from user_stats_now k full join (
              select tenant, user_id, count(*) as submits,
                     count(distinct problem_id) filter (where counted_verdict = 'accepted') as accepts
-             from submissions where counted_verdict is not null group by 1, 2) a using (tenant, user_id)) c
+             from submissions where counted_verdict is not null and excluded_at is null group by 1, 2) a using (tenant, user_id)) c
      where kept <> anew and not exists (select 1 from sweeps where kind = 'submissions' and removed > 0)",
-    "with scoped as (
-         select tenant, 'contest' as scope_kind, contest_id as scope_id, user_id, problem_id, counted_verdict from submissions
+    "with counted as (select * from submissions where excluded_at is null), scoped as (
+         select tenant, 'contest' as scope_kind, contest_id as scope_id, user_id, problem_id, counted_verdict from counted
          union all
-         select tenant, 'course', course_id, user_id, problem_id, counted_verdict from submissions)
+         select tenant, 'course', course_id, user_id, problem_id, counted_verdict from counted)
      select format('user %s counts (%s) for (%s) in %s %s', user_id, kept, anew, scope_kind, scope_id) from (
          select tenant, scope_kind, scope_id, user_id,
                 format('%s %s', coalesce(k.submits, 0), coalesce(k.accepts, 0)) as kept,
@@ -149,12 +150,12 @@ pub(super) const COUNTERS: &[&str] = &[
              from scoped where scope_id is not null and counted_verdict is not null group by 1, 2, 3, 4) a
          using (tenant, scope_kind, scope_id, user_id)) c
      where kept <> anew and not exists (select 1 from sweeps where kind = 'submissions' and removed > 0)",
-    "with scoped as (
-         select tenant, 'all' as scope_kind, '' as scope_id, user_id, problem_id, counted_verdict from submissions
+    "with counted as (select * from submissions where excluded_at is null), scoped as (
+         select tenant, 'all' as scope_kind, '' as scope_id, user_id, problem_id, counted_verdict from counted
          union all
-         select tenant, 'contest', contest_id, user_id, problem_id, counted_verdict from submissions
+         select tenant, 'contest', contest_id, user_id, problem_id, counted_verdict from counted
          union all
-         select tenant, 'course', course_id, user_id, problem_id, counted_verdict from submissions)
+         select tenant, 'course', course_id, user_id, problem_id, counted_verdict from counted)
      select format('problem %s has %s accepted submissions of user %s in %s %s, not %s',
                    problem_id, coalesce(anew, 0), user_id, scope_kind, scope_id, coalesce(accepted_count, 0))
      from first_accepts_now full join (
@@ -162,6 +163,25 @@ pub(super) const COUNTERS: &[&str] = &[
          from scoped where scope_id is not null and counted_verdict = 'accepted' group by 1, 2, 3, 4, 5) a
      using (tenant, scope_kind, scope_id, user_id, problem_id)
      where coalesce(anew, 0) <> coalesce(accepted_count, 0)
+       and not exists (select 1 from sweeps where kind = 'submissions' and removed > 0)",
+    // First to solve goes by the time of submission, for each user and among all users.
+    "with accepted as (
+         select tenant, scope_kind, scope_id, user_id, problem_id, id, created_at from submissions,
+                lateral (values ('all', ''), ('contest', contest_id), ('course', course_id)) scope (scope_kind, scope_id)
+         where scope_id is not null and counted_verdict = 'accepted' and excluded_at is null
+     ), anew as (
+         select tenant, scope_kind, scope_id, problem_id, coalesce('user ' || user_id, 'all users') as whose,
+                (array_agg(id order by created_at, id))[1] as id, min(created_at) as at
+         from accepted group by tenant, scope_kind, scope_id, problem_id, rollup (user_id)
+     ), kept (tenant, scope_kind, scope_id, problem_id, whose, id, at) as (
+         select tenant, scope_kind, scope_id, problem_id, 'user ' || user_id, submission_id, first_accepted_at
+         from first_accepts_now where accepted_count > 0
+         union all
+         select tenant, scope_kind, scope_id, problem_id, 'all users', submission_id, submitted_at from first_solves_now)
+     select format('the first accept of %s for problem %s in %s %s is %s of %s, not %s of %s',
+                   whose, problem_id, scope_kind, scope_id, anew.id, anew.at, kept.id, kept.at)
+     from anew full join kept using (tenant, scope_kind, scope_id, problem_id, whose)
+     where (anew.id, anew.at) is distinct from (kept.id, kept.at)
        and not exists (select 1 from sweeps where kind = 'submissions' and removed > 0)",
 ];
 

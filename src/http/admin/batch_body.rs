@@ -37,6 +37,9 @@ pub struct BatchBody {
     pub open_max: Option<i32>,
     /// Judge again without touching what stands; then look at the differences, and apply or cancel the batch.
     pub shadow: Option<bool>,
+    /// With a `verdict` filter: also rejudge unfinished submissions that match the other conditions, so that none is judged with the old
+    /// tests. True by default if there is a `patch`.
+    pub include_queued: Option<bool>,
     /// Only say how many and which would be rejudged.
     pub dry_run: Option<bool>,
 }
@@ -50,12 +53,13 @@ pub(super) struct Asked {
     pub reason: Option<String>,
     pub open_max: i32,
     pub is_shadow: bool,
+    pub include_queued: Option<bool>,
     pub dry_run: bool,
 }
 
 /// Reads the body; lists everything that is wrong with it.
 pub(super) fn checked(raw: &RawValue, lanes: &[String]) -> Result<Asked, Vec<InvalidMember>> {
-    let known = ["selection", "patch", "priority", "lane", "reason", "open_max", "shadow", "dry_run"];
+    let known = ["selection", "patch", "priority", "lane", "reason", "open_max", "shadow", "include_queued", "dry_run"];
     let mut members = Members::of(raw, "$", &known).map_err(|problem| vec![problem])?;
     let selection = selection_of(&mut members, lanes);
     let patch = patch_of(&mut members);
@@ -67,10 +71,13 @@ pub(super) fn checked(raw: &RawValue, lanes: &[String]) -> Result<Asked, Vec<Inv
         members.report("open_max", rule);
     }
     let is_shadow = typed(&mut members, "shadow", "must be true or false").unwrap_or(false);
+    let include_queued = typed(&mut members, "include_queued", "must be true or false");
     let dry_run = typed(&mut members, "dry_run", "must be true or false").unwrap_or(false);
     let problems = members.into_problems();
     match (problems.is_empty(), selection) {
-        (true, Some(selection)) => Ok(Asked { selection, patch, lane, reason, open_max, is_shadow, dry_run }),
+        (true, Some(selection)) => {
+            Ok(Asked { selection, patch, lane, reason, open_max, is_shadow, include_queued, dry_run })
+        }
         _ => Err(problems),
     }
 }

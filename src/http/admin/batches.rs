@@ -17,10 +17,12 @@ use super::super::paging::{Paged, place_of};
 use super::super::query::Query;
 use super::batch_body::{self, BatchBody};
 use super::replays::both;
-use super::selection_body::{PreviewAnswer, preview};
-use super::{done, id_in};
+use super::selection_body::PreviewAnswer;
+use super::{done, id_in, known_tenant};
+use crate::actors::rejudge_runner;
 use crate::store::commanded::Made;
 use crate::store::rejudge_batches::{self as store, BatchRow, Control, NewBatch};
+use crate::store::selection::queued;
 
 /// A batch of rejudges.
 #[derive(Clone, Debug, Serialize, ToSchema)]
@@ -178,8 +180,12 @@ pub async fn make(api: web::Data<Api>, request: HttpRequest, body: web::Payload)
     let body = read_json(&request, body, api.body_limits.single).await?;
     let lanes = api.lane_names().await?;
     let (asked, key) = both(batch_body::checked(&body, &lanes), optional_key(&request)).map_err(ApiError::Invalid)?;
+    known_tenant(&api, &caller).await?;
     if asked.dry_run {
-        return Ok(HttpResponse::Ok().json(preview(&api, &caller.tenant, &asked.selection).await?));
+        let included = queued::are_included(asked.include_queued, asked.patch.is_some());
+        let (found, queued) =
+            api.store(queued::preview_batch(&api.pool, &caller.tenant, &asked.selection, included)).await?;
+        return Ok(HttpResponse::Ok().json(PreviewAnswer::of(found, queued)));
     }
     let batch = NewBatch {
         id: Uuid::now_v7(),
@@ -191,6 +197,7 @@ pub async fn make(api: web::Data<Api>, request: HttpRequest, body: web::Payload)
         lane: asked.lane,
         open_max: asked.open_max,
         is_shadow: asked.is_shadow,
+        include_queued: asked.include_queued,
         idempotency_key: key,
     };
     let made = api.store(store::make(&api.pool, &batch)).await?;
@@ -200,6 +207,10 @@ pub async fn make(api: web::Data<Api>, request: HttpRequest, body: web::Payload)
         Made::KeyTaken(id) => return Err(ApiError::CommandKeyTaken("Batch", id)),
     };
     let row = api.store(store::read(&api.pool, &batch.tenant, id)).await?.ok_or(ApiError::Internal)?;
+    if made == Made::New && row.items.waiting > 0 {
+        _ = tokio::time::timeout(api.store_limit, rejudge_runner::start_queued(&api.pool, &batch)).await;
+        (api.wake)();
+    }
     let mut response = HttpResponse::Created();
     response.insert_header((LOCATION, format!("/v1/admin/rejudge-batches/{id}")));
     if made != Made::New {

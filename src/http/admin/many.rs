@@ -14,7 +14,7 @@ use super::super::body::read_json;
 use super::super::error::{ApiError, InvalidMember, ProblemDetails};
 use super::super::members::Members;
 use super::selection_body::{PreviewAnswer, SelectionBody, preview, selection_of};
-use super::typed;
+use super::{known_tenant, typed};
 use crate::protocol::SubmissionId;
 use crate::store::operated::Answered;
 use crate::store::redrive::{self, TOGETHER_MAX};
@@ -59,47 +59,56 @@ struct Asked {
     selection: Selection,
     dry_run: bool,
     after: Option<Uuid>,
+    reason: Option<String>,
 }
 
-fn checked(raw: &RawValue, lanes: &[String]) -> Result<Asked, Vec<InvalidMember>> {
-    let mut members = Members::of(raw, "$", &["selection", "dry_run", "after"]).map_err(|problem| vec![problem])?;
+fn checked(raw: &RawValue, lanes: &[String], takes_reason: bool) -> Result<Asked, Vec<InvalidMember>> {
+    let known: Vec<&str> =
+        ["selection", "dry_run", "after"].into_iter().chain(takes_reason.then_some("reason")).collect();
+    let mut members = Members::of(raw, "$", &known).map_err(|problem| vec![problem])?;
     let selection = selection_of(&mut members, lanes);
     let dry_run = typed(&mut members, "dry_run", "must be true or false").unwrap_or(false);
     let after = typed(&mut members, "after", "must be the value of `next` of an earlier answer");
+    let reason = members.id("reason");
     let problems = members.into_problems();
     match (problems.is_empty(), selection) {
-        (true, Some(selection)) => Ok(Asked { selection, dry_run, after }),
+        (true, Some(selection)) => Ok(Asked { selection, dry_run, after, reason }),
         _ => Err(problems),
     }
 }
 
 /// Does it to the next of the selection, or says which all of them are.
-async fn carry_out<T>(
+pub(super) async fn carry_out<T>(
     api: &Api,
     request: &HttpRequest,
     body: web::Payload,
-    only: &str,
-    work: impl AsyncFnOnce(&Caller, &[SubmissionId], &str) -> StoreResult<Vec<Answered<T>>>,
+    default_state: Option<&str>,
+    takes_reason: bool,
+    work: impl AsyncFnOnce(&Caller, &[SubmissionId], &str, Option<&str>) -> StoreResult<Vec<Answered<T>>>,
 ) -> Result<HttpResponse, ApiError> {
     let caller = caller(api, request, Permission::Operate).await?;
     let body = read_json(request, body, api.body_limits.single).await?;
     let lanes = api.lane_names().await?;
-    let Asked { mut selection, dry_run, after } = checked(&body, &lanes).map_err(ApiError::Invalid)?;
+    let Asked { mut selection, dry_run, after, reason } =
+        checked(&body, &lanes, takes_reason).map_err(ApiError::Invalid)?;
+    known_tenant(api, &caller).await?;
     // What a selection without a state means is what can be done to it.
     if selection.state.is_none() {
-        selection.state = Some(only.to_owned());
+        selection.state = default_state.map(str::to_owned);
     }
     if dry_run {
         return Ok(HttpResponse::Ok().json(preview(api, &caller.tenant, &selection).await?));
     }
     let limit = i64::try_from(TOGETHER_MAX).unwrap_or(i64::MAX);
     let page = api.store(store::page(&api.pool, &caller.tenant, &selection, after, limit)).await?;
-    let ids: Vec<SubmissionId> = page.rows.iter().map(|row| SubmissionId(row.id)).collect();
+    let ids: Vec<SubmissionId> =
+        page.rows.iter().filter(|row| selection.commands(&row.state)).map(|row| SubmissionId(row.id)).collect();
     let target = match &selection.ids {
         Some(ids) => format!("{} submissions", ids.len()),
         None => serde_json::to_string(&selection).unwrap_or_default(),
     };
-    let answered = if ids.is_empty() { Vec::new() } else { api.store(work(&caller, &ids, &target)).await? };
+    let answered =
+        if ids.is_empty() { Vec::new() } else { api.store(work(&caller, &ids, &target, reason.as_deref())).await? };
     (api.wake)();
     let refused = |(id, answer): (&SubmissionId, &Answered<T>)| match answer {
         Answered::Refused(reason) => Some(Refused { id: id.0, reason: reason.clone() }),
@@ -141,7 +150,7 @@ macro_rules! verbs {
             )
         )]
         pub async fn $name(api: web::Data<Api>, request: HttpRequest, body: web::Payload) -> Result<HttpResponse, ApiError> {
-            carry_out(&api, &request, body, $only, async |caller, ids, target| $work(&api, caller, ids, target).await).await
+            carry_out(&api, &request, body, Some($only), false, async |caller, ids, target, _| $work(&api, caller, ids, target).await).await
         }
     )+};
 }

@@ -6,6 +6,7 @@ pub(super) mod actors;
 pub(super) mod audit;
 pub(super) mod batches;
 pub(super) mod dismissals;
+pub(super) mod exclusions;
 pub(super) mod lanes;
 pub(super) mod letter_reads;
 pub(super) mod letters;
@@ -31,6 +32,7 @@ use uuid::Uuid;
 use super::body::read_json;
 use super::error::ApiError;
 use super::members::Members;
+use crate::store::known_tenants;
 use crate::store::operated::Answered;
 
 /// A body that may be left out; one that is sent must be JSON.
@@ -45,6 +47,16 @@ async fn optional_json(
         return Ok(None);
     }
     read_json(request, body, limit).await.map(Some)
+}
+
+/// A command over a selection would succeed without any effect on a misspelt tenant.
+async fn known_tenant(api: &super::Api, caller: &super::Caller) -> Result<(), ApiError> {
+    let is_named = caller.is_environment_admin && caller.tenant != api.admin_tenant;
+    if is_named && !api.store(known_tenants::exists(&api.pool, &caller.tenant)).await? {
+        let rule = "must be a tenant that has a token or a submission; check the spelling";
+        return Err(ApiError::Invalid(vec![super::InvalidMember::new("tenant", rule)]));
+    }
+    Ok(())
 }
 
 /// The id in an address; what is no id names nothing.

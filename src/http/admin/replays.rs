@@ -16,7 +16,7 @@ use super::super::idempotency::{REPLAYED, optional_key};
 use super::super::members::Members;
 use super::super::paging::{Paged, place_of};
 use super::super::query::Query;
-use super::{done, id_in, typed};
+use super::{done, id_in, known_tenant, typed};
 use crate::store::commanded::Made;
 use crate::store::event_replays::{self as store, IDS_MAX, NewReplay, Preview, Replay, Selection};
 
@@ -75,6 +75,7 @@ pub async fn make(api: web::Data<Api>, request: HttpRequest, body: web::Payload)
     let caller = caller(&api, &request, Permission::Operate).await?;
     let body = read_json(&request, body, api.body_limits.single).await?;
     let (asked, key) = both(checked(&body), optional_key(&request)).map_err(ApiError::Invalid)?;
+    known_tenant(&api, &caller).await?;
     if asked.dry_run {
         let counts = api.store(store::preview(&api.pool, &caller.tenant, &asked.selection)).await?;
         return Ok(HttpResponse::Ok().json(ReplayPreview { dry_run: true, counts }));

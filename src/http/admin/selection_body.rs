@@ -36,7 +36,7 @@ pub struct SelectionBody {
     pub lane: Option<String>,
     /// With this standing verdict.
     pub verdict: Option<String>,
-    /// In this state, or `open`: pending, judging or parked. If it is not given, in every state that the command is for.
+    /// In this state, `open` (pending, judging or parked) or `excluded`. If it is not given, in every state that the command is for.
     pub state: Option<String>,
     /// Pending or judging, and unchanged for longer than so many seconds.
     #[schema(minimum = 0)]
@@ -60,18 +60,45 @@ pub struct PreviewAnswer {
     pub by: Vec<Group>,
     /// The newest few of them.
     pub examples: Vec<SubmissionSummary>,
+    /// Only for a rejudge batch with a verdict filter.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub queued: Option<QueuedAnswer>,
+}
+
+/// Unfinished submissions that match all conditions but the verdict. Unless they are included, they are judged with the old tests.
+#[derive(Clone, Debug, Serialize, ToSchema)]
+pub struct QueuedAnswer {
+    /// How many submissions.
+    pub count: i64,
+    /// False: `count` is an estimate.
+    pub is_exact: bool,
+    /// Would the batch rejudge them? Then the preview's own `count` and `by` contain them.
+    pub included: bool,
+    /// The newest of them, at most 100.
+    pub examples: Vec<SubmissionSummary>,
+}
+
+impl PreviewAnswer {
+    pub(super) fn of(found: selection::Preview, queued: Option<selection::queued::Queued>) -> PreviewAnswer {
+        PreviewAnswer {
+            dry_run: true,
+            count: found.total.count,
+            is_exact: found.total.is_exact,
+            by: found.by,
+            examples: found.examples.into_iter().map(SubmissionSummary::from).collect(),
+            queued: queued.map(|queued| QueuedAnswer {
+                count: queued.total.count,
+                is_exact: queued.total.is_exact,
+                included: queued.included,
+                examples: queued.examples.into_iter().map(SubmissionSummary::from).collect(),
+            }),
+        }
+    }
 }
 
 /// Says how many and which submissions a command would meet.
 pub(super) async fn preview(api: &Api, tenant: &str, selection: &Selection) -> Result<PreviewAnswer, ApiError> {
-    let found = api.store(selection::preview(&api.pool, tenant, selection)).await?;
-    Ok(PreviewAnswer {
-        dry_run: true,
-        count: found.total.count,
-        is_exact: found.total.is_exact,
-        by: found.by,
-        examples: found.examples.into_iter().map(SubmissionSummary::from).collect(),
-    })
+    Ok(PreviewAnswer::of(api.store(selection::preview(&api.pool, tenant, selection)).await?, None))
 }
 
 /// Reads the member `selection`, which must be there and name at least one condition.

@@ -9,12 +9,15 @@ use uuid::Uuid;
 use super::super::answers::{ForOperators, WithBody, WithToken};
 use super::super::auth::{Permission, caller};
 use super::super::error::{ApiError, InvalidMember, ProblemDetails};
+use super::super::idempotency::{REPLAYED, optional_key};
 use super::super::members::Members;
 use super::super::submission_body::unknown_lane;
 use super::super::{Api, reads};
+use super::replays::both;
 use super::{done, id_in, optional_json, typed};
 use crate::protocol::heng::request::Patch;
 use crate::protocol::{Generation, SubmissionId};
+use crate::store::commanded::Made;
 use crate::store::redrive::{self, Redriven};
 use crate::store::rejudge::{self, Anew, Priority};
 use crate::store::{cancel as store_cancel, operated::Answered};
@@ -113,13 +116,16 @@ pub(super) fn outcome_word(redriven: Redriven) -> &'static str {
     post, path = "/v1/admin/submissions/{id}:rejudge", tag = "operators", security(("bearer" = [])),
     params(
         ("id" = Uuid, Path, description = "The submission's id"),
+        ("Idempotency-Key" = Option<String>, Header, description = "1 to 255 visible ASCII characters; the same key with the same submission and body is the same rejudge"),
         ("tenant" = Option<String>, Query, description = "Another tenant; only for the environment's administrator token"),
     ),
     request_body(content = Option<RejudgeBody>),
     responses(
-        (status = 202, description = "The generation is committed with its intent", body = RejudgeAnswer),
+        (status = 202, description = "The generation is committed with its intent", body = RejudgeAnswer, headers(
+            ("Idempotency-Replayed" = bool, description = "Present when an earlier request started it"),
+        )),
         (status = 404, description = "The tenant has no such submission", body = ProblemDetails, content_type = "application/problem+json"),
-        (status = 409, description = "There is no text to judge, or another rejudge came between", body = ProblemDetails, content_type = "application/problem+json"),
+        (status = 409, description = "There is no text to judge, another rejudge came between, or the key belongs to another rejudge", body = ProblemDetails, content_type = "application/problem+json"),
         (status = 422, description = "Every problem of the body and of the patched request", body = ProblemDetails, content_type = "application/problem+json"),
         ForOperators, WithBody,
     )
@@ -134,20 +140,31 @@ pub async fn rejudge(
     let id = SubmissionId(id_in(&id, "submission")?);
     let body = optional_json(&request, body, api.body_limits.single).await?;
     let lanes = api.lane_names().await?;
-    let (lane, patch) = match &body {
-        Some(raw) => checked(raw, &lanes).map_err(ApiError::Invalid)?,
-        None => (rejudge::LANE.to_owned(), None),
+    let asked = match &body {
+        Some(raw) => checked(raw, &lanes),
+        None => Ok((rejudge::LANE.to_owned(), None)),
     };
+    let ((lane, patch), key) = both(asked, optional_key(&request)).map_err(ApiError::Invalid)?;
     let found = api.store(rejudge::request(&api.pool, &caller.tenant, id)).await?;
     let (from, text) = found.ok_or(ApiError::NotFound("submission"))?;
     let text = text.ok_or_else(|| ApiError::NotNow("it has no request text that could be judged".to_owned()))?;
-    let patched = patch.map(|patch| patch.apply(&text)).transpose();
+    let patched = patch.as_ref().map(|patch| patch.apply(&text)).transpose();
     let patched = patched.map_err(|problems| ApiError::Invalid(below_patch(problems)))?;
     let command = rejudge::Command { tenant: &caller.tenant, lane: &lane, by: &caller.name };
     let item = Anew { submission: id, from, request: patched };
-    let Generation(generation) = done(api.store(rejudge::rejudge(&api.pool, item, &command)).await?, "submission")?;
+    let (made, answered) = match &key {
+        Some(key) => api.store(rejudge::rejudge_once(&api.pool, item, &command, key, patch.as_ref())).await?,
+        None => (Made::New, api.store(rejudge::rejudge(&api.pool, item, &command)).await?),
+    };
+    let mut response = HttpResponse::Accepted();
+    match made {
+        Made::New => {}
+        Made::Known(_) => _ = response.insert_header((REPLAYED, "true")),
+        Made::KeyTaken(id) => return Err(ApiError::CommandKeyTaken("A rejudge of submission", id)),
+    }
+    let Generation(generation) = done(answered, "submission")?;
     (api.wake)();
-    Ok(HttpResponse::Accepted().json(RejudgeAnswer { id: id.0, generation, status_url: reads::url_of(id) }))
+    Ok(response.json(RejudgeAnswer { id: id.0, generation, status_url: reads::url_of(id) }))
 }
 
 fn checked(raw: &RawValue, lanes: &[String]) -> Result<(String, Option<Patch>), Vec<InvalidMember>> {

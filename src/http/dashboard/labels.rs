@@ -126,6 +126,8 @@ pub(super) const fn happened(event: Happened, language: Language) -> &'static st
         Happened::Callback => ("callback", "收到回调"),
         Happened::Applied => ("applied", "已应用"),
         Happened::Cancelled => ("cancelled", "已取消"),
+        Happened::Excluded => ("excluded", "已排除"),
+        Happened::Included => ("included", "已重新计入"),
         Happened::EventPublished => ("event published", "事件已发布"),
         Happened::Parked => ("parked", "已搁置"),
         Happened::Resolved => ("resolved", "已处理"),

@@ -52,6 +52,10 @@ pub enum Happened {
     Applied,
     /// It, or a rejudge of it, was withdrawn.
     Cancelled,
+    /// An operator took it out of the counters.
+    Excluded,
+    /// An operator put it back.
+    Included,
     /// The judge's consumers were told.
     EventPublished,
     /// It could not go on by itself.
@@ -100,7 +104,12 @@ impl Events {
         let entry = intent.stream_id.as_deref().unwrap_or_default();
         if intent.destination == "events" {
             if intent.event_type == "SubmissionCancelled" {
-                self.add(intent.occurred_at, Happened::Cancelled, format!("generation {}", intent.generation));
+                let (event, detail) = match intent.change.as_deref() {
+                    Some("excluded") => (Happened::Excluded, "its verdict stays and is not counted".to_owned()),
+                    Some("included") => (Happened::Included, "its verdict is counted again".to_owned()),
+                    _ => (Happened::Cancelled, format!("generation {}", intent.generation)),
+                };
+                self.add(intent.occurred_at, event, detail);
             }
             if let Some(at) = intent.published_at {
                 self.add(at, Happened::EventPublished, format!("{} as entry {entry} of events", intent.event_type));

@@ -29,6 +29,8 @@ pub(in crate::http) fn journey(state: &str) -> Journey {
         created_at: later(-100),
         updated_at: later(-100),
         judged_at: (state == "judged").then(|| later(-1)),
+        excluded_at: None,
+        exclusion_reason: None,
         swept_at: None,
     };
     let (intents, attempts, results, letters) = (Vec::new(), Vec::new(), Vec::new(), Vec::new());
@@ -50,6 +52,7 @@ pub(in crate::http) fn intent(destination: &str) -> IntentRow {
         generation: 1,
         destination: destination.to_owned(),
         event_type: if destination == "events" { "SubmissionJudged" } else { "JudgeRequested" }.to_owned(),
+        change: None,
         cause: "submit".to_owned(),
         occurred_at: later(-100),
         available_at: later(-100),

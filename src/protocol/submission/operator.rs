@@ -1,4 +1,4 @@
-//! What a person may change about a submission: redrive, rejudge, cancel. Only decisions, as in the rest of the state machine.
+//! What a person may change about a submission: redrive, rejudge, cancel, exclude. Only decisions, as in the rest of the state machine.
 //!
 //! Not who may do it: that is the API's business.
 
@@ -16,6 +16,12 @@ pub enum Refusal {
     VerdictStands,
     /// It was cancelled before.
     CancelledAlready,
+    /// Only a judged submission can be excluded or included; it is in this state.
+    NotJudged(State),
+    /// It was excluded before.
+    ExcludedAlready,
+    /// Only an excluded submission can be included.
+    NotExcluded,
 }
 
 impl fmt::Display for Refusal {
@@ -30,6 +36,12 @@ impl fmt::Display for Refusal {
             Refusal::NotParked(state) => write!(f, "it is {state}, not parked: it is on its way already"),
             Refusal::VerdictStands => f.write_str("its verdict stands: nothing is under way that could be cancelled"),
             Refusal::CancelledAlready => f.write_str("it is cancelled already"),
+            Refusal::NotJudged(State::Cancelled) => f.write_str("it is cancelled, so it is not counted anyway"),
+            Refusal::NotJudged(state) => {
+                write!(f, "it is {state}, not judged; wait for its verdict, or cancel the judging first")
+            }
+            Refusal::ExcludedAlready => f.write_str("it is excluded already"),
+            Refusal::NotExcluded => f.write_str("it is not excluded"),
         }
     }
 }
@@ -47,6 +59,16 @@ pub fn redrive(standing: &Standing) -> Result<(), Refusal> {
 pub fn rejudge(standing: &Standing, newest_heard: Option<Generation>) -> Generation {
     let newest = standing.last_generation.max(newest_heard.unwrap_or(standing.last_generation));
     Generation(newest.0.saturating_add(1))
+}
+
+/// May it be excluded, or included again?
+pub fn set_excluded(standing: &Standing, is_excluded: bool, requested: bool) -> Result<(), Refusal> {
+    match (is_excluded, requested, standing.state) {
+        (true, true, _) => Err(Refusal::ExcludedAlready),
+        (false, false, _) => Err(Refusal::NotExcluded),
+        (_, _, State::Judged) => Ok(()),
+        (_, _, state) => Err(Refusal::NotJudged(state)),
+    }
 }
 
 /// Where a cancel leaves a submission.

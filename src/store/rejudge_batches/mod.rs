@@ -16,7 +16,7 @@ use uuid::Uuid;
 use super::commanded::{Made, hash_of, made_before};
 use super::operated::Answered;
 use super::operator_actions::{self, Action, DONE};
-use super::selection::Selection;
+use super::selection::{Selection, queued};
 use super::statement::{command, statement};
 use super::{Pool, StoreError, StoreResult};
 
@@ -41,6 +41,8 @@ pub struct NewBatch {
     pub open_max: i32,
     /// Judge shadows, and leave what stands alone until a person has the differences applied.
     pub is_shadow: bool,
+    /// Also rejudge the queued submissions that a verdict filter misses; none: if there is a patch.
+    pub include_queued: Option<bool>,
     /// The caller's name for this command.
     pub idempotency_key: Option<String>,
 }
@@ -59,6 +61,10 @@ async fn make_in(connection: &mut AsyncPgConnection, batch: &NewBatch) -> StoreR
     // Only where it is so: a key of before there were shadows must still mean the same.
     if batch.is_shadow {
         content["is_shadow"] = true.into();
+    }
+    let include_queued = queued::are_included(batch.include_queued, batch.patch.is_some());
+    if include_queued != queued::are_included(None, batch.patch.is_some()) {
+        content["include_queued"] = include_queued.into();
     }
     let hash = hash_of(&content);
     let sql = "insert into rejudge_batches (id, tenant, reason, created_by, selection, patch, lane, open_max,
@@ -83,9 +89,12 @@ async fn make_in(connection: &mut AsyncPgConnection, batch: &NewBatch) -> StoreR
         let sql = "select id, body_hash from rejudge_batches where tenant = $1 and idempotency_key = $2";
         return made_before(connection, sql, &batch.tenant, key, &hash).await;
     }
+    if include_queued {
+        queued::freeze(connection, batch.id, &batch.tenant, &batch.selection).await?;
+    }
     let details = serde_json::json!({
         "tenant": batch.tenant, "selection": selection, "patched": batch.patch.is_some(), "lane": batch.lane,
-        "open_max": batch.open_max, "reason": batch.reason, "is_shadow": batch.is_shadow,
+        "open_max": batch.open_max, "reason": batch.reason, "is_shadow": batch.is_shadow, "include_queued": include_queued,
     });
     let target = batch.id.to_string();
     let action =

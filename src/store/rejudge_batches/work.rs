@@ -97,14 +97,18 @@ pub struct Next {
 }
 
 /// The next waiting items of a batch: as many as its open generations leave room for, at most `limit`.
+/// Submissions without a verdict go first, so that they are not judged twice.
 pub async fn next(pool: &Pool, batch: Uuid, limit: i32) -> StoreResult<Vec<Next>> {
     let sql = "
         select i.submission_id, s.generation, r.submission_id is not null, case when b.patch is not null then r.body end
         from rejudge_batches b
         cross join lateral (
-            select submission_id from rejudge_items
-            where batch_id = b.id and state = 'waiting'
-            order by submission_id
+            (select submission_id, verdict_before is null as is_unjudged from rejudge_items
+             where batch_id = b.id and state = 'waiting' and verdict_before is null order by submission_id limit $2)
+            union
+            (select submission_id, verdict_before is null as is_unjudged from rejudge_items
+             where batch_id = b.id and state = 'waiting' order by submission_id limit $2)
+            order by is_unjudged desc, submission_id
             limit least($2, greatest(b.open_max - (
                 select count(*) from rejudge_items begun where begun.batch_id = b.id and begun.state = 'begun'), 0))
         ) i

@@ -274,7 +274,7 @@ fn decide_one<'a>(
     };
     let attempt_is_known = attempt.is_some();
     let is_live = attempt.is_some_and(|attempt| attempt.state.is_live());
-    let is_only = is_live && row.as_ref().is_some_and(|row| !row.has_letter);
+    let is_only = is_live && row.as_ref().is_some_and(|row| !row.needs_operator);
     if let (Some(row), true) = (row, applied.has_effect()) {
         move_on(row, &applied, attempt_is_known);
         let state = match applied {

@@ -28,8 +28,9 @@ pub(super) struct Row {
     pub(super) counted: Option<Verdict>,
     pub(super) last_sequence: i64,
     pub(super) case_count: u32,
-    /// Does an open dead letter speak of it?
-    pub(super) has_letter: bool,
+    pub(super) is_excluded: bool,
+    /// Does it have an open dead letter or a quarantined row?
+    pub(super) needs_operator: bool,
 }
 
 pub(super) struct AttemptRow {
@@ -45,6 +46,8 @@ const READ_SUBMISSIONS: &str = "
            s.state, s.generation, s.last_generation, s.attempts_used, s.rescues_used, s.counted_verdict, s.last_sequence,
            r.case_count, case when r.case_count is null then r.body end,
            exists (select 1 from dead_letters l where l.submission_id = s.id and l.resolved_by is null)
+               or s.id in (select aggregate_id from outbox_events where quarantined_at is not null),
+           s.excluded_at is not null
     from submissions s
     left join judge_requests r on r.submission_id = s.id and r.generation = s.generation
     where s.id = any($1)";
@@ -52,12 +55,12 @@ const READ_SUBMISSIONS: &str = "
 type SubmissionTypes = (
     (SqlUuid, Text, Nullable<Text>, Text, Text, Nullable<Text>, Nullable<Text>),
     (Text, Integer, Integer, Integer, Integer, Nullable<Text>, diesel::sql_types::BigInt),
-    (Nullable<Integer>, Nullable<Text>, Bool),
+    (Nullable<Integer>, Nullable<Text>, Bool, Bool),
 );
 type SubmissionRow = (
     (Uuid, String, Option<String>, String, String, Option<String>, Option<String>),
     (String, i32, i32, i32, i32, Option<String>, i64),
-    (Option<i32>, Option<String>, bool),
+    (Option<i32>, Option<String>, bool, bool),
 );
 
 const READ_ATTEMPTS: &str = "
@@ -106,7 +109,7 @@ fn submission_row(row: SubmissionRow) -> StoreResult<(Uuid, Row)> {
     let (
         (id, tenant, external_id, user_id, problem_id, contest_id, course_id),
         (state, generation, last_generation, attempts_used, rescues_used, counted, last_sequence),
-        (case_count, body, has_letter),
+        (case_count, body, needs_operator, is_excluded),
     ) = row;
     let unknown = || StoreError::Refused(format!("submission {id} has a word this version does not know"));
     let standing = Standing {
@@ -132,7 +135,8 @@ fn submission_row(row: SubmissionRow) -> StoreResult<(Uuid, Row)> {
         counted,
         last_sequence,
         case_count,
-        has_letter,
+        is_excluded,
+        needs_operator,
     };
     Ok((id, row))
 }

@@ -55,7 +55,7 @@ macro_rules! verdicts_sql {
 
 pub(super) const VERDICTS: &str = verdicts_sql!(
     "), superseded as (
-        update outbox_events o set superseded_at = clock_timestamp(), claimed_by = null, claim_until = null
+        update outbox_events o set superseded_at = clock_timestamp(), quarantined_at = null, claimed_by = null, claim_until = null
         where o.event_id = any(array(
             select intent.event_id from verdict v cross join lateral (
                 select e.event_id from outbox_events e
@@ -105,6 +105,7 @@ pub(super) fn number_events<'a, 'b>(
             "generation": one.incoming.generation,
             "sequence": row.last_sequence,
             "verdict": verdict.as_str(),
+            "excluded": row.is_excluded,
             "time_max_ms": report.time_max_ms,
             "time_total_ms": report.time_total_ms,
             "memory_max_bytes": report.memory_max_bytes,

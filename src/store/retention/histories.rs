@@ -36,7 +36,7 @@ macro_rules! turn {
 macro_rules! over {
     () => {
         "over as materialized (
-             select s.id, s.generation, s.last_sequence, s.counted_verdict, s.verdict_generation, s.verdict_judge_id
+             select s.id, s.generation, s.last_sequence, s.counted_verdict, s.excluded_at, s.verdict_generation, s.verdict_judge_id
              from turn join submissions s on s.id = any(array(select id from page))
              where s.state in ('judged', 'cancelled') and s.updated_at < turn.cutoff
                and not exists (
@@ -150,7 +150,7 @@ const SUBMISSIONS: &str = concat!(
          update sweeps w
          set removed = removed + case w.kind
                  when 'submissions' then (select count(*) from over)
-                 when 'verdicts' then (select count(counted_verdict) from over)
+                 when 'verdicts' then (select count(counted_verdict) from over where excluded_at is null)
                  else (select count(*) from results where disposition in ('applied', 'system_error')) end,
              cursor_id = case when w.kind = 'submissions' and (select count(*) from page) >= $2
                                    and (select min(created_at) from page) < turn.cutoff

@@ -126,6 +126,11 @@ const KINDS: &[Kind] = &[
         sql: oldest!("operator_actions", "at < (select clock_timestamp() - $2 * interval '1 day') order by at"),
     },
     Kind {
+        table: "rejudge_keys",
+        days: |keep| keep.actions,
+        sql: oldest!("rejudge_keys", "created_at < (select clock_timestamp() - $2 * interval '1 day') order by created_at"),
+    },
+    Kind {
         table: "outbox_repairs",
         days: |keep| keep.actions,
         sql: oldest!("outbox_repairs", "repaired_at < (select clock_timestamp() - $2 * interval '1 day')"),

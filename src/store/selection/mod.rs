@@ -6,6 +6,7 @@
 mod hints;
 mod pages;
 mod preview;
+pub mod queued;
 mod search;
 
 use chrono::{DateTime, TimeDelta, Utc};
@@ -28,9 +29,12 @@ pub const WALKED_MAX: i64 = 50_000;
 /// The word for every state of a submission that is not over.
 const OPEN: &str = "open";
 
+/// The word for submissions that an operator has excluded, whatever their state.
+pub const EXCLUDED: &str = "excluded";
+
 /// The words that a selection takes for a state.
 pub fn states() -> Vec<&'static str> {
-    State::ALL.map(State::as_str).into_iter().chain([OPEN]).collect()
+    State::ALL.map(State::as_str).into_iter().chain([OPEN, EXCLUDED]).collect()
 }
 
 /// Conditions on submissions of one tenant. None at all is everything: whoever changes what is selected refuses that.
@@ -61,7 +65,7 @@ pub struct Selection {
     /// With this standing verdict.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub verdict: Option<String>,
-    /// In this state, or [`OPEN`]. A batch of rejudges that does not name it leaves out what is cancelled.
+    /// In this state, [`OPEN`] or [`EXCLUDED`]. A batch of rejudges that does not name it leaves out what is cancelled.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub state: Option<String>,
     /// Pending or judging, and unchanged for longer than so many seconds.
@@ -79,6 +83,11 @@ impl Selection {
     /// Does it name no condition?
     pub fn is_everything(&self) -> bool {
         *self == Selection::default()
+    }
+
+    /// Does a command apply to a match in this state? It leaves out cancelled submissions unless it names them.
+    pub fn commands(&self, state: &str) -> bool {
+        state != "cancelled" || self.state.as_deref() == Some("cancelled")
     }
 
     pub(super) fn to_json(&self) -> serde_json::Value {
@@ -137,7 +146,8 @@ macro_rules! for_each_index {
               where ($2::uuid[] is null or s.id = any($2)) and ($3::text is null or s.user_id = $3)
               and ($4::text is null or s.problem_id = $4) and ($5::text is null or s.contest_id = $5)
               and ($6::text is null or s.course_id = $6) and ($7::text is null or s.verdict = $7)
-              and ($8::text is null or s.state = $8 or $8 = 'open' and s.state in ('pending', 'judging', 'parked'))
+              and ($8::text is null or s.state = $8 or $8 = 'open' and s.state in ('pending', 'judging', 'parked')
+                   or $8 = 'excluded' and s.excluded_at is not null)
               and ($9::timestamptz is null or s.created_at >= $9) and ($10::timestamptz is null or s.created_at < $10)
               and ($11::text is null or s.external_id = $11) and ($12::text is null or s.lane = $12)
               and ($13::int is null or s.state in ('pending', 'judging')
@@ -178,6 +188,7 @@ const FREEZE: [&str; 6] = for_each_index!(
     "   and (s.state <> 'cancelled' or $8 = 'cancelled')
         and s.id > coalesce((select selected_until from rejudge_batches where id = $16), '00000000-0000-0000-0000-000000000000')
         and s.created_at <= (select created_at from rejudge_batches where id = $16)
+        and not exists (select 1 from rejudge_items i where i.batch_id = $16 and i.submission_id = s.id offset 0)
         order by s.id limit $17
      ), added as (
          insert into rejudge_items (batch_id, submission_id, verdict_before) select $16, id, verdict from found

@@ -27,7 +27,7 @@ const LIST: [&str; 6] = for_each_index!(
     "select row_to_json(l)::text from (
         select s.id, s.external_id, s.user_id, s.problem_id, s.contest_id, s.course_id, s.lane, s.state, s.generation, s.verdict,
                s.verdict_generation, s.verdict_judge_id, s.time_max_ms, s.time_total_ms, s.memory_max_bytes, s.attempts_used,
-               s.created_at, s.updated_at, s.judged_at",
+               s.created_at, s.updated_at, s.judged_at, s.excluded_at, s.exclusion_reason",
     "order by id desc limit $16",
     "order by s.id desc limit $17) l"
 );

@@ -64,14 +64,13 @@ pub async fn count(pool: &Pool, tenant: &str, selection: &Selection) -> StoreRes
 /// Says how many and which submissions a command would meet. Cancelled ones are left out unless the selection names them.
 pub async fn preview(pool: &Pool, tenant: &str, selection: &Selection) -> StoreResult<Preview> {
     let (total, by) = counted(&mut *pool.get().await?, tenant, selection, false).await?;
-    let is_meant = |row: &SubmissionRow| row.state != "cancelled" || selection.state.as_deref() == Some("cancelled");
     let mut examples = page(pool, tenant, selection, None, EXAMPLES * 4).await?.rows;
-    examples.retain(is_meant);
+    examples.retain(|row| selection.commands(&row.state));
     examples.truncate(usize::try_from(EXAMPLES).unwrap_or(usize::MAX));
     Ok(Preview { total, by, examples })
 }
 
-async fn counted(
+pub(super) async fn counted(
     connection: &mut AsyncPgConnection,
     tenant: &str,
     selection: &Selection,

@@ -4,6 +4,7 @@
 mod actors;
 mod batches;
 mod commands;
+mod corrections;
 mod dashboard;
 mod enqueue;
 mod intake;

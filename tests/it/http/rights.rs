@@ -209,6 +209,10 @@ impl Route {
             "rejudge-batches/{id}:resume" => "rejudge_batches set state = 'paused'",
             "rejudge-batches/{id}:apply" => "rejudge_batches set state = 'compared', is_shadow = true",
             "dead-letters:dismiss" => "dead_letters set generation = 1",
+            path if path.ends_with(":exclude") => "submissions set state = 'judged', generation = 1",
+            path if path.ends_with(":include") => {
+                "submissions set state = 'judged', generation = 1, excluded_at = judged_at"
+            }
             _ => return id,
         };
         rows(database, &format!("update {change} where id = '{id}'")).await;

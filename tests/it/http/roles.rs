@@ -14,9 +14,13 @@ use super::{Scene, token_row};
 const ADDRESSES: &[(&str, &str, Role, &str)] = &[
     ("POST", "/v1/admin/submissions:redrive", Role::Operator, "redrive"),
     ("POST", "/v1/admin/submissions:cancel", Role::Operator, "cancel"),
+    ("POST", "/v1/admin/submissions:exclude", Role::Operator, "exclude"),
+    ("POST", "/v1/admin/submissions:include", Role::Operator, "include"),
     ("POST", "/v1/admin/submissions/{id}:redrive", Role::Operator, "redrive"),
     ("POST", "/v1/admin/submissions/{id}:rejudge", Role::Operator, "rejudge submission"),
     ("POST", "/v1/admin/submissions/{id}:cancel", Role::Operator, "cancel"),
+    ("POST", "/v1/admin/submissions/{id}:exclude", Role::Operator, "exclude"),
+    ("POST", "/v1/admin/submissions/{id}:include", Role::Operator, "include"),
     ("GET", "/v1/admin/submissions/{id}/request", Role::Operator, "submissions show"),
     ("GET", "/v1/admin/submissions/{id}/report", Role::Operator, "submissions show"),
     ("POST", "/v1/admin/dead-letters:redrive", Role::Operator, "redrive"),

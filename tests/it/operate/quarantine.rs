@@ -200,3 +200,56 @@ async fn the_command_line_lists_shows_repairs_and_skips() {
     database.publish_the_rest().await;
     assert_eq!(violations(&database.client).await, Vec::<String>::new());
 }
+
+const QUARANTINED: &str = "select count(quarantined_at) from outbox_events";
+
+#[tokio::test]
+async fn a_late_verdict_ends_the_quarantine_of_its_intent() {
+    let database = TestDatabase::fresh().await;
+    for (is_live, is_quarantined_first) in [(false, true), (false, false), (true, true)] {
+        let attempt = database.accepted(database.submit(1).await[0]).await;
+        if !is_live {
+            database.apply(&[finish(&attempt, "SystemError")]).await;
+        }
+        // The retry is due; or the mark of the live attempt's intent was lost.
+        let due = "update outbox_events set available_at = occurred_at, published_at = null, stream_id = null
+                   where occurred_at = (select max(occurred_at) from outbox_events)";
+        database.execute(due).await;
+        let row = claimed(&database).await;
+        let poison =
+            [Unpublished { event_id: row.event_id, fence: row.fence, error: "no".to_owned(), is_poison: true }];
+        if is_quarantined_first {
+            outbox::release(&database.pool, &poison, LEASE).await.unwrap();
+            assert_eq!(database.row(QUARANTINED).await, "1");
+        }
+        database.apply(&[finish(&attempt, "Accepted")]).await;
+        outbox::release(&database.pool, &poison, LEASE).await.unwrap();
+        assert_eq!(database.row(QUARANTINED).await, "0", "live: {is_live}, quarantined first: {is_quarantined_first}");
+    }
+    // As the previous version leaves them.
+    database.execute("update outbox_events set quarantined_at = superseded_at").await;
+    quarantine::sweep(&database.pool).await.unwrap();
+    assert_eq!(database.row(QUARANTINED).await, "0");
+}
+
+#[test]
+fn a_row_with_an_unknown_destination_is_quarantined_and_a_redrive_corrects_it() {
+    on_relay(Options::default(), async |relay| {
+        let unknown = ["", "Events", "events ", "judge:", "judge:defaul", "judge:default2", "results", "评测"];
+        for destination in unknown.into_iter().chain(["judge:contest", "judge:default", "judge:rejudge"]) {
+            let id = relay.submit("// verdict: ac").await;
+            let changed = format!("update outbox_events set destination = '{destination}' where aggregate_id = '{id}'");
+            relay.database.execute(&changed).await;
+        }
+        relay.reconcile().await;
+        let rows = quarantine::list(&relay.database.pool, TENANT, None, None, 100).await.unwrap();
+        assert_eq!(rows.iter().rev().map(|row| &*row.destination).collect::<Vec<_>>(), unknown);
+        for row in rows {
+            assert!(row.reason.unwrap().contains(&format!("destination \"{}\"", row.destination)));
+            relay.database.redrive(SubmissionId(row.submission_id)).await;
+        }
+        relay.reconcile().await;
+        assert_eq!(relay.database.row(QUARANTINED).await, "0");
+        relay.run_until_settled().await;
+    });
+}

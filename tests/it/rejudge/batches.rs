@@ -32,6 +32,7 @@ async fn make(relay: &Relay, selection: Selection, patch: Option<&str>, open_max
         lane: "rejudge".to_owned(),
         open_max,
         is_shadow: false,
+        include_queued: None,
         idempotency_key: None,
     };
     batches::make(&relay.engine().pool, &batch).await.unwrap();
@@ -315,5 +316,30 @@ fn every_condition_of_a_selection_holds_and_what_comes_later_is_not_in_it() {
         let listed = batches::list(&relay.engine().pool, TENANT, None, 3).await.unwrap();
         assert_eq!(listed.len(), 3);
         assert!(listed[0].id > listed[1].id);
+    });
+}
+
+#[test]
+fn submissions_that_were_queued_get_the_new_tests_first_even_if_they_are_judged_meanwhile() {
+    on_relay(Options::default(), async |relay| {
+        for source in ["// verdict: wa", "// verdict: ac"] {
+            relay.submit(source).await;
+        }
+        relay.run_until_settled().await;
+        for source in ["// verdict: wa", "// verdict: ac"] {
+            relay.submit(source).await;
+        }
+        relay.submit_item(item("other", "user")).await;
+        // An earlier rejudge is queued, too, but its user has a verdict to look at.
+        let oldest = relay.database.row("select id from submissions order by id limit 1").await;
+        relay.database.rejudge(judge_relay::protocol::SubmissionId(oldest.parse().unwrap())).await;
+        let wrong = Selection { verdict: Some("wrong_answer".to_owned()), ..for_problem("problem") };
+        let id = make(relay, wrong, Some(PATCH), 2).await;
+        relay.run_until_settled().await;
+        run(relay).await;
+        let generations = "select generation from submissions order by id";
+        assert_eq!(relay.database.rows(generations).await, ["2", "1", "2", "2", "1"]);
+        assert_eq!(run_to_the_end(relay, id).await.item_count, 3);
+        assert_eq!(relay.database.rows(generations).await, ["3", "1", "2", "2", "1"]);
     });
 }

@@ -39,6 +39,7 @@ async fn a_cancel_says_what_is_left_and_fails_when_it_is_refused() {
     assert!(first.status.success() && text.ends_with("cancelled  1           cancelled\n"), "{text}");
     let (lines, code) = json_of(&database, &["cancel", "--json", &submission]);
     assert_eq!((&lines[0]["reason"], code), (&json!("it is cancelled already"), 1));
+    crate::http::token_row(&database.pool, "token", "other", "client").await.unwrap();
     let (lines, code) = json_of(&database, &["cancel", "--json", "--tenant", "other", &submission]);
     assert_eq!((&lines[0]["outcome"], code), (&json!("not found"), 1));
 }
@@ -85,4 +86,62 @@ async fn a_batch_is_counted_made_shown_and_controlled() {
     assert!(listed.starts_with("batch") && listed.contains(id) && listed.contains("command line of ann"), "{listed}");
     let everything = run(&database, &["rejudge", "batch"]);
     assert_eq!(everything.status.code(), Some(1), "a batch over everything is refused");
+}
+
+#[tokio::test]
+async fn a_replay_needs_a_condition_and_other_options_are_none() {
+    let database = TestDatabase::fresh().await;
+    for option in ["--reason=x", "--idempotency-key=k", "--dry-run"] {
+        assert_eq!(run(&database, &["events", "replay", option]).status.code(), Some(2), "{option}");
+    }
+    let backward = ["events", "replay", "--from=2030-01-02T00:00:00Z", "--to=2030-01-01T00:00:00Z"];
+    assert_eq!(run(&database, &backward).status.code(), Some(1));
+    assert_eq!(database.row("select count(*) from event_replays").await, "0");
+}
+
+#[tokio::test]
+async fn commands_refuse_a_tenant_until_it_has_a_token() {
+    let database = TestDatabase::fresh().await;
+    let commands = [
+        "submissions list",
+        "rejudge batch --problem p",
+        "events replay --problem p",
+        "cancel --user u",
+        "tokens list",
+        "audit",
+    ];
+    let of_typo = |command: &str| {
+        let mut words: Vec<&str> = command.split(' ').collect();
+        words.splice(1..1, ["--json", "--tenant", "typo"]);
+        json_of(&database, &words)
+    };
+    for command in commands {
+        let (answer, code) = of_typo(command);
+        assert!(code == 1 && answer["refused"].as_str().unwrap().starts_with("unknown tenant \"typo\""), "{command}");
+    }
+    assert_eq!(of_typo("tokens make first --role client").1, 0);
+    assert_eq!(commands.map(|command| of_typo(command).1), [0; 6]);
+}
+
+#[tokio::test]
+async fn a_rejudge_with_a_key_happens_once() {
+    let database = TestDatabase::fresh().await;
+    let id = database.submit(1).await[0].to_string();
+    let rejudge =
+        |priority| json_of(&database, &["rejudge", "--json", "submission", &id, "--idempotency-key=k", priority]);
+    for _ in 0..2 {
+        assert_eq!(rejudge("--priority=low"), (json!({"id": id, "generation": 2}), 0));
+    }
+    assert_eq!(rejudge("--priority=high").1, 1);
+}
+
+#[tokio::test]
+async fn a_preview_lists_queued_submissions_and_an_option_includes_them() {
+    let database = TestDatabase::fresh().await;
+    let queued = database.submit(1).await[0].to_string();
+    let preview =
+        String::from_utf8(run(&database, &["rejudge", "batch", "--verdict=accepted", "--dry-run"]).stdout).unwrap();
+    assert!(preview.contains("old tests: 1\nThey are not included") && preview.contains(&queued), "{preview}");
+    let (batch, _) = json_of(&database, &["rejudge", "--json", "batch", "--verdict=accepted", "--include-queued"]);
+    assert_eq!(batch["items"]["begun"], 1, "{batch}");
 }

@@ -3,6 +3,8 @@
 mod batches;
 mod cancel;
 mod command_line;
+mod exclusions;
+mod first_solves;
 mod shadows;
 
 use judge_relay::protocol::submission::Applied;

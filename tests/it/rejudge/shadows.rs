@@ -46,6 +46,7 @@ async fn make(relay: &Relay, problem: &str) -> Uuid {
         lane: "rejudge".to_owned(),
         open_max: 100,
         is_shadow: true,
+        include_queued: None,
         idempotency_key: None,
     };
     batches::make(&relay.engine().pool, &batch).await.unwrap();

@@ -25,7 +25,9 @@ impl TestDatabase {
     async fn counters(&self, suffix: &str) -> Vec<String> {
         let mut all = Vec::new();
         for table in TABLES {
-            all.extend(self.rows(&format!("select to_jsonb(c)::text from {table}{suffix} c order by 1")).await);
+            // Two columns exist only in the view of first accepts.
+            let row = "to_jsonb(c) - 'submission_id' - 'earlier_unjudged'";
+            all.extend(self.rows(&format!("select ({row})::text from {table}{suffix} c order by 1")).await);
         }
         all
     }

@@ -204,3 +204,20 @@ async fn a_result_with_fewer_cases_than_asked_is_tried_again() {
     let again = database.accepted(submission).await;
     assert_eq!(database.apply(&[finish(&again, "Accepted")]).await, [Applied::Verdict(Verdict::Accepted)]);
 }
+
+#[tokio::test]
+async fn more_cases_than_the_job_has_are_a_system_error_and_fewer_can_decide() {
+    use crate::harness::seed::{finish_body, incoming};
+    let database = TestDatabase::fresh().await;
+    let too_many = Applied::Retry("the result has 3 cases, but the job has only 2".to_owned());
+    for (kinds, expected) in [
+        (&["Accepted"; 3][..], too_many.clone()),
+        (&["Accepted", "Accepted", "WrongAnswer"], too_many.clone()),
+        (&["CompileError"; 3], too_many),
+        (&["WrongAnswer"], Applied::Verdict(Verdict::WrongAnswer)),
+        (&["CompileError"], Applied::Verdict(Verdict::CompileError)),
+    ] {
+        let attempt = database.accepted(database.submit(1).await[0]).await;
+        assert_eq!(database.apply(&[incoming(&attempt, &finish_body(kinds))]).await, [expected], "{kinds:?}");
+    }
+}

@@ -53,17 +53,18 @@ pub struct Report {
 }
 
 impl Report {
-    /// What the result is, given how many cases the request has.
+    /// What the result is, given how many cases the request has. A judger reports one case for a request without any.
     pub fn outcome(&self, cases_expected: u32) -> Outcome {
+        let (reported, expected) = (self.cases_reported, cases_expected.max(1));
         match &self.decision {
+            _ if reported > expected => {
+                Outcome::SystemError(format!("the result has {reported} cases, but the job has only {expected}"))
+            }
             Decision::Failed(verdict) => Outcome::Verdict(*verdict),
             Decision::SystemError(reason) => Outcome::SystemError(reason.clone()),
-            Decision::AllAccepted if self.cases_reported >= cases_expected.max(1) => {
-                Outcome::Verdict(Verdict::Accepted)
-            }
+            Decision::AllAccepted if reported == expected => Outcome::Verdict(Verdict::Accepted),
             Decision::AllAccepted => {
-                let reported = self.cases_reported;
-                Outcome::SystemError(format!("the result has only {reported} of {cases_expected} cases"))
+                Outcome::SystemError(format!("the result has only {reported} of {expected} cases"))
             }
         }
     }

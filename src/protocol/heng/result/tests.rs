@@ -75,7 +75,8 @@ fn the_first_case_that_is_not_accepted_decides() {
 fn accepted_needs_as_many_cases_as_the_request_has_and_at_least_one() {
     let two = cases(&["Accepted", "Accepted"]);
     assert_eq!(outcome(&two, 2), Outcome::Verdict(Verdict::Accepted));
-    assert_eq!(outcome(&two, 0), Outcome::Verdict(Verdict::Accepted));
+    assert_eq!(outcome(&cases(&["Accepted"]), 0), Outcome::Verdict(Verdict::Accepted));
+    assert_eq!(outcome(&two, 0), Outcome::SystemError("the result has 2 cases, but the job has only 1".to_owned()));
     assert_eq!(outcome(&two, 3), Outcome::SystemError("the result has only 2 of 3 cases".to_owned()));
     assert!(is_system_error(&outcome(&cases(&[]), 0)));
 }

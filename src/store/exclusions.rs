@@ -1,0 +1,129 @@
+//! Exclusion: a judged submission leaves the counters, or returns to them. Its verdict and its history stay.
+//!
+//! Triggers on `submissions` move the counters and the record of accepts.
+
+use std::collections::HashMap;
+
+use diesel::sql_types::{Array, Bool, Integer, Nullable, Text, Uuid as SqlUuid};
+use diesel_async::{AsyncConnection, AsyncPgConnection, RunQueryDsl};
+use uuid::Uuid;
+
+use super::operated::{self, Answered};
+use super::operator_actions::{self, Action, DONE};
+use super::selection::EXCLUDED;
+use super::statement::command;
+use super::{Pool, StoreResult};
+use crate::protocol::SubmissionId;
+use crate::protocol::submission::operator;
+
+/// The two directions.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Change {
+    /// Out of the counters.
+    Exclude,
+    /// Back into them.
+    Include,
+}
+
+impl Change {
+    /// The word in events and answers.
+    pub const fn outcome(self) -> &'static str {
+        match self {
+            Change::Exclude => "excluded",
+            Change::Include => "included",
+        }
+    }
+
+    /// The state that a selection without one means. An exclusion meets unfinished submissions too, and reports them as refused:
+    /// they will count once they are judged.
+    pub const fn default_state(self) -> Option<&'static str> {
+        match self {
+            Change::Exclude => None,
+            Change::Include => Some(EXCLUDED),
+        }
+    }
+}
+
+/// Who changes what, and why.
+#[derive(Clone, Copy, Debug)]
+pub struct Command<'a> {
+    /// Which direction.
+    pub change: Change,
+    /// Whose submissions.
+    pub tenant: &'a str,
+    /// Who.
+    pub by: &'a str,
+    /// Why, for people.
+    pub reason: Option<&'a str>,
+    /// What was named, for the audit log: an id or a selection.
+    pub target: &'a str,
+}
+
+/// The event has the form of a cancelled rejudge, with a generation number of its own that is never judged. A consumer that does not
+/// know `change` therefore keeps the verdict and counts nothing twice.
+const CHANGE: &str = "
+    with changed as (
+        update submissions s
+        set excluded_at = case when $4 then clock_timestamp() end, exclusion_reason = case when $4 then $5 end,
+            last_generation = item.generation, last_sequence = s.last_sequence + 1, updated_at = clock_timestamp()
+        from unnest($1::uuid[], $2::int[], $3::uuid[]) as item (id, generation, event_id)
+        where s.id = any($1) and s.id = item.id
+        returning s.*, item.event_id
+    )
+    insert into outbox_events (event_id, aggregate_id, aggregate_sequence, generation, destination, event_type, cause, superseded_at,
+                               payload)
+    select event_id, id, last_sequence, last_generation, 'events', 'SubmissionCancelled', 'cancelled',
+           case when tenant like '~shadow:%' then clock_timestamp() end,
+           jsonb_build_object('tenant', tenant, 'submission_id', id, 'external_id', external_id, 'generation', last_generation,
+                              'sequence', last_sequence, 'state', state, 'standing_verdict', verdict,
+                              'standing_verdict_generation', verdict_generation, 'change', $6, 'excluded', $4,
+                              'user_id', user_id, 'problem_id', problem_id, 'contest_id', contest_id, 'course_id', course_id)
+    from changed";
+
+/// Excludes or includes submissions in one transaction, with the audit log. The answers are in the order of `ids`.
+pub async fn change(pool: &Pool, ids: &[SubmissionId], asked: &Command<'_>) -> StoreResult<Vec<Answered<()>>> {
+    let mut connection = pool.get().await?;
+    connection.transaction(async |connection| change_in(connection, ids, asked).await).await
+}
+
+async fn change_in(
+    connection: &mut AsyncPgConnection,
+    ids: &[SubmissionId],
+    asked: &Command<'_>,
+) -> StoreResult<Vec<Answered<()>>> {
+    let excludes = asked.change == Change::Exclude;
+    let found = operated::lock(connection, asked.tenant, ids).await?;
+    let (mut done, mut generations, mut refused) = (Vec::new(), Vec::new(), HashMap::new());
+    for (id, row) in &found {
+        if let Err(refusal) = operator::set_excluded(&row.standing, row.is_excluded, excludes) {
+            refused.insert(*id, refusal.to_string());
+        } else {
+            done.push(id.0);
+            generations.push(operator::rejudge(&row.standing, row.newest_heard).0);
+        }
+    }
+    command(CHANGE)
+        .bind::<Array<SqlUuid>, _>(&done)
+        .bind::<Array<Integer>, _>(generations)
+        .bind::<Array<SqlUuid>, _>(done.iter().map(|_| Uuid::now_v7()).collect::<Vec<_>>())
+        .bind::<Bool, _>(excludes)
+        .bind::<Nullable<Text>, _>(asked.reason)
+        .bind::<Text, _>(asked.change.outcome())
+        .execute(connection)
+        .await?;
+    let outcome = if done.is_empty() { refused.values().next().map(String::as_str) } else { Some(DONE) };
+    if let Some(outcome) = outcome {
+        let details = serde_json::json!({
+            "tenant": asked.tenant, "count": done.len(), "refused": refused.len(), "reason": asked.reason, "submissions": done,
+        });
+        let action = if excludes { "submission.exclude" } else { "submission.include" };
+        let action = Action { actor: asked.by, action, target: asked.target, outcome, details };
+        operator_actions::record(connection, &action).await?;
+    }
+    let answer = |id: &SubmissionId| match refused.get(id) {
+        Some(reason) => Answered::Refused(reason.clone()),
+        None if found.contains_key(id) => Answered::Done(()),
+        None => Answered::Missing,
+    };
+    Ok(ids.iter().map(answer).collect())
+}
