@@ -1,7 +1,7 @@
 //! ControllerMonitor: asks the controller how it is, by the check request and with the observer key. It sends no job.
 //!
 //! Boundary: the controller's condition → the shared model.
-//! Takes: the start of the process, POSTs that timed out, outages whose probe is due, and one poll a second of all replicas together.
+//! Takes: the start of the process, idle periods, POSTs that timed out, outages whose probe is due, and one poll a second of all replicas together.
 //! Leaves: `unreachable` or `rejecting` begun or ended, the controller's report, and one log line for each change.
 //! If it dies here: neither request changes anything at the controller; it checks again when it restarts.
 //! Poison: none; an answer that cannot be read is reported as such.
@@ -29,6 +29,8 @@ pub const NAME: &str = "ControllerMonitor";
 const EVERY: Duration = Duration::from_secs(1);
 /// A pass waits so long for the check request, and leaves it to the next pass then.
 const CHECK_SLICE: Duration = Duration::from_millis(250);
+/// Without callbacks the check request is repeated after this, so that an idle service notices an outage.
+const IDLE_CHECK: Duration = Duration::from_secs(15);
 /// A report that takes longer is too old to use.
 const POLL_LIMIT: Duration = Duration::from_secs(3);
 
@@ -58,7 +60,8 @@ impl Actor for ControllerMonitor {
 
     fn started(&mut self, ctx: &mut Self::Context) {
         self.engine.signals.lock().needs_check = true;
-        let mut passes = Passes::new(Arc::clone(&self.engine), self.controller.clone());
+        let mut passes =
+            Passes::new(Arc::clone(&self.engine), self.controller.clone()).checking_when_idle_for(IDLE_CHECK);
         PassLoop::spawn(&self.handle, ctx, async move || passes.pass().await);
     }
 }
@@ -77,6 +80,9 @@ pub struct Passes {
     checked: Option<(Option<Fault>, bool)>,
     /// Since when this replica waits for its next probe.
     waiting_since: Option<Instant>,
+    /// When a check last ended, or a new callback was noticed.
+    confirmed_at: Instant,
+    idle_check: Duration,
     logged: Option<Fault>,
     logged_poll: Option<String>,
 }
@@ -91,9 +97,16 @@ impl Passes {
             checking: None,
             checked: None,
             waiting_since: None,
+            confirmed_at: Instant::now(),
+            idle_check: Duration::MAX,
             logged: None,
             logged_poll: None,
         }
+    }
+
+    /// The same, with a check request whenever nothing has come from an available controller for so long.
+    pub fn checking_when_idle_for(self, idle_check: Duration) -> Passes {
+        Passes { idle_check, ..self }
     }
 
     /// One pass. The check and its log line do not need PostgreSQL.
@@ -117,13 +130,15 @@ impl Passes {
     async fn check(&mut self) {
         let is_due =
             self.waiting_since.is_some_and(|since| since.elapsed() >= self.model.requests.interval(self.backoff()));
-        let is_requested = std::mem::take(&mut self.engine.signals.lock().needs_check);
+        let is_idle = self.logged.is_none() && self.confirmed_at.elapsed() >= self.idle_check;
+        let is_requested = std::mem::take(&mut self.engine.signals.lock().needs_check) || is_idle;
         if self.checking.is_none() && (is_due || is_requested && self.waiting_since.is_none()) {
             let controller = self.controller.clone();
             self.checking = Some(async move { controller.check().await }.boxed_local());
         }
         let Some(checking) = &mut self.checking else { return };
         if let Ok(fault) = timeout(CHECK_SLICE, checking).await {
+            self.confirmed_at = Instant::now();
             let was_well = std::mem::replace(&mut self.engine.signals.lock().own_fault, fault.clone()).is_none();
             (self.checking, self.waiting_since, self.checked) = (None, None, Some((fault, was_well)));
         }
@@ -138,7 +153,11 @@ impl Passes {
         } else if self.logged.is_none() && engine.quiet.lasts(engine).await {
             return Ok(());
         }
-        self.model = stored::read(&engine.pool).await?.0;
+        let model = stored::read(&engine.pool).await?.0;
+        if model.last_heard_at != self.model.last_heard_at {
+            self.confirmed_at = Instant::now();
+        }
+        self.model = model;
         let mut signals = engine.signals.lock();
         signals.shared_fault.clone_from(&self.model.requests.fault);
         self.waiting_since = signals.blocked_by().map(|_| self.waiting_since.unwrap_or_else(Instant::now));

@@ -124,6 +124,7 @@ pub struct Api {
     tokens: auth::TokenCache,
     lanes: Mutex<Option<KnownLanes>>,
     intake: Intake,
+    panels: dashboard::Panels,
 }
 
 /// The names of the lanes, and when they were read.
@@ -155,6 +156,7 @@ impl Api {
             access: options.access,
             tokens: auth::TokenCache::default(),
             lanes: Mutex::default(),
+            panels: dashboard::Panels::default(),
         }
     }
 

@@ -9,7 +9,7 @@ use url::form_urlencoded::{Serializer, parse};
 use super::super::auth::{Caller, Permission, caller};
 use super::super::error::ApiError;
 use super::super::query::Query;
-use super::labels::Label;
+use super::labels::{Label, fill};
 use super::look::Look;
 use super::{Api, session};
 use crate::store::clock;
@@ -64,6 +64,11 @@ impl Desk {
     /// A label in the reader's language.
     pub(super) const fn say(&self, label: Label) -> &'static str {
         self.look.say(label)
+    }
+
+    /// The same, with the name of an object filled in.
+    pub(super) fn named(&self, label: Label, object: &str) -> String {
+        fill(self.say(label), &[object])
     }
 
     /// May the reader act? Whoever may not sees no button, no source and no payload.

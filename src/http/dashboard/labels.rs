@@ -57,6 +57,7 @@ pub(super) fn state_label(word: &str) -> Option<Label> {
         "judged" => Label::Judged,
         "parked" => Label::Parked,
         "cancelled" => Label::Cancelled,
+        "excluded" => Label::Excluded,
         "accepted" => Label::Accepted,
         "wrong_answer" => Label::WrongAnswer,
         "presentation_error" => Label::PresentationError,
@@ -144,7 +145,13 @@ pub(super) fn script_words(language: Language) -> String {
     let words = [
         ("live", Label::Live),
         ("waiting", Label::NotLive),
-        ("cancel", Label::DoNot),
+        ("back", Label::GoBack),
+        ("keep", Label::KeepIt),
+        ("question", Label::Question),
+        ("reason", Label::Reason),
+        ("queued", Label::StillQueued),
+        ("includeQueued", Label::IncludeQueued),
+        ("outdated", Label::PageIsOutdated),
         ("close", Label::Close),
         ("matching", Label::Matching),
         ("about", Label::About),
@@ -169,7 +176,7 @@ mod tests {
     #[test]
     fn every_label_is_there_in_every_language_and_has_the_same_places_for_values() {
         // Names and units that Chinese readers know as they are.
-        let shared = ["SLA", "ms"];
+        let shared = ["SLA", "ms", "{}?"];
         for label in Label::ALL {
             let (english, chinese) = (label.text(Language::English), label.text(Language::Chinese));
             assert!(!english.is_empty() && !chinese.is_empty(), "{label:?}");

@@ -11,6 +11,7 @@ mod layout;
 mod live;
 mod look;
 mod pages;
+mod panels;
 mod parts;
 mod problems;
 mod session;
@@ -22,6 +23,7 @@ use actix_web::{HttpRequest, HttpResponse, Scope, web};
 
 use self::desk::Desk;
 pub(super) use self::pages::oldest_seconds;
+pub(super) use self::panels::Panels;
 pub use self::problems::{Facts, Problem};
 use super::error::ApiError;
 use super::{Api, routes};

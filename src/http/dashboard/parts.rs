@@ -67,7 +67,7 @@ pub(super) fn badge(desk: &Desk, word: &str) -> Markup {
         "judged" | "accepted" | "running" | "done" | "applied" => "good",
         "parked" | "failing" | "stopped" | "system_error" => "bad",
         "paused" | "cancelled" | "backing_off" | "draining" | "ambiguous" | "compared" | "conflicting" | "future"
-        | "unknown" => "warn",
+        | "unknown" | "excluded" => "warn",
         _ => "",
     };
     let text = state_label(word).map_or_else(|| word.replace('_', " "), |label| desk.say(label).to_owned());
@@ -90,28 +90,30 @@ pub(super) struct Button<'a> {
     pub(super) call: String,
     /// What it says.
     pub(super) label: L,
-    /// What it means, to be confirmed.
-    pub(super) asks: Option<L>,
+    /// The action with its object: the question of the confirmation, and the label of its button.
+    pub(super) confirm: String,
+    /// The effect.
+    pub(super) asks: String,
     /// First shows what it would do; the answer's member that says to how many.
     pub(super) preview: Option<&'a str>,
-    /// `plain`, `danger` or nothing.
+    /// `plain`, `danger` or nothing; `with-reason` has the confirmation ask for a reason.
     pub(super) looks: &'a str,
     /// What is sent.
     pub(super) sends: &'a [(&'a str, &'a str)],
 }
 
 impl Button<'_> {
-    /// One that asks first and sends nothing.
-    pub(super) fn plain(call: String, label: L, asks: L) -> Button<'static> {
-        Button { call, label, asks: Some(asks), preview: None, looks: "plain", sends: &[] }
+    /// One that sends nothing. `object` is filled into `confirm`.
+    pub(super) fn plain(desk: &Desk, call: String, [label, confirm, asks]: [L; 3], object: &str) -> Button<'static> {
+        let (confirm, asks) = (desk.named(confirm, object), desk.say(asks).to_owned());
+        Button { call, label, confirm, asks, preview: None, looks: "plain", sends: &[] }
     }
 
     /// As it stands in the page.
     pub(super) fn of(&self, desk: &Desk) -> Markup {
-        let asks = self.asks.map(|label| desk.say(label));
         html! {
             @if desk.may_operate() {
-                form.act data-url=(desk.api(&self.call)) data-ask=[asks] data-preview=[self.preview] {
+                form.act data-url=(desk.api(&self.call)) data-confirm=(self.confirm) data-ask=(self.asks) data-preview=[self.preview] {
                     @for (name, value) in self.sends { input type="hidden" name=(name) value=(value); }
                     button.(self.looks) { (desk.say(self.label)) }
                 }

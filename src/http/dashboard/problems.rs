@@ -9,6 +9,7 @@ use utoipa::ToSchema;
 use super::desk::Desk;
 use super::labels::{Label as L, Language, fill};
 use super::look::Look;
+use super::panels::Panel;
 use super::parts::{number, span};
 use crate::http::redaction::{Clearance, Redact};
 use crate::protocol::controller::Availability;
@@ -41,7 +42,7 @@ pub struct Problem {
 }
 
 /// What problems are found in.
-#[derive(Serialize)]
+#[derive(Clone, Serialize)]
 pub struct Facts {
     /// The database's time when this was read.
     now: DateTime<Utc>,
@@ -174,17 +175,28 @@ impl Facts {
         // More judgers help only if nothing else explains the wait.
         let controller = &self.controller;
         let is_at_cap = |lane: &LaneReport| lane.in_flight_cap.is_some_and(|cap| lane.in_flight >= cap.into());
-        let is_full = controller.unstarted > 0 || self.lanes.iter().any(is_at_cap);
+        let backlogs = || self.lanes.iter().filter(|lane| lane.waiting > 0);
+        let is_capped = backlogs().any(is_at_cap);
+        let was_changed = backlogs().any(|lane| (self.now - lane.updated_at).as_seconds_f64() < SLOW_AFTER_SECONDS);
+        let is_full = controller.unstarted > 0 || is_capped;
+        let advice = match (is_capped, was_changed) {
+            (true, _) => L::CapAdvice,
+            (false, true) => L::CatchUpAdvice,
+            (false, false) => L::BacklogAdvice,
+        };
         let is_explained = controller.state != Availability::Available
             || controller.no_judger
+            || controller.judgers_at_fault
+            || self.blocked_replicas().count() == self.processes.len()
+            || self.processes.iter().flat_map(|process| &process.actors).any(is_unwell)
             || controller.held > 0
             || !is_full
-            || self.lanes.iter().any(|lane| lane.paused && lane.waiting > 0);
+            || backlogs().any(|lane| lane.paused);
         match self.oldest_seconds {
             None => found.known(L::NumbersAreMissing, &[], L::NumbersAdvice, "actors"),
             Some(oldest) if oldest > SLOW_AFTER_SECONDS && !is_explained => {
                 let waited = span(found.look, TimeDelta::seconds(oldest as i64));
-                found.known(L::BacklogIsOld, &[&waited], L::BacklogAdvice, "lanes");
+                found.known(L::BacklogIsOld, &[&waited], advice, "lanes");
             }
             Some(_) => {}
         }
@@ -244,12 +256,16 @@ fn last_words(actor: &ToldActor) -> &str {
     of_pass.or_else(|| actor.last_failure.as_ref().map(|failure| failure.text.as_str())).unwrap_or("–")
 }
 
-/// The list as it stands on the page.
-pub(super) fn list(desk: &Desk, problems: &[Problem]) -> Markup {
+/// The panel. Its height is fixed, so that a new problem moves nothing; the heading says how many there are.
+pub(super) fn list(desk: &Desk, facts: &Panel<Facts>) -> Markup {
+    let problems = facts.last().map(|facts| facts.problems_for(desk.look)).unwrap_or_default();
+    let count = if problems.is_empty() { String::new() } else { format!(" ({})", problems.len()) };
     html! {
-        ul.problems aria-label=(desk.say(L::Problems)) {
-            @if problems.is_empty() { li.good { b { (desk.say(L::AllIsWell)) } p { (desk.say(L::AllIsWellMore)) } } }
-            @for problem in problems {
+        (facts.heading(desk, &format!("{}{count}", desk.say(L::Problems))))
+        ul.problems tabindex="0" aria-label=(desk.say(L::Problems)) {
+            @if problems.is_empty() && facts.current().is_none() { li { b { (desk.say(L::ProblemsUnknown)) } p { (desk.say(L::PanelIsSlow)) } } }
+            @else if problems.is_empty() { li.good { b { (desk.say(L::AllIsWell)) } p { (desk.say(L::AllIsWellMore)) } } }
+            @for problem in &problems {
                 li.bad[problem.urgent] {
                     b { @if let Some(place) = problem.place { a href=(desk.to(place)) { (problem.text) } } @else { (problem.text) } }
                     p { (problem.advice) }

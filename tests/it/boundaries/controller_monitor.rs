@@ -120,3 +120,14 @@ fn a_controller_that_holds_no_job_has_lost_ours_and_that_costs_no_attempt() {
         assert_eq!(relay.standing(id).await, "pending 0 ∅");
     });
 }
+
+#[test]
+fn an_idle_service_notices_that_the_controller_refuses_connections() {
+    use judge_relay::actors::controller_monitor::Passes;
+    on_relay(Options::default(), async |relay| {
+        let passes = Passes::new(relay.engine().clone(), crate::harness::process::controller(relay.engine()));
+        relay.process.monitor = passes.checking_when_idle_for(std::time::Duration::ZERO).into();
+        relay.to_controller.cut();
+        relay.rounds_until("select state from controller_state", "unreachable").await;
+    });
+}

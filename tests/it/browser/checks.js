@@ -17,6 +17,14 @@ for (const field of document.querySelectorAll('input:not([type=hidden]), select,
 for (const one of document.querySelectorAll('button, a[href]')) {
   if (shown(one) && !(one.ariaLabel || one.innerText).trim()) problems.push(`${name(one)} says nothing`);
 }
+// Only what creates a token or a submission needs no confirmation.
+for (const form of document.querySelectorAll('form.act:not([data-url$="/tokens"], [data-url$="/submissions"])')) {
+  const { url, confirm, ask, preview } = form.dataset;
+  const label = form.querySelector('button').textContent;
+  if (!ask || !confirm || confirm === label) problems.push(`${url} does not name its object and effect`);
+  if (confirm?.includes('{}') !== (preview !== undefined)) problems.push(`${url} has no number for ${confirm}`);
+  if (`${label}${confirm}`.includes('取消')) problems.push(`${url} is labelled 取消`);
+}
 for (const image of document.querySelectorAll('img:not([alt])')) problems.push(`${image.src} has no alt`);
 const overflow = document.documentElement.scrollWidth - innerWidth;
 if (overflow > 0) problems.push(`the page is ${overflow} px wider than the window`);

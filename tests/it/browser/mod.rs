@@ -5,6 +5,7 @@
 mod driver;
 mod polling;
 mod proxy;
+mod safety;
 
 use std::path::{Path, PathBuf};
 
@@ -263,7 +264,7 @@ fn an_operator_acts_on_chosen_rows_on_all_that_match_and_on_one() {
         read_until(client, &base_url, &other, "cancelled").await;
 
         desk.go(&format!("submissions/{one}")).await;
-        command(browser, "form[data-url$=':rejudge'] button", "They are judged anew.").await;
+        command(browser, "form[data-url$=':rejudge'] button", "It is judged again.").await;
         desk.call("/v1/admin/lanes/default:resume", &Value::Null).await;
         browser.until("document.querySelector('h1').innerText.includes('Accepted')").await;
 

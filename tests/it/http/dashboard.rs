@@ -208,6 +208,9 @@ async fn operators_see_every_page_and_all_that_leads_on_is_relative() {
             let answer = scene.page(&cookies, &page).await;
             assert_eq!(answer.status, 200, "{page}: {}", answer.text);
             assert!(answer.text.contains(&format!("<html lang=\"{language}\"")), "{page}");
+            let buttons = answer.text.split("<button").skip(1).filter_map(|rest| rest.split("</button>").next());
+            let mut actions = buttons.chain(values(&answer.text, "data-confirm"));
+            assert_eq!(actions.find(|label| label.contains("取消")), None, "{page}: that reads as \"do nothing\"");
             for attribute in ["href", "src", "action", "data-url", "data-then"] {
                 let absolute =
                     values(&answer.text, attribute).into_iter().find(|to| to.starts_with('/') || to.contains("://"));

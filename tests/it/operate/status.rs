@@ -43,6 +43,31 @@ async fn what_needs_a_person_comes_first_and_the_books_balance_at_the_end() {
     assert_eq!(urgent["problems"].as_array().unwrap().len(), 2, "{urgent}");
 }
 
+#[tokio::test]
+async fn more_judgers_are_advised_only_if_nothing_else_explains_the_wait() {
+    let database = TestDatabase::fresh().await;
+    database.accepted(database.submit(2).await[0]).await;
+    database.execute("update outbox_events set occurred_at = occurred_at - interval '1 hour'").await;
+    let instance = Uuid::new_v4();
+    for (change, expected) in [
+        ("", "add judgers"),
+        ("update lanes set paused = true", "until somebody resumes it"),
+        ("update lanes set updated_at = clock_timestamp()", "resumed or changed"),
+        ("update lanes set in_flight_cap = 1", "in-flight cap"),
+        ("delete from instances", "Start the service"),
+    ] {
+        heartbeat(&database.pool, instance, "pod-1").await.unwrap();
+        let usual = "update lanes set paused = false, in_flight_cap = null, updated_at = '2020-01-01';
+                     update controller_state set last_heard_at = clock_timestamp()";
+        database.execute(&format!("{usual}; {change}")).await;
+        let problems = json_of(&database, &["status", "--json"]).0["problems"].to_string();
+        assert!(
+            problems.contains(expected) && problems.contains("add judgers") == change.is_empty(),
+            "{change}: {problems}"
+        );
+    }
+}
+
 #[test]
 fn a_shut_door_is_told_with_its_reason_until_it_opens() {
     let (stores, controller) = (StoreOptions::disposable(), FakeConfig::default());

@@ -12,6 +12,9 @@ const make = (name, attributes, ...children) => {
   return element;
 };
 
+// Of two forms with a | between them, the first is for the number 1.
+const fill = (text, value) => text.split('|').at(value === 1 ? 0 : -1).replace('{}', () => value);
+
 // --- Following a page ------------------------------------------------------------------------------------------
 
 // Changes only what differs, so that focus, selection, open details and half-written fields stay.
@@ -22,6 +25,8 @@ const become = (old, fresh) => {
     return;
   }
   if (old.isEqualNode(fresh)) return;
+  // A form that is being pressed or confirmed must never turn into another action.
+  if (old.dataset.url !== fresh.dataset.url) return old.replaceWith(fresh);
   const isReaders = (name) => old.nodeName === 'DETAILS' && name === 'open';
   for (const { name } of [...old.attributes]) if (!fresh.hasAttribute(name) && !isReaders(name)) old.removeAttribute(name);
   for (const { name, value } of fresh.attributes) {
@@ -48,10 +53,21 @@ const become = (old, fresh) => {
   }
 };
 
+// While the service cannot read a page, the last content stays, with a notice that floats above it.
+let updatedAt = new Date();
+const update = (fresh) => {
+  const failure = fresh.querySelector('[data-status^="5"] h1');
+  const notice = document.getElementById('outdated') ?? document.body.appendChild(make('div', { id: 'outdated', role: 'alert' }));
+  notice.textContent = failure ? `${failure.textContent}. ${fill(words.outdated, updatedAt.toISOString().slice(11, 19))}` : '';
+  if (failure) return;
+  updatedAt = new Date();
+  become(main, fresh);
+};
+
 const show = (html) => {
   const fresh = main.cloneNode(false);
   fresh.innerHTML = html;
-  become(main, fresh);
+  update(fresh);
   recall();
 };
 
@@ -59,7 +75,7 @@ const look = async () => {
   const answer = await fetch(location.href, { headers: { Accept: 'text/html' } });
   if (answer.status === 401) return location.reload();
   const page = new DOMParser().parseFromString(await answer.text(), 'text/html').getElementById('main');
-  if (page) become(main, page);
+  if (page) update(page);
   recall();
 };
 
@@ -182,36 +198,70 @@ const tableOf = (items) => {
   return make('div', { class: 'scroll', tabindex: '0' }, table);
 };
 
-// A dialog with a sentence, more below it, and its buttons; resolves with true when it is confirmed.
-const ask = (title, more, confirm) =>
+// A dialog; resolves with the value of the button that closed it. The button that does nothing has the focus.
+const ask = (title, more, decline = words.close, confirm = '') =>
   new Promise((resolve) => {
-    const no = make('button', { class: 'plain', value: '' }, confirm ? words.cancel : words.close);
-    const yes = confirm ? make('button', { value: 'yes' }, confirm) : '';
-    const dialog = make('dialog', { 'aria-labelledby': 'asked' }, make('h2', { id: 'asked' }, title), ...more);
-    dialog.append(make('form', { method: 'dialog', class: 'bar' }, no, yes));
+    const no = make('button', { class: 'plain', value: '', autofocus: '' }, decline);
+    const dialog = make('dialog', { 'aria-labelledby': 'asked' }, make('h2', { id: 'asked' }, title), make('div', {}, ...more));
+    dialog.append(make('form', { method: 'dialog', class: 'bar' }, no, confirm));
     dialog.addEventListener('close', () => {
       dialog.remove();
-      resolve(dialog.returnValue === 'yes');
+      resolve(dialog.returnValue);
     });
     document.body.append(dialog);
     dialog.showModal();
   });
 
-const confirmed = async (form, title, body) => {
+const counted = ({ count, is_exact }) => (is_exact === false ? fill(words.about, count) : count);
+
+// The conditions and values that a form sends, under their labels.
+const valuesOf = (form) => {
+  const fields = [...form.querySelectorAll('input:not([type=checkbox], [data-kind=item]), select')];
+  const fact = (field) => {
+    const label = field.labels?.[0]?.firstChild.textContent ?? field.name.split('.').pop().replaceAll('_', ' ');
+    return make('div', {}, make('dt', {}, label), make('dd', {}, field.selectedOptions?.[0].text ?? (field.value || '–')));
+  };
+  return make('dl', { class: 'facts' }, ...fields.filter((field) => textOf(field) !== undefined).map(fact));
+};
+
+// Queued submissions that the verdict filter of a rejudge misses. Changing the box repeats the preview.
+const queuedOf = (queued, body) => {
+  if (!queued?.count) return [];
+  const box = make('input', { type: 'checkbox', name: 'include_queued' });
+  box.checked = queued.included;
+  box.addEventListener('change', () => {
+    body.include_queued = String(box.checked);
+    box.closest('dialog').close('again');
+  });
+  const label = make('span', {}, make('b', {}, fill(words.queued, counted(queued))), ' ', words.includeQueued);
+  return [make('label', { class: 'check' }, box, label), tableOf(queued.examples.map(inShort))];
+};
+
+// Names the action, its object and its effect. Resolves with the action if it is confirmed; adds to `body` what is chosen in the dialog.
+const confirmed = async (form, button, body) => {
   // A box that changes what the command means has a sentence of its own.
-  const sentence = form.querySelector('input[data-ask]:checked')?.dataset.ask ?? form.dataset.ask ?? '';
+  const effect = make('p', {}, form.querySelector('input[data-ask]:checked')?.dataset.ask ?? form.dataset.ask);
+  const reason = make('input', { name: 'reason', maxlength: '128' });
+  const more = [effect, valuesOf(form)];
+  if (button.matches('.with-reason')) more.push(make('label', {}, make('span', {}, words.reason), reason));
+  let [action, number] = [form.dataset.confirm, 1];
   if (form.dataset.changes !== undefined) {
-    const number = form.dataset.changes - (body.except?.length ?? 0);
-    return ask(title, [make('p', {}, make('b', {}, words.changes.replace('{}', number)), ' ', sentence)], title);
+    effect.prepend(make('b', {}, fill(words.changes, form.dataset.changes - (body.except?.length ?? 0))), ' ');
   }
-  if (form.dataset.preview === undefined) return !sentence || ask(title, [make('p', {}, sentence)], title);
-  const would = await call(form, { ...body, dry_run: 'true' }, keyOfThisCommand());
-  const number = would[form.dataset.preview] ?? 0;
-  const told = would.is_exact === false ? words.about.replace('{}', number) : number;
-  const more = [make('p', {}, make('b', {}, words.matching.replace('{}', told)), ' ', sentence)];
-  more.push(tableOf(would.items ?? would.by));
-  if (would.examples?.length) more.push(make('p', {}, words.newest), tableOf(would.examples.map(inShort)));
-  return ask(title, more, number > 0 ? title : undefined);
+  if (form.dataset.preview !== undefined) {
+    const would = await call(form, { ...body, dry_run: 'true' }, keyOfThisCommand());
+    number = counted({ ...would, count: would[form.dataset.preview] ?? 0 });
+    action = fill(action, number);
+    effect.prepend(make('b', {}, fill(words.matching, number)), ' ');
+    more.push(tableOf(would.items ?? would.by), ...queuedOf(would.queued, body));
+    if (would.examples?.length) more.push(make('p', {}, words.newest), tableOf(would.examples.map(inShort)));
+  }
+  const isDestructive = button.matches('.danger');
+  const yes = number ? make('button', { value: 'yes', class: isDestructive ? 'danger' : '' }, action) : '';
+  const answer = await ask(fill(words.question, action), more, isDestructive && yes ? fill(words.keep, number) : words.back, yes);
+  if (answer === 'again') return confirmed(form, button, body);
+  if (textOf(reason)) body.reason = textOf(reason);
+  return answer === 'yes' && action;
 };
 
 const inShort = (one) => ({
@@ -238,10 +288,10 @@ const carriedOut = async (form, body) => {
 };
 
 const act = async (form, button) => {
-  const title = form.dataset.confirm ?? button.textContent;
   const body = bodyOf(form);
   if (form.dataset.withChosen !== undefined && !main.querySelector('input[data-chosen]:checked')) return say(words.choose);
-  if (!(await confirmed(form, title, body))) return;
+  const title = form.dataset.confirm ? await confirmed(form, button, body) : button.textContent;
+  if (!title) return;
   const { done, refused } = await carriedOut(form, body);
   if (form.dataset.reveal) await ask(words.once, [make('p', { class: 'code' }, String(done[form.dataset.reveal]))]);
   if (form.dataset.then) {
@@ -260,13 +310,15 @@ document.addEventListener('submit', async (event) => {
   if (!form.matches('form.act')) return;
   event.preventDefault();
   const button = event.submitter ?? form.querySelector('button');
-  button.disabled = true;
+  // A live update may have enabled the button again.
+  if (form.isBusy) return;
+  form.isBusy = button.disabled = true;
   try {
     await act(form, button);
   } catch (error) {
     await ask(words.failed, error.message.split('\n').map((line) => make('p', {}, line)));
   } finally {
-    button.disabled = false;
+    form.isBusy = button.disabled = false;
   }
 });
 

@@ -25,7 +25,7 @@ pub(super) async fn page(desk: &Desk) -> Result<Page, ApiError> {
 fn of_process(desk: &Desk, process: &ToldActors, has_others: bool) -> Markup {
     html! {
         section.sheet.bare data-key=(process.instance_id) {
-            h2 { (process.hostname) " " small { (process.instance_id) " · " (desk.say(L::Told)) " " (maybe_time(desk, process.reported_at)) } }
+            h2.panel { (process.hostname) " " small { (process.instance_id) " · " (desk.say(L::Told)) " " (maybe_time(desk, process.reported_at)) } }
             div.scroll { table {
                 thead { tr {
                     th { (desk.say(L::Actor)) } th { (desk.say(L::State)) } th { (desk.say(L::WaitsFor)) } th.number { (desk.say(L::Restarts)) }
@@ -41,27 +41,33 @@ fn of_process(desk: &Desk, process: &ToldActors, has_others: bool) -> Markup {
 fn row(desk: &Desk, process: &ToldActors, actor: &ToldActor, has_others: bool) -> Markup {
     let instance = process.instance_id.to_string();
     let sends = [("instance", instance.as_str())];
-    let everywhere = Button::plain(format!("admin/actors/{}:restart", actor.name), L::Restart, L::RestartAsks);
-    let here = Button { sends: &sends, ..Button::plain(everywhere.call.clone(), L::Restart, L::RestartAsks) };
-    let everywhere = Button { label: L::RestartEverywhere, ..everywhere };
+    let call = format!("admin/actors/{}:restart", actor.name);
+    let object = format!("{} ({})", actor.name, process.hostname);
+    let here = Button {
+        sends: &sends,
+        ..Button::plain(desk, call.clone(), [L::Restart, L::RestartActor, L::RestartAsks], &object)
+    };
+    let everywhere =
+        Button::plain(desk, call, [L::RestartEverywhere, L::RestartActorEverywhere, L::RestartAsks], &actor.name);
     html! {
         tr data-key=(actor.name) {
             td { (actor.name) }
             td { (badge(desk, &actor.state)) }
-            td { @if let Some(why) = &actor.hindrance { (why) } @else { (actor.waits_for) } }
+            td { div.fixed { @if let Some(why) = &actor.hindrance { (why) } @else { (actor.waits_for) } } }
             td.number { (number(i64::try_from(actor.restarts).unwrap_or(i64::MAX))) }
-            td { (maybe_time(desk, actor.last_pass.as_ref().map(|pass| pass.at)))
-                @if let Some(error) = actor.last_pass.as_ref().and_then(|pass| pass.error.as_ref()) { " " span.badge.warn { (error) } } }
-            td { @if let Some(failure) = &actor.last_failure { (time(desk, failure.at)) " " (failure.text) } @else { "–" } }
-            @if desk.may_control() { td { div.bar { (here.of(desk)) @if has_others { (everywhere.of(desk)) } @if process.drills { (failure(desk, actor, &instance)) } } } }
+            td { div.fixed { (maybe_time(desk, actor.last_pass.as_ref().map(|pass| pass.at)))
+                @if let Some(error) = actor.last_pass.as_ref().and_then(|pass| pass.error.as_ref()) { " " span.alarm { (error) } } } }
+            td { div.fixed { @if let Some(failure) = &actor.last_failure { (time(desk, failure.at)) " " (failure.text) } @else { "–" } } }
+            @if desk.may_control() { td { div.bar { (here.of(desk)) @if has_others { (everywhere.of(desk)) } @if process.drills { (failure(desk, actor, &instance, &object)) } } } }
         }
     }
 }
 
 /// A rehearsal, in processes that allow it.
-fn failure(desk: &Desk, actor: &ToldActor, instance: &str) -> Markup {
+fn failure(desk: &Desk, actor: &ToldActor, instance: &str, object: &str) -> Markup {
     html! {
-        form.act.bar data-url=(desk.api(&format!("admin/actors/{}:crash", actor.name))) data-ask=(desk.say(L::MakeItFailAsks)) {
+        form.act.bar data-url=(desk.api(&format!("admin/actors/{}:crash", actor.name)))
+            data-confirm=(desk.named(L::CrashActor, object)) data-ask=(desk.say(L::MakeItFailAsks)) {
             input type="hidden" name="instance" value=(instance);
             select name="how" aria-label=(desk.say(L::MakeItFail)) { @for how in ["panic", "stop", "hang"] { option value=(how) { (how) } } }
             button.danger { (desk.say(L::MakeItFail)) }

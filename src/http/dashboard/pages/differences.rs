@@ -84,17 +84,19 @@ pub(super) fn told(batch: &BatchAnswer) -> L {
 }
 
 /// Apply or discard, each with how many verdicts that changes. What is unticked is sent along by the script.
-pub(super) fn decision(desk: &Desk, batch: &BatchAnswer) -> Markup {
+pub(super) fn decision(desk: &Desk, batch: &BatchAnswer, name: &str) -> Markup {
     let call = |verb: &str| desk.api(&format!("admin/rejudge-batches/{}:{verb}", batch.id));
     let changed: i64 = batch.changes.iter().map(|change| change.count).sum();
     let gives_up = fill(desk.say(L::DiscardAsks), &[&number(changed)]);
     html! {
         @if desk.may_operate() {
             @if batch.state == "compared" {
-                form.act data-url=(call("apply")) data-changes=(changed) data-ask=(desk.say(L::ApplyAsks)) { button { (desk.say(L::Apply)) } }
+                form.act data-url=(call("apply")) data-changes=(changed) data-confirm=(desk.named(L::ApplyBatch, name))
+                    data-ask=(desk.say(L::ApplyAsks)) { button { (desk.say(L::Apply)) } }
             }
             @if matches!(&*batch.state, "running" | "paused" | "compared") {
-                form.act data-url=(call("cancel")) data-ask=(gives_up) { button.danger { (desk.say(L::Discard)) } }
+                form.act data-url=(call("cancel")) data-confirm=(desk.named(L::DiscardBatch, name))
+                    data-ask=(gives_up) { button.danger { (desk.say(L::Discard)) } }
             }
         }
     }

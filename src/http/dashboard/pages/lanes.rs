@@ -40,7 +40,7 @@ fn row(desk: &Desk, lane: &LaneReport) -> Markup {
     let cap = lane.in_flight_cap.map_or_else(|| "–".to_owned(), number);
     html! {
         tr data-key=(lane.name) {
-            td { (lane.name) }
+            td.short { (lane.name) }
             td { @if lane.paused { span.badge.warn { (desk.say(L::Paused)) } } @else { span.badge.good { (desk.say(L::Open)) } } }
             td.number { (number(lane.waiting)) }
             td.number { (number(lane.in_flight)) }
@@ -55,10 +55,13 @@ fn row(desk: &Desk, lane: &LaneReport) -> Markup {
 
 fn switch(desk: &Desk, lane: &LaneReport) -> Markup {
     let call = |verb| format!("admin/lanes/{}:{verb}", lane.name);
-    match lane.paused {
-        true => Button { asks: None, looks: "", ..Button::plain(call("resume"), L::Resume, L::PauseAsks) }.of(desk),
-        false => Button::plain(call("pause"), L::Pause, L::PauseAsks).of(desk),
-    }
+    let (verb, labels, looks) = match lane.paused {
+        true => ("resume", [L::Resume, L::ResumeLane, L::ResumeAsks], ""),
+        false => ("pause", [L::Pause, L::PauseLane, L::PauseAsks], "plain"),
+    };
+    let button = Button::plain(desk, call(verb), labels, &lane.name);
+    let waiting = desk.named(if lane.waiting == 1 { L::OneIsWaiting } else { L::AreWaiting }, &number(lane.waiting));
+    Button { asks: format!("{waiting} {}", button.asks), looks, ..button }.of(desk)
 }
 
 fn settings(desk: &Desk, lane: &LaneReport) -> Markup {
@@ -72,7 +75,8 @@ fn settings(desk: &Desk, lane: &LaneReport) -> Markup {
     };
     let cap = lane.in_flight_cap.map(|cap| cap.to_string()).unwrap_or_default();
     html! {
-        form.act.sheet data-key={ "set " (lane.name) } data-method="PATCH" data-url=(desk.api(&format!("admin/lanes/{}", lane.name))) {
+        form.act.sheet data-key={ "set " (lane.name) } data-method="PATCH" data-url=(desk.api(&format!("admin/lanes/{}", lane.name)))
+            data-confirm=(desk.named(L::ChangeLane, &lane.name)) data-ask=(desk.say(L::ChangeLaneAsks)) {
             h2 { (lane.name) }
             div.bar {
                 (field(L::Weight, "weight", lane.weight.to_string(), 1, Some(WEIGHT_MAX), None))

@@ -79,7 +79,8 @@ fn group_row(desk: &Desk, group: &Group) -> Markup {
         preview: Some("matched"),
         looks: "",
         sends: &sends,
-        ..Button::plain(call, L::RedriveGroup, L::RedriveAsks)
+        // The script fills in how many the preview has found.
+        ..Button::plain(desk, call, [L::RedriveGroup, L::RedriveLetters, L::RedriveAsks], "{}")
     };
     html! {
         tr data-key={ (group.cause_class) " " (group.boundary) } {
@@ -99,7 +100,8 @@ fn group_row(desk: &Desk, group: &Group) -> Markup {
 /// A dismissal needs a reason.
 fn dismissal(desk: &Desk, id: Option<&str>, sends: &[(&str, &str)]) -> Markup {
     html! {
-        form.act.bar id=[id] data-url=(desk.api("admin/dead-letters:dismiss")) data-preview="matched" data-ask=(desk.say(L::DismissAsks)) {
+        form.act.bar id=[id] data-url=(desk.api("admin/dead-letters:dismiss")) data-preview="matched"
+                    data-confirm=(desk.say(L::DismissLetters)) data-ask=(desk.say(L::DismissAsks)) {
             @for (name, value) in sends { input type="hidden" name=(name) value=(value); }
             label { span { (desk.say(L::Reason)) } input name="reason" required maxlength="128"; }
             button.plain { (desk.say(L::Dismiss)) }
@@ -141,10 +143,12 @@ fn chosen(desk: &Desk) -> Markup {
     html! {
         @if desk.may_operate() {
             section.sheet.bar {
-                form.act data-with-chosen data-url=(desk.api("admin/dead-letters:redrive")) data-preview="matched" data-ask=(desk.say(L::RedriveAsks)) {
+                form.act data-with-chosen data-url=(desk.api("admin/dead-letters:redrive")) data-preview="matched"
+                    data-confirm=(desk.say(L::RedriveLetters)) data-ask=(desk.say(L::RedriveAsks)) {
                     button { (desk.say(L::RedriveChosen)) }
                 }
-                form.act.bar data-with-chosen data-url=(desk.api("admin/dead-letters:dismiss")) data-preview="matched" data-ask=(desk.say(L::DismissAsks)) {
+                form.act.bar data-with-chosen data-url=(desk.api("admin/dead-letters:dismiss")) data-preview="matched"
+                    data-confirm=(desk.say(L::DismissLetters)) data-ask=(desk.say(L::DismissAsks)) {
                     label { span { (desk.say(L::Reason)) } input name="reason" required maxlength="128"; }
                     button.plain { (desk.say(L::DismissChosen)) }
                 }
@@ -187,15 +191,17 @@ pub(super) async fn letter(desk: &Desk, id: &str) -> Result<Page, ApiError> {
 
 /// What a submission waits on is redriven; anything else can only be dismissed.
 fn one_letter(desk: &Desk, letter: &Letter, ids: &[(&str, &str)]) -> Markup {
+    let submission = letter.submission_id.unwrap_or_default().to_string();
     let form = |verb: &str| desk.api(&format!("admin/dead-letters:{verb}"));
     html! {
         @if letter.is_waited_for {
-            form.act data-url=(form("redrive")) data-ask=(desk.say(L::RedriveAsks)) {
+            form.act data-url=(form("redrive")) data-confirm=(desk.named(L::RedriveOne, &submission)) data-ask=(desk.say(L::RedriveAsks)) {
                 @for (name, value) in ids { input type="hidden" name=(name) value=(value) data-kind="item"; }
                 button { (desk.say(L::Redrive)) }
             }
         } @else {
-            form.act.bar data-url=(form("dismiss")) data-ask=(desk.say(L::DismissAsks)) {
+            form.act.bar data-url=(form("dismiss")) data-confirm=(desk.named(L::DismissLetter, &letter.id.to_string()))
+                data-ask=(desk.say(L::DismissAsks)) {
                 @for (name, value) in ids { input type="hidden" name=(name) value=(value) data-kind="item"; }
                 label { span { (desk.say(L::Reason)) } input name="reason" required maxlength="128"; }
                 button.plain { (desk.say(L::Dismiss)) }

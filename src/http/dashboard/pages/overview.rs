@@ -7,13 +7,15 @@ use super::super::super::error::ApiError;
 use super::super::desk::Desk;
 use super::super::labels::Label as L;
 use super::super::layout::Page;
+use super::super::panels;
 use super::super::parts::{maybe_time, number, span};
 use super::super::problems::{self, Facts};
 use super::{actors, charts, lanes};
 use crate::actors::steward::told;
 use crate::protocol::controller::Availability;
-use crate::store::attempts;
+use crate::store::controller::status::{self, ControllerStatus};
 use crate::store::statistics::{self, Span, Statistics};
+use crate::store::{attempts, lanes as lane_store};
 use crate::telemetry::{METRICS, by_label};
 
 /// What this process last read of tables and streams, a few seconds ago at most. None: it could not be read.
@@ -66,17 +68,30 @@ fn depth(counts: &[(String, f64)], ages: &[(String, f64)], is_meant: impl Fn(&st
 /// The page.
 pub(super) async fn page(desk: &Desk) -> Result<Page, ApiError> {
     let api = &desk.api;
-    let facts = desk.caller.view(api.store(Facts::read(&api.pool, whose(&desk.caller), oldest_seconds())).await?);
-    let statistics = api.store(statistics::read(&api.pool, Span::Hour, None)).await?;
-    let oldest_attempt = api.store(attempts::oldest_live_seconds(&api.pool)).await?;
+    let caller = desk.caller.clone();
+    let reader = format!("{:?}", whose(&caller));
+    let (statistics, lanes, controller, facts) = tokio::join!(
+        panels::load(desk, "", async |pool| statistics::read(pool, Span::Hour, None).await),
+        panels::load(desk, "", lane_store::report),
+        panels::load(desk, "", async |pool| Ok((
+            status::read(pool).await?,
+            attempts::oldest_live_seconds(pool).await?
+        ))),
+        panels::load(desk, &reader, async move |pool| Facts::read(pool, whose(&caller), oldest_seconds()).await),
+    );
+    let facts = desk.caller.view(facts);
+    let oldest_attempt = controller.current().and_then(|(_, oldest)| *oldest);
     let own: Vec<_> = desk.caller.view(api.registry.snapshot()).into_iter().map(told).collect();
     let body = html! {
         div.lead { h1 { (desk.say(L::Overview)) } }
-        (problems::list(desk, &facts.problems_for(desk.look)))
-        (flow(desk, &facts, &statistics, oldest_attempt))
-        section.sheet.bare { h2 { (desk.say(L::Lanes)) } (lanes::table(desk, &facts.lanes)) }
+        section #problems { (problems::list(desk, &facts)) }
+        section #journey {
+            (statistics.heading(desk, desk.say(L::Journey)))
+            (flow(desk, facts.current(), statistics.last(), oldest_attempt))
+        }
+        section.sheet.bare #lanes { (lanes.show(desk, L::Lanes, |all| lanes::table(desk, all))) }
         div.pair {
-            section.sheet { h2 { (desk.say(L::Controller)) } (controller(desk, &facts)) }
+            section.sheet #controller { (controller.show(desk, L::Controller, |(status, _)| self::controller(desk, status))) }
             section.sheet.bare { h2 { (desk.say(L::ActorsHere)) } (actors::short(desk, &own)) }
         }
     };
@@ -96,7 +111,7 @@ struct Stage<'a> {
     boundaries: &'a [&'a str],
 }
 
-fn flow(desk: &Desk, facts: &Facts, statistics: &Statistics, oldest_attempt: Option<f64>) -> Markup {
+fn flow(desk: &Desk, facts: Option<&Facts>, statistics: Option<&Statistics>, oldest_attempt: Option<f64>) -> Markup {
     let gauges = Gauges::read();
     let waiting = |label, depth: Option<Depth>, passes, boundaries| Stage {
         label,
@@ -125,9 +140,9 @@ fn flow(desk: &Desk, facts: &Facts, statistics: &Statistics, oldest_attempt: Opt
         Some(statistics::Stage::Submit),
         &["OutboxPoller", "StreamPublisher"] as &[&str],
     );
-    outbox.more.push((L::HeldForTheJudge, number(facts.controller.held)));
+    outbox.more.push((L::HeldForTheJudge, known(facts.map(|facts| facts.controller.held))));
     let mut events = waiting(L::EventsToPublish, gauges.events, Some(statistics::Stage::Verdict), &[]);
-    events.more.push((L::Quarantine, number(facts.quarantined)));
+    events.more.push((L::Quarantine, known(facts.map(|facts| facts.quarantined))));
     let stages = [
         outbox,
         waiting(L::InTheStreams, gauges.streams, Some(statistics::Stage::Post), &["PelReaper"]),
@@ -138,44 +153,48 @@ fn flow(desk: &Desk, facts: &Facts, statistics: &Statistics, oldest_attempt: Opt
     html! { ol.flow aria-label=(desk.say(L::Journey)) { @for one in &stages { (stage(desk, one, facts, statistics)) } } }
 }
 
-fn stage(desk: &Desk, stage: &Stage<'_>, facts: &Facts, statistics: &Statistics) -> Markup {
-    let passed = stage.passes.and_then(|passes| statistics.stages.iter().find(|one| one.stage == passes));
-    let failures =
-        facts.letters.iter().filter(|group| stage.boundaries.contains(&&*group.boundary)).map(|group| group.count);
-    let failures: i64 = failures.sum();
+fn known(count: Option<i64>) -> String {
+    count.map_or_else(|| "–".to_owned(), number)
+}
+
+/// A stage always has the same lines, so that nothing below it moves.
+fn stage(desk: &Desk, stage: &Stage<'_>, facts: Option<&Facts>, statistics: Option<&Statistics>) -> Markup {
+    let passed = stage.passes.and_then(|passes| statistics?.stages.iter().find(|one| one.stage == passes));
+    let failures: Option<i64> = facts.map(|facts| {
+        facts.letters.iter().filter(|group| stage.boundaries.contains(&&*group.boundary)).map(|group| group.count).sum()
+    });
+    let oldest = stage.oldest_seconds.filter(|seconds| *seconds > 0.0);
     html! {
         li {
-            h2 { (desk.say(stage.label)) }
+            h3 { (desk.say(stage.label)) }
             div.big { @if let Some(count) = stage.count { (number(count as i64)) } @else { "–" } }
             dl {
-                @if let Some(seconds) = stage.oldest_seconds {
-                    dt { (desk.say(L::Oldest)) }
-                    dd { @if seconds > 0.0 { (span(desk.look, chrono::TimeDelta::seconds(seconds as i64))) } @else { "–" } }
-                }
-                @if let Some(passed) = passed {
-                    dt { (desk.say(L::LastHour)) } dd { a href=(desk.to("charts")) { (number(passed.figures.passed)) } }
-                    @if let Some(most) = passed.figures.p95 { dt { (desk.say(L::MostWithin)) } dd { (charts::duration(desk, most.ms)) } }
-                }
+                dt { (desk.say(L::Oldest)) }
+                dd { @if let Some(seconds) = oldest { (span(desk.look, chrono::TimeDelta::seconds(seconds as i64))) } @else { "–" } }
+                dt { (desk.say(L::LastHour)) }
+                dd { @if let Some(passed) = passed { a href=(desk.to("charts")) { (number(passed.figures.passed)) } } @else { "–" } }
+                dt { (desk.say(L::MostWithin)) }
+                dd { @if let Some(most) = passed.and_then(|passed| passed.figures.p95) { (charts::duration(desk, most.ms)) } @else { "–" } }
                 @for (label, value) in &stage.more { dt { (desk.say(*label)) } dd { (value) } }
                 @if !stage.boundaries.is_empty() {
                     dt { (desk.say(L::Failures)) }
-                    dd { @if failures > 0 { a.alarm href=(desk.to("dead-letters")) { (number(failures)) } } @else { "0" } }
+                    dd { @if failures > Some(0) { a.alarm href=(desk.to("dead-letters")) { (known(failures)) } } @else { (known(failures)) } }
                 }
             }
         }
     }
 }
 
-fn controller(desk: &Desk, facts: &Facts) -> Markup {
-    let controller = &facts.controller;
+fn controller(desk: &Desk, controller: &ControllerStatus) -> Markup {
     let state = match controller.state {
+        Availability::Available if controller.no_judger => L::NothingIsJudged,
         Availability::Available => L::Available,
         Availability::Unreachable => L::NotReached,
         Availability::Rejecting => L::Rejecting,
         Availability::Silent => L::Silent,
         Availability::Failing => L::JudgersFail,
     };
-    let is_available = controller.state == Availability::Available;
+    let is_available = state == L::Available;
     html! {
         dl.facts {
             div { dt { (desk.say(L::State)) } dd { span.badge.good[is_available].bad[!is_available] { (desk.say(state)) } } }

@@ -30,9 +30,10 @@ pub(super) async fn page(desk: &Desk) -> Result<Page, ApiError> {
             (pager(desk, next.as_deref()))
         }
         @if desk.may_operate() && !rows.is_empty() {
-            form.act.sheet.bar data-with-chosen data-url=(desk.api("admin/quarantine:skip")) data-preview="skipped" data-ask=(desk.say(L::SkipAsks)) {
+            form.act.sheet.bar data-with-chosen data-url=(desk.api("admin/quarantine:skip")) data-preview="skipped"
+                data-confirm=(desk.say(L::SkipMany)) data-ask=(desk.say(L::SkipAsks)) {
                 label { span { (desk.say(L::Reason)) } input name="reason" required maxlength="128"; }
-                button.plain { (desk.say(L::SkipChosen)) }
+                button.danger { (desk.say(L::SkipChosen)) }
             }
         }
     };
@@ -76,8 +77,12 @@ pub(super) async fn row(desk: &Desk, id: &str) -> Result<Page, ApiError> {
     let found = whole(&desk.api, &desk.caller, id).await?;
     let row = &found.row;
     let payload = found.payload.to_string();
-    let redrive =
-        Button::plain(format!("admin/submissions/{}:redrive", row.submission_id), L::SendAsItIs, L::RedriveAsks);
+    let redrive = Button::plain(
+        desk,
+        format!("admin/submissions/{}:redrive", row.submission_id),
+        [L::SendAsItIs, L::RedriveOne, L::ReleaseAsks],
+        &row.submission_id.to_string(),
+    );
     let body = html! {
         div.lead { div { h1 { (row.event_type) " " (blocks(desk, row)) } p { (row.reason.as_deref().unwrap_or_default()) } } (redrive.of(desk)) }
         section.sheet { dl.facts {
@@ -89,7 +94,8 @@ pub(super) async fn row(desk: &Desk, id: &str) -> Result<Page, ApiError> {
         } }
         @if found.payload_redacted { p.quiet { (desk.say(L::NotForViewers)) } } @else {
             section.sheet { h2 { (desk.say(L::Payload)) } (json::shown(payload.as_bytes())) }
-            form.act.sheet.stack data-url=(desk.api(&format!("admin/quarantine/{}:repair", row.event_id))) data-ask=(desk.say(L::RepairAsks)) {
+            form.act.sheet.stack data-url=(desk.api(&format!("admin/quarantine/{}:repair", row.event_id)))
+                data-confirm=(desk.named(L::RepairEvent, &row.event_id.to_string())) data-ask=(desk.say(L::RepairAsks)) {
                 h2 { (desk.say(L::Repair)) }
                 label { span { (desk.say(L::Payload)) } textarea name="payload" data-kind="json" required spellcheck="false" { (payload) } }
                 div.bar { label { span { (desk.say(L::Reason)) } input name="reason" maxlength="128"; } button { (desk.say(L::Repair)) } }

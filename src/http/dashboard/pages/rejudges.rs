@@ -64,7 +64,7 @@ fn new_batch(desk: &Desk, lanes: &[String]) -> Markup {
     let time = |name, label| html! { label { span { (desk.say(label)) } input type="datetime-local" name=(name) data-kind="time"; } };
     html! {
         form.act.sheet.stack data-url=(desk.api("admin/rejudge-batches")) data-preview="count" data-ask=(desk.say(L::RejudgeAsks))
-            data-confirm=(desk.say(L::Rejudge)) data-then=(desk.to("rejudges/")) {
+            data-confirm=(desk.say(L::RejudgeMany)) data-then=(desk.to("rejudges/")) {
             h2 { (desk.say(L::NewRejudge)) }
             div.grid {
                 (text("selection.problem_id", L::Problem))
@@ -162,12 +162,21 @@ pub(super) async fn batch(desk: &Desk, id: &str) -> Result<Page, ApiError> {
 
 fn controls(desk: &Desk, batch: &BatchAnswer) -> Markup {
     let call = |verb| format!("admin/rejudge-batches/{}:{verb}", batch.id);
+    let name = batch.reason.clone().unwrap_or_else(|| batch.id.to_string());
+    let button = |verb, labels @ [.., asks]: [L; 3], looks| {
+        Button {
+            looks,
+            asks: desk.named(asks, &number(batch.items.waiting)),
+            ..Button::plain(desk, call(verb), labels, &name)
+        }
+        .of(desk)
+    };
     html! {
         div.bar {
-            @if batch.state == "running" { (Button { asks: None, ..Button::plain(call("pause"), L::Pause, L::PauseAsks) }.of(desk)) }
-            @if batch.state == "paused" { (Button { asks: None, looks: "", ..Button::plain(call("resume"), L::Resume, L::PauseAsks) }.of(desk)) }
-            @if batch.shadow { (decision(desk, batch)) } @else if matches!(&*batch.state, "running" | "paused") {
-                (Button { looks: "danger", ..Button::plain(call("cancel"), L::CancelIt, L::CancelBatchAsks) }.of(desk))
+            @if batch.state == "running" { (button("pause", [L::Pause, L::PauseBatch, L::PauseBatchAsks], "plain")) }
+            @if batch.state == "paused" { (button("resume", [L::Resume, L::ResumeBatch, L::ResumeBatchAsks], "")) }
+            @if batch.shadow { (decision(desk, batch, &name)) } @else if matches!(&*batch.state, "running" | "paused") {
+                (button("cancel", [L::Stop, L::CancelBatch, L::CancelBatchAsks], "danger"))
             }
         }
     }

@@ -8,27 +8,29 @@ use super::super::super::error::ApiError;
 use super::super::desk::Desk;
 use super::super::labels::Label as L;
 use super::super::layout::Page;
+use super::super::panels;
 use super::super::parts::{badge, empty, maybe_time, number, span, time};
 use crate::store::instances::{self, InstanceReport};
-use crate::store::lanes;
 use crate::store::outbox_reads::{self, Waiting};
 use crate::stream::StreamReport;
 
 /// The page. The streams are left out when Redis does not answer; everything else is still worth seeing then.
 pub(super) async fn page(desk: &Desk) -> Result<Page, ApiError> {
     let api = &desk.api;
-    let waiting = api.store(outbox_reads::summary(&api.pool)).await?;
-    let processes = api.store(instances::list(&api.pool)).await?;
-    let lanes: Vec<String> = api.store(lanes::list(&api.pool)).await?.into_iter().map(|lane| lane.name).collect();
+    let lanes = api.lane_names().await?;
     // Less than the whole page may take, so that a silent Redis costs the streams only.
-    let streams = tokio::time::timeout(api.store_limit / 2, stream_reports(&api.streams, &lanes)).await;
+    let (streams, waiting, processes) = tokio::join!(
+        tokio::time::timeout(api.store_limit / 2, stream_reports(&api.streams, &lanes)),
+        panels::load(desk, "", outbox_reads::summary),
+        panels::load(desk, "", instances::list),
+    );
     let streams = streams.ok().and_then(Result::ok);
     let body = html! {
         div.lead { div { h1 { (desk.say(L::Relay)) } p.quiet { (desk.say(L::RelayHelp)) } } }
-        section.sheet.bare { h2 { (desk.say(L::Outbox)) } (outbox(desk, &waiting)) }
+        section.sheet.bare { (waiting.show(desk, L::Outbox, |rows| outbox(desk, rows))) }
         section.sheet.bare { h2 { (desk.say(L::Streams)) }
             @match &streams { Some(streams) => (stream_table(desk, streams)), None => (empty(desk, L::RedisIsAway)) } }
-        section.sheet.bare { h2 { (desk.say(L::Processes)) } (process_table(desk, &processes)) }
+        section.sheet.bare { (processes.show(desk, L::Processes, |rows| process_table(desk, rows))) }
     };
     Ok(Page::live(desk.say(L::Relay), body))
 }

@@ -75,7 +75,12 @@ pub(super) async fn replay(desk: &Desk, id: &str) -> Result<Page, ApiError> {
     let over = replay.submissions - replay.waiting - replay.begun;
     let cancel = Button {
         looks: "danger",
-        ..Button::plain(format!("admin/event-replays/{}:cancel", replay.id), L::CancelIt, L::CancelReplayAsks)
+        ..Button::plain(
+            desk,
+            format!("admin/event-replays/{}:cancel", replay.id),
+            [L::Stop, L::CancelReplay, L::CancelReplayAsks],
+            &name(&replay),
+        )
     };
     let body = html! {
         div.lead { h1 { (name(&replay)) " " (badge(desk, &replay.state)) } @if replay.state == "running" { (cancel.of(desk)) } }

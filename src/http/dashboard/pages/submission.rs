@@ -23,10 +23,11 @@ pub(super) async fn page(desk: &Desk, id: &str) -> Result<Page, ApiError> {
         div.lead {
             div {
                 h1 { (desk.say(L::Submission)) " " (name) " " (badge(desk, &answer.summary.state)) " "
-                    @if answer.summary.verdict.is_some() { (verdict(desk, answer.summary.verdict.as_deref())) } }
+                    @if answer.summary.verdict.is_some() { (verdict(desk, answer.summary.verdict.as_deref())) }
+                    @if answer.summary.excluded_at.is_some() { " " (badge(desk, "excluded")) } }
                 @if answer.summary.external_id.is_some() { p.quiet { span.code { (answer.summary.id) } } }
             }
-            (buttons(desk, &answer))
+            (buttons(desk, &answer, &name))
         }
         (whereabouts(desk, &answer))
         section.sheet { (facts(desk, &answer)) }
@@ -35,30 +36,36 @@ pub(super) async fn page(desk: &Desk, id: &str) -> Result<Page, ApiError> {
         (attempts(desk, &journey.attempts))
         (callbacks(desk, &journey.results))
         (deliveries(desk, &journey.intents))
-        @if desk.may_operate() { section.sheet { (with_changes(desk, &answer, &lanes)) } }
+        @if desk.may_operate() { section.sheet { (with_changes(desk, &answer, &name, &lanes)) } }
     };
     Ok(Page::live(name, body))
 }
 
-fn buttons(desk: &Desk, answer: &SubmissionAnswer) -> Markup {
+fn buttons(desk: &Desk, answer: &SubmissionAnswer, name: &str) -> Markup {
     let state = answer.summary.state.as_str();
     let call = |verb| format!("admin/submissions/{}:{verb}", answer.summary.id);
     let is_stuck = state == "parked" || place(answer) == "quarantined";
+    let button = |verb, labels, looks| Button { looks, ..Button::plain(desk, call(verb), labels, name) }.of(desk);
     html! {
         div.bar {
-            @if is_stuck { (Button { looks: "", ..Button::plain(call("redrive"), L::Redrive, L::RedriveAsks) }.of(desk)) }
-            (Button::plain(call("rejudge"), L::Rejudge, L::RejudgeAsks).of(desk))
-            @if !matches!(state, "judged" | "cancelled") {
-                (Button { looks: "danger", ..Button::plain(call("cancel"), L::CancelIt, L::CancelAsks) }.of(desk))
+            @if is_stuck { (button("redrive", [L::Redrive, L::RedriveOne, L::RedriveAsks], "")) }
+            (button("rejudge", [L::Rejudge, L::RejudgeOne, L::RejudgeOneAsks], "plain"))
+            @match state {
+                "cancelled" => {},
+                "judged" if answer.summary.excluded_at.is_some() => (button("include", [L::Include, L::IncludeOne, L::IncludeAsks], "plain")),
+                "judged" => (button("exclude", [L::Exclude, L::ExcludeOne, L::ExcludeAsks], "danger with-reason")),
+                _ if answer.summary.verdict.is_some() => (button("cancel", [L::CancelIt, L::CancelRejudge, L::CancelRejudgeAsks], "danger")),
+                _ => (button("cancel", [L::CancelIt, L::CancelOne, L::CancelAsks], "danger")),
             }
         }
     }
 }
 
-fn with_changes(desk: &Desk, answer: &SubmissionAnswer, lanes: &[String]) -> Markup {
+fn with_changes(desk: &Desk, answer: &SubmissionAnswer, name: &str, lanes: &[String]) -> Markup {
     let url = desk.api(&format!("admin/submissions/{}:rejudge", answer.summary.id));
     let button = html! { div { button.plain { (desk.say(L::Rejudge)) } } };
-    html! { form.act.stack data-url=(url) data-ask=(desk.say(L::RejudgeAsks)) { (otherwise(desk, lanes, false, &button)) } }
+    let confirm = desk.named(L::RejudgeOne, name);
+    html! { form.act.stack data-url=(url) data-confirm=(confirm) data-ask=(desk.say(L::RejudgeOneAsks)) { (otherwise(desk, lanes, false, &button)) } }
 }
 
 /// The stage as the API writes it.
@@ -104,6 +111,9 @@ fn facts(desk: &Desk, answer: &SubmissionAnswer) -> Markup {
             div { dt { (desk.say(L::Memory)) } dd { (memory) } }
             div { dt { (desk.say(L::Submitted)) } dd { (time(desk, summary.created_at)) } }
             div { dt { (desk.say(L::JudgedAt)) } dd { (maybe_time(desk, summary.judged_at)) } }
+            @if let Some(at) = summary.excluded_at {
+                div { dt { (desk.say(L::Excluded)) } dd { (time(desk, at)) " " (summary.exclusion_reason.as_deref().unwrap_or_default()) } }
+            }
         }
     }
 }

@@ -95,7 +95,7 @@ fn line(desk: &Desk, row: &SubmissionRow) -> Markup {
             }
             td { a.code href=(desk.to(&format!("submissions/{}", row.id))) title=(row.id) { (name) } }
             td { (badge(desk, &row.state)) @if row.generation > 1 { " " small { "#" (row.generation) } } }
-            td { (verdict(desk, row.verdict.as_deref())) }
+            td { (verdict(desk, row.verdict.as_deref())) @if row.excluded_at.is_some() { " " (badge(desk, "excluded")) } }
             td { (row.problem_id) }
             td { (row.user_id) }
             td { (row.contest_id.as_deref().unwrap_or("–")) }
@@ -114,6 +114,12 @@ fn bulk(desk: &Desk, lanes: &[String]) -> Markup {
     // No command knows what is at hand, and without any condition it would be about everything.
     let can_match = !given.is_empty() && desk.given("q").is_empty();
     let state = desk.given("state");
+    let both = |verb, [chosen, matching, confirm, asks]: [L; 4], looks| {
+        html! {
+            (command(desk, verb, None, [chosen, confirm, asks], looks))
+            @if can_match { (command(desk, verb, Some(&given), [matching, confirm, asks], looks)) }
+        }
+    };
     html! {
         section.sheet.bar {
             (rejudge(desk, lanes, None, L::RejudgeChosen))
@@ -121,12 +127,16 @@ fn bulk(desk: &Desk, lanes: &[String]) -> Markup {
         }
         section.sheet.bar {
             @if matches!(state, "" | "open" | "parked") {
-                (command(desk, "redrive", None, (L::RedriveChosen, L::RedriveAsks)))
-                @if can_match { (command(desk, "redrive", Some(&given), (L::RedriveMatching, L::RedriveAsks))) }
+                (both("redrive", [L::RedriveChosen, L::RedriveMatching, L::RedriveMany, L::RedriveAsks], "plain"))
             }
-            @if !matches!(state, "judged" | "cancelled") {
-                (command(desk, "cancel", None, (L::CancelChosen, L::CancelAsks)))
-                @if can_match { (command(desk, "cancel", Some(&given), (L::CancelMatching, L::CancelAsks))) }
+            @if !matches!(state, "judged" | "cancelled" | "excluded") {
+                (both("cancel", [L::CancelChosen, L::CancelMatching, L::CancelMany, L::CancelManyAsks], "danger"))
+            }
+            @if matches!(state, "" | "judged") {
+                (both("exclude", [L::ExcludeChosen, L::ExcludeMatching, L::ExcludeMany, L::ExcludeAsks], "danger with-reason"))
+            }
+            @if matches!(state, "" | "excluded") {
+                (both("include", [L::IncludeChosen, L::IncludeMatching, L::IncludeMany, L::IncludeAsks], "plain"))
             }
         }
     }
@@ -147,7 +157,7 @@ fn rejudge(desk: &Desk, lanes: &[String], given: Given<'_>, label: L) -> Markup 
     let with_chosen = given.is_none().then_some("");
     html! {
         form.act.bar data-with-chosen=[with_chosen] data-url=(desk.api("admin/rejudge-batches")) data-preview="count" data-then=(desk.to("rejudges/"))
-            data-ask=(desk.say(L::RejudgeAsks)) {
+            data-confirm=(desk.say(L::RejudgeMany)) data-ask=(desk.say(L::RejudgeAsks)) {
             (sent(given))
             label { span { (desk.say(L::Reason)) } input name="reason" maxlength="128"; }
             label.check {
@@ -182,13 +192,13 @@ fn submit(desk: &Desk, lanes: &[String]) -> Markup {
     }
 }
 
-fn command(desk: &Desk, verb: &str, given: Given<'_>, (label, asks): (L, L)) -> Markup {
+fn command(desk: &Desk, verb: &str, given: Given<'_>, [label, confirm, asks]: [L; 3], looks: &str) -> Markup {
     let with_chosen = given.is_none().then_some("");
     html! {
         form.act data-with-chosen=[with_chosen] data-url=(desk.api(&format!("admin/submissions:{verb}"))) data-preview="count"
-            data-ask=(desk.say(asks)) {
+            data-confirm=(desk.say(confirm)) data-ask=(desk.say(asks)) {
             (sent(given))
-            button.plain { (desk.say(label)) }
+            button.(looks) { (desk.say(label)) }
         }
     }
 }

@@ -56,15 +56,17 @@ fn table(desk: &Desk, tokens: &[TokenReport]) -> Markup {
 fn ways(desk: &Desk, token: &TokenReport, tokens: &[TokenReport]) -> Markup {
     let name = utf8_percent_encode(&token.name, NON_ALPHANUMERIC).to_string();
     let has_two = tokens.iter().filter(|other| other.name == token.name).count() > 1;
-    let which = if token.is_replaced { "?which=older" } else { "" };
+    let (which, revoke) = if token.is_replaced { ("?which=older", L::RevokeOlderToken) } else { ("", L::RevokeToken) };
     html! {
         @if !has_two {
-            form.act data-url=(desk.api(&format!("admin/tokens/{name}:rotate"))) data-reveal="token" data-ask=(desk.say(L::RotateAsks)) {
+            form.act data-url=(desk.api(&format!("admin/tokens/{name}:rotate"))) data-reveal="token"
+                data-confirm=(desk.named(L::RotateToken, &token.name)) data-ask=(desk.say(L::RotateAsks)) {
                 button.plain { (desk.say(L::Rotate)) }
             }
         }
         @if !has_two || token.is_replaced {
-            form.act data-method="DELETE" data-url=(desk.api(&format!("admin/tokens/{name}{which}"))) data-ask=(desk.say(L::RevokeAsks)) {
+            form.act data-method="DELETE" data-url=(desk.api(&format!("admin/tokens/{name}{which}")))
+                data-confirm=(desk.named(revoke, &token.name)) data-ask=(desk.say(L::RevokeAsks)) {
                 button.danger { (desk.say(L::Revoke)) }
             }
         }

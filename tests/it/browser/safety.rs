@@ -1,0 +1,130 @@
+//! Nothing moves under the pointer, a confirmation does what it says, and one slow query costs one panel.
+
+use judge_relay::embedded::stack::ADMIN_TOKEN;
+use serde_json::{Value, json};
+
+use super::{ACCEPTED, Desk, pictures, stack};
+use crate::harness::database::{connect, until};
+use crate::journey::read_until;
+
+fn on_desk(test: impl AsyncFnOnce(&Desk)) {
+    let stack = stack();
+    actix::System::new().block_on(async { test(&Desk::open(stack, ADMIN_TOKEN).await).await });
+}
+
+impl Desk {
+    async fn keep_picture(&self, name: &str) {
+        std::fs::write(pictures().join(format!("{name}.png")), self.browser.picture().await).unwrap();
+    }
+
+    /// Where the buttons of the lanes are, in three widths of the window.
+    async fn button_positions(&self) -> Vec<Value> {
+        let tops = "return [...document.querySelectorAll('#lanes button')].map((one) => one.getBoundingClientRect().top + scrollY)";
+        let mut all = Vec::new();
+        for width in [390, 1000, 1280] {
+            self.browser.size(width, 900).await;
+            all.push(self.browser.run(tops).await);
+        }
+        all
+    }
+
+    /// Waits for a dialog with this question and these buttons.
+    async fn asks(&self, expected: &str) {
+        let texts =
+            "[...document.querySelectorAll('dialog h2, dialog button')].map((one) => one.innerText).join(' / ')";
+        self.browser.until(&format!("{texts} === {}", json!(expected))).await;
+    }
+}
+
+#[test]
+fn notices_move_no_button_and_panels_fail_one_by_one() {
+    on_desk(async |desk| {
+        let browser = &desk.browser;
+        let stale = |ids: &str| {
+            format!("[...document.querySelectorAll('section:has(.stale)')].map((one) => one.id).join() === '{ids}'")
+        };
+        desk.go("").await;
+        browser.until(&stale("")).await;
+        let before = desk.button_positions().await;
+        let database = connect(&desk.stack.postgres.url()).await;
+
+        database.batch_execute("begin; lock table dead_letters").await.unwrap();
+        browser.until(&stale("problems")).await;
+        browser.until("!document.body.innerText.includes('Nothing needs you')").await;
+        database.batch_execute("rollback").await.unwrap();
+        desk.refuse_two().await;
+
+        database.batch_execute("begin; lock table journey_statistics").await.unwrap();
+        browser.until(&stale("journey")).await;
+        for lane in ["contest", "default", "rejudge"] {
+            desk.call(&format!("/v1/admin/lanes/{lane}:pause"), &Value::Null).await;
+        }
+        browser.until_it_says("Lane rejudge is paused").await;
+        browser.until("/\\d s old/.test(document.querySelector('#journey .stale').innerText)").await;
+        assert_eq!(desk.button_positions().await, before);
+        desk.keep_picture("overview-stale").await;
+        database.batch_execute("rollback").await.unwrap();
+        browser.until(&stale("")).await;
+
+        desk.go("lanes").await;
+        database.batch_execute("begin; lock table lanes").await.unwrap();
+        browser.until_it_says("This page has not been updated since").await;
+        browser.until("document.querySelector('tr[data-key=contest]')").await;
+        database.batch_execute("rollback").await.unwrap();
+        browser.until("document.querySelector('#outdated:empty')").await;
+    });
+}
+
+#[test]
+fn a_confirmation_names_its_object_and_does_what_it_says_although_the_page_changes() {
+    on_desk(async |desk| {
+        let (browser, base_url) = (&desk.browser, desk.stack.base_url());
+        let database = connect(&desk.stack.postgres.url()).await;
+        browser.press("tr[data-key=default] button").await;
+        desk.asks("Pause lane default? / Go back / Pause lane default").await;
+        browser.until_it_says("0 submissions are waiting.").await;
+        // A colleague is faster, and the button behind the dialog becomes "Resume".
+        desk.call("/v1/admin/lanes/default:pause", &Value::Null).await;
+        browser.until("document.querySelector('form[data-url$=\"default:resume\"]')").await;
+        browser.press("dialog button[value=yes]").await;
+        until(&database, "select string_agg(action, ' ') from operator_actions", "lane.pause lane.pause").await;
+
+        let id = desk.submit("one", ACCEPTED).await;
+        database.batch_execute("update submissions set external_id = '77000'").await.unwrap();
+        for (language, expected) in [
+            ("zh", "撤回提交 77000？ / 保留 / 撤回提交 77000"),
+            ("en", "Cancel submission 77000? / Keep it / Cancel submission 77000"),
+        ] {
+            desk.go(&format!("look?language={language}&to=submissions/{id}")).await;
+            browser.press("form[data-url$=':cancel'] button").await;
+            desk.asks(expected).await;
+            desk.keep_picture(&format!("confirmation-{language}")).await;
+            browser.press("dialog button:focus").await;
+        }
+
+        desk.go("rejudges").await;
+        browser.run("document.querySelector('[name=\"selection.verdict\"]').value = 'wrong_answer'").await;
+        browser.press("form.act button").await;
+        browser.until_it_says("Still queued with the old tests: 1.").await;
+        browser.press("dialog [name=include_queued]").await;
+        desk.asks("Rejudge 1 submission? / Go back / Rejudge 1 submission").await;
+        desk.keep_picture("confirmation-queued").await;
+        browser.press("dialog button[value=yes]").await;
+        browser.until("location.pathname.includes('rejudges/')").await;
+        until(&database, "select generation from submissions", "2").await;
+        desk.call("/v1/admin/lanes/default:resume", &Value::Null).await;
+        read_until(&desk.client, &base_url, &id, "judged").await;
+
+        desk.go(&format!("submissions/{id}")).await;
+        browser.press("form[data-url$=':exclude'] button").await;
+        browser.write("dialog [name=reason]", "copied <b>it</b>").await;
+        browser.press("dialog button[value=yes]").await;
+        browser.until_it_says("copied <b>it</b>").await;
+        desk.keep_picture("submission-excluded").await;
+        desk.go("submissions?state=excluded").await;
+        browser.press("form[data-url$=':include']:not([data-with-chosen]) button").await;
+        desk.asks("Include 1 submission? / Go back / Include 1 submission").await;
+        browser.press("dialog button[value=yes]").await;
+        until(&database, "select accepts from problem_stats_now", "1").await;
+    });
+}
