@@ -143,6 +143,10 @@ impl Streams {
 
     /// How many entries each destination's stream holds.
     pub async fn lengths(&self, destinations: &[String]) -> StreamResult<Vec<usize>> {
+        // The client refuses an empty pipeline.
+        if destinations.is_empty() {
+            return Ok(Vec::new());
+        }
         let mut connection = self.connection().await?;
         let mut pipeline = redis::pipe();
         for destination in destinations {

@@ -98,6 +98,14 @@ fn what_comes_after_a_rest_goes_at_once_but_not_into_a_lane_that_was_paused_mean
 }
 
 #[test]
+fn it_is_no_error_that_all_lanes_are_paused() {
+    on_relay(Options::default(), async |relay| {
+        relay.database.execute("update lanes set paused = true").await;
+        relay.publish().await;
+    });
+}
+
+#[test]
 fn what_events_leased_is_published_although_redis_keeps_the_lanes_from_being_claimed() {
     on_relay(Options::default(), async |relay| {
         let id = relay.send("// verdict: wa").await;
