@@ -238,7 +238,7 @@ pub const VARIABLES: &[Variable] = &[
     ),
     optional(
         "JUDGE_RELAY_BODY_BYTES",
-        "50331648",
+        "33554432",
         "bytes of API request bodies in progress at once; one tenant gets at most half",
     ),
     optional("JUDGE_RELAY_BODY_TIMEOUT_MS", "30000", "longest wait for the body of an API request"),

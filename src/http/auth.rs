@@ -179,14 +179,18 @@ pub(super) async fn holder(api: &Api, token: &str) -> Result<Caller, ApiError> {
         None => {
             let asked_at = Instant::now();
             let was_valid = api.tokens.entries().known.contains_key(&hash);
-            let lookups = if was_valid { &api.tokens.rechecks } else { &api.tokens.first_checks };
-            let row = api.store(lookups.find(&api.pool, hash)).await?;
+            let (lookups, pool) = if was_valid {
+                (&api.tokens.rechecks, api.pool.reserved())
+            } else {
+                (&api.tokens.first_checks, &api.pool)
+            };
+            let row = api.store(lookups.find(pool, hash)).await?;
             let left = row.as_ref().and_then(|row| row.seconds_left);
             let left = left.map_or(KNOWN_FOR, |left| Duration::try_from_secs_f64(left).unwrap_or_default());
             let found = row.map(caller_of).transpose()?;
             api.tokens.put(hash, found.clone(), asked_at, left);
             if found.is_some()
-                && let Err(error) = api.within_limit(tokens::note_use(&api.pool, &hash)).await
+                && let Err(error) = api.within_limit(tokens::note_use(pool, &hash)).await
             {
                 log::debug!("that a token is in use was not noted: {error}");
             }
@@ -227,7 +231,7 @@ pub fn hash_of(token: &str) -> [u8; 32] {
 #[derive(Default)]
 pub(super) struct TokenCache {
     entries: Mutex<Entries>,
-    /// Tokens that were valid before do not queue behind unknown ones.
+    /// Tokens that were valid before do not queue behind unknown ones, and use the connections reserved for submissions.
     rechecks: Lookups,
     first_checks: Lookups,
 }

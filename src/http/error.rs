@@ -90,7 +90,7 @@ impl InvalidMember {
     /// A problem that was found in a document which stands at `prefix` of the body.
     pub(super) fn below(prefix: &str, problem: json::Problem) -> Self {
         let inner = problem.path.strip_prefix('$').unwrap_or(&problem.path);
-        Self { path: format!("{prefix}{inner}"), rule: problem.rule }
+        Self { path: json::shortened_path(&format!("{prefix}{inner}")), rule: problem.rule }
     }
 }
 

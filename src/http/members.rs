@@ -41,7 +41,10 @@ impl<'de> Deserialize<'de> for Written<'de> {
             fn visit_map<A: MapAccess<'de>>(self, mut map: A) -> Result<Self::Value, A::Error> {
                 let mut members = Vec::new();
                 while let Some(member) = map.next_entry::<String, &'de RawValue>()? {
-                    members.push(member);
+                    // An object with more is refused for the first ones already.
+                    if members.len() < 2 * PROBLEMS_MAX {
+                        members.push(member);
+                    }
                 }
                 Ok(Written(members))
             }

@@ -9,6 +9,7 @@ use utoipa::ToSchema;
 use uuid::Uuid;
 
 use super::error::InvalidMember;
+use super::limits::lists::first_items;
 use super::members::Members;
 use crate::protocol::SubmissionId;
 use crate::protocol::heng::json::PROBLEMS_MAX;
@@ -106,10 +107,10 @@ pub(super) fn batch(raw: &RawValue, lanes: &[String]) -> Result<Vec<Checked>, Ve
     let mut members = Members::of(raw, "$", &["items"]).map_err(|problem| vec![problem])?;
     let mut items: Vec<&RawValue> = Vec::new();
     if let Some(raw) = members.required_raw("items") {
-        match serde_json::from_str::<Vec<&RawValue>>(raw.get()) {
-            Ok(list) if (1..=BATCH_ITEMS_MAX).contains(&list.len()) => items = list,
-            Ok(list) => {
-                members.report("items", format!("must have 1 to {BATCH_ITEMS_MAX} items (it has {})", list.len()))
+        match first_items(raw, BATCH_ITEMS_MAX) {
+            Ok((list, 1..=BATCH_ITEMS_MAX)) => items = list,
+            Ok((_, count)) => {
+                members.report("items", format!("must have 1 to {BATCH_ITEMS_MAX} items (it has {count})"))
             }
             Err(_) => members.report("items", "must be a list"),
         }
@@ -130,7 +131,8 @@ fn bounded(mut problems: Vec<InvalidMember>, max: usize, path: &str) -> Vec<Inva
     if problems.len() > max {
         let more = problems.len() - max;
         problems.truncate(max);
-        problems.push(InvalidMember::new(path, format!("has {more} more problems")));
+        problems.push(InvalidMember::new(path, format!("has at least {more} more problems")));
+        problems.shrink_to_fit();
     }
     problems
 }

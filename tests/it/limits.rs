@@ -84,9 +84,30 @@ async fn sixty_four_full_batches_at_once_stay_below_the_stated_memory() {
     let statuses = statuses.await;
     assert!(statuses.iter().all(|status| [200, 503].contains(status)), "{statuses:?}");
     let peak = service.peak_memory_mib();
-    println!("peak memory: {peak} MiB; {statuses:?}");
     assert!(peak < 400, "{peak} MiB");
     until_metric(&service, "http_body_bytes", 0).await;
+}
+
+#[actix::test]
+async fn an_invalid_batch_does_not_grow_in_memory_or_in_its_answer() {
+    let service = Service::start(&[], "warn").await;
+    let before = service.peak_memory_mib();
+    let many = |item: &str, count: usize| format!("{item},").repeat(count - 1) + item;
+    let cases = |cases: String| format!(r#"{{"items":[{{"request":{{"test":{{"cases":[{cases}]}}}}}}]}}"#);
+    let nested = |open: &str, inner: String, close: &str| cases(open.repeat(450) + &inner + &close.repeat(450));
+    for (body, rule) in [
+        (format!(r#"{{"items":[{}]}}"#, many("0", 4_000_000)), "(it has 4000000)"),
+        (format!("{{{}}}", many(r#""a":0"#, 1_300_000)), "only once"),
+        (cases(many("0", 2_000_000)), "more than 60000 values"),
+        (nested("[", many("{}", 50_000), "]"), "more problems"),
+        (nested(&format!(r#"{{"{}":"#, r"\u0001".repeat(64)), format!("[{}]", many("0.5", 500)), "}"), "more problems"),
+    ] {
+        let json = [("Content-Type", "application/json")];
+        let answer = service.call("POST", "/v1/submissions:batch", &json, &body).await.unwrap();
+        assert!(answer.text.contains(rule) && answer.text.len() < 50_000, "{answer:?}");
+        let grown = service.peak_memory_mib().saturating_sub(before);
+        assert!(grown < 80, "{rule}: {grown} MiB");
+    }
 }
 
 #[actix::test]

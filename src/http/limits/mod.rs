@@ -2,6 +2,7 @@
 
 pub(super) mod bodies;
 pub(super) mod connections;
+pub(super) mod lists;
 pub(super) mod live;
 pub(super) mod lookups;
 

@@ -89,7 +89,7 @@ struct Violations {
 impl Violations {
     fn add(&mut self, rule: &str) {
         if self.found.len() < PROBLEMS_MAX {
-            self.found.push(Problem::new(self.path.clone(), rule));
+            self.found.push(Problem::new(shortened_path(&self.path), rule));
         } else {
             self.more += 1;
         }
@@ -104,6 +104,9 @@ impl Violations {
 }
 
 impl Observer for Violations {
+    /// More than fit into a request. A parsed value takes many times the memory of its text.
+    const VALUES_MAX: usize = 60_000;
+
     fn enter(&mut self, step: Step<'_>) {
         self.ends.push(self.path.len());
         match step {
@@ -152,6 +155,13 @@ fn shortened(key: &Text) -> Cow<'_, str> {
         None => key,
         Some((end, _)) => format!("{}…", &key[..end]).into(),
     }
+}
+
+/// Cuts the path of a deeply nested value, which every problem below it would repeat.
+pub(crate) fn shortened_path(path: &str) -> String {
+    const PATH_BYTES_MAX: usize = 512;
+    let end = path.floor_char_boundary(PATH_BYTES_MAX);
+    format!("{}{}", &path[..end], if end < path.len() { "…" } else { "" })
 }
 
 /// Appends an item's step to a JSON path: `[3]`.

@@ -15,7 +15,7 @@ pub use canonical::{PROBLEMS_MAX, Problem, canonical};
 pub use parser::{DEPTH_MAX, ParseError, parse};
 pub use printer::{print_text, stringify};
 
-pub(crate) use canonical::{push_item, push_member};
+pub(crate) use canonical::{push_item, push_member, shortened_path};
 
 /// How many bytes stand as they are in a JSON string, up to the first quote, backslash or control character.
 ///

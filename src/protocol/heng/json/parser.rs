@@ -49,6 +49,9 @@ pub(super) enum Step<'a> {
 
 /// Is told of everything while the place of each value is still known.
 pub(super) trait Observer {
+    /// Parsing stops after this many values.
+    const VALUES_MAX: usize = usize::MAX;
+
     fn enter(&mut self, _step: Step<'_>) {}
     fn leave(&mut self) {}
     fn number(&mut self, _number: &Number) {}
@@ -63,7 +66,7 @@ impl Observer for Unobserved {}
 
 pub(super) fn parse_observed<O: Observer>(text: &str, observer: &mut O) -> Result<Value, ParseError> {
     let start = if text.starts_with('\u{feff}') { '\u{feff}'.len_utf8() } else { 0 };
-    let mut parser = Parser { text, bytes: text.as_bytes(), at: start, depth: 0, observer };
+    let mut parser = Parser { text, bytes: text.as_bytes(), at: start, depth: 0, values: 0, observer };
     let value = parser.value()?;
     parser.skip_whitespace();
     match parser.peek() {
@@ -77,6 +80,7 @@ struct Parser<'a, O> {
     bytes: &'a [u8],
     at: usize,
     depth: usize,
+    values: usize,
     observer: &'a mut O,
 }
 
@@ -115,6 +119,10 @@ impl<O: Observer> Parser<'_, O> {
     }
 
     fn value(&mut self) -> Result<Value, ParseError> {
+        if self.values == O::VALUES_MAX {
+            return Err(self.error(format!("Too large for a judge request: more than {} values", O::VALUES_MAX)));
+        }
+        self.values += 1;
         match self.next_token() {
             Some(b'{') => self.nested(Self::object),
             Some(b'[') => self.nested(Self::array),

@@ -131,6 +131,9 @@ pub fn validate(body: &Value, callback_urls: Expected) -> Vec<Problem> {
     walk.problems
 }
 
+/// Validation stops after about this many problems, to bound its memory and time.
+const FOUND_MAX: usize = 1_000;
+
 struct Walk {
     path: String,
     problems: Vec<Problem>,
@@ -142,6 +145,9 @@ impl Walk {
     }
 
     fn within(&mut self, step: impl FnOnce(&mut String), inner: impl FnOnce(&mut Walk)) {
+        if self.problems.len() >= FOUND_MAX {
+            return;
+        }
         let end = self.path.len();
         step(&mut self.path);
         inner(self);
