@@ -1,7 +1,7 @@
 //! PelReaper: finds stream entries whose reader died before it acked them, and hands them to the actor that handles them.
 //!
 //! Boundary: the consumer died before XACK.
-//! Takes: pending entries of dead processes at once, of living ones after they have idled longer than any handling takes.
+//! Takes: pending entries of dead or deleted consumers at once, of living ones after they have idled longer than any handling takes.
 //! Leaves: the entry handled by the JudgeDispatcher or the ResultApplier, each alone, or a dead letter and a parked submission.
 //! If it dies here: the entry is pending under its name, and the next pass of any reaper finds it.
 //! Poison: a judging that outlived nobody is looked at first; a needless one is acked, another parked. A readable finish never is.
@@ -32,6 +32,8 @@ pub const NAME: &str = "PelReaper";
 const EVERY: Duration = Duration::from_secs(2);
 /// Pending entries looked at in one call.
 const PAGE: usize = 100;
+/// Entries without a consumer that one pass takes from a stream.
+const ORPHANS_MAX: usize = 500;
 /// Entries of one stream that are handled at once: a slow one holds up a fraction of the others.
 const AT_ONCE: usize = 8;
 /// A pass begins no more entries after this; the next one meets them.
@@ -131,6 +133,10 @@ impl Passes {
     /// Walks a pending list from its start to its end: a failing head does not stop what is behind it.
     async fn reap(&self, walk: &Walk<'_>) -> anyhow::Result<()> {
         let handling_max = self.engine.config.controller.timeout * 2 + MARGIN;
+        let orphans = self.engine.streams.adopt_orphans(walk.destination, ORPHANS_MAX).await?;
+        if orphans > 0 {
+            log::warn!("{NAME}: {orphans} entries of {} had no consumer and are taken over", walk.destination);
+        }
         let mut after = "-".to_owned();
         let mut failure = None;
         while Instant::now() < walk.until {

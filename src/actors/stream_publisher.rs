@@ -16,6 +16,7 @@ use super::{Engine, PublishBatch, PublishReport, Wake, policy};
 use crate::kill_point::KillPoint;
 use crate::protocol::outgoing::unpublishable;
 use crate::store::outbox::{self, Leased, Published, Unpublished};
+use crate::store::redis_history;
 use crate::stream::{Appended, EventOut};
 use crate::supervision::{ActorHandle, CheckedPolicy, Escalation, PolicyError};
 use crate::telemetry::{METRICS, destination_kind};
@@ -86,14 +87,14 @@ pub async fn publish(engine: &Engine, reconciler: Option<&Recipient<Wake>>, batc
     let is_late = batch.claimed_at.elapsed() + pace.lease_margin >= batch.lease;
     if is_late {
         // Somebody else may hold these rows by now: unsent, they cost nothing.
-        METRICS.outbox_lease_expired_total.inc();
+        METRICS.outbox_errors_total.with_label_values(&["late"]).inc();
         return PublishReport { outage: Some("the lease was about to end".to_owned()), ..PublishReport::default() };
     }
     let (poison, rows): (Vec<Leased>, Vec<Leased>) = batch.rows.into_iter().partition(|row| poison(row).is_some());
     let mut unpublished: Vec<Unpublished> = poison.iter().map(|row| refused(row, poison_reason(row))).collect();
     let entries: Vec<EventOut> = rows.iter().map(entry).collect();
     KillPoint::Claimed.pass();
-    let appended = match engine.streams.append(&entries, pace.dedup_ttl).await {
+    let appended = match append(engine, &entries).await {
         Ok(appended) => appended,
         Err(error) => {
             METRICS.outbox_errors_total.with_label_values(&["unavailable"]).inc();
@@ -110,7 +111,7 @@ pub async fn publish(engine: &Engine, reconciler: Option<&Recipient<Wake>>, batc
             tokio::time::sleep(MARK_AFTER).await;
         }
     }
-    let (mut published, mut missing) = (Vec::new(), false);
+    let (mut published, mut missing, mut outage) = (Vec::new(), false, None);
     for (row, outcome) in rows.iter().zip(appended) {
         match outcome {
             Appended::Now(stream_id) => published.push(done(row, stream_id)),
@@ -124,6 +125,10 @@ pub async fn publish(engine: &Engine, reconciler: Option<&Recipient<Wake>>, batc
             }
             Appended::Refused(why) => {
                 METRICS.outbox_errors_total.with_label_values(&["refused"]).inc();
+                // These two concern one stream. All others concern the server: it is full, read-only, or without a disk.
+                if !why.starts_with("WRONGTYPE") && !why.starts_with("ERR") {
+                    outage.get_or_insert_with(|| format!("Redis takes no entries: {why}"));
+                }
                 unpublished.push(Unpublished { is_poison: false, ..refused(row, why) });
             }
         }
@@ -131,7 +136,14 @@ pub async fn publish(engine: &Engine, reconciler: Option<&Recipient<Wake>>, batc
     if let (true, Some(reconciler)) = (missing, reconciler) {
         drop(reconciler.try_send(Wake));
     }
-    settle(engine, &published, &unpublished, batch.claimed_at, None).await
+    settle(engine, &published, &unpublished, batch.claimed_at, outage).await
+}
+
+/// An event that is sent again goes only to the master that counts. On a replaced one it would be lost and repeated again.
+async fn append(engine: &Engine, entries: &[EventOut]) -> anyhow::Result<Vec<Appended>> {
+    let has_repeats = entries.iter().any(|entry| entry.replay > 0);
+    let history = if has_repeats { redis_history::current(&engine.pool).await? } else { None };
+    Ok(engine.streams.append_to(history.as_deref(), entries, engine.config.pace.dedup_ttl).await?)
 }
 
 /// Writes down what happened. A failure here leaves the leases to run out: the rows are published again, and recognised.

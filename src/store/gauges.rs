@@ -51,6 +51,6 @@ pub async fn counts(pool: &Pool) -> StoreResult<Vec<(String, String, i64)>> {
         select 'quarantined', '', count(*) from outbox_events where quarantined_at is not null
         union all
         select 'dead_rows', relname, n_dead_tup from pg_stat_user_tables
-        where relname in ('submissions', 'outbox_events', 'judge_attempts', 'lane_clocks')";
+        where relid = any('{submissions, outbox_events, judge_attempts, lane_clocks}'::regclass[])";
     Ok(statement::<(Text, Text, BigInt)>(sql).load(&mut pool.get().await?).await?)
 }

@@ -6,7 +6,7 @@
 
 use chrono::{DateTime, Utc};
 use diesel::sql_types::{Array, Integer, Text, Timestamptz, Uuid as SqlUuid};
-use diesel_async::{AsyncConnection, RunQueryDsl};
+use diesel_async::RunQueryDsl;
 use std::time::Duration;
 use uuid::Uuid;
 
@@ -23,46 +23,6 @@ pub struct Sent {
     pub stream_id: String,
     /// When it was marked as published.
     pub published_at: DateTime<Utc>,
-}
-
-const FIRST_SEEN: &str = "
-    insert into stream_marks (destination, settled_until, history) values ('events', clock_timestamp(), $1)
-    on conflict (destination) do update set history = excluded.history where stream_marks.history is null";
-
-/// Another history than before: the loss and the mark are one change.
-const CHANGED: &str = "
-    with changed as (
-        update stream_marks set history = $1, settled_until = clock_timestamp() - $2 * interval '1 ms'
-        where destination = 'events' and history is distinct from $1
-        returning destination
-    )
-    insert into stream_losses (id, stream, what) select gen_random_uuid(), destination, 'history' from changed
-    where exists (select 1 from outbox_events where destination = 'events' and published_at is not null)
-    on conflict (stream) where recovered_at is null
-    do update set found_at = clock_timestamp(), what = excluded.what";
-
-/// Compares Redis's history with the one in which events were published before. Another one is recorded, and everything that was
-/// published within `window` is looked at again; true if that is so.
-pub async fn note_history(pool: &Pool, history: &str, window: Duration) -> StoreResult<bool> {
-    let mut connection = pool.get().await?;
-    let known: Vec<String> =
-        statement::<Text>("select history from stream_marks where destination = 'events' and history is not null")
-            .load(&mut connection)
-            .await?;
-    if known.iter().any(|known| known == history) {
-        return Ok(false);
-    }
-    connection
-        .transaction(async |connection| {
-            command(FIRST_SEEN).bind::<Text, _>(history).execute(connection).await?;
-            let changed = command(CHANGED)
-                .bind::<Text, _>(history)
-                .bind::<Integer, _>(milliseconds(window))
-                .execute(connection)
-                .await?;
-            Ok(changed > 0)
-        })
-        .await
 }
 
 /// What is being marked just now is passed over and counted.
@@ -97,19 +57,35 @@ const SEND_ALL_AGAIN: &str = "
         select sent.event_id from outbox_events sent
         where sent.destination = 'events' and sent.published_at is not null
           and sent.published_at >= clock_timestamp() - $1 * interval '1 ms'
+          and sent.published_at not between $3 and clock_timestamp()
         order by sent.published_at limit $2
         for update skip locked
     )) and o.published_at is not null";
 
 /// The stream is gone, and everything that was in it: up to `limit` events that were published within `window` are due again, behind
 /// those that were never sent. Returns how many. No event can overtake them as long as the stream is not there.
-pub async fn all_due_again(pool: &Pool, window: Duration, limit: i32) -> StoreResult<usize> {
+///
+/// The stream was still missing at `missing_at`. What was published since then is in a new one, which another replica has created.
+pub async fn all_due_again(pool: &Pool, window: Duration, missing_at: DateTime<Utc>, limit: i32) -> StoreResult<usize> {
     let due = command(SEND_ALL_AGAIN)
         .bind::<Integer, _>(milliseconds(window))
         .bind::<Integer, _>(limit)
+        .bind::<Timestamptz, _>(missing_at)
         .execute(&mut pool.get().await?)
         .await?;
     Ok(due)
+}
+
+/// The oldest event that was published within `window`.
+pub async fn oldest(pool: &Pool, window: Duration) -> StoreResult<Option<Sent>> {
+    let sql = "select event_id, stream_id, published_at from outbox_events
+               where destination = 'events' and published_at >= (select clock_timestamp() - $1 * interval '1 ms')
+               order by published_at limit 1";
+    let mut rows: Vec<(Uuid, String, DateTime<Utc>)> = statement::<(SqlUuid, Text, Timestamptz)>(sql)
+        .bind::<Integer, _>(milliseconds(window))
+        .load(&mut pool.get().await?)
+        .await?;
+    Ok(rows.pop().map(|(event_id, stream_id, published_at)| Sent { event_id, stream_id, published_at }))
 }
 
 /// The next `limit` events from the mark on, or from `from` on, that were published before `until`, oldest first.

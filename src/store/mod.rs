@@ -48,6 +48,8 @@ pub mod lost;
 
 pub mod lost_events;
 
+pub mod redis_history;
+
 pub mod operated;
 
 pub mod operator_actions;

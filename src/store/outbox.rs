@@ -11,6 +11,7 @@ use uuid::Uuid;
 use super::statement::{command, statement};
 use super::{Pool, StoreResult};
 use crate::protocol::{Fence, Generation};
+use crate::telemetry::METRICS;
 
 pub use crate::protocol::outgoing::EVENTS;
 
@@ -92,6 +93,12 @@ impl From<LeasedRow> for Leased {
     }
 }
 
+/// The rows of a claim. Counts those whose previous lease had expired: a subquery in RETURNING still sees the old row.
+fn leased(rows: Vec<(LeasedRow, bool)>) -> Vec<Leased> {
+    METRICS.outbox_lease_expired_total.inc_by(rows.iter().filter(|(_, had_expired)| *had_expired).count() as u64);
+    rows.into_iter().map(|(row, _)| row.into()).collect()
+}
+
 /// Leases due rows for the lanes, in fair order, and moves each lane's clock to the newest tag that left.
 ///
 /// `id = any(array(...))` keeps the plan stable: the row count of a LIMIT is unknown to a cached plan, which would scan the
@@ -123,7 +130,9 @@ const CLAIM_LANES: &str = "
         )) and (select set_config('synchronous_commit', 'off', true)) is not null
         returning o.event_id, o.claim_fence, o.aggregate_id, o.aggregate_sequence, o.generation, o.destination,
                   o.event_type, o.schema_version, o.cause, o.payload, o.fair_tag,
-                  (extract(epoch from o.occurred_at) * 1000)::bigint as occurred_ms, o.replay
+                  (extract(epoch from o.occurred_at) * 1000)::bigint as occurred_ms, o.replay,
+                  o.claim_fence > 1 and (select earlier.claim_until is not null from outbox_events earlier
+                                         where earlier.event_id = o.event_id) as had_expired
     ), clock as (
         update lane_clocks c set virtual_tag = newest.tag
         from (select known.lane, max(fair_tag) as tag
@@ -132,7 +141,7 @@ const CLAIM_LANES: &str = "
         where c.lane = newest.lane and c.virtual_tag < newest.tag
     )
     select event_id, claim_fence, aggregate_id, aggregate_sequence, generation, destination, event_type, schema_version,
-           cause, payload, occurred_ms, replay
+           cause, payload, occurred_ms, replay, had_expired
     from claimed order by fair_tag, event_id";
 
 /// Leases up to `room` due rows of each destination `judge:<lane>`; none of a lane that is paused at this moment.
@@ -154,7 +163,7 @@ pub async fn claim_lanes_from(
     from_tags: &[i64],
 ) -> StoreResult<Vec<Leased>> {
     let (destinations, limits): (Vec<&str>, Vec<i32>) = rooms.iter().map(|(name, room)| (&**name, *room)).unzip();
-    let rows: Vec<LeasedRow> = statement::<LeasedTypes>(CLAIM_LANES)
+    let rows = statement::<(LeasedTypes, Bool)>(CLAIM_LANES)
         .bind::<SqlUuid, _>(owner)
         .bind::<Integer, _>(milliseconds(lease))
         .bind::<Array<Text>, _>(destinations)
@@ -163,7 +172,7 @@ pub async fn claim_lanes_from(
         .bind::<BigInt, _>(BEHIND / 2)
         .load(&mut pool.get().await?)
         .await?;
-    Ok(rows.into_iter().map(Leased::from).collect())
+    Ok(leased(rows))
 }
 
 /// Leases due events. An event waits while an earlier one of its aggregate is neither published nor superseded: leased rows
@@ -195,10 +204,12 @@ const CLAIM_EVENTS: &str = "
         )) and (select set_config('synchronous_commit', 'off', true)) is not null
         returning o.event_id, o.claim_fence, o.aggregate_id, o.aggregate_sequence, o.generation, o.destination,
                   o.event_type, o.schema_version, o.cause, o.payload,
-                  (extract(epoch from o.occurred_at) * 1000)::bigint as occurred_ms, o.replay, o.fair_tag
+                  (extract(epoch from o.occurred_at) * 1000)::bigint as occurred_ms, o.replay, o.fair_tag,
+                  o.claim_fence > 1 and (select earlier.claim_until is not null from outbox_events earlier
+                                         where earlier.event_id = o.event_id) as had_expired
     )
     select event_id, claim_fence, aggregate_id, aggregate_sequence, generation, destination, event_type, schema_version,
-           cause, payload, occurred_ms, replay
+           cause, payload, occurred_ms, replay, had_expired
     from claimed order by fair_tag, event_id";
 
 /// Leases up to `limit` due events for the judge's consumers.
@@ -214,14 +225,14 @@ pub async fn claim_events_from(
     limit: i32,
     from: Uuid,
 ) -> StoreResult<Vec<Leased>> {
-    let rows: Vec<LeasedRow> = statement::<LeasedTypes>(CLAIM_EVENTS)
+    let rows = statement::<(LeasedTypes, Bool)>(CLAIM_EVENTS)
         .bind::<SqlUuid, _>(owner)
         .bind::<Integer, _>(milliseconds(lease))
         .bind::<Integer, _>(limit)
         .bind::<SqlUuid, _>(from)
         .load(&mut pool.get().await?)
         .await?;
-    Ok(rows.into_iter().map(Leased::from).collect())
+    Ok(leased(rows))
 }
 
 /// A row that entered its stream.

@@ -181,6 +181,7 @@ diesel::table! {
     journey_statistics_mark (only_row) {
         only_row -> Bool,
         counted_until -> Timestamptz,
+        noted_until -> Timestamptz,
     }
 }
 
@@ -430,6 +431,8 @@ diesel::table! {
         destination -> Text,
         settled_until -> Timestamptz,
         history -> Nullable<Text>,
+        history_seen_at -> Nullable<Timestamptz>,
+        replaced_histories -> Jsonb,
     }
 }
 
@@ -475,6 +478,14 @@ diesel::table! {
         cursor_at -> Nullable<Timestamptz>,
         cursor_id -> Nullable<Uuid>,
         removed -> Int8,
+    }
+}
+
+diesel::table! {
+    uncounted_submissions (id) {
+        id -> Uuid,
+        lane -> Text,
+        created_at -> Timestamptz,
     }
 }
 
@@ -538,6 +549,7 @@ diesel::allow_tables_to_appear_in_same_query!(
     stream_marks,
     submissions,
     sweeps,
+    uncounted_submissions,
     user_stats,
     withdrawn_jobs,
 );

@@ -17,6 +17,8 @@ use crate::protocol::model::Cause;
 pub struct Unrecorded {
     /// Its name.
     pub judge_id: JudgeId,
+    /// The intent that asked for it.
+    pub event_id: Uuid,
     /// Where its entry was.
     pub destination: String,
     /// Its stream entry.
@@ -32,7 +34,7 @@ const UNRECORDED: &str = "
         select instance_id from instances
         where heartbeat_at between clock_timestamp() - $1 * interval '1 second' and clock_timestamp() - $2 * interval '1 second'
     )
-    select a.judge_id, o.destination, a.stream_id
+    select a.judge_id, o.event_id, o.destination, a.stream_id
     from dead cross join lateral (
         select * from judge_attempts live
         where live.finished_at is null and live.instance_id = dead.instance_id and live.state = 'sending' and live.purpose = 'live'
@@ -46,15 +48,19 @@ const UNRECORDED: &str = "
 /// Attempts in `sending` of processes whose heartbeat has stopped within the last ten minutes, without those of submissions whose
 /// budget of rescues is spent: their deadline ends them, counted.
 pub async fn unrecorded(pool: &Pool, rescues_max: u32, limit: i32) -> StoreResult<Vec<Unrecorded>> {
-    let rows: Vec<(Uuid, String, String)> = statement::<(SqlUuid, Text, Text)>(UNRECORDED)
+    let rows: Vec<(Uuid, Uuid, String, String)> = statement::<(SqlUuid, SqlUuid, Text, Text)>(UNRECORDED)
         .bind::<Integer, _>(LOOKED_AFTER_SECONDS)
         .bind::<Integer, _>(DEAD_AFTER_SECONDS)
         .bind::<Integer, _>(i32::try_from(rescues_max).unwrap_or(i32::MAX))
         .bind::<Integer, _>(limit)
         .load(&mut pool.get().await?)
         .await?;
-    let unrecorded =
-        |(judge_id, destination, stream_id)| Unrecorded { judge_id: JudgeId(judge_id), destination, stream_id };
+    let unrecorded = |(judge_id, event_id, destination, stream_id)| Unrecorded {
+        judge_id: JudgeId(judge_id),
+        event_id,
+        destination,
+        stream_id,
+    };
     Ok(rows.into_iter().map(unrecorded).collect())
 }
 

@@ -2,25 +2,80 @@
 //! entries. And whether its streams hold anything at all. What follows from that is not decided here.
 
 use redis::RedisError;
+use uuid::Uuid;
 
 use super::error::classify;
-use super::{StreamResult, Streams};
+use super::{Connection, EVENTS, StreamError, StreamResult, Streams, scripts};
+
+/// The replication id of the server behind this connection. Errors: also if it is a replica, which has its master's id but may lag.
+async fn history_of(connection: &mut Connection<'_>) -> StreamResult<Option<String>> {
+    let answer: Result<String, RedisError> =
+        redis::cmd("INFO").arg("replication").query_async(&mut ***connection).await;
+    match answer {
+        Ok(text) if text.lines().any(|line| line.trim() == "role:slave") => {
+            Err(StreamError::Unavailable("this server is a read only replica".to_owned()))
+        }
+        Ok(text) => {
+            let id = text.lines().find_map(|line| line.strip_prefix("master_replid:"));
+            Ok(id.map(|id| id.trim().to_owned()))
+        }
+        // Managed servers may forbid it.
+        Err(error) if error.code() == Some("NOPERM") => Ok(None),
+        Err(error) => Err(classify(error, "of the server")),
+    }
+}
+
+/// Does this connection lead to a master with another history than the `expected` one?
+pub(super) async fn is_other(connection: &mut Connection<'_>, expected: Option<&str>) -> StreamResult<bool> {
+    let Some(expected) = expected else { return Ok(false) };
+    Ok(history_of(connection).await?.is_some_and(|history| history != expected))
+}
 
 impl Streams {
     /// The server's replication id: the same as long as nothing can have been lost but by deleting it. `None`: it may not be read.
     pub async fn history(&self) -> StreamResult<Option<String>> {
-        let mut connection = self.connection().await?;
-        let answer: Result<String, RedisError> =
-            redis::cmd("INFO").arg("replication").query_async(&mut **connection).await;
-        match answer {
-            Ok(text) => {
-                let id = text.lines().find_map(|line| line.strip_prefix("master_replid:"));
-                Ok(id.map(|id| id.trim().to_owned()))
-            }
-            // Managed servers may forbid it.
-            Err(error) if error.code() == Some("NOPERM") => Ok(None),
-            Err(error) => Err(classify(error, "of the server")),
+        history_of(&mut self.connection().await?).await
+    }
+
+    /// Which of these outbox rows, given by entry id and event id, are in the stream, in order. The entry id alone proves nothing: two
+    /// masters give the same ids to different entries. Errors: also if a `history` is given and the server has another one.
+    pub async fn present(
+        &self,
+        destination: &str,
+        rows: &[(&str, Uuid)],
+        history: Option<&str>,
+    ) -> StreamResult<Vec<bool>> {
+        if rows.is_empty() {
+            return Ok(Vec::new());
         }
+        let key = self.key(destination);
+        let mut connection = self.connection().await?;
+        if is_other(&mut connection, history).await? {
+            return Err(StreamError::Unavailable("its master has just changed".to_owned()));
+        }
+        let mut pipeline = redis::pipe();
+        for (id, _) in rows {
+            pipeline.xrange(&key, *id, *id);
+        }
+        let replies: Vec<redis::streams::StreamRangeReply> =
+            pipeline.query_async(&mut **connection).await.map_err(|error| classify(error, &key))?;
+        let found = replies.iter().map(|reply| reply.ids.first()?.get::<String>("event_id")?.parse::<Uuid>().ok());
+        Ok(found.zip(rows).map(|(found, (_, event_id))| found == Some(*event_id)).collect())
+    }
+
+    /// Does the events stream still have every entry that was added to it? Then an event that is not there was never in this stream.
+    pub async fn events_are_untrimmed(&self) -> StreamResult<bool> {
+        let key = self.key(EVENTS);
+        let mut connection = self.connection().await?;
+        scripts::UNTRIMMED.key(&key).invoke_async(&mut **connection).await.map_err(|error| classify(error, &key))
+    }
+
+    /// Errors: Redis takes no new data, for example because it is full.
+    pub async fn takes_writes(&self) -> StreamResult<()> {
+        let key = self.key("probe");
+        let mut connection = self.connection().await?;
+        let mut set = redis::cmd("SET");
+        set.arg(&key).arg(1).arg("EX").arg(1).exec_async(&mut **connection).await.map_err(|error| classify(error, &key))
     }
 
     /// Does any of these streams hold an entry, read or not? One that is missing holds none.

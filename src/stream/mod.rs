@@ -157,7 +157,20 @@ impl Streams {
 
     /// Appends a batch by one script call and says of each how it fared, in order.
     pub async fn append(&self, entries: &[EventOut], dedup_ttl: Duration) -> StreamResult<Vec<Appended>> {
+        self.append_to(None, entries, dedup_ttl).await
+    }
+
+    /// The same, but only to a master with this `history`. On another one the streams count as missing.
+    pub async fn append_to(
+        &self,
+        history: Option<&str>,
+        entries: &[EventOut],
+        dedup_ttl: Duration,
+    ) -> StreamResult<Vec<Appended>> {
         let mut connection = self.connection().await?;
+        if history::is_other(&mut connection, history).await? {
+            return Ok(vec![Appended::StreamMissing; entries.len()]);
+        }
         let mut invocation = scripts::APPEND.prepare_invoke();
         invocation.arg(dedup_ttl.as_secs().max(1));
         for entry in entries {
@@ -249,19 +262,6 @@ impl Streams {
         let reply: redis::streams::StreamRangeReply =
             connection.xrange(&key, id, id).await.map_err(|error| classify(error, &key))?;
         Ok(reply.ids.into_iter().next().map(|id| entry_of(key, id)))
-    }
-
-    /// Which of these entries are in the stream, in order.
-    pub async fn present(&self, destination: &str, ids: &[String]) -> StreamResult<Vec<bool>> {
-        let key = self.key(destination);
-        let mut connection = self.connection().await?;
-        let mut pipeline = redis::pipe();
-        for id in ids {
-            pipeline.xrange(&key, id, id);
-        }
-        let replies: Vec<redis::streams::StreamRangeReply> =
-            pipeline.query_async(&mut **connection).await.map_err(|error| classify(error, &key))?;
-        Ok(replies.iter().map(|reply| !reply.ids.is_empty()).collect())
     }
 
     /// Makes everything that this consumer holds claimable at once, for a process that is about to end.

@@ -7,7 +7,8 @@ use redis::aio::MultiplexedConnection;
 use redis::{RedisResult, Script};
 
 /// Every script.
-static ALL: [&LazyLock<Script>; 7] = [&APPEND, &ACK, &TAKE_OVER, &GIVE_UP, &DELETE_CONSUMERS, &SPILL, &TRIM];
+static ALL: [&LazyLock<Script>; 9] =
+    [&APPEND, &ACK, &TAKE_OVER, &GIVE_UP, &DELETE_CONSUMERS, &SPILL, &TRIM, &ADOPT, &UNTRIMMED];
 
 /// Makes a server know all of them, in one round trip.
 pub(super) async fn load(connection: &MultiplexedConnection) -> RedisResult<()> {
@@ -128,6 +129,50 @@ pub(super) static TRIM: LazyLock<Script> = LazyLock::new(|| {
 local now = redis.call('TIME')
 local oldest = tonumber(now[1]) * 1000 - tonumber(ARGV[1])
 return redis.call('XTRIM', KEYS[1], 'MINID', '~', string.format('%.0f', oldest))
+",
+    )
+});
+
+/// Makes entries pending under the consumer `ARGV[2]` that the group has passed and that are pending nowhere; up to `ARGV[3]`.
+/// It reads only the gaps between pending entries, which are normally empty.
+pub(super) static ADOPT: LazyLock<Script> = LazyLock::new(|| {
+    Script::new(
+        r"
+local key, group, limit = KEYS[1], ARGV[1], tonumber(ARGV[3])
+if redis.call('XLEN', key) == 0 then return 0 end
+local adopted, from = 0, '-'
+local function adopt_until(last)
+  while adopted < limit do
+    local entry = redis.call('XRANGE', key, from, last, 'COUNT', 1)[1]
+    if not entry then return end
+    redis.call('XCLAIM', key, group, ARGV[2], 0, entry[1], 'FORCE', 'JUSTID')
+    adopted, from = adopted + 1, '(' .. entry[1]
+  end
+end
+for _, row in ipairs(redis.call('XINFO', 'GROUPS', key)) do
+  local info = {}
+  for i = 1, #row, 2 do info[row[i]] = row[i + 1] end
+  if info['name'] == group then
+    for _, pending in ipairs(redis.call('XPENDING', key, group, '-', info['last-delivered-id'], info['pending'] + 1)) do
+      adopt_until('(' .. pending[1])
+      from = '(' .. pending[1]
+    end
+    adopt_until(info['last-delivered-id'])
+  end
+end
+return adopted
+",
+    )
+});
+
+/// 1 if the stream exists and has as many entries as were ever added to it.
+pub(super) static UNTRIMMED: LazyLock<Script> = LazyLock::new(|| {
+    Script::new(
+        r"
+if redis.call('EXISTS', KEYS[1]) == 0 then return 0 end
+local row, info = redis.call('XINFO', 'STREAM', KEYS[1]), {}
+for i = 1, #row, 2 do info[row[i]] = row[i + 1] end
+return info['length'] == info['entries-added'] and 1 or 0
 ",
     )
 });

@@ -19,6 +19,16 @@ impl Streams {
         format!("{}:taken:{destination}:{id}", self.prefix)
     }
 
+    /// Finds up to `limit` entries that nobody will ever read, as `XGROUP DELCONSUMER`, `XGROUP SETID` or `XACK` by hand leave them,
+    /// and makes them pending under a consumer that is not alive. Returns how many.
+    pub async fn adopt_orphans(&self, destination: &str, limit: usize) -> StreamResult<usize> {
+        let key = self.key(destination);
+        let mut connection = self.connection().await?;
+        let mut invocation = scripts::ADOPT.key(&key);
+        invocation.arg(GROUP).arg("orphaned").arg(limit);
+        invocation.invoke_async(&mut **connection).await.map_err(|error| classify(error, &key))
+    }
+
     /// Takes one pending entry over, if its owner is still the one that was seen and it has idled this long since, and counts
     /// that. `None`: somebody else was first, or the entry is gone (Redis then drops it from the pending list).
     pub async fn take_over(&self, destination: &str, seen: &Pending, consumer: &str) -> StreamResult<Option<Entry>> {

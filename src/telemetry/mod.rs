@@ -53,7 +53,7 @@ metrics! {
     outbox_published_total: IntCounterVec ["destination"],
     /// Rows whose fence had moved on when they were to be marked.
     outbox_claim_lost_total: IntCounter,
-    /// Batches dropped unsent because their lease was about to end.
+    /// Rows that were claimed again because their lease had expired.
     outbox_lease_expired_total: IntCounter,
     /// Appends that a deduplication key answered.
     outbox_dedup_hits_total: IntCounter,

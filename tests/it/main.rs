@@ -35,6 +35,7 @@ mod limits;
 mod operate;
 mod oracle;
 mod private_stores;
+mod recovery;
 mod redis_is_disposable;
 mod redrive;
 mod rejudge;

@@ -35,6 +35,8 @@ const WINDOW_PER_JOB: usize = 4;
 const WINDOW_MIN: usize = 16;
 /// Rows are left to come together for no longer.
 const GATHER_MAX: Duration = Duration::from_millis(10);
+/// The pause after a batch of which nothing was published, for example because its stream is missing.
+const FRUITLESS: Duration = Duration::from_millis(250);
 /// Looks for events that find none take at most one part of this of the time: nearly all events are leased by who writes them.
 const EVENTS_SHARE: u32 = 20;
 /// An answer of the publisher takes no longer; the lease covers what was lost.
@@ -44,6 +46,7 @@ const PUBLISH_LIMIT: Duration = Duration::from_secs(8);
 pub fn supervised(poll: Duration) -> Result<CheckedPolicy, PolicyError> {
     let mut policy = policy(NAME, Escalation::EndProcess);
     policy.passes.idle = poll;
+    policy.passes.back_off_max = Duration::from_secs(2);
     policy.checked()
 }
 
@@ -69,6 +72,8 @@ pub struct Passes {
     windows: Mutex<Vec<Window>>,
     /// Has the last pass found nothing?
     has_rested: AtomicBool,
+    /// The last batch failed. Nothing is claimed until Redis takes a test write.
+    has_failed: AtomicBool,
     /// A lane had no room, and nobody looks again before this: many ends make room in a moment.
     full_until: Mutex<Option<Instant>>,
     lane_walks: Walks,
@@ -106,6 +111,7 @@ impl Passes {
             turn: AtomicUsize::new(0),
             windows: Mutex::default(),
             has_rested: AtomicBool::default(),
+            has_failed: AtomicBool::default(),
             full_until: Mutex::default(),
             lane_walks: Walks::default(),
             event_walks: Walks::default(),
@@ -124,6 +130,10 @@ impl Passes {
         let full_until = self.full_until.lock().unwrap_or_else(PoisonError::into_inner).take();
         if let Some(until) = full_until {
             tokio::time::sleep_until(until).await;
+        }
+        if self.has_failed.load(Ordering::Relaxed) {
+            engine.streams.takes_writes().await?;
+            self.has_failed.store(false, Ordering::Relaxed);
         }
         let claimed_at = Instant::now();
         let limit = i32::try_from(engine.config.pace.batch).unwrap_or(i32::MAX);
@@ -153,7 +163,9 @@ impl Passes {
         }
         if !rows.is_empty() {
             let is_full = rows.len() >= engine.config.pace.batch;
-            self.publish(rows, claimed_at).await?;
+            if self.publish(rows, claimed_at).await? == 0 {
+                return failure.map_or(Ok(Progress::Little(FRUITLESS)), Err);
+            }
             // A pass over one row costs the stores as much as one over many: after a small one the next waits as long as it took.
             let progress =
                 if is_full { Progress::More } else { Progress::Little(claimed_at.elapsed().min(GATHER_MAX)) };
@@ -167,11 +179,13 @@ impl Passes {
         failure.map_or(Ok(Progress::Idle), Err)
     }
 
-    async fn publish(&self, rows: Vec<Leased>, claimed_at: Instant) -> anyhow::Result<()> {
+    /// Returns how many rows have left the queue.
+    async fn publish(&self, rows: Vec<Leased>, claimed_at: Instant) -> anyhow::Result<usize> {
         let lease = self.engine.config.pace.lease;
         let batch = PublishBatch { rows, claimed_at, lease, told: self.dispatcher.clone() };
         let report: PublishReport = self.publisher.send(batch).timeout(PUBLISH_LIMIT).await?;
-        report.outage.map_or(Ok(()), |why| Err(anyhow::anyhow!("publishing: {why}")))
+        self.has_failed.store(report.outage.is_some(), Ordering::Relaxed);
+        report.outage.map_or(Ok(report.published + report.quarantined), |why| Err(anyhow::anyhow!("publishing: {why}")))
     }
 
     fn windows(&self) -> MutexGuard<'_, Vec<Window>> {

@@ -10,6 +10,7 @@
 
 mod deadlines;
 mod destinations;
+mod events;
 mod stranded;
 
 use std::cell::Cell;
@@ -24,7 +25,6 @@ use super::quiet::Rounds;
 use super::{Engine, Wake, policy};
 use crate::store::losses::{self, Loss};
 use crate::store::lost::{self, Suspect};
-use crate::store::lost_events::{self, Sent};
 use crate::store::outbox::EVENTS;
 use crate::store::{StoreError, lanes};
 use crate::supervision::{ActorHandle, CheckedPolicy, Escalation, PassLoop, PolicyError, Progress};
@@ -39,12 +39,8 @@ const UNDER_WAY: Duration = Duration::from_secs(10);
 /// Published rows looked at together, and how many such pages in one pass.
 const PAGE: i32 = 1_000;
 const PAGES_MAX: usize = 20;
-/// Events that one statement makes due again.
-const EVENTS_AT_ONCE: i32 = 2_000;
-/// An event may have been appended before its stream was lost and marked this long after.
-const LATE_MARK: Duration = Duration::from_secs(20);
-/// Between two looks at a mark that is just being written.
-const MARK: Duration = Duration::from_millis(5);
+/// The stream that buffers finishes.
+const RESULTS: &str = "results";
 /// No rest after a slow pass that found nothing is longer.
 const REST_MAX: Duration = Duration::from_secs(30);
 
@@ -137,18 +133,19 @@ async fn restore_streams(engine: &Engine) -> anyhow::Result<usize> {
         lanes::list(&engine.pool).await?.into_iter().map(|lane| format!("judge:{}", lane.name)).collect();
     // Also the question whether Redis answers at all: if it does not, none of the following is waited for.
     let history = engine.streams.history().await?;
-    let window = engine.config.pace.events_resend;
-    if let Some(history) = history
-        && lost_events::note_history(&engine.pool, &history, window).await?
-    {
-        log::warn!("{NAME}: Redis has another history than before; the newest events are compared with their stream");
+    let history = history.as_deref();
+    if !events::is_current_master(engine, history).await? {
+        // Here everything looks lost that the other replicas publish. They do the repairs.
+        return Ok(1);
     }
-    for destination in lanes.iter().map(String::as_str).chain([EVENTS, "results"]) {
+    // The lanes last: nothing is judged before its result and its event have a stream.
+    for destination in [RESULTS, EVENTS].into_iter().chain(lanes.iter().map(String::as_str)) {
         note(destination, create_if_missing(engine, destination).await);
     }
+    note(EVENTS, events::check_stream(engine, history).await);
     for loss in losses::open(&engine.pool).await? {
         count += 1;
-        note(&loss.stream, repair(engine, &loss).await);
+        note(&loss.stream, repair(engine, &loss, history).await);
     }
     for destination in &lanes {
         match look_up(engine, destination, UNDER_WAY).await {
@@ -172,73 +169,27 @@ async fn create_if_missing(engine: &Engine, destination: &str) -> anyhow::Result
     if losses::record(&engine.pool, destination, what).await? {
         METRICS.stream_losses_total.with_label_values(&[destination]).inc();
         log::warn!("{NAME}: the {what} of {destination} is missing and is created");
+        if (destination, what) == (RESULTS, "stream") {
+            // Redis was probably flushed, and a consumer may have created an empty events stream already.
+            events::suspect_loss(engine).await?;
+        }
     }
     if destination == EVENTS {
-        let window = engine.config.pace.events_resend;
-        lost_events::look_back(&engine.pool, window).await?;
-        while lost_events::end_leases(&engine.pool).await? > 0 {
-            tokio::time::sleep(MARK).await;
-        }
-        let mut due = 0;
-        loop {
-            match lost_events::all_due_again(&engine.pool, window, EVENTS_AT_ONCE).await? {
-                0 => break,
-                sent_again => due += sent_again,
-            }
-        }
-        found("events", due);
-        if due > 0 {
-            log::warn!("{NAME}: {due} events are sent again");
-        }
+        events::requeue_all(engine).await?;
     }
     Ok(engine.streams.create(destination).await?)
 }
 
 /// Looks at everything that a recorded loss concerns.
-async fn repair(engine: &Engine, loss: &Loss) -> anyhow::Result<()> {
+async fn repair(engine: &Engine, loss: &Loss, history: Option<&str>) -> anyhow::Result<()> {
     if loss.stream == EVENTS {
-        return compare_events(engine, loss).await;
+        return events::compare(engine, loss, history).await;
     }
     // Whatever was published before the stream was missed is gone with it; no need to wait for what is under way.
     let due = look_up(engine, &loss.stream, Duration::ZERO).await?;
     found("entries", due);
     losses::repaired(&engine.pool, loss, due, Duration::ZERO).await?;
     log::warn!("{NAME}: {} is repaired, {due} submissions are due again", loss.stream);
-    Ok(())
-}
-
-/// Compares the events that were published before the loss, or marked soon after it, with their stream; goes on where the last
-/// pass stopped.
-async fn compare_events(engine: &Engine, loss: &Loss) -> anyhow::Result<()> {
-    let (mut due, mut from) = (0, None);
-    let until = loss.found_at + LATE_MARK / 2;
-    let mut is_done = false;
-    for _ in 0..PAGES_MAX {
-        let sent = lost_events::published(&engine.pool, from, until, PAGE).await?;
-        let Some(newest) = sent.last().map(|sent| sent.published_at) else {
-            is_done = true;
-            break;
-        };
-        let ids: Vec<String> = sent.iter().map(|sent| sent.stream_id.clone()).collect();
-        let present = engine.streams.present(EVENTS, &ids).await?;
-        let absent: Vec<&Sent> =
-            sent.iter().zip(present).filter(|(_, present)| !present).map(|(sent, _)| sent).collect();
-        if !absent.is_empty() {
-            due += lost_events::due_again(&engine.pool, &absent).await?;
-        }
-        lost_events::looked_until(&engine.pool, newest, UNDER_WAY).await?;
-        from = Some(newest);
-        if sent.len() < usize::try_from(PAGE).unwrap_or(usize::MAX) {
-            is_done = true;
-            break;
-        }
-    }
-    found("events", due);
-    if due > 0 {
-        log::warn!("{NAME}: {due} events are not in their stream and are sent again");
-    }
-    // An unfinished look is not old enough, whenever the loss was found.
-    losses::repaired(&engine.pool, loss, due, if is_done { LATE_MARK } else { Duration::MAX }).await?;
     Ok(())
 }
 
@@ -250,8 +201,8 @@ async fn look_up(engine: &Engine, destination: &str, age: Duration) -> anyhow::R
         let suspects = lost::suspects(&engine.pool, destination, age, from, PAGE).await?;
         let Some(newest) = suspects.last().map(|suspect| suspect.published_at) else { break };
         let waiting: Vec<&Suspect> = suspects.iter().filter(|suspect| suspect.is_waiting).collect();
-        let ids: Vec<String> = waiting.iter().map(|suspect| suspect.stream_id.clone()).collect();
-        let present = if ids.is_empty() { Vec::new() } else { engine.streams.present(destination, &ids).await? };
+        let ids: Vec<_> = waiting.iter().map(|suspect| (&*suspect.stream_id, suspect.event_id)).collect();
+        let present = engine.streams.present(destination, &ids, None).await?;
         let (there, absent): (Vec<_>, Vec<_>) = waiting.into_iter().zip(present).partition(|(_, present)| *present);
         let absent: Vec<&Suspect> = absent.into_iter().map(|(suspect, _)| suspect).collect();
         if !absent.is_empty() {

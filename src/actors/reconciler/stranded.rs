@@ -21,8 +21,8 @@ pub(super) async fn rescue(engine: &Engine) -> anyhow::Result<usize> {
     }
     let mut gone: Vec<JudgeId> = Vec::new();
     for (destination, attempts) in by_stream {
-        let ids: Vec<String> = attempts.iter().map(|one| one.stream_id.clone()).collect();
-        let present = engine.streams.present(destination, &ids).await?;
+        let ids: Vec<_> = attempts.iter().map(|one| (&*one.stream_id, one.event_id)).collect();
+        let present = engine.streams.present(destination, &ids, None).await?;
         gone.extend(attempts.iter().zip(present).filter(|(_, present)| !present).map(|(one, _)| one.judge_id));
     }
     if gone.is_empty() {

@@ -83,7 +83,7 @@ const FINISHED: &str = "
                                published_at, stream_id)
     select intent_id, id, 1, 1, 'judge:default', 'JudgeRequested', 'submit', clock_timestamp(), '0-' || n from item
     union all
-    select event_id, id, 2, 1, 'events', 'SubmissionJudged', 'verdict', clock_timestamp(), '0-' || n from item";
+    select event_id, id, 2, 1, 'events', 'SubmissionJudged', 'verdict', clock_timestamp() - interval '1 hour', '0-' || n from item";
 
 /// Commits finished submissions with the numbers `from` on and all that they leave, small texts instead of real ones.
 pub async fn finished(pool: &Pool, tenant: &str, from: usize, count: usize) -> StoreResult<()> {

@@ -71,13 +71,19 @@ const NEXT: &str = "
 /// What passed a stage or failed at it from $1 to $2, counted by the minute, then by width of span, span, lane, stage and bin, and added to
 /// what is there. All spans are whole minutes.
 ///
+/// `submit`: also the noted submissions from before $1. Their transaction was still open then, or the note would be gone.
 /// `post`: attempts, from when their judging was asked for; a back-off that was meant is no delay. `judge`: finishes, from the attempt.
 /// `apply`: the same finishes, from their arrival. `verdict`: verdicts, from the first intent of their generation, which the first
 /// generation has since it was submitted.
 const COUNT: &str = "
-    with moment as (
+    with noted as (
+        delete from uncounted_submissions where created_at < $2 returning lane, created_at
+    ), moment as (
         select 'submit' as stage, lane, created_at as at, null::interval as took, true as has_passed
         from submissions where created_at >= $1 and created_at < $2
+        union all
+        select 'submit', lane, created_at, null, true
+        from noted where created_at < least($1, (select noted_until from journey_statistics_mark))
         union all
         select 'post', s.lane, a.started_at,
                a.started_at - case when o.cause in ('system_error', 'deadline', 'streak')
@@ -166,7 +172,7 @@ async fn count_in(connection: &mut AsyncPgConnection) -> StoreResult<bool> {
         .bind::<Array<Integer>, _>(Span::ALL.map(|span| span.points().0).to_vec())
         .execute(connection)
         .await?;
-    let sql = "update journey_statistics_mark set counted_until = $1";
+    let sql = "update journey_statistics_mark set counted_until = $1, noted_until = $1";
     command(sql).bind::<Timestamptz, _>(until).execute(connection).await?;
     Ok(has_more)
 }

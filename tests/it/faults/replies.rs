@@ -35,7 +35,7 @@ fn after_a_command_that_was_dropped_the_next_one_gets_its_own_answer() {
             });
             assert_eq!(streams.lengths(&empty).await.unwrap(), [0], "round {round}");
             assert_eq!(streams.lengths(&lane).await.unwrap(), [entries], "round {round}");
-            let absent = streams.present("judge:default", &["1-1".to_owned()]).await.unwrap();
+            let absent = streams.present("judge:default", &[("1-1", uuid::Uuid::nil())], None).await.unwrap();
             assert_eq!(absent, [false], "round {round}");
         }
         assert!(dropped > 50, "only {dropped} were dropped under way");

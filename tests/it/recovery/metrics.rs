@@ -1,0 +1,56 @@
+//! Figures that depend on what other processes, schemas and roles do.
+
+use judge_relay::store::{gauges, statistics};
+
+use super::until_contains;
+use crate::faults::service::Service;
+use crate::harness::database::{TestDatabase, connect, rows, until};
+use crate::harness::seed::request_text;
+
+fn enqueue(key: &str) -> String {
+    format!("select enqueue($${}$$, 'user', 'problem', '{key}');", request_text(1))
+}
+
+#[actix::test]
+async fn the_lease_of_a_dead_replica_counts_as_expired_and_a_released_one_does_not() {
+    let service = Service::start(&[], "warn").await;
+    let client = connect(&service.stores.database_url).await;
+    let expired = "update outbox_events set claimed_by = gen_random_uuid(), claim_until = clock_timestamp();";
+    let released = "update outbox_events set claim_fence = 1";
+    let keys = ["a", "b", "c"].map(|key| enqueue(key).replace("int main(){}", "// verdict: never"));
+    rows(&client, &format!("{} {} {expired} {} {released}", keys[0], keys[1], keys[2])).await;
+    until(&client, "select count(published_at) from outbox_events", "3").await;
+    let metrics = service.get("/metrics").await.unwrap().text;
+    assert!(metrics.contains("judge_relay_outbox_lease_expired_total 2\n"), "{metrics}");
+}
+
+#[actix::test]
+async fn dead_rows_are_those_of_our_own_tables() {
+    let database = TestDatabase::fresh().await;
+    database.execute("create schema backend; create table backend.submissions (id int)").await;
+    let counts = gauges::counts(&database.pool).await.unwrap();
+    assert_eq!(counts.iter().filter(|(kind, table, _)| kind == "dead_rows" && table == "submissions").count(), 1);
+}
+
+#[actix::test]
+async fn a_submission_of_a_long_transaction_is_counted_once() {
+    let database = TestDatabase::fresh().await;
+    let backend = connect(&database.stores.database_url).await;
+    // PostgreSQL does not show when this transaction began, as for the sessions of other roles.
+    rows(&backend, "set track_activities = off").await;
+    rows(&backend, &enqueue("short")).await;
+    rows(&backend, &format!("begin; {}", enqueue("long"))).await;
+    let now = database.row("select clock_timestamp()").await;
+    until_contains("t", async || {
+        statistics::count(&database.pool).await.unwrap();
+        database.row(&format!("select counted_until > '{now}' from journey_statistics_mark")).await
+    })
+    .await;
+    let counted = "select sum(passed) from journey_statistics where stage = 'submit' group by span_seconds";
+    assert_eq!(database.rows(counted).await, ["1"; 3]);
+    rows(&backend, "commit").await;
+    for _ in 0..2 {
+        statistics::count(&database.pool).await.unwrap();
+        assert_eq!(database.rows(counted).await, ["2"; 3]);
+    }
+}

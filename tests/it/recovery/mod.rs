@@ -1,0 +1,64 @@
+//! Stores that lose data, refuse writes or are changed by hand: what is repaired, and what people are told.
+
+mod metrics;
+mod redis_by_hand;
+mod split_redis;
+
+use std::sync::Arc;
+use std::time::{Duration, Instant};
+
+use judge_relay::actors::{Engine, PublishBatch, stream_publisher};
+use judge_relay::embedded::stack::variables_for;
+use judge_relay::store::outbox;
+use redis::FromRedisValue;
+use redis::streams::StreamRangeReply;
+
+use crate::harness::database::TestDatabase;
+use crate::harness::engine::PATIENCE;
+use crate::harness::process::{config, engine};
+
+/// A replica without loops and without a controller.
+fn replica(database_url: &str, redis_url: &str) -> Arc<Engine> {
+    engine(&Arc::new(config(&variables_for(database_url, redis_url, "http://127.0.0.1:1", 1))))
+}
+
+/// Sends a command to the Redis of this replica, as a person would.
+async fn by_hand<T: FromRedisValue>(engine: &Engine, command: &str) -> T {
+    let client = redis::Client::open(engine.config.redis_url.expose()).unwrap();
+    let mut connection = client.get_multiplexed_async_connection().await.unwrap();
+    let words: Vec<&str> = command.split(' ').collect();
+    redis::cmd(words[0]).arg(&words[1..]).query_async(&mut connection).await.unwrap()
+}
+
+/// The event ids in the stream, sorted, with repetitions.
+async fn events_in_stream(engine: &Engine) -> Vec<String> {
+    let all: StreamRangeReply = by_hand(engine, &format!("XRANGE {} - +", engine.streams.key("events"))).await;
+    let mut ids: Vec<String> = all.ids.iter().map(|entry| entry.get("event_id").unwrap()).collect();
+    ids.sort();
+    ids
+}
+
+async fn events_in_table(database: &TestDatabase) -> Vec<String> {
+    database.rows("select event_id from outbox_events where destination = 'events' order by 1").await
+}
+
+/// Has this replica publish all waiting events; returns how many it published.
+async fn publish_events(database: &TestDatabase, engine: &Engine) -> usize {
+    database.execute("update outbox_events set available_at = clock_timestamp() where published_at is null").await;
+    let rows = outbox::claim_events(&engine.pool, engine.instance, PATIENCE, 500).await.unwrap();
+    let batch = PublishBatch { rows, claimed_at: tokio::time::Instant::now(), lease: PATIENCE, told: None };
+    stream_publisher::publish(engine, None, batch).await.published
+}
+
+/// Repeats a look until its text contains `expected`, and returns that text.
+async fn until_contains(expected: &str, look: impl AsyncFn() -> String) -> String {
+    let started = Instant::now();
+    loop {
+        let text = look().await;
+        if text.contains(expected) {
+            return text;
+        }
+        assert!(started.elapsed() < PATIENCE, "no {expected:?} in {text}");
+        tokio::time::sleep(Duration::from_millis(100)).await;
+    }
+}

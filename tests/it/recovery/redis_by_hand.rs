@@ -1,0 +1,93 @@
+//! What people and their consumers do to Redis.
+
+use judge_relay::embedded::stores::{PrivateRedis, StoreOptions};
+
+use super::{by_hand, events_in_stream, events_in_table, publish_events};
+use crate::harness::engine::{Options, on_relay};
+use crate::harness::seed::new_submission;
+
+#[test]
+fn events_come_back_although_a_consumer_has_recreated_their_stream() {
+    on_relay(Options::default(), async |relay| {
+        let (engine, database) = (relay.engine(), &relay.database);
+        let key = engine.streams.key("events");
+        database.judged(new_submission("first"), "Accepted").await;
+        publish_events(database, engine).await;
+        for is_flush in [false, true] {
+            relay.reconcile().await;
+            database.execute("delete from stream_losses").await;
+            if is_flush {
+                relay.flush_redis().await;
+            }
+            by_hand::<()>(engine, &format!("DEL {key}")).await;
+            by_hand::<()>(engine, &format!("XGROUP CREATE {key} backend $ MKSTREAM")).await;
+            // The next event is there before the Reconciler looks.
+            database.judged(new_submission(&is_flush.to_string()), "Accepted").await;
+            assert_eq!(publish_events(database, engine).await, 1);
+            if is_flush {
+                by_hand::<()>(engine, &format!("XTRIM {key} MAXLEN 0")).await;
+            }
+            for _ in 0..2 {
+                relay.reconcile().await;
+                publish_events(database, engine).await;
+                assert_eq!(events_in_stream(engine).await, events_in_table(database).await, "flush: {is_flush}");
+            }
+        }
+    });
+}
+
+#[test]
+fn events_that_were_trimmed_on_purpose_stay_away() {
+    on_relay(Options::default(), async |relay| {
+        let (engine, database) = (relay.engine(), &relay.database);
+        database.judged(new_submission("first"), "Accepted").await;
+        assert_eq!(publish_events(database, engine).await, 1);
+        by_hand::<()>(engine, &format!("XTRIM {} MAXLEN 0", engine.streams.key("events"))).await;
+        relay.reconcile().await;
+        assert_eq!(publish_events(database, engine).await, 0);
+    });
+}
+
+#[test]
+fn entries_that_lost_their_consumer_are_taken_over_by_the_next_pass_and_no_others() {
+    for (command, orphans) in [("XGROUP DELCONSUMER KEY judge-relay other", 2), ("XGROUP SETID KEY judge-relay $", 3)] {
+        on_relay(Options::default(), async |relay| {
+            let engine = relay.engine();
+            for _ in 0..4 {
+                relay.submit("// verdict: ac").await;
+            }
+            relay.publish().await;
+            // A living replica holds the second entry, and the last one is unread.
+            for reader in ["other", &engine.consumer(), "other"] {
+                engine.streams.read_new(reader, &[("judge:default".to_owned(), 1)]).await.unwrap();
+            }
+            by_hand::<()>(engine, &command.replace("KEY", &engine.streams.key("judge:default"))).await;
+            relay.database.execute("update instances set heartbeat_at = clock_timestamp()").await;
+            relay.process.reaper.pass().await.unwrap();
+            assert_eq!(relay.jobs(), orphans, "{command}");
+            relay.run_until_settled().await;
+            assert_eq!(relay.jobs(), 4, "{command}");
+        });
+    }
+}
+
+#[test]
+fn nothing_is_claimed_while_redis_is_full_and_the_outage_is_one_run_of_errors() {
+    let redis = PrivateRedis::start(&StoreOptions::disposable()).unwrap();
+    let variables = vec![("REDIS_URL", &*redis.url().leak())];
+    on_relay(Options { variables, ..Options::default() }, async |relay| {
+        relay.database.submit(3).await;
+        redis.tell("CONFIG SET maxmemory 1").unwrap();
+        for round in 0..6 {
+            let error = relay.process.poller.pass().await.unwrap_err().to_string();
+            assert!(error.contains("maxmemory"), "{error}");
+            if round % 2 == 1 {
+                relay.time_passes().await;
+            }
+        }
+        assert_eq!(relay.database.row("select max(attempt_count) from outbox_events").await, "1");
+        redis.tell("CONFIG SET maxmemory 0").unwrap();
+        relay.publish().await;
+        assert_eq!(relay.dispatch().await, 3);
+    });
+}
