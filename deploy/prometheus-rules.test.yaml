@@ -46,6 +46,45 @@ tests:
         eval_time: 35m
         exp_samples:
           - { labels: '{alertname="JudgeRelayCollectorFailed"}', value: 1 }
+  - name: JudgeRelaySubmissionsRefused
+    interval: 1m
+    input_series:
+      - { series: 'judge_relay_actor_up{actor="OutboxPoller", instance="a"}', values: '1x40' }
+      - { series: 'judge_relay_submissions_refused{cause="outdated_server"}', values: '0x10 1x30' }
+    promql_expr_test:
+      - expr: ALERTS
+        eval_time: 9m
+        exp_samples: []
+      - expr: count by (alertname, cause) (ALERTS{alertstate="firing"})
+        eval_time: 13m
+        exp_samples:
+          - { labels: '{alertname="JudgeRelaySubmissionsRefused", cause="outdated_server"}', value: 1 }
+  - name: JudgeRelayRedisFailing
+    interval: 1m
+    input_series:
+      - { series: 'judge_relay_actor_up{actor="OutboxPoller", instance="a"}', values: '1x40' }
+      - { series: 'judge_relay_redis_failing{cause="redis_full"}', values: '0x10 1x30' }
+    promql_expr_test:
+      - expr: ALERTS
+        eval_time: 9m
+        exp_samples: []
+      - expr: count by (alertname, cause) (ALERTS{alertstate="firing"})
+        eval_time: 13m
+        exp_samples:
+          - { labels: '{alertname="JudgeRelayRedisFailing", cause="redis_full"}', value: 1 }
+  - name: JudgeRelayDataLoss
+    interval: 1m
+    input_series:
+      - { series: 'judge_relay_actor_up{actor="OutboxPoller", instance="a"}', values: '1x40' }
+      - { series: 'judge_relay_data_losses_open', values: '0x10 1x30' }
+    promql_expr_test:
+      - expr: ALERTS
+        eval_time: 9m
+        exp_samples: []
+      - expr: count by (alertname, cause) (ALERTS{alertstate="firing"})
+        eval_time: 13m
+        exp_samples:
+          - { labels: '{alertname="JudgeRelayDataLoss"}', value: 1 }
   - name: JudgeRelayActorDown
     interval: 1m
     input_series:

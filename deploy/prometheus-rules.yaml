@@ -24,6 +24,33 @@ groups:
             judge_relay_collector_errors_total says which: "tables" is PostgreSQL, "streams" is Redis. GET /v1/status shows the error. Bring
             the store back; nothing has to be repaired afterwards.
 
+      - alert: JudgeRelaySubmissionsRefused
+        expr: max by (cause) (judge_relay_submissions_refused) == 1
+        for: 1m
+        labels: { severity: page }
+        annotations:
+          summary: 'Submissions are refused: {{ $labels.cause }}'
+          action: >-
+            "judge-relay status" or GET /v1/status has the replicas, the error and what to do. Clients must repeat refused submissions with
+            the same keys.
+
+      - alert: JudgeRelayRedisFailing
+        expr: max by (cause) (judge_relay_redis_failing) == 1
+        for: 1m
+        labels: { severity: page }
+        annotations:
+          summary: 'Judging and events wait for Redis: {{ $labels.cause }}'
+          action: GET /v1/status has the error and what to do. Submissions are still accepted and wait in PostgreSQL.
+
+      - alert: JudgeRelayDataLoss
+        expr: max(judge_relay_data_losses_open) > 0
+        labels: { severity: page }
+        annotations:
+          summary: PostgreSQL has lost committed data in a failover or restore
+          action: >-
+            "judge-relay data-loss show" has the time range. Have clients repeat their requests of that range with the same keys, then
+            acknowledge the loss (docs/data-loss.md).
+
       - alert: JudgeRelayActorDown
         expr: judge_relay_actor_up == 0
         for: 2m

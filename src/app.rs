@@ -155,6 +155,8 @@ fn engine(config: &Arc<Config>, pool: Pool) -> anyhow::Result<Engine> {
         signals: Default::default(),
         quiet: Default::default(),
         shortcut: Default::default(),
+        evidence: Default::default(),
+        health: Default::default(),
     })
 }
 

@@ -10,8 +10,10 @@ use crate::actors::callback_verifier::{self, CallbackVerifier};
 use crate::actors::controller_monitor::{self, ControllerMonitor};
 use crate::actors::counter_keeper::{self, CounterKeeper};
 use crate::actors::gauge_collector::{self, GaugeCollector};
+use crate::actors::health_reporter::{self, HealthReporter};
 use crate::actors::heartbeat::{self, Heartbeat};
 use crate::actors::judge_dispatcher::{self, JudgeDispatcher};
+use crate::actors::loss_detector::{self, LossDetector};
 use crate::actors::outbox_poller::{self, OutboxPoller};
 use crate::actors::pel_reaper::{self, PelReaper};
 use crate::actors::reconciler::{self, Reconciler};
@@ -125,6 +127,12 @@ fn start_side_roads(
     let for_reaper = shared();
     let reaper = move |handle| PelReaper::new(handle, for_reaper, dispatcher, applier);
     drop(supervise(relay, registry, timed(pel_reaper::supervised())?, reaper));
+    let for_losses = shared();
+    drop(supervise(relay, registry, timed(loss_detector::supervised())?, move |h| LossDetector::new(h, for_losses)));
+    let for_health = shared();
+    drop(supervise(relay, registry, timed(health_reporter::supervised())?, move |h| {
+        HealthReporter::new(h, for_health)
+    }));
     let for_gauges = shared();
     drop(supervise(relay, registry, timed(gauge_collector::supervised())?, move |h| {
         GaugeCollector::new(h, for_gauges)

@@ -49,6 +49,8 @@ pub mod suspicion;
 
 pub mod self_test;
 
+pub mod health;
+
 // What stands around it in demos, benches, drills and tests.
 
 pub mod embedded;

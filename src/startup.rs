@@ -4,7 +4,7 @@
 
 use std::time::{Duration, Instant};
 
-use crate::actors::{Engine, reconciler};
+use crate::actors::{Engine, health_reporter, loss_detector, reconciler};
 use crate::pools::{CONNECTIONS_MIN, Shares};
 use crate::protocol::retry::Backoff;
 use crate::store::connect::{Cause, ConnectError, ServerFacts};
@@ -59,7 +59,13 @@ pub(crate) fn hold(engine: &Engine, registry: &Registry) {
 
 /// Returns when both stores were reached, however long that takes. Readiness waits for PostgreSQL only.
 pub(crate) async fn run(engine: &Engine, registry: &Registry) -> Result<(), Unsupported> {
-    tokio::try_join!(wait_for_postgresql(engine, registry), check_redis(engine)).map(drop)
+    let postgresql = async {
+        tokio::select! {
+            reached = wait_for_postgresql(engine, registry) => reached,
+            never = health_reporter::report_during_start(engine) => match never {},
+        }
+    };
+    tokio::try_join!(postgresql, check_redis(engine)).map(drop)
 }
 
 async fn wait_for_postgresql(engine: &Engine, registry: &Registry) -> Result<(), Unsupported> {
@@ -84,6 +90,7 @@ async fn wait_for_postgresql(engine: &Engine, registry: &Registry) -> Result<(),
 
 async fn prepare_postgresql(engine: &Engine, registry: &Registry) -> Result<ServerFacts, NotYet> {
     let connector = engine.pool.connector();
+    loss_detector::require_known_timeline(connector, &engine.streams, &engine.evidence).await;
     let facts = connector.check_requirements().await?;
     if facts.is_read_only {
         let text = "DATABASE_URL leads to a standby or a read-only database; it must lead to the primary".to_owned();

@@ -25,6 +25,7 @@ use crate::protocol::callback_url::AuthenticCallback;
 use crate::protocol::heng::result::{UpdateState, parse_finish, parse_update};
 use crate::protocol::{CallbackKind, JudgeId};
 use crate::store::attempts;
+use crate::store::lost_results::Confirmed;
 use crate::store::results::{Incoming, Via};
 use crate::stream::{SpilledFinish, StreamError};
 use crate::supervision::{ActorHandle, CheckedPolicy, Escalation, PassLoop, PolicyError, Progress, catch_item};
@@ -114,7 +115,9 @@ impl Handler<VerifyCallback> for CallbackVerifier {
                     handle.wake();
                     Ok(Stored::Noted)
                 }
-                CallbackKind::Finish => door.finish(&callback, body, received_at).await,
+                CallbackKind::Finish => {
+                    door.finish(&callback, body, received_at).await.inspect(|stored| door.remember(&callback, *stored))
+                }
             }
         };
         Box::pin(work.into_actor(self))
@@ -193,6 +196,18 @@ impl Door {
             Err(mailbox) => mailbox.to_string(),
         };
         self.spill(&spilled, &why).await
+    }
+
+    /// The controller will not send this finish again, even if PostgreSQL loses it.
+    fn remember(&self, callback: &AuthenticCallback, stored: Stored) {
+        if stored != Stored::Buried {
+            self.engine.evidence.confirm(Confirmed {
+                submission: callback.submission(),
+                generation: callback.generation(),
+                judge_id: callback.judge_id(),
+                was_buffered: stored == Stored::Spilled,
+            });
+        }
     }
 
     async fn spill(&self, finish: &SpilledFinish, why: &str) -> Result<Stored, NotStored> {

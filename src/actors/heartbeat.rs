@@ -42,8 +42,7 @@ impl Heartbeat {
     /// An actor for this process, with a connection of its own.
     pub fn new(handle: ActorHandle, engine: Arc<Engine>, pool: Pool) -> Heartbeat {
         // Kubernetes sets it to the pod's name.
-        let hostname = std::env::var("HOSTNAME").unwrap_or_else(|_| "unknown".to_owned());
-        Heartbeat { handle, engine, pool, hostname: hostname.into() }
+        Heartbeat { handle, engine, pool, hostname: hostname().into() }
     }
 }
 
@@ -60,3 +59,9 @@ impl Actor for Heartbeat {
 }
 
 impl Supervised for Heartbeat {}
+
+/// `HOSTNAME`, which containers export, or else the kernel's name of the machine.
+pub(crate) fn hostname() -> String {
+    let names = [std::env::var("HOSTNAME").ok(), std::fs::read_to_string("/proc/sys/kernel/hostname").ok()];
+    names.iter().flatten().map(|name| name.trim()).find(|name| !name.is_empty()).unwrap_or("unknown").to_owned()
+}

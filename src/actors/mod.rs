@@ -19,6 +19,10 @@ pub mod result_applier;
 
 pub mod reconciler;
 
+pub mod loss_detector;
+
+pub mod health_reporter;
+
 pub mod rejudge_runner;
 
 pub mod retention_sweeper;
@@ -79,6 +83,10 @@ pub struct Engine {
     pub quiet: Quiet,
     /// May rows be published that nobody has claimed?
     pub shortcut: Shortcut,
+    /// What this process remembers in case PostgreSQL loses data.
+    pub evidence: loss_detector::Evidence,
+    /// Why it refuses submissions or cannot use Redis; shared with the HTTP edge.
+    pub health: Arc<crate::health::Health>,
 }
 
 impl Engine {

@@ -157,7 +157,7 @@ pub fn told(status: ActorStatus) -> ToldActor {
 }
 
 /// What an error said, fit for a table that many may read: no user info of an address, nothing that jsonb refuses, no novel.
-fn shown(text: &str) -> String {
+pub(crate) fn shown(text: &str) -> String {
     let mut parts = text.split("://");
     let mut shown = parts.next().unwrap_or_default().to_owned();
     for part in parts {

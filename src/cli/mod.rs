@@ -5,12 +5,14 @@ mod audit;
 mod bench;
 mod cancel;
 mod conditions;
+mod data_loss;
 mod dead_letters;
 mod demo;
 mod drill;
 mod events;
 mod exclusions;
 mod fake_controller;
+mod known_server;
 mod lanes;
 mod migrate;
 mod operation;
@@ -74,6 +76,8 @@ enum Command {
     Actors(actors::Arguments),
     /// See the processes of the service, living and dead.
     Instances(streams::InstanceArguments),
+    /// See what PostgreSQL has lost in a failover or restore, or accept an outdated server.
+    DataLoss(data_loss::Arguments),
     /// See who did what by hand.
     Audit(audit::Arguments),
     /// See, make, replace and revoke bearer tokens.
@@ -119,6 +123,7 @@ pub fn run() -> ExitCode {
         Command::Lanes(arguments) => lanes::lanes(&arguments),
         Command::Actors(arguments) => actors::actors(&arguments),
         Command::Instances(arguments) => streams::instances(&arguments),
+        Command::DataLoss(arguments) => data_loss::data_loss(&arguments),
         Command::Audit(arguments) => audit::audit(&arguments),
         Command::Tokens(arguments) => tokens::tokens(&arguments),
         Command::Outbox(arguments) => outbox::outbox(&arguments),

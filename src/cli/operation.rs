@@ -12,6 +12,7 @@ use serde::Serialize;
 
 use crate::store::pool::PoolOptions;
 use crate::store::{Pool, StoreError, StoreResult};
+use crate::stream::Streams;
 use crate::telemetry::logging;
 use crate::visible;
 
@@ -54,19 +55,38 @@ impl Said {
 impl Operation {
     /// Like `run_for_any_tenant`, but refuses a tenant that is neither known nor the configured one.
     pub(super) fn run(&self, work: impl AsyncFnOnce(&Pool) -> StoreResult<Said>) -> ExitCode {
+        self.run_for_any_tenant(async |pool| match self.unknown_tenant(pool).await? {
+            Some(refusal) => Ok(refusal),
+            None => work(pool).await,
+        })
+    }
+
+    /// The refusal, if the tenant is neither known nor the configured one.
+    pub(super) async fn unknown_tenant(&self, pool: &Pool) -> StoreResult<Option<Said>> {
         let tenant = &*self.tenant;
         let configured = std::env::var("JUDGE_RELAY_ADMIN_TENANT").unwrap_or_else(|_| "default".to_owned());
-        self.run_for_any_tenant(async |pool| {
-            if tenant != configured && !crate::store::known_tenants::exists(pool, tenant).await? {
-                let advice = "Check --tenant, or create the tenant with `judge-relay tokens make`.";
-                return Ok(refused(format!("unknown tenant {tenant:?}: it has no token and no submission. {advice}")));
-            }
-            work(pool).await
-        })
+        if tenant == crate::config::clean(&configured).unwrap_or_default()
+            || crate::store::known_tenants::exists(pool, tenant).await?
+        {
+            return Ok(None);
+        }
+        let advice = "Check --tenant, or create the tenant with `judge-relay tokens make`.";
+        Ok(Some(refused(format!("unknown tenant {tenant:?}: it has no token and no submission. {advice}"))))
     }
 
     /// Does the work on a pool of its own and prints what it says.
     pub(super) fn run_for_any_tenant(&self, work: impl AsyncFnOnce(&Pool) -> StoreResult<Said>) -> ExitCode {
+        self.run_unchecked(async |pool, _| {
+            pool.connector().check_requirements().await?;
+            work(pool).await
+        })
+    }
+
+    /// The same for work that has something to say when PostgreSQL is not usable. It also gets Redis, if `REDIS_URL` is set.
+    pub(super) fn run_unchecked(
+        &self,
+        work: impl AsyncFnOnce(&Pool, Option<&Streams>) -> StoreResult<Said>,
+    ) -> ExitCode {
         logging::start("error");
         let options = PoolOptions {
             application_name: "judge-relay command",
@@ -80,8 +100,8 @@ impl Operation {
         };
         let worked = actix::System::new().block_on(async {
             let pool = Pool::new(&url, &options)?;
-            pool.connector().check_requirements().await?;
-            work(&pool).await
+            let streams = super::known_server::consult_redis(pool.connector()).await;
+            work(&pool, streams.as_ref()).await
         });
         match worked {
             Ok(said) => self.print(&said),

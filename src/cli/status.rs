@@ -6,14 +6,16 @@ use clap::Args;
 use serde::Serialize;
 
 use super::operation::{Operation, Said, table};
-use crate::http::{Facts, Problem};
+use crate::http::{Facts, Problem, StoreFacts};
 use crate::store::ledger::{self, Books};
 use crate::store::letters::Whose;
 use crate::store::outbox::EVENTS;
 use crate::store::{Pool, StoreResult, gauges};
+use crate::stream::Streams;
 use crate::visible;
 
-const HELP: &str = "Reads the database directly, so it answers with no service running, too.\n\n\
+const HELP: &str = "Reads the database directly, so it answers with no service running, too. With REDIS_URL it also\n\
+                    reports replicas that cannot write to the database, and an outdated server.\n\n\
                     Exit codes: 0 nothing is urgent, 1 something is, or the database does not answer, 2 the command line cannot be read.";
 
 /// Nothing is chosen.
@@ -35,26 +37,45 @@ struct Status {
 
 /// Shows it.
 pub(super) fn status(arguments: &Arguments) -> ExitCode {
-    let whose = Whose { tenant: &arguments.operation.tenant, also_nobodys: true };
-    arguments.operation.run(async |pool| look(pool, whose).await)
+    arguments.operation.run_unchecked(async |pool, streams| match look(pool, streams, &arguments.operation).await {
+        Ok(said) => Ok(said),
+        Err(error) => {
+            let problems = StoreFacts::unreadable(pool, &error).problems();
+            let text = problems_text(&problems).trim_end().to_owned();
+            Ok(Said::of(&serde_json::json!({ "problems": problems }), text, false))
+        }
+    })
 }
 
-async fn look(pool: &Pool, whose: Whose<'_>) -> StoreResult<Said> {
+async fn look(pool: &Pool, streams: Option<&Streams>, operation: &Operation) -> StoreResult<Said> {
+    pool.connector().check_requirements().await?;
+    if let Some(refusal) = operation.unknown_tenant(pool).await? {
+        return Ok(refusal);
+    }
+    let whose = Whose { tenant: &operation.tenant, also_nobodys: true };
     let backlog = gauges::backlog(pool).await?;
     let ages = backlog.iter().filter(|row| row.destination != EVENTS).map(|row| row.oldest_seconds);
-    let facts = Facts::read(pool, whose, Some(ages.fold(0.0, f64::max))).await?;
+    let mut facts = Facts::read(pool, whose, Some(ages.fold(0.0, f64::max))).await?;
+    if let Some(streams) = streams {
+        facts.stores.add_shared(streams).await;
+    }
     let status = Status { problems: facts.problems(), submissions: ledger::read(pool).await?, facts };
     let is_well = status.problems.iter().all(|problem| !problem.urgent);
     Ok(Said::of(&status, text(&status), is_well))
 }
 
-fn text(status: &Status) -> String {
+fn problems_text(problems: &[Problem]) -> String {
     let problem = |problem: &Problem| {
         let mark = if problem.urgent { "URGENT" } else { "note" };
-        format!("{mark:<8}{}\n        {}\n", visible::line(&problem.text), problem.advice)
+        let detail =
+            problem.detail.as_ref().map_or_else(String::new, |detail| format!("        {}\n", visible::line(detail)));
+        format!("{mark:<8}{}\n{detail}        {}\n", visible::line(&problem.text), problem.advice)
     };
-    let problems: String = status.problems.iter().map(problem).collect();
-    let problems = if problems.is_empty() { "Nothing needs a person.\n".to_owned() } else { problems };
+    if problems.is_empty() { "Nothing needs a person.\n".to_owned() } else { problems.iter().map(problem).collect() }
+}
+
+fn text(status: &Status) -> String {
+    let problems = problems_text(&status.problems);
     let lane = |lane: &crate::store::lanes::LaneReport| {
         let state = if lane.paused { "paused" } else { "open" };
         vec![lane.name.clone(), state.to_owned(), lane.waiting.to_string(), lane.in_flight.to_string()]

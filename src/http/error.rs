@@ -287,6 +287,7 @@ impl ResponseError for ApiError {
 
 impl From<StoreError> for ApiError {
     fn from(error: StoreError) -> Self {
+        super::refusals::note_cause(&error);
         match error {
             StoreError::Unavailable(cause) => {
                 log::warn!("a request was answered 503: {cause}");

@@ -22,6 +22,7 @@ mod paging;
 mod query;
 mod reads;
 mod redaction;
+mod refusals;
 mod routes;
 mod submission_body;
 mod submissions;
@@ -37,7 +38,7 @@ use std::time::{Duration, Instant};
 
 pub use admin::streams::stream_reports;
 pub use auth::{Caller, ENVIRONMENT_ADMIN, Permission, Role, hash_of};
-pub use dashboard::{Facts, Problem};
+pub use dashboard::{Facts, Problem, StoreFacts};
 pub use error::{ApiError, InvalidMember, PROBLEM_JSON, ProblemDetails};
 pub use intake::Intake;
 pub use limits::connections::{Connections, limit_anonymous};
@@ -125,6 +126,7 @@ pub struct Api {
     lanes: Mutex<Option<KnownLanes>>,
     intake: Intake,
     panels: dashboard::Panels,
+    health: Arc<crate::health::Health>,
 }
 
 /// The names of the lanes, and when they were read.
@@ -140,6 +142,7 @@ impl Api {
     /// The API; it connects when it is first asked.
     pub fn new(options: ApiOptions) -> Api {
         Api {
+            health: options.onward.as_ref().map(|onward| Arc::clone(&onward.engine.health)).unwrap_or_default(),
             intake: Intake::new(options.pool.reserved().clone(), options.onward),
             pool: options.pool,
             streams: options.streams,

@@ -79,6 +79,8 @@ pub fn document() -> utoipa::openapi::OpenApi {
         admin::outbox::read,
         admin::streams::list,
         admin::streams::instances,
+        admin::data_losses::list,
+        admin::data_losses::missing,
         admin::audit::list,
         tokens::make,
         tokens::list,

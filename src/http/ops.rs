@@ -9,14 +9,14 @@ use utoipa::ToSchema;
 
 use super::Api;
 use super::admin::letter_reads::whose;
-use super::auth::{Permission, caller};
-use super::dashboard::{Facts, Problem, oldest_seconds};
+use super::auth::{Caller, Permission, caller};
+use super::dashboard::{Facts, Problem, StoreFacts, oldest_seconds};
 use super::error::{ApiError, ProblemDetails};
 use super::redaction::Clearance;
 use crate::self_test::{self, Arrival};
 use crate::store::controller::status::{self as controller, ControllerStatus};
 use crate::store::lanes::{self, Lane};
-use crate::store::{Pool, StoreResult};
+use crate::store::{Pool, StoreError, StoreResult};
 use crate::supervision::ActorStatus;
 
 /// The format of Prometheus's text.
@@ -70,7 +70,8 @@ pub struct Status {
     pub draining: bool,
     /// Did PostgreSQL answer just now?
     pub store_answers: bool,
-    /// What a person should know of the whole service, the worst first; null when PostgreSQL does not answer in time.
+    /// What a person should know of the whole service, the worst first; during an outage of PostgreSQL its cause.
+    /// Null when PostgreSQL works, but the figures take too long to read.
     pub problems: Option<Vec<Problem>>,
     /// The lanes in reading order; null when PostgreSQL does not answer.
     pub lanes: Option<Vec<LaneStatus>>,
@@ -130,6 +131,7 @@ pub async fn status(api: web::Data<Api>, request: HttpRequest) -> Result<HttpRes
     // Apart from the rest: with much waiting it takes longest, and without it the rest is still worth an answer.
     let facts = Facts::read(&api.pool, whose(&caller), oldest_seconds());
     let facts = if controller.is_some() { api.within_limit(facts).await.ok() } else { None };
+    let problems = problems(&api, &caller, caller.view(facts), lanes.as_ref().err()).await;
     let reasons = api.registry.ready().err().unwrap_or_default();
     Ok(HttpResponse::Ok().json(Status {
         version: env!("CARGO_PKG_VERSION"),
@@ -137,12 +139,29 @@ pub async fn status(api: web::Data<Api>, request: HttpRequest) -> Result<HttpRes
         reasons,
         draining: api.registry.draining(),
         store_answers: lanes.is_ok(),
-        problems: caller.view(facts).as_ref().map(Facts::problems),
+        problems,
         lanes: lanes.ok(),
         controller: caller.view(controller),
         callbacks: caller.view(self_test::found()),
         actors: caller.view(api.registry.snapshot()),
     }))
+}
+
+/// Without `facts`, only what is known about the stores. An empty list would then claim too much.
+async fn problems(
+    api: &Api,
+    caller: &Caller,
+    facts: Option<Facts>,
+    outage: Option<&StoreError>,
+) -> Option<Vec<Problem>> {
+    if let Some(mut facts) = facts {
+        facts.stores.add_own(api, caller);
+        facts.stores.add_shared(&api.streams).await;
+        return Some(facts.problems());
+    }
+    let mut stores = outage.map(|error| StoreFacts::unreadable(&api.pool, error)).unwrap_or_default();
+    stores.add_own(api, caller);
+    Some(stores.problems()).filter(|problems| !problems.is_empty())
 }
 
 async fn lane_statuses(pool: &Pool) -> StoreResult<Vec<LaneStatus>> {

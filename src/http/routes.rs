@@ -79,6 +79,8 @@ pub fn endpoints() -> Vec<Endpoint> {
         get("/v1/admin/outbox/rows/{id}", |route| route.to(admin::outbox::read)),
         get("/v1/admin/streams", |route| route.to(admin::streams::list)),
         get("/v1/admin/instances", |route| route.to(admin::streams::instances)),
+        get("/v1/admin/data-losses", |route| route.to(admin::data_losses::list)),
+        get("/v1/admin/data-losses/{id}/submissions", |route| route.to(admin::data_losses::missing)),
         get("/v1/admin/audit", |route| route.to(admin::audit::list)),
         post("/v1/admin/tokens", |route| route.to(tokens::make)),
         get("/v1/admin/tokens", |route| route.to(tokens::list)),
@@ -142,7 +144,7 @@ pub(super) async fn at_the_edge(
     next: Next<impl MessageBody>,
 ) -> Result<ServiceResponse<impl MessageBody>, actix_web::Error> {
     let draining = request.app_data::<web::Data<Api>>().map(|api| api.registry.clone());
-    let mut response = next.call(request).await?;
+    let mut response = super::refusals::watch(request, next).await?;
     response.headers_mut().insert(CACHE_CONTROL, HeaderValue::from_static("no-store"));
     if draining.is_some_and(|registry| registry.draining()) {
         response.response_mut().head_mut().set_connection_type(ConnectionType::Close);

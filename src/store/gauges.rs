@@ -40,7 +40,7 @@ pub async fn backlog(pool: &Pool) -> StoreResult<Vec<Backlog>> {
         .collect())
 }
 
-/// Live attempts by state, open dead letters by cause, quarantined rows, dead rows of the hot tables: kind, label, value.
+/// Live attempts by state, open dead letters by cause, quarantined rows, open data losses, dead rows of the hot tables: kind, label, value.
 pub async fn counts(pool: &Pool) -> StoreResult<Vec<(String, String, i64)>> {
     let sql = "
         select 'attempts', state, count(*) from judge_attempts
@@ -49,6 +49,8 @@ pub async fn counts(pool: &Pool) -> StoreResult<Vec<(String, String, i64)>> {
         select 'dead_letters', cause_class, count(*) from dead_letters where resolved_at is null group by cause_class
         union all
         select 'quarantined', '', count(*) from outbox_events where quarantined_at is not null
+        union all
+        select 'data_losses', '', count(*) from data_losses where is_confirmed and acknowledged_at is null
         union all
         select 'dead_rows', relname, n_dead_tup from pg_stat_user_tables
         where relid = any('{submissions, outbox_events, judge_attempts, lane_clocks}'::regclass[])";

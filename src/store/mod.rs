@@ -50,6 +50,14 @@ pub mod lost_events;
 
 pub mod redis_history;
 
+pub mod watermarks;
+
+pub mod data_losses;
+
+pub mod lost_results;
+
+pub mod troubles;
+
 pub mod operated;
 
 pub mod operator_actions;

@@ -83,6 +83,20 @@ diesel::table! {
 }
 
 diesel::table! {
+    data_losses (id) {
+        id -> Uuid,
+        after_number -> Int8,
+        lost_from -> Nullable<Timestamptz>,
+        lost_until -> Timestamptz,
+        found_at -> Timestamptz,
+        is_confirmed -> Bool,
+        searched_at -> Nullable<Timestamptz>,
+        resent -> Int8,
+        acknowledged_at -> Nullable<Timestamptz>,
+    }
+}
+
+diesel::table! {
     dead_letters (id) {
         id -> Uuid,
         boundary -> Text,
@@ -162,6 +176,7 @@ diesel::table! {
         version -> Text,
         started_at -> Timestamptz,
         heartbeat_at -> Timestamptz,
+        troubles -> Jsonb,
     }
 }
 
@@ -263,6 +278,16 @@ diesel::table! {
         judged -> Int8,
         parked -> Int8,
         cancelled -> Int8,
+    }
+}
+
+diesel::table! {
+    missing_submissions (submission_id) {
+        submission_id -> Uuid,
+        loss_id -> Uuid,
+        found_in -> Text,
+        tenant -> Nullable<Text>,
+        external_id -> Nullable<Text>,
     }
 }
 
@@ -499,6 +524,15 @@ diesel::table! {
 }
 
 diesel::table! {
+    watermarks (number) {
+        number -> Int8,
+        system -> Int8,
+        timeline -> Int8,
+        written_at -> Timestamptz,
+    }
+}
+
+diesel::table! {
     withdrawn_jobs (judge_id) {
         judge_id -> Uuid,
     }
@@ -510,6 +544,7 @@ diesel::joinable!(instance_actors -> instances (instance_id));
 diesel::joinable!(judge_attempts -> submissions (submission_id));
 diesel::joinable!(judge_requests -> submissions (submission_id));
 diesel::joinable!(lane_clocks -> lanes (lane));
+diesel::joinable!(missing_submissions -> data_losses (loss_id));
 diesel::joinable!(rejudge_batches -> lanes (lane));
 diesel::joinable!(rejudge_items -> rejudge_batches (batch_id));
 diesel::joinable!(submissions -> lanes (lane));
@@ -521,6 +556,7 @@ diesel::allow_tables_to_appear_in_same_query!(
     controller_reports,
     controller_state,
     counter_moves,
+    data_losses,
     dead_letters,
     event_replay_items,
     event_replays,
@@ -535,6 +571,7 @@ diesel::allow_tables_to_appear_in_same_query!(
     lanes,
     ledger,
     ledger_moves,
+    missing_submissions,
     operator_actions,
     outbox_events,
     outbox_repairs,
@@ -551,5 +588,6 @@ diesel::allow_tables_to_appear_in_same_query!(
     sweeps,
     uncounted_submissions,
     user_stats,
+    watermarks,
     withdrawn_jobs,
 );

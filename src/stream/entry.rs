@@ -41,7 +41,8 @@ impl Entry {
         field.map(|(_, value)| &value[..]).ok_or_else(|| Undecodable::Broken(format!("field {name} is missing")))
     }
 
-    fn parsed<T: std::str::FromStr>(&self, name: &str) -> Result<T, Undecodable> {
+    /// The value of a field.
+    pub fn parsed<T: std::str::FromStr>(&self, name: &str) -> Result<T, Undecodable> {
         let text = std::str::from_utf8(self.bytes(name)?).ok();
         text.and_then(|text| text.parse().ok())
             .ok_or_else(|| Undecodable::Broken(format!("field {name} is unreadable")))

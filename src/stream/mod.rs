@@ -9,6 +9,7 @@ mod diagnosis;
 mod entry;
 mod error;
 mod history;
+mod notes;
 mod replies;
 mod report;
 mod scripts;
@@ -25,6 +26,7 @@ use uuid::Uuid;
 
 pub use entry::{Entry, EventOut, JudgeRequested, SpilledFinish, Undecodable};
 pub use error::{StreamError, StreamResult};
+pub use notes::{Position, StoredPosition};
 pub use replies::{Appended, Depth, Pending};
 pub use report::{ConsumerReport, GroupReport, StreamReport};
 

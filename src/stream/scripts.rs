@@ -7,8 +7,8 @@ use redis::aio::MultiplexedConnection;
 use redis::{RedisResult, Script};
 
 /// Every script.
-static ALL: [&LazyLock<Script>; 9] =
-    [&APPEND, &ACK, &TAKE_OVER, &GIVE_UP, &DELETE_CONSUMERS, &SPILL, &TRIM, &ADOPT, &UNTRIMMED];
+static ALL: [&LazyLock<Script>; 10] =
+    [&APPEND, &ACK, &TAKE_OVER, &GIVE_UP, &DELETE_CONSUMERS, &SPILL, &TRIM, &ADOPT, &UNTRIMMED, &REPLACE];
 
 /// Makes a server know all of them, in one round trip.
 pub(super) async fn load(connection: &MultiplexedConnection) -> RedisResult<()> {
@@ -173,6 +173,17 @@ if redis.call('EXISTS', KEYS[1]) == 0 then return 0 end
 local row, info = redis.call('XINFO', 'STREAM', KEYS[1]), {}
 for i = 1, #row, 2 do info[row[i]] = row[i + 1] end
 return info['length'] == info['entries-added'] and 1 or 0
+",
+    )
+});
+
+/// Sets a key to `ARGV[2]` if it still has the value `ARGV[1]`, which is empty for none. Also when Redis is full.
+pub(super) static REPLACE: LazyLock<Script> = LazyLock::new(|| {
+    Script::new(
+        r"#!lua flags=allow-oom
+if (redis.call('GET', KEYS[1]) or '') ~= ARGV[1] then return 0 end
+redis.call('SET', KEYS[1], ARGV[2])
+return 1
 ",
     )
 });

@@ -47,6 +47,12 @@ metrics! {
     http_limited_total: IntCounterVec ["limit"],
     /// Bytes reserved for API request bodies.
     http_body_bytes: IntGauge,
+    /// 1 while this process refuses submissions for this cause.
+    submissions_refused: IntGaugeVec ["cause"],
+    /// 1 while this process cannot write to Redis for this cause.
+    redis_failing: IntGaugeVec ["cause"],
+    /// Losses of data in PostgreSQL that nobody has acknowledged.
+    data_losses_open: Gauge,
     /// Outbox rows leased, by destination kind.
     outbox_claimed_total: IntCounterVec ["destination"],
     /// Outbox rows appended to a stream, or found there already.

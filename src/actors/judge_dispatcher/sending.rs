@@ -14,6 +14,7 @@ use crate::chance;
 use crate::kill_point::KillPoint;
 use crate::protocol::controller::answer::{Answer, Fault};
 use crate::protocol::retry::Backoff;
+use crate::protocol::submission::NoNeed;
 use crate::store::attempts::{self, Begun, Request, SendOutcome, Sent, ToSend};
 use crate::store::dead_letters::{self, DeadEntry};
 use crate::store::{StoreError, StoreResult, controller};
@@ -67,11 +68,14 @@ impl Desk {
         }
         let mut sends = FuturesUnordered::new();
         let mut needless = Vec::new();
-        for ((entry, _), begun) in requests.iter().zip(begun) {
+        for ((entry, request), begun) in requests.iter().zip(begun) {
             match begun {
                 Some(Begun::Send(to_send)) => sends.push(self.send(entry, to_send, read_at)),
                 Some(Begun::NoNeed(reason)) => {
                     METRICS.dispatch_skipped_total.with_label_values(&[reason.as_str()]).inc();
+                    if reason == NoNeed::Unknown {
+                        self.engine.evidence.note_unknown(request.submission, "work_stream");
+                    }
                     needless.push(*entry);
                 }
                 Some(Begun::Parked(why)) => {

@@ -115,8 +115,11 @@ impl Bench {
             }
         }
         METRICS.results_not_kept_total.inc_by(done.not_kept as u64);
-        for one in incoming {
+        for (one, applied) in incoming.iter().zip(&done.applied) {
             self.suspects.borrow_mut().got_through(&same(one));
+            if *applied == Applied::Unknown {
+                self.engine.evidence.note_unknown(one.submission, "callback");
+            }
         }
         Ok(done.applied.into_iter().map(Effect::Applied).collect())
     }

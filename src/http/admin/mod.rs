@@ -5,6 +5,7 @@
 pub(super) mod actors;
 pub(super) mod audit;
 pub(super) mod batches;
+pub(super) mod data_losses;
 pub(super) mod dismissals;
 pub(super) mod exclusions;
 pub(super) mod lanes;

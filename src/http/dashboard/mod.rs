@@ -15,6 +15,7 @@ mod panels;
 mod parts;
 mod problems;
 mod session;
+mod store_problems;
 mod words;
 
 use actix_web::http::header::{ACCEPT, CONTENT_TYPE, LOCATION};
@@ -25,6 +26,7 @@ use self::desk::Desk;
 pub(super) use self::pages::oldest_seconds;
 pub(super) use self::panels::Panels;
 pub use self::problems::{Facts, Problem};
+pub use self::store_problems::StoreFacts;
 use super::error::ApiError;
 use super::{Api, routes};
 

@@ -11,6 +11,7 @@ use super::labels::{Label as L, Language, fill};
 use super::look::Look;
 use super::panels::Panel;
 use super::parts::{number, span};
+use super::store_problems::StoreFacts;
 use crate::http::redaction::{Clearance, Redact};
 use crate::protocol::controller::Availability;
 use crate::self_test;
@@ -36,9 +37,15 @@ pub struct Problem {
     pub text: String,
     /// What to do.
     pub advice: &'static str,
+    /// Names a problem of the stores for programs, such as `data_loss`, `outdated_server` or `redis_full`.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub code: Option<String>,
+    /// The error of the store; only for the environment's administrator.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub detail: Option<String>,
     /// Where more is to be seen, below `/dashboard/`.
     #[serde(skip)]
-    place: Option<&'static str>,
+    pub(super) place: Option<&'static str>,
 }
 
 /// What problems are found in.
@@ -54,6 +61,9 @@ pub struct Facts {
     pub controller: ControllerStatus,
     /// Every living process, with its actors.
     pub processes: Vec<ToldActors>,
+    /// What is wrong with the stores.
+    #[serde(skip)]
+    pub stores: StoreFacts,
     /// Why the controller's callbacks would not arrive at this process, if it serves and knows that they would not.
     #[serde(skip)]
     would_not_arrive: Option<String>,
@@ -66,13 +76,15 @@ impl Facts {
     pub async fn read(pool: &Pool, whose: Whose<'_>, oldest_seconds: Option<f64>) -> StoreResult<Facts> {
         let open = Filter { is_open: Some(true), ..Filter::default() };
         let quarantined = quarantine::list(pool, whose.tenant, None, None, QUARANTINE_COUNTED).await?.len();
+        let processes = actors::living(pool).await?;
         Ok(Facts {
             now: clock::now(pool).await?,
             lanes: lanes::report(pool).await?,
             letters: letters::groups(pool, whose, &open).await?,
             quarantined: i64::try_from(quarantined).unwrap_or(i64::MAX),
             controller: status::read(pool).await?,
-            processes: actors::living(pool).await?,
+            stores: StoreFacts::read(pool, whose, !processes.is_empty()).await?,
+            processes,
             would_not_arrive: self_test::found().problem,
             oldest_seconds,
         })
@@ -93,7 +105,7 @@ impl Facts {
 
     /// Everything that is wrong.
     pub(super) fn problems_for(&self, look: Look) -> Vec<Problem> {
-        let mut found = Found { look, problems: Vec::new() };
+        let mut found = Found { look, problems: self.stores.problems_for(look) };
         self.processes_and_controller(&mut found);
         self.judgers(&mut found);
         self.waiting_for_people(&mut found);
@@ -106,7 +118,7 @@ impl Facts {
     fn processes_and_controller(&self, found: &mut Found) {
         let (look, controller) = (found.look, &self.controller);
         let since = |at| span(look, self.now - at);
-        if self.processes.is_empty() {
+        if self.processes.is_empty() && !self.stores.explains_missing_heartbeats() {
             found.urgent(L::NobodyRuns, &[], L::NobodyRunsAdvice, Some("actors"));
         }
         let lasts = since(controller.since.unwrap_or(self.now));
@@ -233,7 +245,7 @@ struct Found {
 impl Found {
     fn add(&mut self, urgent: bool, text: L, values: &[&str], advice: L, place: Option<&'static str>) {
         let (text, advice) = (fill(self.look.say(text), values), self.look.say(advice));
-        self.problems.push(Problem { urgent, text, advice, place });
+        self.problems.push(Problem { urgent, text, advice, code: None, detail: None, place });
     }
 
     fn urgent(&mut self, text: L, values: &[&str], advice: L, place: Option<&'static str>) {
@@ -258,7 +270,12 @@ fn last_words(actor: &ToldActor) -> &str {
 
 /// The panel. Its height is fixed, so that a new problem moves nothing; the heading says how many there are.
 pub(super) fn list(desk: &Desk, facts: &Panel<Facts>) -> Markup {
-    let problems = facts.last().map(|facts| facts.problems_for(desk.look)).unwrap_or_default();
+    let mut stores = facts.last().map(|facts| facts.stores.clone()).unwrap_or_default();
+    stores.add_own(&desk.api, &desk.caller);
+    let problems = match facts.last() {
+        Some(facts) => Facts { stores, ..facts.clone() }.problems_for(desk.look),
+        None => stores.problems_for(desk.look),
+    };
     let count = if problems.is_empty() { String::new() } else { format!(" ({})", problems.len()) };
     html! {
         (facts.heading(desk, &format!("{}{count}", desk.say(L::Problems))))
@@ -268,6 +285,7 @@ pub(super) fn list(desk: &Desk, facts: &Panel<Facts>) -> Markup {
             @for problem in &problems {
                 li.bad[problem.urgent] {
                     b { @if let Some(place) = problem.place { a href=(desk.to(place)) { (problem.text) } } @else { (problem.text) } }
+                    @if let Some(detail) = &problem.detail { p { (detail) } }
                     p { (problem.advice) }
                 }
             }

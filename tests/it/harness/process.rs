@@ -126,6 +126,8 @@ pub fn engine(config: &Arc<Config>) -> Arc<Engine> {
         signals: Default::default(),
         quiet: Default::default(),
         shortcut: Default::default(),
+        evidence: Default::default(),
+        health: Default::default(),
     })
 }
 
@@ -140,6 +142,8 @@ pub fn reborn(engine: &Engine, instance: Uuid) -> Arc<Engine> {
         signals: Default::default(),
         quiet: Default::default(),
         shortcut: Default::default(),
+        evidence: Default::default(),
+        health: Default::default(),
     })
 }
 

@@ -125,6 +125,8 @@ impl Caller {
             _ if self.role.is_empty() => Some(401),
             needs if !self.may(needs) => Some(403),
             "control" => None,
+            // A loss concerns all tenants; each sees its own part.
+            _ if route.path.contains("data-losses") => None,
             _ => (self.tenant != "judge" && route.path.contains('{')).then_some(404),
         }
     }

@@ -23,9 +23,12 @@ values ('$id', 'judge', 'private-data', 'private-data', '{}', '2020-01-01', cloc
 insert into api_tokens (token_hash, name, tenant, role) values (sha256('$id'), 'private-data-$id', 'judge', 'client');
 insert into operator_actions (id, actor, action, target, outcome, details)
 values ('$id', 'private-data', 'submission.rejudge', '$id', 'done', '{"tenant": "judge"}');
+insert into data_losses (id, after_number, is_confirmed) select '$id', count(*), true from data_losses;
+insert into missing_submissions values ('$id', '$id', 'events', 'judge', 'private-data');
 
 delete from instances;
-insert into instances (instance_id, hostname, version) values ('$id', 'pod', 'test');
+insert into instances (instance_id, hostname, version, troubles)
+values ('$id', 'pod', 'test', '[{"cause": "postgres_error", "detail": "service-error"}]');
 insert into instance_actors (instance_id, drills, actors) values ('$id', true, '[{
     "name": "OutboxPoller", "state": "failing", "waits_for": "work", "hindrance": "service-error", "restarts": 1, "consecutive_errors": 9,
     "last_failure": {"kind": "panic", "text": "service-error", "at": "2020-01-01T00:00:00Z"},

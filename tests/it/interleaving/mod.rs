@@ -78,7 +78,8 @@ fn whoever_takes_turns_and_whoever_is_cut_every_promise_is_kept() {
     }
 }
 
-/// Events count as published as soon as they are leased: a crash between the two loses them.
+/// Events count as published as soon as they are leased: a crash between the two loses them. The Reconciler is kept from
+/// finding them.
 const MARKS_TOO_EARLY: &str = "
     create function marks_too_early() returns trigger language plpgsql as $$
     begin
@@ -91,7 +92,9 @@ const MARKS_TOO_EARLY: &str = "
         return new;
     end
     $$;
-    create trigger marks_too_early before update on outbox_events for each row execute function marks_too_early()";
+    create trigger marks_too_early before update on outbox_events for each row execute function marks_too_early();
+    create function skips() returns trigger language plpgsql as 'begin return null; end';
+    create trigger never_compares before insert on stream_losses for each row when (new.stream = 'events') execute function skips()";
 
 /// A sweep that can't fail would show nothing.
 #[test]

@@ -1,5 +1,7 @@
 //! Stores that lose data, refuse writes or are changed by hand: what is repaired, and what people are told.
 
+mod data_loss;
+mod diagnosis;
 mod metrics;
 mod redis_by_hand;
 mod split_redis;
@@ -61,4 +63,11 @@ async fn until_contains(expected: &str, look: impl AsyncFn() -> String) -> Strin
         assert!(started.elapsed() < PATIENCE, "no {expected:?} in {text}");
         tokio::time::sleep(Duration::from_millis(100)).await;
     }
+}
+
+/// Runs a command with these variables; returns its output and whether it succeeded.
+fn command(variables: &[(&str, &str)], arguments: &str) -> (String, bool) {
+    let mut program = std::process::Command::new(env!("CARGO_BIN_EXE_judge-relay"));
+    let output = program.args(arguments.split(' ')).env_clear().envs(variables.iter().copied()).output().unwrap();
+    (String::from_utf8([output.stdout, output.stderr].concat()).unwrap(), output.status.success())
 }

@@ -1,0 +1,2 @@
+drop table missing_submissions, data_losses, watermarks;
+alter table instances drop column troubles;

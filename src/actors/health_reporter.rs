@@ -1,0 +1,105 @@
+//! HealthReporter: finds out whether the stores take writes, and tells the metrics and the other processes.
+//!
+//! Boundary: a store that fails → a cause that people can read.
+//! Takes: one probe of each store, and the submissions that this process has refused.
+//! Leaves: the causes in memory, in gauges, and in whichever store still takes them.
+//! If it dies here: the next pass probes again.
+//! Poison: none.
+
+use std::sync::Arc;
+use std::time::Duration;
+
+use actix::{Actor, Context, Supervised};
+use tokio::time::timeout;
+
+use super::{Engine, policy};
+use crate::health::{Cause, Trouble};
+use crate::store::{Pool, troubles};
+use crate::supervision::{ActorHandle, CheckedPolicy, Escalation, PassLoop, PolicyError, Progress};
+use crate::telemetry::{METRICS, by_label};
+
+/// The actor's name.
+pub const NAME: &str = "HealthReporter";
+/// Between two probes.
+const EVERY: Duration = Duration::from_secs(2);
+/// The limit of a probe of PostgreSQL, and of writing the report to it.
+const LIMIT: Duration = Duration::from_secs(3);
+
+/// How it is supervised.
+pub fn supervised() -> Result<CheckedPolicy, PolicyError> {
+    let mut policy = policy(NAME, Escalation::BackOffToAMinute);
+    policy.passes.idle = EVERY;
+    policy.checked()
+}
+
+/// One pass. It logs no outage: the actors that need the store do.
+pub async fn pass(engine: &Engine) -> Progress {
+    let (postgres, redis) = tokio::join!(probe_postgres(&engine.pool), engine.streams.takes_writes());
+    engine.health.probed(postgres, redis.err().as_ref().map(Trouble::of_redis));
+    let report = engine.health.report();
+    show(&report.troubles);
+    let written = timeout(LIMIT, troubles::write(&engine.pool, engine.instance, &report.troubles)).await;
+    // Without a heartbeat nobody reads the row, so every refusal goes to Redis too.
+    let refuses = report.troubles.iter().any(|trouble| trouble.cause.refuses_submissions());
+    let shared = engine.streams.share_report(engine.instance, refuses.then_some(&report)).await;
+    if !matches!((&written, &shared), (Ok(Ok(())), Ok(()))) {
+        log::debug!("{NAME}: a store has not taken the report: {written:?}, {shared:?}");
+    }
+    Progress::Rest(EVERY)
+}
+
+/// Takes the actor's place while the process waits for PostgreSQL and no actor takes a pass.
+pub(crate) async fn report_during_start(engine: &Engine) -> std::convert::Infallible {
+    loop {
+        tokio::time::sleep(EVERY).await;
+        pass(engine).await;
+    }
+}
+
+async fn probe_postgres(pool: &Pool) -> Option<Trouble> {
+    let probe = async {
+        match troubles::obstacle(pool).await? {
+            None => troubles::try_inserts(pool).await.map(|()| None),
+            cause => Ok(cause),
+        }
+    };
+    match timeout(LIMIT, probe).await {
+        Ok(Ok(cause)) => cause.map(Trouble::from),
+        Ok(Err(error)) => Some(Trouble::of_postgres(pool, &error)),
+        Err(_) => Some(Cause::PostgresSlow.into()),
+    }
+}
+
+fn show(troubles: &[Trouble]) {
+    for (gauges, refuses) in [(&METRICS.submissions_refused, true), (&METRICS.redis_failing, false)] {
+        let trouble = troubles.iter().find(|trouble| trouble.cause.refuses_submissions() == refuses);
+        let current = trouble.map(|trouble| trouble.cause.code());
+        for code in current.clone().into_iter().chain(by_label(gauges).into_iter().map(|(code, _)| code)) {
+            gauges.with_label_values(&[&code]).set(i64::from(current.as_ref() == Some(&code)));
+        }
+    }
+}
+
+/// The actor.
+pub struct HealthReporter {
+    handle: ActorHandle,
+    engine: Arc<Engine>,
+}
+
+impl HealthReporter {
+    /// An actor for this process.
+    pub fn new(handle: ActorHandle, engine: Arc<Engine>) -> HealthReporter {
+        HealthReporter { handle, engine }
+    }
+}
+
+impl Actor for HealthReporter {
+    type Context = Context<Self>;
+
+    fn started(&mut self, ctx: &mut Self::Context) {
+        let engine = Arc::clone(&self.engine);
+        PassLoop::spawn(&self.handle, ctx, async move || Ok(pass(&engine).await));
+    }
+}
+
+impl Supervised for HealthReporter {}

@@ -1,0 +1,118 @@
+//! LossDetector: notices an outdated PostgreSQL server and a database that went back in time, and repairs what it can.
+//!
+//! Boundary: committed → no longer there.
+//! Takes: the copies of the watermark in Redis and in this process, and the finishes that this process has confirmed.
+//! Leaves: the next watermark and its copies; after a loss its time range, the missing submissions, and lost results due again.
+//! If it dies here: a copy is replaced only after its check, and every step of a repair can be repeated.
+//! Poison: a stream entry that names no submission is skipped.
+
+mod evidence;
+mod position;
+mod repair;
+
+use std::collections::HashMap;
+use std::sync::Arc;
+use std::time::Duration;
+
+use actix::{Actor, Context, Supervised};
+use uuid::Uuid;
+
+pub use self::evidence::Evidence;
+pub use self::position::require_known_timeline;
+use self::repair::Repair;
+use super::{Engine, policy};
+use crate::store::{data_losses, watermarks};
+use crate::stream::StoredPosition;
+use crate::supervision::{ActorHandle, CheckedPolicy, Escalation, PassLoop, PolicyError, Progress};
+
+/// The actor's name.
+pub const NAME: &str = "LossDetector";
+/// Between two watermarks.
+const EVERY: Duration = Duration::from_secs(1);
+/// The same in idle mode.
+const EVERY_IDLE: Duration = Duration::from_secs(3);
+
+/// How it is supervised.
+pub fn supervised() -> Result<CheckedPolicy, PolicyError> {
+    let mut policy = policy(NAME, Escalation::BackOffToAMinute);
+    policy.passes.idle = EVERY;
+    policy.passes.back_off_max = EVERY;
+    policy.checked()
+}
+
+/// The actor's work, without its loop.
+pub struct Passes {
+    engine: Arc<Engine>,
+    repairs: HashMap<Uuid, Repair>,
+}
+
+impl Passes {
+    /// Passes that have repaired nothing yet.
+    pub fn new(engine: Arc<Engine>) -> Passes {
+        Passes { engine, repairs: HashMap::new() }
+    }
+
+    /// One pass.
+    pub async fn pass(&mut self) -> anyhow::Result<Progress> {
+        let engine = &*self.engine;
+        // Taken before the check, which then records the loss that explains them.
+        let unknown = engine.evidence.lock().unknown.clone();
+        check(engine).await?;
+        let losses = data_losses::recent(&engine.pool).await?;
+        if let Some(newest) = losses.last() {
+            data_losses::note_missing(&engine.pool, newest.id, &unknown).await?;
+        }
+        engine.evidence.lock().unknown.drain(..unknown.len());
+        self.repairs.retain(|id, _| losses.iter().any(|loss| loss.id == *id));
+        for loss in losses.iter().rev() {
+            if self.repairs.entry(loss.id).or_insert_with(|| Repair::new(engine)).step(engine, loss).await? {
+                return Ok(Progress::More);
+            }
+        }
+        Ok(Progress::Rest(if engine.quiet.lasts(engine).await { EVERY_IDLE } else { EVERY }))
+    }
+}
+
+/// Compares the copies with the database, then renews them. The copies are read first: they are never ahead of a healthy database.
+async fn check(engine: &Engine) -> anyhow::Result<()> {
+    let stored = require_known_timeline(engine.pool.connector(), &engine.streams, &engine.evidence).await;
+    let shared = stored.as_ref().and_then(StoredPosition::position).and_then(|position| position.watermark);
+    if shared.is_none() {
+        // Redis may have been flushed: the Reconciler should look.
+        engine.quiet.ends();
+    }
+    let copies: Vec<_> = shared.into_iter().chain(engine.evidence.lock().watermark).collect();
+    let checked = watermarks::check_and_advance(&engine.pool, &copies).await;
+    if let Ok((server, newest)) = checked {
+        engine.pool.require_timeline(server);
+        engine.evidence.lock().watermark = newest;
+    }
+    if let Some(stored) = &stored {
+        position::copy(engine, stored, checked.is_ok()).await;
+    }
+    Ok(checked.map(drop)?)
+}
+
+/// The actor.
+pub struct LossDetector {
+    handle: ActorHandle,
+    engine: Arc<Engine>,
+}
+
+impl LossDetector {
+    /// An actor for this process.
+    pub fn new(handle: ActorHandle, engine: Arc<Engine>) -> LossDetector {
+        LossDetector { handle, engine }
+    }
+}
+
+impl Actor for LossDetector {
+    type Context = Context<Self>;
+
+    fn started(&mut self, ctx: &mut Self::Context) {
+        let mut passes = Passes::new(Arc::clone(&self.engine));
+        PassLoop::spawn(&self.handle, ctx, async move || passes.pass().await);
+    }
+}
+
+impl Supervised for LossDetector {}

@@ -1,0 +1,125 @@
+//! The problems that concern the stores: why submissions are refused, why Redis takes nothing, and what PostgreSQL has lost.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::time::Duration;
+
+use chrono::{DateTime, SecondsFormat, Utc};
+
+use super::super::{Api, Caller};
+use super::labels::{Label as L, Language, fill};
+use super::look::Look;
+use super::problems::Problem;
+use crate::health::{Cause, Report, Trouble};
+use crate::store::data_losses::{self, DataLoss};
+use crate::store::letters::Whose;
+use crate::store::{Pool, StoreError, StoreResult, troubles};
+use crate::stream::Streams;
+
+/// The status does not wait longer for Redis.
+const REDIS_LIMIT: Duration = Duration::from_millis(500);
+
+/// What is known about the stores. Each source can be away, so each is added on its own.
+#[derive(Clone, Debug, Default)]
+pub struct StoreFacts {
+    reports: Vec<Report>,
+    /// What the reader has found itself. The reports of the processes are more exact, so it counts only without one.
+    found: Option<Trouble>,
+    losses: Vec<DataLoss>,
+    hides_details: bool,
+}
+
+impl StoreFacts {
+    /// What PostgreSQL knows. Without any heartbeat it is asked whether it takes writes at all.
+    pub(super) async fn read(pool: &Pool, whose: Whose<'_>, has_heartbeat: bool) -> StoreResult<StoreFacts> {
+        Ok(StoreFacts {
+            reports: troubles::reports(pool).await?,
+            found: if has_heartbeat { None } else { troubles::obstacle(pool).await?.map(Trouble::from) },
+            losses: data_losses::list(pool, whose, true).await?,
+            hides_details: !whose.also_nobodys,
+        })
+    }
+
+    /// PostgreSQL could not be read.
+    pub fn unreadable(pool: &Pool, error: &StoreError) -> StoreFacts {
+        StoreFacts { found: Some(Trouble::of_postgres(pool, error)), ..StoreFacts::default() }
+    }
+
+    /// Adds what a process has left in Redis.
+    pub async fn add_shared(&mut self, streams: &Streams) {
+        if let Ok(Ok(Some((_, report)))) = tokio::time::timeout(REDIS_LIMIT, streams.shared_report()).await {
+            self.reports.push(report);
+        }
+    }
+
+    /// Adds what the answering process knows.
+    pub(in super::super) fn add_own(&mut self, api: &Api, caller: &Caller) {
+        self.hides_details = !caller.is_environment_admin;
+        self.reports.push(api.health.report());
+    }
+
+    /// Is a process known to run, or known to be unable to write its heartbeat?
+    pub(super) fn explains_missing_heartbeats(&self) -> bool {
+        !self.reports.is_empty() || self.found.is_some()
+    }
+
+    /// The problems in English.
+    pub fn problems(&self) -> Vec<Problem> {
+        self.problems_for(Look { language: Language::English, colours: None })
+    }
+
+    /// One problem for each cause, with the hosts that report it, and one for each open loss.
+    pub(super) fn problems_for(&self, look: Look) -> Vec<Problem> {
+        let mut causes: BTreeMap<Cause, (&Trouble, BTreeSet<&str>)> = BTreeMap::new();
+        for report in &self.reports {
+            for trouble in &report.troubles {
+                causes.entry(trouble.cause).or_insert((trouble, BTreeSet::new())).1.insert(&report.hostname);
+            }
+        }
+        if let Some(found) = &self.found
+            && (found.cause == Cause::OutdatedServer || !causes.keys().any(|cause| cause.refuses_submissions()))
+        {
+            causes.entry(found.cause).or_insert((found, BTreeSet::new()));
+        }
+        let troubles = causes.into_values().map(|(trouble, hosts)| {
+            let (cause, advice) = labels(trouble.cause);
+            let effect = if trouble.cause.refuses_submissions() { L::SubmissionsAreRefused } else { L::DispatchWaits };
+            let mut text = fill(look.say(effect), &[look.say(cause)]);
+            if !hosts.is_empty() {
+                text = format!("{text} ({})", Vec::from_iter(hosts).join(", "));
+            }
+            let detail = trouble.detail.clone().filter(|_| !self.hides_details);
+            Problem { detail, ..urgent(trouble.cause.code(), text, look.say(advice)) }
+        });
+        troubles.chain(self.losses.iter().map(|loss| lost(look, loss))).collect()
+    }
+}
+
+fn urgent(code: String, text: String, advice: &'static str) -> Problem {
+    Problem { urgent: true, text, advice, code: Some(code), detail: None, place: None }
+}
+
+fn lost(look: Look, loss: &DataLoss) -> Problem {
+    let time = |at: DateTime<Utc>| at.to_rfc3339_opts(SecondsFormat::Millis, true);
+    let from = loss.lost_from.map_or_else(|| look.say(L::UnknownTime).to_owned(), time);
+    let text = fill(look.say(L::DataWasLost), &[&from, &time(loss.lost_until), &loss.missing.to_string()]);
+    urgent("data_loss".to_owned(), text, look.say(L::DataLossAdvice))
+}
+
+const fn labels(cause: Cause) -> (L, L) {
+    match cause {
+        Cause::OutdatedServer => (L::CauseOutdatedServer, L::OutdatedServerAdvice),
+        Cause::PostgresReadOnly => (L::CausePostgresReadOnly, L::PostgresReadOnlyAdvice),
+        Cause::PostgresNoStandby => (L::CausePostgresNoStandby, L::PostgresNoStandbyAdvice),
+        Cause::PostgresDiskFull => (L::CausePostgresDiskFull, L::PostgresDiskFullAdvice),
+        Cause::PostgresConnections => (L::CausePostgresConnections, L::PostgresConnectionsAdvice),
+        Cause::PostgresDenied => (L::CausePostgresDenied, L::PostgresDeniedAdvice),
+        Cause::PostgresUnreachable => (L::CausePostgresUnreachable, L::PostgresUnreachableAdvice),
+        Cause::PostgresSlow => (L::CausePostgresSlow, L::PostgresSlowAdvice),
+        Cause::PostgresError => (L::CausePostgresError, L::PostgresErrorAdvice),
+        Cause::Overloaded => (L::CauseOverloaded, L::OverloadedAdvice),
+        Cause::RedisFull => (L::CauseRedisFull, L::RedisFullAdvice),
+        Cause::RedisReadOnly => (L::CauseRedisReadOnly, L::RedisReadOnlyAdvice),
+        Cause::RedisUnreachable => (L::CauseRedisUnreachable, L::RedisUnreachableAdvice),
+        Cause::Internal => (L::CauseInternal, L::InternalAdvice),
+    }
+}

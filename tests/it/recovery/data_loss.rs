@@ -1,0 +1,248 @@
+//! PostgreSQL goes back in time. A copy of all tables imitates the backup; the failover drills use real standbys.
+
+use std::sync::Arc;
+use std::time::Duration;
+
+use judge_relay::actors::Engine;
+use judge_relay::actors::loss_detector::{Evidence, Passes};
+use judge_relay::protocol::{CallbackKind, Generation, JudgeId, SubmissionId};
+use judge_relay::store::data_losses::{self, MissingSubmission};
+use judge_relay::store::lost_results::Confirmed;
+use judge_relay::store::watermarks;
+use judge_relay::supervision::Progress;
+use uuid::Uuid;
+
+use super::{publish_events, until_contains};
+use crate::harness::command::json_of;
+use crate::harness::engine::{Options, Relay, on_relay};
+use crate::harness::process::reborn;
+use crate::harness::seed::{CASES, TENANT, finish_body, new_submission};
+use crate::http::{ADMIN, Scene, token_row};
+
+const LOSSES: &str = "select count(*) from data_losses where is_confirmed";
+
+/// Runs statements for each table, with `%1$I` for its name and `%2$s` for its columns.
+async fn for_each_table(relay: &Relay, statements: &str) {
+    let sql = format!(
+        "select format('{statements};', table_name, string_agg(quote_ident(column_name), ','))
+         from information_schema.columns join pg_tables on (schemaname, tablename) = (table_schema, table_name)
+         where table_schema = 'public' and is_generated = 'NEVER' group by table_name"
+    );
+    let all = relay.database.rows(&sql).await.concat();
+    relay.database.execute(&format!("begin; set local session_replication_role = replica; {all} commit")).await;
+}
+
+async fn back_up(relay: &Relay) {
+    for_each_table(relay, "create schema if not exists backup; create table backup.%1$I as table %1$I").await;
+}
+
+async fn restore(relay: &Relay) {
+    for_each_table(
+        relay,
+        "delete from %1$I; insert into %1$I (%2$s) overriding system value select %2$s from backup.%1$I",
+    )
+    .await;
+}
+
+/// Passes of a LossDetector that has just started, until nothing is left to do.
+async fn detect(engine: &Arc<Engine>) {
+    let mut passes = Passes::new(Arc::clone(engine));
+    while passes.pass().await.unwrap() == Progress::More {}
+}
+
+async fn rise_to(relay: &Relay, engine: &Arc<Engine>, number: u32) {
+    until_contains("t", async || {
+        detect(engine).await;
+        relay.database.row(&format!("select max(number) >= {number} from watermarks")).await
+    })
+    .await;
+}
+
+async fn finish(url: String) {
+    let answer = awc::Client::default().post(url).send_body(finish_body(&["Accepted"; CASES])).await.unwrap();
+    assert_eq!(answer.status(), 200);
+}
+
+async fn url_of(relay: &Relay, id: SubmissionId) -> String {
+    relay.callback_url(id, CallbackKind::Finish).await
+}
+
+#[test]
+fn a_restore_is_reported_with_its_range_and_every_submission_that_left_a_trace() {
+    on_relay(Options::default(), async |relay| {
+        let (engine, database) = (relay.engine(), &relay.database);
+        relay.fake.set(|s| s.judge_updates = false);
+        database.judged(new_submission("survives"), "Accepted").await;
+        detect(engine).await;
+        back_up(relay).await;
+        let in_events = database.judged(new_submission("judged"), "Accepted").await.submission;
+        publish_events(database, engine).await;
+        let (confirmed, late) = (relay.send("// verdict: never").await, relay.send("// verdict: never").await);
+        let dispatched = relay.submit("// verdict: never").await;
+        relay.publish().await;
+        let mut item = new_submission("waits");
+        item.lane = "contest".to_owned();
+        let in_stream = relay.submit_item(item).await;
+        relay.publish().await;
+        finish(url_of(relay, confirmed).await).await;
+        let late_url = url_of(relay, late).await;
+        rise_to(relay, engine, 2).await;
+        assert_eq!(database.row(LOSSES).await, "0");
+        let last_write = database.row("select clock_timestamp()").await;
+
+        restore(relay).await;
+        database.execute("update lanes set paused = true where name = 'contest'").await;
+        assert_eq!(relay.process.fresh_desk().pass().await.unwrap(), 1);
+        let mut passes = Passes::new(Arc::clone(engine));
+        while passes.pass().await.unwrap() == Progress::More {}
+        finish(late_url).await;
+        passes.pass().await.unwrap();
+
+        let range = format!(
+            "select lost_from = (select max(written_at) from backup.watermarks), lost_until > '{last_write}' from data_losses"
+        );
+        assert_eq!(database.row(&range).await, "t t");
+        let (shown, _) = json_of(database, &["data-loss", "--json", "show"]);
+        let listed: Vec<MissingSubmission> = serde_json::from_value(shown["submissions"].clone()).unwrap();
+        let found: Vec<_> = listed.iter().map(|one| (SubmissionId(one.submission_id), &*one.found_in)).collect();
+        assert_eq!(
+            found,
+            [
+                (in_events, "events"),
+                (confirmed, "callback"),
+                (late, "callback"),
+                (dispatched, "work_stream"),
+                (in_stream, "work_stream")
+            ]
+        );
+        assert_eq!(listed[0].tenant.as_deref(), Some(TENANT));
+        assert!(shown["note"].as_str().unwrap().contains("may be incomplete"));
+
+        let status = || json_of(database, &["status", "--json"]).0["problems"].to_string();
+        assert!(status().contains("at least 5 submissions are missing"), "{}", status());
+        let acknowledge = |id: &str| json_of(database, &["data-loss", "--json", "acknowledge", id]).1;
+        assert_eq!((acknowledge(&Uuid::nil().to_string()), acknowledge(shown["loss"]["id"].as_str().unwrap())), (1, 0));
+        detect(engine).await;
+        assert!(!status().contains("data_loss"), "{}", status());
+    });
+}
+
+#[test]
+fn either_copy_reveals_a_loss_even_after_the_number_has_risen_again() {
+    for keeps_redis in [true, false] {
+        on_relay(Options::default(), async |relay| {
+            let (old, new) = (relay.engine(), reborn(relay.engine(), Uuid::new_v4()));
+            detect(old).await;
+            back_up(relay).await;
+            rise_to(relay, old, 2).await;
+            restore(relay).await;
+            if !keeps_redis {
+                relay.flush_redis().await;
+            }
+            rise_to(relay, &new, 3).await;
+            assert_eq!(relay.database.row(LOSSES).await, if keeps_redis { "1" } else { "0" });
+            detect(old).await;
+            assert_eq!(relay.database.row("select after_number, is_confirmed from data_losses").await, "1 t");
+        });
+    }
+}
+
+#[test]
+fn confirmed_finishes_are_judged_again_at_once_even_if_no_watermark_was_lost() {
+    on_relay(Options::default(), async |relay| {
+        let (engine, database) = (relay.engine(), &relay.database);
+        relay.fake.set(|s| s.judge_updates = false);
+        let send = async || relay.send("// verdict: never").await;
+        let (kept, running, judging) = (send().await, send().await, send().await);
+        finish(url_of(relay, kept).await).await;
+        let published = relay.submit("// verdict: never").await;
+        relay.publish().await;
+        let unpublished = relay.submit("// verdict: never").await;
+        let promotion = "update watermarks set timeline = timeline - 1";
+        detect(engine).await;
+        database.execute(promotion).await;
+        rise_to(relay, engine, 2).await;
+        assert_eq!(database.row("select is_confirmed, resent from data_losses").await, "f 0", "a clean failover");
+
+        back_up(relay).await;
+        relay.publish().await;
+        relay.dispatch().await;
+        for id in [judging, published, unpublished] {
+            finish(url_of(relay, id).await).await;
+        }
+        restore(relay).await;
+        database.execute(&format!("delete from data_losses; {promotion}")).await;
+        for sent in [3, 0] {
+            detect(engine).await;
+            relay.publish().await;
+            assert_eq!(relay.dispatch().await, sent);
+        }
+        assert_eq!(database.row("select is_confirmed, resent from data_losses").await, "t 3");
+        assert_eq!(relay.jobs(), 8);
+        for id in [running, judging, published, unpublished] {
+            assert_eq!(relay.standing(id).await, "judging 1 ∅");
+            finish(url_of(relay, id).await).await;
+        }
+        relay.run_until_settled().await;
+    });
+}
+
+#[test]
+fn a_finish_that_still_waits_in_redis_is_not_judged_again_until_redis_has_lost_it() {
+    on_relay(Options { has_results_loop: false, ..Options::default() }, async |relay| {
+        relay.fake.set(|s| s.judge_updates = false);
+        let id = relay.send("// verdict: never").await;
+        detect(relay.engine()).await;
+        relay.postgresql.cut();
+        finish(url_of(relay, id).await).await;
+        relay.postgresql.restore();
+        until_contains("true", async || relay.engine().pool.answers().await.to_string()).await;
+        relay.database.execute("update watermarks set timeline = 0").await;
+        detect(relay.engine()).await;
+        assert_eq!(relay.database.row("select resent from data_losses").await, "0");
+        relay.flush_redis().await;
+        detect(relay.engine()).await;
+        assert_eq!(relay.database.row("select is_confirmed, resent from data_losses").await, "f 1");
+    });
+}
+
+#[tokio::test(start_paused = true)]
+async fn finishes_are_remembered_for_fifteen_minutes_and_up_to_the_stated_number() {
+    let evidence = Evidence::default();
+    let confirm = |number| {
+        let (submission, judge_id) = (SubmissionId(Uuid::nil()), JudgeId(Uuid::nil()));
+        evidence.confirm(Confirmed { submission, generation: Generation(number), judge_id, was_buffered: false });
+    };
+    (0..100_000).for_each(confirm);
+    tokio::time::advance(Duration::from_secs(15 * 60)).await;
+    confirm(0);
+    assert_eq!((evidence.finishes().len(), evidence.finishes()[0].generation), (100_000, Generation(1)));
+    tokio::time::advance(Duration::from_secs(1)).await;
+    confirm(0);
+    assert_eq!(evidence.finishes().len(), 2);
+}
+
+#[actix::test]
+async fn the_api_shows_a_tenant_only_its_own_missing_submissions() {
+    let scene = Scene::set().await;
+    token_row(&scene.pool, "viewer-of-judge", "judge", "viewer").await.unwrap();
+    let lost = watermarks::Watermark { number: 9, timeline: 1, written_at: Default::default() };
+    watermarks::check_and_advance(&scene.pool, &[lost]).await.unwrap();
+    let loss = data_losses::recent(&scene.pool).await.unwrap()[0].id;
+    let named = [Some("judge"), Some("other"), None, Some("judge")].map(|tenant| MissingSubmission {
+        tenant: tenant.map(str::to_owned),
+        ..MissingSubmission::bare(Uuid::now_v7(), "events")
+    });
+    data_losses::note_missing(&scene.pool, loss, &named).await.unwrap();
+    for (token, expected) in [("viewer-of-judge", vec![0, 3]), (ADMIN, vec![0, 2, 3])] {
+        assert_eq!(scene.get("/v1/admin/data-losses", token).await.json()["items"][0]["missing"], expected.len());
+        let mut next = Some(format!("/v1/admin/data-losses/{loss}/submissions?limit=1"));
+        for at in expected {
+            let page = scene.get(&next.unwrap(), token).await.json();
+            assert_eq!(page["items"], serde_json::json!([named[at]]));
+            next = page["next_url"].as_str().map(str::to_owned);
+        }
+        assert_eq!(next, None);
+    }
+    scene.get(&format!("/v1/admin/data-losses/{}/submissions", Uuid::nil()), ADMIN).await.problem(404);
+}

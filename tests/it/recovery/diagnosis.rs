@@ -1,0 +1,182 @@
+//! A running service names the cause of an outage in its status, in the command's, and in the metrics that alerts watch.
+
+use std::time::Duration;
+
+use judge_relay::embedded::ports::free_port;
+use judge_relay::embedded::stack::{ServiceThread, variables_for};
+use judge_relay::embedded::stores::{PrivatePostgres, PrivateRedis, StoreOptions};
+use judge_relay::health::{Cause, Health};
+use judge_relay::stream::Position;
+use serde_json::{Value, json};
+
+use super::{command, replica, until_contains};
+use crate::faults::service::Service;
+use crate::harness::database::{connect, pool, rows, until};
+use crate::http::token_row;
+
+/// A service with servers of its own, and a role that is no superuser.
+struct Site {
+    service: Service,
+    postgres: PrivatePostgres,
+    redis: PrivateRedis,
+}
+
+impl Site {
+    async fn start() -> Site {
+        let options = StoreOptions::disposable()
+            .setting("synchronous_commit", "on")
+            .setting("wal_level", "replica")
+            .setting("max_wal_senders", "1");
+        let (postgres, redis) =
+            (PrivatePostgres::start(&options).unwrap(), PrivateRedis::start(&StoreOptions::disposable()).unwrap());
+        rows(&connect(&postgres.url()).await, "create role relay login; grant all on schema public to relay").await;
+        let (database_url, redis_url) = (postgres.url().replace("//postgres", "//relay"), redis.url());
+        let variables = [
+            ("DATABASE_URL", &*database_url),
+            ("REDIS_URL", &*redis_url),
+            ("JUDGE_RELAY_REDIS_PREFIX", "{judge-relay}"),
+        ];
+        Site { service: Service::start(&variables, "warn").await, postgres, redis }
+    }
+
+    async fn sql(&self, sql: &str) {
+        rows(&connect(&self.postgres.url()).await, sql).await;
+    }
+
+    fn command(&self, arguments: &str) -> (String, bool) {
+        command(&[("DATABASE_URL", &self.postgres.url()), ("REDIS_URL", &self.redis.url())], arguments)
+    }
+
+    async fn get(&self, path: &str) -> String {
+        self.service.get(path).await.unwrap().text
+    }
+
+    async fn submit(&self) -> u16 {
+        let body = json!({"problem_id": "p", "user_id": "u", "request": crate::journey::request("// verdict: ac")});
+        let key = uuid::Uuid::new_v4().to_string();
+        let headers = [("Idempotency-Key", &*key), ("Content-Type", "application/json")];
+        self.service.call("POST", "/v1/submissions", &headers, &body.to_string()).await.unwrap().status
+    }
+
+    /// Waits until metrics, API and command all name this cause. Returns the command's text.
+    async fn reports(&self, cause: &str) -> String {
+        let metric = if cause.starts_with("redis") { "redis_failing" } else { "submissions_refused" };
+        until_contains(&format!("{metric}{{cause=\"{cause}\"}} 1"), async || self.get("/metrics").await).await;
+        let api = until_contains(cause, async || self.get("/v1/status").await).await;
+        until_contains(cause, async || self.command("status --json").0).await;
+        let (text, is_well) = self.command("status");
+        assert!(!is_well && !text.contains("No process") && !api.contains("No process"), "{text} {api}");
+        text
+    }
+
+    async fn recovers(&self) {
+        let has_code = async || self.get("/v1/status").await.contains("\"code\"").to_string();
+        until_contains("false", has_code).await;
+    }
+}
+
+#[actix::test]
+async fn every_outage_of_postgresql_is_named_although_no_heartbeat_is_written() {
+    let mut site = Site::start().await;
+    let disconnect = "select pg_terminate_backend(pid, 9000) from pg_stat_activity where usename = 'relay';
+                      update instances set heartbeat_at = heartbeat_at - interval '1 minute'";
+    for (change, cause) in [
+        ("set default_transaction_read_only = on", "postgres_read_only"),
+        ("connection limit 0", "postgres_connections"),
+    ] {
+        site.sql(&format!("alter role relay {change}")).await;
+        site.sql(disconnect).await;
+        assert_eq!(site.submit().await, 503);
+        site.reports(cause).await;
+    }
+    site.sql("alter role relay reset all; alter role relay connection limit -1").await;
+    site.recovers().await;
+    site.postgres.reconfigure(&[("synchronous_standby_names", "absent")]).unwrap();
+    site.reports("postgres_no_standby").await;
+    site.postgres.stop().unwrap();
+    site.reports("postgres_unreachable").await;
+    assert_eq!(site.service.get("/readyz").await.unwrap().status, 200);
+}
+
+#[actix::test]
+async fn refusals_and_a_full_redis_are_named_while_postgresql_answers() {
+    let site = Site::start().await;
+    site.sql("revoke insert on judge_requests from relay").await;
+    site.reports("postgres_denied").await;
+    site.sql("grant insert on judge_requests to relay").await;
+    site.recovers().await;
+
+    site.redis.tell("CONFIG SET maxmemory 1").unwrap();
+    assert_eq!(site.submit().await, 202);
+    site.reports("redis_full").await;
+    let log = until_contains("maxmemory", async || site.service.log()).await;
+    assert_eq!(
+        log.lines().filter(|line| line.contains("maxmemory") && !line.contains("still fail")).count(),
+        1,
+        "{log}"
+    );
+
+    // No probe finds this one.
+    site.sql("alter table judge_requests add constraint private_rule check (false) not valid").await;
+    assert_eq!(site.submit().await, 500);
+    assert!(site.reports("postgres_error").await.contains("private_rule"));
+    token_row(&pool(&site.postgres.url(), 1), "a-viewer", "other", "viewer").await.unwrap();
+    let seen = site.service.call("GET", "/v1/status", &[("Authorization", "Bearer a-viewer")], "").await.unwrap().text;
+    assert!(seen.contains("postgres_error") && !seen.contains("private_rule"), "{seen}");
+}
+
+#[actix::test]
+async fn nothing_writes_to_an_outdated_server_until_a_person_accepts_it() {
+    let site = Site::start().await;
+    let streams = &replica(&site.postgres.url(), &site.redis.url()).streams;
+    until_contains("Watermark", async || format!("{:?}", streams.position().await.unwrap().position())).await;
+    assert!(site.command("data-loss accept-server").0.contains("nothing to accept"));
+    // Another replica has worked with a promoted standby.
+    until_contains("true", async || {
+        let stored = streams.position().await.unwrap();
+        let mut newer = Position { timeline: 2, ..stored.position().unwrap() };
+        newer.watermark.as_mut().unwrap().number += 100;
+        streams.replace_position(&stored, &newer).await.unwrap().to_string()
+    })
+    .await;
+    assert!(site.reports("outdated_server").await.contains("accept-server"));
+    assert_eq!(site.submit().await, 503);
+    for writes in ["lanes pause contest", "migrate --wait 0"] {
+        let (text, is_done) = site.command(writes);
+        assert!(!is_done && text.contains("old primary"), "{text}");
+    }
+    let variables = variables_for(
+        &site.postgres.url(),
+        &site.redis.url(),
+        &site.service.controller.base_url(),
+        free_port().unwrap(),
+    );
+    let new = ServiceThread::start(variables).unwrap();
+    until_contains("old primary", async || format!("{:?}", new.registry().ready())).await;
+    let client = connect(&site.postgres.url()).await;
+    assert_eq!(rows(&client, "select count(*) from instances").await, ["1"]);
+
+    let (text, is_done) = site.command("data-loss accept-server");
+    assert!(is_done, "{text}");
+    until_contains("202", async || site.submit().await.to_string()).await;
+    until(&client, "select count(*) from instances", "2").await;
+    until_contains("judge_relay_data_losses_open 1", async || site.get("/metrics").await).await;
+    let status: Value = serde_json::from_str(&site.get("/v1/status").await).unwrap();
+    assert!(status["problems"].as_array().unwrap().iter().any(|problem| problem["code"] == "data_loss"), "{status}");
+    assert_eq!(rows(&client, "select action from operator_actions").await, ["server.accept"]);
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_refusal_is_reported_until_submissions_are_accepted_again() {
+    let health = Health::default();
+    let reported = || health.report().troubles.len();
+    health.refused(Cause::Overloaded.into());
+    health.accepted();
+    assert_eq!(reported(), 1, "one accepted submission does not hide it");
+    tokio::time::advance(Duration::from_secs(30)).await;
+    assert_eq!(reported(), 0);
+    health.refused(Cause::Overloaded.into());
+    tokio::time::advance(Duration::from_secs(600)).await;
+    health.probed(None, None);
+    assert_eq!(reported(), 1, "nothing was accepted since");
+}
