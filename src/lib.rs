@@ -36,6 +36,8 @@ mod startup;
 
 pub mod cli;
 
+pub mod table;
+
 pub mod telemetry;
 
 pub mod tls;

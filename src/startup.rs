@@ -85,6 +85,9 @@ async fn wait_for_postgresql(engine: &Engine, registry: &Registry) -> Result<(),
         log::debug!("the streams are left to the Reconciler: {error:#}");
     }
     registry.hold(None);
+    if let Ok(Some(warning)) = crate::store::privileges::schema_warning(&engine.pool).await {
+        log::warn!("{warning}");
+    }
     Ok(())
 }
 

@@ -10,6 +10,8 @@ mod faults;
 mod guarantees;
 #[path = "tidy/manual.rs"]
 mod manual;
+#[path = "tidy/packaging.rs"]
+mod packaging;
 #[path = "tidy/pages.rs"]
 mod pages;
 

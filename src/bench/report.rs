@@ -116,6 +116,7 @@ impl Report {
         for curve in &self.curves {
             text.push_str(&format!("\n{}", curve.table()));
         }
+        let mut text = crate::table::fitted(&text);
         text.push_str(&format!("\n{FLOORS}\n{}", self.machine));
         if let Some(earlier) = shown.earlier {
             text.push_str(&format!("\n\n{}", compare::differences(self, earlier)));

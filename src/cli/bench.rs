@@ -173,13 +173,11 @@ pub(super) fn bench(arguments: &Arguments) -> ExitCode {
     }
 }
 
-#[expect(clippy::print_stderr, reason = "whoever waits reads it there")]
 fn progress(line: &str) {
-    eprintln!("{line}");
+    err!("{line}");
 }
 
-#[expect(clippy::print_stdout, reason = "the table is what was asked for")]
 fn print_table(table: &str) -> ExitCode {
-    println!("{table}");
+    out!("{table}");
     ExitCode::SUCCESS
 }

@@ -100,22 +100,20 @@ fn show(report: &Report, as_json: bool) -> ExitCode {
     }
 }
 
-#[expect(clippy::print_stdout, reason = "the result is what was asked for")]
 fn print(report: &Report, as_json: bool) -> serde_json::Result<()> {
     match as_json {
-        true => println!("{}", serde_json::to_string_pretty(report)?),
-        false => print!("{}", report.table()),
+        true => out!("{}", serde_json::to_string_pretty(report)?),
+        false => out!("{}", crate::table::fitted(report.table().trim_end())),
     }
     Ok(())
 }
 
 /// On standard error, so that `--json` stays JSON.
-#[expect(clippy::print_stderr, reason = "whoever ran the command reads it there")]
 fn invite(stack: &Stack) {
     let (base, controller) = (stack.base_url(), stack.controller.address());
     // redis-cli would send the empty user name of `redis://:password@`, which Redis rejects.
     let redis = stack.redis.url().replacen("://:", "://default:", 1);
-    eprintln!(
+    err!(
         "\nPaste this into another terminal to run the manual's examples:\n\
          \nexport RELAY={base}\
          \nexport TOKEN={ADMIN_TOKEN}\
@@ -126,9 +124,9 @@ fn invite(stack: &Stack) {
     if let Ok(program) = std::env::current_exe()
         && let Some(directory) = program.parent()
     {
-        eprintln!("export PATH='{}':\"$PATH\"", directory.to_string_lossy().replace('\'', r"'\''"));
+        err!("export PATH='{}':\"$PATH\"", directory.to_string_lossy().replace('\'', r"'\''"));
     }
-    eprintln!(
+    err!(
         "\nDashboard: {base}/dashboard/ (sign in with the value of TOKEN)\
          \nRecords of the fake controller: http://{controller}/_fake/ledger\
          \nThe demo runs until Ctrl-C."

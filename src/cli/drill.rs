@@ -87,20 +87,19 @@ pub(super) fn drill(command: DrillCommand) -> ExitCode {
     }
 }
 
-#[expect(clippy::print_stdout, reason = "the list is what was asked for")]
 fn list() -> ExitCode {
     for drill in DRILLS {
         let Drill { name, boundary, what, size, .. } = drill;
-        println!("{name}\n  boundary: {boundary}\n  {what}");
+        out!("{name}\n  boundary: {boundary}\n  {what}");
         let load = match drill.variants().join(", ") {
             variants if variants.is_empty() => format!("{} s of load", size.seconds),
             variants => format!("variants: {variants}"),
         };
-        println!("  {} submissions, {} replicas, {load}", size.count, size.replicas);
+        out!("  {} submissions, {} replicas, {load}", size.count, size.replicas);
         if let Some(why) = drill.lacks() {
-            println!("  cannot run: {why}");
+            out!("  cannot run: {why}");
         }
-        println!();
+        out!("");
     }
     ExitCode::SUCCESS
 }
@@ -143,16 +142,14 @@ fn run(arguments: RunOptions) -> ExitCode {
     }
 }
 
-#[expect(clippy::print_stderr, reason = "whoever waits reads it there")]
 fn say(drill: &str, text: &str) {
-    eprintln!("{drill}: {text}");
+    err!("{drill}: {text}");
 }
 
-#[expect(clippy::print_stdout, reason = "the result is what was asked for")]
 fn show(report: &Report, as_json: bool) -> ExitCode {
     match serde_json::to_string_pretty(report) {
-        Ok(text) if as_json => println!("{text}"),
-        Ok(_) => print!("{}", report.table()),
+        Ok(text) if as_json => out!("{text}"),
+        Ok(_) => out!("{}", crate::table::fitted(report.table().trim_end())),
         Err(error) => return fail(&error.to_string()),
     }
     if report.ok { ExitCode::SUCCESS } else { ExitCode::FAILURE }

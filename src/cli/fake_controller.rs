@@ -94,12 +94,11 @@ pub(super) fn fake_controller(options: FakeControllerOptions) -> ExitCode {
     }
 }
 
-#[expect(clippy::print_stdout, reason = "whoever starts it needs the address")]
 fn run(options: FakeControllerOptions) -> anyhow::Result<()> {
     let address = options.listen;
     let config = config(options)?;
     let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build()?;
-    let running = fake_controller::run(config, |handle| println!("{}", handle.base_url()));
+    let running = fake_controller::run(config, |handle| out!("{}", handle.base_url()));
     runtime.block_on(running).with_context(|| format!("the fake controller cannot run at {address}"))
 }
 
@@ -143,7 +142,7 @@ fn prefix(text: &str) -> anyhow::Result<String> {
 fn read_switches(switches: &Switches, file: &Path) -> anyhow::Result<Switches> {
     let named = || format!("the switches in {}", file.display());
     let text = std::fs::read_to_string(file).with_context(named)?;
-    let patch = serde_json::from_str(&text).with_context(named)?;
+    let patch = serde_json::from_slice(super::without_byte_order_mark(text.as_bytes())).with_context(named)?;
     switches.changed_by(&patch).map_err(|problem| anyhow!(problem)).with_context(named)
 }
 

@@ -37,7 +37,6 @@ pub(super) fn migrate(arguments: &Arguments) -> ExitCode {
     })
 }
 
-#[expect(clippy::print_stdout, reason = "the list is what was asked for")]
 async fn run(connector: &Connector, wait: Duration) -> ExitCode {
     let (began, mut retries) = (Instant::now(), Retries::default());
     let connect = async || {
@@ -50,8 +49,8 @@ async fn run(connector: &Connector, wait: Duration) -> ExitCode {
     loop {
         let error = match connect().await {
             Ok(session) => match migrations::apply(session).await {
-                Ok(applied) if applied.is_empty() => break println!("nothing to apply: the database is up to date"),
-                Ok(applied) => break applied.iter().for_each(|name| println!("applied {name}")),
+                Ok(applied) if applied.is_empty() => break out!("nothing to apply: the database is up to date"),
+                Ok(applied) => break applied.iter().for_each(|name| out!("applied {name}")),
                 Err(crate::store::StoreError::Unavailable(text)) => ConnectError { cause: Cause::Unreachable, text },
                 Err(error) => return fail(&error.to_string()),
             },

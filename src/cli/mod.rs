@@ -1,5 +1,8 @@
 //! The command line: one verb, one file. `--help` of each teaches it; nothing here knows how the work is done.
 
+#[macro_use]
+mod output;
+
 mod actors;
 mod audit;
 mod bench;
@@ -107,7 +110,12 @@ pub fn definition() -> clap::Command {
 
 /// Runs the command that the command line names.
 pub fn run() -> ExitCode {
-    match Cli::parse().command {
+    let code = execute(Cli::parse().command);
+    output::failure().map_or(code, |error| fail(&format!("standard output cannot be written: {error}")))
+}
+
+fn execute(command: Command) -> ExitCode {
+    match command {
         Command::Serve => serve::serve(),
         Command::Migrate(arguments) => migrate::migrate(&arguments),
         Command::Status(arguments) => status::status(&arguments),
@@ -150,12 +158,16 @@ async fn asked_to_stop() {
     }
 }
 
+/// Editors and shells on Windows write one at the start of a UTF-8 file.
+fn without_byte_order_mark(file: &[u8]) -> &[u8] {
+    file.strip_prefix("\u{feff}".as_bytes()).unwrap_or(file)
+}
+
 /// Prints a document as JSON.
-#[expect(clippy::print_stdout, reason = "the document is what was asked for")]
 fn print(document: &impl serde::Serialize) -> ExitCode {
     match serde_json::to_string_pretty(document) {
         Ok(text) => {
-            println!("{text}");
+            out!("{text}");
             ExitCode::SUCCESS
         }
         Err(error) => fail(&format!("the document cannot be printed: {error}")),
@@ -163,8 +175,7 @@ fn print(document: &impl serde::Serialize) -> ExitCode {
 }
 
 /// Says on standard error why the command failed.
-#[expect(clippy::print_stderr, reason = "whoever ran the command reads it there")]
 fn fail(why: &str) -> ExitCode {
-    eprintln!("judge-relay: {}", crate::visible::lines(why));
+    err!("judge-relay: {}", crate::visible::lines(why));
     ExitCode::FAILURE
 }

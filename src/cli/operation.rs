@@ -13,6 +13,7 @@ use serde::Serialize;
 use crate::store::pool::PoolOptions;
 use crate::store::{Pool, StoreError, StoreResult};
 use crate::stream::Streams;
+pub(super) use crate::table::table;
 use crate::telemetry::logging;
 use crate::visible;
 
@@ -25,13 +26,21 @@ pub(super) const HELP: &str = "Works on the database directly; what it begins is
 #[derive(Args)]
 pub(super) struct Operation {
     /// PostgreSQL: postgres://user:password@host/database.
-    #[arg(long, env = "DATABASE_URL", hide_env_values = true)]
+    // clap cannot require a global option, so `run` does.
+    #[arg(
+        long,
+        global = true,
+        env = "DATABASE_URL",
+        hide_env_values = true,
+        default_value = "",
+        hide_default_value = true
+    )]
     database_url: String,
     /// Whose submissions.
-    #[arg(long, env = "JUDGE_RELAY_ADMIN_TENANT", default_value = "default", value_parser = crate::config::clean)]
+    #[arg(long, global = true, env = "JUDGE_RELAY_ADMIN_TENANT", default_value = "default", value_parser = crate::config::clean)]
     pub(super) tenant: String,
     /// Print JSON instead of a table.
-    #[arg(long)]
+    #[arg(long, global = true)]
     json: bool,
 }
 
@@ -87,6 +96,10 @@ impl Operation {
         &self,
         work: impl AsyncFnOnce(&Pool, Option<&Streams>) -> StoreResult<Said>,
     ) -> ExitCode {
+        if self.database_url.is_empty() {
+            err!("judge-relay: set DATABASE_URL or pass --database-url postgres://user:password@host/database");
+            return ExitCode::from(2);
+        }
         logging::start("error");
         let options = PoolOptions {
             application_name: "judge-relay command",
@@ -109,12 +122,11 @@ impl Operation {
         }
     }
 
-    #[expect(clippy::print_stdout, reason = "the answer is what was asked for")]
     fn print(&self, said: &Said) -> ExitCode {
         if self.json {
             super::print(&said.json);
         } else {
-            println!("{}", visible::lines(&said.text));
+            out!("{}", visible::lines(&said.text));
         }
         if said.is_done { ExitCode::SUCCESS } else { ExitCode::FAILURE }
     }
@@ -151,30 +163,4 @@ pub(super) async fn again<T>(work: impl AsyncFn() -> StoreResult<T>) -> StoreRes
 /// A time as people read it, to the second.
 pub(super) fn time(at: DateTime<Utc>) -> String {
     at.to_rfc3339_opts(SecondsFormat::Secs, true)
-}
-
-/// Columns side by side, each as wide as its widest value.
-pub(super) fn table(head: &[&str], rows: &[Vec<String>]) -> String {
-    let rows: Vec<Vec<String>> = rows.iter().map(|row| row.iter().map(|cell| visible::line(cell)).collect()).collect();
-    let width = |column: usize| {
-        let cells = rows.iter().filter_map(|row| row.get(column)).map(|cell| cell.chars().count());
-        cells.chain(head.get(column).map(|name| name.chars().count())).max().unwrap_or(0)
-    };
-    let line = |cells: Vec<&str>| {
-        let padded = cells.iter().enumerate().map(|(column, cell)| format!("{cell:width$}", width = width(column)));
-        padded.collect::<Vec<_>>().join("  ").trim_end().to_owned()
-    };
-    let lines = rows.iter().map(|row| line(row.iter().map(String::as_str).collect()));
-    std::iter::once(line(head.to_vec())).chain(lines).collect::<Vec<_>>().join("\n")
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn columns_are_as_wide_as_their_widest_value() {
-        let rows = [vec!["é".to_owned(), "1".to_owned()], vec!["long".to_owned(), String::new()]];
-        assert_eq!(table(&["a", "number"], &rows), "a     number\né     1\nlong");
-    }
 }

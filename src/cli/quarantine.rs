@@ -81,7 +81,7 @@ pub(super) fn quarantine(arguments: &Arguments) -> ExitCode {
                 Ok(text) => text,
                 Err(error) => return Ok(refused(format!("{} cannot be read: {error}", payload.display()))),
             };
-            match serde_json::from_slice(&text) {
+            match serde_json::from_slice(super::without_byte_order_mark(&text)) {
                 Ok(payload) => repair(pool, tenant, *id, &payload, reason.as_deref()).await,
                 Err(error) => Ok(refused(format!("{} is not JSON: {error}", payload.display()))),
             }

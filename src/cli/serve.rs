@@ -71,11 +71,10 @@ pub(super) fn serve() -> ExitCode {
 }
 
 /// Every problem at once, each with its variable.
-#[expect(clippy::print_stderr, reason = "whoever ran the command reads it there")]
 pub(super) fn refuse(problems: &[String]) -> ExitCode {
-    eprintln!("judge-relay: the configuration cannot work; `judge-relay serve --help` explains every variable");
+    err!("judge-relay: the configuration cannot work; `judge-relay serve --help` explains every variable");
     for problem in problems {
-        eprintln!("  - {problem}");
+        err!("  - {problem}");
     }
     ExitCode::from(u8::try_from(EXIT_CONFIGURATION).unwrap_or(u8::MAX))
 }

@@ -51,10 +51,16 @@ async fn show(pool: &Pool, span: Span, lane: Option<&str>) -> StoreResult<Said> 
 
 fn text(found: &Statistics) -> String {
     let title = format!("last {}", found.span);
-    let rows: Vec<Vec<String>> = found.stages.iter().map(row).collect();
-    let head = ["stage", "passed", "failed", "p50", "p95", "p99", &title];
+    let mut rows: Vec<Vec<String>> = found.stages.iter().map(row).collect();
+    // The bars need the whole width, so they get a table of their own.
+    let bars: Vec<Vec<String>> =
+        rows.iter_mut().map(|row| vec![row[0].clone(), row.pop().unwrap_or_default()]).collect();
+    let figures = table(&["stage", "passed", "failed", "p50", "p95", "p99"], &rows);
     let counted = time(found.counted_until);
-    format!("{}\n\nCounted until {counted}. Percentiles are at most a tenth off.", table(&head, &rows))
+    format!(
+        "{figures}\n\n{}\n\nCounted until {counted}. Percentiles are at most a tenth off.",
+        table(&["stage", &title], &bars)
+    )
 }
 
 fn row(stage: &StageStatistics) -> Vec<String> {

@@ -88,6 +88,9 @@ pub(super) fn submissions(arguments: &Arguments) -> ExitCode {
 }
 
 async fn submit(pool: &Pool, tenant: &str, file: &Path, key: &str) -> StoreResult<Said> {
+    if let Some(rule) = submissions::tenant_problem(tenant) {
+        return Ok(refused(format!("--tenant {rule}")));
+    }
     let read =
         if file == Path::new("-") { std::io::read_to_string(std::io::stdin()) } else { std::fs::read_to_string(file) };
     let body = match read {
@@ -118,11 +121,10 @@ async fn submit(pool: &Pool, tenant: &str, file: &Path, key: &str) -> StoreResul
     })
 }
 
-#[expect(clippy::print_stderr, reason = "the notice must not change the JSON on standard output")]
 async fn find(pool: &Pool, tenant: &str, text: &str, after: Option<Uuid>) -> StoreResult<Said> {
     let found = selection::look_up(pool, tenant, text, after).await?;
     if let Some(next) = found.next {
-        eprintln!("The search stopped at its limit. Continue it with --after {next}");
+        err!("The search stopped at its limit. Continue it with --after {next}");
     }
     list(pool, tenant, &Selection { ids: Some(found.ids), ..Selection::default() }, FOUND_MAX, None).await
 }
@@ -165,10 +167,9 @@ struct Story {
 }
 
 async fn show(pool: &Pool, tenant: &str, id: Uuid, (request, report): (bool, bool)) -> StoreResult<Said> {
-    let Some(mut journey) = reports::journey(pool, tenant, id).await? else {
+    let Some(journey) = reports::journey(pool, tenant, id).await? else {
         return Ok(refused(format!("tenant {tenant} has no submission {id}")));
     };
-    let told = journey.report.take();
     let (place, timeline) = (whereabouts(&journey), timeline(&journey));
     let attempts_used = journey.submission.attempts_used;
     let story = Story { summary: journey.submission.into(), attempts_used, place, timeline };
@@ -178,7 +179,8 @@ async fn show(pool: &Pool, tenant: &str, id: Uuid, (request, report): (bool, boo
         said.json["request"] = serde_json::from_str(&text).unwrap_or_default();
     }
     if report {
-        let told = told.unwrap_or_default();
+        let told = reports::report_text(pool, tenant, id).await?.unwrap_or_default();
+        let told: serde_json::Value = serde_json::from_str(&told).unwrap_or_default();
         said.text.push_str(&format!("\n\nreport:\n{told}"));
         said.json["report"] = told;
     }

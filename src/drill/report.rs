@@ -131,20 +131,8 @@ impl Report {
 
     /// The table for a terminal, with figures and violations below it.
     pub fn table(&self) -> String {
-        let head = COLUMNS.iter().map(|(heading, _)| (*heading).to_owned()).collect::<Vec<_>>();
         let rows = self.drills.iter().map(|drill| COLUMNS.iter().map(|(_, cell)| cell(drill)).collect());
-        let rows: Vec<Vec<String>> = std::iter::once(head).chain(rows).collect();
-        let width = |column: usize| rows.iter().map(|row| row[column].chars().count()).max().unwrap_or(0);
-        let widths: Vec<usize> = (0..COLUMNS.len()).map(width).collect();
-        let mut text = String::new();
-        for row in &rows {
-            let cells = row.iter().zip(&widths).enumerate().map(|(number, (cell, width))| match number {
-                0 | 1 => format!("{cell:<width$}"),
-                _ => format!("{cell:>width$}"),
-            });
-            text.push_str(cells.collect::<Vec<_>>().join("  ").trim_end());
-            text.push('\n');
-        }
+        let mut text = crate::table::table(&COLUMNS.map(|(heading, _)| heading), &rows.collect::<Vec<_>>()) + "\n";
         self.left_out.iter().for_each(|why| text.push_str(&format!("not run: {why}\n")));
         self.drills.iter().for_each(|drill| drill.details(&mut text));
         text
@@ -194,9 +182,8 @@ mod tests {
         let report = Report::of(vec![clean, failed], vec!["kill-points: cannot".to_owned()]);
         assert!(!report.ok);
         let table = report.table();
-        let lines: Vec<&str> = table.lines().collect();
-        assert!(lines[1].starts_with("storm  clean ") && lines[1].contains(" 10000 "), "{table}");
-        assert!(lines[2].starts_with("kill   FAILED"), "{table}");
+        let has_line = |words: &[&str]| table.lines().any(|line| words.iter().all(|word| line.contains(word)));
+        assert!(has_line(&["storm ", " clean ", " 10000 "]) && has_line(&["kill ", " FAILED "]), "{table}");
         assert!(table.contains("\nnot run: kill-points: cannot\n"), "{table}");
         assert!(table.contains("WRONG: row 9 is lost\n  … and 2 more"), "{table}");
     }

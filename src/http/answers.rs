@@ -55,7 +55,7 @@ shared! {
         "400" "The body is not JSON"
         "408" "The body came too slowly"
         "413" "Too large"
+        "415" "Not declared as JSON, or compressed"
         "503" "PostgreSQL does not answer, or too many bodies are in progress; send it again after Retry-After"
-        "415" "Not declared as JSON"
     }
 }

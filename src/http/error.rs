@@ -58,6 +58,8 @@ pub enum ApiError {
     BodyTooLarge(usize),
     /// 415: the body is not declared as JSON.
     NotJson,
+    /// 415: the body has a `Content-Encoding`.
+    Compressed,
     /// 422: the request was read and breaks rules; every problem that was found is listed.
     Invalid(Vec<InvalidMember>),
     /// 503: PostgreSQL did not answer in time. Nothing is known to have happened, so the same request may be sent again.
@@ -109,6 +111,7 @@ pub struct ProblemDetails {
     pub detail: String,
     /// Everything that is wrong with the request.
     #[serde(skip_serializing_if = "Vec::is_empty")]
+    #[schema(required = false)]
     pub problems: Vec<InvalidMember>,
     /// The submission that owns the idempotency key.
     #[serde(skip_serializing_if = "Option::is_none")]
@@ -132,7 +135,7 @@ impl ApiError {
                 StatusCode::CONFLICT
             }
             ApiError::BodyTooLarge(_) => StatusCode::PAYLOAD_TOO_LARGE,
-            ApiError::NotJson => StatusCode::UNSUPPORTED_MEDIA_TYPE,
+            ApiError::NotJson | ApiError::Compressed => StatusCode::UNSUPPORTED_MEDIA_TYPE,
             ApiError::Invalid(_) => StatusCode::UNPROCESSABLE_ENTITY,
             ApiError::StoreUnavailable | ApiError::StreamsUnavailable | ApiError::Busy => {
                 StatusCode::SERVICE_UNAVAILABLE
@@ -160,6 +163,7 @@ impl ApiError {
             ApiError::NotNow(_) => ("not-now", "Its state does not allow this"),
             ApiError::TokenNameTaken => ("token-name-taken", "A token of this name exists"),
             ApiError::BodyTooLarge(_) => ("body-too-large", "The body is too large"),
+            ApiError::Compressed => ("compressed-body", "Compressed bodies are not accepted"),
             ApiError::NotJson => ("not-json", "The body must be declared as JSON"),
             ApiError::Invalid(_) => ("invalid-request", "The request breaks rules"),
             ApiError::StoreUnavailable => ("store-unavailable", "PostgreSQL does not answer"),
@@ -206,6 +210,7 @@ impl ApiError {
                 "The limit is {limit} bytes. Give large sources and data as files of type \"url\", or send fewer items \
                  at once."
             ),
+            ApiError::Compressed => "Send the body uncompressed, without the header Content-Encoding.".to_owned(),
             ApiError::NotJson => "Send the header Content-Type: application/json.".to_owned(),
             ApiError::Invalid(problems) => match problems.len() {
                 1 => "Correct the one problem listed and send the request again.".to_owned(),

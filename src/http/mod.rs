@@ -17,12 +17,14 @@ mod limits;
 mod listing;
 mod members;
 mod openapi;
+mod openapi_clients;
 mod ops;
 mod paging;
 mod query;
 mod reads;
 mod redaction;
 mod refusals;
+mod report;
 mod routes;
 mod submission_body;
 mod submissions;
@@ -103,7 +105,8 @@ pub struct BodyLimits {
 
 impl Default for BodyLimits {
     fn default() -> Self {
-        BodyLimits { single: 256 * 1024, batch: 8 * 1024 * 1024 }
+        // The largest request fits even if every character of it is written as an escape.
+        BodyLimits { single: 1024 * 1024, batch: 8 * 1024 * 1024 }
     }
 }
 
@@ -127,6 +130,7 @@ pub struct Api {
     intake: Intake,
     panels: dashboard::Panels,
     health: Arc<crate::health::Health>,
+    excerpts: report::Cache,
 }
 
 /// The names of the lanes, and when they were read.
@@ -160,6 +164,7 @@ impl Api {
             tokens: auth::TokenCache::default(),
             lanes: Mutex::default(),
             panels: dashboard::Panels::default(),
+            excerpts: report::Cache::default(),
         }
     }
 

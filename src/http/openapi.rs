@@ -16,9 +16,17 @@ pub const CALLBACK_PATHS: [&str; 3] = [
 ];
 
 /// The document.
-pub fn document() -> utoipa::openapi::OpenApi {
-    Document::openapi()
+pub fn document() -> serde_json::Value {
+    super::openapi_clients::completed(serde_json::json!(Document::openapi()))
 }
+
+/// Names the schema that is derived from the rules of a request.
+#[derive(utoipa::ToSchema)]
+pub(super) struct JudgeRequest {}
+
+/// Names the schema of what a rejudge may change.
+#[derive(utoipa::ToSchema)]
+pub(super) struct RequestPatch {}
 
 #[derive(OpenApi)]
 #[openapi(

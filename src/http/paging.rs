@@ -60,6 +60,12 @@ pub(super) fn place_of(query: &Query) -> Result<(Option<Uuid>, i64), Vec<Invalid
     parameters.checked(place)
 }
 
+/// The unescaped plus sign of an offset such as `+08:00` arrives as a space.
+fn time_of(text: &str) -> Option<DateTime<Utc>> {
+    let with_plus = || text.rsplit_once(' ').and_then(|(time, offset)| format!("{time}+{offset}").parse().ok());
+    text.parse().ok().or_else(with_plus)
+}
+
 /// Reads parameters one by one and keeps what is wrong with them.
 pub(super) struct Parameters<'a> {
     query: &'a Query,
@@ -109,7 +115,7 @@ impl<'a> Parameters<'a> {
         let found = self
             .query
             .single(name)
-            .and_then(|value| value.map(|text| text.parse().map_err(|_| problem(name, rule))).transpose());
+            .and_then(|value| value.map(|text| time_of(text).ok_or_else(|| problem(name, rule))).transpose());
         self.kept(found)
     }
 

@@ -12,6 +12,8 @@ use super::Api;
 use super::answers::WithToken;
 use super::auth::{Caller, Permission, caller};
 use super::error::{ApiError, ProblemDetails};
+use super::query::{Query, problem};
+use super::report::{self, Excerpt, ReportedCase};
 use super::submission_body::Scope;
 use super::timeline::{TimelineEvent, timeline};
 use super::whereabouts::{Whereabouts, whereabouts};
@@ -91,23 +93,6 @@ impl From<SubmissionRow> for SubmissionSummary {
     }
 }
 
-/// A case as the judger reported it; what it left out, or wrote as something else, is null.
-#[derive(Clone, Debug, PartialEq, Serialize, ToSchema)]
-#[serde(rename_all = "camelCase")]
-pub struct ReportedCase {
-    /// The judger's own word.
-    #[schema(example = "WrongAnswer")]
-    pub kind: Option<String>,
-    /// Milliseconds.
-    #[schema(value_type = Option<f64>)]
-    pub time: Option<serde_json::Number>,
-    /// Bytes.
-    #[schema(value_type = Option<f64>)]
-    pub memory: Option<serde_json::Number>,
-    /// The judger's message.
-    pub extra_message: Option<String>,
-}
-
 /// The answer to a read.
 #[derive(Clone, Debug, Serialize, ToSchema)]
 pub struct SubmissionAnswer {
@@ -120,6 +105,8 @@ pub struct SubmissionAnswer {
     pub cases: Vec<ReportedCase>,
     /// What the compiler said of the user's program, behind what stands. It quotes the program: null for viewers.
     pub compile_message: Option<String>,
+    /// Were `cases` or messages cut, because the report exceeds 256 KiB? Read with `report=full` to get everything.
+    pub report_truncated: bool,
     /// Where it is now, who holds it, what happens next and when.
     #[serde(rename = "where")]
     pub place: Whereabouts,
@@ -129,12 +116,11 @@ pub struct SubmissionAnswer {
 
 impl SubmissionAnswer {
     /// What this caller may see of it: whoever may neither submit nor operate sees no piece of a program.
-    pub(super) fn of(caller: &Caller, journey: &Journey) -> Self {
-        let result = journey.report.as_ref().and_then(|report| report.get("result"));
-        let compile_message = result.and_then(|result| result.pointer("/extra/user/compileMessage")?.as_str());
+    pub(super) fn of(caller: &Caller, journey: &Journey, report: Excerpt) -> Self {
         let mut answer = SubmissionAnswer {
-            cases: result.map(reported_cases).unwrap_or_default(),
-            compile_message: compile_message.map(str::to_owned),
+            cases: report.cases,
+            compile_message: report.compile_message,
+            report_truncated: report.is_truncated,
             attempts_used: journey.submission.attempts_used,
             summary: journey.submission.clone().into(),
             place: whereabouts(journey),
@@ -148,40 +134,31 @@ impl SubmissionAnswer {
     }
 }
 
-fn reported_cases(result: &serde_json::Value) -> Vec<ReportedCase> {
-    let text = |case: &serde_json::Value, name: &str| Some(case.get(name)?.as_str()?.to_owned());
-    let number = |case: &serde_json::Value, name: &str| case.get(name)?.as_number().cloned();
-    let reported = |case| ReportedCase {
-        kind: text(case, "kind"),
-        time: number(case, "time"),
-        memory: number(case, "memory"),
-        extra_message: text(case, "extraMessage"),
-    };
-    result
-        .get("cases")
-        .and_then(serde_json::Value::as_array)
-        .map(|cases| cases.iter().map(reported).collect())
-        .unwrap_or_default()
-}
-
 /// Reads a submission: what stands, where it is now, who holds it, what happens next and when, and what happened so far.
 #[utoipa::path(
     get, path = "/v1/submissions/{id}", tag = "submissions", security(("bearer" = [])),
     params(
         ("id" = Uuid, Path, description = "The submission's id"),
+        ("report" = Option<String>, Query, description = "`full`: do not truncate the cases and messages of a large report"),
         ("tenant" = Option<String>, Query, description = "Another tenant; only for the environment's administrator token"),
     ),
     responses(
         (status = 200, description = "The submission", body = SubmissionAnswer),
         (status = 403, description = "Another tenant was named", body = ProblemDetails, content_type = "application/problem+json"),
         (status = 404, description = "The tenant has no such submission", body = ProblemDetails, content_type = "application/problem+json"),
+        (status = 422, description = "A bad parameter", body = ProblemDetails, content_type = "application/problem+json"),
         WithToken,
     )
 )]
 pub async fn read(api: web::Data<Api>, request: HttpRequest, id: web::Path<String>) -> Result<HttpResponse, ApiError> {
     let caller = caller(&api, &request, Permission::Read).await?;
     let journey = journey(&api, &caller, &id).await?;
-    Ok(HttpResponse::Ok().json(SubmissionAnswer::of(&caller, &journey)))
+    let report = match Query::parse(request.query_string()).single("report") {
+        Ok(None) => report::bounded(&api, &journey).await?,
+        Ok(Some("full")) => report::whole(&api, &journey).await?,
+        _ => return Err(ApiError::Invalid(vec![problem("report", "must be full, or be left out")])),
+    };
+    Ok(HttpResponse::Ok().json(SubmissionAnswer::of(&caller, &journey, report)))
 }
 
 /// The submission of the caller's tenant with this id.
@@ -190,24 +167,4 @@ pub(super) async fn journey(api: &Api, caller: &Caller, id: &str) -> Result<Jour
     let id = Uuid::parse_str(id).map_err(|_| missing())?;
     let journey = api.store(reports::journey(&api.pool, &caller.tenant, id)).await?.ok_or_else(missing)?;
     Ok(caller.view(journey))
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn cases_are_shown_as_reported_and_nonsense_as_null() {
-        let result = serde_json::json!({"cases": [
-            {"kind": "Accepted", "time": 1.5, "memory": 9007199254740993_u64, "extraMessage": "fine", "more": 1},
-            {"kind": 1, "time": "2", "memory": null},
-            "nonsense",
-        ]});
-        let shown = serde_json::to_value(reported_cases(&result)).expect("serialises");
-        let nothing = serde_json::json!({"kind": null, "time": null, "memory": null, "extraMessage": null});
-        let first = serde_json::json!(
-            {"kind": "Accepted", "time": 1.5, "memory": 9007199254740993_u64, "extraMessage": "fine"});
-        assert_eq!(shown, serde_json::json!([first, nothing, nothing]));
-        assert!(reported_cases(&serde_json::json!({"cases": null})).is_empty());
-    }
 }

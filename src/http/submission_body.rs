@@ -4,7 +4,6 @@
 
 use serde::{Deserialize, Serialize};
 use serde_json::value::RawValue;
-use sha2::{Digest, Sha256};
 use utoipa::ToSchema;
 use uuid::Uuid;
 
@@ -30,7 +29,6 @@ const ITEM_MEMBERS: &[&str] = &["idempotency_key", "problem_id", "user_id", "sco
 
 /// The form of a submission's body, for the documentation; it is read member by member, to find all problems.
 #[derive(Debug, Serialize, Deserialize, ToSchema)]
-#[serde(deny_unknown_fields)]
 pub struct SubmissionBody {
     /// The judge's id of the problem.
     #[schema(min_length = 1, max_length = 128)]
@@ -46,7 +44,7 @@ pub struct SubmissionBody {
     #[schema(min_length = 1, max_length = 128)]
     pub external_id: Option<String>,
     /// A judge request as heng-controller takes it, without `callbackUrls`.
-    #[schema(value_type = Object)]
+    #[schema(value_type = super::openapi::JudgeRequest)]
     pub request: Box<RawValue>,
 }
 
@@ -96,6 +94,7 @@ pub(super) fn single(raw: &RawValue, key: Result<String, InvalidMember>, lanes: 
 
 /// Checks a submission that comes from elsewhere than the API, by the same rules.
 pub fn read_submission(body: &str, key: &str, lanes: &[String]) -> Result<NewSubmission, Vec<InvalidMember>> {
+    let body = body.strip_prefix('\u{feff}').unwrap_or(body);
     let raw: &RawValue =
         serde_json::from_str(body).map_err(|error| vec![InvalidMember::new("$", format!("must be JSON: {error}"))])?;
     let key = key_problem(key).map_or_else(|| Ok(key.to_owned()), |rule| Err(InvalidMember::new("key", rule)));
@@ -171,6 +170,7 @@ fn submission(mut members: Members<'_>, key: Option<String>, lanes: &[String]) -
                 id: SubmissionId(Uuid::now_v7()),
                 idempotency_key,
                 body_hash: [0; 32],
+                content_hash: [0; 32],
                 external_id,
                 user_id,
                 problem_id,
@@ -182,7 +182,8 @@ fn submission(mut members: Members<'_>, key: Option<String>, lanes: &[String]) -
                 cpu_time_ms: saturated(request.facts.cpu_time_ms),
                 compile_time_ms: saturated(request.facts.compile_time_ms),
             };
-            new.body_hash = body_hash(&new);
+            new.body_hash = new.hash_with(&new.request);
+            new.content_hash = new.hash_with(&request.sorted);
             Ok(new)
         }
         _ => Err(problems),
@@ -237,42 +238,20 @@ fn request(members: &mut Members<'_>) -> Option<JudgeRequest> {
     }
 }
 
-/// SHA-256 over everything that makes a submission this one and no other. Each field is preceded by its length, so that no
-/// two different submissions have one rendering.
-fn body_hash(new: &NewSubmission) -> [u8; 32] {
-    let mut hash = Sha256::new();
-    hash.update(b"judge-relay submission 1");
-    let fields: [Option<&str>; 7] = [
-        Some(&new.problem_id),
-        Some(&new.user_id),
-        new.contest_id.as_deref(),
-        new.course_id.as_deref(),
-        Some(&new.lane),
-        new.external_id.as_deref(),
-        Some(&new.request),
-    ];
-    for field in fields {
-        match field {
-            None => hash.update([0]),
-            Some(text) => {
-                hash.update([1]);
-                hash.update((text.len() as u64).to_be_bytes());
-                hash.update(text.as_bytes());
-            }
-        }
-    }
-    hash.finalize().into()
-}
-
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    fn body_hash(new: &NewSubmission) -> [u8; 32] {
+        new.hash_with(&new.request)
+    }
 
     fn base() -> NewSubmission {
         NewSubmission {
             id: SubmissionId(Uuid::nil()),
             idempotency_key: "k".to_owned(),
             body_hash: [0; 32],
+            content_hash: [0; 32],
             external_id: None,
             user_id: "u".to_owned(),
             problem_id: "p".to_owned(),

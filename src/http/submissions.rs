@@ -20,19 +20,19 @@ use super::{Api, reads};
 use crate::kill_point::KillPoint;
 use crate::protocol::submission::State;
 use crate::protocol::{Generation, SubmissionId};
-use crate::store::submissions::{NewSubmission, Submitted, submit_all};
+use crate::store::submissions::{NewSubmission, Submitted, states, submit_all, tenant_problem};
 use crate::telemetry::METRICS;
 
-/// The answer to a submission that is committed: the same every time that its key is sent with the same body.
+/// The answer to a submission that is committed, now or by an earlier request with the same key and content.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 pub struct AcceptedSubmission {
     /// Its id; ids sort by time.
     #[schema(value_type = uuid::Uuid)]
     pub id: SubmissionId,
-    /// The judging that was begun with it.
+    /// Its current generation: 1 unless it was rejudged.
     #[schema(value_type = i32)]
     pub generation: Generation,
-    /// Its state when it was accepted. Where it is now is at `status_url`.
+    /// Its current state: `pending` if it is new.
     #[schema(example = "pending")]
     pub state: String,
     /// Where to read it.
@@ -73,7 +73,7 @@ pub struct BatchItemAnswer {
 /// What became of one submission.
 #[derive(Clone, Debug)]
 enum Outcome {
-    Committed { id: SubmissionId, is_replay: bool },
+    Committed { submission: AcceptedSubmission, is_replay: bool },
     KeyTaken(SubmissionId),
     Invalid(Vec<InvalidMember>),
 }
@@ -106,7 +106,7 @@ pub async fn submit(api: web::Data<Api>, request: HttpRequest, body: web::Payloa
     let checked = submission_body::single(&body, required_key(&request), &lanes);
     let mut outcomes = counted(store(&api, &caller.tenant, vec![checked]).await)?;
     match outcomes.pop() {
-        Some(Outcome::Committed { id, is_replay }) => Ok(accepted(id, is_replay)),
+        Some(Outcome::Committed { submission, is_replay }) => Ok(accepted(&submission, is_replay)),
         Some(Outcome::KeyTaken(owner)) => Err(ApiError::KeyTaken(owner)),
         Some(Outcome::Invalid(problems)) => Err(ApiError::Invalid(problems)),
         None => Err(ApiError::Internal),
@@ -158,19 +158,19 @@ fn counted(outcomes: Result<Vec<Outcome>, ApiError>) -> Result<Vec<Outcome>, Api
     outcomes
 }
 
-fn accepted(id: SubmissionId, is_replay: bool) -> HttpResponse {
+fn accepted(submission: &AcceptedSubmission, is_replay: bool) -> HttpResponse {
     let mut response = HttpResponse::Accepted();
-    response.insert_header((LOCATION, reads::url_of(id)));
+    response.insert_header((LOCATION, submission.status_url.as_str()));
     if is_replay {
         response.insert_header((REPLAYED, "true"));
     }
-    response.json(AcceptedSubmission::of(id))
+    response.json(submission)
 }
 
 fn item_answer(outcome: Outcome) -> BatchItemAnswer {
     let error = match outcome {
-        Outcome::Committed { id, is_replay } => {
-            let submission = Some(AcceptedSubmission::of(id));
+        Outcome::Committed { submission, is_replay } => {
+            let submission = Some(submission);
             return BatchItemAnswer { status: 202, submission, replayed: Some(is_replay), problem: None };
         }
         Outcome::KeyTaken(owner) => ApiError::KeyTaken(owner),
@@ -184,13 +184,16 @@ fn item_answer(outcome: Outcome) -> BatchItemAnswer {
 ///
 /// Of several items with one key only the first goes to the store; the others are compared with it.
 async fn store(api: &Api, tenant: &str, checked: Vec<Checked>) -> Result<Vec<Outcome>, ApiError> {
+    if let Some(rule) = tenant_problem(tenant) {
+        return Ok(vec![Outcome::Invalid(vec![super::query::problem("tenant", rule)]); checked.len()]);
+    }
     let mut place_of_key: HashMap<String, usize> = HashMap::new();
     let mut distinct: Vec<Arc<NewSubmission>> = Vec::new();
     let mut planned: Vec<Result<Planned, Vec<InvalidMember>>> = Vec::with_capacity(checked.len());
     for item in checked {
         planned.push(item.map(|new| match place_of_key.get(&new.idempotency_key) {
             Some(&place) => {
-                Planned { place, is_first: false, has_same_body: distinct[place].body_hash == new.body_hash }
+                Planned { place, is_first: false, has_same_body: distinct[place].content_hash == new.content_hash }
             }
             None => {
                 let place = distinct.len();
@@ -213,7 +216,26 @@ async fn store(api: &Api, tenant: &str, checked: Vec<Checked>) -> Result<Vec<Out
         Err(problems) => Outcome::Invalid(problems),
         Ok(plan) => outcome_of(&plan, &distinct[plan.place], &became[plan.place]),
     };
-    Ok(planned.into_iter().map(outcome).collect())
+    with_current_states(api, planned.into_iter().map(outcome).collect()).await
+}
+
+/// A repeated key is answered with the state that its submission has now.
+async fn with_current_states(api: &Api, mut outcomes: Vec<Outcome>) -> Result<Vec<Outcome>, ApiError> {
+    let replayed = outcomes.iter_mut().filter_map(|outcome| match outcome {
+        Outcome::Committed { submission, is_replay: true } => Some(submission),
+        _ => None,
+    });
+    let replayed: Vec<&mut AcceptedSubmission> = replayed.collect();
+    if !replayed.is_empty() {
+        let ids: Vec<_> = replayed.iter().map(|submission| submission.id.0).collect();
+        let states = api.store(states(&api.pool, &ids)).await?;
+        for submission in replayed {
+            if let Some(current) = states.get(&submission.id.0) {
+                (submission.generation, submission.state) = current.clone();
+            }
+        }
+    }
+    Ok(outcomes)
 }
 
 /// Writes the items down and says what became of each; a single one shares its statement with others of the moment.
@@ -244,9 +266,11 @@ fn outcome_of(plan: &Planned, stored: &NewSubmission, became: &Submitted) -> Out
     };
     match became {
         Submitted::New | Submitted::OnItsWay if plan.has_same_body => {
-            Outcome::Committed { id: owner, is_replay: !plan.is_first }
+            Outcome::Committed { submission: AcceptedSubmission::of(owner), is_replay: !plan.is_first }
         }
-        Submitted::Known(_) if plan.has_same_body => Outcome::Committed { id: owner, is_replay: true },
+        Submitted::Known(_) if plan.has_same_body => {
+            Outcome::Committed { submission: AcceptedSubmission::of(owner), is_replay: true }
+        }
         _ => Outcome::KeyTaken(owner),
     }
 }

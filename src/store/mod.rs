@@ -86,6 +86,8 @@ pub mod tokens;
 
 pub mod histories;
 
+pub mod privileges;
+
 pub mod reports;
 
 pub mod outbox_reads;

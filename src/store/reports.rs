@@ -200,8 +200,19 @@ pub struct Journey {
     pub results: Vec<ResultRow>,
     /// Its newest dead letters, the oldest of them first.
     pub letters: Vec<LetterRow>,
-    /// The controller's report behind what stands, in the copy that jsonb holds.
-    pub report: Option<serde_json::Value>,
+    /// The controller's report behind what stands.
+    pub report: Option<StoredReport>,
+}
+
+/// The report of a result.
+#[derive(Clone, Debug, PartialEq, Deserialize)]
+pub struct StoredReport {
+    /// The id of the result, whose report never changes.
+    pub id: Uuid,
+    /// Its size as it was received.
+    pub bytes: usize,
+    /// The report itself, if it is small. A large one is read with [`report`].
+    pub content: Option<serde_json::Value>,
 }
 
 /// One statement, so that all parts are of one snapshot: a submission never seems to be nowhere because it moved between two
@@ -244,7 +255,9 @@ const JOURNEY: &str = "
                 from dead_letters where submission_id = $1 order by created_at desc limit 100
             ) d), '[]'),
         'report', (
-            select report from results
+            select json_build_object('id', id, 'bytes', octet_length(body),
+                                     'content', case when octet_length(body) <= 32768 then report end)
+            from results
             where judge_id = s.verdict_judge_id and submission_id = $1 and disposition = 'applied'
             order by applied_at desc limit 1)
     )::text
@@ -254,6 +267,13 @@ const JOURNEY: &str = "
 pub async fn journey(pool: &Pool, tenant: &str, id: Uuid) -> StoreResult<Option<Journey>> {
     let rows: Vec<String> =
         statement::<Text>(JOURNEY).bind::<SqlUuid, _>(id).bind::<Text, _>(tenant).load(&mut pool.get().await?).await?;
+    rows.into_iter().next().map(|text| decoded(&text)).transpose()
+}
+
+/// The report of a result, unless retention has removed it.
+pub async fn report(pool: &Pool, result: Uuid) -> StoreResult<Option<serde_json::Value>> {
+    let sql = "select report::text from results where id = $1 and report is not null";
+    let rows: Vec<String> = statement::<Text>(sql).bind::<SqlUuid, _>(result).load(&mut pool.get().await?).await?;
     rows.into_iter().next().map(|text| decoded(&text)).transpose()
 }
 

@@ -117,6 +117,13 @@ diesel::table! {
 }
 
 diesel::table! {
+    enqueue_bindings (role, tenant) {
+        role -> Oid,
+        tenant -> Text,
+    }
+}
+
+diesel::table! {
     event_replay_items (replay_id, submission_id) {
         replay_id -> Uuid,
         submission_id -> Uuid,
@@ -492,6 +499,7 @@ diesel::table! {
         updated_at -> Timestamptz,
         swept_sequence -> Int8,
         swept_at -> Nullable<Timestamptz>,
+        content_hash -> Nullable<Bytea>,
         excluded_at -> Nullable<Timestamptz>,
         exclusion_reason -> Nullable<Text>,
     }
@@ -558,6 +566,7 @@ diesel::allow_tables_to_appear_in_same_query!(
     counter_moves,
     data_losses,
     dead_letters,
+    enqueue_bindings,
     event_replay_items,
     event_replays,
     first_accepts,

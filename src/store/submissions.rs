@@ -6,11 +6,13 @@ use std::collections::{HashMap, HashSet};
 
 use diesel::sql_types::{Array, BigInt, Binary, Integer, Nullable, Text, Uuid as SqlUuid};
 use diesel_async::RunQueryDsl;
+use sha2::{Digest, Sha256};
 use uuid::Uuid;
 
 use super::outbox::{Lease, Leased, milliseconds};
 use super::statement::statement;
 use super::{Pool, StoreResult};
+use crate::protocol::heng::request::JudgeRequest;
 use crate::protocol::{Fence, Generation, SubmissionId};
 
 /// A validated submission, ready to be stored.
@@ -20,8 +22,10 @@ pub struct NewSubmission {
     pub id: SubmissionId,
     /// The caller's key.
     pub idempotency_key: String,
-    /// SHA-256 of everything that makes it this request and no other.
+    /// Its hash with the request's fields in the caller's order. Earlier versions know only this one.
     pub body_hash: [u8; 32],
+    /// Its hash with the request's fields sorted.
+    pub content_hash: [u8; 32],
     /// The caller's own id.
     pub external_id: Option<String>,
     /// Whose it is.
@@ -42,6 +46,53 @@ pub struct NewSubmission {
     pub cpu_time_ms: i32,
     /// CPU limit of its compiler, milliseconds.
     pub compile_time_ms: i32,
+}
+
+impl NewSubmission {
+    /// SHA-256 over its ids, its lane and `request`. Each is preceded by its length, so that different submissions never have the same
+    /// input. `enqueue()` computes the same in SQL.
+    pub fn hash_with(&self, request: &str) -> [u8; 32] {
+        let mut hash = Sha256::new();
+        hash.update(b"judge-relay submission 1");
+        let fields: [Option<&str>; 7] = [
+            Some(&self.problem_id),
+            Some(&self.user_id),
+            self.contest_id.as_deref(),
+            self.course_id.as_deref(),
+            Some(&self.lane),
+            self.external_id.as_deref(),
+            Some(request),
+        ];
+        for field in fields {
+            match field {
+                None => hash.update([0]),
+                Some(text) => {
+                    hash.update([1]);
+                    hash.update((text.len() as u64).to_be_bytes());
+                    hash.update(text.as_bytes());
+                }
+            }
+        }
+        hash.finalize().into()
+    }
+
+    /// Is it a retry of the submission that has its key?
+    fn repeats(&self, (_, _, _, body_hash, content_hash, request): &Known) -> bool {
+        // A row of an earlier version: its hash shows that the other fields are the same, its text that the request is.
+        let has_same_content = |stored: &str| {
+            *body_hash == self.hash_with(stored)
+                && JudgeRequest::read(stored).is_ok_and(|stored| self.hash_with(&stored.sorted) == self.content_hash)
+        };
+        match content_hash {
+            Some(hash) => *hash == self.content_hash,
+            None => *body_hash == self.body_hash || request.as_deref().is_some_and(has_same_content),
+        }
+    }
+}
+
+/// The rule that a tenant of new submissions breaks.
+pub fn tenant_problem(tenant: &str) -> Option<&'static str> {
+    tenant.starts_with("~shadow:").then_some("must not begin with ~shadow:, which is reserved for shadow rejudges")
 }
 
 /// What became of one submission of a batch.
@@ -76,8 +127,9 @@ macro_rules! submit_sql {
         select item.*, greatest(clock.virtual_tag, coalesce(last.fair_tag, 0)) + item.nth as fair_tag,
                (select clock_timestamp()) - (cardinality($2::uuid[]) - item.place) * interval '1 microsecond' as created_at
         from unnest($1::text[], $2::uuid[], $3::text[], $4::bytea[], $5::text[], $6::text[], $7::text[], $8::text[], $9::text[],
-                    $10::text[], $11::int[], $12::uuid[]) with ordinality
-            as item (tenant, id, key, body_hash, external_id, user_id, problem_id, contest_id, course_id, lane, nth, event_id, place)
+                    $10::text[], $11::int[], $12::uuid[], $17::bytea[]) with ordinality
+            as item (tenant, id, key, body_hash, external_id, user_id, problem_id, contest_id, course_id, lane, nth, event_id,
+                     content_hash, place)
         join lane_clocks clock on clock.lane = item.lane
         left join lateral (
             select s.fair_tag from submissions s
@@ -87,8 +139,8 @@ macro_rules! submit_sql {
         where (select set_config('lock_timeout', '300ms', true)) is not null
     ), added as (
         insert into submissions (id, tenant, idempotency_key, body_hash, external_id, user_id, problem_id, contest_id,
-                                 course_id, lane, fair_tag, created_at)
-        select id, tenant, key, body_hash, external_id, user_id, problem_id, contest_id, course_id, lane, fair_tag, created_at
+                                 course_id, lane, fair_tag, created_at, content_hash)
+        select id, tenant, key, body_hash, external_id, user_id, problem_id, contest_id, course_id, lane, fair_tag, created_at, content_hash
         from tagged order by tenant collate \"C\", key collate \"C\"
         on conflict (tenant, idempotency_key) do nothing
         returning id
@@ -126,7 +178,7 @@ const SUBMIT: &str = submit_sql!(
 const SUBMIT_LEASED: &str = submit_sql!(
     "
         left join lateral (
-            select $17::uuid as owner, clock_timestamp() as since, clock_timestamp() + $18 * interval '1 ms' as until
+            select $18::uuid as owner, clock_timestamp() as since, clock_timestamp() + $19 * interval '1 ms' as until
             from lanes where lanes.name = tagged.lane and not lanes.paused
         ) lease on true",
     ", claimed_by, claimed_at, claim_until, claim_fence, attempt_count",
@@ -140,8 +192,12 @@ const SUBMIT_LEASED: &str = submit_sql!(
     select id, case when claimed_by is not null then occurred_ms end from added, events"
 );
 
+/// A row of [`KNOWN`].
+type Known = (String, String, Uuid, Vec<u8>, Option<Vec<u8>>, Option<String>);
+
 const KNOWN: &str = "
-    select s.tenant, s.idempotency_key, s.id, s.body_hash
+    select s.tenant, s.idempotency_key, s.id, s.body_hash, s.content_hash,
+           (select body from judge_requests r where s.content_hash is null and r.submission_id = s.id and r.generation = 1)
     from unnest($1::text[], $2::text[]) as item (tenant, key)
     join submissions s on s.tenant = item.tenant and s.idempotency_key = item.key";
 
@@ -196,6 +252,7 @@ async fn write(
             .bind::<Array<Integer>, _>(numbers(|item| item.case_count))
             .bind::<Array<Integer>, _>(numbers(|item| item.cpu_time_ms))
             .bind::<Array<Integer>, _>(numbers(|item| item.compile_time_ms))
+            .bind::<Array<Binary>, _>(items.iter().map(|item| &item.content_hash[..]).collect::<Vec<_>>())
             // Only a statement that leases has a place for these.
             .bind::<Nullable<SqlUuid>, _>(lease.map(|lease| lease.owner))
             .bind::<Nullable<Integer>, _>(lease.map(|lease| milliseconds(lease.length)))
@@ -214,25 +271,31 @@ async fn write(
         .filter(|(_, item)| !added.contains(&item.id.0))
         .map(|(tenant, item)| (tenant, &*item.idempotency_key))
         .unzip();
-    type Known = (String, String, Uuid, Vec<u8>);
-    let known: Vec<Known> = statement::<(Text, Text, SqlUuid, Binary)>(KNOWN)
+    let known: Vec<Known> = statement::<(Text, Text, SqlUuid, Binary, Nullable<Binary>, Nullable<Text>)>(KNOWN)
         .bind::<Array<Text>, _>(of)
         .bind::<Array<Text>, _>(rest)
         .load(&mut connection)
         .await?;
-    let known: HashMap<(&str, &str), (Uuid, &[u8])> =
-        known.iter().map(|(tenant, key, id, hash)| ((&**tenant, &**key), (*id, &**hash))).collect();
+    let known: HashMap<(&str, &str), &Known> = known.iter().map(|row| ((&*row.0, &*row.1), row)).collect();
     let became = |(tenant, item): (&str, &NewSubmission)| {
         if added.contains(&item.id.0) {
             return Submitted::New;
         }
         match known.get(&(tenant, &*item.idempotency_key)) {
-            Some((id, hash)) if **hash == item.body_hash => Submitted::Known(SubmissionId(*id)),
-            Some((id, _)) => Submitted::KeyTaken(SubmissionId(*id)),
+            Some(row @ (_, _, id, ..)) if item.repeats(row) => Submitted::Known(SubmissionId(*id)),
+            Some((_, _, id, ..)) => Submitted::KeyTaken(SubmissionId(*id)),
             None => Submitted::NoLane,
         }
     };
     Ok((all().map(became).collect(), None))
+}
+
+/// The current generation and state of each of these submissions.
+pub async fn states(pool: &Pool, ids: &[Uuid]) -> StoreResult<HashMap<Uuid, (Generation, String)>> {
+    let sql = "select id, generation, state from submissions where id = any($1)";
+    let rows: Vec<(Uuid, i32, String)> =
+        statement::<(SqlUuid, Integer, Text)>(sql).bind::<Array<SqlUuid>, _>(ids).load(&mut pool.get().await?).await?;
+    Ok(rows.into_iter().map(|(id, generation, state)| (id, (Generation(generation), state))).collect())
 }
 
 /// The event of a new submission as its statement has written and leased it.

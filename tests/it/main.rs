@@ -45,4 +45,5 @@ mod store;
 mod stream;
 mod supervision;
 mod system_errors;
+mod terminal;
 mod upgrade;

@@ -53,6 +53,7 @@ fn diesel_type(postgres: &str) -> &str {
         "int8" => "Int8",
         "bool" => "Bool",
         "uuid" => "Uuid",
+        "regrole" => "Oid",
         "bytea" => "Bytea",
         "timestamptz" => "Timestamptz",
         "jsonb" => "Jsonb",

@@ -20,11 +20,12 @@ const OPEN_MAX: i32 = 100_000;
 
 /// A batch to be made, for the documentation.
 #[derive(Debug, Serialize, Deserialize, ToSchema)]
+#[schema(as = RejudgeBatchBody)]
 pub struct BatchBody {
     /// Which submissions: all conditions that are given must hold, and at least one must be given.
     pub selection: SelectionBody,
     /// Members of every request to be replaced, as for a single rejudge. A request that it does not fit fails alone.
-    #[schema(value_type = Option<Object>)]
+    #[schema(value_type = Option<crate::http::openapi::RequestPatch>)]
     pub patch: Option<Box<RawValue>>,
     /// How urgent it is; `low` if neither this nor `lane` is given. Submissions that still wait for their first verdict are never moved back.
     pub priority: Option<Priority>,

@@ -26,6 +26,7 @@ use crate::store::selection::queued;
 
 /// A batch of rejudges.
 #[derive(Clone, Debug, Serialize, ToSchema)]
+#[schema(as = RejudgeBatch)]
 pub struct BatchAnswer {
     /// Its id.
     pub id: Uuid,

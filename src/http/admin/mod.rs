@@ -24,31 +24,14 @@ pub(super) mod texts;
 mod batch_body;
 mod selection_body;
 
-use actix_web::http::header::{CONTENT_LENGTH, CONTENT_TYPE, TRANSFER_ENCODING};
-use actix_web::{HttpRequest, web};
 use serde::de::DeserializeOwned;
-use serde_json::value::RawValue;
 use uuid::Uuid;
 
-use super::body::read_json;
+use super::body::optional_json;
 use super::error::ApiError;
 use super::members::Members;
 use crate::store::known_tenants;
 use crate::store::operated::Answered;
-
-/// A body that may be left out; one that is sent must be JSON.
-async fn optional_json(
-    request: &HttpRequest,
-    body: web::Payload,
-    limit: usize,
-) -> Result<Option<Box<RawValue>>, ApiError> {
-    let headers = request.headers();
-    let is_empty = headers.get(CONTENT_LENGTH).is_none_or(|length| length.as_bytes() == b"0");
-    if is_empty && !headers.contains_key(TRANSFER_ENCODING) && !headers.contains_key(CONTENT_TYPE) {
-        return Ok(None);
-    }
-    read_json(request, body, limit).await.map(Some)
-}
 
 /// A command over a selection would succeed without any effect on a misspelt tenant.
 async fn known_tenant(api: &super::Api, caller: &super::Caller) -> Result<(), ApiError> {

@@ -68,7 +68,7 @@ pub struct RejudgeBody {
     pub lane: Option<String>,
     /// Members of the request to be replaced: `data`, `dynamicFiles`, `test` as wholes, and `limits` with the limits of `user`,
     /// `spj` or `interactor`. The patched request is checked as at intake.
-    #[schema(value_type = Option<Object>)]
+    #[schema(value_type = Option<crate::http::openapi::RequestPatch>)]
     pub patch: Option<Box<RawValue>>,
 }
 

@@ -290,6 +290,8 @@ labels! {
     Texts "Texts" "原文"
     Request "Request with the program" "评测请求（含程序）"
     Report "The judger's report" "评测报告"
+    Truncated "This is too large to show in full." "内容过大，仅显示一部分。"
+    DownloadAll "Download all of it" "下载完整内容"
     AsText "As text" "纯文本"
     Attempt "Attempt" "尝试"
     Attempts "Attempts" "尝试"

@@ -27,6 +27,7 @@ pub struct Count {
 
 /// Submissions of one state and standing verdict.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, ToSchema)]
+#[schema(as = PreviewGroup)]
 pub struct Group {
     /// The state.
     pub state: String,

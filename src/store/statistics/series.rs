@@ -12,6 +12,7 @@ use crate::protocol::histogram::{self, Percentile};
 /// A stage of the journey.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, ToSchema)]
 #[serde(rename_all = "snake_case")]
+#[schema(as = MeasuredStage)]
 pub enum Stage {
     /// Submissions taken; takes no time.
     Submit,

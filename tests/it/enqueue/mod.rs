@@ -1,5 +1,9 @@
 //! `enqueue()`: a submission from inside the judge's own transaction, in any language that speaks SQL.
 
+mod parity;
+mod rights;
+mod types;
+
 use judge_relay::protocol::SubmissionId;
 use tokio_postgres::error::SqlState;
 use uuid::Uuid;
@@ -7,6 +11,19 @@ use uuid::Uuid;
 use crate::harness::database::{TestDatabase, connect, rows};
 use crate::harness::engine::{Options, on_relay};
 use crate::harness::seed::{TENANT, request_text};
+
+const SIGNATURE: &str = "enqueue(text, text, text, text, text, text, text, text, text)";
+
+/// Puts back the `enqueue()` that knew no content hash.
+pub async fn downgrade(client: &tokio_postgres::Client) {
+    client.batch_execute(include_str!("../../../migrations/2026-12-25-010200_enqueue_types/down.sql")).await.unwrap();
+    client.batch_execute(include_str!("../../../migrations/2026-12-25-010100_enqueue/down.sql")).await.unwrap();
+}
+
+pub async fn upgrade(client: &tokio_postgres::Client) {
+    client.batch_execute(include_str!("../../../migrations/2026-12-25-010100_enqueue/up.sql")).await.unwrap();
+    client.batch_execute(include_str!("../../../migrations/2026-12-25-010200_enqueue_types/up.sql")).await.unwrap();
+}
 
 /// A call with a request as a JSON library may write it: with spaces and escapes of its own.
 fn call(key: &str, source: &str, more: &str) -> String {
@@ -41,10 +58,13 @@ fn it_is_judged_if_the_judge_s_transaction_commits_and_was_never_there_if_not() 
 }
 
 #[test]
-fn what_sql_cannot_see_is_parked_with_the_path_of_the_field() {
+fn an_invalid_request_that_an_earlier_version_took_is_parked_with_the_path_of_the_field() {
     on_relay(Options::default(), async |relay| {
         let broken = call("1", "x", "").replace("\"memory\": 134217728", "\"memory\": \"much\"");
+        downgrade(&relay.database.client).await;
         let id = enqueued(&relay.database.client, &broken).await;
+        upgrade(&relay.database.client).await;
+        assert_eq!(enqueued(&relay.database.client, &broken).await, id, "its key stays valid");
         relay.publish().await;
         relay.dispatch().await;
         assert_eq!(relay.standing(id).await, "parked 0 ∅");
@@ -111,7 +131,7 @@ async fn the_judge_s_role_needs_no_more_than_to_be_allowed_to_call_it() {
     database.execute(&format!("create role {role}; set role {role}")).await;
     let refused = database.client.simple_query(&call("1", "x", "")).await.unwrap_err();
     assert_eq!(refused.code(), Some(&SqlState::INSUFFICIENT_PRIVILEGE));
-    database.execute(&format!("reset role; grant execute on function enqueue to {role}; set role {role}")).await;
+    database.execute(&format!("reset role; grant execute on function {SIGNATURE} to {role}; set role {role}")).await;
     // Whatever the caller has in its way, the function finds its own tables.
     database.execute("create temporary table submissions (id uuid)").await;
     enqueued(&database.client, &call("1", "x", "")).await;

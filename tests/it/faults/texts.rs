@@ -10,7 +10,9 @@ use crate::http::{CLIENT, Scene, submission, with};
 async fn numbers_that_javascript_would_print_otherwise_are_refused_with_their_path() {
     let scene = Scene::set().await;
     let text = submission().to_string();
-    for number in ["1000.0", "1e3", "1E3", "-0", "9007199254740993", "1e400", "1000.5", "18446744073709551616"] {
+    for number in
+        ["1000.00000000000000000001", "1e-3", "1E21", "9007199254740993", "1e400", "1000.5", "18446744073709551616"]
+    {
         let changed = text.replacen(r#""cpuTime":1000,"#, &format!(r#""cpuTime":{number},"#), 1);
         assert_ne!(changed, text);
         let paths = scene.send("POST", "/v1/submissions", CLIENT, &[("Idempotency-Key", "k")], changed).await.paths();

@@ -54,6 +54,7 @@ pub fn new_submission(key: &str) -> NewSubmission {
         id: SubmissionId(Uuid::now_v7()),
         idempotency_key: key.to_owned(),
         body_hash: Sha256::digest(key).into(),
+        content_hash: Sha256::digest(key).into(),
         external_id: None,
         user_id: "user".to_owned(),
         problem_id: "problem".to_owned(),

@@ -21,14 +21,14 @@ impl Scene {
     }
 
     /// The cookie as the browser sends it.
-    async fn session(&self, token: &str) -> String {
+    pub async fn session(&self, token: &str) -> String {
         let answer = self.sign_in(token, &[]).await;
         assert_eq!((answer.status, answer.header("location")), (303, Some("./lanes")), "{answer:?}");
         let cookie = answer.header("set-cookie").expect("a cookie");
         cookie.split(';').next().expect("its value").to_owned()
     }
 
-    async fn page(&self, session: &str, page: &str) -> Answer {
+    pub async fn page(&self, session: &str, page: &str) -> Answer {
         self.send("GET", &format!("/dashboard/{page}"), "", &[("Cookie", session)], "").await
     }
 }

@@ -172,7 +172,7 @@ async fn what_a_parser_would_hide_in_a_request_is_seen() {
     let text = submission().to_string();
     for (good, bad, path) in [
         (r#""policy":"all""#, r#""policy":"all","policy":"fuse""#, "$.request.test.policy"),
-        (r#""cpuTime":1000,"#, r#""cpuTime":1000.0,"#, "$.request.judge.user.limit.runtime.cpuTime"),
+        (r#""cpuTime":1000,"#, r#""cpuTime":1000.00000000000000000001,"#, "$.request.judge.user.limit.runtime.cpuTime"),
         (r#""language":"cpp""#, r#""language":"\ud800""#, "$.request.judge.user.environment.language"),
         (r#""arch":"x64""#, r#""arch":"x64","options":{"1":2}"#, r#"$.request.judge.user.environment.options["1"]"#),
     ] {

@@ -23,14 +23,14 @@ const SECOND: Duration = Duration::from_secs(1);
 const LEASE: Duration = Duration::from_secs(30);
 
 /// A submission on its way, and the process that moves it.
-struct Walk {
-    scene: Scene,
-    id: SubmissionId,
+pub struct Walk {
+    pub scene: Scene,
+    pub id: SubmissionId,
     instance: Uuid,
 }
 
 impl Walk {
-    async fn begin() -> Walk {
+    pub async fn begin() -> Walk {
         let scene = Scene::set().await;
         let instance = Uuid::new_v4();
         instances::heartbeat(&scene.pool, instance, "pod-7").await.expect("a heartbeat");
@@ -39,7 +39,7 @@ impl Walk {
         Walk { scene, id, instance }
     }
 
-    async fn read(&self) -> Value {
+    pub async fn read(&self) -> Value {
         let answer = self.scene.get(&format!("/v1/submissions/{}", self.id), CLIENT).await;
         assert_eq!(answer.status, 200, "{answer:?}");
         answer.json()
@@ -94,7 +94,7 @@ impl Walk {
             .expect("recorded");
     }
 
-    async fn finish(&self, judge_id: JudgeId, body: &Value) {
+    pub async fn finish(&self, judge_id: JudgeId, body: &Value) {
         let text = body.to_string();
         let incoming = Incoming {
             judge_id,
@@ -114,13 +114,13 @@ impl Walk {
         results::apply(&self.scene.pool, &[incoming], &rules, 0.5, None).await.expect("applied");
     }
 
-    async fn run(&self, sql: &'static str) {
+    pub async fn run(&self, sql: &'static str) {
         let mut connection = self.scene.pool.get().await.expect("a connection");
         command(sql).execute(&mut connection).await.expect("executed");
     }
 
     /// From the outbox to the controller.
-    async fn dispatched(&self) -> JudgeId {
+    pub async fn dispatched(&self) -> JudgeId {
         let leased = self.claim().await;
         self.publish(&leased, "17-0").await;
         let judge_id = self.begin_attempt(&leased, "17-0").await;

@@ -89,7 +89,10 @@ fn two_services_tell_of_their_actors_and_obey_an_order_and_fail_on_purpose_only_
         )
         .await;
         let list = String::from_utf8(run_on(&url, &["actors", "list"]).stdout).unwrap();
-        assert!(list.lines().any(|line| line.contains("PelReaper") && line.contains("stop at ")), "{list}");
+        assert!(
+            list.replace("\n ", "").lines().any(|row| row.contains("PelReaper") && row.contains("stop at ")),
+            "{list}"
+        );
         let nobody = run_on(&url, &["actors", "restart", "Nobody"]);
         let said = String::from_utf8(nobody.stdout).unwrap();
         assert!(nobody.status.code() == Some(1) && said.contains("the actors are CallbackVerifier, "), "{said}");

@@ -114,7 +114,7 @@ async fn the_command_line_lists_groups_shows_and_dismisses() {
     let (next, _) = json_of(&database, &["dead-letters", "--json", "list", "--limit", "1", "--after", first]);
     assert!(next[0]["id"].as_str().unwrap() < first, "{next}");
     let text = String::from_utf8(run(&database, &["dead-letters", "groups"]).stdout).unwrap();
-    assert!(text.contains("undecodable_entry  PelReaper        2"), "{text}");
+    assert!(text.contains("undecodable_entry  boundary: PelReaper  letters: 2"), "{text}");
     let (shown, _) = json_of(&database, &["dead-letters", "--json", "show", first]);
     assert_eq!((&shown["payload"], &shown["cause_class"]), (&json!("{\"a\":\"b\"}"), &json!("undecodable_entry")));
 

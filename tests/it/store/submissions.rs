@@ -27,7 +27,7 @@ async fn a_submission_has_its_request_and_its_intent() {
 async fn the_same_key_answers_as_the_first_time_and_another_body_is_refused() {
     let database = TestDatabase::fresh().await;
     let first = database.submit_all(&[new_submission("key")]).await[0];
-    let other_body = NewSubmission { body_hash: [9; 32], ..new_submission("key") };
+    let other_body = NewSubmission { content_hash: [9; 32], ..new_submission("key") };
     let items = [new_submission("key"), other_body, new_submission("new")];
     let submitted = submit(&database.pool, TENANT, &items).await.unwrap();
     assert_eq!(submitted, [Submitted::Known(first), Submitted::KeyTaken(first), Submitted::New]);
@@ -40,8 +40,11 @@ async fn the_same_key_answers_as_the_first_time_and_another_body_is_refused() {
 #[tokio::test]
 async fn the_same_key_twice_in_one_batch_is_one_submission() {
     let database = TestDatabase::fresh().await;
-    let items =
-        [new_submission("key"), new_submission("key"), NewSubmission { body_hash: [9; 32], ..new_submission("key") }];
+    let items = [
+        new_submission("key"),
+        new_submission("key"),
+        NewSubmission { content_hash: [9; 32], ..new_submission("key") },
+    ];
     let submitted = submit(&database.pool, TENANT, &items).await.unwrap();
     assert_eq!(database.row(ROWS).await, "1 1 1");
     let stored = SubmissionId(database.row("select id from submissions").await.parse::<Uuid>().unwrap());
@@ -49,7 +52,7 @@ async fn the_same_key_twice_in_one_batch_is_one_submission() {
     for (at, (item, became)) in items.iter().zip(&submitted).enumerate() {
         let expected = match at {
             _ if at == place => Submitted::New,
-            _ if item.body_hash == items[place].body_hash => Submitted::Known(stored),
+            _ if item.content_hash == items[place].content_hash => Submitted::Known(stored),
             _ => Submitted::KeyTaken(stored),
         };
         assert_eq!(*became, expected, "item {at} of {submitted:?}");

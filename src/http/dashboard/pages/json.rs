@@ -5,6 +5,7 @@ use uuid::Uuid;
 
 use super::super::super::admin::texts;
 use super::super::super::error::ApiError;
+use super::super::super::report::{TEXT_BYTES_MAX, WHOLE_BYTES_MAX, beginning};
 use super::super::desk::Desk;
 use super::super::labels::Label as L;
 use super::super::layout::Page;
@@ -27,13 +28,27 @@ pub(super) async fn report(desk: &Desk, id: &str) -> Result<Page, ApiError> {
 }
 
 fn page(desk: &Desk, id: &str, title: L, name: &str, text: &str) -> Page {
-    let raw = Uuid::parse_str(id).map(|id| desk.api(&format!("admin/submissions/{id}/{name}"))).unwrap_or_default();
+    let route = Uuid::parse_str(id).map(|id| format!("admin/submissions/{id}/{name}")).unwrap_or_default();
+    let raw = desk.api(&route);
     let body = html! {
         div.lead { div { h1 { (desk.say(title)) }
             p { a href=(desk.to(&format!("submissions/{id}"))) { (desk.say(L::Submission)) } " · " a href=(raw) { (desk.say(L::AsText)) } } } }
-        section.sheet { (shown(text.as_bytes())) }
+        section.sheet { (bounded(desk, text, &route)) }
     };
     Page::still(desk.say(title), body)
+}
+
+/// A text of any size: of a large one its beginning, and a link to the API's `route` that has all of it.
+pub(super) fn bounded(desk: &Desk, text: &str, route: &str) -> Markup {
+    if text.len() <= WHOLE_BYTES_MAX {
+        return shown(text.as_bytes());
+    }
+    html! { (truncation_notice(desk, route)) pre.code { (beginning(text, TEXT_BYTES_MAX)) } }
+}
+
+/// Says that only a part is shown, and offers the answer of the API's `route` as a file.
+pub(super) fn truncation_notice(desk: &Desk, route: &str) -> Markup {
+    html! { p { (desk.say(L::Truncated)) " " a href=(desk.api(route)) download { (desk.say(L::DownloadAll)) } } }
 }
 
 /// What bytes say: JSON folded, anything else as it is.

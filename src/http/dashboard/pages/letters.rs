@@ -182,7 +182,7 @@ pub(super) async fn letter(desk: &Desk, id: &str) -> Result<Page, ApiError> {
         } }
         @if let Some(payload) = &found.payload {
             section.sheet { h2 { (desk.say(L::KeptWithIt)) }
-                @match payload { Payload::Text(text) => (json::shown(text.as_bytes())), Payload::Base64(text) => pre.code { (text) } } }
+                @match payload { Payload::Text(text) | Payload::Base64(text) => (json::bounded(desk, text, &format!("admin/dead-letters/{id}"))) } }
         }
         @if found.payload_redacted { p.quiet { (desk.say(L::NotForViewers)) } }
     };

@@ -5,6 +5,7 @@ use serde_json::Value;
 
 use super::super::super::error::ApiError;
 use super::super::super::reads::{self, SubmissionAnswer};
+use super::super::super::report;
 use super::super::super::timeline::{TimelineEvent, attempt_name};
 use super::super::desk::Desk;
 use super::super::labels::{Label as L, happened};
@@ -16,7 +17,7 @@ use crate::store::reports::{AttemptRow, IntentRow, ResultRow};
 /// The page.
 pub(super) async fn page(desk: &Desk, id: &str) -> Result<Page, ApiError> {
     let journey = reads::journey(&desk.api, &desk.caller, id).await?;
-    let answer = SubmissionAnswer::of(&desk.caller, &journey);
+    let answer = SubmissionAnswer::of(&desk.caller, &journey, report::bounded(&desk.api, &journey).await?);
     let lanes = desk.api.lane_names().await?;
     let name = answer.summary.external_id.clone().unwrap_or_else(|| answer.summary.id.to_string());
     let body = html! {
@@ -31,6 +32,7 @@ pub(super) async fn page(desk: &Desk, id: &str) -> Result<Page, ApiError> {
         }
         (whereabouts(desk, &answer))
         section.sheet { (facts(desk, &answer)) }
+        @if answer.report_truncated { (super::json::truncation_notice(desk, &whole_report(desk, &answer))) }
         div.pair { (cases(desk, &answer)) (texts(desk, &answer)) }
         section.sheet { h2 { (desk.say(L::Timeline)) } (timeline(desk, &answer.timeline)) }
         (attempts(desk, &journey.attempts))
@@ -144,6 +146,12 @@ fn cases(desk: &Desk, answer: &SubmissionAnswer) -> Markup {
             }
         }
     }
+}
+
+/// The route that has as much of the report as the reader may see.
+fn whole_report(desk: &Desk, answer: &SubmissionAnswer) -> String {
+    let id = answer.summary.id;
+    if desk.may_operate() { format!("admin/submissions/{id}/report") } else { format!("submissions/{id}?report=full") }
 }
 
 /// The way to the texts that only those see who may act.

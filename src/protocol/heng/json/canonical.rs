@@ -38,7 +38,11 @@ pub const PROBLEMS_MAX: usize = 500;
 /// Longer keys are cut in paths, for the same reason.
 const KEY_LENGTH_MAX: usize = 64;
 
-const NOT_PLAIN: &str = "must be a whole number written with digits only, without fraction, exponent or minus zero (1000, not 1e3 or 1000.0)";
+/// Longer numbers, and those with a longer exponent, count as out of range.
+const LITERAL_BYTES_MAX: usize = 400;
+const EXPONENT_DIGITS_MAX: usize = 3;
+
+const FRACTION: &str = "must be a whole number; send a fraction as a text instead";
 const TOO_LARGE: &str =
     "must lie within ±9007199254740991, because JavaScript would change it; send it as a text instead";
 const REPEATED: &str = "must appear only once in its object; remove the other members of this name";
@@ -49,16 +53,24 @@ const NOT_UTF8: &str = "must be valid UTF-8; encode the text as UTF-8 before sen
 
 /// The value and its canonical text (what JavaScript prints), or everything that keeps the text from being canonical.
 ///
-/// Whitespace and the way characters are escaped are no violations: they vanish in the canonical text.
+/// Whitespace, escapes and the notation of a whole number (`1.0`, `1e3`) are no violations: they vanish in the canonical text.
 pub fn canonical(bytes: &[u8]) -> Result<(Value, String), Vec<Problem>> {
     let text = decoded(bytes);
     let replaced = if matches!(text, Cow::Borrowed(_)) { Vec::new() } else { replaced_places(bytes) };
-    let mut violations = Violations { path: "$".to_owned(), ends: Vec::new(), replaced, found: Vec::new(), more: 0 };
+    let mut violations = Violations {
+        path: "$".to_owned(),
+        ends: Vec::new(),
+        replaced,
+        found: Vec::new(),
+        more: 0,
+        has_rewritten_number: false,
+    };
     match parse_observed(&text, &mut violations) {
         Err(error) => Err(vec![Problem::new("$", format!("must be JSON: {error}"))]),
         Ok(value) if violations.found.is_empty() => {
             let text = stringify(&value);
-            Ok((value, text))
+            // The value keeps numbers as they were written, so it is read again.
+            if violations.has_rewritten_number { canonical(text.as_bytes()) } else { Ok((value, text)) }
         }
         Ok(_) => Err(violations.into_problems()),
     }
@@ -84,6 +96,7 @@ struct Violations {
     replaced: Vec<usize>,
     found: Vec<Problem>,
     more: usize,
+    has_rewritten_number: bool,
 }
 
 impl Violations {
@@ -124,7 +137,10 @@ impl Observer for Violations {
     fn number(&mut self, number: &Number) {
         let digits = number.literal().strip_prefix('-').unwrap_or(number.literal());
         if number.literal() == "-0" || !digits.bytes().all(|byte| byte.is_ascii_digit()) {
-            self.add(NOT_PLAIN);
+            match decimal_problem(digits, number.as_f64()) {
+                Some(rule) => self.add(rule),
+                None => self.has_rewritten_number = true,
+            }
         } else if !digits.parse::<u64>().is_ok_and(|magnitude| magnitude < 1 << 53) {
             self.add(TOO_LARGE);
         }
@@ -147,6 +163,21 @@ impl Observer for Violations {
     fn index_key(&mut self) {
         self.add(INDEX_KEY);
     }
+}
+
+/// The rule that a number with a fraction or an exponent breaks. The digits decide whether it is whole: the double may be rounded.
+fn decimal_problem(unsigned: &str, double: f64) -> Option<&'static str> {
+    let (mantissa, exponent) = unsigned.split_once(['e', 'E']).unwrap_or((unsigned, "0"));
+    let length = unsigned.len() + usize::from(double.is_sign_negative());
+    if length > LITERAL_BYTES_MAX || exponent.trim_start_matches(['+', '-']).len() > EXPONENT_DIGITS_MAX {
+        return Some(TOO_LARGE);
+    }
+    let (whole, fraction) = mantissa.split_once('.').unwrap_or((mantissa, ""));
+    let point = whole.len().saturating_add_signed(exponent.parse().unwrap_or_default());
+    if whole.bytes().chain(fraction.bytes()).skip(point).any(|digit| digit != b'0') {
+        return Some(FRACTION);
+    }
+    (double.abs() > 9_007_199_254_740_991.0).then_some(TOO_LARGE)
 }
 
 fn shortened(key: &Text) -> Cow<'_, str> {

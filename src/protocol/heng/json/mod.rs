@@ -83,6 +83,18 @@ impl Value {
         }
     }
 
+    /// Sorts the fields of all objects by the bytes of their names.
+    pub fn sort_fields(&mut self) {
+        match self {
+            Value::Array(items) => items.iter_mut().for_each(Value::sort_fields),
+            Value::Object(Object(fields)) => {
+                fields.sort_unstable_by(|one, other| one.0.cmp(&other.0));
+                fields.iter_mut().for_each(|(_, value)| value.sort_fields());
+            }
+            _ => {}
+        }
+    }
+
     /// A member of the object; none when this is no object.
     pub fn get(&self, key: &str) -> Option<&Value> {
         self.as_object().and_then(|object| object.get(key))

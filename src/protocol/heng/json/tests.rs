@@ -127,7 +127,7 @@ fn nesting_is_bounded_without_a_stack_overflow() {
 #[test]
 fn every_violation_is_listed_with_its_path() {
     let found =
-        rules(r#"{"a":{"t":1.0,"u":1e3,"v":-0},"b":[1,9007199254740992,{"7":0}],"c":"\ud800","a b":1,"a b":2}"#);
+        rules(r#"{"a":{"t":1.5,"u":1e-3,"v":-0.1},"b":[1,9007199254740992,{"7":0}],"c":"\ud800","a b":1,"a b":2}"#);
     let paths: Vec<&str> = found.iter().map(|(path, _)| path.as_str()).collect();
     assert_eq!(paths, ["$.a.t", "$.a.u", "$.a.v", "$.b[1]", "$.b[2][\"7\"]", "$.c", "$[\"a b\"]"]);
     assert!(found[0].1.contains("whole number"));

@@ -2,7 +2,7 @@
 //!
 //! No compilation of a request from parts: whoever submits writes the controller's own format.
 
-use super::super::json::{Problem, Value, canonical, print_text};
+use super::super::json::{Problem, Value, canonical, print_text, stringify};
 use super::super::signing::BODY_BYTES_MAX;
 use super::rules::{Expected, validate};
 
@@ -20,6 +20,8 @@ const CALLBACK_URLS: &str = "callbackUrls";
 pub struct JudgeRequest {
     /// The canonical text, without callback URLs: what is stored.
     pub text: String,
+    /// The same with sorted fields: equal for all ways of writing one request.
+    pub sorted: String,
     /// What the scheduling needs to know.
     pub facts: RequestFacts,
 }
@@ -27,7 +29,7 @@ pub struct JudgeRequest {
 impl JudgeRequest {
     /// Checks and canonicalises a request; lists everything that is wrong with it.
     pub fn parse(bytes: &[u8]) -> Result<JudgeRequest, Vec<Problem>> {
-        let (value, text) = canonical(bytes)?;
+        let (mut value, text) = canonical(bytes)?;
         let mut problems: Vec<Problem> = validate(&value, Expected::Absent).into_iter().map(in_our_words).collect();
         problems.extend(broken_for_the_judger(&value));
         if text.len() > REQUEST_BYTES_MAX {
@@ -36,8 +38,9 @@ impl JudgeRequest {
         if !problems.is_empty() {
             return Err(problems);
         }
+        value.sort_fields();
         match RequestFacts::of(&value) {
-            Ok(facts) => Ok(JudgeRequest { text, facts }),
+            Ok(facts) => Ok(JudgeRequest { text, sorted: stringify(&value), facts }),
             Err(problem) => Err(vec![problem]),
         }
     }

@@ -5,6 +5,7 @@
 mod intake;
 mod patch;
 mod rules;
+mod schema;
 #[cfg(test)]
 mod tests;
 mod urls;
@@ -14,6 +15,7 @@ pub use intake::{
 };
 pub use patch::Patch;
 pub use rules::{Expected, validate};
+pub use schema::schemas;
 pub use urls::{CALLBACK_BASE_BYTES_MAX, callback_host_problem, is_accepted_url};
 
 use super::json::Problem;

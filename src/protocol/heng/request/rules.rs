@@ -1,6 +1,7 @@
 //! The controller's own rules for a judge request, in its order, as tables and one walk over them.
 //!
 //! Faithful, not sensible: what the controller lets pass by mistake passes here too. Intake is stricter.
+//! `enqueue()` has the same rules in SQL: a change here needs a migration.
 
 use super::super::json::{Problem, Value, push_item, push_member};
 use super::urls::is_accepted_url;
@@ -15,15 +16,15 @@ pub enum Expected {
     Absent,
 }
 
-struct Member {
-    name: &'static str,
-    when: When,
-    rules: &'static [Rule],
-    nested: Option<&'static [Member]>,
+pub(super) struct Member {
+    pub(super) name: &'static str,
+    pub(super) when: When,
+    pub(super) rules: &'static [Rule],
+    pub(super) nested: Option<&'static [Member]>,
 }
 
 /// When a member's rules count at all. Otherwise any value passes.
-enum When {
+pub(super) enum When {
     Always,
     /// Not when it is missing or null.
     Given,
@@ -33,7 +34,7 @@ enum When {
 }
 
 /// One rule; the order in the tables is the order of the controller's messages.
-enum Rule {
+pub(super) enum Rule {
     Max(f64),
     Min(f64),
     Integer,
@@ -109,7 +110,7 @@ static TEST: &[Member] = &[nested("cases", When::Always, CASE), member("policy",
 static CALLBACK_URLS: &[Member] = &[member("update", &[Rule::Url]), member("finish", &[Rule::Url])];
 
 /// The callback URLs stand last, so that the rules without them are the start of this table.
-static REQUEST: &[Member] = &[
+pub(super) static REQUEST: &[Member] = &[
     Member { name: "data", when: When::Given, rules: &[], nested: Some(FILE) },
     Member { name: "dynamicFiles", when: When::Given, rules: &[], nested: Some(DYNAMIC_FILE) },
     nested("judge", When::Always, JUDGE),

@@ -227,7 +227,7 @@ fn intake_lists_every_problem() {
     assert_eq!(paths, ["$.judge.user.environment.arch", "$.judge.user.limit.runtime.cpuTime", "$.test.q"]);
     let found = intake_problems(&with(r#""test""#, r#""callbackUrls":{},"test""#));
     assert_eq!(found, [("$.callbackUrls".to_owned(), "must be left out: judge-relay adds it".to_owned())]);
-    assert_eq!(intake_problems(&with("1000,", "1e3,"))[0].0, "$.judge.user.limit.runtime.cpuTime");
+    assert_eq!(intake_problems(&with("1000,", "1000.5,"))[0].0, "$.judge.user.limit.runtime.cpuTime");
     assert!(intake_problems("{")[0].1.contains("must be JSON"));
     assert_eq!(intake_problems("[]"), [("$".to_owned(), "must be an object".to_owned())]);
 }

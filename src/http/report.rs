@@ -1,0 +1,146 @@
+//! What reads and pages show of a judger's report. A report can have ten megabytes: a large one is truncated, and read only once.
+
+use std::collections::VecDeque;
+use std::sync::{Mutex, MutexGuard, PoisonError};
+
+use serde::Serialize;
+use utoipa::ToSchema;
+use uuid::Uuid;
+
+use super::{Api, ApiError};
+use crate::store::reports::{self, Journey, StoredReport};
+
+/// Reports up to this size are shown whole.
+pub(super) const WHOLE_BYTES_MAX: usize = 256 * 1024;
+/// Of a larger one, so much is shown of the compiler's message, and of the messages of all cases together.
+pub(super) const TEXT_BYTES_MAX: usize = 16 * 1024;
+const CASES_MAX: usize = 1_000;
+const KIND_BYTES_MAX: usize = 64;
+/// So many excerpts are cached.
+const CACHED_MAX: usize = 64;
+
+/// A case as the judger reported it; what it left out, or wrote as something else, is null.
+#[derive(Clone, Debug, PartialEq, Serialize, ToSchema)]
+#[serde(rename_all = "camelCase")]
+pub struct ReportedCase {
+    /// The judger's own word.
+    #[schema(example = "WrongAnswer")]
+    pub kind: Option<String>,
+    /// Milliseconds.
+    #[schema(value_type = Option<f64>)]
+    pub time: Option<serde_json::Number>,
+    /// Bytes.
+    #[schema(value_type = Option<f64>)]
+    pub memory: Option<serde_json::Number>,
+    /// The judger's message.
+    pub extra_message: Option<String>,
+}
+
+/// The parts of a report that are shown.
+#[derive(Clone, Debug, Default)]
+pub(super) struct Excerpt {
+    pub(super) cases: Vec<ReportedCase>,
+    pub(super) compile_message: Option<String>,
+    pub(super) is_truncated: bool,
+}
+
+impl Excerpt {
+    fn of(report: &serde_json::Value) -> Excerpt {
+        let compile_message = report.pointer("/result/extra/user/compileMessage").and_then(|text| text.as_str());
+        Excerpt {
+            cases: reported_cases(&report["result"]),
+            compile_message: compile_message.map(str::to_owned),
+            is_truncated: false,
+        }
+    }
+
+    fn truncate(&mut self) {
+        self.is_truncated = self.cases.len() > CASES_MAX;
+        self.cases.truncate(CASES_MAX);
+        let share = TEXT_BYTES_MAX / self.cases.iter().filter(|case| case.extra_message.is_some()).count().max(1);
+        let texts =
+            self.cases.iter_mut().flat_map(|case| [(&mut case.kind, KIND_BYTES_MAX), (&mut case.extra_message, share)]);
+        for (text, limit) in texts.chain([(&mut self.compile_message, TEXT_BYTES_MAX)]) {
+            if let Some(text) = text.as_mut().filter(|text| text.len() > limit) {
+                *text = beginning(text, limit);
+                self.is_truncated = true;
+            }
+        }
+    }
+}
+
+/// At most `limit` bytes of a text, and an ellipsis.
+pub(super) fn beginning(text: &str, limit: usize) -> String {
+    format!("{}…", &text[..text.floor_char_boundary(limit)])
+}
+
+/// The latest excerpts of large reports by result id. An open page asks for its excerpt every two seconds.
+#[derive(Default)]
+pub(super) struct Cache(Mutex<VecDeque<(Uuid, Excerpt)>>);
+
+impl Cache {
+    fn entries(&self) -> MutexGuard<'_, VecDeque<(Uuid, Excerpt)>> {
+        self.0.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+}
+
+/// All cases and messages behind the current verdict.
+pub(super) async fn whole(api: &Api, journey: &Journey) -> Result<Excerpt, ApiError> {
+    Ok(match &journey.report {
+        None => Excerpt::default(),
+        Some(StoredReport { content: Some(report), .. }) => Excerpt::of(report),
+        Some(large) => Excerpt::of(&api.store(reports::report(&api.pool, large.id)).await?.unwrap_or_default()),
+    })
+}
+
+/// The same, truncated if the report is large.
+pub(super) async fn bounded(api: &Api, journey: &Journey) -> Result<Excerpt, ApiError> {
+    let Some(StoredReport { id, bytes, content: None }) = journey.report else { return whole(api, journey).await };
+    if let Some((_, excerpt)) = api.excerpts.entries().iter().find(|(cached, _)| *cached == id) {
+        return Ok(excerpt.clone());
+    }
+    let mut excerpt = whole(api, journey).await?;
+    if bytes > WHOLE_BYTES_MAX {
+        excerpt.truncate();
+    }
+    let mut entries = api.excerpts.entries();
+    entries.push_front((id, excerpt.clone()));
+    entries.truncate(CACHED_MAX);
+    Ok(excerpt)
+}
+
+fn reported_cases(result: &serde_json::Value) -> Vec<ReportedCase> {
+    let text = |case: &serde_json::Value, name: &str| Some(case.get(name)?.as_str()?.to_owned());
+    let number = |case: &serde_json::Value, name: &str| case.get(name)?.as_number().cloned();
+    let reported = |case| ReportedCase {
+        kind: text(case, "kind"),
+        time: number(case, "time"),
+        memory: number(case, "memory"),
+        extra_message: text(case, "extraMessage"),
+    };
+    result
+        .get("cases")
+        .and_then(serde_json::Value::as_array)
+        .map(|cases| cases.iter().map(reported).collect())
+        .unwrap_or_default()
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn cases_are_shown_as_reported_and_nonsense_as_null() {
+        let result = serde_json::json!({"cases": [
+            {"kind": "Accepted", "time": 1.5, "memory": 9007199254740993_u64, "extraMessage": "fine", "more": 1},
+            {"kind": 1, "time": "2", "memory": null},
+            "nonsense",
+        ]});
+        let shown = serde_json::to_value(reported_cases(&result)).expect("serialises");
+        let nothing = serde_json::json!({"kind": null, "time": null, "memory": null, "extraMessage": null});
+        let first = serde_json::json!(
+            {"kind": "Accepted", "time": 1.5, "memory": 9007199254740993_u64, "extraMessage": "fine"});
+        assert_eq!(shown, serde_json::json!([first, nothing, nothing]));
+        assert!(reported_cases(&serde_json::json!({"cases": null})).is_empty());
+    }
+}

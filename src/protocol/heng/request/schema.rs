@@ -1,0 +1,94 @@
+//! A judge request as JSON Schema for the OpenAPI document, derived from the rules that check it.
+
+use std::collections::BTreeMap;
+
+use serde_json::{Map, Value, json};
+
+use super::LISTS;
+use super::rules::{Member, REQUEST, Rule, When};
+
+type Schemas = BTreeMap<&'static str, Value>;
+
+/// `JudgeRequest`, `RequestPatch` and their parts, by name.
+pub fn schemas() -> Schemas {
+    let mut schemas = Schemas::new();
+    let request = object(&REQUEST[..REQUEST.len() - 1], &mut schemas);
+    let (fields, limits) = (&request["properties"], reference("JudgeLimits"));
+    let patch = json!({"type": "object", "additionalProperties": false, "properties": {
+        "data": fields["data"], "dynamicFiles": fields["dynamicFiles"], "test": fields["test"],
+        "limits": {"type": "object", "additionalProperties": false, "properties": {"user": limits, "spj": limits, "interactor": limits}},
+    }});
+    schemas.extend([("JudgeRequest", request), ("RequestPatch", patch)]);
+    schemas
+}
+
+fn reference(name: &str) -> Value {
+    json!({"$ref": format!("#/components/schemas/{name}")})
+}
+
+fn object(members: &[Member], schemas: &mut Schemas) -> Value {
+    let required = members.iter().filter(|member| matches!(member.when, When::Always)).map(|member| member.name);
+    let properties: Map<_, _> = members.iter().map(|member| (member.name.to_owned(), field(member, schemas))).collect();
+    json!({"type": "object", "required": required.collect::<Vec<_>>(), "properties": properties, "additionalProperties": false})
+}
+
+fn field(member: &Member, schemas: &mut Schemas) -> Value {
+    let (name, meaning) = described(member.name);
+    let mut schema = match member.nested {
+        None => scalar(member.rules),
+        Some(members) => {
+            let inner = object(members, schemas);
+            schemas.insert(name, inner);
+            if LISTS.contains(&member.name) {
+                json!({"type": "array", "items": reference(name)})
+            } else {
+                reference(name)
+            }
+        }
+    };
+    match member.when {
+        When::TypeIs(kind) => {
+            schema["description"] = format!("{meaning} Required if `type` is `{kind}`.").trim().into()
+        }
+        _ if meaning.is_empty() => {}
+        _ => schema["description"] = meaning.into(),
+    }
+    schema
+}
+
+fn scalar(rules: &[Rule]) -> Value {
+    let mut schema = json!({"type": if rules.is_empty() { "object" } else { "string" }});
+    for rule in rules {
+        match rule {
+            Rule::Max(limit) => schema["maximum"] = json!(*limit as i64),
+            Rule::Min(limit) => schema["minimum"] = json!(*limit as i64),
+            Rule::Integer => (schema["type"], schema["format"]) = (json!("integer"), json!("int64")),
+            Rule::NotEmpty => schema["minLength"] = json!(1),
+            Rule::OneOf(words) => schema["enum"] = json!(words),
+            Rule::Text | Rule::Url => {}
+        }
+    }
+    schema
+}
+
+/// The name of a field's schema, should it be an object, and what the field means.
+fn described(field: &'static str) -> (&'static str, &'static str) {
+    match field {
+        "data" => ("JudgeFile", "An archive with the test data."),
+        "file" | "source" => ("JudgeFile", ""),
+        "dynamicFiles" => ("JudgeDynamicFile", "Single files that cases can name."),
+        "judge" => ("JudgePrograms", ""),
+        "user" => ("JudgeExecutable", "The submitted program."),
+        "spj" => ("JudgeExecutable", "The special judge, which checks the output."),
+        "interactor" => ("JudgeExecutable", "The program that talks with the submitted one."),
+        "environment" => ("JudgeEnvironment", ""),
+        "limit" => ("JudgeLimits", ""),
+        "runtime" => ("JudgeRuntimeLimits", "Limits for each case: `cpuTime` in milliseconds, the others in bytes."),
+        "compiler" => ("JudgeCompilerLimits", "`cpuTime` in milliseconds, the others in bytes."),
+        "test" => ("JudgeTest", ""),
+        "cases" => ("JudgeCase", "The file names of each case's input and expected output."),
+        "policy" => (field, "`fuse` stops at the first case that fails."),
+        "options" => (field, "Options of the language, passed to the judger. Numbers must be whole."),
+        _ => (field, ""),
+    }
+}

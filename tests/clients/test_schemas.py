@@ -1,0 +1,60 @@
+"""Real bodies and answers against the schemas of the OpenAPI document."""
+
+import json
+import os
+import unittest
+import uuid
+from pathlib import Path
+from typing import Any
+
+import httpx
+from jsonschema import Draft202012Validator
+
+DOCUMENT = json.loads(Path("generated/openapi.json").read_text())
+EXAMPLE = json.loads(Path("../../docs/examples/submission.json").read_text())
+HTTP = httpx.Client(
+    base_url=os.environ["RELAY"], headers={"Authorization": f"Bearer {os.environ['TOKEN']}"}, timeout=60
+)
+
+
+class Schemas(unittest.TestCase):
+    def check(self, what: str, value: Any, content: dict[str, Any]) -> None:
+        validator = Draft202012Validator(content["schema"] | {"components": DOCUMENT["components"]})
+        with self.subTest(what):
+            self.assertFalse([f"{error.json_path}: {error.message}" for error in validator.iter_errors(value)])
+
+    def call(self, method: str, path: str, body: Any = None, **parameters: str) -> Any:
+        operation = DOCUMENT["paths"][path][method]
+        answer = HTTP.request(
+            method, path.format(**parameters), json=body, headers={"Idempotency-Key": uuid.uuid4().hex}
+        )
+        if body is not None:
+            self.check(f"body of {path}", body, operation["requestBody"]["content"]["application/json"])
+            self.assertTrue(answer.is_success, answer.text)
+        self.assertIn(str(answer.status_code), operation["responses"], path)
+        kind = answer.headers.get("content-type", "")
+        if not kind.endswith("json"):
+            return None
+        self.check(f"{method} {path}", answer.json(), operation["responses"][str(answer.status_code)]["content"][kind])
+        return answer.json()
+
+    def test_every_route_answers_as_documented(self) -> None:
+        self.call("post", "/v1/submissions", EXAMPLE)
+        self.call("post", "/v1/submissions:batch", {"items": [EXAMPLE | {"idempotency_key": "schemas"}]})
+        self.call("post", "/v1/admin/tokens", {"name": "schemas", "role": "viewer", "tenant": "default"})
+        judged = HTTP.get("/v1/submissions?state=judged").json()["items"][-1]["id"]
+        for dry_run in (True, False):
+            common = {"selection": {"ids": [judged]}, "dry_run": dry_run}
+            self.call("post", "/v1/admin/submissions:cancel", common)
+            self.call("post", "/v1/admin/rejudge-batches", common | {"patch": {"test": EXAMPLE["request"]["test"]}})
+            self.call("post", "/v1/admin/event-replays", common)
+
+        # Reads first. A route with a parameter gets the first item of its list; a route that needs a body answers with a problem.
+        routes = [(method, path) for path, item in DOCUMENT["paths"].items() for method in item]
+        for method, path in sorted(routes, key=lambda route: route[0] != "get"):
+            if path.startswith("/heng/"):
+                continue
+            item = {"event_id": judged, "name": "nobody"}
+            if "{" in path:
+                item |= next(iter(HTTP.get(path.split("/{")[0]).json().get("items", [])), {})
+            self.call(method, path, id=item.get("id") or item["event_id"], name=item["name"])

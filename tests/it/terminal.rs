@@ -1,0 +1,115 @@
+//! The command line in a terminal and in a pipe.
+
+use std::process::Command;
+
+use judge_relay::embedded::fake_controller::{Config as FakeConfig, FakeController};
+use judge_relay::embedded::ports::free_port;
+use judge_relay::embedded::stack::variables_for;
+use judge_relay::table::within;
+use proptest::prelude::*;
+use proptest::test_runner::TestRunner;
+use textwrap::core::display_width;
+
+use crate::harness::command::{json_of, run};
+use crate::harness::database::{TestDatabase, until};
+
+fn program() -> Command {
+    let mut command = Command::new(env!("CARGO_BIN_EXE_judge-relay"));
+    command.env_clear();
+    command
+}
+
+#[tokio::test]
+async fn options_of_a_command_also_work_after_its_subcommand() {
+    let definition = judge_relay::cli::definition();
+    for command in definition.get_subcommands().filter(|command| command.has_subcommands()) {
+        assert!(command.get_arguments().all(clap::Arg::is_global_set), "{}", command.get_name());
+    }
+    definition.debug_assert();
+    let database = TestDatabase::fresh().await;
+    database.submit(1).await;
+    database.execute("update submissions set tenant = 'other'").await;
+    let before = json_of(&database, &["submissions", "--json", "--tenant=other", "list"]);
+    assert_eq!(before.0.as_array().unwrap().len(), 1);
+    assert_eq!(json_of(&database, &["submissions", "list", "--json", "--tenant=other"]), before);
+    assert!(
+        program()
+            .args(["lanes", "list", "--database-url", &database.stores.database_url])
+            .output()
+            .unwrap()
+            .status
+            .success()
+    );
+    let without = program().args(["lanes", "list"]).output().unwrap();
+    assert!(without.status.code() == Some(2) && String::from_utf8_lossy(&without.stderr).contains("DATABASE_URL"));
+}
+
+#[test]
+fn a_closed_pipe_is_no_error_but_a_full_disk_is() {
+    for arguments in [&["openapi"][..], &["drill", "list"]] {
+        let (_, closed) = std::io::pipe().unwrap();
+        let output = program().args(arguments).stdout(closed).output().unwrap();
+        assert!(output.status.success() && output.stderr.is_empty(), "{output:?}");
+        let full = std::fs::File::options().write(true).open("/dev/full").unwrap();
+        assert_eq!(program().args(arguments).stdout(full).output().unwrap().status.code(), Some(1));
+    }
+}
+
+#[tokio::test]
+async fn tables_fit_into_80_columns_and_keep_ids_whole() {
+    let database = TestDatabase::fresh().await;
+    let id = database.submit(1).await[0].to_string();
+    database.execute("update submissions set user_id = repeat('明', 128)").await;
+    let with_id =
+        ["submissions list".to_owned(), format!("submissions show {id}"), format!("cancel {id}"), "audit".to_owned()];
+    for command in with_id.iter().map(String::as_str).chain(["lanes list", "statistics", "instances"]) {
+        let output = run(&database, &command.split(' ').collect::<Vec<_>>());
+        let text = String::from_utf8_lossy(&output.stdout);
+        assert!(output.status.success() && text.lines().all(|line| display_width(line) <= 80), "{command}: {output:?}");
+        assert!(text.contains(&id) || !with_id.iter().any(|one| one == command), "{command}: {text}");
+    }
+}
+
+#[test]
+fn no_table_is_too_wide_or_loses_a_character() {
+    let rows = [vec!["明".to_owned(), "1".to_owned()], vec!["long".to_owned(), String::new()]];
+    assert_eq!(within(80, &["a", "number"], &rows), "a     number\n明    1\nlong");
+    let row = |columns| prop::collection::vec("x{0,9}|[x明 ]{0,120}|x{90}", columns);
+    let tables = (1..9_usize).prop_flat_map(move |columns| prop::collection::vec(row(columns), 1..3));
+    let fits = |rows: Vec<Vec<String>>| {
+        let text = within(80, &vec!["a heading"; rows[0].len()], &rows);
+        prop_assert!(text.lines().all(|line| display_width(line) <= 80), "{text}");
+        prop_assert_eq!(text.matches(['x', '明']).count(), rows.concat().concat().matches(['x', '明']).count());
+        Ok(())
+    };
+    TestRunner::deterministic().run(&tables, fits).unwrap();
+}
+
+struct Running(std::process::Child);
+
+impl Drop for Running {
+    fn drop(&mut self) {
+        drop(self.0.kill().and_then(|()| self.0.wait()));
+    }
+}
+
+#[tokio::test]
+async fn a_service_outside_a_container_has_the_machines_name_and_warns_of_an_open_schema() {
+    let (database, controller) =
+        (TestDatabase::fresh().await, FakeController::spawn_thread(FakeConfig::default()).unwrap());
+    database.execute("grant create on schema public to public").await;
+    let stores = &database.stores;
+    let mut command = program();
+    command.envs(variables_for(&stores.database_url, &stores.redis_url, &controller.base_url(), free_port().unwrap()));
+    command.env("JUDGE_RELAY_REDIS_PREFIX", crate::harness::process::prefix(&database));
+    let log = tempfile::NamedTempFile::new().unwrap();
+    let _service = Running(command.arg("serve").stderr(log.reopen().unwrap()).spawn().unwrap());
+    let name = String::from_utf8(Command::new("uname").arg("-n").output().unwrap().stdout).unwrap();
+    until(&database.client, "select hostname from instances", name.trim()).await;
+    let warned = async {
+        while !std::fs::read_to_string(&log).unwrap().contains("REVOKE CREATE ON SCHEMA public FROM PUBLIC;") {
+            tokio::time::sleep(std::time::Duration::from_millis(10)).await;
+        }
+    };
+    tokio::time::timeout(crate::harness::engine::PATIENCE, warned).await.unwrap();
+}
