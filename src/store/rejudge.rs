@@ -174,7 +174,7 @@ pub async fn rejudge_once(
         returning submission_id, submission_id = $3 and body_hash = $4, generation";
     const KEEP: &str = "update rejudge_keys set generation = $3 where tenant = $1 and idempotency_key = $2";
     const FREE: &str = "delete from rejudge_keys where tenant = $1 and idempotency_key = $2";
-    let hash = hash_of(&serde_json::json!({ "lane": command.lane, "patch": patch.map(|patch| &patch.text) }));
+    let hash = hash_of(&serde_json::json!({ "lane": command.lane, "patch": patch.map(Patch::sorted) }));
     let of_key = |sql| super::statement::command(sql).bind::<Text, _>(command.tenant).bind::<Text, _>(key);
     let mut connection = pool.get().await?;
     connection

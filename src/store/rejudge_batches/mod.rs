@@ -19,6 +19,7 @@ use super::operator_actions::{self, Action, DONE};
 use super::selection::{Selection, queued};
 use super::statement::{command, statement};
 use super::{Pool, StoreError, StoreResult};
+use crate::protocol::heng::request::Patch;
 
 /// A batch to be made.
 #[derive(Clone, Debug)]
@@ -86,8 +87,20 @@ async fn make_in(connection: &mut AsyncPgConnection, batch: &NewBatch) -> StoreR
         .execute(connection)
         .await?;
     if let (0, Some(key)) = (made, &batch.idempotency_key) {
+        // The stored hash covers the patch as it was written then; the order of its fields is no difference.
+        let sql = "select patch from rejudge_batches where tenant = $1 and idempotency_key = $2";
+        let stored: Option<String> = statement::<Nullable<Text>>(sql)
+            .bind::<Text, _>(&batch.tenant)
+            .bind::<Text, _>(key)
+            .get_result(connection)
+            .await?;
+        let sorted = |text: Option<&str>| text.map(|text| Patch::parse(text.as_bytes()).map(|patch| patch.sorted()));
+        if matches!((sorted(stored.as_deref()), sorted(batch.patch.as_deref())), (Some(Ok(then)), Some(Ok(now))) if then == now)
+        {
+            content["patch"] = stored.into();
+        }
         let sql = "select id, body_hash from rejudge_batches where tenant = $1 and idempotency_key = $2";
-        return made_before(connection, sql, &batch.tenant, key, &hash).await;
+        return made_before(connection, sql, &batch.tenant, key, &hash_of(&content)).await;
     }
     if include_queued {
         queued::freeze(connection, batch.id, &batch.tenant, &batch.selection).await?;

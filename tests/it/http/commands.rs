@@ -99,3 +99,24 @@ async fn a_replay_is_previewed_made_read_and_cancelled() {
     assert_eq!(bad.paths(), ["$.more", "$.selection.ids"]);
     assert_eq!(scene.act(OPERATOR, REPLAYS, &json!({"selection": {}})).await.paths(), ["$.selection"]);
 }
+
+#[actix::test]
+async fn the_order_of_fields_in_a_patch_makes_no_other_rejudge() {
+    let scene = scene().await;
+    let single = format!("/v1/admin/submissions/{}:rejudge", scene.made("k").await);
+    for (path, more) in [(&*single, ""), (BATCHES, r#","selection":{"problem_id":"p"}"#)] {
+        let send = |test: &str| {
+            scene.send(
+                "POST",
+                path,
+                OPERATOR,
+                &[("Idempotency-Key", "k")],
+                format!(r#"{{"patch":{{"test":{test}}}{more}}}"#),
+            )
+        };
+        send(r#"{"policy":"all","cases":[]}"#).await;
+        let again = send(r#"{"cases":[],"policy":"all"}"#).await;
+        assert_eq!(again.header("idempotency-replayed"), Some("true"), "{again:?}");
+        send(r#"{"cases":[],"policy":"fuse"}"#).await.problem(409);
+    }
+}

@@ -45,6 +45,13 @@ impl Patch {
         if problems.is_empty() { Ok(Patch { text, value }) } else { Err(problems) }
     }
 
+    /// Its text with sorted fields: equal for all ways of writing one patch.
+    pub fn sorted(&self) -> String {
+        let mut value = self.value.clone();
+        value.sort_fields();
+        stringify(&value)
+    }
+
     /// The request of `text` with what the patch changes, checked as at intake. Paths of problems are the patch's own where it is
     /// the patch that breaks a rule.
     pub fn apply(&self, text: &str) -> Result<JudgeRequest, Vec<Problem>> {
