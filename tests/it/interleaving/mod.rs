@@ -103,7 +103,7 @@ fn a_mark_before_the_append_is_found() {
         let mut world = World::new().await;
         world.patience = Duration::from_secs(1);
         world.database.execute(MARKS_TOO_EARLY).await;
-        for seed in 0..SEEDS {
+        for seed in (0..).filter(|seed| story::cuts_publishing_of_events(*seed)).take(SEEDS as usize) {
             let (_, wrong) = Story::tell(seed, &mut world, &mut Cuts::default()).await;
             if wrong.iter().any(|what| what.contains("is not in the events stream")) {
                 return wrong.join("\n");

@@ -58,6 +58,11 @@ fn aim(seed: u64) -> (&'static str, usize) {
     places.cycle().nth(usize::try_from(seed).unwrap_or(0) % count).expect("there are places")
 }
 
+/// Does this story begin with events that wait, and cut an actor that publishes them? `Story::tell` draws the same first number.
+pub fn cuts_publishing_of_events(seed: u64) -> bool {
+    [outbox_poller::NAME, stream_publisher::NAME].contains(&aim(seed).0) && Random::new(seed).below(4) == 3
+}
+
 /// Whose pauses end, and how often beside the others'.
 const LOOPS: [(&str, u64); 13] = [
     (outbox_poller::NAME, 12),
