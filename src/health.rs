@@ -152,6 +152,8 @@ pub struct Health {
     state: Mutex<State>,
     /// Was a submission accepted since the last refusal?
     has_accepted: AtomicBool,
+    /// And since the last probe?
+    has_just_accepted: AtomicBool,
 }
 
 impl Health {
@@ -165,7 +167,9 @@ impl Health {
         if state.postgres.has_failed && postgres.is_none() {
             state.refusal = None;
         }
-        state.postgres.note(postgres);
+        // Submissions have connections of their own, so they can succeed while the probe gets none.
+        let works = self.has_just_accepted.swap(false, Ordering::Relaxed);
+        state.postgres.note(postgres.filter(|_| !works));
         state.redis.note(redis);
     }
 
@@ -178,6 +182,7 @@ impl Health {
     /// A submission was accepted.
     pub fn accepted(&self) {
         self.has_accepted.store(true, Ordering::Relaxed);
+        self.has_just_accepted.store(true, Ordering::Relaxed);
     }
 
     /// What is wrong now. A probe has more time than a caller, so it knows the cause better.

@@ -180,3 +180,16 @@ async fn a_refusal_is_reported_until_submissions_are_accepted_again() {
     health.probed(None, None);
     assert_eq!(reported(), 1, "nothing was accepted since");
 }
+
+#[test]
+fn failed_probes_are_no_refusal_while_submissions_are_accepted() {
+    let health = Health::default();
+    let reported = [true, true, false, false].map(|accepts| {
+        if accepts {
+            health.accepted();
+        }
+        health.probed(Some(Cause::PostgresSlow.into()), None);
+        health.report().troubles.len()
+    });
+    assert_eq!(reported, [0, 0, 0, 1]);
+}
