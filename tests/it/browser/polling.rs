@@ -17,5 +17,6 @@ fn a_page_without_a_place_for_live_updates_polls() {
             let row = "document.querySelector('tr[data-key=default]').innerText";
             desk.browser.until(&format!("{row}.includes('{state}') && window.isTheSamePage")).await;
         }
+        assert_eq!(desk.browser.run("return document.getElementById('live').dataset.state").await, "off");
     });
 }

@@ -24,7 +24,8 @@ insert into api_tokens (token_hash, name, tenant, role) values (sha256('$id'), '
 insert into operator_actions (id, actor, action, target, outcome, details)
 values ('$id', 'private-data', 'submission.rejudge', '$id', 'done', '{"tenant": "judge"}');
 insert into data_losses (id, after_number, is_confirmed) select '$id', count(*), true from data_losses;
-insert into missing_submissions values ('$id', '$id', 'events', 'judge', 'private-data');
+insert into missing_submissions values ('$id', '$id', 'events', 'judge', 'private-data'),
+                                       (gen_random_uuid(), '$id', 'events', null, 'service-error');
 
 delete from instances;
 insert into instances (instance_id, hostname, version, troubles)
