@@ -57,6 +57,8 @@ const ADDRESSES: &[(&str, &str, Role, &str)] = &[
     ("GET", "/v1/admin/outbox/rows/{id}", Role::Viewer, "outbox show"),
     ("GET", "/v1/admin/streams", Role::Viewer, "streams"),
     ("GET", "/v1/admin/instances", Role::Viewer, "instances"),
+    ("GET", "/v1/admin/data-losses", Role::Viewer, "data-loss list"),
+    ("GET", "/v1/admin/data-losses/{id}/submissions", Role::Viewer, "data-loss show"),
     ("GET", "/v1/admin/audit", Role::Viewer, "audit"),
     ("POST", "/v1/admin/tokens", Role::Admin, "tokens make"),
     ("GET", "/v1/admin/tokens", Role::Admin, "tokens list"),

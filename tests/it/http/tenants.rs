@@ -158,6 +158,7 @@ async fn misleading_names_and_shadow_tenants_get_no_token() {
     scene.one("update submissions set tenant = '~shadow:judge' returning tenant").await;
     assert_eq!(scene.get(&path, ADMIN).await.status, 200);
     scene.get(&path, OPERATOR).await.problem(403);
+    scene.post("/v1/submissions?tenant=~shadow:judge", ADMIN, "new", &submission()).await.problem(422);
 }
 
 #[actix::test]
