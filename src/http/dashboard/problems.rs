@@ -199,6 +199,7 @@ impl Facts {
         let is_explained = controller.state != Availability::Available
             || controller.no_judger
             || controller.judgers_at_fault
+            || found.problems.iter().any(|problem| problem.urgent && problem.code.is_some())
             || self.blocked_replicas().count() == self.processes.len()
             || self.processes.iter().flat_map(|process| &process.actors).any(is_unwell)
             || controller.held > 0
