@@ -211,5 +211,7 @@ fn policy(name: &'static str, escalation: Escalation) -> Policy {
     let mut policy = Policy::new(name, escalation);
     policy.hang_after = Duration::from_secs(60);
     policy.passes.limit = Duration::from_secs(20);
+    // Work must resume within seconds of a failover, however long the outage was.
+    policy.passes.back_off_max = Duration::from_secs(2);
     policy
 }

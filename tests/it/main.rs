@@ -23,6 +23,7 @@ mod corpus;
 mod demo;
 mod drill;
 mod enqueue;
+mod failover_drills;
 mod fake_controller;
 mod faults;
 mod http;

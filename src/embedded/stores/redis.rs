@@ -27,7 +27,7 @@ const SNAPSHOT: &str = "dump.rdb";
 const SNAPSHOT_LIMIT: Duration = Duration::from_secs(20);
 const LOOK_EVERY: Duration = Duration::from_millis(20);
 /// A starting server that accepts a connection may not answer yet.
-const ANSWER_LIMIT: Duration = Duration::from_secs(1);
+const ANSWER_LIMIT: Duration = Duration::from_secs(3);
 /// Redis flushes its file and ends.
 const STOP: Signal = Signal::TERM;
 /// SIGTERM waits for a running script; the data of a dead owner need no flush.
@@ -241,13 +241,15 @@ fn is_ready(server: &Server, id: u32) -> bool {
 }
 
 fn ask_server(server: &Server, commands: &str) -> io::Result<String> {
-    let question = format!("{commands}\r\nQUIT\r\n");
-    match &server.address {
+    // A Sentinel does not know QUIT, but it hangs up after a protocol error.
+    let question = format!("{commands}\r\nQUIT\r\n*?\r\n");
+    let answer = match &server.address {
         Address::UnixSocket { directory } => {
             ask(&SocketAddress::Path(&directory.join(SOCKET)), question.as_bytes(), ANSWER_LIMIT)
         }
         Address::Loopback { port, password } => {
             ask(&SocketAddress::Port(*port), format!("AUTH {password}\r\n{question}").as_bytes(), ANSWER_LIMIT)
         }
-    }
+    }?;
+    Ok(answer.split("-ERR unknown command 'QUIT'").next().unwrap_or_default().to_owned())
 }
