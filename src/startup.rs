@@ -14,6 +14,8 @@ use crate::supervision::Registry;
 const RETRY: Backoff = Backoff { base: Duration::from_millis(250), max: Duration::from_secs(2) };
 /// A migration takes locks that the running replicas need, so one that failed is not repeated at once.
 const MIGRATE_AGAIN: Duration = Duration::from_secs(5);
+/// Redis knows which servers are outdated. Each try takes a second if it does not answer; then the start goes on without it.
+const TIMELINE_TRIES: u32 = 5;
 const REMIND_EVERY: Duration = Duration::from_secs(60);
 
 /// A store that the service cannot work with; the process ends with the exit code of a wrong configuration.
@@ -93,7 +95,11 @@ async fn wait_for_postgresql(engine: &Engine, registry: &Registry) -> Result<(),
 
 async fn prepare_postgresql(engine: &Engine, registry: &Registry) -> Result<ServerFacts, NotYet> {
     let connector = engine.pool.connector();
-    loss_detector::require_known_timeline(connector, &engine.streams, &engine.evidence).await;
+    for _ in 0..TIMELINE_TRIES {
+        if loss_detector::require_known_timeline(connector, &engine.streams, &engine.evidence).await.is_some() {
+            break;
+        }
+    }
     let facts = connector.check_requirements().await?;
     if facts.is_read_only {
         let text = "DATABASE_URL leads to a standby or a read-only database; it must lead to the primary".to_owned();

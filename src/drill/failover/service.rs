@@ -150,7 +150,7 @@ impl<'a> Service<'a> {
 
     async fn submit(&self, client: &Client) -> anyhow::Result<String> {
         let number = self.accepted.borrow().len();
-        let body = body(&format!("p{}", number % 7), "default", ["accepted", "wa"][number % 2]);
+        let body = body(&format!("p{}", number % 7), "default", ["accepted", "wrong_answer"][number % 2]);
         let (submission, sent_at) = (Submission { key: uuid::Uuid::new_v4().to_string(), body }, SystemTime::now());
         let id = client.submit(&submission).await?;
         self.accepted.borrow_mut().push(Accepted {

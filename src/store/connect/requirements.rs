@@ -37,6 +37,7 @@ pub struct ServerFacts {
 impl Connector {
     /// Sets none of our session options: behind a transaction pooler they would reach other applications.
     pub async fn check_requirements(&self) -> Result<ServerFacts, ConnectError> {
+        self.learn_timelines().await;
         let (first, _) = self.login(Purpose::SINGLE).await?;
         let facts = self.limited(facts(&first)).await?;
         let has_sessions = async {
@@ -53,6 +54,23 @@ impl Connector {
         let text = "DATABASE_URL leads to a transaction pooler, which loses session options, locks and prepared statements; \
                     use pool_mode = session, or connect to PostgreSQL directly";
         Err(ConnectError::new(Cause::Unsupported, text))
+    }
+
+    /// Asks all hosts at once, so that a new process passes over an old primary even if nobody tells it of the failover.
+    async fn learn_timelines(&self) {
+        let ask = |endpoint| {
+            self.limited(async move {
+                for server in self.resolve(endpoint).await? {
+                    if let Ok(login) = Login::to(self.target(), server, Purpose::SINGLE).await {
+                        self.admit(&login.link)?;
+                    }
+                }
+                Ok(())
+            })
+        };
+        if self.target().endpoints.len() > 1 {
+            futures_util::future::join_all((0..self.target().endpoints.len()).map(ask)).await;
+        }
     }
 }
 

@@ -90,6 +90,10 @@ async fn a_primary_with_a_lower_timeline_is_left_and_refused_until_it_is_accepte
     connector.require_timeline(second);
     assert!(before.batch_execute("select 1").await.is_err());
     assert_eq!(timeline::of(&mut connector.single().await.unwrap()).await.unwrap(), second);
+    let newcomer =
+        Connector::new(&format!("{}?connect_timeout=60", self::first(port_of(&old.url()), &new.url()))).unwrap();
+    newcomer.check_requirements().await.unwrap();
+    assert_eq!(timeline::of(&mut newcomer.single().await.unwrap()).await.unwrap(), second);
     new.kill().unwrap();
     assert_eq!(connector.single().await.err().map(|error| error.cause), Some(Cause::Outdated));
     assert_eq!(connector.outdated_server(), Some(first));

@@ -58,7 +58,7 @@ async fn a_server_that_still_reads_its_data_is_unavailable_and_nothing_of_it_is_
     let (mut says_so, mut is_unavailable) = (false, false);
     while !starting.is_finished() {
         let patient = redis::AsyncConnectionConfig::new().set_connection_timeout(None).set_response_timeout(None);
-let simple = redis::Client::open(&*url).unwrap().get_multiplexed_async_connection_with_config(&patient).await;
+        let simple = redis::Client::open(&*url).unwrap().get_multiplexed_async_connection_with_config(&patient).await;
         if let Ok(mut simple) = simple {
             let answer: redis::RedisResult<()> = redis::cmd("EXISTS").arg("key").query_async(&mut simple).await;
             says_so |= answer.is_err_and(|error| error.to_string().contains("loading"));

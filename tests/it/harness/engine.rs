@@ -294,7 +294,11 @@ impl Relay {
     pub async fn raw_redis(&self) -> redis::aio::MultiplexedConnection {
         redis::Client::open(&*self.database.stores.redis_url)
             .expect("a Redis URL")
-            .get_multiplexed_async_connection_with_config(&redis::AsyncConnectionConfig::new().set_connection_timeout(Some(PATIENCE)).set_response_timeout(Some(PATIENCE)))
+            .get_multiplexed_async_connection_with_config(
+                &redis::AsyncConnectionConfig::new()
+                    .set_connection_timeout(Some(PATIENCE))
+                    .set_response_timeout(Some(PATIENCE)),
+            )
             .await
             .expect("Redis is there")
     }
