@@ -1,7 +1,7 @@
 //! What a process does after a loss, in steps: it checks the finishes that it remembers, and searches the streams.
 
 use super::NAME;
-use crate::actors::Engine;
+use crate::actors::{Engine, reconciler};
 use crate::store::data_losses::{self, MissingSubmission, Recent};
 use crate::store::lanes;
 use crate::store::lost_results::{self, Confirmed};
@@ -19,13 +19,14 @@ pub(super) struct Repair {
     buffered: Vec<Confirmed>,
     /// The streams that are still to be searched, each with the last id that was read.
     cursors: Option<Vec<(String, String)>>,
+    are_lanes_checked: bool,
     is_logged: bool,
 }
 
 impl Repair {
     pub(super) fn new(engine: &Engine) -> Repair {
         let (buffered, applied) = engine.evidence.finishes().into_iter().partition(|finish| finish.was_buffered);
-        Repair { applied, buffered, cursors: None, is_logged: false }
+        Repair { applied, buffered, cursors: None, are_lanes_checked: false, is_logged: false }
     }
 
     /// One step; true if it did something. What needs no Redis comes first.
@@ -41,6 +42,10 @@ impl Repair {
             check_newest(engine, loss, &mut self.buffered).await?;
         } else if !loss.is_searched {
             self.search(engine, loss).await?;
+        } else if !self.are_lanes_checked {
+            // While this process used the old primary, it may have dropped entries that only the new one knows.
+            reconciler::requeue_missing_entries(engine).await?;
+            self.are_lanes_checked = true;
         } else {
             return Ok(false);
         }

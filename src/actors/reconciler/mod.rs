@@ -222,6 +222,14 @@ async fn look_up(engine: &Engine, destination: &str, age: Duration) -> anyhow::R
     Ok(due)
 }
 
+/// Makes due again every published judging that is not in its stream, however young it is.
+pub(super) async fn requeue_missing_entries(engine: &Engine) -> anyhow::Result<()> {
+    for lane in lanes::list(&engine.pool).await? {
+        found("entries", look_up(engine, &format!("judge:{}", lane.name), Duration::ZERO).await?);
+    }
+    Ok(())
+}
+
 /// Creates the streams at the start of a process, before other actors miss them.
 pub(crate) async fn create_streams(engine: &Engine) -> anyhow::Result<()> {
     let lanes = lanes::list(&engine.pool).await?.into_iter().map(|lane| format!("judge:{}", lane.name));

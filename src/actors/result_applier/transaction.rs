@@ -137,7 +137,10 @@ impl Bench {
         for one in applied {
             METRICS.results_total.with_label_values(&[one.disposition()]).inc();
             if matches!(one, Applied::Future | Applied::Unknown) {
-                log::error!("a finish of an unknown {} was kept: did PostgreSQL lose its tail?", one.disposition());
+                log::error!(
+                    "a result for a judging that PostgreSQL does not know was stored as `{}`; see `judge-relay data-loss list`",
+                    one.disposition()
+                );
             }
         }
         ended

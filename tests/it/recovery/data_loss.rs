@@ -246,3 +246,19 @@ async fn the_api_shows_a_tenant_only_its_own_missing_submissions() {
     }
     scene.get(&format!("/v1/admin/data-losses/{}/submissions", Uuid::nil()), ADMIN).await.problem(404);
 }
+
+#[test]
+fn an_entry_that_was_dropped_on_the_old_primary_is_due_again_at_once() {
+    on_relay(Options::default(), async |relay| {
+        let engine = relay.engine();
+        detect(engine).await;
+        relay.submit("// verdict: ac").await;
+        relay.publish().await;
+        let taken = engine.streams.read_new("straggler", &[("judge:default".to_owned(), 1)]).await.unwrap();
+        engine.streams.ack_entries(taken.iter()).await.unwrap();
+        relay.database.execute("update watermarks set timeline = timeline - 1").await;
+        rise_to(relay, engine, 2).await;
+        relay.publish().await;
+        assert_eq!((taken.len(), relay.dispatch().await), (1, 1));
+    });
+}
