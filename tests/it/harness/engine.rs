@@ -19,7 +19,7 @@ use judge_relay::supervision::Registry;
 use uuid::Uuid;
 
 use super::database::TestDatabase;
-use super::process::{Process, config, controller, engine, front, prefix, reborn, serve};
+use super::process::{Process, config, engine, front, prefix, reborn, serve};
 use super::proxy::Proxy;
 use super::seed::new_submission;
 use super::settled::settled;
@@ -132,11 +132,15 @@ impl Relay {
 
     /// A desk that takes another address for the controller's.
     pub fn desk_towards(&self, controller_url: &str) -> Desk {
+        super::process::desk(self.config_towards(controller_url))
+    }
+
+    /// The default configuration for the same stores and this controller.
+    pub fn config_towards(&self, controller_url: &str) -> judge_relay::config::Config {
         let stores = &self.engine().config;
         let mut variables = variables_for(stores.database_url.expose(), stores.redis_url.expose(), controller_url, 1);
         variables.push(("JUDGE_RELAY_REDIS_PREFIX".to_owned(), stores.redis_prefix.clone()));
-        let engine = engine(&Arc::new(config(&variables)));
-        Desk::new(Arc::clone(&engine), controller(&engine))
+        config(&variables)
     }
 
     /// Passes of the dispatcher until it finds nothing; returns how many entries it handled.

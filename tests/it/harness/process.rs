@@ -103,6 +103,12 @@ pub fn controller(engine: &Arc<Engine>) -> Controller {
     Controller::new(Arc::clone(&engine.config), tls)
 }
 
+/// A dispatcher's desk with an engine of its own.
+pub fn desk(config: Config) -> Desk {
+    let engine = engine(&Arc::new(config));
+    Desk::new(Arc::clone(&engine), controller(&engine))
+}
+
 /// An engine of its own over the stores of this configuration.
 pub fn engine(config: &Arc<Config>) -> Arc<Engine> {
     let options = PoolOptions {

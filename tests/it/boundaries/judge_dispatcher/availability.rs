@@ -87,7 +87,12 @@ fn an_unknown_key_is_rejecting_and_costs_nothing() {
 
 #[test]
 fn a_request_that_was_never_sent_is_not_awaited() {
-    on_relay(Options { variables: vec![("HENG_AK", "two\nlines")], ..Options::default() }, async |relay| {
+    on_relay(Options::default(), async |relay| {
+        // Set directly: reading the variables refuses such a key.
+        let mut config = relay.config_towards(&relay.engine().config.controller.base_url);
+        config.controller.credentials =
+            judge_relay::protocol::heng::signing::Credentials::new("two\nlines".to_owned(), "secret");
+        relay.process.desk = crate::harness::process::desk(config);
         let id = relay.send("// verdict: ac").await;
         assert_eq!((relay.standing(id).await.as_str(), relay.posts()), ("pending 0 ∅", 0));
         assert!(relay.controller().await.cause.unwrap().contains("HENG_AK"));
