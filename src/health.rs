@@ -185,6 +185,13 @@ impl Health {
         self.has_just_accepted.store(true, Ordering::Relaxed);
     }
 
+    /// Nothing is reported, and the last probes succeeded.
+    pub fn is_well(&self) -> bool {
+        let has_troubles = !self.report().troubles.is_empty();
+        let state = self.state();
+        !(has_troubles || state.postgres.has_failed || state.redis.has_failed)
+    }
+
     /// What is wrong now. A probe has more time than a caller, so it knows the cause better.
     pub fn report(&self) -> Report {
         let state = self.state();

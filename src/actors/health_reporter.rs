@@ -10,7 +10,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use actix::{Actor, Context, Supervised};
-use tokio::time::timeout;
+use tokio::time::{Instant, timeout};
 
 use super::{Engine, policy};
 use crate::health::{Cause, Trouble};
@@ -22,6 +22,8 @@ use crate::telemetry::{METRICS, by_label};
 pub const NAME: &str = "HealthReporter";
 /// Between two probes.
 const EVERY: Duration = Duration::from_secs(2);
+/// The same in idle mode, while all is well.
+const EVERY_IDLE: Duration = Duration::from_secs(10);
 /// The limit of a probe of PostgreSQL, and of writing the report to it.
 const LIMIT: Duration = Duration::from_secs(3);
 
@@ -98,7 +100,18 @@ impl Actor for HealthReporter {
 
     fn started(&mut self, ctx: &mut Self::Context) {
         let engine = Arc::clone(&self.engine);
-        PassLoop::spawn(&self.handle, ctx, async move || Ok(pass(&engine).await));
+        let mut well_at: Option<Instant> = None;
+        PassLoop::spawn(&self.handle, ctx, async move || {
+            if well_at.is_some_and(|at| at.elapsed() < EVERY_IDLE)
+                && engine.health.is_well()
+                && engine.quiet.lasts(&engine).await
+            {
+                return Ok(Progress::Rest(EVERY));
+            }
+            let progress = pass(&engine).await;
+            well_at = engine.health.is_well().then(Instant::now);
+            Ok(progress)
+        });
     }
 }
 

@@ -49,8 +49,8 @@ fn a_process_with_nothing_to_do_asks_the_stores_rarely_and_wakes_for_what_others
         let postgres = connect(&stack.postgres.url()).await;
         let client = redis::Client::open(stack.redis.url()).unwrap();
         let mut redis = client.get_multiplexed_async_connection().await.unwrap();
-        // It looks around for a few seconds after its start.
-        beats(&postgres, 5).await;
+        // It looks around for five seconds after its start, and PostgreSQL may count that ten seconds later.
+        beats(&postgres, 12).await;
         let before = questions(&postgres, &mut redis).await;
         let own = beats(&postgres, BEATS).await;
         let asked = questions(&postgres, &mut redis).await.saturating_sub(before + own);
