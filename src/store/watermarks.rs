@@ -85,3 +85,10 @@ pub async fn check_and_advance(pool: &Pool, copies: &[Watermark]) -> StoreResult
         .await?;
     Ok((server, newest.pop().map(|(number, timeline, written_at)| Watermark { number, timeline, written_at })))
 }
+
+/// A process has changed servers since it saw `last`. It may have written to the old one until now, even if that watermark survived.
+pub async fn extend_losses(pool: &Pool, last: Watermark) -> StoreResult<()> {
+    let sql = "update data_losses set lost_until = greatest(lost_until, clock_timestamp()) where after_number >= $1";
+    command(sql).bind::<BigInt, _>(last.number).execute(&mut pool.get().await?).await?;
+    Ok(())
+}

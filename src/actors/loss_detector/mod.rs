@@ -81,10 +81,14 @@ async fn check(engine: &Engine) -> anyhow::Result<()> {
         // Redis may have been flushed: the Reconciler should look.
         engine.quiet.ends();
     }
-    let copies: Vec<_> = shared.into_iter().chain(engine.evidence.lock().watermark).collect();
+    let own = engine.evidence.lock().watermark;
+    let copies: Vec<_> = shared.into_iter().chain(own).collect();
     let checked = watermarks::check_and_advance(&engine.pool, &copies).await;
     if let Ok((server, newest)) = checked {
         engine.pool.require_timeline(server);
+        if let Some(last) = own.filter(|last| last.timeline != i64::from(server.number)) {
+            watermarks::extend_losses(&engine.pool, last).await?;
+        }
         engine.evidence.lock().watermark = newest;
     }
     if let Some(stored) = &stored {

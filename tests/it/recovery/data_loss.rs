@@ -262,3 +262,21 @@ fn an_entry_that_was_dropped_on_the_old_primary_is_due_again_at_once() {
         assert_eq!((taken.len(), relay.dispatch().await), (1, 1));
     });
 }
+
+#[test]
+fn the_lost_range_lasts_until_the_last_replica_has_left_the_old_primary() {
+    on_relay(Options::default(), async |relay| {
+        let (database, straggler) = (&relay.database, reborn(relay.engine(), Uuid::new_v4()));
+        // Both see this watermark of the old timeline, and it survives. It stays the newest until the trigger is dropped.
+        let old = "insert into watermarks (number, system, timeline) values (1, 1, 0);
+                   create function skip() returns trigger language plpgsql as 'begin return null; end';
+                   create trigger skip before insert on watermarks for each row execute function skip()";
+        database.execute(old).await;
+        detect(&straggler).await;
+        database.execute("drop function skip cascade").await;
+        rise_to(relay, relay.engine(), 2).await;
+        let last_write = database.row("select clock_timestamp()").await;
+        detect(&straggler).await;
+        assert_eq!(database.row(&format!("select lost_until > '{last_write}' from data_losses")).await, "t");
+    });
+}
