@@ -13,7 +13,7 @@ use uuid::Uuid;
 use crate::actors::{Engine, Wake};
 use crate::config::Config;
 use crate::crew::{self, Crew};
-use crate::http::callbacks::{self, CallbackDoor};
+use crate::http::callbacks::{self, CallbackEndpoint};
 use crate::http::{self, Api, ApiOptions};
 use crate::pools::Pools;
 use crate::startup;
@@ -121,7 +121,7 @@ impl App {
             secure_cookies: self.config.secure_cookies,
             access: self.config.access.clone(),
         }));
-        let door = web::Data::new(CallbackDoor::new(Arc::clone(&self.config), self.crew.verifier.clone()));
+        let door = web::Data::new(CallbackEndpoint::new(Arc::clone(&self.config), self.crew.verifier.clone()));
         let server = HttpServer::new(move || {
             let (api, door) = (api.clone(), door.clone());
             WebApp::new()

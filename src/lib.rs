@@ -44,10 +44,10 @@ pub mod tls;
 
 pub mod visible;
 
-pub mod chance;
 pub mod clock;
+pub mod jitter;
 
-pub mod suspicion;
+pub mod stale_connections;
 
 pub mod self_test;
 

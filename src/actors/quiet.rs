@@ -12,9 +12,9 @@ use tokio::sync::Mutex;
 use tokio::time::Instant;
 
 use super::Engine;
+use crate::stale_connections::monotonic_ms;
 use crate::store::open_work;
 use crate::supervision::Progress;
-use crate::suspicion::moment;
 
 /// After the last sign of work everybody looks for more by himself for so long, milliseconds.
 const LOUD_MS: u64 = 5_000;
@@ -36,19 +36,19 @@ pub struct Quiet {
 
 impl Default for Quiet {
     fn default() -> Quiet {
-        Quiet { loud_until: AtomicU64::new(moment() + LOUD_MS), found_at: Mutex::default() }
+        Quiet { loud_until: AtomicU64::new(monotonic_ms() + LOUD_MS), found_at: Mutex::default() }
     }
 }
 
 impl Quiet {
     /// There is something to do, or there will be.
     pub fn ends(&self) {
-        self.loud_until.store(moment() + LOUD_MS, Ordering::Relaxed);
+        self.loud_until.store(monotonic_ms() + LOUD_MS, Ordering::Relaxed);
     }
 
     /// Is nothing under way, in this process or in any other?
     pub async fn lasts(&self, engine: &Engine) -> bool {
-        if moment() < self.loud_until.load(Ordering::Relaxed) {
+        if monotonic_ms() < self.loud_until.load(Ordering::Relaxed) {
             return false;
         }
         let mut found_at = self.found_at.lock().await;

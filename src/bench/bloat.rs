@@ -31,7 +31,7 @@ struct Load<'a> {
 
 impl Load<'_> {
     fn judged(&self) -> u64 {
-        self.here.controller.with_ledger(|ledger| ledger.counters.finishes_delivered)
+        self.here.controller.with_journal(|journal| journal.counters.finishes_delivered)
     }
 
     async fn client(&self, clients: &Clients) -> anyhow::Result<()> {

@@ -41,7 +41,7 @@ pub(super) async fn measure(options: &Options, progress: Progress<'_>) -> anyhow
     let service = async |round| service_round(&here, count, round).await;
     let floor = async |_| floor_round(&here, &controller, count).await;
     let rounds = Rounds::run(("dispatch", "dispatch, jobs", count), options, progress, service, floor).await?;
-    let created = here.controller.with_ledger(|ledger| ledger.counters.created);
+    let created = here.controller.with_journal(|journal| journal.counters.created);
     let wanted = 2 * count * options.rounds;
     ensure!(usize::try_from(created)? == wanted, "the controller got {created} jobs instead of {wanted}");
     Ok(rounds.figures())
@@ -54,9 +54,9 @@ async fn service_round(here: &Installation, count: usize, round: usize) -> anyho
         relay::by_hand(here, "judge:default").await
     };
     let effort = observed(here, prepare, async |()| {
-        let created = here.controller.with_ledger(|ledger| ledger.counters.created);
+        let created = here.controller.with_journal(|journal| journal.counters.created);
         let wanted = i64::try_from(created)? + i64::try_from(count)?;
-        let posted = async || Ok(here.controller.with_ledger(|ledger| i64::try_from(ledger.counters.created))?);
+        let posted = async || Ok(here.controller.with_journal(|journal| i64::try_from(journal.counters.created))?);
         here.until("jobs at the controller", wanted, posted).await?;
         let answered = async || Ok(floor::dispatched(&here.pool, TENANT).await?.0);
         here.until("attempts that were answered", i64::try_from(count)?, answered).await?;

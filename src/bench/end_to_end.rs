@@ -85,7 +85,7 @@ pub(super) async fn journey(
     side_by_side: usize,
 ) -> anyhow::Result<Judged> {
     let first = just_before();
-    let delivered = || here.controller.with_ledger(|ledger| ledger.counters.finishes_delivered);
+    let delivered = || here.controller.with_journal(|journal| journal.counters.finishes_delivered);
     let wanted = i64::try_from(delivered())? + i64::try_from(count)?;
     load::all(from, count, side_by_side, async |number| clients.submit(number).await).await?;
     // The fake's own count costs the stores nothing while they work. A finish whose answer came too late is delivered once more.
@@ -104,7 +104,7 @@ fn just_before() -> Uuid {
 /// Errors: something of so many journeys is missing, or was done twice.
 pub(super) async fn verify(here: &Installation, submissions: usize) -> anyhow::Result<()> {
     here.verify(TENANT, Stage::Judged, submissions).await?;
-    let created = here.controller.with_ledger(|ledger| ledger.counters.created);
+    let created = here.controller.with_journal(|journal| journal.counters.created);
     ensure!(
         u64::try_from(submissions) == Ok(created),
         "something was doubled: the controller got {created} jobs for {submissions} submissions"

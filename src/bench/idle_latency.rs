@@ -11,7 +11,7 @@ use super::load::{Clients, FINISH, Job};
 use super::report::Figure;
 use super::rounds::latency;
 use super::{Options, Progress, TENANT};
-use crate::embedded::fake_controller::{CallbackRecord, Ledger, LedgerDetail};
+use crate::embedded::fake_controller::{CallbackRecord, Journal, JournalDetail};
 use crate::protocol::CallbackKind;
 use crate::store::floor::{self, Lives, Stage};
 
@@ -39,8 +39,8 @@ impl Taken {
 pub(super) async fn measure(options: &Options, progress: Progress<'_>) -> anyhow::Result<Vec<Figure>> {
     // Room for callbacks that had to come again.
     let all = options.rounds * options.single;
-    let ledger = LedgerDetail::Records { max: 10 * all.max(1) };
-    let here = Installation::start(Plan { ledger, ..Plan::default() }).await?;
+    let journal = JournalDetail::Records { max: 10 * all.max(1) };
+    let here = Installation::start(Plan { journal, ..Plan::default() }).await?;
     let (mut service, mut floor) = (Taken::default(), Taken::default());
     for round in 0..options.rounds {
         progress(&format!("idle-latency: one submission at a time, round {}", round + 1));
@@ -72,21 +72,21 @@ async fn journeys(here: &Installation, numbers: Range<usize>) -> anyhow::Result<
         rest().await;
         sent_at.push(SystemTime::now());
         clients.submit(number).await?;
-        let is_told = |ledger: &Ledger| ledger.jobs().nth(number).is_some_and(|job| job.finishes_delivered > 0);
+        let is_told = |journal: &Journal| journal.jobs().nth(number).is_some_and(|job| job.finishes_delivered > 0);
         controller.wait_until(LIMIT, is_told).await?;
     }
     here.until_judged(Uuid::nil(), numbers.end).await?;
-    let ledger = controller.ledger();
-    let created = ledger.counters.created;
+    let journal = controller.journal();
+    let created = journal.counters.created;
     ensure!(
         created == numbers.end as u64,
         "something was doubled: the controller got {created} jobs for {} submissions",
         numbers.end
     );
     let mut taken = Vec::with_capacity(numbers.len());
-    for (job, sent_at) in ledger.jobs().skip(numbers.start).zip(sent_at) {
+    for (job, sent_at) in journal.jobs().skip(numbers.start).zip(sent_at) {
         let is_told = |tried: &&CallbackRecord| tried.kind == CallbackKind::Finish && tried.outcome.is_delivered();
-        let mut finishes = ledger.callbacks_of(job.number).filter(is_told);
+        let mut finishes = journal.callbacks_of(job.number).filter(is_told);
         let finish = finishes.next().context("a finish is missing in the controller's records")?;
         taken.push((since(sent_at, job.created_at), since(sent_at, finish.ended_at)));
     }

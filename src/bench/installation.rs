@@ -12,7 +12,7 @@ use super::processor_time::ProcessorTime;
 use super::{TENANT, load};
 use crate::config::Config;
 use crate::embedded::fake_controller::{
-    Config as FakeConfig, FakeController, FakeThread, LedgerDetail, Switches, Timing,
+    Config as FakeConfig, FakeController, FakeThread, JournalDetail, Switches, Timing,
 };
 use crate::embedded::ports::free_port;
 use crate::embedded::replica::Replica;
@@ -42,7 +42,7 @@ const CONNECTIONS_MAX: &str = "250";
 pub(super) struct Plan {
     /// Connections that the bench may use itself.
     pub(super) connections: u32,
-    pub(super) ledger: LedgerDetail,
+    pub(super) journal: JournalDetail,
     /// How the controller behaves; it judges in no time.
     pub(super) switches: Switches,
     /// Settings of PostgreSQL beside the usual ones.
@@ -53,7 +53,7 @@ impl Default for Plan {
     fn default() -> Plan {
         let switches =
             Switches { judge_seconds: 0.0, judge_updates: false, cb_workers: CALLBACK_WORKERS, ..Switches::default() };
-        Plan { connections: 2, ledger: LedgerDetail::Counters, switches, postgres: Vec::new() }
+        Plan { connections: 2, journal: JournalDetail::Counters, switches, postgres: Vec::new() }
     }
 }
 
@@ -94,7 +94,7 @@ impl Installation {
         let redis = PrivateRedis::start(&stores)?;
         migrations::run(&postgres.url()).await.context("the tables cannot be made")?;
         let timing = Timing::scaled(RETRY_CLOCK);
-        let controller = FakeConfig { timing, ledger: plan.ledger, switches: plan.switches, ..FakeConfig::default() };
+        let controller = FakeConfig { timing, journal: plan.journal, switches: plan.switches, ..FakeConfig::default() };
         let controller = FakeController::spawn_thread(controller).context("the fake controller cannot start")?;
         let pool = pool(&postgres.url(), plan.connections)?;
         floor::grow_log(&pool).await?;
@@ -149,7 +149,7 @@ impl Installation {
 
     /// Errors: a replica has ended by itself.
     fn check_replicas(&mut self) -> anyhow::Result<()> {
-        match self.replicas.iter_mut().find_map(Replica::surprise) {
+        match self.replicas.iter_mut().find_map(Replica::unexpected_exit) {
             Some(surprise) => {
                 let log = std::fs::read_to_string(self.logs.path().join("replica-0.log")).unwrap_or_default();
                 Err(anyhow!("{surprise}: {}", log.lines().last().unwrap_or("without a word")))

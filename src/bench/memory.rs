@@ -27,7 +27,7 @@ pub(super) async fn measure(options: &Options, progress: Progress<'_>) -> anyhow
         floor::pending(&here.pool, TENANT, from, MADE.min(count - from), &request, Duration::ZERO).await?;
     }
     progress(&format!("memory: {count} jobs are on their way to the controller"));
-    let posted = async || Ok(here.controller.with_ledger(|ledger| i64::try_from(ledger.counters.created))?);
+    let posted = async || Ok(here.controller.with_journal(|journal| i64::try_from(journal.counters.created))?);
     here.until("jobs at the controller", i64::try_from(count)?, posted).await?;
     let answered = async || Ok(floor::dispatched(&here.pool, TENANT).await?.0);
     here.until("attempts that were answered", i64::try_from(count)?, answered).await?;

@@ -9,7 +9,7 @@ mod bloat;
 mod callbacks;
 mod compare;
 mod curve;
-mod desk;
+mod dashboard;
 mod dispatch;
 mod end_to_end;
 mod idle;
@@ -194,7 +194,7 @@ async fn measure(part: Part, options: &Options, progress: Progress<'_>) -> anyho
         Part::Memory => memory::measure(options, progress).await,
         Part::Backlog => backlog::measure(options, progress).await,
         Part::Bloat => bloat::measure(options, progress).await,
-        Part::Desk => desk::measure(options, progress).await,
+        Part::Desk => dashboard::measure(options, progress).await,
     }
 }
 

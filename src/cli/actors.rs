@@ -7,7 +7,7 @@ use clap::{Args, Subcommand, ValueEnum};
 use serde::Serialize;
 use uuid::Uuid;
 
-use super::operation::{self, Operation, Said, actor, refused, table, time};
+use super::operation::{self, CommandOutput, Operation, actor, refused, table, time};
 use crate::store::actors::{self as store, Deed, Order, Ordered, ToldActor, ToldActors, Wish};
 use crate::store::{Pool, StoreResult};
 
@@ -76,7 +76,7 @@ pub(super) fn actors(arguments: &Arguments) -> ExitCode {
         Verb::List => {
             let processes = store::living(pool).await?;
             let text = actor_table(&processes);
-            Ok(Said::of(&processes, text, true))
+            Ok(CommandOutput::of(&processes, text, true))
         }
         Verb::Restart { name, instance } => order(pool, name, *instance, Deed::Restart).await,
         Verb::Crash { name, how, instance } => order(pool, name, *instance, (*how).into()).await,
@@ -91,7 +91,7 @@ struct Line {
     obeyed: bool,
 }
 
-async fn order(pool: &Pool, name: &str, instance: Option<Uuid>, deed: Deed) -> StoreResult<Said> {
+async fn order(pool: &Pool, name: &str, instance: Option<Uuid>, deed: Deed) -> StoreResult<CommandOutput> {
     let by = actor();
     let orders = match store::order(pool, &Wish { actor: name, instance, deed, by: &by }).await? {
         Ordered::Given(orders) => orders,
@@ -118,7 +118,7 @@ async fn order(pool: &Pool, name: &str, instance: Option<Uuid>, deed: Deed) -> S
         vec![line.instance_id.to_string(), line.hostname.clone(), obeyed.to_owned()]
     };
     let text = table(&["process", "host", deed.as_str()], &lines.iter().map(row).collect::<Vec<_>>());
-    Ok(Said::of(&lines, text, open.is_empty()))
+    Ok(CommandOutput::of(&lines, text, open.is_empty()))
 }
 
 fn actor_table(processes: &[ToldActors]) -> String {

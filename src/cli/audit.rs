@@ -6,7 +6,7 @@ use chrono::{DateTime, Utc};
 use clap::Args;
 use uuid::Uuid;
 
-use super::operation::{self, Operation, Said, table, time};
+use super::operation::{self, CommandOutput, Operation, table, time};
 use crate::store::audit::{self as store, Filter, RecordedAction};
 
 /// Which actions. All conditions that are given must hold.
@@ -59,6 +59,6 @@ pub(super) fn audit(arguments: &Arguments) -> ExitCode {
         };
         let head = ["at", "who", "what", "to", "how many", "outcome", "reason"];
         let text = table(&head, &rows.iter().map(row).collect::<Vec<_>>());
-        Ok(Said::of(&rows, text, true))
+        Ok(CommandOutput::of(&rows, text, true))
     })
 }

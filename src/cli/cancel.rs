@@ -7,7 +7,7 @@ use serde::Serialize;
 use uuid::Uuid;
 
 use super::conditions::{self, Conditions};
-use super::operation::{self, Operation, Said, actor, refused, table};
+use super::operation::{self, CommandOutput, Operation, actor, refused, table};
 use crate::protocol::SubmissionId;
 use crate::store::cancel::{self as store, Withdrawn};
 use crate::store::operated::Answered;
@@ -80,6 +80,6 @@ pub(super) fn cancel(arguments: &Arguments) -> ExitCode {
         };
         let head = ["submission", "outcome", "generation", "is now"];
         let text = table(&head, &lines.iter().map(row).collect::<Vec<_>>());
-        Ok(Said::of(&lines, text, lines.iter().all(|line| line.outcome == "cancelled")))
+        Ok(CommandOutput::of(&lines, text, lines.iter().all(|line| line.outcome == "cancelled")))
     })
 }

@@ -4,7 +4,7 @@ use chrono::{DateTime, Utc};
 use clap::Args;
 use clap::builder::PossibleValuesParser;
 
-use super::operation::{Said, refused, table, time};
+use super::operation::{CommandOutput, refused, table, time};
 use crate::protocol::{SubmissionId, Verdict};
 use crate::store::reports::SubmissionRow;
 use crate::store::selection::{self, Count, Preview, Selection};
@@ -79,7 +79,7 @@ pub(super) fn number(count: Count) -> String {
 }
 
 /// How many and which a command would meet.
-pub(super) fn preview(found: &Preview, would_be: &str) -> Said {
+pub(super) fn preview(found: &Preview, would_be: &str) -> CommandOutput {
     let group = |group: &selection::Group| {
         vec![group.state.clone(), group.verdict.clone().unwrap_or_default(), group.count.to_string()]
     };
@@ -90,7 +90,7 @@ pub(super) fn preview(found: &Preview, would_be: &str) -> Said {
     });
     let text =
         format!("{by}\n\n{}\n\n{} submissions would be {would_be}", submissions(&found.examples), number(found.total));
-    Said { json, text, is_done: true }
+    CommandOutput { json, text, is_done: true }
 }
 
 /// Does it to all that a selection has, page by page; `Err`: what there is to say instead, of a dry run or without any condition.
@@ -102,7 +102,7 @@ pub(super) async fn each<Line>(
     dry_run: bool,
     would_be: &str,
     work: impl AsyncFn(&[SubmissionId], &str) -> StoreResult<Vec<Line>>,
-) -> StoreResult<Result<Vec<Line>, Said>> {
+) -> StoreResult<Result<Vec<Line>, CommandOutput>> {
     if selection.is_everything() {
         return Ok(Err(refused(format!("name submissions, or {NOTHING_NAMED}"))));
     }

@@ -7,7 +7,7 @@ use clap::{Args, Subcommand};
 use serde_json::json;
 use uuid::Uuid;
 
-use super::operation::{self, Operation, Said, actor, refused, table, time};
+use super::operation::{self, CommandOutput, Operation, actor, refused, table, time};
 use crate::store::data_losses::{self as store, DataLoss, MissingSubmission, NOTE};
 use crate::store::letters::Whose;
 use crate::store::timeline::Timeline;
@@ -64,7 +64,7 @@ pub(super) fn data_loss(arguments: &Arguments) -> ExitCode {
     }
 }
 
-fn unknown(id: Uuid) -> Said {
+fn unknown(id: Uuid) -> CommandOutput {
     refused(format!("There is no data loss {id}; `judge-relay data-loss list` shows the ids."))
 }
 
@@ -80,13 +80,13 @@ fn summary(loss: &DataLoss) -> String {
     )
 }
 
-async fn list(pool: &Pool, whose: Whose<'_>) -> StoreResult<Said> {
+async fn list(pool: &Pool, whose: Whose<'_>) -> StoreResult<CommandOutput> {
     let losses = store::list(pool, whose, false).await?;
     let text = losses.iter().map(summary).collect::<String>() + if losses.is_empty() { NO_LOSS } else { NOTE };
-    Ok(Said::of(&losses, text, true))
+    Ok(CommandOutput::of(&losses, text, true))
 }
 
-async fn show(pool: &Pool, whose: Whose<'_>, id: Option<Uuid>) -> StoreResult<Said> {
+async fn show(pool: &Pool, whose: Whose<'_>, id: Option<Uuid>) -> StoreResult<CommandOutput> {
     let losses = store::list(pool, whose, false).await?;
     let Some(loss) = losses.iter().find(|loss| id.is_none_or(|id| id == loss.id)) else {
         return Ok(id.map_or_else(|| refused(NO_LOSS.to_owned()), unknown));
@@ -97,17 +97,17 @@ async fn show(pool: &Pool, whose: Whose<'_>, id: Option<Uuid>) -> StoreResult<Sa
     };
     let rows = table(&["submission", "found in", "external id"], &missing.iter().map(row).collect::<Vec<_>>());
     let text = format!("{}{rows}\n\n{NOTE}", summary(loss));
-    Ok(Said::of(&json!({ "loss": loss, "submissions": missing, "note": NOTE }), text, true))
+    Ok(CommandOutput::of(&json!({ "loss": loss, "submissions": missing, "note": NOTE }), text, true))
 }
 
-async fn acknowledge(pool: &Pool, id: Uuid) -> StoreResult<Said> {
+async fn acknowledge(pool: &Pool, id: Uuid) -> StoreResult<CommandOutput> {
     if !store::acknowledge(pool, id, &actor()).await? {
         return Ok(unknown(id));
     }
-    Ok(Said::of(&json!({ "acknowledged": id }), format!("Data loss {id} is acknowledged."), true))
+    Ok(CommandOutput::of(&json!({ "acknowledged": id }), format!("Data loss {id} is acknowledged."), true))
 }
 
-async fn accept_server(pool: &Pool, streams: Option<&Streams>, reason: Option<&str>) -> StoreResult<Said> {
+async fn accept_server(pool: &Pool, streams: Option<&Streams>, reason: Option<&str>) -> StoreResult<CommandOutput> {
     let Some(streams) = streams else {
         return Ok(refused(
             "Set REDIS_URL as the service has it: the replicas learn the decision from Redis.".to_owned(),
@@ -135,7 +135,7 @@ async fn accept_server(pool: &Pool, streams: Option<&Streams>, reason: Option<&s
         "The server with timeline {} is accepted.\n`judge-relay status` will show what was lost.",
         server.number
     );
-    Ok(Said::of(&json!({ "accepted_timeline": server.number }), text, true))
+    Ok(CommandOutput::of(&json!({ "accepted_timeline": server.number }), text, true))
 }
 
 /// Lowers the timeline in Redis. The watermark stays, so the replicas find the loss.

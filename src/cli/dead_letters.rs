@@ -7,7 +7,7 @@ use clap::{Args, Subcommand, ValueEnum};
 use serde::Serialize;
 use uuid::Uuid;
 
-use super::operation::{self, Operation, Said, actor, refused, table, time};
+use super::operation::{self, CommandOutput, Operation, actor, refused, table, time};
 use crate::store::letters::{self, Dismissal, Filter, Group, Handled, Letter, TOGETHER_MAX, Whose};
 use crate::store::operated::Answered;
 use crate::store::{Pool, StoreResult};
@@ -113,7 +113,7 @@ pub(super) fn dead_letters(arguments: &Arguments) -> ExitCode {
             let filter = Filter { before: *after, ..which.filter() };
             let rows = letters::list(pool, whose, &filter, *limit).await?;
             let text = letter_table(&rows);
-            Ok(Said::of(&rows, text, true))
+            Ok(CommandOutput::of(&rows, text, true))
         }
         Verb::Groups { which } => {
             let rows = letters::groups(pool, whose, &which.filter()).await?;
@@ -124,7 +124,7 @@ pub(super) fn dead_letters(arguments: &Arguments) -> ExitCode {
             };
             let head = ["cause", "boundary", "letters", "first", "last", "example"];
             let text = table(&head, &rows.iter().map(row).collect::<Vec<_>>());
-            Ok(Said::of(&rows, text, true))
+            Ok(CommandOutput::of(&rows, text, true))
         }
         Verb::Show { id } => show(pool, whose, *id).await,
         Verb::Dismiss { ids, cause_class, reason, dry_run } => {
@@ -145,7 +145,7 @@ pub(super) fn dead_letters(arguments: &Arguments) -> ExitCode {
     })
 }
 
-async fn show(pool: &Pool, whose: Whose<'_>, id: Uuid) -> StoreResult<Said> {
+async fn show(pool: &Pool, whose: Whose<'_>, id: Uuid) -> StoreResult<CommandOutput> {
     let Some((letter, payload)) = letters::read(pool, whose, id).await? else {
         return Ok(refused(format!("tenant {} has no dead letter {id}", whose.tenant)));
     };
@@ -154,13 +154,13 @@ async fn show(pool: &Pool, whose: Whose<'_>, id: Uuid) -> StoreResult<Said> {
     if let Some(payload) = &payload {
         text += &format!("\n\n{}", crate::visible::line(payload));
     }
-    let mut said = Said::of(&letter, text, true);
+    let mut said = CommandOutput::of(&letter, text, true);
     said.json["payload"] = payload.into();
     Ok(said)
 }
 
 /// Page by page: what was dismissed is not found again.
-async fn dismiss_cause(pool: &Pool, cause: &str, dismissal: Dismissal<'_>) -> StoreResult<Said> {
+async fn dismiss_cause(pool: &Pool, cause: &str, dismissal: Dismissal<'_>) -> StoreResult<CommandOutput> {
     let target = format!("cause {cause}");
     let dismissal = Dismissal { target: &target, ..dismissal };
     let mut all: Vec<Handled> = Vec::new();
@@ -182,7 +182,7 @@ struct Line {
     reason: Option<String>,
 }
 
-fn said(handled: &[Handled], dry_run: bool) -> Said {
+fn said(handled: &[Handled], dry_run: bool) -> CommandOutput {
     let line = |one: &Handled| {
         let (outcome, reason) = match &one.answer {
             Answered::Done(()) if dry_run => ("found", None),
@@ -195,7 +195,7 @@ fn said(handled: &[Handled], dry_run: bool) -> Said {
     let lines: Vec<Line> = handled.iter().map(line).collect();
     let row = |line: &Line| vec![line.id.to_string(), line.outcome.to_owned(), line.reason.clone().unwrap_or_default()];
     let text = table(&["letter", "outcome", "reason"], &lines.iter().map(row).collect::<Vec<_>>());
-    Said::of(&lines, text, lines.iter().all(|line| !matches!(line.outcome, "refused" | "not found")))
+    CommandOutput::of(&lines, text, lines.iter().all(|line| !matches!(line.outcome, "refused" | "not found")))
 }
 
 fn letter_table(rows: &[Letter]) -> String {

@@ -6,7 +6,7 @@ use chrono::{DateTime, Utc};
 use clap::{ArgGroup, Args, Subcommand};
 use uuid::Uuid;
 
-use super::operation::{self, Operation, Said, actor, again, refused, table, time};
+use super::operation::{self, CommandOutput, Operation, actor, again, refused, table, time};
 use crate::store::commanded::Made;
 use crate::store::event_replays::{self as store, IDS_MAX, NewReplay, Replay, Selection};
 use crate::store::operated::Answered;
@@ -76,7 +76,7 @@ pub(super) fn events(arguments: &Arguments) -> ExitCode {
         Verb::List => {
             let rows = store::list(pool, tenant, None, 100).await?;
             let text = replay_table(&rows);
-            Ok(Said::of(&rows, text, true))
+            Ok(CommandOutput::of(&rows, text, true))
         }
         Verb::Show { id } => show(pool, tenant, *id).await,
         Verb::Cancel { id } => match store::cancel(pool, tenant, *id, &actor()).await? {
@@ -86,7 +86,7 @@ pub(super) fn events(arguments: &Arguments) -> ExitCode {
     })
 }
 
-async fn replay(pool: &Pool, tenant: &str, asked: &ReplayArguments) -> StoreResult<Said> {
+async fn replay(pool: &Pool, tenant: &str, asked: &ReplayArguments) -> StoreResult<CommandOutput> {
     if asked.ids.len() > IDS_MAX {
         return Ok(refused(format!("at most {IDS_MAX} events can be named one by one")));
     }
@@ -105,7 +105,7 @@ async fn replay(pool: &Pool, tenant: &str, asked: &ReplayArguments) -> StoreResu
             "{} events are selected; {} events of {} submissions would be sent",
             counts.selected, counts.events, counts.submissions
         );
-        let mut said = Said::of(&counts, text, true);
+        let mut said = CommandOutput::of(&counts, text, true);
         said.json["dry_run"] = true.into();
         return Ok(said);
     }
@@ -124,12 +124,12 @@ async fn replay(pool: &Pool, tenant: &str, asked: &ReplayArguments) -> StoreResu
     }
 }
 
-async fn show(pool: &Pool, tenant: &str, id: Uuid) -> StoreResult<Said> {
+async fn show(pool: &Pool, tenant: &str, id: Uuid) -> StoreResult<CommandOutput> {
     let Some(row) = store::read(pool, tenant, id).await? else {
         return Ok(refused(format!("tenant {tenant} has no replay {id}")));
     };
     let text = replay_table(std::slice::from_ref(&row));
-    Ok(Said::of(&row, text, true))
+    Ok(CommandOutput::of(&row, text, true))
 }
 
 fn replay_table(rows: &[Replay]) -> String {

@@ -7,7 +7,7 @@ use serde::Serialize;
 use uuid::Uuid;
 
 use super::conditions::{self, Conditions};
-use super::operation::{self, Operation, Said, actor, refused, table};
+use super::operation::{self, CommandOutput, Operation, actor, refused, table};
 use crate::protocol::SubmissionId;
 use crate::store::StoreResult;
 pub(super) use crate::store::exclusions::Change;
@@ -74,6 +74,6 @@ pub(super) fn change(arguments: &Arguments, change: Change) -> ExitCode {
         let row =
             |line: &Line| vec![line.id.to_string(), line.outcome.to_owned(), line.reason.clone().unwrap_or_default()];
         let text = table(&["submission", "outcome", "why"], &lines.iter().map(row).collect::<Vec<_>>());
-        Ok(Said::of(&lines, text, lines.iter().all(|line| line.outcome == change.outcome())))
+        Ok(CommandOutput::of(&lines, text, lines.iter().all(|line| line.outcome == change.outcome())))
     })
 }

@@ -9,7 +9,7 @@ use anyhow::{Context, anyhow, ensure};
 use clap::Args;
 
 use super::fail;
-use crate::embedded::fake_controller::{self, Config, Key, LedgerDetail, Switches, Timing};
+use crate::embedded::fake_controller::{self, Config, JournalDetail, Key, Switches, Timing};
 use crate::telemetry::logging;
 
 /// The options of the fake controller.
@@ -125,7 +125,7 @@ fn config(options: FakeControllerOptions) -> anyhow::Result<Config> {
         timing: Timing::scaled(options.time_scale),
         seed: options.seed,
         // It may run for days.
-        ledger: LedgerDetail::Counters,
+        journal: JournalDetail::Counters,
         switches,
         ..Config::default()
     })

@@ -4,7 +4,7 @@ use std::process::ExitCode;
 
 use clap::{Args, Subcommand};
 
-use super::operation::{self, Operation, Said, actor, refused, table};
+use super::operation::{self, CommandOutput, Operation, actor, refused, table};
 use crate::store::lanes::{self, Change, LaneReport};
 use crate::store::operated::Answered;
 use crate::store::{Pool, StoreResult};
@@ -86,7 +86,7 @@ pub(super) fn lanes(arguments: &Arguments) -> ExitCode {
     })
 }
 
-async fn change(pool: &Pool, names: &[String], change: Change) -> StoreResult<Said> {
+async fn change(pool: &Pool, names: &[String], change: Change) -> StoreResult<CommandOutput> {
     let known: Vec<String> = lanes::list(pool).await?.into_iter().map(|lane| lane.name).collect();
     if let Some(unknown) = names.iter().find(|name| !known.contains(name)) {
         return Ok(refused(format!("there is no lane {unknown}; the lanes are {}", known.join(", "))));
@@ -99,7 +99,7 @@ async fn change(pool: &Pool, names: &[String], change: Change) -> StoreResult<Sa
     all(pool).await
 }
 
-async fn all(pool: &Pool) -> StoreResult<Said> {
+async fn all(pool: &Pool) -> StoreResult<CommandOutput> {
     let rows = lanes::report(pool).await?;
     let row = |lane: &LaneReport| {
         let cap = lane.in_flight_cap.map_or_else(|| "none".to_owned(), |cap| cap.to_string());
@@ -112,5 +112,5 @@ async fn all(pool: &Pool) -> StoreResult<Said> {
     };
     let head = ["lane", "weight", "cap", "reserve", "waiting", "at the controller", "paused"];
     let text = table(&head, &rows.iter().map(row).collect::<Vec<_>>());
-    Ok(Said::of(&rows, text, true))
+    Ok(CommandOutput::of(&rows, text, true))
 }

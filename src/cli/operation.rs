@@ -45,7 +45,7 @@ pub(super) struct Operation {
 }
 
 /// What a command has to say.
-pub(super) struct Said {
+pub(super) struct CommandOutput {
     /// For programs.
     pub(super) json: serde_json::Value,
     /// For people.
@@ -54,16 +54,16 @@ pub(super) struct Said {
     pub(super) is_done: bool,
 }
 
-impl Said {
+impl CommandOutput {
     /// An answer whose JSON is `value`; one that cannot be printed is null.
-    pub(super) fn of(value: &impl Serialize, text: String, is_done: bool) -> Said {
-        Said { json: serde_json::to_value(value).unwrap_or_default(), text, is_done }
+    pub(super) fn of(value: &impl Serialize, text: String, is_done: bool) -> CommandOutput {
+        CommandOutput { json: serde_json::to_value(value).unwrap_or_default(), text, is_done }
     }
 }
 
 impl Operation {
     /// Like `run_for_any_tenant`, but refuses a tenant that is neither known nor the configured one.
-    pub(super) fn run(&self, work: impl AsyncFnOnce(&Pool) -> StoreResult<Said>) -> ExitCode {
+    pub(super) fn run(&self, work: impl AsyncFnOnce(&Pool) -> StoreResult<CommandOutput>) -> ExitCode {
         self.run_for_any_tenant(async |pool| match self.unknown_tenant(pool).await? {
             Some(refusal) => Ok(refusal),
             None => work(pool).await,
@@ -71,7 +71,7 @@ impl Operation {
     }
 
     /// The refusal, if the tenant is neither known nor the configured one.
-    pub(super) async fn unknown_tenant(&self, pool: &Pool) -> StoreResult<Option<Said>> {
+    pub(super) async fn unknown_tenant(&self, pool: &Pool) -> StoreResult<Option<CommandOutput>> {
         let tenant = &*self.tenant;
         let configured = std::env::var("JUDGE_RELAY_ADMIN_TENANT").unwrap_or_else(|_| "default".to_owned());
         if tenant == crate::config::clean(&configured).unwrap_or_default()
@@ -84,7 +84,7 @@ impl Operation {
     }
 
     /// Does the work on a pool of its own and prints what it says.
-    pub(super) fn run_for_any_tenant(&self, work: impl AsyncFnOnce(&Pool) -> StoreResult<Said>) -> ExitCode {
+    pub(super) fn run_for_any_tenant(&self, work: impl AsyncFnOnce(&Pool) -> StoreResult<CommandOutput>) -> ExitCode {
         self.run_unchecked(async |pool, _| {
             pool.connector().check_requirements().await?;
             work(pool).await
@@ -94,7 +94,7 @@ impl Operation {
     /// The same for work that has something to say when PostgreSQL is not usable. It also gets Redis, if `REDIS_URL` is set.
     pub(super) fn run_unchecked(
         &self,
-        work: impl AsyncFnOnce(&Pool, Option<&Streams>) -> StoreResult<Said>,
+        work: impl AsyncFnOnce(&Pool, Option<&Streams>) -> StoreResult<CommandOutput>,
     ) -> ExitCode {
         if self.database_url.is_empty() {
             err!("judge-relay: set DATABASE_URL or pass --database-url postgres://user:password@host/database");
@@ -122,7 +122,7 @@ impl Operation {
         }
     }
 
-    fn print(&self, said: &Said) -> ExitCode {
+    fn print(&self, said: &CommandOutput) -> ExitCode {
         if self.json {
             super::print(&said.json);
         } else {
@@ -133,8 +133,8 @@ impl Operation {
 }
 
 /// What was asked for cannot be done, said in words.
-pub(super) fn refused(why: String) -> Said {
-    Said { json: serde_json::json!({ "refused": why }), text: visible::line(&why), is_done: false }
+pub(super) fn refused(why: String) -> CommandOutput {
+    CommandOutput { json: serde_json::json!({ "refused": why }), text: visible::line(&why), is_done: false }
 }
 
 /// Who acts, for the record: the user of the machine, as far as the environment tells.

@@ -6,7 +6,7 @@ use clap::builder::PossibleValuesParser;
 use clap::{Args, Subcommand};
 use uuid::Uuid;
 
-use super::operation::{self, Operation, Said, refused, table, time};
+use super::operation::{self, CommandOutput, Operation, refused, table, time};
 use crate::store::outbox_reads::{self as store, Condition, OutboxPage, OutboxRow, WAITING, Waiting};
 
 /// What to do.
@@ -55,7 +55,7 @@ pub(super) fn outbox(arguments: &Arguments) -> ExitCode {
         Verb::Summary => {
             let rows = store::summary(pool).await?;
             let text = summary_table(&rows);
-            Ok(Said::of(&rows, text, true))
+            Ok(CommandOutput::of(&rows, text, true))
         }
         Verb::List { submission: Some(submission), .. } => {
             let rows = store::of_submission(pool, tenant, *submission).await?;
@@ -74,7 +74,7 @@ pub(super) fn outbox(arguments: &Arguments) -> ExitCode {
             let own = [vec!["state".to_owned(), row.state.clone()], vec!["claimed by the process on".to_owned(), host]];
             let columns = row.columns.iter().map(|(name, value)| vec![name.clone(), plain(value)]);
             let text = table(&["column", "value"], &own.into_iter().chain(columns).collect::<Vec<_>>());
-            Ok(Said::of(&row, text, true))
+            Ok(CommandOutput::of(&row, text, true))
         }
     })
 }
@@ -101,7 +101,7 @@ fn summary_table(rows: &[Waiting]) -> String {
     table(&head, &rows.iter().map(row).collect::<Vec<_>>())
 }
 
-fn page(page: &OutboxPage) -> Said {
+fn page(page: &OutboxPage) -> CommandOutput {
     let row = |row: &OutboxRow| {
         let mut cells =
             vec![row.event_id.to_string(), row.state.clone(), time(row.occurred_at), row.event_type.clone()];
@@ -114,5 +114,5 @@ fn page(page: &OutboxPage) -> Said {
     if let Some(next) = page.next {
         text.push_str(&format!("\n\nThere may be more: --after {next}"));
     }
-    Said::of(&serde_json::json!({ "items": page.rows, "next": page.next }), text, true)
+    CommandOutput::of(&serde_json::json!({ "items": page.rows, "next": page.next }), text, true)
 }

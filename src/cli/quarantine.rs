@@ -7,7 +7,7 @@ use clap::{Args, Subcommand};
 use serde::Serialize;
 use uuid::Uuid;
 
-use super::operation::{self, Operation, Said, actor, refused, table, time};
+use super::operation::{self, CommandOutput, Operation, actor, refused, table, time};
 use crate::store::operated::Answered;
 use crate::store::quarantine::{self as store, Quarantined, Repair, Skip, TOGETHER_MAX};
 use crate::store::{Pool, StoreResult};
@@ -73,7 +73,7 @@ pub(super) fn quarantine(arguments: &Arguments) -> ExitCode {
         Verb::List { problem, limit, after } => {
             let rows = store::list(pool, tenant, problem.as_deref(), *after, *limit).await?;
             let text = row_table(&rows);
-            Ok(Said::of(&rows, text, true))
+            Ok(CommandOutput::of(&rows, text, true))
         }
         Verb::Show { id } => show(pool, tenant, *id).await,
         Verb::Repair { id, payload, reason } => {
@@ -99,7 +99,7 @@ pub(super) fn quarantine(arguments: &Arguments) -> ExitCode {
             };
             let text = table(&["event", "outcome", "reason"], &lines.iter().map(row).collect::<Vec<_>>());
             let is_done = lines.iter().all(|line| !matches!(line.outcome, "refused" | "not found"));
-            Ok(Said::of(&lines, text, is_done))
+            Ok(CommandOutput::of(&lines, text, is_done))
         }
     })
 }
@@ -121,12 +121,12 @@ fn line(event_id: Uuid, answer: Answered<()>, dry_run: bool) -> Line {
     Line { event_id, outcome, reason }
 }
 
-async fn show(pool: &Pool, tenant: &str, id: Uuid) -> StoreResult<Said> {
+async fn show(pool: &Pool, tenant: &str, id: Uuid) -> StoreResult<CommandOutput> {
     let Some((row, payload)) = store::read(pool, tenant, id).await? else {
         return Ok(refused(format!("tenant {tenant} has no row {id} in quarantine")));
     };
     let text = format!("{}\n\n{payload}", row_table(std::slice::from_ref(&row)));
-    let mut said = Said::of(&row, text, true);
+    let mut said = CommandOutput::of(&row, text, true);
     said.json["payload"] = payload;
     Ok(said)
 }
@@ -137,12 +137,16 @@ async fn repair(
     event_id: Uuid,
     payload: &serde_json::Value,
     reason: Option<&str>,
-) -> StoreResult<Said> {
+) -> StoreResult<CommandOutput> {
     let by = actor();
     match store::repair(pool, &Repair { tenant, by: &by, event_id, payload, reason }).await? {
         Ok(Answered::Done(())) => {
             let json = serde_json::json!({ "event_id": event_id, "outcome": "repaired" });
-            Ok(Said { json, text: format!("event {event_id} is due again with the new payload"), is_done: true })
+            Ok(CommandOutput {
+                json,
+                text: format!("event {event_id} is due again with the new payload"),
+                is_done: true,
+            })
         }
         Ok(Answered::Refused(why)) => Ok(refused(why)),
         Ok(Answered::Missing) => Ok(refused(format!("tenant {tenant} has no outbox row {event_id}"))),

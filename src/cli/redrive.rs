@@ -7,7 +7,7 @@ use serde::Serialize;
 use uuid::Uuid;
 
 use super::conditions::{self, Conditions};
-use super::operation::{self, Operation, Said, actor, refused, table};
+use super::operation::{self, CommandOutput, Operation, actor, refused, table};
 use crate::protocol::SubmissionId;
 use crate::store::operated::Answered;
 use crate::store::redrive::{self, Redriven, TOGETHER_MAX};
@@ -76,7 +76,7 @@ pub(super) fn redrive(arguments: &Arguments) -> ExitCode {
             |line: &Line| vec![line.id.to_string(), line.outcome.to_owned(), line.reason.clone().unwrap_or_default()];
         let text = table(&["submission", "outcome", "reason"], &lines.iter().map(row).collect::<Vec<_>>());
         let is_done = lines.iter().all(|line| !matches!(line.outcome, "refused" | "not found"));
-        Ok(Said::of(&lines, text, is_done))
+        Ok(CommandOutput::of(&lines, text, is_done))
     })
 }
 

@@ -6,7 +6,7 @@ use clap::{Args, Subcommand};
 use uuid::Uuid;
 
 use super::conditions::{self, Conditions, NOTHING_NAMED};
-use super::operation::{self, Operation, Said, actor, again, refused, table};
+use super::operation::{self, CommandOutput, Operation, actor, again, refused, table};
 use crate::actors::rejudge_runner;
 use crate::protocol::SubmissionId;
 use crate::protocol::heng::json::Problem;
@@ -144,7 +144,7 @@ pub(super) fn rejudge(arguments: &Arguments) -> ExitCode {
         Verb::Batch(batch) => make(pool, tenant, batch).await,
         Verb::List => {
             let rows = batches::list(pool, tenant, None, 100).await?;
-            Ok(Said::of(&rows, batch_table(&rows), true))
+            Ok(CommandOutput::of(&rows, batch_table(&rows), true))
         }
         Verb::Show { id } => show(pool, tenant, *id).await,
         Verb::Pause { id } => control(pool, tenant, *id, Control::Pause).await,
@@ -175,7 +175,7 @@ async fn checked(pool: &Pool, how: &How) -> StoreResult<Result<Option<Patch>, St
     })
 }
 
-async fn one(pool: &Pool, tenant: &str, id: SubmissionId, how: &How, key: Option<&str>) -> StoreResult<Said> {
+async fn one(pool: &Pool, tenant: &str, id: SubmissionId, how: &How, key: Option<&str>) -> StoreResult<CommandOutput> {
     let patch = match checked(pool, how).await? {
         Ok(patch) => patch,
         Err(why) => return Ok(refused(why)),
@@ -200,14 +200,18 @@ async fn one(pool: &Pool, tenant: &str, id: SubmissionId, how: &How, key: Option
     match answered {
         Answered::Done(generation) => {
             let json = serde_json::json!({ "id": id, "generation": generation });
-            Ok(Said { json, text: format!("submission {id} is judged anew as generation {generation}"), is_done: true })
+            Ok(CommandOutput {
+                json,
+                text: format!("submission {id} is judged anew as generation {generation}"),
+                is_done: true,
+            })
         }
         Answered::Refused(why) => Ok(refused(why)),
         Answered::Missing => Ok(refused(format!("tenant {tenant} has no submission {id}"))),
     }
 }
 
-async fn make(pool: &Pool, tenant: &str, batch: &BatchArguments) -> StoreResult<Said> {
+async fn make(pool: &Pool, tenant: &str, batch: &BatchArguments) -> StoreResult<CommandOutput> {
     let selection = batch.selection();
     if selection.is_everything() && !batch.dry_run {
         return Ok(refused(NOTHING_NAMED.to_owned()));
@@ -242,7 +246,7 @@ async fn make(pool: &Pool, tenant: &str, batch: &BatchArguments) -> StoreResult<
     }
 }
 
-async fn preview(pool: &Pool, tenant: &str, selection: &Selection, included: bool) -> StoreResult<Said> {
+async fn preview(pool: &Pool, tenant: &str, selection: &Selection, included: bool) -> StoreResult<CommandOutput> {
     let (found, queued) = queued::preview_batch(pool, tenant, selection, included).await?;
     let mut said = conditions::preview(&found, "rejudged");
     let Some(queued) = queued else { return Ok(said) };
@@ -261,7 +265,7 @@ async fn preview(pool: &Pool, tenant: &str, selection: &Selection, included: boo
     Ok(said)
 }
 
-async fn control(pool: &Pool, tenant: &str, id: Uuid, what: Control) -> StoreResult<Said> {
+async fn control(pool: &Pool, tenant: &str, id: Uuid, what: Control) -> StoreResult<CommandOutput> {
     match batches::control(pool, tenant, id, what, &actor()).await? {
         Answered::Refused(why) => Ok(refused(why)),
         Answered::Done(()) | Answered::Missing => show(pool, tenant, id).await,
@@ -269,7 +273,7 @@ async fn control(pool: &Pool, tenant: &str, id: Uuid, what: Control) -> StoreRes
 }
 
 /// All of them, page by page.
-async fn diff(pool: &Pool, tenant: &str, id: Uuid) -> StoreResult<Said> {
+async fn diff(pool: &Pool, tenant: &str, id: Uuid) -> StoreResult<CommandOutput> {
     const PAGE: i64 = 1_000;
     let mut found: Vec<Difference> = Vec::new();
     loop {
@@ -290,10 +294,10 @@ async fn diff(pool: &Pool, tenant: &str, id: Uuid) -> StoreResult<Said> {
         ]
     };
     let text = table(&["submission", "before", "after", "is"], &found.iter().map(row).collect::<Vec<_>>());
-    Ok(Said::of(&found, text, true))
+    Ok(CommandOutput::of(&found, text, true))
 }
 
-async fn show(pool: &Pool, tenant: &str, id: Uuid) -> StoreResult<Said> {
+async fn show(pool: &Pool, tenant: &str, id: Uuid) -> StoreResult<CommandOutput> {
     let Some(row) = batches::read(pool, tenant, id).await? else {
         return Ok(refused(format!("tenant {tenant} has no batch {id}")));
     };
@@ -308,7 +312,7 @@ async fn show(pool: &Pool, tenant: &str, id: Uuid) -> StoreResult<Said> {
         let failures = row.failures.iter().map(|failed| vec![failed.submission_id.to_string(), failed.message.clone()]);
         text += &format!("\n\n{}", table(&["failed", "why"], &failures.collect::<Vec<_>>()));
     }
-    Ok(Said::of(&row, text, true))
+    Ok(CommandOutput::of(&row, text, true))
 }
 
 fn batch_table(rows: &[BatchRow]) -> String {

@@ -4,7 +4,7 @@ use std::process::ExitCode;
 
 use clap::{Args, ValueEnum};
 
-use super::operation::{self, Operation, Said, refused, table, time};
+use super::operation::{self, CommandOutput, Operation, refused, table, time};
 use crate::protocol::histogram::Percentile;
 use crate::store::statistics::{self, Span, Stage, StageStatistics, Statistics};
 use crate::store::{Pool, StoreResult, lanes};
@@ -40,13 +40,13 @@ pub(super) fn statistics(arguments: &Arguments) -> ExitCode {
     arguments.operation.run(async |pool| show(pool, span, arguments.lane.as_deref()).await)
 }
 
-async fn show(pool: &Pool, span: Span, lane: Option<&str>) -> StoreResult<Said> {
+async fn show(pool: &Pool, span: Span, lane: Option<&str>) -> StoreResult<CommandOutput> {
     let known: Vec<String> = lanes::list(pool).await?.into_iter().map(|lane| lane.name).collect();
     if let Some(unknown) = lane.filter(|lane| !known.iter().any(|known| known == lane)) {
         return Ok(refused(format!("there is no lane {unknown}; the lanes are {}", known.join(", "))));
     }
     let found = statistics::read(pool, span, lane).await?;
-    Ok(Said::of(&found, text(&found), true))
+    Ok(CommandOutput::of(&found, text(&found), true))
 }
 
 fn text(found: &Statistics) -> String {

@@ -5,7 +5,7 @@ use std::process::ExitCode;
 use clap::Args;
 use serde::Serialize;
 
-use super::operation::{Operation, Said, table};
+use super::operation::{CommandOutput, Operation, table};
 use crate::http::{Facts, Problem, StoreFacts};
 use crate::store::ledger::{self, Books};
 use crate::store::letters::Whose;
@@ -42,12 +42,12 @@ pub(super) fn status(arguments: &Arguments) -> ExitCode {
         Err(error) => {
             let problems = StoreFacts::unreadable(pool, &error).problems();
             let text = problems_text(&problems).trim_end().to_owned();
-            Ok(Said::of(&serde_json::json!({ "problems": problems }), text, false))
+            Ok(CommandOutput::of(&serde_json::json!({ "problems": problems }), text, false))
         }
     })
 }
 
-async fn look(pool: &Pool, streams: Option<&Streams>, operation: &Operation) -> StoreResult<Said> {
+async fn look(pool: &Pool, streams: Option<&Streams>, operation: &Operation) -> StoreResult<CommandOutput> {
     pool.connector().check_requirements().await?;
     if let Some(refusal) = operation.unknown_tenant(pool).await? {
         return Ok(refusal);
@@ -61,7 +61,7 @@ async fn look(pool: &Pool, streams: Option<&Streams>, operation: &Operation) -> 
     }
     let status = Status { problems: facts.problems(), submissions: ledger::read(pool).await?, facts };
     let is_well = status.problems.iter().all(|problem| !problem.urgent);
-    Ok(Said::of(&status, text(&status), is_well))
+    Ok(CommandOutput::of(&status, text(&status), is_well))
 }
 
 fn problems_text(problems: &[Problem]) -> String {

@@ -5,7 +5,7 @@ use std::time::Duration;
 
 use clap::Args;
 
-use super::operation::{self, Operation, Said, refused, table, time};
+use super::operation::{self, CommandOutput, Operation, refused, table, time};
 use crate::http::stream_reports;
 use crate::store::instances::{self, InstanceReport};
 use crate::store::lanes;
@@ -48,7 +48,7 @@ pub(super) fn streams(arguments: &StreamArguments) -> ExitCode {
         match stream_reports(&streams, &lanes).await {
             Ok(reports) => {
                 let text = stream_table(&reports);
-                Ok(Said::of(&reports, text, true))
+                Ok(CommandOutput::of(&reports, text, true))
             }
             Err(error) => Ok(refused(error.to_string())),
         }
@@ -97,6 +97,6 @@ pub(super) fn instances(arguments: &InstanceArguments) -> ExitCode {
         };
         let head = ["process", "host", "version", "", "heard since", "last heard", "sending", "actors not running"];
         let text = table(&head, &rows.iter().map(row).collect::<Vec<_>>());
-        Ok(Said::of(&rows, text, true))
+        Ok(CommandOutput::of(&rows, text, true))
     })
 }

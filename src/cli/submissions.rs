@@ -9,8 +9,8 @@ use serde_json::json;
 use uuid::Uuid;
 
 use super::conditions::{self, Conditions, number};
-use super::operation::{self, Operation, Said, refused, table, time};
-use crate::http::{SubmissionSummary, TimelineEvent, Whereabouts, read_submission, timeline, whereabouts};
+use super::operation::{self, CommandOutput, Operation, refused, table, time};
+use crate::http::{CurrentStatus, SubmissionSummary, TimelineEvent, current_status, read_submission, timeline};
 use crate::protocol::SubmissionId;
 use crate::store::reports::{self, SubmissionRow};
 use crate::store::selection::{self, Selection};
@@ -79,7 +79,7 @@ pub(super) fn submissions(arguments: &Arguments) -> ExitCode {
         Verb::List { conditions, limit, after } => list(pool, tenant, &conditions.selection(), *limit, *after).await,
         Verb::Count(conditions) => {
             let count = selection::count(pool, tenant, &conditions.selection()).await?;
-            Ok(Said::of(&count, number(count), true))
+            Ok(CommandOutput::of(&count, number(count), true))
         }
         Verb::Find { text, after } => find(pool, tenant, text, *after).await,
         Verb::Submit { file, key } => submit(pool, tenant, file, key).await,
@@ -87,7 +87,7 @@ pub(super) fn submissions(arguments: &Arguments) -> ExitCode {
     })
 }
 
-async fn submit(pool: &Pool, tenant: &str, file: &Path, key: &str) -> StoreResult<Said> {
+async fn submit(pool: &Pool, tenant: &str, file: &Path, key: &str) -> StoreResult<CommandOutput> {
     if let Some(rule) = submissions::tenant_problem(tenant) {
         return Ok(refused(format!("--tenant {rule}")));
     }
@@ -102,14 +102,14 @@ async fn submit(pool: &Pool, tenant: &str, file: &Path, key: &str) -> StoreResul
         Ok(new) => new,
         Err(problems) => {
             let lines: Vec<String> = problems.iter().map(|one| format!("{} {}", one.path, one.rule)).collect();
-            return Ok(Said { json: json!({ "refused": problems }), text: lines.join("\n"), is_done: false });
+            return Ok(CommandOutput { json: json!({ "refused": problems }), text: lines.join("\n"), is_done: false });
         }
     };
     let items = [new];
     let became = operation::again(async || submissions::submit(pool, tenant, &items).await).await?;
     let made = |id: SubmissionId, is_new: bool| {
         let text = format!("submission {id}{}", if is_new { "" } else { ", made before with this key" });
-        Said { json: json!({ "id": id, "replayed": !is_new }), text, is_done: true }
+        CommandOutput { json: json!({ "id": id, "replayed": !is_new }), text, is_done: true }
     };
     Ok(match became.first() {
         Some(Submitted::New | Submitted::OnItsWay) => made(items[0].id, true),
@@ -121,7 +121,7 @@ async fn submit(pool: &Pool, tenant: &str, file: &Path, key: &str) -> StoreResul
     })
 }
 
-async fn find(pool: &Pool, tenant: &str, text: &str, after: Option<Uuid>) -> StoreResult<Said> {
+async fn find(pool: &Pool, tenant: &str, text: &str, after: Option<Uuid>) -> StoreResult<CommandOutput> {
     let found = selection::look_up(pool, tenant, text, after).await?;
     if let Some(next) = found.next {
         err!("The search stopped at its limit. Continue it with --after {next}");
@@ -139,7 +139,7 @@ async fn list(
     selection: &Selection,
     limit: i64,
     mut before: Option<Uuid>,
-) -> StoreResult<Said> {
+) -> StoreResult<CommandOutput> {
     let mut rows: Vec<SubmissionRow> = Vec::new();
     loop {
         let left = limit - i64::try_from(rows.len()).unwrap_or(limit);
@@ -152,7 +152,7 @@ async fn list(
     }
     let text = conditions::submissions(&rows);
     let rows: Vec<SubmissionSummary> = rows.into_iter().map(SubmissionSummary::from).collect();
-    Ok(Said::of(&rows, text, true))
+    Ok(CommandOutput::of(&rows, text, true))
 }
 
 /// A submission as the API shows it.
@@ -162,18 +162,18 @@ struct Story {
     summary: SubmissionSummary,
     attempts_used: i32,
     #[serde(rename = "where")]
-    place: Whereabouts,
+    place: CurrentStatus,
     timeline: Vec<TimelineEvent>,
 }
 
-async fn show(pool: &Pool, tenant: &str, id: Uuid, (request, report): (bool, bool)) -> StoreResult<Said> {
+async fn show(pool: &Pool, tenant: &str, id: Uuid, (request, report): (bool, bool)) -> StoreResult<CommandOutput> {
     let Some(journey) = reports::journey(pool, tenant, id).await? else {
         return Ok(refused(format!("tenant {tenant} has no submission {id}")));
     };
-    let (place, timeline) = (whereabouts(&journey), timeline(&journey));
+    let (place, timeline) = (current_status(&journey), timeline(&journey));
     let attempts_used = journey.submission.attempts_used;
     let story = Story { summary: journey.submission.into(), attempts_used, place, timeline };
-    let mut said = Said::of(&story, story.text(), true);
+    let mut said = CommandOutput::of(&story, story.text(), true);
     if request && let Some((_, Some(text))) = rejudge::request(pool, tenant, SubmissionId(id)).await? {
         said.text.push_str(&format!("\n\nrequest:\n{text}"));
         said.json["request"] = serde_json::from_str(&text).unwrap_or_default();

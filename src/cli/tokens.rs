@@ -5,7 +5,7 @@ use std::process::ExitCode;
 use chrono::{DateTime, Utc};
 use clap::{Args, Subcommand, ValueEnum};
 
-use super::operation::{self, Operation, Said, actor, refused, table, time};
+use super::operation::{self, CommandOutput, Operation, actor, refused, table, time};
 use crate::http::{Role, fresh_token, hash_of, name_problem, parse_expiry, token_tenant_problem};
 use crate::store::tokens::{self as store, Change, Manager, Refusal, Settings, Token, TokenReport, TokenRow};
 use crate::store::{Pool, StoreError, StoreResult};
@@ -112,11 +112,11 @@ pub(super) fn tokens(arguments: &Arguments) -> ExitCode {
         Verb::List => {
             let rows = store::list(pool, tenant).await?;
             let text = token_table(&rows);
-            Ok(Said::of(&rows, text, true))
+            Ok(CommandOutput::of(&rows, text, true))
         }
         Verb::Make { name, role, options } => make(pool, tenant, name, (*role).into(), options.settings()).await,
         Verb::Set { name, options } => {
-            let said = |token: &Token| Said::of(token, described(token), true);
+            let said = |token: &Token| CommandOutput::of(token, described(token), true);
             change(pool, tenant, name, Change::Set(options.settings()), said).await
         }
         Verb::Rotate { name } => {
@@ -125,7 +125,7 @@ pub(super) fn tokens(arguments: &Arguments) -> ExitCode {
         }
         Verb::Revoke { name, older } => {
             let text = format!("revoked; a replica that used {name} just now may believe it for ten seconds more");
-            let said = Said::of(&serde_json::json!({ "name": name, "outcome": "revoked" }), text, true);
+            let said = CommandOutput::of(&serde_json::json!({ "name": name, "outcome": "revoked" }), text, true);
             change(pool, tenant, name, if *older { Change::RevokeOlder } else { Change::Revoke }, |_| said).await
         }
     };
@@ -136,7 +136,7 @@ pub(super) fn tokens(arguments: &Arguments) -> ExitCode {
     }
 }
 
-async fn make(pool: &Pool, tenant: &str, name: &str, role: Role, settings: Settings) -> StoreResult<Said> {
+async fn make(pool: &Pool, tenant: &str, name: &str, role: Role, settings: Settings) -> StoreResult<CommandOutput> {
     if let Some(rule) = token_tenant_problem(tenant) {
         return Ok(refused(format!("--tenant {rule}")));
     }
@@ -157,8 +157,8 @@ async fn change(
     tenant: &str,
     name: &str,
     change: Change<'_>,
-    said: impl FnOnce(&Token) -> Said,
-) -> StoreResult<Said> {
+    said: impl FnOnce(&Token) -> CommandOutput,
+) -> StoreResult<CommandOutput> {
     let by = Manager { name: &actor(), tenant: Some(tenant), shared_controls: true };
     Ok(match store::change(pool, by, name, change).await? {
         Ok(token) => said(&token),
@@ -167,8 +167,8 @@ async fn change(
     })
 }
 
-fn made(token: &Token, secret: &str) -> Said {
-    let mut said = Said::of(token, format!("{secret}\n\nIt is shown this once: {}", described(token)), true);
+fn made(token: &Token, secret: &str) -> CommandOutput {
+    let mut said = CommandOutput::of(token, format!("{secret}\n\nIt is shown this once: {}", described(token)), true);
     said.json["token"] = secret.into();
     said
 }

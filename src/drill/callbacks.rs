@@ -10,9 +10,9 @@ use futures_util::stream;
 use serde_json::json;
 
 use super::client::Client;
+use super::environment::DrillEnvironment;
 use super::oracle::whose;
-use super::site::Site;
-use crate::embedded::fake_controller::{Ledger, Outcome};
+use crate::embedded::fake_controller::{Journal, Outcome};
 use crate::protocol::CallbackKind;
 use crate::store::{Pool, tally};
 
@@ -59,10 +59,10 @@ struct Taken {
 pub(super) async fn send(
     sort: Sort,
     count: usize,
-    (site, client, pool): (&Site, &Client, &Pool),
+    (environment, client, pool): (&DrillEnvironment, &Client, &Pool),
 ) -> anyhow::Result<Vec<String>> {
     let judged = judged(pool).await?;
-    let taken = site.controller.with_ledger(|ledger| taken(ledger, &judged));
+    let taken = environment.controller.with_journal(|journal| taken(journal, &judged));
     ensure!(!taken.is_empty(), "no finish was taken yet");
     let sent = spread(&taken, count).enumerate().map(|(number, taken)| {
         let (url, body) = made(sort, number, taken);
@@ -92,12 +92,12 @@ pub(super) fn spread<T>(all: &[T], count: usize) -> impl Iterator<Item = &T> {
     (0..count).filter_map(move |number| all.get(number * all.len() / count.max(1)))
 }
 
-fn taken(ledger: &Ledger, judged: &HashSet<String>) -> Vec<Taken> {
-    let finishes = ledger.callbacks().filter(|record| {
+fn taken(journal: &Journal, judged: &HashSet<String>) -> Vec<Taken> {
+    let finishes = journal.callbacks().filter(|record| {
         record.kind == CallbackKind::Finish && matches!(record.outcome, Outcome::Delivered { swallowed: false, .. })
     });
     let taken = finishes.filter_map(|record| {
-        let job = ledger.job(record.job)?;
+        let job = journal.job(record.job)?;
         let (submission, _) = whose(&job.finish_url)?;
         judged.contains(&submission).then(|| Taken {
             update_url: job.update_url.clone(),
@@ -129,7 +129,7 @@ fn forged(url: &str, number: usize) -> String {
         0 => url.replacen("g=", "g=1", 1),
         1 => url.replacen("/heng/finish/", "/heng/update/", 1),
         _ => match url.rsplit_once("t=") {
-            Some((front, tag)) => format!("{front}t={}", tag.chars().rev().collect::<String>()),
+            Some((load_balancer, tag)) => format!("{load_balancer}t={}", tag.chars().rev().collect::<String>()),
             None => format!("{url}x"),
         },
     }

@@ -1,8 +1,8 @@
 //! The drills: what each is about, how large it is, and how its faults are drawn from the seed. Nothing runs here.
 
-use super::fault::{Act, Fault, Line, Moment, Plan, Trouble};
+use super::fault::{Act, Fault, Line, Plan, Trigger, Trouble};
 use super::scenarios::{self, Variant};
-use super::{failover, plans, troubles};
+use super::{controller_faults, failover, plans};
 use crate::embedded::fake_controller::{LoseAnswer, Random, Switches, When};
 use crate::kill_point::KillPoint;
 
@@ -20,7 +20,7 @@ pub struct Size {
 impl Size {
     /// This size with what somebody wishes. A length alone keeps the pace.
     #[must_use]
-    pub fn wished(self, count: Option<usize>, replicas: Option<usize>, seconds: Option<f64>) -> Size {
+    pub fn with_overrides(self, count: Option<usize>, replicas: Option<usize>, seconds: Option<f64>) -> Size {
         let seconds = seconds.unwrap_or(self.seconds);
         let at_this_pace = (self.count as f64 * seconds / self.seconds).ceil() as usize;
         Size { count: count.unwrap_or(at_this_pace), replicas: replicas.unwrap_or(self.replicas), seconds }
@@ -204,7 +204,7 @@ pub const DRILLS: &[Drill] = &[
         "the controller: every way in which it is known to misbehave",
         "lost answers, 500s, duplicates, late and odd callbacks, restarts with and without its queue, a shut door, one after the other",
         (5_000, 2, 125.0),
-        troubles::controller_faults,
+        controller_faults::controller_faults,
     ),
     scenarios::PRIORITY,
     scenarios::BAD_REQUESTS,
@@ -254,7 +254,7 @@ pub(super) fn plan(tracks: Vec<Vec<Fault>>) -> Plan {
 }
 
 fn judged(size: &Size, share: f64, act: Act) -> Fault {
-    Fault { when: Moment::Judged((size.count as f64 * share) as u64), act }
+    Fault { when: Trigger::Judged((size.count as f64 * share) as u64), act }
 }
 
 /// Spreads acts over the run: each somewhere in its own part of it.
@@ -274,7 +274,7 @@ fn storm(size: &Size, random: &mut Random) -> Plan {
     let every = (size.seconds / 3.0).min(10.0);
     let kills = (1..).map(|number| f64::from(number) * every).take_while(|at| *at < size.seconds).map(|at| {
         let replica = random.below(size.replicas as u64) as usize;
-        Fault { when: Moment::Seconds(at), act: Act::Kill { replica, down: 2.0 } }
+        Fault { when: Trigger::Seconds(at), act: Act::Kill { replica, down: 2.0 } }
     });
     let kills = kills.collect();
     let always = Trouble {
@@ -290,7 +290,7 @@ fn kill(size: &Size, random: &mut Random) -> Plan {
     moments.sort_by(f64::total_cmp);
     let kills = moments.into_iter().map(|at| {
         let act = Act::Kill { replica: random.below(size.replicas as u64) as usize, down: 0.2 };
-        Fault { when: Moment::Seconds(at), act }
+        Fault { when: Trigger::Seconds(at), act }
     });
     plan(vec![kills.collect()])
 }
@@ -300,7 +300,7 @@ fn rolling_restart(size: &Size, random: &mut Random) -> Plan {
     let turns = ROUNDS * size.replicas;
     let faults = (0..turns).map(|turn| {
         let at = size.seconds * (0.05 + 0.9 * (turn as f64 + random.fraction()) / turns as f64);
-        Fault { when: Moment::Seconds(at), act: Act::Terminate { replica: turn % size.replicas } }
+        Fault { when: Trigger::Seconds(at), act: Act::Terminate { replica: turn % size.replicas } }
     });
     Plan { callbacks_stay_answered: true, ..plan(vec![faults.collect()]) }
 }
@@ -361,9 +361,9 @@ mod tests {
     #[test]
     fn a_longer_drill_has_more_submissions_unless_their_number_is_wished() {
         let size = Size { count: 600, replicas: 2, seconds: 60.0 };
-        assert_eq!(size.wished(None, None, Some(3600.0)), Size { count: 36_000, seconds: 3600.0, ..size });
-        assert_eq!(size.wished(Some(10), Some(3), Some(5.0)), Size { count: 10, replicas: 3, seconds: 5.0 });
-        assert_eq!(size.wished(None, None, None), size);
+        assert_eq!(size.with_overrides(None, None, Some(3600.0)), Size { count: 36_000, seconds: 3600.0, ..size });
+        assert_eq!(size.with_overrides(Some(10), Some(3), Some(5.0)), Size { count: 10, replicas: 3, seconds: 5.0 });
+        assert_eq!(size.with_overrides(None, None, None), size);
     }
 
     #[test]

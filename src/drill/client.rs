@@ -40,7 +40,7 @@ pub(super) struct Heard {
     /// Requests that were answered 503, and were sent again.
     pub(super) told_to_wait: u64,
     /// Answers that a valid submission must never get.
-    pub(super) surprises: Vec<String>,
+    pub(super) anomalies: Vec<String>,
     /// How long each single submission waited for its 202, repetitions included.
     pub(super) waits_ms: Vec<f32>,
 }
@@ -158,8 +158,8 @@ impl Client {
                 Ok((status, answer)) => {
                     let said = format!("{} was answered {status}: {answer}", key.unwrap_or(path));
                     let mut heard = self.heard.borrow_mut();
-                    if heard.surprises.len() < SURPRISES_MAX {
-                        heard.surprises.push(said.clone());
+                    if heard.anomalies.len() < SURPRISES_MAX {
+                        heard.anomalies.push(said.clone());
                     }
                     anyhow!(said)
                 }

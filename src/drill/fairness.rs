@@ -9,11 +9,11 @@ use serde_json::json;
 
 use super::catalogue::calm;
 use super::client::{self, Client, Submission};
+use super::environment::DrillEnvironment;
 use super::fault::Plan;
 use super::oracle;
 use super::report::{DrillReport, Figure};
 use super::run::{Course, note, note_deadlocks, note_replay, summary};
-use super::site::Site;
 use super::watch::Watcher;
 use crate::embedded::fake_controller::{FakeThread, Switches};
 
@@ -48,9 +48,9 @@ pub(super) async fn run(course: &Course<'_>) -> anyhow::Result<DrillReport> {
     // So few judgers that the mass waits for as long as the singles are measured.
     let calm = Switches { judge_parallel: 64, ..calm() };
     let plan = Plan { calm, ..Plan::default() };
-    let site = Site::start(&plan, course.size.replicas, course.seed, course.logs).await?;
-    let client = Client::new(site.urls());
-    let watcher = Watcher::new(&site, course.say)?;
+    let environment = DrillEnvironment::start(&plan, course.size.replicas, course.seed, course.logs).await?;
+    let client = Client::new(environment.urls());
+    let watcher = Watcher::new(&environment, course.say)?;
     let (began, mut total) = (SystemTime::now(), 0);
     let (mut figures, mut violations) = (Vec::new(), Vec::new());
     for (number, scene) in SCENES.iter().enumerate() {
@@ -65,15 +65,15 @@ pub(super) async fn run(course: &Course<'_>) -> anyhow::Result<DrillReport> {
             }
         };
         violations.extend(watcher.until_settled(total as u64).await);
-        measure(scene, &script, &sent, &site.controller, &mut figures, &mut violations);
+        measure(scene, &script, &sent, &environment.controller, &mut figures, &mut violations);
     }
     let findings = watcher.verdict(&client, false).await?;
-    violations.extend(watcher.surprises());
+    violations.extend(watcher.anomalies());
     let heard = client.heard();
-    violations.extend(heard.surprises.iter().cloned());
+    violations.extend(heard.anomalies.iter().cloned());
     let mut report = DrillReport { figures, violations, ..summary(began, None, &findings) };
-    note_deadlocks(&mut report, site.keep_logs(course.logs).await?);
-    site.controller.with_ledger(|ledger| note(&mut report, &plan, &heard, ledger));
+    note_deadlocks(&mut report, environment.keep_logs(course.logs).await?);
+    environment.controller.with_journal(|journal| note(&mut report, &plan, &heard, journal));
     report.violations.extend(findings.violations);
     note_replay(&mut report, watcher.replay().await?);
     Ok(report)
@@ -168,8 +168,8 @@ fn posted(controller: &FakeThread, sent: &[Sent]) -> (HashMap<String, SystemTime
     let singles: HashMap<&str, ()> = sent.iter().map(|(id, _)| (&**id, ())).collect();
     let since = sent.first().map(|(_, at)| *at).context("nothing was sent").unwrap_or_else(|_| SystemTime::now());
     let (mut posted, mut others) = (HashMap::new(), Vec::new());
-    controller.with_ledger(|ledger| {
-        for job in ledger.jobs() {
+    controller.with_journal(|journal| {
+        for job in journal.jobs() {
             let Some((submission, _)) = oracle::whose(&job.finish_url) else { continue };
             if singles.contains_key(&*submission) {
                 posted.entry(submission).or_insert(job.created_at);

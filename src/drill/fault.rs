@@ -8,7 +8,7 @@ use crate::kill_point::KillPoint;
 
 /// When a fault comes.
 #[derive(Clone, Copy, Debug, PartialEq)]
-pub enum Moment {
+pub enum Trigger {
     /// When so many submissions are judged.
     Judged(u64),
     /// So many seconds after the first submission.
@@ -166,7 +166,7 @@ impl fmt::Display for Act {
 #[derive(Clone, Debug)]
 pub struct Fault {
     /// When it comes, but never before the one in front of it in its track is over.
-    pub when: Moment,
+    pub when: Trigger,
     /// What happens.
     pub act: Act,
 }
@@ -174,9 +174,9 @@ pub struct Fault {
 impl fmt::Display for Fault {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self.when {
-            Moment::Judged(count) => write!(f, "when {count} are judged: {}", self.act),
-            Moment::Seconds(seconds) => write!(f, "after {seconds:.1} s: {}", self.act),
-            Moment::Later(seconds) => write!(f, "{seconds:.1} s later: {}", self.act),
+            Trigger::Judged(count) => write!(f, "when {count} are judged: {}", self.act),
+            Trigger::Seconds(seconds) => write!(f, "after {seconds:.1} s: {}", self.act),
+            Trigger::Later(seconds) => write!(f, "{seconds:.1} s later: {}", self.act),
         }
     }
 }
@@ -205,7 +205,7 @@ pub struct Plan {
     /// Variables of the service beside those that every drill sets.
     pub variables: Vec<(String, String)>,
     /// Do the lines to the stores and the controller go through cables that can be disturbed?
-    pub has_cables: bool,
+    pub has_proxies: bool,
     /// Is the same run done before, without any fault?
     pub compares: bool,
     /// Must every callback be answered 2xx at once?

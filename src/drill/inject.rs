@@ -11,11 +11,11 @@ use tokio::sync::{Mutex, watch};
 
 use super::callbacks;
 use super::client::Client;
-use super::fault::{Act, Disturbance, Fault, Line, Moment, Plan, Refusal};
-use super::site::{PREFIX, Site};
+use super::environment::{DrillEnvironment, PREFIX};
+use super::fault::{Act, Disturbance, Fault, Line, Plan, Refusal, Trigger};
 use super::watch::Seen;
-use crate::embedded::cable::Cable;
 use crate::embedded::replica::Replica;
+use crate::embedded::tcp_proxy::TcpProxy;
 use crate::kill_point::{self, KillPoint};
 use crate::store::Pool;
 
@@ -43,7 +43,7 @@ pub struct Injected {
 
 /// Injects faults into one site.
 pub(super) struct Injector<'a> {
-    site: &'a Site,
+    environment: &'a DrillEnvironment,
     plan: &'a Plan,
     client: &'a Client,
     pool: &'a Pool,
@@ -57,19 +57,19 @@ pub(super) struct Injector<'a> {
 
 impl<'a> Injector<'a> {
     pub(super) fn new(
-        (site, plan): (&'a Site, &'a Plan),
+        (environment, plan): (&'a DrillEnvironment, &'a Plan),
         (client, pool): (&'a Client, &'a Pool),
         seen: watch::Receiver<Seen>,
         say: &'a dyn Fn(&str),
     ) -> Injector<'a> {
         let (began, done, last, wrong) = (Instant::now(), RefCell::default(), RefCell::default(), RefCell::default());
-        Injector { site, plan, client, pool, seen, began, done, last, wrong, say }
+        Injector { environment, plan, client, pool, seen, began, done, last, wrong, say }
     }
 
     /// Injects everything; comes back when the last fault is over and every replica runs. Errors: a store or a replica cannot be started again.
     pub(super) async fn run(&self) -> anyhow::Result<()> {
         try_join_all(self.plan.tracks.iter().map(|track| self.track(track))).await?;
-        for replica in &self.site.replicas {
+        for replica in &self.environment.replicas {
             replica.lock().await.start_if_dead()?;
         }
         Ok(())
@@ -101,17 +101,17 @@ impl<'a> Injector<'a> {
         Ok(())
     }
 
-    async fn wait(&self, when: Moment) {
+    async fn wait(&self, when: Trigger) {
         match when {
-            Moment::Judged(count) => {
+            Trigger::Judged(count) => {
                 let mut seen = self.seen.clone();
                 // The sender lives as long as the drill.
                 seen.wait_for(|seen| seen.judged >= count).await.ok();
             }
-            Moment::Seconds(seconds) => {
+            Trigger::Seconds(seconds) => {
                 tokio::time::sleep(Duration::from_secs_f64(seconds).saturating_sub(self.began.elapsed())).await;
             }
-            Moment::Later(seconds) => tokio::time::sleep(Duration::from_secs_f64(seconds)).await,
+            Trigger::Later(seconds) => tokio::time::sleep(Duration::from_secs_f64(seconds)).await,
         }
     }
 
@@ -133,27 +133,27 @@ impl<'a> Injector<'a> {
                 self.refuse(*refusal, false).await
             }
             Act::Callbacks { sort, count } => {
-                let wrong = callbacks::send(*sort, *count, (self.site, self.client, self.pool)).await?;
+                let wrong = callbacks::send(*sort, *count, (self.environment, self.client, self.pool)).await?;
                 self.wrong.borrow_mut().extend(wrong);
                 Ok(())
             }
             Act::Rejudge { count } => self.rejudge(*count).await,
             Act::Trouble { trouble, seconds } => {
-                self.site.controller.set(trouble.set);
+                self.environment.controller.set(trouble.set);
                 tokio::time::sleep(Duration::from_secs_f64(*seconds)).await;
-                self.site.controller.set(|switches| *switches = self.plan.calm.clone());
+                self.environment.controller.set(|switches| *switches = self.plan.calm.clone());
                 Ok(())
             }
             Act::RestartController { restart } => {
-                self.site.controller.restart(*restart).await;
-                self.site.controller.restore_keys();
+                self.environment.controller.restart(*restart).await;
+                self.environment.controller.restore_keys();
                 Ok(())
             }
         }
     }
 
     fn replica(&self, number: usize) -> anyhow::Result<&Mutex<Replica>> {
-        self.site.replicas.get(number).context("no such replica")
+        self.environment.replicas.get(number).context("no such replica")
     }
 
     async fn kill(&self, number: usize, down: f64) -> anyhow::Result<()> {
@@ -179,7 +179,7 @@ impl<'a> Injector<'a> {
 
     async fn until_ready(&self, number: usize) -> anyhow::Result<()> {
         let deadline = Instant::now() + READY_LIMIT;
-        while !self.site.front.is_ready(number) {
+        while !self.environment.load_balancer.is_ready(number) {
             ensure!(Instant::now() < deadline, "replica {} is not ready again", number + 1);
             tokio::time::sleep(LOOK_EVERY).await;
         }
@@ -199,7 +199,7 @@ impl<'a> Injector<'a> {
                 died = replica.until_killed(REACH_LIMIT) => died,
                 Err(error) = self.spill(number) => Err(error),
             };
-            self.cable(Line::Postgres)?.restore();
+            self.tcp_proxy(Line::Postgres)?.restore();
             died?
         } else {
             replica.until_killed(REACH_LIMIT).await?
@@ -213,18 +213,18 @@ impl<'a> Injector<'a> {
 
     /// Makes finishes wait in Redis, again and again: any replica may be the one that applies them.
     async fn spill(&self, number: usize) -> anyhow::Result<()> {
-        let cable = self.cable(Line::Postgres)?;
+        let tcp_proxy = self.tcp_proxy(Line::Postgres)?;
         loop {
             self.until_ready(number).await?;
-            cable.hang();
+            tcp_proxy.hang();
             tokio::time::sleep(SPILL.0).await;
-            cable.restore();
+            tcp_proxy.restore();
             tokio::time::sleep(SPILL.1).await;
         }
     }
 
     async fn restart_postgres(&self, down: Duration) -> anyhow::Result<()> {
-        let restart = self.site.with_postgres(move |postgres| {
+        let restart = self.environment.with_postgres(move |postgres| {
             postgres.kill()?;
             std::thread::sleep(down);
             Ok(postgres.start_again()?)
@@ -233,7 +233,7 @@ impl<'a> Injector<'a> {
     }
 
     async fn restart_redis(&self, down: Duration, keeps: bool) -> anyhow::Result<()> {
-        let restart = self.site.with_redis(move |redis| {
+        let restart = self.environment.with_redis(move |redis| {
             redis.kill()?;
             std::thread::sleep(down);
             if !keeps {
@@ -245,15 +245,15 @@ impl<'a> Injector<'a> {
     }
 
     async fn disturb(&self, line: Line, how: Disturbance, length: Duration) -> anyhow::Result<()> {
-        let cable = self.cable(line)?;
+        let tcp_proxy = self.tcp_proxy(line)?;
         match how {
-            Disturbance::Cut => cable.cut(),
-            Disturbance::Silent => cable.hang(),
-            Disturbance::Deaf => cable.swallow_answers(),
-            Disturbance::Slow(by) => cable.slow_down(Duration::from_millis(by.into())),
+            Disturbance::Cut => tcp_proxy.cut(),
+            Disturbance::Silent => tcp_proxy.hang(),
+            Disturbance::Deaf => tcp_proxy.swallow_answers(),
+            Disturbance::Slow(by) => tcp_proxy.slow_down(Duration::from_millis(by.into())),
         }
         tokio::time::sleep(length).await;
-        cable.restore();
+        tcp_proxy.restore();
         Ok(())
     }
 
@@ -262,7 +262,7 @@ impl<'a> Injector<'a> {
             // One byte is always used already; 0 is no limit.
             Refusal::RedisMemory => self.redis(format!("CONFIG SET maxmemory {}", u8::from(begins))).await,
             Refusal::RedisDisk => {
-                let change = self.site.with_redis(move |redis| {
+                let change = self.environment.with_redis(move |redis| {
                     let changed = if begins { redis.lose_disk() } else { redis.find_disk() };
                     Ok(changed?)
                 });
@@ -270,7 +270,7 @@ impl<'a> Injector<'a> {
             }
             Refusal::PostgresReadOnly => {
                 let settings: &[_] = if begins { &[("default_transaction_read_only", "on")] } else { &[] };
-                self.site.with_postgres(move |postgres| Ok(postgres.reconfigure(settings)?)).await
+                self.environment.with_postgres(move |postgres| Ok(postgres.reconfigure(settings)?)).await
             }
         }
     }
@@ -285,18 +285,18 @@ impl<'a> Injector<'a> {
 
     /// A stream that is missing already was lost before, and is being made again: then this fault has nothing to take.
     async fn redis(&self, command: String) -> anyhow::Result<()> {
-        let answer = self.site.with_redis(move |redis| Ok(redis.tell(&command)?)).await?;
+        let answer = self.environment.with_redis(move |redis| Ok(redis.tell(&command)?)).await?;
         ensure!(!answer.starts_with('-') || answer.contains("requires the key to exist"), "Redis answered {answer:?}");
         Ok(())
     }
 
-    fn cable(&self, line: Line) -> anyhow::Result<&Cable> {
-        let cables = self.site.cables.as_ref().context("this drill has no cables")?;
+    fn tcp_proxy(&self, line: Line) -> anyhow::Result<&TcpProxy> {
+        let proxies = self.environment.proxies.as_ref().context("this drill has no cables")?;
         Ok(match line {
-            Line::Postgres => &cables.postgres,
-            Line::Redis => &cables.redis,
-            Line::Controller => &cables.controller,
-            Line::Callbacks => &cables.callbacks,
+            Line::Postgres => &proxies.postgres,
+            Line::Redis => &proxies.redis,
+            Line::Controller => &proxies.controller,
+            Line::Callbacks => &proxies.callbacks,
         })
     }
 }

@@ -6,8 +6,8 @@ use std::convert::Infallible;
 use std::fs;
 use std::time::{Duration, Instant};
 
+use super::environment::{DrillEnvironment, PREFIX};
 use super::oracle::{Held, Measures};
-use super::site::{PREFIX, Site};
 use crate::bench::processor_time::of_process;
 
 const LOOK_EVERY: Duration = Duration::from_secs(1);
@@ -27,13 +27,13 @@ pub(super) struct Sample {
 
 /// The looks of one run.
 pub(super) struct Meter<'a> {
-    site: &'a Site,
+    environment: &'a DrillEnvironment,
     samples: RefCell<Vec<Sample>>,
 }
 
 impl<'a> Meter<'a> {
-    pub(super) fn new(site: &'a Site) -> Meter<'a> {
-        Meter { site, samples: RefCell::default() }
+    pub(super) fn new(environment: &'a DrillEnvironment) -> Meter<'a> {
+        Meter { environment, samples: RefCell::default() }
     }
 
     /// What was seen.
@@ -51,7 +51,8 @@ impl<'a> Meter<'a> {
 
     async fn look(&self) -> anyhow::Result<Infallible> {
         let began = Instant::now();
-        let mut measures = Measures::connect(&self.site.database_url, (&self.site.redis_url, PREFIX)).await?;
+        let mut measures =
+            Measures::connect(&self.environment.database_url, (&self.environment.redis_url, PREFIX)).await?;
         // A connection that has ended keeps what it had used.
         let mut used: HashMap<u32, f64> = HashMap::new();
         loop {
@@ -70,7 +71,7 @@ impl<'a> Meter<'a> {
 
     async fn memory(&self) -> u64 {
         let mut bytes = 0;
-        for replica in &self.site.replicas {
+        for replica in &self.environment.replicas {
             bytes += replica.lock().await.process_id().map_or(0, resident_bytes);
         }
         bytes

@@ -7,12 +7,14 @@ mod bounds;
 mod callbacks;
 mod catalogue;
 mod client;
+mod controller_faults;
+mod environment;
 mod failover;
 mod fairness;
 mod fault;
-mod front;
 mod html;
 mod inject;
+mod load_balancer;
 mod meter;
 pub mod oracle;
 mod plans;
@@ -20,9 +22,7 @@ mod report;
 mod restart;
 mod run;
 mod scenarios;
-mod site;
 pub mod trace;
-mod troubles;
 mod watch;
 
 use std::path::{Path, PathBuf};
@@ -81,7 +81,7 @@ pub async fn run(options: &Options, say: &dyn Fn(&str, &str)) -> anyhow::Result<
 }
 
 async fn one(drill: &'static Drill, options: &Options, say: &dyn Fn(&str, &str)) -> anyhow::Result<DrillReport> {
-    let size = drill.size.wished(options.count, options.replicas, options.seconds);
+    let size = drill.size.with_overrides(options.count, options.replicas, options.seconds);
     let say = |text: &str| say(drill.name, text);
     say(&format!("{} submissions, {} replicas, seed {}: {}", size.count, size.replicas, options.seed, drill.what));
     let logs = Logs::open(options.directory.as_deref(), drill.name)?;

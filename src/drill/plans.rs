@@ -2,7 +2,7 @@
 
 use super::callbacks::Sort;
 use super::catalogue::{Size, calm, plan, spread};
-use super::fault::{Act, Disturbance, Fault, Line, Measured, Moment, Plan, Refusal, Trouble};
+use super::fault::{Act, Disturbance, Fault, Line, Measured, Plan, Refusal, Trigger, Trouble};
 use crate::embedded::fake_controller::{Random, Switches, When};
 use crate::kill_point::KillPoint;
 
@@ -21,9 +21,9 @@ pub(super) fn kill_points(size: &Size, random: &mut Random) -> Plan {
         };
         let replica = number % size.replicas;
         let act = Act::DieAt { replica, point, passing };
-        tracks[replica].push(Fault { when: Moment::Later(0.0), act });
+        tracks[replica].push(Fault { when: Trigger::Later(0.0), act });
     }
-    Plan { has_cables: true, submits_to_the_end: true, ..plan(tracks) }
+    Plan { has_proxies: true, submits_to_the_end: true, ..plan(tracks) }
 }
 
 /// Everything that can happen to one line. In the usual size, silences are shorter and longer than the limits of the service's waits.
@@ -39,7 +39,7 @@ pub(super) fn network(size: &Size, random: &mut Random, line: Line) -> Plan {
     .map(|(how, seconds)| Act::Disturb { line, how, seconds: unit * seconds * (0.8 + 0.4 * random.fraction()) })
     .to_vec();
     random.shuffle(&mut acts);
-    Plan { has_cables: true, ..plan(vec![spread(size, random, acts)]) }
+    Plan { has_proxies: true, ..plan(vec![spread(size, random, acts)]) }
 }
 
 /// Stores that answer and take nothing.
@@ -102,7 +102,7 @@ pub(super) fn callback_storm(size: &Size, random: &mut Random) -> Plan {
 pub(super) fn backlog(size: &Size, random: &mut Random) -> Plan {
     let trouble = Trouble { name: "all judgers but one are gone", set: |switches| switches.judge_parallel = 1 };
     let act = Act::Trouble { trouble, seconds: 0.3 * size.seconds };
-    let fault = Fault { when: Moment::Seconds(size.seconds * (0.15 + 0.1 * random.fraction())), act };
+    let fault = Fault { when: Trigger::Seconds(size.seconds * (0.15 + 0.1 * random.fraction())), act };
     // So few at the controller that the others wait in PostgreSQL.
     let cap = (size.count / 20).clamp(64, 512);
     let variables = vec![("JUDGE_RELAY_IN_FLIGHT_CAP".to_owned(), cap.to_string())];

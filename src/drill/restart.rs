@@ -17,10 +17,10 @@ use uuid::Uuid;
 
 use super::catalogue::calm;
 use super::client::{self, Client};
+use super::environment::DrillEnvironment;
 use super::fault::Plan;
 use super::report::{DrillReport, Injected};
 use super::run::{Course, note, note_deadlocks, note_replay, summary};
-use super::site::Site;
 use super::watch::{Seen, Watcher};
 use crate::embedded::fake_controller::Random;
 use crate::store::Pool;
@@ -66,11 +66,11 @@ pub(super) async fn run(course: &Course<'_>) -> anyhow::Result<DrillReport> {
     let variables = [("JUDGE_RELAY_DRILLS", "true"), ("JUDGE_RELAY_HANG_AFTER_MS", &hang_after)];
     let variables = variables.map(|(name, value)| (name.to_owned(), value.to_owned())).to_vec();
     let plan = Plan { calm: calm(), variables, ..Plan::default() };
-    let site = Site::start(&plan, course.size.replicas, course.seed, course.logs).await?;
-    let client = Client::new(site.urls());
-    let watcher = Watcher::new(&site, course.say)?;
+    let environment = DrillEnvironment::start(&plan, course.size.replicas, course.seed, course.logs).await?;
+    let client = Client::new(environment.urls());
+    let watcher = Watcher::new(&environment, course.say)?;
     let submissions = client::submissions(course.size.count, course.seed);
-    let (began, saboteur) = (SystemTime::now(), Saboteur::new(&site, &watcher, course.say));
+    let (began, saboteur) = (SystemTime::now(), Saboteur::new(&environment, &watcher, course.say));
     // Every failure comes under load.
     let pace = (course.size.count, Duration::from_secs_f64(course.size.seconds));
     let load = client.submit_all(&submissions, pace, || !saboteur.is_done.get());
@@ -81,14 +81,14 @@ pub(super) async fn run(course: &Course<'_>) -> anyhow::Result<DrillReport> {
         Err(error) => Some(format!("the drill broke off: {error:#}")),
     };
     let findings = watcher.verdict(&client, false).await?;
-    let mut violations: Vec<String> = standstill.into_iter().chain(watcher.surprises()).collect();
+    let mut violations: Vec<String> = standstill.into_iter().chain(watcher.anomalies()).collect();
     let heard = client.heard();
-    violations.extend(heard.surprises.iter().cloned());
+    violations.extend(heard.anomalies.iter().cloned());
     let Saboteur { faults, recoveries, last, .. } = saboteur;
     let (faults, recoveries) = (faults.into_inner(), recoveries.into_inner());
     let mut report = DrillReport { faults, recoveries, violations, ..summary(began, last.into_inner(), &findings) };
-    note_deadlocks(&mut report, site.keep_logs(course.logs).await?);
-    site.controller.with_ledger(|ledger| note(&mut report, &plan, &heard, ledger));
+    note_deadlocks(&mut report, environment.keep_logs(course.logs).await?);
+    environment.controller.with_journal(|journal| note(&mut report, &plan, &heard, journal));
     report.violations.extend(findings.violations);
     note_replay(&mut report, watcher.replay().await?);
     Ok(report)
@@ -96,7 +96,7 @@ pub(super) async fn run(course: &Course<'_>) -> anyhow::Result<DrillReport> {
 
 /// Who makes actors fail.
 struct Saboteur<'a> {
-    site: &'a Site,
+    environment: &'a DrillEnvironment,
     pool: &'a Pool,
     seen: watch::Receiver<Seen>,
     began: Instant,
@@ -108,10 +108,20 @@ struct Saboteur<'a> {
 }
 
 impl<'a> Saboteur<'a> {
-    fn new(site: &'a Site, watcher: &'a Watcher<'a>, say: &'a dyn Fn(&str)) -> Saboteur<'a> {
+    fn new(environment: &'a DrillEnvironment, watcher: &'a Watcher<'a>, say: &'a dyn Fn(&str)) -> Saboteur<'a> {
         let (faults, recoveries, last) = (RefCell::default(), RefCell::default(), RefCell::default());
         let (pool, seen) = (watcher.pool(), watcher.subscribe());
-        Saboteur { site, pool, seen, began: Instant::now(), faults, recoveries, last, is_done: Cell::new(false), say }
+        Saboteur {
+            environment,
+            pool,
+            seen,
+            began: Instant::now(),
+            faults,
+            recoveries,
+            last,
+            is_done: Cell::new(false),
+            say,
+        }
     }
 
     /// The failures are dealt to the replicas, which fail side by side; each actor fails alone in its process.
@@ -135,10 +145,10 @@ impl<'a> Saboteur<'a> {
         loop {
             let living = store::living(self.pool).await?;
             let of_replica = |number: usize| {
-                let name = Site::hostname(number);
+                let name = DrillEnvironment::hostname(number);
                 living.iter().find(|process| process.hostname == name && !process.actors.is_empty())
             };
-            let processes: Option<Vec<_>> = (0..self.site.addresses.len()).map(of_replica).collect();
+            let processes: Option<Vec<_>> = (0..self.environment.addresses.len()).map(of_replica).collect();
             if let Some(processes) = processes
                 && let Some(first) = processes.first()
             {
@@ -162,7 +172,7 @@ impl<'a> Saboteur<'a> {
     }
 
     async fn recovery(&self, replica: usize, instance: Uuid, actor: &str, deed: Deed) -> anyhow::Result<f64> {
-        let address = self.site.addresses.get(replica).context("no such replica")?;
+        let address = self.environment.addresses.get(replica).context("no such replica")?;
         let before = look(*address, actor).await?.restarts;
         let wish = Wish { actor, instance: Some(instance), deed, by: "drill" };
         match store::order(self.pool, &wish).await? {

@@ -10,15 +10,15 @@ use futures_util::future::try_join;
 use super::bounds;
 use super::catalogue::Size;
 use super::client::{self, Client, Heard};
+use super::environment::DrillEnvironment;
 use super::fault::{Measured, Plan};
 use super::inject::Injector;
 use super::meter::Meter;
 use super::oracle::Findings;
 use super::report::{DrillReport, Figure};
-use super::site::Site;
 use super::trace::Replayed;
 use super::watch::Watcher;
-use crate::embedded::fake_controller::{CreateAnswer, Ledger, Outcome};
+use crate::embedded::fake_controller::{CreateAnswer, Journal, Outcome};
 use crate::store::Pool;
 use crate::store::tally;
 
@@ -63,10 +63,10 @@ pub(super) async fn run(plan: &Plan, course: &Course<'_>) -> anyhow::Result<Dril
 async fn once(plan: &Plan, course: &Course<'_>) -> anyhow::Result<DrillReport> {
     let Course { size, seed, logs, say, .. } = *course;
     let templates = client::submissions(size.count.min(TEMPLATES_MAX), seed);
-    let site = Site::start(plan, size.replicas, seed, logs).await?;
-    let client = Client::new(site.urls());
-    let watcher = Watcher::new(&site, say)?;
-    let injector = Injector::new((&site, plan), (&client, watcher.pool()), watcher.subscribe(), say);
+    let environment = DrillEnvironment::start(plan, size.replicas, seed, logs).await?;
+    let client = Client::new(environment.urls());
+    let watcher = Watcher::new(&environment, say)?;
+    let injector = Injector::new((&environment, plan), (&client, watcher.pool()), watcher.subscribe(), say);
     let (began, is_over) = (SystemTime::now(), Cell::new(false));
     let goes_on = || plan.submits_to_the_end && !is_over.get();
     let load = client.submit_all(&templates, (size.count, Duration::from_secs_f64(size.seconds)), goes_on);
@@ -75,7 +75,7 @@ async fn once(plan: &Plan, course: &Course<'_>) -> anyhow::Result<DrillReport> {
         is_over.set(true);
         Ok(())
     };
-    let meter = Meter::new(&site);
+    let meter = Meter::new(&environment);
     let work: Pin<Box<dyn Future<Output = _>>> = match plan.measured {
         Measured::Nothing => Box::pin(try_join(load, faults)),
         Measured::Growth | Measured::Backlog => Box::pin(meter.beside(try_join(load, faults))),
@@ -88,9 +88,9 @@ async fn once(plan: &Plan, course: &Course<'_>) -> anyhow::Result<DrillReport> {
     };
     violations.extend(standstill);
     let findings = watcher.verdict(&client, plan.forgets_events()).await?;
-    violations.extend(watcher.surprises());
+    violations.extend(watcher.anomalies());
     let heard = client.heard();
-    violations.extend(heard.surprises.iter().cloned());
+    violations.extend(heard.anomalies.iter().cloned());
     violations.extend(injector.wrong());
     let (faults, last_fault) = injector.done();
     let mut report = DrillReport { faults, violations, ..summary(began, last_fault, &findings) };
@@ -105,8 +105,8 @@ async fn once(plan: &Plan, course: &Course<'_>) -> anyhow::Result<DrillReport> {
             bounds::backlog(&meter.samples(), after, size.replicas, &mut report);
         }
     }
-    note_deadlocks(&mut report, site.keep_logs(logs).await?);
-    site.controller.with_ledger(|ledger| note(&mut report, plan, &heard, ledger));
+    note_deadlocks(&mut report, environment.keep_logs(logs).await?);
+    environment.controller.with_journal(|journal| note(&mut report, plan, &heard, journal));
     report.violations.extend(findings.violations);
     note_replay(&mut report, watcher.replay().await?);
     Ok(report)
@@ -166,11 +166,11 @@ pub(super) fn note_deadlocks(report: &mut DrillReport, deadlocks: usize) {
 }
 
 /// What client and controller have seen.
-pub(super) fn note(report: &mut DrillReport, plan: &Plan, heard: &Heard, ledger: &Ledger) {
-    report.duplicates_of_judging = ledger.counters.created.saturating_sub(report.generations);
-    let unheard = ledger.jobs().filter(|job| job.answer == CreateAnswer::Nothing).count();
-    let broken = ledger.callbacks().filter(|record| record.outcome == Outcome::Broken).count();
-    let refused: Vec<_> = ledger
+pub(super) fn note(report: &mut DrillReport, plan: &Plan, heard: &Heard, journal: &Journal) {
+    report.duplicates_of_judging = journal.counters.created.saturating_sub(report.generations);
+    let unheard = journal.jobs().filter(|job| job.answer == CreateAnswer::Nothing).count();
+    let broken = journal.callbacks().filter(|record| record.outcome == Outcome::Broken).count();
+    let refused: Vec<_> = journal
         .callbacks()
         .filter(|record| matches!(record.outcome, Outcome::Refused { .. } | Outcome::TimedOut))
         .collect();

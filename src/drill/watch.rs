@@ -7,10 +7,10 @@ use std::time::{Duration, Instant};
 use tokio::sync::watch;
 
 use super::client::Client;
+use super::environment::{DrillEnvironment, PREFIX};
 use super::oracle::{self, Evidence, Findings, Job};
-use super::site::{PREFIX, Site};
 use super::trace::{self, Replayed};
-use crate::embedded::fake_controller::{JobRecord, Ledger, Outcome};
+use crate::embedded::fake_controller::{JobRecord, Journal, Outcome};
 use crate::protocol::CallbackKind;
 use crate::store::Pool;
 use crate::store::pool::PoolOptions;
@@ -36,7 +36,7 @@ pub(super) struct Seen {
 
 /// Watches one site.
 pub(super) struct Watcher<'a> {
-    site: &'a Site,
+    environment: &'a DrillEnvironment,
     pool: Pool,
     seen: watch::Sender<Seen>,
     state: RefCell<State>,
@@ -48,11 +48,11 @@ struct State {
     progress: Progress,
     moved_at: Instant,
     said_at: Instant,
-    surprises: Vec<String>,
+    anomalies: Vec<String>,
 }
 
 impl<'a> Watcher<'a> {
-    pub(super) fn new(site: &'a Site, say: &'a dyn Fn(&str)) -> anyhow::Result<Watcher<'a>> {
+    pub(super) fn new(environment: &'a DrillEnvironment, say: &'a dyn Fn(&str)) -> anyhow::Result<Watcher<'a>> {
         let options = PoolOptions {
             application_name: oracle::APPLICATION_NAME,
             size: 2,
@@ -61,9 +61,9 @@ impl<'a> Watcher<'a> {
         };
         let now = Instant::now();
         let state =
-            State { began: now, progress: Progress::default(), moved_at: now, said_at: now, surprises: Vec::new() };
-        let pool = Pool::new(&site.database_url, &options)?;
-        Ok(Watcher { site, pool, seen: watch::Sender::new(Seen::default()), state: RefCell::new(state), say })
+            State { began: now, progress: Progress::default(), moved_at: now, said_at: now, anomalies: Vec::new() };
+        let pool = Pool::new(&environment.database_url, &options)?;
+        Ok(Watcher { environment, pool, seen: watch::Sender::new(Seen::default()), state: RefCell::new(state), say })
     }
 
     /// The drill's own way to the tables.
@@ -77,8 +77,8 @@ impl<'a> Watcher<'a> {
     }
 
     /// Replicas that ended although nobody asked them to.
-    pub(super) fn surprises(&self) -> Vec<String> {
-        self.state.borrow().surprises.clone()
+    pub(super) fn anomalies(&self) -> Vec<String> {
+        self.state.borrow().anomalies.clone()
     }
 
     /// Looks until `work` is done. Says what stands still, if that comes first.
@@ -106,7 +106,7 @@ impl<'a> Watcher<'a> {
             let standstill = self.look().await;
             let (seen, unpublished) = (*self.seen.borrow(), self.state.borrow().progress.unpublished);
             let is_over = seen.submitted == count && seen.judged + seen.parked == count && unpublished == 0;
-            if is_over && self.site.controller.with_ledger(|ledger| ledger.is_quiet()) {
+            if is_over && self.environment.controller.with_journal(|journal| journal.is_quiet()) {
                 return None;
             }
             if standstill.is_some() {
@@ -122,12 +122,14 @@ impl<'a> Watcher<'a> {
         loop {
             let evidence = Evidence {
                 answered: client.heard().answered,
-                jobs: self.site.controller.with_ledger(jobs_of),
-                living_since: self.site.living_since().await,
+                jobs: self.environment.controller.with_journal(jobs_of),
+                running_since: self.environment.running_since().await,
                 consumers_go_after: CONSUMERS_GO_AFTER,
                 events_may_be_lost,
             };
-            let findings = oracle::examine(&self.site.database_url, (&self.site.redis_url, PREFIX), &evidence).await?;
+            let findings =
+                oracle::examine(&self.environment.database_url, (&self.environment.redis_url, PREFIX), &evidence)
+                    .await?;
             if findings.violations.is_empty() || changed_at.elapsed() > STANDSTILL {
                 return Ok(findings);
             }
@@ -140,16 +142,16 @@ impl<'a> Watcher<'a> {
 
     /// Once everything has its end: was every step on the way there one that the protocol allows?
     pub(super) async fn replay(&self) -> anyhow::Result<Replayed> {
-        let jobs = self.site.controller.with_ledger(jobs_of);
-        Ok(trace::check(&self.pool, &jobs, &self.site.rules).await?)
+        let jobs = self.environment.controller.with_journal(jobs_of);
+        Ok(trace::check(&self.pool, &jobs, &self.environment.rules).await?)
     }
 
     async fn look(&self) -> Option<String> {
-        let surprises = self.site.surprises().await;
+        let anomalies = self.environment.anomalies().await;
         let progress = tally::progress(&self.pool).await;
         let mut state = self.state.borrow_mut();
-        surprises.iter().for_each(|surprise| (self.say)(surprise));
-        state.surprises.extend(surprises);
+        anomalies.iter().for_each(|surprise| (self.say)(surprise));
+        state.anomalies.extend(anomalies);
         if let Ok(progress) = progress
             && progress != state.progress
         {
@@ -167,7 +169,7 @@ impl<'a> Watcher<'a> {
             (self.say)(&self.line(&state));
         }
         (state.moved_at.elapsed() > STANDSTILL).then(|| {
-            let pending = self.site.controller.with_ledger(|ledger| ledger.pending);
+            let pending = self.environment.controller.with_journal(|journal| journal.pending);
             format!(
                 "nothing has moved for {} s: {}, at the controller {pending:?}",
                 STANDSTILL.as_secs(),
@@ -181,16 +183,16 @@ impl<'a> Watcher<'a> {
         format!(
             "{:.0} s: {submitted} submitted, {judged} judged, {parked} parked, {attempts} attempts, {unpublished} to be published, {} of {} replicas ready",
             state.began.elapsed().as_secs_f64(),
-            self.site.front.ready(),
-            self.site.replicas.len(),
+            self.environment.load_balancer.ready(),
+            self.environment.replicas.len(),
         )
     }
 }
 
 /// What the controller wrote down, for the oracle.
-pub fn jobs_of(ledger: &Ledger) -> Vec<Job> {
+pub fn jobs_of(journal: &Journal) -> Vec<Job> {
     let mut finishes: HashMap<u64, Vec<_>> = HashMap::new();
-    for record in ledger.callbacks() {
+    for record in journal.callbacks() {
         if record.kind == CallbackKind::Finish && record.outcome != Outcome::Dropped {
             finishes.entry(record.job).or_default().push(record.body.clone());
         }
@@ -199,5 +201,5 @@ pub fn jobs_of(ledger: &Ledger) -> Vec<Job> {
         let (submission, judge_id) = oracle::whose(&record.finish_url)?;
         Some(Job { submission, judge_id, finishes: finishes.remove(&record.number).unwrap_or_default() })
     };
-    ledger.jobs().filter_map(job).collect()
+    journal.jobs().filter_map(job).collect()
 }

@@ -11,7 +11,7 @@ pub(crate) mod spawning;
 
 pub(crate) mod replica;
 
-pub mod cable;
+pub mod tcp_proxy;
 
 pub mod stack;
 

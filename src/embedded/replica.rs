@@ -88,12 +88,12 @@ impl Replica {
     }
 
     /// When it was started last; none while it does not run.
-    pub(crate) fn living_since(&self) -> Option<SystemTime> {
+    pub(crate) fn running_since(&self) -> Option<SystemTime> {
         self.child.as_ref().map(|_| self.started_at)
     }
 
     /// Says how it ended, if it ended although nobody asked.
-    pub(crate) fn surprise(&mut self) -> Option<String> {
+    pub(crate) fn unexpected_exit(&mut self) -> Option<String> {
         let status = self.child.as_mut()?.try_wait().ok()??;
         self.child = None;
         Some(format!("replica {} ended by itself: {status}", self.number + 1))

@@ -31,19 +31,19 @@ const PERMIT_LIMIT: Duration = Duration::from_millis(500);
 const BODY_LIMIT: Duration = Duration::from_secs(10);
 
 /// What the door needs.
-pub struct CallbackDoor {
+pub struct CallbackEndpoint {
     config: Arc<Config>,
     verifier: Addr<CallbackVerifier>,
     callbacks: Arc<Semaphore>,
     bytes: Arc<Semaphore>,
 }
 
-impl CallbackDoor {
+impl CallbackEndpoint {
     /// A door that hands authentic callbacks to `verifier`.
-    pub fn new(config: Arc<Config>, verifier: Addr<CallbackVerifier>) -> CallbackDoor {
+    pub fn new(config: Arc<Config>, verifier: Addr<CallbackVerifier>) -> CallbackEndpoint {
         let callbacks = Arc::new(Semaphore::new(config.callbacks.concurrency));
         let bytes = Arc::new(Semaphore::new(config.callbacks.bytes_max / UNIT));
-        CallbackDoor { config, verifier, callbacks, bytes }
+        CallbackEndpoint { config, verifier, callbacks, bytes }
     }
 
     /// A place among the callbacks and room for its body, before a byte of it is read.
@@ -59,7 +59,7 @@ impl CallbackDoor {
 }
 
 /// Mounts the controller's two routes, and the one by which we ask ourselves whether they can be reached.
-pub fn configure(service: &mut web::ServiceConfig, door: web::Data<CallbackDoor>) {
+pub fn configure(service: &mut web::ServiceConfig, door: web::Data<CallbackEndpoint>) {
     service
         .app_data(door)
         .route("/heng/update/{submission_id}/{judge_id}", web::post().to(update))
@@ -68,7 +68,7 @@ pub fn configure(service: &mut web::ServiceConfig, door: web::Data<CallbackDoor>
 }
 
 /// Proves to another process of this installation, or to this one, that the door is ours.
-async fn prove(path: web::Path<(String, Uuid)>, door: web::Data<CallbackDoor>) -> HttpResponse {
+async fn prove(path: web::Path<(String, Uuid)>, door: web::Data<CallbackEndpoint>) -> HttpResponse {
     let (key_id, question) = path.into_inner();
     match door.config.callbacks.keys.proof(&key_id, question) {
         Some(proof) => HttpResponse::Ok().body(proof),
@@ -80,7 +80,7 @@ async fn update(
     request: HttpRequest,
     path: web::Path<(String, String)>,
     payload: web::Payload,
-    door: web::Data<CallbackDoor>,
+    door: web::Data<CallbackEndpoint>,
 ) -> HttpResponse {
     receive(&door, CallbackKind::Update, &request, &path, payload).await
 }
@@ -89,13 +89,13 @@ async fn finish(
     request: HttpRequest,
     path: web::Path<(String, String)>,
     payload: web::Payload,
-    door: web::Data<CallbackDoor>,
+    door: web::Data<CallbackEndpoint>,
 ) -> HttpResponse {
     receive(&door, CallbackKind::Finish, &request, &path, payload).await
 }
 
 async fn receive(
-    door: &CallbackDoor,
+    door: &CallbackEndpoint,
     kind: CallbackKind,
     request: &HttpRequest,
     (submission, judge_id): &(String, String),

@@ -61,7 +61,7 @@ pub enum ApiError {
     /// 415: the body has a `Content-Encoding`.
     Compressed,
     /// 422: the request was read and breaks rules; every problem that was found is listed.
-    Invalid(Vec<InvalidMember>),
+    Invalid(Vec<InvalidField>),
     /// 503: PostgreSQL did not answer in time. Nothing is known to have happened, so the same request may be sent again.
     StoreUnavailable,
     /// 503: the budget for request bodies is used up.
@@ -74,7 +74,8 @@ pub enum ApiError {
 
 /// One thing that is wrong with a request.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, ToSchema)]
-pub struct InvalidMember {
+#[schema(as = InvalidMember)]
+pub struct InvalidField {
     /// Where: a JSON path into the body, `header Name`, or `query name`.
     #[schema(example = "$.request.judge.user.limit.runtime.memory")]
     pub path: String,
@@ -83,7 +84,7 @@ pub struct InvalidMember {
     pub rule: String,
 }
 
-impl InvalidMember {
+impl InvalidField {
     /// A problem at `path`.
     pub fn new(path: impl Into<String>, rule: impl Into<String>) -> Self {
         Self { path: path.into(), rule: rule.into() }
@@ -112,7 +113,7 @@ pub struct ProblemDetails {
     /// Everything that is wrong with the request.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     #[schema(required = false)]
-    pub problems: Vec<InvalidMember>,
+    pub problems: Vec<InvalidField>,
     /// The submission that owns the idempotency key.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub submission_id: Option<String>,

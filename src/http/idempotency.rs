@@ -2,7 +2,7 @@
 
 use actix_web::HttpRequest;
 
-use super::error::InvalidMember;
+use super::error::InvalidField;
 use super::submission_body::key_problem;
 
 /// The header that names a request.
@@ -11,12 +11,12 @@ const IDEMPOTENCY_KEY: &str = "Idempotency-Key";
 /// Is there when the answer is that of an earlier request.
 pub(super) const REPLAYED: &str = "Idempotency-Replayed";
 
-fn problem(rule: &str) -> InvalidMember {
-    InvalidMember::new(format!("header {IDEMPOTENCY_KEY}"), rule)
+fn problem(rule: &str) -> InvalidField {
+    InvalidField::new(format!("header {IDEMPOTENCY_KEY}"), rule)
 }
 
 /// The key in the header, which may be there once.
-pub(super) fn optional_key(request: &HttpRequest) -> Result<Option<String>, InvalidMember> {
+pub(super) fn optional_key(request: &HttpRequest) -> Result<Option<String>, InvalidField> {
     let mut values = request.headers().get_all(IDEMPOTENCY_KEY);
     let value = match (values.next(), values.next()) {
         (None, _) => return Ok(None),
@@ -31,6 +31,6 @@ pub(super) fn optional_key(request: &HttpRequest) -> Result<Option<String>, Inva
 }
 
 /// The key in the header, which must be there exactly once.
-pub(super) fn required_key(request: &HttpRequest) -> Result<String, InvalidMember> {
+pub(super) fn required_key(request: &HttpRequest) -> Result<String, InvalidField> {
     optional_key(request)?.ok_or_else(|| problem("must be given exactly once"))
 }

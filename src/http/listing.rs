@@ -8,7 +8,7 @@ use uuid::Uuid;
 use super::Api;
 use super::answers::WithToken;
 use super::auth::{Permission, caller};
-use super::error::{ApiError, InvalidMember, ProblemDetails};
+use super::error::{ApiError, InvalidField, ProblemDetails};
 use super::paging::{Paged, Parameters};
 use super::query::Query;
 use super::reads::SubmissionSummary;
@@ -161,7 +161,7 @@ pub(super) async fn asked(api: &Api, tenant: &str, query: &Query) -> Result<Aske
 }
 
 impl Asked {
-    fn of(query: &Query, lanes: &[String]) -> Result<Asked, Vec<InvalidMember>> {
+    fn of(query: &Query, lanes: &[String]) -> Result<Asked, Vec<InvalidField>> {
         let mut parameters = Parameters::of(query, PARAMETERS);
         let selection = Selection {
             ids: None,

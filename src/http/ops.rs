@@ -8,7 +8,7 @@ use serde::Serialize;
 use utoipa::ToSchema;
 
 use super::Api;
-use super::admin::letter_reads::whose;
+use super::admin::dead_letter_reads::whose;
 use super::auth::{Caller, Permission, caller};
 use super::dashboard::{Facts, Problem, StoreFacts, oldest_seconds};
 use super::error::{ApiError, ProblemDetails};

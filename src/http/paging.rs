@@ -7,7 +7,7 @@ use chrono::{DateTime, Utc};
 use url::form_urlencoded;
 use uuid::Uuid;
 
-use super::error::InvalidMember;
+use super::error::InvalidField;
 use super::query::{Query, problem};
 
 /// Items of a page unless another number is given.
@@ -54,7 +54,7 @@ pub(super) fn next_cursor<Row>(rows: &mut Vec<Row>, limit: i64, id: impl Fn(&Row
 }
 
 /// The place and the length of a page of a list that has no conditions.
-pub(super) fn place_of(query: &Query) -> Result<(Option<Uuid>, i64), Vec<InvalidMember>> {
+pub(super) fn place_of(query: &Query) -> Result<(Option<Uuid>, i64), Vec<InvalidField>> {
     let mut parameters = Parameters::of(query, &["limit", "after", "tenant"]);
     let place = (parameters.after(), parameters.limit());
     parameters.checked(place)
@@ -69,16 +69,16 @@ fn time_of(text: &str) -> Option<DateTime<Utc>> {
 /// Reads parameters one by one and keeps what is wrong with them.
 pub(super) struct Parameters<'a> {
     query: &'a Query,
-    problems: Vec<InvalidMember>,
+    problems: Vec<InvalidField>,
 }
 
 impl<'a> Parameters<'a> {
     /// Of a query that may have only the `known` ones.
     pub(super) fn of(query: &'a Query, known: &[&str]) -> Parameters<'a> {
-        Parameters { query, problems: query.strangers(known) }
+        Parameters { query, problems: query.unknown_parameters(known) }
     }
 
-    fn kept<T>(&mut self, found: Result<Option<T>, InvalidMember>) -> Option<T> {
+    fn kept<T>(&mut self, found: Result<Option<T>, InvalidField>) -> Option<T> {
         found.unwrap_or_else(|problem| {
             self.problems.push(problem);
             None
@@ -160,7 +160,7 @@ impl<'a> Parameters<'a> {
     }
 
     /// What was made of them, unless something is wrong.
-    pub(super) fn checked<T>(self, made: T) -> Result<T, Vec<InvalidMember>> {
+    pub(super) fn checked<T>(self, made: T) -> Result<T, Vec<InvalidField>> {
         if self.problems.is_empty() { Ok(made) } else { Err(self.problems) }
     }
 }

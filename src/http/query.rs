@@ -4,8 +4,8 @@
 
 use std::collections::HashSet;
 
-use super::error::InvalidMember;
-use super::members::id_problem;
+use super::error::InvalidField;
+use super::fields::id_problem;
 
 /// So many unknown parameters are named; an answer must not grow with the nonsense in its request.
 const STRANGERS_MAX: usize = 20;
@@ -22,7 +22,7 @@ impl Query {
     }
 
     /// Every parameter that is not in `known`, each once.
-    pub(super) fn strangers(&self, known: &[&str]) -> Vec<InvalidMember> {
+    pub(super) fn unknown_parameters(&self, known: &[&str]) -> Vec<InvalidField> {
         let mut problems = Vec::new();
         let mut seen = HashSet::new();
         for (name, _) in &self.pairs {
@@ -35,7 +35,7 @@ impl Query {
     }
 
     /// The value of a parameter; a problem when it is there twice.
-    pub(super) fn single(&self, name: &str) -> Result<Option<&str>, InvalidMember> {
+    pub(super) fn single(&self, name: &str) -> Result<Option<&str>, InvalidField> {
         let mut values = self.pairs.iter().filter(|(key, _)| key == name).map(|(_, value)| &**value);
         match (values.next(), values.next()) {
             (_, Some(_)) => Err(problem(name, "must be given only once")),
@@ -45,13 +45,13 @@ impl Query {
 }
 
 /// A problem of the parameter `name`.
-pub(super) fn problem(name: &str, rule: impl Into<String>) -> InvalidMember {
+pub(super) fn problem(name: &str, rule: impl Into<String>) -> InvalidField {
     let shown: String = name.chars().take(64).collect();
-    InvalidMember::new(format!("query {shown}"), rule)
+    InvalidField::new(format!("query {shown}"), rule)
 }
 
 /// A parameter that follows the rules of an id.
-pub(super) fn single_id(query: &Query, name: &str) -> Result<Option<String>, InvalidMember> {
+pub(super) fn single_id(query: &Query, name: &str) -> Result<Option<String>, InvalidField> {
     let Some(value) = query.single(name)? else { return Ok(None) };
     match id_problem(value) {
         Some(rule) => Err(problem(name, rule)),
@@ -66,7 +66,7 @@ mod tests {
     #[test]
     fn a_parameter_that_nobody_asked_for_is_named_once() {
         let query = Query::parse("a=1&b=2&b=3");
-        let named: Vec<String> = query.strangers(&["a"]).into_iter().map(|problem| problem.path).collect();
+        let named: Vec<String> = query.unknown_parameters(&["a"]).into_iter().map(|problem| problem.path).collect();
         assert_eq!(named, ["query b"]);
     }
 

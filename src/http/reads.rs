@@ -11,12 +11,12 @@ use uuid::Uuid;
 use super::Api;
 use super::answers::WithToken;
 use super::auth::{Caller, Permission, caller};
+use super::current_status::{CurrentStatus, current_status};
 use super::error::{ApiError, ProblemDetails};
 use super::query::{Query, problem};
 use super::report::{self, Excerpt, ReportedCase};
 use super::submission_body::Scope;
 use super::timeline::{TimelineEvent, timeline};
-use super::whereabouts::{Whereabouts, whereabouts};
 use crate::protocol::SubmissionId;
 use crate::store::reports::{self, Journey, SubmissionRow};
 
@@ -109,7 +109,7 @@ pub struct SubmissionAnswer {
     pub report_truncated: bool,
     /// Where it is now, who holds it, what happens next and when.
     #[serde(rename = "where")]
-    pub place: Whereabouts,
+    pub place: CurrentStatus,
     /// What happened to it, the oldest first.
     pub timeline: Vec<TimelineEvent>,
 }
@@ -123,7 +123,7 @@ impl SubmissionAnswer {
             report_truncated: report.is_truncated,
             attempts_used: journey.submission.attempts_used,
             summary: journey.submission.clone().into(),
-            place: whereabouts(journey),
+            place: current_status(journey),
             timeline: timeline(journey),
         };
         if !caller.may(Permission::Submit) {

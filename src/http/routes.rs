@@ -45,11 +45,11 @@ pub fn endpoints() -> Vec<Endpoint> {
         post("/v1/admin/submissions/{id}:cancel", |route| route.to(admin::submissions::cancel)),
         get("/v1/admin/submissions/{id}/request", |route| route.to(admin::texts::request)),
         get("/v1/admin/submissions/{id}/report", |route| route.to(admin::texts::report)),
-        post("/v1/admin/dead-letters:redrive", |route| route.to(admin::letters::redrive_letters)),
+        post("/v1/admin/dead-letters:redrive", |route| route.to(admin::dead_letter_redrives::redrive_dead_letters)),
         post("/v1/admin/dead-letters:dismiss", |route| route.to(admin::dismissals::dismiss)),
-        get("/v1/admin/dead-letters", |route| route.to(admin::letter_reads::list)),
-        get("/v1/admin/dead-letters/{id}", |route| route.to(admin::letter_reads::read)),
-        get("/v1/admin/dead-letter-groups", |route| route.to(admin::letter_reads::groups)),
+        get("/v1/admin/dead-letters", |route| route.to(admin::dead_letter_reads::list)),
+        get("/v1/admin/dead-letters/{id}", |route| route.to(admin::dead_letter_reads::read)),
+        get("/v1/admin/dead-letter-groups", |route| route.to(admin::dead_letter_reads::groups)),
         get("/v1/admin/quarantine", |route| route.to(admin::quarantine::list)),
         post("/v1/admin/quarantine:skip", |route| route.to(admin::quarantine::skip)),
         post("/v1/admin/quarantine/{id}:repair", |route| route.to(admin::quarantine::repair)),
@@ -127,7 +127,7 @@ fn resource(endpoints: &[&Endpoint]) -> impl actix_web::dev::HttpServiceFactory 
         }
     }
     let refuse = move || std::future::ready(ApiError::MethodNotAllowed(allowed.clone()).error_response());
-    resource.default_service(web::to(refuse)).wrap(from_fn(at_the_edge))
+    resource.default_service(web::to(refuse)).wrap(from_fn(add_common_headers))
 }
 
 async fn no_such_route(api: web::Data<Api>, _: HttpRequest) -> HttpResponse {
@@ -139,7 +139,7 @@ async fn no_such_route(api: web::Data<Api>, _: HttpRequest) -> HttpResponse {
 }
 
 /// What holds for every answer: it is not kept by caches, and while draining the caller is sent to another process.
-pub(super) async fn at_the_edge(
+pub(super) async fn add_common_headers(
     request: ServiceRequest,
     next: Next<impl MessageBody>,
 ) -> Result<ServiceResponse<impl MessageBody>, actix_web::Error> {

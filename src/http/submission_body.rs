@@ -7,9 +7,9 @@ use serde_json::value::RawValue;
 use utoipa::ToSchema;
 use uuid::Uuid;
 
-use super::error::InvalidMember;
+use super::error::InvalidField;
+use super::fields::Fields;
 use super::limits::lists::first_items;
-use super::members::Members;
 use crate::protocol::SubmissionId;
 use crate::protocol::heng::json::PROBLEMS_MAX;
 use crate::protocol::heng::request::JudgeRequest;
@@ -79,42 +79,42 @@ pub struct BatchItemBody {
 }
 
 /// A submission that may be stored, or everything that is wrong with it.
-pub(super) type Checked = Result<NewSubmission, Vec<InvalidMember>>;
+pub(super) type Checked = Result<NewSubmission, Vec<InvalidField>>;
 
 /// Checks the body of a single submission, whose key came in a header.
-pub(super) fn single(raw: &RawValue, key: Result<String, InvalidMember>, lanes: &[String]) -> Checked {
-    match Members::of(raw, "$", SINGLE_MEMBERS) {
-        Ok(mut members) => {
-            let key = key.map_err(|problem| members.report_all(vec![problem])).ok();
-            submission(members, key, lanes).map_err(|problems| bounded(problems, PROBLEMS_MAX, "$"))
+pub(super) fn single(raw: &RawValue, key: Result<String, InvalidField>, lanes: &[String]) -> Checked {
+    match Fields::of(raw, "$", SINGLE_MEMBERS) {
+        Ok(mut fields) => {
+            let key = key.map_err(|problem| fields.report_all(vec![problem])).ok();
+            submission(fields, key, lanes).map_err(|problems| bounded(problems, PROBLEMS_MAX, "$"))
         }
         Err(problem) => Err(key.err().into_iter().chain([problem]).collect()),
     }
 }
 
 /// Checks a submission that comes from elsewhere than the API, by the same rules.
-pub fn read_submission(body: &str, key: &str, lanes: &[String]) -> Result<NewSubmission, Vec<InvalidMember>> {
+pub fn read_submission(body: &str, key: &str, lanes: &[String]) -> Result<NewSubmission, Vec<InvalidField>> {
     let body = body.strip_prefix('\u{feff}').unwrap_or(body);
     let raw: &RawValue =
-        serde_json::from_str(body).map_err(|error| vec![InvalidMember::new("$", format!("must be JSON: {error}"))])?;
-    let key = key_problem(key).map_or_else(|| Ok(key.to_owned()), |rule| Err(InvalidMember::new("key", rule)));
+        serde_json::from_str(body).map_err(|error| vec![InvalidField::new("$", format!("must be JSON: {error}"))])?;
+    let key = key_problem(key).map_or_else(|| Ok(key.to_owned()), |rule| Err(InvalidField::new("key", rule)));
     single(raw, key, lanes)
 }
 
 /// Checks the body of a batch: each item on its own. The error is of the batch as a whole.
-pub(super) fn batch(raw: &RawValue, lanes: &[String]) -> Result<Vec<Checked>, Vec<InvalidMember>> {
-    let mut members = Members::of(raw, "$", &["items"]).map_err(|problem| vec![problem])?;
+pub(super) fn batch(raw: &RawValue, lanes: &[String]) -> Result<Vec<Checked>, Vec<InvalidField>> {
+    let mut fields = Fields::of(raw, "$", &["items"]).map_err(|problem| vec![problem])?;
     let mut items: Vec<&RawValue> = Vec::new();
-    if let Some(raw) = members.required_raw("items") {
+    if let Some(raw) = fields.required_raw("items") {
         match first_items(raw, BATCH_ITEMS_MAX) {
             Ok((list, 1..=BATCH_ITEMS_MAX)) => items = list,
             Ok((_, count)) => {
-                members.report("items", format!("must have 1 to {BATCH_ITEMS_MAX} items (it has {count})"))
+                fields.report("items", format!("must have 1 to {BATCH_ITEMS_MAX} items (it has {count})"))
             }
-            Err(_) => members.report("items", "must be a list"),
+            Err(_) => fields.report("items", "must be a list"),
         }
     }
-    let problems = members.into_problems();
+    let problems = fields.into_problems();
     if !problems.is_empty() {
         return Err(problems);
     }
@@ -126,24 +126,24 @@ pub(super) fn batch(raw: &RawValue, lanes: &[String]) -> Result<Vec<Checked>, Ve
 }
 
 /// The first `max` problems and how many more there are: an answer must not grow with the nonsense in its request.
-fn bounded(mut problems: Vec<InvalidMember>, max: usize, path: &str) -> Vec<InvalidMember> {
+fn bounded(mut problems: Vec<InvalidField>, max: usize, path: &str) -> Vec<InvalidField> {
     if problems.len() > max {
         let more = problems.len() - max;
         problems.truncate(max);
-        problems.push(InvalidMember::new(path, format!("has at least {more} more problems")));
+        problems.push(InvalidField::new(path, format!("has at least {more} more problems")));
         problems.shrink_to_fit();
     }
     problems
 }
 
 fn item(raw: &RawValue, path: &str, lanes: &[String]) -> Checked {
-    let mut members = Members::of(raw, path, ITEM_MEMBERS).map_err(|problem| vec![problem])?;
-    let key = members.required_raw("idempotency_key").and_then(|_| members.text("idempotency_key"));
+    let mut fields = Fields::of(raw, path, ITEM_MEMBERS).map_err(|problem| vec![problem])?;
+    let key = fields.required_raw("idempotency_key").and_then(|_| fields.text("idempotency_key"));
     let rule = key.as_deref().and_then(key_problem);
     if let Some(rule) = rule {
-        members.report("idempotency_key", rule);
+        fields.report("idempotency_key", rule);
     }
-    submission(members, key, lanes)
+    submission(fields, key, lanes)
 }
 
 /// The rule that an idempotency key breaks.
@@ -153,16 +153,16 @@ pub(super) fn key_problem(key: &str) -> Option<&'static str> {
 }
 
 /// `key` is none when it was reported already.
-fn submission(mut members: Members<'_>, key: Option<String>, lanes: &[String]) -> Checked {
-    let problem_id = members.required_id("problem_id");
-    let user_id = members.required_id("user_id");
-    let external_id = members.id("external_id");
-    let scope = scope(&mut members);
+fn submission(mut fields: Fields<'_>, key: Option<String>, lanes: &[String]) -> Checked {
+    let problem_id = fields.required_id("problem_id");
+    let user_id = fields.required_id("user_id");
+    let external_id = fields.id("external_id");
+    let scope = scope(&mut fields);
     let contest_id = scope.as_ref().and_then(|scope| scope.contest.clone());
     let course_id = scope.and_then(|scope| scope.course);
-    let lane = lane(&mut members, contest_id.is_some(), lanes);
-    let request = request(&mut members);
-    let problems = members.into_problems();
+    let lane = lane(&mut fields, contest_id.is_some(), lanes);
+    let request = request(&mut fields);
+    let problems = fields.into_problems();
     match (problems.is_empty(), key, problem_id, user_id, request) {
         (true, Some(idempotency_key), Some(problem_id), Some(user_id), Some(request)) => {
             let saturated = |number: u32| i32::try_from(number).unwrap_or(i32::MAX);
@@ -190,32 +190,32 @@ fn submission(mut members: Members<'_>, key: Option<String>, lanes: &[String]) -
     }
 }
 
-fn scope(members: &mut Members<'_>) -> Option<Scope> {
-    let raw = members.raw("scope")?;
-    match Members::of(raw, &members.path_of("scope"), &["contest", "course"]) {
+fn scope(fields: &mut Fields<'_>) -> Option<Scope> {
+    let raw = fields.raw("scope")?;
+    match Fields::of(raw, &fields.path_of("scope"), &["contest", "course"]) {
         Err(problem) => {
-            members.report_all(vec![problem]);
+            fields.report_all(vec![problem]);
             None
         }
         Ok(mut inner) => {
             if inner.raw("contest").is_none() && inner.raw("course").is_none() {
-                members.report("scope", "must name a contest, a course, or both; leave it out for neither");
+                fields.report("scope", "must name a contest, a course, or both; leave it out for neither");
             }
             let scope = Scope { contest: inner.id("contest"), course: inner.id("course") };
-            members.report_all(inner.into_problems());
+            fields.report_all(inner.into_problems());
             Some(scope)
         }
     }
 }
 
-fn lane(members: &mut Members<'_>, is_of_contest: bool, lanes: &[String]) -> String {
+fn lane(fields: &mut Fields<'_>, is_of_contest: bool, lanes: &[String]) -> String {
     let default = if is_of_contest { "contest" } else { "default" };
-    let lane = match members.raw("lane") {
+    let lane = match fields.raw("lane") {
         None => default.to_owned(),
-        Some(_) => members.text("lane").unwrap_or_else(|| default.to_owned()),
+        Some(_) => fields.text("lane").unwrap_or_else(|| default.to_owned()),
     };
     if !lanes.contains(&lane) {
-        members.report("lane", unknown_lane(lanes));
+        fields.report("lane", unknown_lane(lanes));
     }
     lane
 }
@@ -225,14 +225,14 @@ pub(super) fn unknown_lane(lanes: &[String]) -> String {
     format!("must be one of the lanes: {}", lanes.join(", "))
 }
 
-fn request(members: &mut Members<'_>) -> Option<JudgeRequest> {
+fn request(fields: &mut Fields<'_>) -> Option<JudgeRequest> {
     // A request that is null is for the protocol to refuse, but one that is missing is not there to be read.
-    let raw = members.required_raw("request")?;
+    let raw = fields.required_raw("request")?;
     match JudgeRequest::parse(raw.get().as_bytes()) {
         Ok(request) => Some(request),
         Err(problems) => {
-            let prefix = members.path_of("request");
-            members.report_all(problems.into_iter().map(|problem| InvalidMember::below(&prefix, problem)).collect());
+            let prefix = fields.path_of("request");
+            fields.report_all(problems.into_iter().map(|problem| InvalidField::below(&prefix, problem)).collect());
             None
         }
     }

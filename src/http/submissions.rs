@@ -13,7 +13,7 @@ use utoipa::ToSchema;
 use super::answers::WithBody;
 use super::auth::{Permission, caller};
 use super::body::read_json;
-use super::error::{ApiError, InvalidMember, ProblemDetails};
+use super::error::{ApiError, InvalidField, ProblemDetails};
 use super::idempotency::{REPLAYED, required_key};
 use super::submission_body::{self, BatchBody, Checked, SubmissionBody};
 use super::{Api, reads};
@@ -75,7 +75,7 @@ pub struct BatchItemAnswer {
 enum Outcome {
     Committed { submission: AcceptedSubmission, is_replay: bool },
     KeyTaken(SubmissionId),
-    Invalid(Vec<InvalidMember>),
+    Invalid(Vec<InvalidField>),
 }
 
 /// Makes a submission. It is committed, with its intent to be judged, before this answers 202.
@@ -189,7 +189,7 @@ async fn store(api: &Api, tenant: &str, checked: Vec<Checked>) -> Result<Vec<Out
     }
     let mut place_of_key: HashMap<String, usize> = HashMap::new();
     let mut distinct: Vec<Arc<NewSubmission>> = Vec::new();
-    let mut planned: Vec<Result<Planned, Vec<InvalidMember>>> = Vec::with_capacity(checked.len());
+    let mut planned: Vec<Result<Planned, Vec<InvalidField>>> = Vec::with_capacity(checked.len());
     for item in checked {
         planned.push(item.map(|new| match place_of_key.get(&new.idempotency_key) {
             Some(&place) => {
@@ -212,7 +212,7 @@ async fn store(api: &Api, tenant: &str, checked: Vec<Checked>) -> Result<Vec<Out
     if became.contains(&Submitted::New) {
         (api.wake)();
     }
-    let outcome = |item: Result<Planned, Vec<InvalidMember>>| match item {
+    let outcome = |item: Result<Planned, Vec<InvalidField>>| match item {
         Err(problems) => Outcome::Invalid(problems),
         Ok(plan) => outcome_of(&plan, &distinct[plan.place], &became[plan.place]),
     };
@@ -261,7 +261,7 @@ fn outcome_of(plan: &Planned, stored: &NewSubmission, became: &Submitted) -> Out
         // The lane was deleted between the check and the insert.
         Submitted::NoLane => {
             let rule = format!("must be one of the lanes; {:?} was deleted just now", stored.lane);
-            return Outcome::Invalid(vec![InvalidMember::new("$.lane", rule)]);
+            return Outcome::Invalid(vec![InvalidField::new("$.lane", rule)]);
         }
     };
     match became {

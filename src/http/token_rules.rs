@@ -7,7 +7,7 @@ use unicode_normalization::UnicodeNormalization;
 use unicode_security::skeleton;
 
 use super::auth::ENVIRONMENT_ADMIN;
-use super::members::id_problem;
+use super::fields::id_problem;
 
 /// Actors of the audit log that are not tokens.
 const RESERVED_NAMES: [&str; 3] = ["command line", "judge-relay", "drill"];

@@ -16,8 +16,8 @@ use super::Api;
 use super::answers::{WithBody, WithToken};
 use super::auth::{Caller, Permission, Role, caller, hash_of, tenant_asked_for};
 use super::body::read_json;
-use super::error::{ApiError, InvalidMember, ProblemDetails};
-use super::members::Members;
+use super::error::{ApiError, InvalidField, ProblemDetails};
+use super::fields::Fields;
 use super::paging::Parameters;
 use super::query::Query;
 use super::token_rules::{name_problem, parse_expiry, token_tenant_problem};
@@ -189,12 +189,12 @@ pub async fn set_token(
         .json(TokenSettings { shared_controls: Some(token.shared_controls), expires_at: token.expires_at }))
 }
 
-fn checked_settings(raw: &RawValue) -> Result<Settings, Vec<InvalidMember>> {
-    let mut members = Members::of(raw, "$", &["shared_controls", "expires_at"]).map_err(|problem| vec![problem])?;
-    let settings = settings_in(&mut members);
-    let mut problems = members.into_problems();
+fn checked_settings(raw: &RawValue) -> Result<Settings, Vec<InvalidField>> {
+    let mut fields = Fields::of(raw, "$", &["shared_controls", "expires_at"]).map_err(|problem| vec![problem])?;
+    let settings = settings_in(&mut fields);
+    let mut problems = fields.into_problems();
     if problems.is_empty() && settings == Settings::default() {
-        problems.push(InvalidMember::new("$", "must have at least one of shared_controls, expires_at"));
+        problems.push(InvalidField::new("$", "must have at least one of shared_controls, expires_at"));
     }
     if problems.is_empty() { Ok(settings) } else { Err(problems) }
 }
@@ -250,27 +250,27 @@ pub async fn revoke(
     Ok(HttpResponse::NoContent().finish())
 }
 
-fn checked(raw: &RawValue) -> Result<NewToken, Vec<InvalidMember>> {
-    let mut members = Members::of(raw, "$", &["name", "tenant", "role", "shared_controls", "expires_at"])
+fn checked(raw: &RawValue) -> Result<NewToken, Vec<InvalidField>> {
+    let mut fields = Fields::of(raw, "$", &["name", "tenant", "role", "shared_controls", "expires_at"])
         .map_err(|problem| vec![problem])?;
-    let name = members.required_id("name");
+    let name = fields.required_id("name");
     if let Some(rule) = name.as_deref().and_then(name_problem) {
-        members.report("name", rule);
+        fields.report("name", rule);
     }
-    let tenant = members.required_id("tenant");
+    let tenant = fields.required_id("tenant");
     if let Some(rule) = tenant.as_deref().and_then(token_tenant_problem) {
-        members.report("tenant", rule);
+        fields.report("tenant", rule);
     }
-    let word = members.required_raw("role").and_then(|_| members.text("role"));
+    let word = fields.required_raw("role").and_then(|_| fields.text("role"));
     let role = word.as_deref().and_then(Role::of);
     if word.is_some() && role.is_none() {
-        members.report("role", format!("must be one of: {}", Role::ALL.map(Role::as_str).join(", ")));
+        fields.report("role", format!("must be one of: {}", Role::ALL.map(Role::as_str).join(", ")));
     }
-    let Settings { shared_controls, expires_at } = settings_in(&mut members);
+    let Settings { shared_controls, expires_at } = settings_in(&mut fields);
     if shared_controls == Some(true) && role.is_some_and(|role| !role.operates()) {
-        members.report("shared_controls", "needs the role operator or admin");
+        fields.report("shared_controls", "needs the role operator or admin");
     }
-    let problems = members.into_problems();
+    let problems = fields.into_problems();
     match (problems.is_empty(), name, tenant, role) {
         (true, Some(name), Some(tenant), Some(role)) => {
             Ok(NewToken { name, tenant, role, shared_controls, expires_at: expires_at.flatten() })
@@ -279,13 +279,13 @@ fn checked(raw: &RawValue) -> Result<NewToken, Vec<InvalidMember>> {
     }
 }
 
-fn settings_in(members: &mut Members<'_>) -> Settings {
-    let right = members.raw("shared_controls").map(|raw| serde_json::from_str(raw.get()));
+fn settings_in(fields: &mut Fields<'_>) -> Settings {
+    let right = fields.raw("shared_controls").map(|raw| serde_json::from_str(raw.get()));
     let shared_controls =
-        right.and_then(|right| right.map_err(|_| members.report("shared_controls", "must be true or false")).ok());
-    let date = members.text("expires_at").map(|text| parse_expiry(&text));
-    let date = date.and_then(|date| date.map_err(|rule| members.report("expires_at", rule)).ok());
-    Settings { shared_controls, expires_at: (date.is_some() || members.is_null("expires_at")).then_some(date) }
+        right.and_then(|right| right.map_err(|_| fields.report("shared_controls", "must be true or false")).ok());
+    let date = fields.text("expires_at").map(|text| parse_expiry(&text));
+    let date = date.and_then(|date| date.map_err(|rule| fields.report("expires_at", rule)).ok());
+    Settings { shared_controls, expires_at: (date.is_some() || fields.is_null("expires_at")).then_some(date) }
 }
 
 /// A token that nobody has. 256 random bits: nothing to guess, so one round of SHA-256 is enough to keep it by.

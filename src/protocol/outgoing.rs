@@ -4,7 +4,7 @@
 
 use serde_json::Value;
 
-use super::heng::json::{Problem, push_member};
+use super::heng::json::{Problem, push_field};
 use super::{Generation, SubmissionId, Verdict};
 
 /// The destination of events for the judge's own consumers.
@@ -32,7 +32,7 @@ pub fn unpublishable(destination: &str, payload: &Value) -> Option<String> {
 
 /// What a row says beside its payload, and what its payload must agree with.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Told {
+pub struct RowFacts {
     /// `judge:<lane>` or `events`.
     pub destination: String,
     /// What happened or is wanted.
@@ -50,7 +50,7 @@ pub struct Told {
 }
 
 /// Everything that is wrong with a payload that is to be published as this row's. Paths are the payload's own.
-pub fn problems(told: &Told, payload: &Value) -> Vec<Problem> {
+pub fn problems(told: &RowFacts, payload: &Value) -> Vec<Problem> {
     let mut problems = Vec::new();
     if let Some(why) = unpublishable(&told.destination, payload) {
         problems.push(Problem::new("$", format!("cannot be published: {why}")));
@@ -120,7 +120,7 @@ fn unstorable(value: &Value, path: &str, problems: &mut Vec<Problem>) {
 
 fn path_of(parent: &str, name: &str) -> String {
     let mut path = parent.to_owned();
-    push_member(&mut path, name);
+    push_field(&mut path, name);
     path
 }
 
@@ -131,8 +131,8 @@ mod tests {
 
     use super::*;
 
-    fn told(event_type: &str) -> Told {
-        Told {
+    fn told(event_type: &str) -> RowFacts {
+        RowFacts {
             destination: EVENTS.to_owned(),
             event_type: event_type.to_owned(),
             tenant: "t".to_owned(),
@@ -152,7 +152,7 @@ mod tests {
         payload
     }
 
-    fn paths(told: &Told, payload: &Value) -> Vec<String> {
+    fn paths(told: &RowFacts, payload: &Value) -> Vec<String> {
         problems(told, payload).into_iter().map(|problem| problem.path).collect()
     }
 
@@ -168,7 +168,7 @@ mod tests {
 
     #[test]
     fn a_verdict_that_stands_is_the_only_one_that_may_be_told() {
-        let judged = Told { standing: Some("wrong_answer".to_owned()), ..told("SubmissionJudged") };
+        let judged = RowFacts { standing: Some("wrong_answer".to_owned()), ..told("SubmissionJudged") };
         assert_eq!(paths(&judged, &payload(json!({"verdict": "accepted"}))), ["$.verdict"]);
         assert_eq!(paths(&judged, &payload(json!({"verdict": "wrong_answer"}))), Vec::<String>::new());
     }
@@ -188,13 +188,13 @@ mod tests {
         assert_eq!(paths(&judged, &large), ["$"]);
         let zero = payload(json!({"verdict": "accepted", "x": [{"y": "\0"}]}));
         assert_eq!(paths(&judged, &zero), ["$.x[0].y"]);
-        let nowhere = Told { destination: "nowhere".to_owned(), ..judged };
+        let nowhere = RowFacts { destination: "nowhere".to_owned(), ..judged };
         assert_eq!(paths(&nowhere, &payload(json!({"verdict": "accepted"}))), ["$"]);
     }
 
     #[test]
     fn an_intent_needs_no_payload_of_its_own() {
-        let intent = Told { destination: "judge:default".to_owned(), ..told("JudgeRequested") };
+        let intent = RowFacts { destination: "judge:default".to_owned(), ..told("JudgeRequested") };
         assert_eq!(paths(&intent, &json!({})), Vec::<String>::new());
         assert_eq!(paths(&intent, &json!(null)), ["$"]);
     }

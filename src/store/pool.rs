@@ -16,10 +16,10 @@ use super::connect::{Cause, ConnectError, Connector, Owner, Purpose, Session};
 use super::statement::{command, statement};
 use super::timeline::Timeline;
 use super::{StoreError, StoreResult};
-use crate::suspicion::Suspicion;
+use crate::stale_connections::StaleConnectionCheck;
 
 /// Connections may lead to a server that a failover has made a standby.
-pub(super) static NO_WRITES: Suspicion = Suspicion::none();
+pub(super) static NO_WRITES: StaleConnectionCheck = StaleConnectionCheck::none();
 
 /// A borrowed connection. When dropped it goes back, or is closed if it is broken or still owes an answer.
 pub struct Connection<'a>(bb8::PooledConnection<'a, Manager>);

@@ -13,7 +13,7 @@ use super::reports::decoded;
 use super::statement::{command, statement};
 use super::{Pool, StoreResult};
 use crate::protocol::heng::json::Problem;
-use crate::protocol::outgoing::{self, Told};
+use crate::protocol::outgoing::{self, RowFacts};
 use crate::protocol::{Generation, SubmissionId};
 
 /// Most rows that are skipped in one transaction.
@@ -173,7 +173,7 @@ struct Row {
     event_id: Uuid,
     is_quarantined: bool,
     blocks_judging: bool,
-    told: Told,
+    told: RowFacts,
 }
 
 const ROWS: &str = "
@@ -210,7 +210,7 @@ async fn locked(connection: &mut AsyncPgConnection, tenant: &str, ids: &[Uuid]) 
         ) = row;
         let (submission, generation) = (SubmissionId(submission), Generation(generation));
         let tenant = tenant.to_owned();
-        let told = Told { destination, event_type, tenant, submission, generation, sequence, standing };
+        let told = RowFacts { destination, event_type, tenant, submission, generation, sequence, standing };
         Row { event_id, is_quarantined, blocks_judging, told }
     };
     Ok(rows.into_iter().map(row).collect())

@@ -17,7 +17,7 @@ use super::diagnosis::explain;
 use super::error::NO_WRITES;
 use super::scripts;
 use super::sentinel::{Master, Sentinels};
-use crate::suspicion::moment;
+use crate::stale_connections::monotonic_ms;
 
 /// For the whole exchange with one server: TCP, TLS, login and scripts.
 const CONNECT_LIMIT: Duration = Duration::from_secs(2);
@@ -90,16 +90,16 @@ impl Connections {
     async fn follow_sentinels(&self) {
         {
             let mut known = self.known();
-            if known.master.is_none() || moment() < known.master_asked_at + ASK_SENTINELS_EVERY_MS {
+            if known.master.is_none() || monotonic_ms() < known.master_asked_at + ASK_SENTINELS_EVERY_MS {
                 return;
             }
-            known.master_asked_at = moment();
+            known.master_asked_at = monotonic_ms();
         }
         drop(tokio::time::timeout(ASK_SENTINELS_LIMIT, self.server()).await);
     }
 
     async fn open(&self) -> Result<Pooled, String> {
-        let made_at = moment();
+        let made_at = monotonic_ms();
         let (server, generation) = self.server().await?;
         let exchange = async {
             let manager = RedisConnectionManager::new(trusting(server.clone(), self.0.address.ca_file.as_ref())?)?;
@@ -115,7 +115,12 @@ impl Connections {
             .unwrap_or_else(|elapsed| Err(std::io::Error::from(elapsed).into()))
             .map_err(|error| explain(&server, &error))?
             .ok_or_else(|| format!("{}: the Sentinels name it as master, but it is a replica", server.addr()))?;
-        Ok(Pooled { connection: Watched { inner, state: State::Ready }, generation, made_at, pinged_at: moment() })
+        Ok(Pooled {
+            connection: Watched { inner, state: State::Ready },
+            generation,
+            made_at,
+            pinged_at: monotonic_ms(),
+        })
     }
 }
 
@@ -136,7 +141,7 @@ impl ManageConnection for Connections {
         }
         pooled.set_response_timeout(self.0.response_limit);
         let may_be_replica = NO_WRITES.reaches(pooled.made_at);
-        if !may_be_replica && moment() < pooled.pinged_at + PING_EVERY_MS {
+        if !may_be_replica && monotonic_ms() < pooled.pinged_at + PING_EVERY_MS {
             return Ok(());
         }
         // Set first: the pool may stop waiting before the answer's own limit.
@@ -146,7 +151,7 @@ impl ManageConnection for Connections {
             return Err(());
         }
         pooled.state = State::Ready;
-        pooled.pinged_at = moment();
+        pooled.pinged_at = monotonic_ms();
         Ok(())
     }
 

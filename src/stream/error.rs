@@ -2,13 +2,13 @@
 
 use redis::RedisError;
 
-use crate::suspicion::Suspicion;
+use crate::stale_connections::StaleConnectionCheck;
 
 /// Redis's codes for a server that a failover has left behind.
 const TAKES_NO_WRITES: [&str; 2] = ["READONLY", "MASTERDOWN"];
 
 /// Connections may lead to such a server.
-pub(super) static NO_WRITES: Suspicion = Suspicion::none();
+pub(super) static NO_WRITES: StaleConnectionCheck = StaleConnectionCheck::none();
 
 /// Redis's code for a stream or a group that is not there.
 const NO_GROUP: &str = "NOGROUP";

@@ -4,7 +4,7 @@
 
 use std::time::Duration;
 
-use crate::chance;
+use crate::jitter;
 
 /// A doubling series of ceilings.
 #[derive(Clone, Debug)]
@@ -38,7 +38,7 @@ impl BackOff {
 
 /// Anywhere between nothing and the ceiling: replicas that failed together come back apart.
 pub(super) fn full_jitter(ceiling: Duration) -> Duration {
-    ceiling.mul_f64(chance::fraction())
+    ceiling.mul_f64(jitter::fraction())
 }
 
 /// Anywhere in the upper half: spread out, but never at once.

@@ -37,7 +37,7 @@ struct Life {
     back_off: Option<Duration>,
     last_failure: Option<FailureStatus>,
     last_pass: Option<EndedPass>,
-    hindrance: Option<String>,
+    blocked_by: Option<String>,
     outage: Outage,
     passes: u64,
     turns: u64,
@@ -93,7 +93,7 @@ impl StatusCell {
             back_off: None,
             last_failure: None,
             last_pass: None,
-            hindrance: None,
+            blocked_by: None,
             outage: Outage::default(),
             passes: 0,
             turns: 0,
@@ -169,7 +169,7 @@ impl StatusCell {
         life.restarts += 1;
         life.retires = false;
         life.back_off = None;
-        life.hindrance = None;
+        life.blocked_by = None;
         life.state = if failing { ActorState::Failing } else { ActorState::Starting };
         if let Pacing::LoopDue(due) = &mut life.pacing {
             *due = Instant::now() + self.policy.hang_after;
@@ -239,7 +239,7 @@ impl StatusCell {
     }
 
     /// Would a restart drop nothing?
-    pub(super) fn has_empty_hands(&self) -> bool {
+    pub(super) fn has_nothing_in_flight(&self) -> bool {
         let life = self.life();
         !life.pass_running && life.in_hand == 0
     }
@@ -259,7 +259,7 @@ impl StatusCell {
             name: self.policy.name.clone(),
             state: life.shown_state(draining),
             waits_for: life.waits_for(draining),
-            hindrance: life.hindrance.clone(),
+            hindrance: life.blocked_by.clone(),
             restarts: life.restarts,
             back_off_ms: life.back_off.map(milliseconds),
             last_failure: life.last_failure.clone(),
@@ -356,10 +356,10 @@ impl ActorHandle {
     }
 
     /// Says what outside keeps the actor from its work, for people who look; none: nothing does. A restart forgets it.
-    pub fn is_hindered_by(&self, hindrance: Option<&str>) {
+    pub fn set_blocked_by(&self, cause: Option<&str>) {
         let mut life = self.cell.life();
-        if life.hindrance.as_deref() != hindrance {
-            life.hindrance = hindrance.map(str::to_owned);
+        if life.blocked_by.as_deref() != cause {
+            life.blocked_by = cause.map(str::to_owned);
         }
     }
 
@@ -369,17 +369,17 @@ impl ActorHandle {
     }
 
     /// Something is in hand beside the passes: a restart that an operator orders waits for the end of it, a crash does not.
-    pub fn hold(&self) -> InHand {
+    pub fn hold(&self) -> InFlight {
         self.cell.life().in_hand += 1;
-        InHand(self.clone())
+        InFlight(self.clone())
     }
 }
 
 /// A piece of work in an actor's hand, until this is dropped.
 #[derive(Debug)]
-pub struct InHand(ActorHandle);
+pub struct InFlight(ActorHandle);
 
-impl Drop for InHand {
+impl Drop for InFlight {
     fn drop(&mut self) {
         self.0.cell.life().in_hand -= 1;
         self.0.registry.changed();

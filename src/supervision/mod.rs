@@ -20,7 +20,7 @@ mod status;
 mod supervisor;
 mod watchdog;
 
-pub use cell::{ActorHandle, InHand};
+pub use cell::{ActorHandle, InFlight};
 pub use escalation::{EXIT_RESTARTS_EXHAUSTED, EXIT_THREAD_STUCK, Escalation, exit_process_hook, exit_stuck_process};
 pub use panics::{PanicText, catch_item, crash};
 pub use pass_loop::{PassLoop, Progress, Unavailable};

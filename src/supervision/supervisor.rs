@@ -301,7 +301,7 @@ impl Supervisor {
 
 /// Waits until nothing is in the actor's hand, but not for ever.
 async fn finish(handle: ActorHandle) {
-    let empty = handle.registry.until(|_| handle.cell.has_empty_hands());
+    let empty = handle.registry.until(|_| handle.cell.has_nothing_in_flight());
     if tokio::time::timeout(handle.policy().hang_after / FINISH_PART, empty).await.is_err() {
         log::warn!("{}: restarted with work in hand, which is found again as after a crash", handle.name());
     }

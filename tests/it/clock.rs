@@ -86,7 +86,7 @@ fn a_finish_that_waits_in_redis_comes_when_it_came_whatever_the_clocks_of_those_
         });
         actix::System::new().block_on(async {
             let http = awc::Client::builder().timeout(Duration::from_secs(30)).finish();
-            let (cable, database_url) = Proxy::before_postgresql(&world.postgres.url()).await;
+            let (tcp_proxy, database_url) = Proxy::before_postgresql(&world.postgres.url()).await;
             let with_clock = |offset: i64| {
                 let mut variables = world.variables.clone();
                 variables.push(("JUDGE_RELAY_CLOCK_OFFSET_MS".to_owned(), (offset * 3_600_000).to_string()));
@@ -100,17 +100,17 @@ fn a_finish_that_waits_in_redis_comes_when_it_came_whatever_the_clocks_of_those_
             let all = i64::try_from(COUNT).unwrap();
             let accepted = "select count(*) from judge_attempts where state = 'accepted'";
             until(&database, "all are at the controller", accepted, |accepted| accepted == all).await;
-            cable.hang();
+            tcp_proxy.hang();
             world.controller.set(|switches| switches.judge_seconds = 0.0);
             world.controller.restart(Restart::default()).await;
             let enough = u64::try_from(COUNT / 2).unwrap();
             world
                 .controller
-                .wait_until(STANDSTILL, |ledger| ledger.counters.finishes_delivered >= enough)
+                .wait_until(STANDSTILL, |journal| journal.counters.finishes_delivered >= enough)
                 .await
                 .unwrap();
             keeps.kill();
-            cable.restore();
+            tcp_proxy.restore();
             let _applies = with_clock(hours);
             until(&database, "all are judged", JUDGED, |judged| judged == all).await;
             let kept = "select count(*) from results where via = 'stream'";

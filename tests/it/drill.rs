@@ -179,10 +179,10 @@ async fn judged(relay: &Relay, began: SystemTime) -> Evidence {
         answered.insert(id.0.to_string(), format!("key-{number}"));
     }
     relay.run_until_settled().await;
-    relay.fake.wait_until(Duration::from_secs(60), |ledger| ledger.is_quiet()).await.unwrap();
-    let jobs = relay.fake.with_ledger(jobs_of);
+    relay.fake.wait_until(Duration::from_secs(60), |journal| journal.is_quiet()).await.unwrap();
+    let jobs = relay.fake.with_journal(jobs_of);
     let consumers_go_after = Duration::from_secs(3600);
-    Evidence { answered, jobs, living_since: vec![began], consumers_go_after, events_may_be_lost: false }
+    Evidence { answered, jobs, running_since: vec![began], consumers_go_after, events_may_be_lost: false }
 }
 
 async fn found(relay: &Relay, evidence: &Evidence) -> Findings {
@@ -239,7 +239,7 @@ fn the_oracle_finds_what_only_streams_connections_and_the_controller_show() {
         expect(relay, &without_jobs, "never reached the controller and has no dead letter").await;
 
         let from_now = SystemTime::now() + Duration::from_secs(60);
-        let reborn = Evidence { living_since: vec![from_now], ..evidence.clone() };
+        let reborn = Evidence { running_since: vec![from_now], ..evidence.clone() };
         expect(relay, &reborn, "of judge-relay engine is a dead process's").await;
 
         let untold = Evidence { answered: HashMap::new(), ..evidence.clone() };

@@ -195,10 +195,10 @@ fn a_service_that_is_killed_in_the_middle_loses_nothing_and_counts_nothing_twice
         let recovered = killed_at.elapsed();
         let unpublished = "select count(*) from outbox_events where published_at is null and superseded_at is null";
         until(&database, "everything is published", unpublished, |unpublished| unpublished == 0).await;
-        world.controller.wait_until(STANDSTILL, |ledger| ledger.is_quiet()).await.unwrap();
+        world.controller.wait_until(STANDSTILL, |journal| journal.is_quiet()).await.unwrap();
 
         assert_exactly_once(&world, &database, all).await;
-        let counters = world.controller.ledger().counters;
+        let counters = world.controller.journal().counters;
         println!(
             "{count} submissions; killed with {at_kill} judged, {accepted} at the controller, {sending} POSTs under way; all judged {:.1} s after \
              the kill, {:.1} s in all; {} jobs created, {} finishes delivered, {} callbacks failed",

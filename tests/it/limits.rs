@@ -165,7 +165,7 @@ async fn idle_anonymous_connections_are_limited_and_keep_nobody_out() {
     service.submit("key", "// verdict: ac").await;
     until(&connect(&service.stores.database_url).await, "select state from submissions", "judged").await;
     authenticate(&mut kept).await;
-    let signed = service.controller.with_ledger(|ledger| ledger.jobs().next().unwrap().finish_url.clone());
+    let signed = service.controller.with_journal(|journal| journal.jobs().next().unwrap().finish_url.clone());
     assert!(!service.call("POST", &signed, &[], "{}").await.unwrap().closes, "a signed callback is not anonymous");
 }
 

@@ -82,7 +82,7 @@ async fn all_is_well(world: &World, database: &tokio_postgres::Client) {
     until(database, "all are judged", JUDGED, |judged| judged == ALL).await;
     let unpublished = "select count(*) from outbox_events where published_at is null and superseded_at is null";
     until(database, "everything is published", unpublished, |unpublished| unpublished == 0).await;
-    world.controller.wait_until(STANDSTILL, |ledger| ledger.is_quiet()).await.unwrap();
+    world.controller.wait_until(STANDSTILL, |journal| journal.is_quiet()).await.unwrap();
     assert_exactly_once(world, database, ALL).await;
 }
 
@@ -104,7 +104,7 @@ async fn let_judging_begin(world: &World, database: &tokio_postgres::Client) {
 
 /// Jobs that the controller created, and requests that reached it.
 fn posts(world: &World) -> (u64, u64) {
-    let counters = world.controller.ledger().counters;
+    let counters = world.controller.journal().counters;
     // Each of the three replicas sends one check request at start.
     (counters.created, counters.requests - 3)
 }

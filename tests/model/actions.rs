@@ -118,7 +118,7 @@ impl World {
                 let posts = [(true, Answer::Accepted), (true, Answer::Ambiguous), (false, Answer::Ambiguous)];
                 actions.extend(posts.map(|(has_arrived, answer)| Action::Post(at, has_arrived, answer)));
                 if self.left.doors > 0 {
-                    actions.extend([Answer::Door, Answer::Refused].map(|answer| Action::Post(at, false, answer)));
+                    actions.extend([Answer::NotSent, Answer::Refused].map(|answer| Action::Post(at, false, answer)));
                 }
             }
             Process::Sending { phase: Phase::Answered(..), .. } if protocol.lacks(Care::AckAfterRecord) => {

@@ -4,7 +4,7 @@ use std::collections::HashSet;
 use std::hash::{DefaultHasher, Hash, Hasher};
 use std::sync::Mutex;
 
-use judge_relay::protocol::model::{Answer, Cause, Fate, Letter, OutboxRow, Rules};
+use judge_relay::protocol::model::{Answer, Cause, DeadLetter, Fate, OutboxRow, Rules};
 use judge_relay::protocol::submission::{Budget, State};
 use stateright::{Model, Property};
 
@@ -216,7 +216,7 @@ pub const PROMISES: [(&str, Condition); 10] = [
         (rows.state == State::Parked) == rows.letter.is_some()
     }),
     ("it is parked for the death of its senders only if they died", |_, world| {
-        world.rows.letter != Some(Letter::Rescues) || u32::from(world.lost_senders) > BUDGET.rescues_max
+        world.rows.letter != Some(DeadLetter::Rescues) || u32::from(world.lost_senders) > BUDGET.rescues_max
     }),
     ("only a rejudge mints a generation", |protocol, world| {
         world.rows.last_generation == 1 + i32::from(protocol.left.rejudges - world.left.rejudges)

@@ -145,7 +145,7 @@ impl Actor for JudgeDispatcher {
         PassLoop::spawn(&self.handle, ctx, async move || {
             let fault = desk.engine.signals.lock().blocked_by().cloned();
             METRICS.breaker_open.set(i64::from(fault.is_some()));
-            handle.is_hindered_by(fault.as_ref().map(|fault| &*fault.cause));
+            handle.set_blocked_by(fault.as_ref().map(|fault| &*fault.cause));
             rounds.pass(intake::pass(&desk, &batches)).await
         });
     }

@@ -10,7 +10,7 @@ use tokio::time::Instant;
 
 use super::{Batch, Desk, NAME};
 use crate::actors::Engine;
-use crate::chance;
+use crate::jitter;
 use crate::kill_point::KillPoint;
 use crate::protocol::controller::answer::{Answer, Fault};
 use crate::protocol::retry::Backoff;
@@ -247,7 +247,7 @@ impl Desk {
     async fn record_together(&self, sent: &[Sent]) -> Result<(), String> {
         let mut failures = 0;
         loop {
-            let why = match attempts::record(&self.engine.pool, sent, &self.rules, chance::fraction()).await {
+            let why = match attempts::record(&self.engine.pool, sent, &self.rules, jitter::fraction()).await {
                 Ok(()) => return Ok(()),
                 Err(StoreError::Refused(why)) => return Err(why),
                 Err(StoreError::Unavailable(why)) => why,

@@ -7,7 +7,7 @@ use std::time::Duration;
 use tokio::time::Instant;
 use uuid::Uuid;
 
-use crate::suspicion::moment;
+use crate::stale_connections::monotonic_ms;
 
 /// A claim of everything that takes longer walks over much that is published already: somebody's transaction is open.
 const SLOW: Duration = Duration::from_millis(20);
@@ -47,7 +47,7 @@ pub(super) struct Walks {
 
 impl Walks {
     pub(super) fn next(&self) -> Walk {
-        if moment() < self.short_until.load(Ordering::Relaxed) { Walk::Short } else { Walk::Whole }
+        if monotonic_ms() < self.short_until.load(Ordering::Relaxed) { Walk::Short } else { Walk::Whole }
     }
 
     pub(super) fn took(&self, walk: Walk, time: Duration) {
@@ -55,7 +55,7 @@ impl Walks {
             let slow_before = self.slow.load(Ordering::Relaxed);
             self.slow.store(if time > SLOW { slow_before.saturating_add(1) } else { 0 }, Ordering::Relaxed);
             let rest = u64::try_from(short_after(time, slow_before).as_millis()).unwrap_or_default();
-            self.short_until.store(moment() + rest, Ordering::Relaxed);
+            self.short_until.store(monotonic_ms() + rest, Ordering::Relaxed);
         }
     }
 }

@@ -9,7 +9,7 @@ use tokio::time::Instant;
 use uuid::Uuid;
 
 use super::{Engine, NAME, PAGE, found};
-use crate::chance;
+use crate::jitter;
 use crate::protocol::SubmissionId;
 use crate::protocol::controller::lost::Watch;
 use crate::protocol::controller::{Model, Outage, PROBE_JOBS, Time};
@@ -198,7 +198,7 @@ async fn end_alone(engine: &Engine, memory: &Memory, one: &Job) -> StoreResult<u
 /// A panic over these rows is a refusal of these rows.
 async fn transaction(engine: &Engine, lost: &[Job]) -> Result<usize, Failure> {
     let pace = &engine.config.pace;
-    let work = catch_item(jobs::give_up(&engine.pool, lost, pace.budget, pace.retry, chance::fraction()));
+    let work = catch_item(jobs::give_up(&engine.pool, lost, pace.budget, pace.retry, jitter::fraction()));
     match tokio::time::timeout(TRANSACTION_LIMIT, work).await {
         Ok(Ok(Ok(ended))) => Ok(ended),
         Ok(Ok(Err(StoreError::Refused(why)))) => Err(Failure::Refused(why)),

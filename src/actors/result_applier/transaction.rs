@@ -7,7 +7,7 @@ use tokio::time::Instant;
 
 use super::super::shortcut::Onward;
 use super::{Bench, Effect, NAME};
-use crate::chance;
+use crate::jitter;
 use crate::protocol::JudgeId;
 use crate::protocol::submission::Applied;
 use crate::store::dead_letters::{self, DeadEntry};
@@ -87,7 +87,7 @@ impl Bench {
     async fn transaction(&self, incoming: &[Incoming]) -> Result<Vec<Effect>, Failure> {
         let (started, rules) = (Instant::now(), self.rules());
         let lease = self.onward.as_ref().and_then(Onward::lease_for_events);
-        let work = catch_item(results::apply(&self.engine.pool, incoming, &rules, chance::fraction(), lease));
+        let work = catch_item(results::apply(&self.engine.pool, incoming, &rules, jitter::fraction(), lease));
         let done = match tokio::time::timeout(transaction_limit(incoming), work).await {
             Ok(Ok(Ok(done))) => done,
             Ok(Ok(Err(StoreError::Refused(why)))) => return Err(Failure::Refused(why)),

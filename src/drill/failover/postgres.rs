@@ -12,8 +12,8 @@ use super::service::{LAG, Service, until};
 use crate::drill::oracle::ask;
 use crate::drill::report::DrillReport;
 use crate::drill::run::Course;
-use crate::embedded::cable::Cable;
 use crate::embedded::stores::{Listen, PrivatePostgres, PrivateRedis, StoreOptions};
+use crate::embedded::tcp_proxy::TcpProxy;
 
 /// The time that a failover manager takes to act.
 const NOTICE_AFTER: Duration = Duration::from_secs(5);
@@ -24,15 +24,15 @@ struct Cluster {
     /// The first is the primary at the start.
     servers: Vec<PrivatePostgres>,
     /// Leads to the first.
-    cable: Cable,
+    tcp_proxy: TcpProxy,
 }
 
 pub(super) async fn run(failure: Failure, course: &Course<'_>) -> anyhow::Result<DrillReport> {
     let is_synchronous = matches!(failure, Failure::Killed | Failure::Hanging | Failure::Silent);
     let (mut cluster, redis) = (Cluster::start(is_synchronous).await?, PrivateRedis::start(&StoreOptions::durable())?);
-    let (direct, through_cable) = (cluster.url(false)?, cluster.url(true)?);
-    let has_cable = |replica| failure == Failure::Silent || failure == Failure::Split && replica == 0;
-    let url = |replica| if has_cable(replica) { through_cable.clone() } else { direct.clone() };
+    let (direct, through_proxy) = (cluster.url(false)?, cluster.url(true)?);
+    let has_proxy = |replica| failure == Failure::Silent || failure == Failure::Split && replica == 0;
+    let url = |replica| if has_proxy(replica) { through_proxy.clone() } else { direct.clone() };
     let service = Service::start(course, url, &redis.url()).await?;
     let primary = service.under_load(cluster.play(failure, &service, &redis.url())).await?;
     if is_synchronous || failure == Failure::Returns {
@@ -52,17 +52,17 @@ impl Cluster {
             .setting("synchronous_standby_names", if is_synchronous { "ANY 1 (*)" } else { "" });
         let primary = PrivatePostgres::start(&options)?;
         let (first, second) = (primary.start_standby()?, primary.start_standby()?);
-        let (cable, _) = Cable::before_postgresql(&primary.url()).await?;
-        Ok(Cluster { servers: vec![primary, first, second], cable })
+        let (tcp_proxy, _) = TcpProxy::before_postgresql(&primary.url()).await?;
+        Ok(Cluster { servers: vec![primary, first, second], tcp_proxy })
     }
 
     /// Names all three servers.
-    fn url(&self, through_cable: bool) -> anyhow::Result<String> {
+    fn url(&self, through_proxy: bool) -> anyhow::Result<String> {
         let urls = self.servers.iter().map(|server| Url::parse(&server.url())).collect::<Result<Vec<_>, _>>()?;
         let mut hosts: Vec<_> =
             urls.iter().map(|url| url[Position::BeforeHost..Position::AfterPort].to_owned()).collect();
-        if through_cable {
-            hosts[0] = self.cable.address().to_string();
+        if through_proxy {
+            hosts[0] = self.tcp_proxy.address().to_string();
         }
         Ok(format!("{}{}{}", &urls[0][..Position::BeforeHost], hosts.join(","), urls[0].path()))
     }
@@ -72,8 +72,8 @@ impl Cluster {
         match failure {
             Failure::Killed => self.servers[0].kill()?,
             Failure::Hanging => self.servers[0].freeze()?,
-            Failure::Silent => self.cable.hang_and_refuse(),
-            Failure::Split => self.cable.cut(),
+            Failure::Silent => self.tcp_proxy.hang_and_refuse(),
+            Failure::Split => self.tcp_proxy.cut(),
             // In good order, so that the standbys have everything.
             Failure::Returns => self.servers[0].stop()?,
             Failure::Lagging => {

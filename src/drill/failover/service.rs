@@ -12,13 +12,13 @@ use futures_util::future::try_join_all;
 use serde_json::Value;
 
 use crate::drill::client::{Client, Submission};
+use crate::drill::environment::{self, PREFIX};
 use crate::drill::fault::Plan;
-use crate::drill::front::Front;
+use crate::drill::load_balancer::LoadBalancer;
 use crate::drill::oracle::{self, Evidence};
 use crate::drill::report::{DrillReport, Figure};
 use crate::drill::run::{Course, summary};
 use crate::drill::scenarios::body;
-use crate::drill::site::{self, PREFIX};
 use crate::drill::watch::jobs_of;
 use crate::embedded::fake_controller::{FakeController, FakeThread, Switches};
 use crate::embedded::ports::free_port;
@@ -57,7 +57,7 @@ struct Accepted {
 pub(super) struct Service<'a> {
     course: &'a Course<'a>,
     replicas: RefCell<Vec<Replica>>,
-    _front: Front,
+    _front: LoadBalancer,
     controller: FakeThread,
     /// Takes the replicas in turn.
     client: Client,
@@ -78,15 +78,16 @@ impl<'a> Service<'a> {
     ) -> anyhow::Result<Self> {
         let calm = Switches { judge_parallel: 16, judge_seconds: 0.1, ..Switches::default() };
         let controller =
-            FakeController::spawn_thread(site::controller(&Plan { calm, ..Plan::default() }, course.seed))?;
+            FakeController::spawn_thread(environment::controller(&Plan { calm, ..Plan::default() }, course.seed))?;
         let addresses = (0..course.size.replicas).map(|_| Ok(SocketAddr::from(([127, 0, 0, 1], free_port()?))));
         let addresses: Vec<SocketAddr> = addresses.collect::<std::io::Result<_>>()?;
-        let (front, spawner) = (Front::before(&addresses).await?, Arc::new(SpawningThread::start("replicas")?));
+        let (load_balancer, spawner) =
+            (LoadBalancer::before(&addresses).await?, Arc::new(SpawningThread::start("replicas")?));
         let replica = |(number, address): (usize, &SocketAddr)| {
             let variables = variables_for(&database_url(number), redis_url, &controller.base_url(), address.port());
             let log = course.logs.join(format!("replica-{}.log", number + 1));
             let mut replica = Replica::new(number, variables, Arc::clone(&spawner), log);
-            replica.set("BASE_URL", Some(format!("http://{}", front.address())));
+            replica.set("BASE_URL", Some(format!("http://{}", load_balancer.address())));
             for name in ["JUDGE_RELAY_LOST_AFTER_MS", "JUDGE_RELAY_DEADLINE_FLOOR_MS"] {
                 replica.set(name, course.is_short.then(|| "15000".to_owned()));
             }
@@ -97,7 +98,7 @@ impl<'a> Service<'a> {
         let service = Service {
             course,
             replicas: RefCell::new(addresses.iter().enumerate().map(replica).collect()),
-            _front: front,
+            _front: load_balancer,
             controller,
             direct: urls.iter().map(|url| Client::new(vec![url.clone()])).collect(),
             client: Client::new(urls),
@@ -243,13 +244,13 @@ impl<'a> Service<'a> {
         let findings = loop {
             // Jobs of lost submissions have no row to compare with.
             let kept: HashSet<_> = oracle::ask(database_url, "select id from submissions").await?.into_iter().collect();
-            let mut jobs = self.controller.with_ledger(jobs_of);
+            let mut jobs = self.controller.with_journal(jobs_of);
             jobs.retain(|job| kept.contains(&job.submission));
-            let living_since = self.replicas.borrow().iter().filter_map(Replica::living_since).collect();
+            let running_since = self.replicas.borrow().iter().filter_map(Replica::running_since).collect();
             let evidence = Evidence {
                 answered: answered.clone(),
                 jobs,
-                living_since,
+                running_since,
                 consumers_go_after: PATIENCE,
                 events_may_be_lost: false,
             };
@@ -262,16 +263,16 @@ impl<'a> Service<'a> {
         self.at_most("most entries of one event", findings.most_entries_of_an_event.into(), 2.0, "");
         let mut report = summary(self.began, None, &findings);
         report.duplicates_of_judging =
-            (self.controller.with_ledger(jobs_of).len() as u64).saturating_sub(findings.generations);
+            (self.controller.with_journal(jobs_of).len() as u64).saturating_sub(findings.generations);
         report.figures.extend(self.figures.take());
         report.figures.push(Figure::new(
             "end of the load until all is settled",
             load_ended.elapsed().as_secs_f64(),
             "s",
         ));
-        let ended = self.replicas.borrow_mut().iter_mut().filter_map(Replica::surprise).collect();
+        let ended = self.replicas.borrow_mut().iter_mut().filter_map(Replica::unexpected_exit).collect();
         report.violations =
-            [self.violations.take(), ended, self.client.heard().surprises, findings.violations].concat();
+            [self.violations.take(), ended, self.client.heard().anomalies, findings.violations].concat();
         Ok(report)
     }
 }

@@ -71,7 +71,7 @@ pub struct Evidence {
     /// What the controller was given.
     pub jobs: Vec<Job>,
     /// When each process that lives now was started.
-    pub living_since: Vec<SystemTime>,
+    pub running_since: Vec<SystemTime>,
     /// The consumer of a dead process must be cleared away after so long.
     pub consumers_go_after: Duration,
     /// Was Redis made to forget? Published events are then gone, which is no violation.
@@ -113,7 +113,7 @@ pub async fn examine(database_url: &str, redis: (&str, &str), evidence: &Evidenc
     let mut findings = counts(client).await?;
     let mut found = violations(client).await?;
     found.extend(sentences(client, tables::AS_ASKED).await?);
-    found.extend(sentences(client, &strangers(&evidence.living_since)).await?);
+    found.extend(sentences(client, &strangers(&evidence.running_since)).await?);
     let rows = table(client, controller::ROWS).await?;
     let rows: Vec<controller::Row> = rows.into_iter().filter_map(row).collect();
     let kept: HashSet<&str> = rows.iter().map(|row| &*row.submission).collect();
@@ -168,11 +168,11 @@ fn row(columns: Vec<Option<String>>) -> Option<controller::Row> {
 }
 
 /// Finds connections of processes that are dead, and transactions that nobody will end.
-fn strangers(living_since: &[SystemTime]) -> String {
-    let oldest = living_since.iter().min().copied().unwrap_or_else(SystemTime::now);
+fn strangers(running_since: &[SystemTime]) -> String {
+    let oldest = running_since.iter().min().copied().unwrap_or_else(SystemTime::now);
     let oldest =
         oldest.checked_sub(LEEWAY).and_then(|moment| moment.duration_since(UNIX_EPOCH).ok()).unwrap_or_default();
-    let (seconds, most) = (oldest.as_secs_f64(), CONNECTIONS_MAX * living_since.len());
+    let (seconds, most) = (oldest.as_secs_f64(), CONNECTIONS_MAX * running_since.len());
     format!(
         "select format('connection %s of %s is a dead process''s: it began %s', pid, application_name, backend_start)
          from pg_stat_activity where {OWN_CONNECTIONS} and backend_start < to_timestamp({seconds})

@@ -8,11 +8,11 @@ use serde_json::{Value, json};
 use uuid::Uuid;
 
 use crate::drill::client::{Client, Submission};
+use crate::drill::environment::DrillEnvironment;
 use crate::drill::report::Figure;
 use crate::drill::run::Course;
-use crate::drill::site::Site;
 use crate::drill::watch::Watcher;
-use crate::embedded::fake_controller::{FakeHandle, Ledger};
+use crate::embedded::fake_controller::{FakeHandle, Journal};
 use crate::store::tally::{self, Progress};
 
 /// The most items that the API takes in one batch.
@@ -30,10 +30,10 @@ pub(super) struct Environment<'a> {
 }
 
 impl<'a> Environment<'a> {
-    pub(super) fn new(site: &'a Site, course: &'a Course<'a>) -> anyhow::Result<Self> {
-        let (client, watcher) = (Client::new(site.urls()), Watcher::new(site, course.say)?);
+    pub(super) fn new(environment: &'a DrillEnvironment, course: &'a Course<'a>) -> anyhow::Result<Self> {
+        let (client, watcher) = (Client::new(environment.urls()), Watcher::new(environment, course.say)?);
         let (figures, violations) = Default::default();
-        Ok(Self { course, fake: &site.controller, client, watcher, figures, violations })
+        Ok(Self { course, fake: &environment.controller, client, watcher, figures, violations })
     }
 
     /// Picks the value of the full or the short form.
@@ -66,13 +66,13 @@ impl<'a> Environment<'a> {
             }
             tokio::time::sleep(POLL_EVERY).await;
         }
-        let (progress, pending) = (self.progress().await, self.fake.with_ledger(|ledger| ledger.pending));
+        let (progress, pending) = (self.progress().await, self.fake.with_journal(|journal| journal.pending));
         bail!("waited {limit} s for {what}: {progress:?}, {pending:?}, controller {}", self.controller().await)
     }
 
     /// Waits until the controller's records meet a condition.
-    pub(super) async fn until_recorded(&self, what: &str, condition: impl Fn(&Ledger) -> bool) -> anyhow::Result<()> {
-        self.until(what, async || self.fake.with_ledger(&condition).then_some(())).await
+    pub(super) async fn until_recorded(&self, what: &str, condition: impl Fn(&Journal) -> bool) -> anyhow::Result<()> {
+        self.until(what, async || self.fake.with_journal(&condition).then_some(())).await
     }
 
     /// Waits until a judger starts the submission, and returns when that was.
@@ -90,7 +90,7 @@ impl<'a> Environment<'a> {
     pub(super) async fn settle(&self, judged: usize, parked: usize) -> anyhow::Result<()> {
         self.fake.set(|switches| switches.judge_seconds = 0.0);
         let is_over = |progress: &Progress| {
-            progress.judged + progress.parked == (judged + parked) as i64 && self.fake.with_ledger(Ledger::is_quiet)
+            progress.judged + progress.parked == (judged + parked) as i64 && self.fake.with_journal(Journal::is_quiet)
         };
         let found = self.until("the end of all submissions", async || self.progress().await.filter(is_over)).await?;
         if found.parked != parked as i64 {
@@ -109,10 +109,10 @@ impl<'a> Environment<'a> {
 
     /// When each judging of a submission started.
     pub(super) fn starts(&self, id: &str) -> Vec<SystemTime> {
-        self.fake.with_ledger(|ledger| {
+        self.fake.with_journal(|journal| {
             let jobs: Vec<u64> =
-                ledger.jobs().filter(|job| job.finish_url.contains(id)).map(|job| job.number).collect();
-            ledger.runs().filter(|run| jobs.contains(&run.job)).map(|run| run.started_at).collect()
+                journal.jobs().filter(|job| job.finish_url.contains(id)).map(|job| job.number).collect();
+            journal.runs().filter(|run| jobs.contains(&run.job)).map(|run| run.started_at).collect()
         })
     }
 

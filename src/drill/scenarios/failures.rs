@@ -10,7 +10,7 @@ use serde_json::{Value, json};
 use super::environment::{Environment, body};
 use super::seconds;
 use crate::drill::oracle::whose;
-use crate::embedded::fake_controller::{Config, Flush, Ledger, LoseAnswer, Refusal, Restart, When};
+use crate::embedded::fake_controller::{Config, Flush, Journal, LoseAnswer, Refusal, Restart, When};
 
 /// Normal submissions beside the failing ones.
 const NORMAL: usize = 12;
@@ -73,11 +73,11 @@ pub(super) async fn bad_requests(env: &Environment<'_>) -> anyhow::Result<()> {
     let mut bad = body("bad", "default", "accepted");
     bad["request"]["judge"]["user"]["environment"]["options"] = json!({ "constructor": "x" });
     let (_, last_start) = beside_normal(env, bad).await?;
-    let (ledger, mut seen) = (env.fake.ledger(), HashSet::new());
-    let early = ledger.rejections().filter(|record| record.at < last_start);
+    let (journal, mut seen) = (env.fake.journal(), HashSet::new());
+    let early = journal.rejections().filter(|record| record.at < last_start);
     let repeated = early.filter_map(|record| whose(&record.finish_url)).filter(|(id, _)| !seen.insert(id.clone()));
     env.at_most("bad requests repeated before the last normal submission started", repeated.count() as f64, 0.0, "");
-    env.figure("bad requests in all", ledger.rejections().len() as f64, "");
+    env.figure("bad requests in all", journal.rejections().len() as f64, "");
     Ok(())
 }
 
@@ -101,7 +101,7 @@ pub(super) async fn slow_controller(env: &Environment<'_>, delay: Delay) -> anyh
     // No judger is free before the first answer, so no callback tells the service in time that its job exists.
     env.fake.set(|switches| switches.judge_parallel = 0);
     let mut ids = env.submit(normal(count, count)).await?;
-    env.until_recorded("the first answer", |ledger| ledger.counters.answers.contains_key(&201)).await?;
+    env.until_recorded("the first answer", |journal| journal.counters.answers.contains_key(&201)).await?;
     if matches!(delay, Delay::FirstAnswers) {
         env.fake.set(|switches| switches.create_lose_answer = When::Never.into());
         ids.push(env.submit_single().await?.0);
@@ -111,7 +111,7 @@ pub(super) async fn slow_controller(env: &Environment<'_>, delay: Delay) -> anyh
     env.settle(ids.len(), 0).await?;
     // A repeated request that is still delayed would create its job after the count.
     env.fake.set(|switches| *switches = healthy);
-    let is_answered = |ledger: &Ledger| ledger.counters.answers.values().sum::<u64>() == ledger.counters.requests;
+    let is_answered = |journal: &Journal| journal.counters.answers.values().sum::<u64>() == journal.counters.requests;
     env.until_recorded("the last answer", is_answered).await?;
     env.at_most("most jobs of one submission", env.most_judgings(&ids), 1.0, "");
     Ok(())
@@ -122,18 +122,18 @@ pub(super) async fn lost_jobs(env: &Environment<'_>, loss: Loss) -> anyhow::Resu
     let count = env.course.size.count;
     env.fake.set(|switches| switches.judge_seconds = env.full_or_short(0.5, 1.0));
     env.submit(normal(count, NORMAL)).await?;
-    let is_busy = |ledger: &Ledger| ledger.counters.finishes_delivered > 0 && ledger.pending.runs_queued > 0;
+    let is_busy = |journal: &Journal| journal.counters.finishes_delivered > 0 && journal.pending.runs_queued > 0;
     env.until_recorded("a job in the controller's queue", is_busy).await?;
     match loss {
         Loss::Jobs | Loss::JobsAndKeys => env.fake.flush(Flush { keep_keys: loss == Loss::Jobs }),
         Loss::RunningJobs => env.fake.restart(Restart { lose_held: true, ..Restart::default() }).await,
     }
-    let lost = env.fake.with_ledger(|ledger| ledger.jobs().filter(|job| job.lost).count());
+    let lost = env.fake.with_journal(|journal| journal.jobs().filter(|job| job.lost).count());
     ensure!(lost > 0, "the controller had no job to lose");
     env.figure("jobs lost", lost as f64, "");
     let (id, committed) = env.submit_single().await?;
     if loss == Loss::JobsAndKeys {
-        let is_rejected = |ledger: &Ledger| ledger.counters.refusals.contains_key(&Refusal::UnknownKey);
+        let is_rejected = |journal: &Journal| journal.counters.refusals.contains_key(&Refusal::UnknownKey);
         env.until_recorded("a request with the unknown key", is_rejected).await?;
         env.fake.restore_keys();
     }
@@ -153,7 +153,7 @@ pub(super) async fn broken_judgers(env: &Environment<'_>, broken: usize, problem
     };
     let progress = env.until("more judgings than the budget allows", look).await?;
     env.fake.set(|switches| switches.judge_broken = 0);
-    let failed = env.fake.with_ledger(|ledger| ledger.runs().filter(|run| run.slot < broken).count());
+    let failed = env.fake.with_journal(|journal| journal.runs().filter(|run| run.slot < broken).count());
     env.figure("jobs that broken judgers failed", failed as f64, "");
     env.figure("judged before the repair", progress.judged as f64, "");
     env.at_most("parked before the repair", progress.parked as f64, 0.0, "");

@@ -14,10 +14,10 @@ pub(super) use self::environment::body;
 use self::failures::{Delay, Loss, Outage};
 use self::priority::Backlog;
 use super::catalogue::{Drill, Kind, Size};
+use super::environment::DrillEnvironment;
 use super::fault::Plan;
 use super::report::{DrillReport, Figure};
 use super::run::{Course, note, note_deadlocks, note_replay, summary};
-use super::site::Site;
 use crate::embedded::fake_controller::{Config, Switches};
 
 /// What happens in a variant.
@@ -178,8 +178,9 @@ async fn once(name: &str, variant: &Variant, baseline: f64, course: &Course<'_>)
     (course.say)(name);
     let (plan, logs) = (plan(variant, course.is_short), course.logs.join(name));
     std::fs::create_dir_all(&logs)?;
-    let site = Site::start(&plan, course.size.replicas.max(variant.replicas_min), course.seed, &logs).await?;
-    let (env, began) = (Environment::new(&site, course)?, SystemTime::now());
+    let environment =
+        DrillEnvironment::start(&plan, course.size.replicas.max(variant.replicas_min), course.seed, &logs).await?;
+    let (env, began) = (Environment::new(&environment, course)?, SystemTime::now());
     let Environment { watcher, client, .. } = &env;
     let played = watcher.during(Box::pin(play(variant.scenario, baseline, &env))).await;
     let mut report = DrillReport::default();
@@ -188,14 +189,14 @@ async fn once(name: &str, variant: &Variant, baseline: f64, course: &Course<'_>)
             let findings = watcher.verdict(client, false).await?;
             report = summary(began, None, &findings);
             report.violations = findings.violations;
-            site.controller.with_ledger(|ledger| note(&mut report, &plan, &client.heard(), ledger));
+            environment.controller.with_journal(|journal| note(&mut report, &plan, &client.heard(), journal));
             note_replay(&mut report, watcher.replay().await?);
         }
         Err(error) => report.violations.push(format!("{error:#}")),
     }
     report.figures.splice(..0, env.figures.take());
-    report.violations.splice(..0, [env.violations.take(), watcher.surprises(), client.heard().surprises].concat());
-    note_deadlocks(&mut report, site.keep_logs(&logs).await?);
+    report.violations.splice(..0, [env.violations.take(), watcher.anomalies(), client.heard().anomalies].concat());
+    note_deadlocks(&mut report, environment.keep_logs(&logs).await?);
     Ok(report)
 }
 

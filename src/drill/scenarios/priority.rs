@@ -34,7 +34,7 @@ pub(super) async fn limited(env: &Environment<'_>, backlog: Backlog, baseline: f
         let (id, committed) = env.submit_single().await?;
         let started = env.until_started(&id).await?;
         let is_ahead = |run: &&RunRecord| (committed..started).contains(&run.started_at);
-        most_ahead = most_ahead.max(env.fake.with_ledger(|ledger| ledger.runs().filter(is_ahead).count()));
+        most_ahead = most_ahead.max(env.fake.with_journal(|journal| journal.runs().filter(is_ahead).count()));
         longest = longest.max(seconds(committed, started));
         singles += 1;
     }
@@ -74,7 +74,7 @@ impl Window {
             env.submit(repeat_n(body("old", "default", "accepted"), count)).await?;
             env.settle(count, 0).await?;
         }
-        let before = env.fake.with_ledger(|ledger| ledger.runs().len());
+        let before = env.fake.with_journal(|journal| journal.runs().len());
         env.fake.set(|switches| switches.judge_seconds = job_time(env).as_secs_f64());
         match backlog {
             Backlog::Lane => drop(env.submit(repeat_n(body("old", "rejudge", "accepted"), count)).await?),
@@ -85,7 +85,7 @@ impl Window {
         }
         let warm_up = judgers * env.full_or_short(6, 3);
         ensure!(count > warm_up + 5 * judgers, "{count} submissions are too few for {judgers} judgers");
-        env.until_recorded("the warm-up", |ledger| ledger.runs().len() >= before + warm_up).await?;
+        env.until_recorded("the warm-up", |journal| journal.runs().len() >= before + warm_up).await?;
         let window = Window { opened: SystemTime::now(), judgers, runs_at_end: before + count };
         ensure!(window.is_open(env), "the backlog was judged before anything was measured");
         Ok(window)
@@ -94,16 +94,16 @@ impl Window {
     /// The window closes four rounds before the backlog ends, so that work still waits when the last contest submission starts.
     fn is_open(&self, env: &Environment<'_>) -> bool {
         seconds(self.opened, SystemTime::now()) < env.course.size.seconds
-            && env.fake.with_ledger(|ledger| ledger.runs().len()) + 4 * self.judgers < self.runs_at_end
+            && env.fake.with_journal(|journal| journal.runs().len()) + 4 * self.judgers < self.runs_at_end
     }
 
     fn idle(&self, env: &Environment<'_>) -> f64 {
-        env.fake.with_ledger(|ledger| idle_percent(ledger.runs(), self.judgers, &(self.opened..SystemTime::now())))
+        env.fake.with_journal(|journal| idle_percent(journal.runs(), self.judgers, &(self.opened..SystemTime::now())))
     }
 
     async fn drain(&self, env: &Environment<'_>, singles: usize) -> anyhow::Result<()> {
         env.fake.set(|switches| switches.judge_seconds = 0.0);
-        env.until_recorded("the end of the backlog", |ledger| ledger.runs().len() >= self.runs_at_end + singles)
+        env.until_recorded("the end of the backlog", |journal| journal.runs().len() >= self.runs_at_end + singles)
             .await?;
         env.settle(env.course.size.count + singles, 0).await
     }

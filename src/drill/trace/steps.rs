@@ -1,7 +1,7 @@
 //! One step of a replay: what a row says happened is done to the model's rows, and must leave what the tables have.
 
 use crate::protocol::Verdict;
-use crate::protocol::model::{Answer, Callback, Cause, Entry, Fate, Letter, Rows, Rules, Says};
+use crate::protocol::model::{Answer, Callback, Cause, DeadLetter, Entry, Fate, Rows, Rules, Says};
 use crate::protocol::submission::{AttemptState, Begin, State};
 use crate::store::histories::{History, Told, Tried};
 
@@ -156,7 +156,7 @@ impl Place {
             "door" => {
                 if let Some(attempt) = closed_as("door") {
                     way(&|place| {
-                        place.rows.shut_out(attempt);
+                        place.rows.not_sent(attempt);
                         true
                     });
                 }
@@ -207,7 +207,7 @@ impl Place {
                 self.rows.answered(attempt, Answer::Refused);
                 self.rows.state == State::Parked
             }
-            _ => self.rows.park(next.generation, Letter::Other),
+            _ => self.rows.park(next.generation, DeadLetter::Other),
         }
     }
 

@@ -17,7 +17,7 @@ use self::client::{Answers, Client};
 use self::progress::Display;
 use self::report::Observed;
 use super::fake_controller::{
-    Config as FakeConfig, DuplicateAfter, DuplicateFinish, LedgerDetail, LoseAnswer, OddBody, StatusAnswer, Switches,
+    Config as FakeConfig, DuplicateAfter, DuplicateFinish, JournalDetail, LoseAnswer, OddBody, StatusAnswer, Switches,
     Timing, When,
 };
 use super::stack::{Stack, StackOptions};
@@ -121,7 +121,7 @@ fn controller(seed: u64) -> FakeConfig {
         ..without_faults()
     };
     let timing = Timing { judging_scale: 1.0, ..Timing::scaled(RETRY_CLOCK) };
-    FakeConfig { timing, seed, switches, ledger: LedgerDetail::Records { max: 200_000 }, ..FakeConfig::default() }
+    FakeConfig { timing, seed, switches, journal: JournalDetail::Records { max: 200_000 }, ..FakeConfig::default() }
 }
 
 /// For the second part: second finishes differ from the first, the judge no longer fails, and the controller asks for a pause.
@@ -183,14 +183,16 @@ impl<'a> Observer<'a> {
             let progress = tally::progress(&self.pool).await?;
             display.show(&progress);
             let is_settled = progress.submitted == count && progress.judged + progress.parked == count;
-            if is_settled && progress.unpublished == 0 && self.stack.controller.with_ledger(|ledger| ledger.is_quiet())
+            if is_settled
+                && progress.unpublished == 0
+                && self.stack.controller.with_journal(|journal| journal.is_quiet())
             {
                 return Ok(None);
             }
             if progress != before {
                 (before, moved_at) = (progress, Instant::now());
             } else if moved_at.elapsed() > STANDSTILL {
-                let pending = self.stack.controller.with_ledger(|ledger| ledger.pending);
+                let pending = self.stack.controller.with_journal(|journal| journal.pending);
                 return Ok(Some(format!(
                     "nothing moved for {STANDSTILL:?}; {before:?}, at the controller {pending:?}"
                 )));
@@ -211,7 +213,7 @@ impl<'a> Observer<'a> {
             standings: tally::standings(&self.pool).await?,
             events_in_stream: self.streams.depth(outbox::EVENTS).await?.length,
             work_in_streams,
-            ledger: self.stack.controller.ledger(),
+            journal: self.stack.controller.journal(),
             gave_up,
         })
     }

@@ -8,7 +8,7 @@ use uuid::Uuid;
 
 use super::client::Answers;
 use super::workload::Expected;
-use crate::embedded::fake_controller::{Counters, CreateAnswer, Ledger};
+use crate::embedded::fake_controller::{Counters, CreateAnswer, Journal};
 use crate::store::tally::Tally;
 
 /// Everything that was counted when all was over.
@@ -26,7 +26,7 @@ pub struct Observed {
     /// Entries left in the streams of the lanes and of the spilled results.
     pub work_in_streams: u64,
     /// What the controller counted.
-    pub ledger: Ledger,
+    pub journal: Journal,
     /// Why the demo did not wait to the end.
     pub gave_up: Option<String>,
 }
@@ -124,13 +124,13 @@ impl Report {
         let off = checks.iter().filter(|check| !check.holds);
         problems.extend(off.map(|check| format!("{}: {} found, wanted {}", check.what, check.found, check.wanted)));
         problems.extend(surprises(&observed));
-        let answers_lost = observed.ledger.jobs().filter(|job| job.answer == CreateAnswer::Nothing).count();
+        let answers_lost = observed.journal.jobs().filter(|job| job.answer == CreateAnswer::Nothing).count();
         Report {
             ok: problems.is_empty(),
             problems,
             checks,
             tables: observed.tally,
-            controller: ControllerFigures { counters: observed.ledger.counters, answers_lost },
+            controller: ControllerFigures { counters: observed.journal.counters, answers_lost },
             client: ClientFigures {
                 requests: observed.answers.requests,
                 tried_again: observed.answers.tried_again,
@@ -210,7 +210,7 @@ fn counter_checks(observed: &Observed) -> Vec<Check> {
 
 fn outside_checks(observed: &Observed) -> Vec<Check> {
     let tally = &observed.tally;
-    let counters = &observed.ledger.counters;
+    let counters = &observed.journal.counters;
     let recorded = tally.applied + tally.system_errors + tally.duplicates + tally.conflicts + tally.other_results;
     // A finish whose connection the controller aborted may have been read, or not; it comes again in any case.
     let finishes = Wanted::Between(number(counters.finishes_delivered), number(counters.finishes_tried));

@@ -9,7 +9,7 @@ use tokio::time::Instant;
 use super::answer::Answer;
 use super::config::{Key, Role};
 use super::head::Head;
-use super::ledger::Refusal;
+use super::journal::Refusal;
 use super::world::{Shared, World};
 use crate::protocol::heng::signing::Credentials;
 
@@ -34,7 +34,7 @@ impl fmt::Debug for KnownKey {
 /// Admits a request signed by the root key or a key of one of `roles`; otherwise records the reason and returns the answer.
 pub(super) fn guard(shared: &Shared, head: &Head, canonical: &str, roles: &[Role]) -> Result<(), Answer> {
     check(shared, head, canonical, roles).map_err(|refusal| {
-        shared.change(|world| world.ledger.refused(refusal));
+        shared.change(|world| world.journal.refused(refusal));
         if refusal == Refusal::UnknownKey { Answer::server_error() } else { Answer::forbidden() }
     })
 }

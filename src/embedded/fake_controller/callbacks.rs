@@ -6,9 +6,9 @@ use std::time::SystemTime;
 
 use tokio::time::Instant;
 
+use super::callback_client::{CallbackClient, Orders};
 use super::clock::seconds;
-use super::courier::{Courier, Orders};
-use super::ledger::{CallbackRecord, Outcome};
+use super::journal::{CallbackRecord, Outcome};
 use super::world::{Job, Shared, World, sleep_until};
 use crate::protocol::CallbackKind;
 
@@ -70,7 +70,7 @@ pub(super) fn start_workers(shared: &Arc<Shared>) {
 
 /// One worker, as one controller process has it: one callback at a time.
 async fn work(shared: Arc<Shared>, index: usize) {
-    let mut courier = Courier::new(shared.config.timing.idle_close);
+    let mut callback_client = CallbackClient::new(shared.config.timing.idle_close);
     let mut began = Instant::now();
     loop {
         match shared.with(|world| world.next_callback(index, began)) {
@@ -80,10 +80,10 @@ async fn work(shared: Arc<Shared>, index: usize) {
                 return;
             }
             Next::Wait => {
-                wait(&shared, &mut courier, &mut began).await;
+                wait(&shared, &mut callback_client, &mut began).await;
             }
             Next::Send { backup, callback, orders } => {
-                let outcome = courier.deliver(callback.url(), &callback.body, orders).await;
+                let outcome = callback_client.deliver(callback.url(), &callback.body, orders).await;
                 shared.change(|world| world.settle(backup, callback, outcome));
                 began = Instant::now();
             }
@@ -91,11 +91,11 @@ async fn work(shared: Arc<Shared>, index: usize) {
     }
 }
 
-async fn wait(shared: &Shared, courier: &mut Courier, began: &mut Instant) {
+async fn wait(shared: &Shared, callback_client: &mut CallbackClient, began: &mut Instant) {
     let renewal = *began + shared.config.timing.retry_block;
     tokio::select! {
         () = shared.callbacks_ready.notified() => {}
-        () = sleep_until(courier.next_expiry()) => courier.close_expired(),
+        () = sleep_until(callback_client.next_expiry()) => callback_client.close_expired(),
         () = tokio::time::sleep_until(renewal) => *began = Instant::now(),
     }
 }
@@ -145,7 +145,7 @@ impl World {
     }
 
     fn record(&mut self, callback: &Callback, outcome: Outcome) {
-        self.ledger.tried(CallbackRecord {
+        self.journal.tried(CallbackRecord {
             job: callback.job.number,
             kind: callback.kind,
             body: callback.body.clone(),

@@ -153,7 +153,7 @@ pub enum Measurements {
 
 /// How much the ledger keeps besides its counters.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum LedgerDetail {
+pub enum JournalDetail {
     /// Nothing: for benches.
     Counters,
     /// The newest jobs, judgings, rejections and callback attempts, at most this many of each.
@@ -181,7 +181,7 @@ pub struct Config {
     /// The seed of all chance.
     pub seed: u64,
     /// How much is remembered for oracles.
-    pub ledger: LedgerDetail,
+    pub journal: JournalDetail,
     /// The switches at the start.
     pub switches: Switches,
 }
@@ -217,7 +217,7 @@ impl Default for Config {
             weights: Weights::default(),
             measurements: Measurements::default(),
             seed: 1,
-            ledger: LedgerDetail::Records { max: 100_000 },
+            journal: JournalDetail::Records { max: 100_000 },
             switches: Switches::default(),
         }
     }

@@ -12,7 +12,7 @@ use super::config::Role;
 use super::control::{self, Afterwards};
 use super::create::{self, Reply};
 use super::head::{self, Head, Parsed};
-use super::ledger::Refusal;
+use super::journal::Refusal;
 use super::wire::Wire;
 use super::world::{Shared, World};
 use crate::protocol::heng::signing::BODY_BYTES_MAX;
@@ -26,7 +26,7 @@ enum End {
 
 /// Serves a connection to its end.
 pub(super) async fn serve(shared: Arc<Shared>, stream: TcpStream) {
-    shared.with(|world| world.ledger.counters.connections += 1);
+    shared.with(|world| world.journal.counters.connections += 1);
     let mut connection = Connection { wire: Wire::new(stream), date: DateText::default(), served: 0, shared };
     let end = loop {
         if let Err(end) = connection.exchange().await {
@@ -60,10 +60,10 @@ impl Connection {
         if head.path().starts_with(control::PREFIX) {
             return self.control(&head, &body.bytes).await;
         }
-        self.shared.with(|world| world.ledger.counters.requests += 1);
+        self.shared.with(|world| world.journal.counters.requests += 1);
         match self.reply(&head, &body.bytes, body.is_cut).await {
             Reply::Answer(answer) => {
-                self.shared.change(|world| world.ledger.answered(answer.status));
+                self.shared.change(|world| world.journal.answered(answer.status));
                 self.answer(&head, &answer).await
             }
             Reply::Close => Err(End::Close),
@@ -101,7 +101,7 @@ impl Connection {
     }
 
     async fn refuse<T>(&mut self, bytes: &[u8]) -> Result<T, End> {
-        self.shared.change(|world| world.ledger.refused(Refusal::Malformed));
+        self.shared.change(|world| world.journal.refused(Refusal::Malformed));
         // The connection ends either way.
         self.wire.send(bytes).await.map_err(|_| End::Close)?;
         Err(End::Close)
@@ -140,7 +140,7 @@ impl Connection {
     }
 
     fn refused(&self, refusal: Refusal, answer: Answer) -> Reply {
-        self.shared.change(|world| world.ledger.refused(refusal));
+        self.shared.change(|world| world.journal.refused(refusal));
         Reply::Answer(answer)
     }
 

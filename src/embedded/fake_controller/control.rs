@@ -12,8 +12,8 @@ use std::sync::Arc;
 use serde::de::DeserializeOwned;
 use serde_json::{Value, json};
 
+use super::acceptor::Order;
 use super::answer::Answer;
-use super::door::Order;
 use super::head::Head;
 use super::world::Shared;
 
@@ -29,7 +29,7 @@ pub(super) enum Afterwards {
 pub(super) fn answer(shared: &Arc<Shared>, head: &Head, body: &[u8]) -> (Answer, Option<Afterwards>) {
     let route = head.path().strip_prefix(PREFIX).unwrap_or_default();
     match (head.method.as_str(), route) {
-        ("GET", "ledger") => (ledger(shared), None),
+        ("GET", "ledger") => (journal(shared), None),
         ("GET", "switches") => (switches(shared), None),
         ("PUT", "switches") => (change_switches(shared, body), None),
         ("POST", "keys") => {
@@ -54,10 +54,10 @@ pub(super) fn answer(shared: &Arc<Shared>, head: &Head, body: &[u8]) -> (Answer,
     }
 }
 
-fn ledger(shared: &Shared) -> Answer {
+fn journal(shared: &Shared) -> Answer {
     shared.with(|world| {
-        let ledger = world.current_ledger();
-        Answer::json(200, &json!({"counters": ledger.counters, "pending": ledger.pending}))
+        let journal = world.current_journal();
+        Answer::json(200, &json!({"counters": journal.counters, "pending": journal.pending}))
     })
 }
 

@@ -8,8 +8,8 @@ use super::clock::seconds;
 use super::config::Role;
 use super::directive;
 use super::head::Head;
+use super::journal::{CreateAnswer, JobRecord, Refusal};
 use super::judge::{Kind, Task};
-use super::ledger::{CreateAnswer, JobRecord, Refusal};
 use super::switches::{LoseAnswer, OrphanAnswer, StatusAnswer};
 use super::world::{Job, JobFaults, Shared, World};
 use super::{auth, runs};
@@ -47,7 +47,7 @@ pub(super) async fn in_front(shared: &Shared) -> Option<Answer> {
         tokio::time::sleep(seconds(delay)).await;
     }
     let answer = Answer::gateway(status?);
-    shared.with(|world| world.ledger.refused(Refusal::Switch));
+    shared.with(|world| world.journal.refused(Refusal::Switch));
     Some(answer)
 }
 
@@ -95,14 +95,14 @@ pub(super) async fn create(shared: &Arc<Shared>, head: &Head, received: Received
     }
     if has_constructor(&received.body) {
         let finish_url = received.body.get("callbackUrls").and_then(|urls| urls.get("finish")?.as_str());
-        shared.change(|world| world.ledger.rejected(finish_url.unwrap_or_default()));
+        shared.change(|world| world.journal.rejected(finish_url.unwrap_or_default()));
         return Reply::Answer(Answer::server_error());
     }
     let problems = request::validate(&received.body, Expected::Present);
     let wanted = wanted(&received.body);
     let Some(wanted) = wanted.filter(|_| problems.is_empty()) else {
         let messages: Vec<String> = problems.iter().map(|problem| problem.controller_message()).collect();
-        shared.change(|world| world.ledger.refused(Refusal::Invalid));
+        shared.change(|world| world.journal.refused(Refusal::Invalid));
         return Reply::Answer(Answer::bad_request(messages));
     };
     let body_sha256 = received.canonical.lines().last().unwrap_or_default().to_owned();
@@ -181,23 +181,23 @@ impl World {
     /// Writes the job down, queues it, and decides what its creator hears; all as the switches say.
     fn write_down(&mut self, wanted: Wanted, body_sha256: String) -> Fate {
         if self.switches.create_500_not_created.take(&mut self.random).is_some() {
-            self.ledger.refused(Refusal::Switch);
+            self.journal.refused(Refusal::Switch);
             return Fate::Answer(Answer::server_error());
         }
         let Wanted { update_url, finish_url, source, task } = wanted;
         if let Some(status) = task.directive.status {
-            self.ledger.refused(Refusal::Switch);
+            self.journal.refused(Refusal::Switch);
             return Fate::Answer(Answer::gateway(StatusAnswer { status, ..StatusAnswer::default() }));
         }
         let faults = self.draw_faults();
         // The ledger finds a job by its number, so these count jobs and nothing else.
-        let number = self.ledger.counters.created;
+        let number = self.journal.counters.created;
         let job = Job { number, update_url, finish_url, task, faults, tried: Default::default() };
         let job = Arc::new(job);
         let orphan = self.switches.create_orphan.take(&mut self.random);
         let (answer, fate) = self.fate(&job, orphan);
-        if self.ledger.is_detailed() {
-            self.ledger.created(JobRecord {
+        if self.journal.is_detailed() {
+            self.journal.created(JobRecord {
                 number,
                 update_url: job.update_url.clone(),
                 finish_url: job.finish_url.clone(),
@@ -213,7 +213,7 @@ impl World {
                 finishes_delivered: 0,
             });
         } else {
-            self.ledger.counters.created += 1;
+            self.journal.counters.created += 1;
         }
         self.jobs.insert(number, job.clone());
         if orphan.is_none() {

@@ -13,9 +13,9 @@ use tokio::runtime::{Builder, Handle};
 use tokio::sync::{mpsc, oneshot};
 use tokio::task::JoinSet;
 
+use super::acceptor::{self, Acceptor, Order, Restart};
 use super::config::{Config, Key};
-use super::door::{self, Door, Order, Restart};
-use super::ledger::Ledger;
+use super::journal::Journal;
 use super::switches::Switches;
 use super::world::{Flush, Shared};
 use super::{callbacks, runs};
@@ -23,7 +23,7 @@ use super::{callbacks, runs};
 /// A running fake controller; dropping it ends it.
 pub struct FakeController {
     handle: FakeHandle,
-    _door: JoinSet<()>,
+    _acceptor: JoinSet<()>,
 }
 
 impl FakeController {
@@ -33,14 +33,14 @@ impl FakeController {
     /// There is no runtime, or the address cannot be listened to.
     pub fn start(config: Config) -> io::Result<Self> {
         let runtime = Handle::try_current().map_err(io::Error::other)?;
-        let listener = door::listen(config.address)?;
+        let listener = acceptor::listen(config.address)?;
         let address = listener.local_addr()?;
         let (orders, received) = mpsc::unbounded_channel();
         let shared = Arc::new(Shared::new(config, runtime.clone(), orders));
-        let door = Door::new(shared.clone(), address, listener);
+        let acceptor = Acceptor::new(shared.clone(), address, listener);
         let mut tasks = JoinSet::new();
-        tasks.spawn_on(door.keep(received), &runtime);
-        Ok(Self { handle: FakeHandle { shared, address }, _door: tasks })
+        tasks.spawn_on(acceptor.keep(received), &runtime);
+        Ok(Self { handle: FakeHandle { shared, address }, _acceptor: tasks })
     }
 
     /// Starts one on a thread and a runtime of its own.
@@ -206,35 +206,35 @@ impl FakeHandle {
     }
 
     /// A copy of the ledger.
-    pub fn ledger(&self) -> Ledger {
-        self.with_ledger(Clone::clone)
+    pub fn journal(&self) -> Journal {
+        self.with_journal(Clone::clone)
     }
 
     /// Reads the ledger in place. The fake stands still meanwhile.
-    pub fn with_ledger<R>(&self, read: impl FnOnce(&Ledger) -> R) -> R {
-        self.shared.with(|world| read(world.current_ledger()))
+    pub fn with_journal<R>(&self, read: impl FnOnce(&Journal) -> R) -> R {
+        self.shared.with(|world| read(world.current_journal()))
     }
 
     /// Waits until the ledger fulfils a condition, which is looked at after every change.
     ///
     /// # Errors
     /// It did not within `limit`.
-    pub async fn wait_until(&self, limit: Duration, condition: impl FnMut(&Ledger) -> bool) -> Result<(), NotInTime> {
+    pub async fn wait_until(&self, limit: Duration, condition: impl FnMut(&Journal) -> bool) -> Result<(), NotInTime> {
         match tokio::time::timeout(limit, self.fulfilled(condition)).await {
             Ok(()) => Ok(()),
             Err(_) => {
-                let counters = self.with_ledger(|ledger| format!("{:?}, {:?}", ledger.counters, ledger.pending));
+                let counters = self.with_journal(|journal| format!("{:?}, {:?}", journal.counters, journal.pending));
                 Err(NotInTime { limit, counters })
             }
         }
     }
 
-    async fn fulfilled(&self, mut condition: impl FnMut(&Ledger) -> bool) {
+    async fn fulfilled(&self, mut condition: impl FnMut(&Journal) -> bool) {
         loop {
             let mut changed = std::pin::pin!(self.shared.changed.notified());
             // Registered before looking, so that a change between the look and the wait is not missed.
             changed.as_mut().enable();
-            if self.with_ledger(&mut condition) {
+            if self.with_journal(&mut condition) {
                 return;
             }
             changed.await;

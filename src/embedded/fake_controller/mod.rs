@@ -6,22 +6,22 @@
 //! https towards callbacks; charsets other than UTF-8. Syntax errors of a body are worded as JavaScript engines worded them
 //! for years, not as the newest one does.
 
+mod acceptor;
 mod answer;
 mod auth;
+mod callback_client;
 mod callbacks;
 mod clock;
 mod config;
 mod connection;
 mod control;
-mod courier;
 mod create;
 mod directive;
-mod door;
 mod handle;
 mod head;
+mod journal;
 mod judge;
 mod judgers;
-mod ledger;
 mod nonces;
 mod random;
 mod runs;
@@ -30,11 +30,11 @@ mod target;
 mod wire;
 mod world;
 
-pub use config::{Config, Key, LedgerDetail, Measurements, Role, Timing, Weights};
-pub use door::Restart;
+pub use acceptor::Restart;
+pub use config::{Config, JournalDetail, Key, Measurements, Role, Timing, Weights};
 pub use handle::{FakeController, FakeHandle, FakeThread, NotInTime, run};
-pub use ledger::{
-    CallbackRecord, Counters, CreateAnswer, JobRecord, Ledger, Outcome, Pending, Refusal, RejectionRecord, RunRecord,
+pub use journal::{
+    CallbackRecord, Counters, CreateAnswer, JobRecord, Journal, Outcome, Pending, Refusal, RejectionRecord, RunRecord,
 };
 pub use random::Random;
 pub use switches::{

@@ -70,7 +70,7 @@ impl World {
             && let Some(slot) = self.judgers.take_slot()
             && let Some(run) = self.queue.pop_front()
         {
-            let number = self.ledger.run_began(run.job.number, slot);
+            let number = self.journal.run_began(run.job.number, slot);
             if slot < self.switches.judge_broken {
                 self.fail(run.job);
                 self.release(number, slot);
@@ -107,14 +107,14 @@ impl World {
     }
 
     fn release(&mut self, number: u64, slot: usize) {
-        self.ledger.run_ended(number);
+        self.journal.run_ended(number);
         self.judgers.release(slot);
     }
 
     /// Ends all judgings without a result, and returns them in the order in which they began.
     pub(super) fn abort_runs(&mut self) -> Vec<Run> {
         let held = std::mem::take(&mut self.held);
-        held.keys().for_each(|number| self.ledger.run_ended(*number));
+        held.keys().for_each(|number| self.journal.run_ended(*number));
         held.into_values().map(|held| held.run).collect()
     }
 
@@ -145,7 +145,7 @@ impl World {
         let Run { job, turn } = run;
         if job.faults.lost || job.task.directive.never {
             let number = job.number;
-            self.ledger.change_job(number, |record| record.lost = true);
+            self.journal.change_job(number, |record| record.lost = true);
             return;
         }
         let rejudge = job.faults.rejudge.unwrap_or_default();

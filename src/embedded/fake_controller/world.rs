@@ -11,14 +11,14 @@ use tokio::sync::{Notify, mpsc};
 use tokio::task::JoinSet;
 use tokio::time::Instant;
 
+use super::acceptor::Order;
 use super::auth::KnownKey;
 use super::callbacks::{Backup, Callback};
 use super::clock;
 use super::config::{Config, Key};
-use super::door::Order;
+use super::journal::{Journal, Pending};
 use super::judge::Task;
 use super::judgers::Judgers;
-use super::ledger::{Ledger, Pending};
 use super::nonces::Nonces;
 use super::random::Random;
 use super::runs::{Held, Run};
@@ -59,7 +59,7 @@ pub(super) struct World {
     pub(super) config: Arc<Config>,
     pub(super) switches: Switches,
     pub(super) random: Random,
-    pub(super) ledger: Ledger,
+    pub(super) journal: Journal,
     /// The key table; a flush empties it.
     pub(super) keys: BTreeMap<String, Arc<KnownKey>>,
     pub(super) nonces: Nonces,
@@ -108,7 +108,7 @@ impl World {
         }
         self.nonces.clear();
         for (number, _) in self.jobs.drain() {
-            self.ledger.change_job(number, |record| record.lost = true);
+            self.journal.change_job(number, |record| record.lost = true);
         }
         self.queue.clear();
         self.abort_runs();
@@ -119,15 +119,15 @@ impl World {
     }
 
     /// The ledger with what is under way at this moment.
-    pub(super) fn current_ledger(&mut self) -> &Ledger {
-        self.ledger.pending = Pending {
+    pub(super) fn current_journal(&mut self) -> &Journal {
+        self.journal.pending = Pending {
             jobs: self.jobs.len(),
             runs_queued: self.queue.len(),
             runs_held: self.held.len(),
             callbacks_queued: self.callbacks.len(),
             callbacks_held: self.backups.len(),
         };
-        &self.ledger
+        &self.journal
     }
 }
 
@@ -150,7 +150,7 @@ impl Shared {
         let mut world = World {
             switches: config.switches.clone(),
             random: Random::new(config.seed),
-            ledger: Ledger::new(config.ledger),
+            journal: Journal::new(config.journal),
             keys: BTreeMap::new(),
             nonces: Nonces::new(config.timing.nonce_lifetime),
             jobs: HashMap::new(),

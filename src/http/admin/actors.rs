@@ -10,8 +10,8 @@ use uuid::Uuid;
 use super::super::Api;
 use super::super::answers::{ForSharedControls, ForViewers, WithBody};
 use super::super::auth::{Permission, caller};
-use super::super::error::{ApiError, InvalidMember, ProblemDetails};
-use super::super::members::Members;
+use super::super::error::{ApiError, InvalidField, ProblemDetails};
+use super::super::fields::Fields;
 use super::{optional_json, typed};
 use crate::store::actors::{self as store, Deed, Order, Ordered, ToldActors, Wish};
 
@@ -130,24 +130,24 @@ async fn order(api: &Api, wish: &Wish<'_>) -> Result<HttpResponse, ApiError> {
 }
 
 /// What is wanted and where. Without `how` among the known members it is a restart.
-fn checked(raw: &RawValue, known: &[&str]) -> Result<(Deed, Option<Uuid>), Vec<InvalidMember>> {
-    let mut members = Members::of(raw, "$", known).map_err(|problem| vec![problem])?;
+fn checked(raw: &RawValue, known: &[&str]) -> Result<(Deed, Option<Uuid>), Vec<InvalidField>> {
+    let mut fields = Fields::of(raw, "$", known).map_err(|problem| vec![problem])?;
     let mut deed = Deed::Restart;
     if known.contains(&"how") {
-        let word = members.required_raw("how").and_then(|_| members.text("how"));
+        let word = fields.required_raw("how").and_then(|_| fields.text("how"));
         let found = Deed::ALL.into_iter().filter(|deed| *deed != Deed::Restart);
         match found.clone().find(|deed| word.as_deref() == Some(deed.as_str())) {
             Some(found) => deed = found,
-            None if word.is_some() => members.report("how", "must be one of: panic, stop, hang"),
+            None if word.is_some() => fields.report("how", "must be one of: panic, stop, hang"),
             None => {}
         }
     }
-    let instance = if members.is_null("instance") {
+    let instance = if fields.is_null("instance") {
         None
     } else {
-        typed(&mut members, "instance", "must be the id of a process, a UUID")
+        typed(&mut fields, "instance", "must be the id of a process, a UUID")
     };
-    let problems = members.into_problems();
+    let problems = fields.into_problems();
     if problems.is_empty() { Ok((deed, instance)) } else { Err(problems) }
 }
 

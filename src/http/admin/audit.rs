@@ -7,7 +7,7 @@ use utoipa::ToSchema;
 use super::super::Api;
 use super::super::answers::ForViewers;
 use super::super::auth::{Permission, caller};
-use super::super::error::{ApiError, InvalidMember, ProblemDetails};
+use super::super::error::{ApiError, InvalidField, ProblemDetails};
 use super::super::paging::{Paged, Parameters};
 use super::super::query::Query;
 use crate::store::audit::{self as store, Filter, RecordedAction};
@@ -51,7 +51,7 @@ pub async fn list(api: web::Data<Api>, request: HttpRequest) -> Result<HttpRespo
 }
 
 /// Which actions a query asks for, and how many of them.
-pub(in super::super) fn asked(query: &Query) -> Result<(Filter, i64), Vec<InvalidMember>> {
+pub(in super::super) fn asked(query: &Query) -> Result<(Filter, i64), Vec<InvalidField>> {
     let known = ["actor", "action", "target", "from", "to", "limit", "after", "tenant"];
     let mut parameters = Parameters::of(query, &known);
     let filter = Filter {

@@ -4,8 +4,8 @@ use serde::{Deserialize, Serialize};
 use serde_json::value::RawValue;
 use utoipa::ToSchema;
 
-use super::super::error::InvalidMember;
-use super::super::members::Members;
+use super::super::error::InvalidField;
+use super::super::fields::Fields;
 use super::selection_body::{SelectionBody, selection_of};
 use super::submissions::{lane_of, patch_of};
 use super::typed;
@@ -59,22 +59,22 @@ pub(super) struct Asked {
 }
 
 /// Reads the body; lists everything that is wrong with it.
-pub(super) fn checked(raw: &RawValue, lanes: &[String]) -> Result<Asked, Vec<InvalidMember>> {
+pub(super) fn checked(raw: &RawValue, lanes: &[String]) -> Result<Asked, Vec<InvalidField>> {
     let known = ["selection", "patch", "priority", "lane", "reason", "open_max", "shadow", "include_queued", "dry_run"];
-    let mut members = Members::of(raw, "$", &known).map_err(|problem| vec![problem])?;
-    let selection = selection_of(&mut members, lanes);
-    let patch = patch_of(&mut members);
-    let lane = lane_of(&mut members, lanes);
-    let reason = members.id("reason");
+    let mut fields = Fields::of(raw, "$", &known).map_err(|problem| vec![problem])?;
+    let selection = selection_of(&mut fields, lanes);
+    let patch = patch_of(&mut fields);
+    let lane = lane_of(&mut fields, lanes);
+    let reason = fields.id("reason");
     let rule = format!("must be a whole number between 1 and {OPEN_MAX}");
-    let open_max: i32 = typed(&mut members, "open_max", &rule).unwrap_or(OPEN_DEFAULT);
+    let open_max: i32 = typed(&mut fields, "open_max", &rule).unwrap_or(OPEN_DEFAULT);
     if !(1..=OPEN_MAX).contains(&open_max) {
-        members.report("open_max", rule);
+        fields.report("open_max", rule);
     }
-    let is_shadow = typed(&mut members, "shadow", "must be true or false").unwrap_or(false);
-    let include_queued = typed(&mut members, "include_queued", "must be true or false");
-    let dry_run = typed(&mut members, "dry_run", "must be true or false").unwrap_or(false);
-    let problems = members.into_problems();
+    let is_shadow = typed(&mut fields, "shadow", "must be true or false").unwrap_or(false);
+    let include_queued = typed(&mut fields, "include_queued", "must be true or false");
+    let dry_run = typed(&mut fields, "dry_run", "must be true or false").unwrap_or(false);
+    let problems = fields.into_problems();
     match (problems.is_empty(), selection) {
         (true, Some(selection)) => {
             Ok(Asked { selection, patch, lane, reason, open_max, is_shadow, include_queued, dry_run })

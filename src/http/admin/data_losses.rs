@@ -10,8 +10,8 @@ use super::super::auth::{Permission, caller};
 use super::super::error::{ApiError, ProblemDetails};
 use super::super::paging::{Paged, place_of};
 use super::super::query::Query;
+use super::dead_letter_reads::whose;
 use super::id_in;
-use super::letter_reads::whose;
 use crate::store::data_losses::{self as store, DataLoss, MissingSubmission, NOTE};
 
 /// The losses.

@@ -10,10 +10,10 @@ use super::super::Api;
 use super::super::answers::{ForOperators, WithBody};
 use super::super::auth::{Permission, caller};
 use super::super::body::read_json;
-use super::super::error::{ApiError, InvalidMember, ProblemDetails};
-use super::super::members::Members;
-use super::letter_reads::whose;
-use super::letters::{LetterAnswer, Which, which_of};
+use super::super::error::{ApiError, InvalidField, ProblemDetails};
+use super::super::fields::Fields;
+use super::dead_letter_reads::whose;
+use super::dead_letter_redrives::{DeadLetterAnswer, Which, which_of};
 use super::typed;
 use crate::store::letters::{self, Dismissal, Handled, TOGETHER_MAX};
 use crate::store::operated::Answered;
@@ -44,7 +44,7 @@ pub struct DismissAnswer {
     /// How many letters of the cause are left for another call.
     pub left: i64,
     /// Each letter: `dismissed` (in a dry run `found`), `refused`, `not_found`.
-    pub items: Vec<LetterAnswer>,
+    pub items: Vec<DeadLetterAnswer>,
 }
 
 /// Closes dead letters that nothing waits for. What a submission is parked on is refused: redrive, rejudge or cancel the submission.
@@ -88,20 +88,20 @@ struct Asked {
     dry_run: bool,
 }
 
-fn checked(raw: &RawValue) -> Result<Asked, Vec<InvalidMember>> {
+fn checked(raw: &RawValue) -> Result<Asked, Vec<InvalidField>> {
     let known = ["ids", "cause_class", "reason", "dry_run"];
-    let mut members = Members::of(raw, "$", &known).map_err(|problem| vec![problem])?;
-    let which = which_of(&mut members);
-    let reason = members.required_id("reason");
-    let dry_run = typed(&mut members, "dry_run", "must be true or false").unwrap_or(false);
-    let problems = members.into_problems();
+    let mut fields = Fields::of(raw, "$", &known).map_err(|problem| vec![problem])?;
+    let which = which_of(&mut fields);
+    let reason = fields.required_id("reason");
+    let dry_run = typed(&mut fields, "dry_run", "must be true or false").unwrap_or(false);
+    let problems = fields.into_problems();
     match (problems.is_empty(), which, reason) {
         (true, Some(which), Some(reason)) => Ok(Asked { which, reason, dry_run }),
         _ => Err(problems),
     }
 }
 
-fn answer(handled: Handled, dry_run: bool) -> LetterAnswer {
+fn answer(handled: Handled, dry_run: bool) -> DeadLetterAnswer {
     let (outcome, reason) = match handled.answer {
         Answered::Done(()) if dry_run => ("found", None),
         Answered::Done(()) => ("dismissed", None),
@@ -109,5 +109,5 @@ fn answer(handled: Handled, dry_run: bool) -> LetterAnswer {
         Answered::Missing => ("not_found", None),
     };
     let (submission_id, cause_class) = (handled.submission_id, handled.cause_class);
-    LetterAnswer { dead_letter_id: handled.id, submission_id, cause_class, outcome: outcome.to_owned(), reason }
+    DeadLetterAnswer { dead_letter_id: handled.id, submission_id, cause_class, outcome: outcome.to_owned(), reason }
 }

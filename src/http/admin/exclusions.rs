@@ -8,10 +8,10 @@ use uuid::Uuid;
 
 use super::super::answers::{ForOperators, WithBody};
 use super::super::auth::{Permission, caller};
-use super::super::error::{ApiError, InvalidMember, ProblemDetails};
-use super::super::members::Members;
+use super::super::error::{ApiError, InvalidField, ProblemDetails};
+use super::super::fields::Fields;
 use super::super::{Api, reads};
-use super::many::{ManyOrPreview, carry_out};
+use super::many::{ManyOrPreview, execute};
 use super::selection_body::SelectionBody;
 use super::{done, id_in, optional_json};
 use crate::protocol::SubmissionId;
@@ -161,15 +161,15 @@ async fn one(
     }))
 }
 
-fn reason_in(body: &RawValue) -> Result<Option<String>, Vec<InvalidMember>> {
-    let mut members = Members::of(body, "$", &["reason"]).map_err(|problem| vec![problem])?;
-    let reason = members.id("reason");
-    let problems = members.into_problems();
+fn reason_in(body: &RawValue) -> Result<Option<String>, Vec<InvalidField>> {
+    let mut fields = Fields::of(body, "$", &["reason"]).map_err(|problem| vec![problem])?;
+    let reason = fields.id("reason");
+    let problems = fields.into_problems();
     if problems.is_empty() { Ok(reason) } else { Err(problems) }
 }
 
 async fn many(api: &Api, request: &HttpRequest, body: web::Payload, change: Change) -> Result<HttpResponse, ApiError> {
-    carry_out(api, request, body, change.default_state(), true, async |caller, ids, target, reason| {
+    execute(api, request, body, change.default_state(), true, async |caller, ids, target, reason| {
         let command = Command { change, tenant: &caller.tenant, by: &caller.name, reason, target };
         exclusions::change(&api.pool, ids, &command).await
     })

@@ -9,8 +9,8 @@ use super::super::Api;
 use super::super::answers::{ForSharedControls, ForViewers, WithBody};
 use super::super::auth::{Permission, caller};
 use super::super::body::read_json;
-use super::super::error::{ApiError, InvalidMember, ProblemDetails};
-use super::super::members::Members;
+use super::super::error::{ApiError, InvalidField, ProblemDetails};
+use super::super::fields::Fields;
 use super::{done, typed};
 use crate::store::lanes::{self as store, Change, LaneReport, WEIGHT_MAX};
 
@@ -108,25 +108,25 @@ async fn change(api: &Api, name: &str, change: Change, by: &str) -> Result<HttpR
     Ok(HttpResponse::Ok().json(lane))
 }
 
-fn checked(raw: &RawValue) -> Result<Change, Vec<InvalidMember>> {
+fn checked(raw: &RawValue) -> Result<Change, Vec<InvalidField>> {
     let known = ["weight", "in_flight_cap", "reserve"];
-    let mut members = Members::of(raw, "$", &known).map_err(|problem| vec![problem])?;
-    let weight = number(&mut members, "weight", 1, WEIGHT_MAX);
-    let in_flight_cap = number(&mut members, "in_flight_cap", 1, i32::MAX).map(Some);
-    let in_flight_cap = if members.is_null("in_flight_cap") { Some(None) } else { in_flight_cap };
-    let change = Change { weight, in_flight_cap, reserve: number(&mut members, "reserve", 0, i32::MAX), paused: None };
-    let mut problems = members.into_problems();
+    let mut fields = Fields::of(raw, "$", &known).map_err(|problem| vec![problem])?;
+    let weight = number(&mut fields, "weight", 1, WEIGHT_MAX);
+    let in_flight_cap = number(&mut fields, "in_flight_cap", 1, i32::MAX).map(Some);
+    let in_flight_cap = if fields.is_null("in_flight_cap") { Some(None) } else { in_flight_cap };
+    let change = Change { weight, in_flight_cap, reserve: number(&mut fields, "reserve", 0, i32::MAX), paused: None };
+    let mut problems = fields.into_problems();
     if problems.is_empty() && change == Change::default() {
-        problems.push(InvalidMember::new("$", format!("must have at least one of {}", known.join(", "))));
+        problems.push(InvalidField::new("$", format!("must have at least one of {}", known.join(", "))));
     }
     if problems.is_empty() { Ok(change) } else { Err(problems) }
 }
 
-fn number(members: &mut Members<'_>, name: &str, min: i32, max: i32) -> Option<i32> {
+fn number(fields: &mut Fields<'_>, name: &str, min: i32, max: i32) -> Option<i32> {
     let rule = format!("must be a whole number between {min} and {max}");
-    let number: i32 = typed(members, name, &rule)?;
+    let number: i32 = typed(fields, name, &rule)?;
     if !(min..=max).contains(&number) {
-        members.report(name, rule);
+        fields.report(name, rule);
     }
     Some(number)
 }

@@ -11,8 +11,8 @@ use super::super::Api;
 use super::super::answers::{ForOperators, WithBody};
 use super::super::auth::{Caller, Permission, caller};
 use super::super::body::read_json;
-use super::super::error::{ApiError, InvalidMember, ProblemDetails};
-use super::super::members::Members;
+use super::super::error::{ApiError, InvalidField, ProblemDetails};
+use super::super::fields::Fields;
 use super::selection_body::{PreviewAnswer, SelectionBody, preview, selection_of};
 use super::{known_tenant, typed};
 use crate::protocol::SubmissionId;
@@ -62,15 +62,15 @@ struct Asked {
     reason: Option<String>,
 }
 
-fn checked(raw: &RawValue, lanes: &[String], takes_reason: bool) -> Result<Asked, Vec<InvalidMember>> {
+fn checked(raw: &RawValue, lanes: &[String], takes_reason: bool) -> Result<Asked, Vec<InvalidField>> {
     let known: Vec<&str> =
         ["selection", "dry_run", "after"].into_iter().chain(takes_reason.then_some("reason")).collect();
-    let mut members = Members::of(raw, "$", &known).map_err(|problem| vec![problem])?;
-    let selection = selection_of(&mut members, lanes);
-    let dry_run = typed(&mut members, "dry_run", "must be true or false").unwrap_or(false);
-    let after = typed(&mut members, "after", "must be the value of `next` of an earlier answer");
-    let reason = members.id("reason");
-    let problems = members.into_problems();
+    let mut fields = Fields::of(raw, "$", &known).map_err(|problem| vec![problem])?;
+    let selection = selection_of(&mut fields, lanes);
+    let dry_run = typed(&mut fields, "dry_run", "must be true or false").unwrap_or(false);
+    let after = typed(&mut fields, "after", "must be the value of `next` of an earlier answer");
+    let reason = fields.id("reason");
+    let problems = fields.into_problems();
     match (problems.is_empty(), selection) {
         (true, Some(selection)) => Ok(Asked { selection, dry_run, after, reason }),
         _ => Err(problems),
@@ -78,7 +78,7 @@ fn checked(raw: &RawValue, lanes: &[String], takes_reason: bool) -> Result<Asked
 }
 
 /// Does it to the next of the selection, or says which all of them are.
-pub(super) async fn carry_out<T>(
+pub(super) async fn execute<T>(
     api: &Api,
     request: &HttpRequest,
     body: web::Payload,
@@ -150,7 +150,7 @@ macro_rules! verbs {
             )
         )]
         pub async fn $name(api: web::Data<Api>, request: HttpRequest, body: web::Payload) -> Result<HttpResponse, ApiError> {
-            carry_out(&api, &request, body, Some($only), false, async |caller, ids, target, _| $work(&api, caller, ids, target).await).await
+            execute(&api, &request, body, Some($only), false, async |caller, ids, target, _| $work(&api, caller, ids, target).await).await
         }
     )+};
 }

@@ -6,11 +6,11 @@ pub(super) mod actors;
 pub(super) mod audit;
 pub(super) mod batches;
 pub(super) mod data_losses;
+pub(super) mod dead_letter_reads;
+pub(super) mod dead_letter_redrives;
 pub(super) mod dismissals;
 pub(super) mod exclusions;
 pub(super) mod lanes;
-pub(super) mod letter_reads;
-pub(super) mod letters;
 pub(super) mod many;
 pub(super) mod outbox;
 pub(super) mod quarantine;
@@ -29,7 +29,7 @@ use uuid::Uuid;
 
 use super::body::optional_json;
 use super::error::ApiError;
-use super::members::Members;
+use super::fields::Fields;
 use crate::store::known_tenants;
 use crate::store::operated::Answered;
 
@@ -38,7 +38,7 @@ async fn known_tenant(api: &super::Api, caller: &super::Caller) -> Result<(), Ap
     let is_named = caller.is_environment_admin && caller.tenant != api.admin_tenant;
     if is_named && !api.store(known_tenants::exists(&api.pool, &caller.tenant)).await? {
         let rule = "must be a tenant that has a token or a submission; check the spelling";
-        return Err(ApiError::Invalid(vec![super::InvalidMember::new("tenant", rule)]));
+        return Err(ApiError::Invalid(vec![super::InvalidField::new("tenant", rule)]));
     }
     Ok(())
 }
@@ -58,11 +58,11 @@ fn done<T>(answered: Answered<T>, what: &'static str) -> Result<T, ApiError> {
 }
 
 /// A member of a type that JSON has; `rule` is what a value of another type breaks.
-fn typed<T: DeserializeOwned>(members: &mut Members<'_>, name: &str, rule: &str) -> Option<T> {
-    let raw = members.raw(name)?;
+fn typed<T: DeserializeOwned>(fields: &mut Fields<'_>, name: &str, rule: &str) -> Option<T> {
+    let raw = fields.raw(name)?;
     let value = serde_json::from_str(raw.get()).ok();
     if value.is_none() {
-        members.report(name, rule);
+        fields.report(name, rule);
     }
     value
 }

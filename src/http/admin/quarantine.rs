@@ -10,8 +10,8 @@ use super::super::Api;
 use super::super::answers::{ForOperators, ForViewers, WithBody};
 use super::super::auth::{Caller, Permission, caller};
 use super::super::body::read_json;
-use super::super::error::{ApiError, InvalidMember, ProblemDetails};
-use super::super::members::Members;
+use super::super::error::{ApiError, InvalidField, ProblemDetails};
+use super::super::fields::Fields;
 use super::super::paging::{Paged, Parameters};
 use super::super::query::Query;
 use super::{done, id_in, typed};
@@ -120,7 +120,7 @@ pub async fn list(api: web::Data<Api>, request: HttpRequest) -> Result<HttpRespo
 }
 
 /// Which rows a query asks for: the problem, where the page before ended, how many.
-pub(in super::super) fn asked(query: &Query) -> Result<(Option<String>, Option<Uuid>, i64), Vec<InvalidMember>> {
+pub(in super::super) fn asked(query: &Query) -> Result<(Option<String>, Option<Uuid>, i64), Vec<InvalidField>> {
     let mut parameters = Parameters::of(query, &["problem_id", "limit", "after", "tenant"]);
     let asked = (parameters.id("problem_id"), parameters.after(), parameters.limit());
     parameters.checked(asked)
@@ -181,7 +181,7 @@ pub async fn repair(
     let (payload, reason) = repair_body(&body).map_err(ApiError::Invalid)?;
     let (tenant, by, reason) = (&*caller.tenant, &*caller.name, reason.as_deref());
     let repair = Repair { tenant, by, event_id, payload: &payload, reason };
-    let below = |problem| InvalidMember::below("$.payload", problem);
+    let below = |problem| InvalidField::below("$.payload", problem);
     let problems = |found: Vec<_>| ApiError::Invalid(found.into_iter().map(below).collect());
     let repaired = api.store(store::repair(&api.pool, &repair)).await?;
     done(repaired.map_err(problems)?, "outbox row")?;
@@ -189,13 +189,13 @@ pub async fn repair(
     Ok(HttpResponse::Ok().json(RepairAnswer { event_id, outcome: "repaired" }))
 }
 
-fn repair_body(raw: &RawValue) -> Result<(serde_json::Value, Option<String>), Vec<InvalidMember>> {
-    let mut members = Members::of(raw, "$", &["payload", "reason"]).map_err(|problem| vec![problem])?;
-    let reason = members.id("reason");
-    let payload = members
+fn repair_body(raw: &RawValue) -> Result<(serde_json::Value, Option<String>), Vec<InvalidField>> {
+    let mut fields = Fields::of(raw, "$", &["payload", "reason"]).map_err(|problem| vec![problem])?;
+    let reason = fields.id("reason");
+    let payload = fields
         .required_raw("payload")
-        .and_then(|_| typed::<serde_json::Value>(&mut members, "payload", "must be JSON that can be stored"));
-    let problems = members.into_problems();
+        .and_then(|_| typed::<serde_json::Value>(&mut fields, "payload", "must be JSON that can be stored"));
+    let problems = fields.into_problems();
     match (problems.is_empty(), payload) {
         (true, Some(payload)) => Ok((payload, reason)),
         _ => Err(problems),
@@ -236,16 +236,16 @@ pub async fn skip(api: web::Data<Api>, request: HttpRequest, body: web::Payload)
     Ok(HttpResponse::Ok().json(SkipAnswer { dry_run, skipped, items }))
 }
 
-fn skip_body(raw: &RawValue) -> Result<(Vec<Uuid>, String, bool), Vec<InvalidMember>> {
-    let mut members = Members::of(raw, "$", &["ids", "reason", "dry_run"]).map_err(|problem| vec![problem])?;
+fn skip_body(raw: &RawValue) -> Result<(Vec<Uuid>, String, bool), Vec<InvalidField>> {
+    let mut fields = Fields::of(raw, "$", &["ids", "reason", "dry_run"]).map_err(|problem| vec![problem])?;
     let ids: Option<Vec<Uuid>> =
-        members.required_raw("ids").and_then(|_| typed(&mut members, "ids", "must be a list of ids"));
+        fields.required_raw("ids").and_then(|_| typed(&mut fields, "ids", "must be a list of ids"));
     if ids.as_ref().is_some_and(|ids| !(1..=TOGETHER_MAX).contains(&ids.len())) {
-        members.report("ids", format!("must have 1 to {TOGETHER_MAX} items"));
+        fields.report("ids", format!("must have 1 to {TOGETHER_MAX} items"));
     }
-    let reason = members.required_id("reason");
-    let dry_run = typed(&mut members, "dry_run", "must be true or false").unwrap_or(false);
-    let problems = members.into_problems();
+    let reason = fields.required_id("reason");
+    let dry_run = typed(&mut fields, "dry_run", "must be true or false").unwrap_or(false);
+    let problems = fields.into_problems();
     match (problems.is_empty(), ids, reason) {
         (true, Some(ids), Some(reason)) => Ok((ids, reason, dry_run)),
         _ => Err(problems),

@@ -11,9 +11,9 @@ use super::super::Api;
 use super::super::answers::{ForOperators, ForViewers, WithBody};
 use super::super::auth::{Permission, caller};
 use super::super::body::read_json;
-use super::super::error::{ApiError, InvalidMember, ProblemDetails};
+use super::super::error::{ApiError, InvalidField, ProblemDetails};
+use super::super::fields::Fields;
 use super::super::idempotency::{REPLAYED, optional_key};
-use super::super::members::Members;
 use super::super::paging::{Paged, place_of};
 use super::super::query::Query;
 use super::{done, id_in, known_tenant, typed};
@@ -111,9 +111,9 @@ struct Asked {
 
 /// Both, or everything that is wrong with either.
 pub(super) fn both<T, K>(
-    body: Result<T, Vec<InvalidMember>>,
-    key: Result<K, InvalidMember>,
-) -> Result<(T, K), Vec<InvalidMember>> {
+    body: Result<T, Vec<InvalidField>>,
+    key: Result<K, InvalidField>,
+) -> Result<(T, K), Vec<InvalidField>> {
     match (body, key) {
         (Ok(body), Ok(key)) => Ok((body, key)),
         (Ok(_), Err(problem)) => Err(vec![problem]),
@@ -125,25 +125,25 @@ pub(super) fn both<T, K>(
     }
 }
 
-fn checked(raw: &RawValue) -> Result<Asked, Vec<InvalidMember>> {
+fn checked(raw: &RawValue) -> Result<Asked, Vec<InvalidField>> {
     let known = ["selection", "reason", "dry_run"];
-    let mut members = Members::of(raw, "$", &known).map_err(|problem| vec![problem])?;
-    let selection = selection(&mut members);
-    let reason = members.id("reason");
-    let dry_run = typed(&mut members, "dry_run", "must be true or false").unwrap_or(false);
-    let problems = members.into_problems();
+    let mut fields = Fields::of(raw, "$", &known).map_err(|problem| vec![problem])?;
+    let selection = selection(&mut fields);
+    let reason = fields.id("reason");
+    let dry_run = typed(&mut fields, "dry_run", "must be true or false").unwrap_or(false);
+    let problems = fields.into_problems();
     match (problems.is_empty(), selection) {
         (true, Some(selection)) => Ok(Asked { selection, reason, dry_run }),
         _ => Err(problems),
     }
 }
 
-fn selection(members: &mut Members<'_>) -> Option<Selection> {
-    let raw = members.required_raw("selection")?;
-    let mut inner = match Members::of(raw, &members.path_of("selection"), &["ids", "problem_id", "from", "to"]) {
+fn selection(fields: &mut Fields<'_>) -> Option<Selection> {
+    let raw = fields.required_raw("selection")?;
+    let mut inner = match Fields::of(raw, &fields.path_of("selection"), &["ids", "problem_id", "from", "to"]) {
         Ok(inner) => inner,
         Err(problem) => {
-            members.report_all(vec![problem]);
+            fields.report_all(vec![problem]);
             return None;
         }
     };
@@ -160,9 +160,9 @@ fn selection(members: &mut Members<'_>) -> Option<Selection> {
     }
     let problems = inner.into_problems();
     if problems.is_empty() && selection.is_everything() {
-        members.report("selection", "must name at least one condition");
+        fields.report("selection", "must name at least one condition");
     }
-    members.report_all(problems);
+    fields.report_all(problems);
     Some(selection)
 }
 

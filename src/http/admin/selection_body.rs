@@ -7,7 +7,7 @@ use uuid::Uuid;
 
 use super::super::Api;
 use super::super::error::ApiError;
-use super::super::members::Members;
+use super::super::fields::Fields;
 use super::super::paging::SECONDS_RULE;
 use super::super::reads::SubmissionSummary;
 use super::super::submission_body::Scope;
@@ -102,8 +102,8 @@ pub(super) async fn preview(api: &Api, tenant: &str, selection: &Selection) -> R
 }
 
 /// Reads the member `selection`, which must be there and name at least one condition.
-pub(super) fn selection_of(members: &mut Members<'_>, lanes: &[String]) -> Option<Selection> {
-    let raw = members.required_raw("selection")?;
+pub(super) fn selection_of(fields: &mut Fields<'_>, lanes: &[String]) -> Option<Selection> {
+    let raw = fields.required_raw("selection")?;
     let known = [
         "ids",
         "problem_id",
@@ -117,10 +117,10 @@ pub(super) fn selection_of(members: &mut Members<'_>, lanes: &[String]) -> Optio
         "from",
         "to",
     ];
-    let mut inner = match Members::of(raw, &members.path_of("selection"), &known) {
+    let mut inner = match Fields::of(raw, &fields.path_of("selection"), &known) {
         Ok(inner) => inner,
         Err(problem) => {
-            members.report_all(vec![problem]);
+            fields.report_all(vec![problem]);
             return None;
         }
     };
@@ -149,31 +149,31 @@ pub(super) fn selection_of(members: &mut Members<'_>, lanes: &[String]) -> Optio
     }
     let problems = inner.into_problems();
     if problems.is_empty() && selection.is_everything() {
-        members.report("selection", "must name at least one condition");
+        fields.report("selection", "must name at least one condition");
     }
-    members.report_all(problems);
+    fields.report_all(problems);
     Some(selection)
 }
 
-fn scope(members: &mut Members<'_>) -> (Option<String>, Option<String>) {
-    let Some(raw) = members.raw("scope") else { return (None, None) };
-    match Members::of(raw, &members.path_of("scope"), &["contest", "course"]) {
+fn scope(fields: &mut Fields<'_>) -> (Option<String>, Option<String>) {
+    let Some(raw) = fields.raw("scope") else { return (None, None) };
+    match Fields::of(raw, &fields.path_of("scope"), &["contest", "course"]) {
         Ok(mut inner) => {
             let found = (inner.id("contest"), inner.id("course"));
-            members.report_all(inner.into_problems());
+            fields.report_all(inner.into_problems());
             found
         }
         Err(problem) => {
-            members.report_all(vec![problem]);
+            fields.report_all(vec![problem]);
             (None, None)
         }
     }
 }
 
-fn word(members: &mut Members<'_>, name: &str, words: &[&str]) -> Option<String> {
-    let word = members.text(name)?;
+fn word(fields: &mut Fields<'_>, name: &str, words: &[&str]) -> Option<String> {
+    let word = fields.text(name)?;
     if !words.contains(&&*word) {
-        members.report(name, format!("must be one of: {}", words.join(", ")));
+        fields.report(name, format!("must be one of: {}", words.join(", ")));
     }
     Some(word)
 }

@@ -9,8 +9,8 @@ use uuid::Uuid;
 use super::super::Api;
 use super::super::answers::{ForOperators, ForViewers, WithBody};
 use super::super::auth::{Permission, caller};
-use super::super::error::{ApiError, InvalidMember, ProblemDetails};
-use super::super::members::Members;
+use super::super::error::{ApiError, InvalidField, ProblemDetails};
+use super::super::fields::Fields;
 use super::super::paging::{Paged, Parameters};
 use super::super::query::Query;
 use super::batches::{self, BatchAnswer};
@@ -99,9 +99,9 @@ pub async fn apply(
     batches::answer(&api, &caller, id).await
 }
 
-fn exceptions(raw: &RawValue) -> Result<Vec<Uuid>, Vec<InvalidMember>> {
-    let mut members = Members::of(raw, "$", &["except"]).map_err(|problem| vec![problem])?;
-    let but = typed(&mut members, "except", "must be a list of ids").unwrap_or_default();
-    let problems = members.into_problems();
+fn exceptions(raw: &RawValue) -> Result<Vec<Uuid>, Vec<InvalidField>> {
+    let mut fields = Fields::of(raw, "$", &["except"]).map_err(|problem| vec![problem])?;
+    let but = typed(&mut fields, "except", "must be a list of ids").unwrap_or_default();
+    let problems = fields.into_problems();
     if problems.is_empty() { Ok(but) } else { Err(problems) }
 }

@@ -8,9 +8,9 @@ use uuid::Uuid;
 
 use super::super::answers::{ForOperators, WithBody, WithToken};
 use super::super::auth::{Permission, caller};
-use super::super::error::{ApiError, InvalidMember, ProblemDetails};
+use super::super::error::{ApiError, InvalidField, ProblemDetails};
+use super::super::fields::Fields;
 use super::super::idempotency::{REPLAYED, optional_key};
-use super::super::members::Members;
 use super::super::submission_body::unknown_lane;
 use super::super::{Api, reads};
 use super::replays::both;
@@ -99,12 +99,12 @@ pub async fn redrive(
     let answered = api.store(redrive::redrive(&api.pool, &[id], &command)).await?.pop().unwrap_or(Answered::Missing);
     let redriven = done(answered, "submission")?;
     (api.wake)();
-    let outcome = outcome_word(redriven).to_owned();
+    let outcome = outcome_name(redriven).to_owned();
     Ok(HttpResponse::Ok().json(RedriveAnswer { id: id.0, outcome, status_url: reads::url_of(id) }))
 }
 
 /// The word for what a redrive did.
-pub(super) fn outcome_word(redriven: Redriven) -> &'static str {
+pub(super) fn outcome_name(redriven: Redriven) -> &'static str {
     match redriven {
         Redriven::Again => "redriven",
         Redriven::Released => "released",
@@ -167,40 +167,40 @@ pub async fn rejudge(
     Ok(response.json(RejudgeAnswer { id: id.0, generation, status_url: reads::url_of(id) }))
 }
 
-fn checked(raw: &RawValue, lanes: &[String]) -> Result<(String, Option<Patch>), Vec<InvalidMember>> {
-    let mut members = Members::of(raw, "$", &["priority", "lane", "patch"]).map_err(|problem| vec![problem])?;
-    let (lane, patch) = (lane_of(&mut members, lanes), patch_of(&mut members));
-    let problems = members.into_problems();
+fn checked(raw: &RawValue, lanes: &[String]) -> Result<(String, Option<Patch>), Vec<InvalidField>> {
+    let mut fields = Fields::of(raw, "$", &["priority", "lane", "patch"]).map_err(|problem| vec![problem])?;
+    let (lane, patch) = (lane_of(&mut fields, lanes), patch_of(&mut fields));
+    let problems = fields.into_problems();
     if problems.is_empty() { Ok((lane, patch)) } else { Err(problems) }
 }
 
 /// The lane that a rejudge waits in.
-pub(super) fn lane_of(members: &mut Members<'_>, lanes: &[String]) -> String {
-    let priority: Option<Priority> = typed(members, "priority", "must be low, normal or high");
-    let lane = members.text("lane").unwrap_or_else(|| priority.map_or(rejudge::LANE, Priority::lane).to_owned());
+pub(super) fn lane_of(fields: &mut Fields<'_>, lanes: &[String]) -> String {
+    let priority: Option<Priority> = typed(fields, "priority", "must be low, normal or high");
+    let lane = fields.text("lane").unwrap_or_else(|| priority.map_or(rejudge::LANE, Priority::lane).to_owned());
     if let Some(other) = priority.map(Priority::lane).filter(|other| *other != lane) {
-        members.report("priority", format!("stands for lane {other}: give either priority or lane"));
+        fields.report("priority", format!("stands for lane {other}: give either priority or lane"));
     }
     if !lanes.contains(&lane) {
-        members.report("lane", unknown_lane(lanes));
+        fields.report("lane", unknown_lane(lanes));
     }
     lane
 }
 
 /// The patch, if there is one and it is well-formed.
-pub(super) fn patch_of(members: &mut Members<'_>) -> Option<Patch> {
-    let raw = members.raw("patch")?;
+pub(super) fn patch_of(fields: &mut Fields<'_>) -> Option<Patch> {
+    let raw = fields.raw("patch")?;
     match Patch::parse(raw.get().as_bytes()) {
         Ok(patch) => Some(patch),
         Err(problems) => {
-            members.report_all(below_patch(problems));
+            fields.report_all(below_patch(problems));
             None
         }
     }
 }
 
-fn below_patch(problems: Vec<crate::protocol::heng::json::Problem>) -> Vec<InvalidMember> {
-    problems.into_iter().map(|problem| InvalidMember::below("$.patch", problem)).collect()
+fn below_patch(problems: Vec<crate::protocol::heng::json::Problem>) -> Vec<InvalidField> {
+    problems.into_iter().map(|problem| InvalidField::below("$.patch", problem)).collect()
 }
 
 /// Withdraws a submission before its verdict, or a rejudge of it. Nothing is counted; what stands stays.

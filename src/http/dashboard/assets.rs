@@ -9,8 +9,8 @@ use sha2::{Digest, Sha256};
 use super::super::error::ApiError;
 
 const FILES: [(&str, &str, &str); 3] = [
-    ("desk.js", "text/javascript; charset=utf-8", include_str!("assets/desk.js")),
-    ("desk.css", "text/css; charset=utf-8", include_str!("assets/desk.css")),
+    ("desk.js", "text/javascript; charset=utf-8", include_str!("assets/dashboard.js")),
+    ("desk.css", "text/css; charset=utf-8", include_str!("assets/dashboard.css")),
     ("icon.svg", "image/svg+xml", include_str!("assets/icon.svg")),
 ];
 

@@ -3,7 +3,7 @@
 //! What the service says of single submissions (who holds it, what failed) is English everywhere, as in the API and the logs.
 
 use super::super::timeline::Happened;
-pub(super) use super::words::Label;
+pub(super) use super::translations::Label;
 
 /// A language of the labels.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -141,7 +141,7 @@ pub(super) const fn happened(event: Happened, language: Language) -> &'static st
 }
 
 /// What the script says, as JSON.
-pub(super) fn script_words(language: Language) -> String {
+pub(super) fn script_labels(language: Language) -> String {
     let words = [
         ("live", Label::Live),
         ("waiting", Label::NotLive),

@@ -8,9 +8,9 @@ use maud::{DOCTYPE, Markup, html};
 use url::form_urlencoded::byte_serialize;
 
 use super::assets::address;
-use super::desk::{Desk, root};
-use super::labels::{Label as L, Language, script_words};
-use super::look::Look;
+use super::context::{PageContext, root};
+use super::labels::{Label as L, Language, script_labels};
+use super::preferences::Preferences;
 use crate::http::auth::Permission;
 
 /// Nothing inline, nothing from elsewhere, in nobody's frame.
@@ -69,7 +69,7 @@ pub(super) async fn guarded(
     Ok(response)
 }
 
-fn head(look: Look, page: &str, title: &str) -> Markup {
+fn head(preferences: Preferences, page: &str, title: &str) -> Markup {
     let root = root(page);
     html! {
         head {
@@ -78,37 +78,37 @@ fn head(look: Look, page: &str, title: &str) -> Markup {
             title { (title) " · judge-relay" }
             link rel="icon" href={ (root) (address("icon.svg")) };
             link rel="stylesheet" href={ (root) (address("desk.css")) };
-            script src={ (root) (address("desk.js")) } defer data-words=(script_words(look.language)) {}
+            script src={ (root) (address("desk.js")) } defer data-words=(script_labels(preferences.language)) {}
         }
     }
 }
 
 /// A whole page for somebody who is signed in.
-pub(super) fn document(desk: &Desk, page: &Page) -> Markup {
-    let look = desk.look;
-    let here = desk.page.split('/').next().unwrap_or_default();
+pub(super) fn document(context: &PageContext, page: &Page) -> Markup {
+    let preferences = context.preferences;
+    let here = context.page.split('/').next().unwrap_or_default();
     html! {
         (DOCTYPE)
-        html lang=(look.language.word()) data-colours=[look.colours] {
-            (head(look, &desk.page, &page.title))
-            body data-form=(desk.form_token) {
-                a.skip href="#main" { (desk.say(L::SkipToContent)) }
+        html lang=(preferences.language.word()) data-colours=[preferences.colours] {
+            (head(preferences, &context.page, &page.title))
+            body data-form=(context.form_token) {
+                a.skip href="#main" { (context.label(L::SkipToContent)) }
                 div.frame {
                     header.side {
-                        a.brand href=(desk.to("")) { img src={ (root(&desk.page)) (address("icon.svg")) } alt="" width="22" height="22"; "judge-relay" }
-                        nav aria-label=(desk.say(L::Pages)) {
+                        a.brand href=(context.to("")) { img src={ (root(&context.page)) (address("icon.svg")) } alt="" width="22" height="22"; "judge-relay" }
+                        nav aria-label=(context.label(L::Pages)) {
                             @for (place, label, permission) in PLACES {
-                                @if desk.caller.may(*permission) {
-                                    a href=(desk.to(place)) aria-current=[(here == *place).then_some("page")] { (desk.say(*label)) }
+                                @if context.caller.may(*permission) {
+                                    a href=(context.to(place)) aria-current=[(here == *place).then_some("page")] { (context.label(*label)) }
                                 }
                             }
                         }
-                        (account(desk))
+                        (account(context))
                     }
                     div.work {
-                        @if page.is_live { p.live #live data-state="on" { span { (desk.say(L::Live)) } } }
+                        @if page.is_live { p.live #live data-state="on" { span { (context.label(L::Live)) } } }
                         main #main tabindex="-1" data-live=[page.is_live.then_some("")] { (page.body) }
-                        (foot(look, &desk.page, &desk.query_text))
+                        (foot(preferences, &context.page, &context.query_text))
                     }
                 }
             }
@@ -116,35 +116,35 @@ pub(super) fn document(desk: &Desk, page: &Page) -> Markup {
     }
 }
 
-fn account(desk: &Desk) -> Markup {
+fn account(context: &PageContext) -> Markup {
     html! {
         div.account {
-            div.who { b { (desk.caller.name) } span { (desk.caller.role.as_str()) " · " (desk.caller.tenant) } }
-            @if desk.caller.is_environment_admin {
+            div.who { b { (context.caller.name) } span { (context.caller.role.as_str()) " · " (context.caller.tenant) } }
+            @if context.caller.is_environment_admin {
                 form method="get" {
-                    label { span.quiet { (desk.say(L::Tenant)) } input name="tenant" value=(desk.caller.tenant) maxlength="128"; }
+                    label { span.quiet { (context.label(L::Tenant)) } input name="tenant" value=(context.caller.tenant) maxlength="128"; }
                 }
             }
-            form method="post" action={ (root(&desk.page)) "sign-out" } {
-                input type="hidden" name="form" value=(desk.form_token);
-                button.plain { (desk.say(L::SignOut)) }
+            form method="post" action={ (root(&context.page)) "sign-out" } {
+                input type="hidden" name="form" value=(context.form_token);
+                button.plain { (context.label(L::SignOut)) }
             }
         }
     }
 }
 
 /// A page for somebody who is not signed in, or when there is nothing to be shown.
-pub(super) fn plain(look: &Look, page: &str, body: &Markup) -> Markup {
+pub(super) fn plain(preferences: &Preferences, page: &str, body: &Markup) -> Markup {
     html! {
         (DOCTYPE)
-        html lang=(look.language.word()) data-colours=[look.colours] {
-            (head(*look, page, "dashboard"))
-            body { div.alone { main #main { (body) } (foot(*look, page, "")) } }
+        html lang=(preferences.language.word()) data-colours=[preferences.colours] {
+            (head(*preferences, page, "dashboard"))
+            body { div.alone { main #main { (body) } (foot(*preferences, page, "")) } }
         }
     }
 }
 
-fn foot(look: Look, page: &str, query: &str) -> Markup {
+fn foot(preferences: Preferences, page: &str, query: &str) -> Markup {
     let sign = if query.is_empty() { "" } else { "?" };
     let here: String = byte_serialize(format!("{page}{sign}{query}").as_bytes()).collect();
     let to = |choice: &str| format!("{}look?{choice}&to={here}", root(page));
@@ -153,7 +153,7 @@ fn foot(look: Look, page: &str, query: &str) -> Markup {
             span { "judge-relay " (env!("CARGO_PKG_VERSION")) }
             span {
                 @for language in Language::ALL {
-                    @if language == look.language { b { (language.name()) } } @else {
+                    @if language == preferences.language { b { (language.name()) } } @else {
                         a href=(to(&format!("language={}", language.word()))) lang=(language.word()) { (language.name()) }
                     }
                     " "
@@ -161,8 +161,8 @@ fn foot(look: Look, page: &str, query: &str) -> Markup {
             }
             span {
                 @for (word, label) in [("light", L::Light), ("dark", L::Dark), ("system", L::AsTheSystem)] {
-                    @if look.colours.unwrap_or("system") == word { b { (look.say(label)) } } @else {
-                        a href=(to(&format!("colours={word}"))) { (look.say(label)) }
+                    @if preferences.colours.unwrap_or("system") == word { b { (preferences.label(label)) } } @else {
+                        a href=(to(&format!("colours={word}"))) { (preferences.label(label)) }
                     }
                     " "
                 }
@@ -172,7 +172,7 @@ fn foot(look: Look, page: &str, query: &str) -> Markup {
 }
 
 /// Asks for itself again: then the browser is on our own site, and sends its cookies.
-pub(super) fn come_again() -> Markup {
+pub(super) fn reload_page() -> Markup {
     html! {
         (DOCTYPE)
         html lang="en" { head { meta charset="utf-8"; meta http-equiv="refresh" content="0"; title { "judge-relay" } } body {} }

@@ -11,7 +11,7 @@ use futures_util::stream;
 use super::super::auth::{Permission, caller};
 use super::super::error::ApiError;
 use super::super::limits::live::Place;
-use super::look::Look;
+use super::preferences::Preferences;
 use super::{Api, pages, rendered};
 
 /// The content type of server-sent events.
@@ -65,7 +65,7 @@ impl Reader {
             let body = match rendered(&self.api, &self.request, &self.page).await {
                 Ok((_, page)) => page.body.into_string(),
                 Err(ApiError::Unauthenticated) => return Some((event("signed-out", ""), None)),
-                Err(error) => pages::problem(&Look::of(&self.request), &self.page, &error).into_string(),
+                Err(error) => pages::problem(&Preferences::of(&self.request), &self.page, &error).into_string(),
             };
             self.next_look = Instant::now() + EVERY;
             if body != self.last {

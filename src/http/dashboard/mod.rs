@@ -5,24 +5,24 @@
 //! that a proxy puts before `/dashboard` works without being configured.
 
 mod assets;
-mod desk;
+mod context;
 mod labels;
 mod layout;
 mod live;
-mod look;
 mod pages;
 mod panels;
 mod parts;
+mod preferences;
 mod problems;
 mod session;
 mod store_problems;
-mod words;
+mod translations;
 
 use actix_web::http::header::{ACCEPT, CONTENT_TYPE, LOCATION};
 use actix_web::middleware::from_fn;
 use actix_web::{HttpRequest, HttpResponse, Scope, web};
 
-use self::desk::Desk;
+use self::context::PageContext;
 pub(super) use self::pages::oldest_seconds;
 pub(super) use self::panels::Panels;
 pub use self::problems::{Facts, Problem};
@@ -52,12 +52,12 @@ fn pages_and_actions() -> Scope<
         .route("", web::get().to(to_the_first_page))
         .route("/sign-in", web::post().to(session::sign_in))
         .route("/sign-out", web::post().to(session::sign_out))
-        .route("/look", web::get().to(look::choose))
+        .route("/look", web::get().to(preferences::choose))
         .service(actions)
         .service(page())
         .wrap(from_fn(session::as_bearer))
         .wrap(from_fn(layout::guarded))
-        .wrap(from_fn(routes::at_the_edge))
+        .wrap(from_fn(routes::add_common_headers))
 }
 
 /// Relative links need the slash.
@@ -73,26 +73,30 @@ async fn show(api: web::Data<Api>, request: HttpRequest, page: web::Path<String>
         return live::follow(api, request, page.into_inner()).await;
     }
     if session::lost_its_cookie_on_the_way(&request) {
-        return html(HttpResponse::Ok(), layout::come_again().into_string());
+        return html(HttpResponse::Ok(), layout::reload_page().into_string());
     }
-    let look = look::Look::of(&request);
+    let preferences = preferences::Preferences::of(&request);
     match rendered(&api, &request, &page).await {
-        Ok((desk, page)) => html(HttpResponse::Ok(), layout::document(&desk, &page).into_string()),
+        Ok((context, page)) => html(HttpResponse::Ok(), layout::document(&context, &page).into_string()),
         Err(ApiError::Unauthenticated) => session::sign_in_page(&request, &page, None),
         Err(error) => {
             let mut status = HttpResponse::build(error.status());
-            let document = layout::plain(&look, &page, &pages::problem(&look, &page, &error));
+            let document = layout::plain(&preferences, &page, &pages::problem(&preferences, &page, &error));
             html(std::mem::replace(&mut status, HttpResponse::Ok()), document.into_string())
         }
     }
 }
 
 /// Everything of one page. Together its questions may take as long as one question of the API.
-async fn rendered(api: &web::Data<Api>, request: &HttpRequest, page: &str) -> Result<(Desk, layout::Page), ApiError> {
+async fn rendered(
+    api: &web::Data<Api>,
+    request: &HttpRequest,
+    page: &str,
+) -> Result<(PageContext, layout::Page), ApiError> {
     let all = async {
-        let desk = Desk::open(api, request, page).await?;
-        let page = pages::page(&desk).await?;
-        Ok((desk, page))
+        let context = PageContext::open(api, request, page).await?;
+        let page = pages::page(&context).await?;
+        Ok((context, page))
     };
     match tokio::time::timeout(api.store_limit, all).await {
         Ok(rendered) => rendered,

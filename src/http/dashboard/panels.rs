@@ -13,7 +13,7 @@ use maud::{Markup, html};
 use tokio::sync::Mutex as Turn;
 use tokio::time::timeout;
 
-use super::desk::Desk;
+use super::context::PageContext;
 use super::labels::{Label as L, fill};
 use super::parts::span;
 use crate::http::redaction::{Clearance, Redact};
@@ -67,14 +67,14 @@ pub(super) struct Panel<T> {
 
 /// Refreshes a panel. Readers with the same `whose` share its data.
 pub(super) async fn load<T: Clone + Send + 'static>(
-    desk: &Desk,
+    context: &PageContext,
     whose: &str,
     query: impl AsyncFnOnce(&Pool) -> StoreResult<T> + 'static,
 ) -> Panel<T> {
-    let (key, patience) = ((TypeId::of::<T>(), whose.to_owned()), desk.api.store_limit / 3);
-    let (loading, is_slow) = desk.api.panels.with(&key, |slot| (Arc::clone(&slot.loading), slot.is_slow));
+    let (key, patience) = ((TypeId::of::<T>(), whose.to_owned()), context.api.store_limit / 3);
+    let (loading, is_slow) = context.api.panels.with(&key, |slot| (Arc::clone(&slot.loading), slot.is_slow));
     if let Ok(running) = Arc::clone(&loading).try_lock_owned() {
-        let (api, key) = (desk.api.clone(), key.clone());
+        let (api, key) = (context.api.clone(), key.clone());
         #[expect(
             clippy::disallowed_methods,
             reason = "after a panic the panel ages, and the next page starts the query again"
@@ -97,7 +97,7 @@ pub(super) async fn load<T: Clone + Send + 'static>(
         });
     }
     drop(timeout(patience, loading.lock()).await);
-    desk.api.panels.with(&key, |slot| match &slot.last {
+    context.api.panels.with(&key, |slot| match &slot.last {
         Some((data, at)) => {
             Panel { data: data.downcast_ref().cloned(), age: Some(at.elapsed()).filter(|age| *age > CURRENT_FOR) }
         }
@@ -123,22 +123,22 @@ impl<T> Panel<T> {
     }
 
     /// The heading, with the age of old data. It has one line in either case.
-    pub(super) fn heading(&self, desk: &Desk, title: &str) -> Markup {
-        let age = self.age.map(|age| span(desk.look, TimeDelta::from_std(age).unwrap_or_default()));
+    pub(super) fn heading(&self, context: &PageContext, title: &str) -> Markup {
+        let age = self.age.map(|age| span(context.preferences, TimeDelta::from_std(age).unwrap_or_default()));
         html! {
             h2.panel {
                 span { (title) }
-                @if let Some(age) = age { span.badge.warn.stale title=(desk.say(L::PanelIsSlow)) { (fill(desk.say(L::DataAge), &[&age])) } }
-                @if self.data.is_none() { span.badge.warn.stale title=(desk.say(L::PanelIsSlow)) { (desk.say(L::NotLoaded)) } }
+                @if let Some(age) = age { span.badge.warn.stale title=(context.label(L::PanelIsSlow)) { (fill(context.label(L::DataAge), &[&age])) } }
+                @if self.data.is_none() { span.badge.warn.stale title=(context.label(L::PanelIsSlow)) { (context.label(L::NotLoaded)) } }
             }
         }
     }
 
     /// The heading and the content.
-    pub(super) fn show(&self, desk: &Desk, title: L, content: impl FnOnce(&T) -> Markup) -> Markup {
+    pub(super) fn show(&self, context: &PageContext, title: L, content: impl FnOnce(&T) -> Markup) -> Markup {
         html! {
-            (self.heading(desk, desk.say(title)))
-            @if let Some(data) = &self.data { (content(data)) } @else { p.empty { (desk.say(L::PanelIsSlow)) } }
+            (self.heading(context, context.label(title)))
+            @if let Some(data) = &self.data { (content(data)) } @else { p.empty { (context.label(L::PanelIsSlow)) } }
         }
     }
 }

@@ -3,44 +3,44 @@
 use chrono::{DateTime, SecondsFormat, TimeDelta, Utc};
 use maud::{Markup, html};
 
-use super::desk::Desk;
+use super::context::PageContext;
 use super::labels::{Label as L, fill, state_label};
-use super::look::Look;
+use super::preferences::Preferences;
 
 /// A time with its zone, and how long ago that was or how far off it is.
-pub(super) fn time(desk: &Desk, at: DateTime<Utc>) -> Markup {
-    let is_today = at.date_naive() == desk.now.date_naive();
+pub(super) fn time(context: &PageContext, at: DateTime<Utc>) -> Markup {
+    let is_today = at.date_naive() == context.now.date_naive();
     let clock = at.format(if is_today { "%H:%M:%S UTC" } else { "%Y-%m-%d %H:%M UTC" });
     html! {
         time datetime=(at.to_rfc3339_opts(SecondsFormat::Millis, true)) {
-            (clock) " " small { (relative(desk.look, desk.now, at)) }
+            (clock) " " small { (relative(context.preferences, context.now, at)) }
         }
     }
 }
 
 /// The same, or a dash.
-pub(super) fn maybe_time(desk: &Desk, at: Option<DateTime<Utc>>) -> Markup {
-    html! { @if let Some(at) = at { (time(desk, at)) } @else { "–" } }
+pub(super) fn maybe_time(context: &PageContext, at: Option<DateTime<Utc>>) -> Markup {
+    html! { @if let Some(at) = at { (time(context, at)) } @else { "–" } }
 }
 
-fn relative(look: Look, now: DateTime<Utc>, at: DateTime<Utc>) -> String {
+fn relative(preferences: Preferences, now: DateTime<Utc>, at: DateTime<Utc>) -> String {
     let ahead = at - now;
-    let span = span(look, ahead.abs());
+    let span = span(preferences, ahead.abs());
     match ahead > TimeDelta::zero() {
-        true => fill(look.say(L::InTime), &[&span]),
-        false => fill(look.say(L::TimeAgo), &[&span]),
+        true => fill(preferences.label(L::InTime), &[&span]),
+        false => fill(preferences.label(L::TimeAgo), &[&span]),
     }
 }
 
 /// A length of time in its largest unit.
-pub(super) fn span(look: Look, length: TimeDelta) -> String {
+pub(super) fn span(preferences: Preferences, length: TimeDelta) -> String {
     let (number, unit) = match length.num_seconds() {
         seconds @ ..120 => (seconds, L::Seconds),
         seconds @ ..7_200 => (seconds / 60, L::Minutes),
         seconds @ ..172_800 => (seconds / 3_600, L::Hours),
         seconds => (seconds / 86_400, L::Days),
     };
-    fill(look.say(unit), &[&number.to_string()])
+    fill(preferences.label(unit), &[&number.to_string()])
 }
 
 /// A number with its thousands apart.
@@ -62,7 +62,7 @@ pub(super) fn number(value: impl TryInto<i64>) -> String {
 }
 
 /// A state or a verdict, in its colour.
-pub(super) fn badge(desk: &Desk, word: &str) -> Markup {
+pub(super) fn badge(context: &PageContext, word: &str) -> Markup {
     let colour = match word {
         "judged" | "accepted" | "running" | "done" | "applied" => "good",
         "parked" | "failing" | "stopped" | "system_error" => "bad",
@@ -70,18 +70,18 @@ pub(super) fn badge(desk: &Desk, word: &str) -> Markup {
         | "unknown" | "excluded" => "warn",
         _ => "",
     };
-    let text = state_label(word).map_or_else(|| word.replace('_', " "), |label| desk.say(label).to_owned());
+    let text = state_label(word).map_or_else(|| word.replace('_', " "), |label| context.label(label).to_owned());
     html! { span.badge.(colour) { (text) } }
 }
 
 /// The verdict that stands: only *accepted* is good, and none other is anybody's fault here.
-pub(super) fn verdict(desk: &Desk, verdict: Option<&str>) -> Markup {
-    html! { @if let Some(verdict) = verdict { (badge(desk, verdict)) } @else { "–" } }
+pub(super) fn verdict(context: &PageContext, verdict: Option<&str>) -> Markup {
+    html! { @if let Some(verdict) = verdict { (badge(context, verdict)) } @else { "–" } }
 }
 
 /// The beginning of an id, which leads to its page.
-pub(super) fn submission_link(desk: &Desk, id: uuid::Uuid) -> Markup {
-    html! { a.code href=(desk.to(&format!("submissions/{id}"))) { (id) } }
+pub(super) fn submission_link(context: &PageContext, id: uuid::Uuid) -> Markup {
+    html! { a.code href=(context.to(&format!("submissions/{id}"))) { (id) } }
 }
 
 /// A button that calls the API. Whoever may not act gets none.
@@ -104,18 +104,23 @@ pub(super) struct Button<'a> {
 
 impl Button<'_> {
     /// One that sends nothing. `object` is filled into `confirm`.
-    pub(super) fn plain(desk: &Desk, call: String, [label, confirm, asks]: [L; 3], object: &str) -> Button<'static> {
-        let (confirm, asks) = (desk.named(confirm, object), desk.say(asks).to_owned());
+    pub(super) fn plain(
+        context: &PageContext,
+        call: String,
+        [label, confirm, asks]: [L; 3],
+        object: &str,
+    ) -> Button<'static> {
+        let (confirm, asks) = (context.named(confirm, object), context.label(asks).to_owned());
         Button { call, label, confirm, asks, preview: None, looks: "plain", sends: &[] }
     }
 
     /// As it stands in the page.
-    pub(super) fn of(&self, desk: &Desk) -> Markup {
+    pub(super) fn of(&self, context: &PageContext) -> Markup {
         html! {
-            @if desk.may_operate() {
-                form.act data-url=(desk.api(&self.call)) data-confirm=(self.confirm) data-ask=(self.asks) data-preview=[self.preview] {
+            @if context.may_operate() {
+                form.act data-url=(context.api(&self.call)) data-confirm=(self.confirm) data-ask=(self.asks) data-preview=[self.preview] {
                     @for (name, value) in self.sends { input type="hidden" name=(name) value=(value); }
-                    button.(self.looks) { (desk.say(self.label)) }
+                    button.(self.looks) { (context.label(self.label)) }
                 }
             }
         }
@@ -123,55 +128,55 @@ impl Button<'_> {
 }
 
 /// What a table without rows says.
-pub(super) fn empty(desk: &Desk, label: L) -> Markup {
-    html! { p.empty { (desk.say(label)) } }
+pub(super) fn empty(context: &PageContext, label: L) -> Markup {
+    html! { p.empty { (context.label(label)) } }
 }
 
 /// The way to older rows, and back to the newest.
-pub(super) fn pager(desk: &Desk, next: Option<&str>) -> Markup {
-    turns(desk, next, L::Newest, L::Older)
+pub(super) fn pager(context: &PageContext, next: Option<&str>) -> Markup {
+    pager_with_labels(context, next, L::Newest, L::Older)
 }
 
 /// The same for a list in another order, with its own words for the first page and the next one.
-pub(super) fn turns(desk: &Desk, next: Option<&str>, first_page: L, next_page: L) -> Markup {
-    let is_first = desk.given("after").is_empty();
+pub(super) fn pager_with_labels(context: &PageContext, next: Option<&str>, first_page: L, next_page: L) -> Markup {
+    let is_first = context.given("after").is_empty();
     html! {
         @if !is_first || next.is_some() {
             div.pages {
-                @if !is_first { a href=(desk.with(&[("after", "")])) { (desk.say(first_page)) } }
-                @if let Some(next) = next { a rel="next" href=(desk.with(&[("after", next)])) { (desk.say(next_page)) } }
+                @if !is_first { a href=(context.with(&[("after", "")])) { (context.label(first_page)) } }
+                @if let Some(next) = next { a rel="next" href=(context.with(&[("after", next)])) { (context.label(next_page)) } }
             }
         }
     }
 }
 
 /// A field of a form of conditions.
-pub(super) fn condition(desk: &Desk, name: &str, label: L) -> Markup {
-    html! { label { span { (desk.say(label)) } input name=(name) value=(desk.given(name)) maxlength="128" autocomplete="off"; } }
+pub(super) fn condition(context: &PageContext, name: &str, label: L) -> Markup {
+    html! { label { span { (context.label(label)) } input name=(name) value=(context.given(name)) maxlength="128" autocomplete="off"; } }
 }
 
 /// A condition that is a time, in UTC.
-pub(super) fn moment(desk: &Desk, name: &str, label: L) -> Markup {
-    let given = desk.given(name).trim_end_matches('Z');
-    html! { label { span { (desk.say(label)) } input type="datetime-local" name=(name) value=(given); } }
+pub(super) fn time_input(context: &PageContext, name: &str, label: L) -> Markup {
+    let given = context.given(name).trim_end_matches('Z');
+    html! { label { span { (context.label(label)) } input type="datetime-local" name=(name) value=(given); } }
 }
 
 /// A condition that is one of some words; nothing chosen means any.
-pub(super) fn choice(desk: &Desk, name: &str, label: L, words: &[&str]) -> Markup {
-    one_of(desk, name, label, &[&[""], words].concat())
+pub(super) fn choice(context: &PageContext, name: &str, label: L, words: &[&str]) -> Markup {
+    one_of(context, name, label, &[&[""], words].concat())
 }
 
 /// A choice of one of some words; nothing chosen means the first.
-pub(super) fn one_of(desk: &Desk, name: &str, label: L, words: &[&str]) -> Markup {
-    let given = desk.given(name);
+pub(super) fn one_of(context: &PageContext, name: &str, label: L, words: &[&str]) -> Markup {
+    let given = context.given(name);
     html! {
         label {
-            span { (desk.say(label)) }
+            span { (context.label(label)) }
             select name=(name) {
                 @for word in words {
                     option value=(word) selected[!word.is_empty() && *word == given] {
-                        @if word.is_empty() { (desk.say(L::Any)) } @else {
-                            @if let Some(label) = state_label(word) { (desk.say(label)) } @else { (word.replace('_', " ")) }
+                        @if word.is_empty() { (context.label(L::Any)) } @else {
+                            @if let Some(label) = state_label(word) { (context.label(label)) } @else { (word.replace('_', " ")) }
                         }
                     }
                 }
@@ -185,7 +190,7 @@ mod tests {
     use super::*;
     use crate::http::dashboard::labels::Language;
 
-    const LOOK: Look = Look { language: Language::English, colours: None };
+    const LOOK: Preferences = Preferences { language: Language::English, colours: None };
 
     #[test]
     fn times_are_told_in_their_largest_unit() {

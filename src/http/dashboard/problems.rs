@@ -6,11 +6,11 @@ use maud::{Markup, html};
 use serde::Serialize;
 use utoipa::ToSchema;
 
-use super::desk::Desk;
+use super::context::PageContext;
 use super::labels::{Label as L, Language, fill};
-use super::look::Look;
 use super::panels::Panel;
 use super::parts::{number, span};
+use super::preferences::Preferences;
 use super::store_problems::StoreFacts;
 use crate::http::redaction::{Clearance, Redact};
 use crate::protocol::controller::Availability;
@@ -100,12 +100,12 @@ impl Facts {
 
     /// Everything that is wrong, in English.
     pub fn problems(&self) -> Vec<Problem> {
-        self.problems_for(Look { language: Language::English, colours: None })
+        self.problems_for(Preferences { language: Language::English, colours: None })
     }
 
     /// Everything that is wrong.
-    pub(super) fn problems_for(&self, look: Look) -> Vec<Problem> {
-        let mut found = Found { look, problems: self.stores.problems_for(look) };
+    pub(super) fn problems_for(&self, preferences: Preferences) -> Vec<Problem> {
+        let mut found = Found { preferences, problems: self.stores.problems_for(preferences) };
         self.processes_and_controller(&mut found);
         self.judgers(&mut found);
         self.waiting_for_people(&mut found);
@@ -116,8 +116,8 @@ impl Facts {
     }
 
     fn processes_and_controller(&self, found: &mut Found) {
-        let (look, controller) = (found.look, &self.controller);
-        let since = |at| span(look, self.now - at);
+        let (preferences, controller) = (found.preferences, &self.controller);
+        let since = |at| span(preferences, self.now - at);
         if self.processes.is_empty() && !self.stores.explains_missing_heartbeats() {
             found.urgent(L::NobodyRuns, &[], L::NobodyRunsAdvice, Some("actors"));
         }
@@ -170,7 +170,7 @@ impl Facts {
     fn waiting_for_people(&self, found: &mut Found) {
         let letters: i64 = self.letters.iter().map(|group| group.count).sum();
         if letters > 0 {
-            found.urgent(L::LettersWait, &[&number(letters)], L::LettersAdvice, Some("dead-letters"));
+            found.urgent(L::DeadLettersWait, &[&number(letters)], L::DeadLettersAdvice, Some("dead-letters"));
         }
         if self.quarantined > 0 {
             let more = if self.quarantined >= QUARANTINE_COUNTED { "+" } else { "" };
@@ -201,14 +201,14 @@ impl Facts {
             || controller.judgers_at_fault
             || found.problems.iter().any(|problem| problem.urgent && problem.code.is_some())
             || self.blocked_replicas().count() == self.processes.len()
-            || self.processes.iter().flat_map(|process| &process.actors).any(is_unwell)
+            || self.processes.iter().flat_map(|process| &process.actors).any(is_unhealthy)
             || controller.held > 0
             || !is_full
             || backlogs().any(|lane| lane.paused);
         match self.oldest_seconds {
             None => found.known(L::NumbersAreMissing, &[], L::NumbersAdvice, "actors"),
             Some(oldest) if oldest > SLOW_AFTER_SECONDS && !is_explained => {
-                let waited = span(found.look, TimeDelta::seconds(oldest as i64));
+                let waited = span(found.preferences, TimeDelta::seconds(oldest as i64));
                 found.known(L::BacklogIsOld, &[&waited], advice, "lanes");
             }
             Some(_) => {}
@@ -217,8 +217,8 @@ impl Facts {
 
     fn actors(&self, found: &mut Found) {
         for process in &self.processes {
-            for actor in process.actors.iter().filter(|actor| is_unwell(actor)) {
-                let values = [actor.name.as_str(), &process.hostname, last_words(actor)];
+            for actor in process.actors.iter().filter(|actor| is_unhealthy(actor)) {
+                let values = [actor.name.as_str(), &process.hostname, last_error(actor)];
                 match actor.state.as_str() {
                     "failing" | "stopped" => found.urgent(L::ActorFails, &values, L::ActorAdvice, Some("actors")),
                     _ => found.known(L::ActorFails, &values, L::ActorAdvice, "actors"),
@@ -239,13 +239,13 @@ impl Redact for Facts {
 
 /// What has been found so far.
 struct Found {
-    look: Look,
+    preferences: Preferences,
     problems: Vec<Problem>,
 }
 
 impl Found {
     fn add(&mut self, urgent: bool, text: L, values: &[&str], advice: L, place: Option<&'static str>) {
-        let (text, advice) = (fill(self.look.say(text), values), self.look.say(advice));
+        let (text, advice) = (fill(self.preferences.label(text), values), self.preferences.label(advice));
         self.problems.push(Problem { urgent, text, advice, code: None, detail: None, place });
     }
 
@@ -259,33 +259,33 @@ impl Found {
 }
 
 /// Is this actor worth a look?
-pub(super) fn is_unwell(actor: &ToldActor) -> bool {
+pub(super) fn is_unhealthy(actor: &ToldActor) -> bool {
     matches!(actor.state.as_str(), "backing_off" | "failing" | "stopped") || actor.consecutive_errors >= ERRORS
 }
 
 /// What it last complained of.
-fn last_words(actor: &ToldActor) -> &str {
+fn last_error(actor: &ToldActor) -> &str {
     let of_pass = actor.last_pass.as_ref().and_then(|pass| pass.error.as_deref());
     of_pass.or_else(|| actor.last_failure.as_ref().map(|failure| failure.text.as_str())).unwrap_or("–")
 }
 
 /// The panel. Its height is fixed, so that a new problem moves nothing; the heading says how many there are.
-pub(super) fn list(desk: &Desk, facts: &Panel<Facts>) -> Markup {
+pub(super) fn list(context: &PageContext, facts: &Panel<Facts>) -> Markup {
     let mut stores = facts.last().map(|facts| facts.stores.clone()).unwrap_or_default();
-    stores.add_own(&desk.api, &desk.caller);
+    stores.add_own(&context.api, &context.caller);
     let problems = match facts.last() {
-        Some(facts) => Facts { stores, ..facts.clone() }.problems_for(desk.look),
-        None => stores.problems_for(desk.look),
+        Some(facts) => Facts { stores, ..facts.clone() }.problems_for(context.preferences),
+        None => stores.problems_for(context.preferences),
     };
     let count = if problems.is_empty() { String::new() } else { format!(" ({})", problems.len()) };
     html! {
-        (facts.heading(desk, &format!("{}{count}", desk.say(L::Problems))))
-        ul.problems tabindex="0" aria-label=(desk.say(L::Problems)) {
-            @if problems.is_empty() && facts.current().is_none() { li { b { (desk.say(L::ProblemsUnknown)) } p { (desk.say(L::PanelIsSlow)) } } }
-            @else if problems.is_empty() { li.good { b { (desk.say(L::AllIsWell)) } p { (desk.say(L::AllIsWellMore)) } } }
+        (facts.heading(context, &format!("{}{count}", context.label(L::Problems))))
+        ul.problems tabindex="0" aria-label=(context.label(L::Problems)) {
+            @if problems.is_empty() && facts.current().is_none() { li { b { (context.label(L::ProblemsUnknown)) } p { (context.label(L::PanelIsSlow)) } } }
+            @else if problems.is_empty() { li.good { b { (context.label(L::AllIsWell)) } p { (context.label(L::AllIsWellMore)) } } }
             @for problem in &problems {
                 li.bad[problem.urgent] {
-                    b { @if let Some(place) = problem.place { a href=(desk.to(place)) { (problem.text) } } @else { (problem.text) } }
+                    b { @if let Some(place) = problem.place { a href=(context.to(place)) { (problem.text) } } @else { (problem.text) } }
                     @if let Some(detail) = &problem.detail { p { (detail) } }
                     p { (problem.advice) }
                 }

@@ -17,7 +17,7 @@ use subtle::ConstantTimeEq;
 use super::super::auth::{Permission, holder};
 use super::super::error::ApiError;
 use super::labels::Label as L;
-use super::look::{Look, cookie, way_back};
+use super::preferences::{Preferences, cookie, return_path};
 use super::{Api, html, layout, pages};
 use crate::config::host_of;
 
@@ -126,7 +126,7 @@ pub(super) async fn sign_in(api: web::Data<Api>, request: HttpRequest, form: web
     let value = URL_SAFE_NO_PAD.encode(token);
     HttpResponse::SeeOther()
         .insert_header((SET_COOKIE, session_cookie(&api, &request, &value, "")))
-        .insert_header((LOCATION, way_back(&form.to)))
+        .insert_header((LOCATION, return_path(&form.to)))
         .finish()
 }
 
@@ -154,7 +154,7 @@ pub(super) async fn sign_out(api: web::Data<Api>, request: HttpRequest, form: we
 
 /// The form, at the address that was asked for; it leads back there.
 pub(super) fn sign_in_page(request: &HttpRequest, page: &str, problem: Option<L>) -> HttpResponse {
-    let look = Look::of(request);
+    let preferences = Preferences::of(request);
     let is_page = request.method() != Method::POST;
     let to = match request.query_string() {
         query if is_page && !query.is_empty() => format!("{page}?{query}"),
@@ -162,6 +162,6 @@ pub(super) fn sign_in_page(request: &HttpRequest, page: &str, problem: Option<L>
     };
     // The answer to the form stands at `sign-in`, right below the dashboard, whatever page is meant.
     let at = if is_page { page } else { "" };
-    let document = layout::plain(&look, at, &pages::sign_in(&look, at, &to, problem));
+    let document = layout::plain(&preferences, at, &pages::sign_in(&preferences, at, &to, problem));
     html(HttpResponse::Unauthorized(), document.into_string())
 }

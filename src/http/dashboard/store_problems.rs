@@ -7,7 +7,7 @@ use chrono::{DateTime, SecondsFormat, Utc};
 
 use super::super::{Api, Caller};
 use super::labels::{Label as L, Language, fill};
-use super::look::Look;
+use super::preferences::Preferences;
 use super::problems::Problem;
 use crate::health::{Cause, Report, Trouble};
 use crate::store::data_losses::{self, DataLoss};
@@ -64,11 +64,11 @@ impl StoreFacts {
 
     /// The problems in English.
     pub fn problems(&self) -> Vec<Problem> {
-        self.problems_for(Look { language: Language::English, colours: None })
+        self.problems_for(Preferences { language: Language::English, colours: None })
     }
 
     /// One problem for each cause, with the hosts that report it, and one for each open loss.
-    pub(super) fn problems_for(&self, look: Look) -> Vec<Problem> {
+    pub(super) fn problems_for(&self, preferences: Preferences) -> Vec<Problem> {
         let mut causes: BTreeMap<Cause, (&Trouble, BTreeSet<&str>)> = BTreeMap::new();
         for report in &self.reports {
             for trouble in &report.troubles {
@@ -83,14 +83,14 @@ impl StoreFacts {
         let troubles = causes.into_values().map(|(trouble, hosts)| {
             let (cause, advice) = labels(trouble.cause);
             let effect = if trouble.cause.refuses_submissions() { L::SubmissionsAreRefused } else { L::DispatchWaits };
-            let mut text = fill(look.say(effect), &[look.say(cause)]);
+            let mut text = fill(preferences.label(effect), &[preferences.label(cause)]);
             if !hosts.is_empty() {
                 text = format!("{text} ({})", Vec::from_iter(hosts).join(", "));
             }
             let detail = trouble.detail.clone().filter(|_| !self.hides_details);
-            Problem { detail, ..urgent(trouble.cause.code(), text, look.say(advice)) }
+            Problem { detail, ..urgent(trouble.cause.code(), text, preferences.label(advice)) }
         });
-        troubles.chain(self.losses.iter().map(|loss| lost(look, loss))).collect()
+        troubles.chain(self.losses.iter().map(|loss| lost(preferences, loss))).collect()
     }
 }
 
@@ -98,11 +98,11 @@ fn urgent(code: String, text: String, advice: &'static str) -> Problem {
     Problem { urgent: true, text, advice, code: Some(code), detail: None, place: None }
 }
 
-fn lost(look: Look, loss: &DataLoss) -> Problem {
+fn lost(preferences: Preferences, loss: &DataLoss) -> Problem {
     let time = |at: DateTime<Utc>| at.to_rfc3339_opts(SecondsFormat::Millis, true);
-    let from = loss.lost_from.map_or_else(|| look.say(L::UnknownTime).to_owned(), time);
-    let text = fill(look.say(L::DataWasLost), &[&from, &time(loss.lost_until), &loss.missing.to_string()]);
-    urgent("data_loss".to_owned(), text, look.say(L::DataLossAdvice))
+    let from = loss.lost_from.map_or_else(|| preferences.label(L::UnknownTime).to_owned(), time);
+    let text = fill(preferences.label(L::DataWasLost), &[&from, &time(loss.lost_until), &loss.missing.to_string()]);
+    urgent("data_loss".to_owned(), text, preferences.label(L::DataLossAdvice))
 }
 
 const fn labels(cause: Cause) -> (L, L) {

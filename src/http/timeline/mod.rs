@@ -7,7 +7,7 @@ use serde::Serialize;
 use utoipa::ToSchema;
 use uuid::Uuid;
 
-use super::whereabouts::cause_text;
+use super::current_status::cause_text;
 use crate::protocol::JudgeId;
 use crate::store::reports::{AttemptRow, IntentRow, Journey, LetterRow, ResultRow};
 

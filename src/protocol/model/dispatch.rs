@@ -2,7 +2,7 @@
 
 use uuid::Uuid;
 
-use super::{Answer, Attempt, Cause, Entry, Fate, Letter, Mechanism, Rows, Rules};
+use super::{Answer, Attempt, Cause, DeadLetter, Entry, Fate, Mechanism, Rows, Rules};
 use crate::protocol::submission::{AttemptState, Begin, LiveAttempt, State};
 use crate::protocol::{Generation, JudgeId};
 
@@ -31,7 +31,7 @@ impl Rows {
         match decided {
             Begin::Ack(_) => return Ok(None),
             Begin::Park(_) => {
-                self.park(self.outbox[entry.row].generation, Letter::Rescues);
+                self.park(self.outbox[entry.row].generation, DeadLetter::Rescues);
                 return Ok(None);
             }
             Begin::Rescue(judge_id) => {
@@ -71,23 +71,23 @@ impl Rows {
         match answer {
             Answer::Accepted if is_sending => self.attempts[attempt].state = AttemptState::Accepted,
             Answer::Ambiguous if is_sending => self.attempts[attempt].state = AttemptState::Ambiguous,
-            Answer::Door if is_sending => self.shut_out(attempt),
+            Answer::NotSent if is_sending => self.not_sent(attempt),
             Answer::Refused => {
                 if is_sending {
                     self.attempts[attempt].state = AttemptState::Closed;
                 }
-                self.park(generation, Letter::Refused);
+                self.park(generation, DeadLetter::Refused);
             }
-            Answer::Accepted | Answer::Ambiguous | Answer::Door => {}
+            Answer::Accepted | Answer::Ambiguous | Answer::NotSent => {}
         }
     }
 
     /// The controller was not available: the attempt does not count.
-    pub fn shut_out(&mut self, attempt: usize) {
+    pub fn not_sent(&mut self, attempt: usize) {
         self.attempts[attempt].state = AttemptState::Closed;
         if self.state.is_open() && self.attempts[attempt].generation == self.generation {
             self.attempts_used -= 1;
-            self.due_again(Cause::Door);
+            self.due_again(Cause::NotSent);
         }
     }
 
@@ -103,7 +103,7 @@ impl Rows {
         let is_retried = self.attempts_used.unsigned_abs() < rules.budget.attempts_max;
         if is_retried {
             self.attempts[attempt].state = AttemptState::Closed;
-            self.due_again(Cause::Door);
+            self.due_again(Cause::NotSent);
         }
         is_retried
     }
@@ -116,11 +116,11 @@ impl Rows {
     /// A refund has left a parked submission another attempt.
     pub fn reinstate(&mut self, rules: &Rules) -> bool {
         let has_budget =
-            self.letter == Some(Letter::Attempts) && self.attempts_used.unsigned_abs() < rules.budget.attempts_max;
+            self.letter == Some(DeadLetter::Attempts) && self.attempts_used.unsigned_abs() < rules.budget.attempts_max;
         if has_budget {
             self.letter = None;
             self.supersede();
-            self.due_again(Cause::Streak);
+            self.due_again(Cause::JudgeUnhealthy);
         }
         has_budget
     }
@@ -132,7 +132,7 @@ impl Rows {
             return false;
         }
         if !is_probe && self.attempts_used.unsigned_abs() >= rules.budget.attempts_max {
-            return self.park(generation, Letter::Attempts);
+            return self.park(generation, DeadLetter::Attempts);
         }
         self.attempts[attempt].state = AttemptState::Closed;
         self.attempts_used = (self.attempts_used - i32::from(is_probe)).max(0);

@@ -1,6 +1,6 @@
 //! What a finish does: one transaction with its inbox row.
 
-use super::{Attempt, Cause, Letter, Mechanism, Rows, Rules, Says};
+use super::{Attempt, Cause, DeadLetter, Mechanism, Rows, Rules, Says};
 use crate::protocol::submission::{Applied, AttemptState, Finish, State};
 use crate::protocol::{Generation, Verdict};
 
@@ -48,11 +48,11 @@ impl Rows {
             Applied::Held(_) => {
                 self.attempts[attempt].state = AttemptState::Closed;
                 self.attempts_used = (self.attempts_used - i32::from(known.is_some())).max(0);
-                self.due_again(Cause::Streak);
+                self.due_again(Cause::JudgeUnhealthy);
             }
             Applied::Park(_) => {
                 self.attempts[attempt].state = AttemptState::Closed;
-                self.park(callback.generation, Letter::Attempts);
+                self.park(callback.generation, DeadLetter::Attempts);
             }
             Applied::Duplicate | Applied::Conflicting | Applied::Stale | Applied::Future | Applied::Unknown => {}
         }

@@ -8,11 +8,11 @@ mod dispatch;
 mod effects;
 mod operator;
 mod relay;
-mod words;
+mod types;
 
 pub use dispatch::Refused;
 pub use effects::Callback;
-pub use words::{Answer, Cause, Mechanism, Says};
+pub use types::{Answer, Cause, Mechanism, Says};
 
 use super::submission::{self, Applied, AttemptState, Begin, Budget, Finish, LiveAttempt, Standing, State};
 use super::{Generation, Verdict};
@@ -113,12 +113,12 @@ pub struct Rows {
     /// Its attempts in the order in which they were written.
     pub attempts: Vec<Attempt>,
     /// What its open dead letter says.
-    pub letter: Option<Letter>,
+    pub letter: Option<DeadLetter>,
 }
 
 /// Why a submission is parked.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
-pub enum Letter {
+pub enum DeadLetter {
     /// Its attempts are spent.
     Attempts,
     /// Its rescues are spent: whoever sent it died.
@@ -188,7 +188,7 @@ impl Rows {
     }
 
     /// Parks an open submission of this generation with its dead letter, and tells consumers.
-    pub fn park(&mut self, generation: i32, letter: Letter) -> bool {
+    pub fn park(&mut self, generation: i32, letter: DeadLetter) -> bool {
         let is_open = self.state.is_open() && self.generation == generation;
         if is_open {
             self.close_live();

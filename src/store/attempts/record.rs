@@ -116,12 +116,12 @@ async fn record_failed(
         let (submission, used, most) = (sent.submission.0, used.unsigned_abs(), rules.budget.attempts_max);
         match sent.outcome {
             SendOutcome::Unavailable(_) => {
-                again.extend(Requeue::at_once(&[submission], Cause::Door, BudgetChange::Refund))
+                again.extend(Requeue::at_once(&[submission], Cause::NotSent, BudgetChange::Refund))
             }
             SendOutcome::Failed(_) if used < most => {
                 // The controller is well, so the request most likely fails again: even its first retry lets others go first.
                 let retry = Retry { place: Place::Behind, ..rules.retry.counted_retry(used, most, random) };
-                again.push(Requeue { submission, cause: Cause::Door, budget: BudgetChange::Keep, retry });
+                again.push(Requeue { submission, cause: Cause::NotSent, budget: BudgetChange::Keep, retry });
             }
             _ => parks.push(Park {
                 submission: sent.submission,

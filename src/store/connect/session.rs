@@ -16,8 +16,8 @@ use tokio_postgres_rustls::MakeRustlsConnect;
 use super::link::{Link, Owner, Server};
 use super::target::Target;
 use super::{Cause, ConnectError, Connector, liveness};
+use crate::stale_connections::monotonic_ms;
 use crate::store::timeline::{self, Timeline};
-use crate::suspicion::moment;
 
 /// What a connection is opened for.
 #[derive(Clone, Copy, Debug)]
@@ -120,7 +120,7 @@ impl Login {
         let observer = Arc::clone(&link);
         connection.set_instrumentation(move |event: InstrumentationEvent<'_>| observer.observe(&event));
         tasks.spawn(liveness::watch(connector.clone(), Arc::clone(&link), limit));
-        Ok(Session { connection, made_at: moment(), link, _tasks: tasks })
+        Ok(Session { connection, made_at: monotonic_ms(), link, _tasks: tasks })
     }
 }
 

@@ -202,11 +202,11 @@ async fn write_retries(
                 Cause::SystemError,
                 rules.retry.counted_retry(row.standing.attempts_used, rules.budget.attempts_max, random),
             ),
-            Applied::Held(_) => (Cause::Streak, blame.uncounted_retry(submission, rules, random)),
+            Applied::Held(_) => (Cause::JudgeUnhealthy, blame.uncounted_retry(submission, rules, random)),
             _ => continue,
         };
         // An attempt whose row was lost took nothing from the budget.
-        let is_refunded = cause == Cause::Streak && one.attempt_is_known;
+        let is_refunded = cause == Cause::JudgeUnhealthy && one.attempt_is_known;
         let budget = if is_refunded { BudgetChange::Refund } else { BudgetChange::Keep };
         match all.iter_mut().find(|earlier| earlier.submission == submission) {
             Some(earlier) if is_refunded => earlier.budget = budget,

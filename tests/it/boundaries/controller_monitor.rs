@@ -58,7 +58,7 @@ fn each_wrong_setting_is_named() {
 #[actix::test]
 async fn a_wrong_key_gives_one_log_line_without_any_submission() {
     let service = Service::start(&[("HENG_AK", "typo")], "info").await;
-    service.controller.wait_until(PATIENCE, |ledger| ledger.counters.requests >= 3).await.unwrap();
+    service.controller.wait_until(PATIENCE, |journal| journal.counters.requests >= 3).await.unwrap();
     let log = service.log();
     assert_eq!(log.lines().filter(|line| line.contains("HENG_AK")).count(), 1, "{log}");
 }

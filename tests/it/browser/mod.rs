@@ -21,26 +21,27 @@ use crate::journey::{read_until, submit};
 
 const ACCEPTED: &str = "int main(){} // verdict: accepted";
 
-struct Desk {
+struct Dashboard {
     stack: Stack,
     /// Where the browser finds the service.
-    entrance: String,
+    dashboard_url: String,
     client: awc::Client,
     browser: Browser,
 }
 
-impl Desk {
+impl Dashboard {
     /// Somebody with this token is signed in, by the form.
-    async fn open(stack: Stack, token: &str) -> Desk {
-        let entrance = stack.base_url();
-        Desk::open_at(entrance, stack, token).await
+    async fn open(stack: Stack, token: &str) -> Dashboard {
+        let dashboard_url = stack.base_url();
+        Dashboard::open_at(dashboard_url, stack, token).await
     }
 
-    async fn open_at(entrance: String, stack: Stack, token: &str) -> Desk {
-        let desk = Desk { stack, entrance, client: awc::Client::default(), browser: Browser::open().await };
-        desk.browser.size(1280, 900).await;
-        desk.sign_in(token).await;
-        desk
+    async fn open_at(dashboard_url: String, stack: Stack, token: &str) -> Dashboard {
+        let dashboard =
+            Dashboard { stack, dashboard_url, client: awc::Client::default(), browser: Browser::open().await };
+        dashboard.browser.size(1280, 900).await;
+        dashboard.sign_in(token).await;
+        dashboard
     }
 
     async fn sign_in(&self, token: &str) {
@@ -51,7 +52,7 @@ impl Desk {
     }
 
     async fn go(&self, page: &str) {
-        self.browser.go(&format!("{}/dashboard/{page}", self.entrance)).await;
+        self.browser.go(&format!("{}/dashboard/{page}", self.dashboard_url)).await;
     }
 
     async fn submit(&self, key: &str, source: &str) -> String {
@@ -77,7 +78,7 @@ impl Desk {
         let checked = self
             .stack
             .controller
-            .wait_until(crate::harness::engine::PATIENCE, |ledger| ledger.counters.answers.contains_key(&400));
+            .wait_until(crate::harness::engine::PATIENCE, |journal| journal.counters.answers.contains_key(&400));
         checked.await.expect("the check request at start is over");
         for id in &mut ids {
             // One by one: the check request that follows each must pass.
@@ -99,36 +100,36 @@ fn stack() -> Stack {
 fn an_operator_finds_what_is_stuck_follows_it_redrives_a_group_and_rejudges() {
     let stack = stack();
     actix::System::new().block_on(async {
-        let desk = Desk::open(stack, ADMIN_TOKEN).await;
-        let browser = &desk.browser;
+        let dashboard = Dashboard::open(stack, ADMIN_TOKEN).await;
+        let browser = &dashboard.browser;
         browser.press("tr[data-key=default] button").await;
         browser.press("dialog button[value=yes]").await;
         browser.until("document.querySelector('tr[data-key=default]').innerText.includes('Paused')").await;
 
-        let id = desk.submit("stuck", ACCEPTED).await;
-        desk.go("").await;
+        let id = dashboard.submit("stuck", ACCEPTED).await;
+        dashboard.go("").await;
         browser.until_it_says("Lane default is paused; waiting in it: 1").await;
-        desk.go("submissions?state=pending").await;
+        dashboard.go("submissions?state=pending").await;
         browser.press(&format!("a[title='{id}']")).await;
         browser.until_it_says("Lane default is paused: nothing, until an operator resumes it.").await;
 
         // The page changes by itself: what was left in it is still there when the verdict is.
         browser.run("window.isTheSamePage = true").await;
-        desk.call("/v1/admin/lanes/default:resume", &Value::Null).await;
+        dashboard.call("/v1/admin/lanes/default:resume", &Value::Null).await;
         browser.until("document.querySelector('h1').innerText.includes('Accepted') && window.isTheSamePage").await;
 
-        let refused = desk.refuse_two().await;
-        desk.go("dead-letters").await;
+        let refused = dashboard.refuse_two().await;
+        dashboard.go("dead-letters").await;
         browser.press("form.act[data-url$='dead-letters:redrive'] button").await;
         browser.until_it_says("2 match.").await;
         browser.until(&format!("document.querySelector('dialog').innerText.includes('{}')", refused[0])).await;
         browser.press("dialog button[value=yes]").await;
         browser.until_it_says("nothing waits for a person here").await;
         for id in &refused {
-            read_until(&desk.client, &desk.stack.base_url(), id, "judged").await;
+            read_until(&dashboard.client, &dashboard.stack.base_url(), id, "judged").await;
         }
 
-        desk.go("rejudges").await;
+        dashboard.go("rejudges").await;
         browser.write("[name='selection.problem_id']", "1000").await;
         browser.write("[name=reason]", "new tests").await;
         browser.press("form.act button").await;
@@ -136,16 +137,16 @@ fn an_operator_finds_what_is_stuck_follows_it_redrives_a_group_and_rejudges() {
         browser.press("dialog button[value=yes]").await;
         browser.until("/rejudges\\/[0-9a-f-]{36}$/.test(location.pathname)").await;
         browser.until("document.querySelector('h1')?.innerText === 'new tests Finished'").await;
-        compare_and_apply(&desk).await;
+        compare_and_apply(&dashboard).await;
     });
 }
 
 /// The judge has changed its mind about all three: an operator sees that before anything changes, and lets two of the verdicts stand.
-async fn compare_and_apply(desk: &Desk) {
-    let browser = &desk.browser;
+async fn compare_and_apply(dashboard: &Dashboard) {
+    let browser = &dashboard.browser;
     let other = "update judge_requests set body = replace(body, 'verdict: accepted', 'verdict: wrong_answer')";
-    connect(&desk.stack.postgres.url()).await.batch_execute(other).await.unwrap();
-    desk.go("rejudges").await;
+    connect(&dashboard.stack.postgres.url()).await.batch_execute(other).await.unwrap();
+    dashboard.go("rejudges").await;
     browser.write("[name='selection.problem_id']", "1000").await;
     browser.press("[name=shadow]").await;
     browser.press("form.act button").await;
@@ -164,7 +165,7 @@ async fn compare_and_apply(desk: &Desk) {
     // What is unticked on one page is left out from every page.
     let batch = browser.run("return location.pathname.split('/').pop()").await;
     let batch = format!("rejudges/{}", batch.as_str().unwrap());
-    desk.go(&format!("{batch}?limit=1")).await;
+    dashboard.go(&format!("{batch}?limit=1")).await;
     browser.press("input[data-applies]").await;
     browser.press("a[rel=next]").await;
     browser.until("location.search.includes('after=') && document.querySelector('input[data-applies]:checked')").await;
@@ -172,9 +173,9 @@ async fn compare_and_apply(desk: &Desk) {
     browser.until_it_says("2 verdicts will change.").await;
     browser.press("dialog button[value=yes]").await;
     browser.until("!document.querySelector('dialog') && !document.querySelector(\"form[data-url$=':apply']\")").await;
-    desk.go(&batch).await;
+    dashboard.go(&batch).await;
     browser.until(&format!("{rows} === 'Applied,Applied,Left out by hand'")).await;
-    desk.go("submissions?verdict=wrong_answer").await;
+    dashboard.go("submissions?verdict=wrong_answer").await;
     browser.until("document.querySelectorAll('tr[data-key]').length === 2").await;
 }
 
@@ -196,13 +197,13 @@ async fn search(browser: &Browser, fields: &[(&str, &str)]) {
 fn an_operator_looks_by_time_and_by_state_and_gives_up_what_was_only_compared() {
     let stack = stack();
     actix::System::new().block_on(async {
-        let desk = Desk::open(stack, ADMIN_TOKEN).await;
-        let browser = &desk.browser;
-        let refused = desk.refuse_two().await;
-        let judged = desk.submit("judged", ACCEPTED).await;
-        read_until(&desk.client, &desk.stack.base_url(), &judged, "judged").await;
+        let dashboard = Dashboard::open(stack, ADMIN_TOKEN).await;
+        let browser = &dashboard.browser;
+        let refused = dashboard.refuse_two().await;
+        let judged = dashboard.submit("judged", ACCEPTED).await;
+        read_until(&dashboard.client, &dashboard.stack.base_url(), &judged, "judged").await;
 
-        desk.go("submissions").await;
+        dashboard.go("submissions").await;
         let rows = |count: usize| format!("document.querySelectorAll('tr[data-key]').length === {count}");
         search(browser, &[("from", "2020-01-01T00:00"), ("to", "2099-01-01T00:00")]).await;
         browser.until(&rows(3)).await;
@@ -210,17 +211,17 @@ fn an_operator_looks_by_time_and_by_state_and_gives_up_what_was_only_compared() 
         browser.until(&rows(0)).await;
 
         let letters = |count: usize| format!("document.querySelectorAll('input[name=ids]').length === {count}");
-        desk.go("dead-letters").await;
+        dashboard.go("dead-letters").await;
         browser.until(&letters(2)).await;
-        desk.call(&format!("/v1/admin/submissions/{}:redrive", refused[0]), &Value::Null).await;
+        dashboard.call(&format!("/v1/admin/submissions/{}:redrive", refused[0]), &Value::Null).await;
         search(browser, &[("state", "resolved")]).await;
         browser.until(&letters(1)).await;
         search(browser, &[("state", "all")]).await;
         browser.until(&letters(2)).await;
 
         let shadow = json!({ "selection": { "ids": [judged] }, "shadow": true });
-        let batch = desk.call("/v1/admin/rejudge-batches", &shadow).await;
-        desk.go(&format!("rejudges/{}", batch["id"].as_str().unwrap())).await;
+        let batch = dashboard.call("/v1/admin/rejudge-batches", &shadow).await;
+        dashboard.go(&format!("rejudges/{}", batch["id"].as_str().unwrap())).await;
         browser.until_it_says("An operator applies the new verdicts or discards them.").await;
         browser.press("form[data-url$=':cancel'] button").await;
         browser.until_it_says("0 verdicts will change.").await;
@@ -241,10 +242,10 @@ async fn command(browser: &Browser, button: &str, matching: &str) {
 fn an_operator_acts_on_chosen_rows_on_all_that_match_and_on_one() {
     let stack = stack();
     actix::System::new().block_on(async {
-        let desk = Desk::open(stack, ADMIN_TOKEN).await;
-        let (browser, client, base_url) = (&desk.browser, &desk.client, desk.stack.base_url());
-        let refused = desk.refuse_two().await;
-        desk.go("submissions?state=parked&problem_id=1000").await;
+        let dashboard = Dashboard::open(stack, ADMIN_TOKEN).await;
+        let (browser, client, base_url) = (&dashboard.browser, &dashboard.client, dashboard.stack.base_url());
+        let refused = dashboard.refuse_two().await;
+        dashboard.go("submissions?state=parked&problem_id=1000").await;
         browser.press("form[data-url$='submissions:redrive']:not([data-with-chosen]) button").await;
         browser.until(&format!("document.querySelector('dialog')?.innerText.includes('{}')", refused[1])).await;
         browser.press("dialog button.plain").await;
@@ -253,9 +254,9 @@ fn an_operator_acts_on_chosen_rows_on_all_that_match_and_on_one() {
             read_until(client, &base_url, id, "judged").await;
         }
 
-        desk.call("/v1/admin/lanes/default:pause", &Value::Null).await;
-        let (one, other) = (desk.submit("one", ACCEPTED).await, desk.submit("other", ACCEPTED).await);
-        desk.go("submissions?state=pending&lane=default").await;
+        dashboard.call("/v1/admin/lanes/default:pause", &Value::Null).await;
+        let (one, other) = (dashboard.submit("one", ACCEPTED).await, dashboard.submit("other", ACCEPTED).await);
+        dashboard.go("submissions?state=pending&lane=default").await;
         browser.press(&format!("input[value='{one}']")).await;
         command(browser, "form[data-url$='submissions:cancel'][data-with-chosen] button", "1 match.").await;
         read_until(client, &base_url, &one, "cancelled").await;
@@ -263,12 +264,12 @@ fn an_operator_acts_on_chosen_rows_on_all_that_match_and_on_one() {
         command(browser, "form[data-url$='submissions:cancel']:not([data-with-chosen]) button", "1 match.").await;
         read_until(client, &base_url, &other, "cancelled").await;
 
-        desk.go(&format!("submissions/{one}")).await;
+        dashboard.go(&format!("submissions/{one}")).await;
         command(browser, "form[data-url$=':rejudge'] button", "It is judged again.").await;
-        desk.call("/v1/admin/lanes/default:resume", &Value::Null).await;
+        dashboard.call("/v1/admin/lanes/default:resume", &Value::Null).await;
         browser.until("document.querySelector('h1').innerText.includes('Accepted')").await;
 
-        desk.go("submissions").await;
+        dashboard.go("submissions").await;
         browser.press("main > details > summary").await;
         for (name, value) in [("problem_id", "by hand"), ("user_id", "somebody"), ("request", &*request_text(1))] {
             let field = format!("document.querySelector(\"form[data-url$='v1/submissions'] [name={name}]\")");
@@ -284,9 +285,9 @@ fn an_operator_acts_on_chosen_rows_on_all_that_match_and_on_one() {
 fn behind_a_proxy_that_adds_a_prefix_everything_leads_on_and_is_live() {
     let stack = stack();
     actix::System::new().block_on(async {
-        let entrance = proxy::before(stack.base_url());
-        let desk = Desk::open_at(entrance, stack, ADMIN_TOKEN).await;
-        let browser = &desk.browser;
+        let dashboard_url = proxy::before(stack.base_url());
+        let dashboard = Dashboard::open_at(dashboard_url, stack, ADMIN_TOKEN).await;
+        let browser = &dashboard.browser;
         browser.press("tr[data-key=default] button").await;
         browser.press("dialog button[value=yes]").await;
         browser.until("document.querySelector('tr[data-key=default]').innerText.includes('Paused')").await;
@@ -294,7 +295,7 @@ fn behind_a_proxy_that_adds_a_prefix_everything_leads_on_and_is_live() {
         browser.until("location.pathname === '/judge/dashboard/'").await;
         browser.until_it_says("Lane default is paused").await;
         browser.run("window.isTheSamePage = true").await;
-        desk.call("/v1/admin/lanes/default:resume", &Value::Null).await;
+        dashboard.call("/v1/admin/lanes/default:resume", &Value::Null).await;
         browser.until("!document.body.innerText.includes('Lane default is paused') && window.isTheSamePage").await;
         browser.press("form[action$=sign-out] button").await;
         browser
@@ -321,14 +322,14 @@ fn pictures() -> PathBuf {
 }
 
 /// Every page, with something on it.
-async fn pages(desk: &Desk) -> Vec<(&'static str, String)> {
-    let judged = desk.submit("judged", ACCEPTED).await;
-    read_until(&desk.client, &desk.stack.base_url(), &judged, "judged").await;
-    let [parked, _] = desk.refuse_two().await;
+async fn pages(dashboard: &Dashboard) -> Vec<(&'static str, String)> {
+    let judged = dashboard.submit("judged", ACCEPTED).await;
+    read_until(&dashboard.client, &dashboard.stack.base_url(), &judged, "judged").await;
+    let [parked, _] = dashboard.refuse_two().await;
     let selection = json!({ "selection": { "problem_id": "1000", "verdict": "accepted" }, "reason": "new tests" });
-    let batch = desk.call("/v1/admin/rejudge-batches", &selection).await;
+    let batch = dashboard.call("/v1/admin/rejudge-batches", &selection).await;
     let replay = json!({ "selection": { "problem_id": "1000" }, "reason": "scoreboard restored" });
-    let replay = desk.call("/v1/admin/event-replays", &replay).await;
+    let replay = dashboard.call("/v1/admin/event-replays", &replay).await;
     let id = |made: &Value| made["id"].as_str().unwrap().to_owned();
     let same = [
         "submissions",
@@ -350,9 +351,9 @@ async fn pages(desk: &Desk) -> Vec<(&'static str, String)> {
     pages.push(("outbox", "relay/outbox?destination=events".to_owned()));
     pages.push(("request", format!("submissions/{judged}/request")));
     pages.push(("report", format!("submissions/{judged}/report")));
-    let letters = desk.read("/v1/admin/dead-letters").await;
+    let letters = dashboard.read("/v1/admin/dead-letters").await;
     pages.push(("dead-letter", format!("dead-letters/{}", id(&letters["items"][0]))));
-    let row = rows(&connect(&desk.stack.postgres.url()).await, QUARANTINED).await.remove(0);
+    let row = rows(&connect(&dashboard.stack.postgres.url()).await, QUARANTINED).await.remove(0);
     pages.push(("quarantined", format!("quarantine/{row}")));
     pages.push(("rejudge", format!("rejudges/{}", id(&batch))));
     pages.push(("replay", format!("replays/{}", id(&replay))));
@@ -364,12 +365,12 @@ fn every_page_can_be_read_at_both_widths_in_both_colours_and_a_viewer_has_no_but
     let folder = pictures();
     let stack = stack();
     actix::System::new().block_on(async {
-        let desk = Desk::open(stack, ADMIN_TOKEN).await;
-        let browser = &desk.browser;
-        let pages = pages(&desk).await;
+        let dashboard = Dashboard::open(stack, ADMIN_TOKEN).await;
+        let browser = &dashboard.browser;
+        let pages = pages(&dashboard).await;
         let mut problems = Vec::new();
         for (name, page) in &pages {
-            desk.go(page).await;
+            dashboard.go(page).await;
             for (width, colours) in [(1280, "dark"), (1280, "light"), (390, "light")] {
                 browser.prefer(colours).await;
                 browser.size(width, 900).await;
@@ -384,12 +385,12 @@ fn every_page_can_be_read_at_both_widths_in_both_colours_and_a_viewer_has_no_but
         assert!(problems.is_empty(), "{}", problems.join("\n"));
 
         let token = json!({ "name": "a viewer", "tenant": "default", "role": "viewer" });
-        let made = desk.call("/v1/admin/tokens", &token).await;
+        let made = dashboard.call("/v1/admin/tokens", &token).await;
         browser.press("form[action$=sign-out] button").await;
         browser.until("document.querySelector('input[name=token]')").await;
-        desk.sign_in(made["token"].as_str().unwrap()).await;
+        dashboard.sign_in(made["token"].as_str().unwrap()).await;
         for (name, page) in &pages {
-            desk.go(page).await;
+            dashboard.go(page).await;
             let buttons =
                 browser.run("return [...document.querySelectorAll('main button')].map((one) => one.innerText)").await;
             let is_search = |button: &Value| button == "Search";

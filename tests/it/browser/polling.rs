@@ -2,7 +2,7 @@
 
 use serde_json::Value;
 
-use super::{ADMIN_TOKEN, Desk, FakeConfig, Stack, StackOptions, StoreOptions};
+use super::{ADMIN_TOKEN, Dashboard, FakeConfig, Stack, StackOptions, StoreOptions};
 
 #[test]
 fn a_page_without_a_place_for_live_updates_polls() {
@@ -10,13 +10,13 @@ fn a_page_without_a_place_for_live_updates_polls() {
     let variables = vec![("JUDGE_RELAY_LIVE_PAGES_PER_TOKEN".to_owned(), "0".to_owned())];
     let stack = Stack::start(StackOptions { stores, controller, variables }).unwrap();
     actix::System::new().block_on(async {
-        let desk = Desk::open(stack, ADMIN_TOKEN).await;
-        desk.browser.run("window.isTheSamePage = true").await;
+        let dashboard = Dashboard::open(stack, ADMIN_TOKEN).await;
+        dashboard.browser.run("window.isTheSamePage = true").await;
         for (verb, state) in [("pause", "Paused"), ("resume", "Open")] {
-            desk.call(&format!("/v1/admin/lanes/default:{verb}"), &Value::Null).await;
+            dashboard.call(&format!("/v1/admin/lanes/default:{verb}"), &Value::Null).await;
             let row = "document.querySelector('tr[data-key=default]').innerText";
-            desk.browser.until(&format!("{row}.includes('{state}') && window.isTheSamePage")).await;
+            dashboard.browser.until(&format!("{row}.includes('{state}') && window.isTheSamePage")).await;
         }
-        assert_eq!(desk.browser.run("return document.getElementById('live').dataset.state").await, "off");
+        assert_eq!(dashboard.browser.run("return document.getElementById('live').dataset.state").await, "off");
     });
 }

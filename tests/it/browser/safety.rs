@@ -3,16 +3,16 @@
 use judge_relay::embedded::stack::ADMIN_TOKEN;
 use serde_json::{Value, json};
 
-use super::{ACCEPTED, Desk, pictures, stack};
+use super::{ACCEPTED, Dashboard, pictures, stack};
 use crate::harness::database::{connect, until};
 use crate::journey::read_until;
 
-fn on_desk(test: impl AsyncFnOnce(&Desk)) {
+fn on_dashboard(test: impl AsyncFnOnce(&Dashboard)) {
     let stack = stack();
-    actix::System::new().block_on(async { test(&Desk::open(stack, ADMIN_TOKEN).await).await });
+    actix::System::new().block_on(async { test(&Dashboard::open(stack, ADMIN_TOKEN).await).await });
 }
 
-impl Desk {
+impl Dashboard {
     async fn keep_picture(&self, name: &str) {
         std::fs::write(pictures().join(format!("{name}.png")), self.browser.picture().await).unwrap();
     }
@@ -38,35 +38,35 @@ impl Desk {
 
 #[test]
 fn notices_move_no_button_and_panels_fail_one_by_one() {
-    on_desk(async |desk| {
-        let browser = &desk.browser;
+    on_dashboard(async |dashboard| {
+        let browser = &dashboard.browser;
         let stale = |ids: &str| {
             format!("[...document.querySelectorAll('section:has(.stale)')].map((one) => one.id).join() === '{ids}'")
         };
-        desk.go("").await;
+        dashboard.go("").await;
         browser.until(&stale("")).await;
-        let before = desk.button_positions().await;
-        let database = connect(&desk.stack.postgres.url()).await;
+        let before = dashboard.button_positions().await;
+        let database = connect(&dashboard.stack.postgres.url()).await;
 
         database.batch_execute("begin; lock table dead_letters").await.unwrap();
         browser.until(&stale("problems")).await;
         browser.until("!document.body.innerText.includes('Nothing needs you')").await;
         database.batch_execute("rollback").await.unwrap();
-        desk.refuse_two().await;
+        dashboard.refuse_two().await;
 
         database.batch_execute("begin; lock table journey_statistics").await.unwrap();
         browser.until(&stale("journey")).await;
         for lane in ["contest", "default", "rejudge"] {
-            desk.call(&format!("/v1/admin/lanes/{lane}:pause"), &Value::Null).await;
+            dashboard.call(&format!("/v1/admin/lanes/{lane}:pause"), &Value::Null).await;
         }
         browser.until_it_says("Lane rejudge is paused").await;
         browser.until("/\\d s old/.test(document.querySelector('#journey .stale').innerText)").await;
-        assert_eq!(desk.button_positions().await, before);
-        desk.keep_picture("overview-stale").await;
+        assert_eq!(dashboard.button_positions().await, before);
+        dashboard.keep_picture("overview-stale").await;
         database.batch_execute("rollback").await.unwrap();
         browser.until(&stale("")).await;
 
-        desk.go("lanes").await;
+        dashboard.go("lanes").await;
         database.batch_execute("begin; lock table lanes").await.unwrap();
         browser.until_it_says("This page has not been updated since").await;
         browser.until("document.querySelector('tr[data-key=contest]')").await;
@@ -77,53 +77,53 @@ fn notices_move_no_button_and_panels_fail_one_by_one() {
 
 #[test]
 fn a_confirmation_names_its_object_and_does_what_it_says_although_the_page_changes() {
-    on_desk(async |desk| {
-        let (browser, base_url) = (&desk.browser, desk.stack.base_url());
-        let database = connect(&desk.stack.postgres.url()).await;
+    on_dashboard(async |dashboard| {
+        let (browser, base_url) = (&dashboard.browser, dashboard.stack.base_url());
+        let database = connect(&dashboard.stack.postgres.url()).await;
         browser.press("tr[data-key=default] button").await;
-        desk.asks("Pause lane default? / Go back / Pause lane default").await;
+        dashboard.asks("Pause lane default? / Go back / Pause lane default").await;
         browser.until_it_says("0 submissions are waiting.").await;
         // A colleague is faster, and the button behind the dialog becomes "Resume".
-        desk.call("/v1/admin/lanes/default:pause", &Value::Null).await;
+        dashboard.call("/v1/admin/lanes/default:pause", &Value::Null).await;
         browser.until("document.querySelector('form[data-url$=\"default:resume\"]')").await;
         browser.press("dialog button[value=yes]").await;
         until(&database, "select string_agg(action, ' ') from operator_actions", "lane.pause lane.pause").await;
 
-        let id = desk.submit("one", ACCEPTED).await;
+        let id = dashboard.submit("one", ACCEPTED).await;
         database.batch_execute("update submissions set external_id = '77000'").await.unwrap();
         for (language, expected) in [
             ("zh", "撤回提交 77000？ / 保留 / 撤回提交 77000"),
             ("en", "Cancel submission 77000? / Keep it / Cancel submission 77000"),
         ] {
-            desk.go(&format!("look?language={language}&to=submissions/{id}")).await;
+            dashboard.go(&format!("look?language={language}&to=submissions/{id}")).await;
             browser.press("form[data-url$=':cancel'] button").await;
-            desk.asks(expected).await;
-            desk.keep_picture(&format!("confirmation-{language}")).await;
+            dashboard.asks(expected).await;
+            dashboard.keep_picture(&format!("confirmation-{language}")).await;
             browser.press("dialog button:focus").await;
         }
 
-        desk.go("rejudges").await;
+        dashboard.go("rejudges").await;
         browser.run("document.querySelector('[name=\"selection.verdict\"]').value = 'wrong_answer'").await;
         browser.press("form.act button").await;
         browser.until_it_says("Still queued with the old tests: 1.").await;
         browser.press("dialog [name=include_queued]").await;
-        desk.asks("Rejudge 1 submission? / Go back / Rejudge 1 submission").await;
-        desk.keep_picture("confirmation-queued").await;
+        dashboard.asks("Rejudge 1 submission? / Go back / Rejudge 1 submission").await;
+        dashboard.keep_picture("confirmation-queued").await;
         browser.press("dialog button[value=yes]").await;
         browser.until("location.pathname.includes('rejudges/')").await;
         until(&database, "select generation from submissions", "2").await;
-        desk.call("/v1/admin/lanes/default:resume", &Value::Null).await;
-        read_until(&desk.client, &base_url, &id, "judged").await;
+        dashboard.call("/v1/admin/lanes/default:resume", &Value::Null).await;
+        read_until(&dashboard.client, &base_url, &id, "judged").await;
 
-        desk.go(&format!("submissions/{id}")).await;
+        dashboard.go(&format!("submissions/{id}")).await;
         browser.press("form[data-url$=':exclude'] button").await;
         browser.write("dialog [name=reason]", "copied <b>it</b>").await;
         browser.press("dialog button[value=yes]").await;
         browser.until_it_says("copied <b>it</b>").await;
-        desk.keep_picture("submission-excluded").await;
-        desk.go("submissions?state=excluded").await;
+        dashboard.keep_picture("submission-excluded").await;
+        dashboard.go("submissions?state=excluded").await;
         browser.press("form[data-url$=':include']:not([data-with-chosen]) button").await;
-        desk.asks("Include 1 submission? / Go back / Include 1 submission").await;
+        dashboard.asks("Include 1 submission? / Go back / Include 1 submission").await;
         browser.press("dialog button[value=yes]").await;
         until(&database, "select accepts from problem_stats_now", "1").await;
     });

@@ -104,7 +104,7 @@ async fn a_primary_with_a_lower_timeline_is_left_and_refused_until_it_is_accepte
 #[tokio::test]
 async fn one_missed_answer_closes_all_connections_to_a_redis() {
     let [mut old, new] = [(); 2].map(|()| PrivateRedis::start(&StoreOptions::disposable()).unwrap());
-    let (cable, url) = Proxy::before_redis(&old.url()).await;
+    let (tcp_proxy, url) = Proxy::before_redis(&old.url()).await;
     let streams = streams(&url);
     let clients = async || {
         futures_util::future::join_all((0..3).map(|_| streams.now_ms())).await;
@@ -112,7 +112,7 @@ async fn one_missed_answer_closes_all_connections_to_a_redis() {
     };
     eventually("connected_clients:4", clients).await;
     old.freeze().unwrap();
-    cable.lead_to_redis(&new.url());
+    tcp_proxy.redirect_to_redis(&new.url());
     assert!(streams.now_ms().await.is_err());
     streams.now_ms().await.unwrap();
 }

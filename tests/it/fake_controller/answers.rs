@@ -57,9 +57,9 @@ async fn every_recorded_request_gets_the_recorded_answer() {
         assert_eq!(without_date(&given), without_date(&answer), "connection {connection}");
         assert!(given.contains("\r\nDate: Mon, 30 Nov 2026 09:3"), "{given}");
     }
-    let ledger = controller.ledger();
-    assert_eq!(ledger.counters.created, 1);
-    let job = ledger.job(0).unwrap();
+    let journal = controller.journal();
+    assert_eq!(journal.counters.created, 1);
+    let job = journal.job(0).unwrap();
     assert_eq!(job.finish_url, "http://127.0.0.1:28090/demo-0/finish");
     assert_eq!(job.body_sha256, "705c4da6dbcd54c5f4b498cfc696e780ac76f57daee9d1247346ef9301231051");
     assert_eq!(job.source.as_deref(), Some("int main(){return 0;}"));
@@ -72,7 +72,7 @@ async fn every_recorded_request_gets_the_recorded_answer() {
         Refusal::NoRoute,
         Refusal::UnsupportedBody,
     ] {
-        assert_eq!(ledger.counters.refusals.get(&refusal), Some(&1), "{refusal:?}");
+        assert_eq!(journal.counters.refusals.get(&refusal), Some(&1), "{refusal:?}");
     }
 }
 
@@ -115,7 +115,7 @@ async fn a_timestamp_outside_the_minute_is_forbidden() {
         request.timestamp = now() + off;
         assert_eq!(status(controller.address(), request.signed()).await, Some(expected), "{off} s off");
     }
-    assert_eq!(controller.ledger().counters.refusals.get(&Refusal::Skew), Some(&3));
+    assert_eq!(controller.journal().counters.refusals.get(&Refusal::Skew), Some(&3));
 }
 
 #[actix_web::test]
@@ -127,7 +127,7 @@ async fn a_refused_request_has_still_used_up_its_nonce() {
     assert_eq!(status(controller.address(), request.signed()).await, Some(403));
     request.secret_key = Config::SECRET_KEY;
     assert_eq!(status(controller.address(), request.signed()).await, Some(403));
-    let refusals = controller.ledger().counters.refusals;
+    let refusals = controller.journal().counters.refusals;
     assert_eq!((refusals[&Refusal::Signature], refusals[&Refusal::Replay]), (1, 1));
     request.nonce.push('0');
     assert_eq!(status(controller.address(), request.signed()).await, Some(201));
@@ -140,7 +140,7 @@ async fn a_judgers_key_is_forbidden_and_an_unknown_key_is_a_server_error() {
     let mut request = Request::new(job_body(sink.address(), "a", "", 1, "all"));
     (request.access_key, request.secret_key) = (Config::JUDGER_ACCESS_KEY, Config::JUDGER_SECRET_KEY);
     assert_eq!(status(controller.address(), request.signed()).await, Some(403));
-    assert_eq!(controller.ledger().counters.refusals.get(&Refusal::Role), Some(&1));
+    assert_eq!(controller.journal().counters.refusals.get(&Refusal::Role), Some(&1));
     request.access_key = "AK-DEMO-USER-0001";
     assert_eq!(status(controller.address(), request.signed()).await, Some(500));
 }

@@ -31,8 +31,8 @@ async fn switches_are_changed_one_by_one_and_unknown_ones_are_refused() {
     assert_eq!(now["judge.updates"], true);
     assert_eq!(status(address, job(&sink, "a", "")).await, Some(502));
     assert_eq!(status(address, job(&sink, "a", "")).await, Some(201));
-    controller.wait_until(PATIENCE, |ledger| ledger.counters.updates_delivered == 2).await.unwrap();
-    assert!(controller.ledger().job(0).unwrap().lost);
+    controller.wait_until(PATIENCE, |journal| journal.counters.updates_delivered == 2).await.unwrap();
+    assert!(controller.journal().job(0).unwrap().lost);
     let (_, now) = ask(address, "GET", "switches", &Value::Null).await;
     assert_eq!(now["create.status"]["when"], json!({"next": 0}));
 
@@ -48,16 +48,16 @@ async fn the_ledger_and_a_restart_are_asked_for_over_http() {
     let address = controller.address();
     let sink = Sink::agreeing();
     assert_eq!(status(address, job(&sink, "a", "")).await, Some(201));
-    controller.wait_until(PATIENCE, |ledger| ledger.counters.finishes_delivered == 1).await.unwrap();
-    let (code, ledger) = ask(address, "GET", "ledger", &Value::Null).await;
+    controller.wait_until(PATIENCE, |journal| journal.counters.finishes_delivered == 1).await.unwrap();
+    let (code, journal) = ask(address, "GET", "ledger", &Value::Null).await;
     assert_eq!(code, 200);
-    assert_eq!(ledger["counters"]["created"], 1);
-    assert_eq!(ledger["counters"]["answers"], json!({"201": 1}));
-    assert_eq!(ledger["pending"]["callbacks_held"], 0);
+    assert_eq!(journal["counters"]["created"], 1);
+    assert_eq!(journal["counters"]["answers"], json!({"201": 1}));
+    assert_eq!(journal["pending"]["callbacks_held"], 0);
 
     let (code, _) = ask(address, "POST", "restart", &json!({"flush": true})).await;
     assert_eq!(code, 202);
-    controller.wait_until(PATIENCE, |ledger| ledger.counters.restarts == 1).await.unwrap();
+    controller.wait_until(PATIENCE, |journal| journal.counters.restarts == 1).await.unwrap();
     controller.come_up().await;
     assert_eq!(status(address, job(&sink, "a", "")).await, Some(500));
     assert_eq!(ask(address, "POST", "keys", &Value::Null).await.0, 200);

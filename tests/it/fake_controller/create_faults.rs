@@ -1,7 +1,7 @@
 //! The switches of job creation and of authentication.
 
 use judge_relay::embedded::fake_controller::{
-    CreateAnswer, Ledger, LoseAnswer, OrphanAnswer, Outcome, StatusAnswer, Switch, When,
+    CreateAnswer, Journal, LoseAnswer, OrphanAnswer, Outcome, StatusAnswer, Switch, When,
 };
 use tokio::net::TcpStream;
 
@@ -20,7 +20,7 @@ async fn any_status_can_be_answered_for_a_number_of_requests_and_nothing_is_crea
         assert!(answer.starts_with("HTTP/1.1 429 Too Many Requests\r\n"), "{answer}");
         assert!(answer.contains("\r\nRetry-After: 7\r\n"), "{answer}");
     }
-    assert_eq!(controller.ledger().counters.created, 0);
+    assert_eq!(controller.journal().counters.created, 0);
     assert_eq!(status(controller.address(), job(&sink, "a", "")).await, Some(201));
     let away = StatusAnswer { status: 302, retry_after: None, location: Some("/login".to_owned()) };
     controller.set(|switches| switches.create_status = When::Always.with(away));
@@ -35,11 +35,11 @@ async fn a_delayed_request_is_not_looked_at_while_others_pass() {
     controller.set(|switches| switches.create_delay = When::Next(1).with(3600.0));
     let mut delayed = Client::connect(controller.address()).await;
     delayed.send(job(&sink, "delayed", "")).await;
-    controller.wait_until(PATIENCE, |ledger| ledger.counters.requests == 1).await.unwrap();
+    controller.wait_until(PATIENCE, |journal| journal.counters.requests == 1).await.unwrap();
     assert_eq!(status(controller.address(), job(&sink, "quick", "")).await, Some(201));
-    let ledger = controller.ledger();
-    assert_eq!(ledger.counters.created, 1);
-    assert!(ledger.job(0).unwrap().finish_url.ends_with("/quick/finish"));
+    let journal = controller.journal();
+    assert_eq!(journal.counters.created, 1);
+    assert!(journal.job(0).unwrap().finish_url.ends_with("/quick/finish"));
     controller.set(|switches| switches.create_delay = When::Next(1).with(0.01));
     assert_eq!(status(controller.address(), job(&sink, "late", "")).await, Some(201));
 }
@@ -55,9 +55,9 @@ async fn a_lost_answer_leaves_a_job_that_runs() {
             _ => (None, CreateAnswer::Nothing),
         };
         assert_eq!(status(controller.address(), job(&sink, "a", "")).await, expected, "{how:?}");
-        assert_eq!(controller.ledger().job(number as u64).unwrap().answer, told, "{how:?}");
+        assert_eq!(controller.journal().job(number as u64).unwrap().answer, told, "{how:?}");
     }
-    controller.wait_until(PATIENCE, |ledger| ledger.counters.finishes_delivered == 3).await.unwrap();
+    controller.wait_until(PATIENCE, |journal| journal.counters.finishes_delivered == 3).await.unwrap();
 }
 
 #[actix_web::test]
@@ -82,11 +82,11 @@ async fn a_500_says_nothing_about_the_job() {
     let sink = Sink::agreeing();
     controller.set(|switches| switches.create_500_not_created = When::Next(1).into());
     assert_eq!(status(controller.address(), job(&sink, "a", "")).await, Some(500));
-    assert_eq!(controller.ledger().counters.created, 0);
+    assert_eq!(controller.journal().counters.created, 0);
     controller.set(|switches| switches.create_500_created = When::Next(1).into());
     assert_eq!(status(controller.address(), job(&sink, "a", "")).await, Some(500));
-    controller.wait_until(PATIENCE, |ledger| ledger.counters.finishes_delivered == 1).await.unwrap();
-    assert_eq!(controller.ledger().job(0).unwrap().answer, CreateAnswer::ServerError);
+    controller.wait_until(PATIENCE, |journal| journal.counters.finishes_delivered == 1).await.unwrap();
+    assert_eq!(controller.journal().job(0).unwrap().answer, CreateAnswer::ServerError);
 }
 
 #[actix_web::test]
@@ -99,11 +99,11 @@ async fn an_orphan_is_written_down_and_never_judged() {
     assert_eq!(status(controller.address(), job(&sink, "b", "")).await, None);
     // The judging of a later job shows that the earlier ones are not merely late.
     assert_eq!(status(controller.address(), job(&sink, "c", "")).await, Some(201));
-    controller.wait_until(PATIENCE, |ledger| ledger.counters.finishes_delivered == 1).await.unwrap();
-    let ledger = controller.ledger();
-    let runs: Vec<(bool, u32)> = ledger.jobs().map(|job| (job.orphan, job.runs)).collect();
+    controller.wait_until(PATIENCE, |journal| journal.counters.finishes_delivered == 1).await.unwrap();
+    let journal = controller.journal();
+    let runs: Vec<(bool, u32)> = journal.jobs().map(|job| (job.orphan, job.runs)).collect();
     assert_eq!(runs, [(true, 0), (true, 0), (false, 1)]);
-    assert_eq!(ledger.pending.jobs, 2);
+    assert_eq!(journal.pending.jobs, 2);
 }
 
 #[actix_web::test]
@@ -131,7 +131,7 @@ async fn a_reused_connection_is_reset_and_nothing_is_created() {
     assert_eq!(status_of(&client.answer().await), 201);
     client.send(job(&sink, "b", "")).await;
     assert_eq!(client.try_answer().await, None);
-    assert_eq!(controller.ledger().counters.created, 1);
+    assert_eq!(controller.journal().counters.created, 1);
 }
 
 #[actix_web::test]
@@ -176,8 +176,8 @@ async fn a_callback_can_come_before_the_201() {
     assert!(is_silent(&client.stream));
     release.send(()).unwrap();
     assert_eq!(status_of(&client.answer().await), 201);
-    controller.wait_until(PATIENCE, Ledger::is_quiet).await.unwrap();
-    let outcomes: Vec<Outcome> = controller.ledger().callbacks().map(|record| record.outcome).collect();
+    controller.wait_until(PATIENCE, Journal::is_quiet).await.unwrap();
+    let outcomes: Vec<Outcome> = controller.journal().callbacks().map(|record| record.outcome).collect();
     assert_eq!(outcomes, [Outcome::Delivered { status: 200, swallowed: false }; 3]);
 }
 

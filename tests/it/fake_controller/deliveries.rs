@@ -2,15 +2,15 @@
 
 use std::time::Duration;
 
-use judge_relay::embedded::fake_controller::{FakeController, Ledger, Outcome, Weights};
+use judge_relay::embedded::fake_controller::{FakeController, Journal, Outcome, Weights};
 use judge_relay::protocol::{CallbackKind, Verdict};
 
 use super::client::{Request, job, job_body, status};
 use super::sink::{Act, Sink};
 use super::{ACCEPTED, JUDGING, PATIENCE, PREPARING, TRAFFIC, accepting, start};
 
-fn finishes(ledger: &Ledger, job: u64) -> Vec<Outcome> {
-    let records = ledger.callbacks_of(job).filter(|record| record.kind == CallbackKind::Finish);
+fn finishes(journal: &Journal, job: u64) -> Vec<Outcome> {
+    let records = journal.callbacks_of(job).filter(|record| record.kind == CallbackKind::Finish);
     records.map(|record| record.outcome).collect()
 }
 
@@ -24,7 +24,7 @@ async fn run(sink: &Sink) -> FakeController {
         switches.cb_timeout = Some(1.0);
     });
     assert_eq!(status(controller.address(), job(sink, "a", "")).await, Some(201));
-    controller.wait_until(PATIENCE, |ledger| ledger.counters.created == 1 && ledger.is_quiet()).await.unwrap();
+    controller.wait_until(PATIENCE, |journal| journal.counters.created == 1 && journal.is_quiet()).await.unwrap();
     controller
 }
 
@@ -52,10 +52,10 @@ async fn a_job_is_told_in_the_recorded_bytes_and_a_refused_finish_comes_again_un
         let seen = sink.next().await;
         assert_eq!(seen.text.replace(&sink.address().to_string(), "127.0.0.1:28090"), *recorded);
     }
-    controller.wait_until(PATIENCE, Ledger::is_quiet).await.unwrap();
-    let outcomes = finishes(&controller.ledger(), 0);
+    controller.wait_until(PATIENCE, Journal::is_quiet).await.unwrap();
+    let outcomes = finishes(&controller.journal(), 0);
     assert_eq!(outcomes, [Outcome::Refused { status: 503 }, DELIVERED]);
-    assert_eq!(controller.ledger().job(0).unwrap().finishes_delivered, 1);
+    assert_eq!(controller.journal().job(0).unwrap().finishes_delivered, 1);
 }
 
 #[actix_web::test]
@@ -68,8 +68,8 @@ async fn a_302_swallows_the_result_on_a_new_connection_with_the_recorded_bytes()
     assert_eq!(addressed(&post.text), recorded[0].replace("/d-0/", "/a/"));
     assert_eq!(addressed(&get.text), recorded[1]);
     assert_ne!(post.connection, get.connection);
-    assert_eq!(finishes(&controller.ledger(), 0), [Outcome::Delivered { status: 200, swallowed: true }]);
-    assert_eq!(controller.ledger().counters.finishes_swallowed, 1);
+    assert_eq!(finishes(&controller.journal(), 0), [Outcome::Delivered { status: 200, swallowed: true }]);
+    assert_eq!(controller.journal().counters.finishes_swallowed, 1);
     assert_eq!(sink.rest(), []);
 }
 
@@ -79,20 +79,20 @@ async fn a_307_repeats_the_post_with_its_body() {
     let controller = run(&sink).await;
     let bodies = sink.next_bodies(2).await;
     assert_eq!(bodies[1], ("POST /e2".to_owned(), ACCEPTED.to_owned()));
-    assert_eq!(finishes(&controller.ledger(), 0), [DELIVERED]);
+    assert_eq!(finishes(&controller.journal(), 0), [DELIVERED]);
 }
 
 #[actix_web::test]
 async fn redirects_without_end_and_redirects_not_to_be_followed_are_failures() {
     let sink = Sink::new(|before, _| if before < 22 { Act::redirect(308, "/again") } else { Act::status(200) });
     let controller = run(&sink).await;
-    assert_eq!(finishes(&controller.ledger(), 0), [Outcome::Broken, DELIVERED]);
+    assert_eq!(finishes(&controller.journal(), 0), [Outcome::Broken, DELIVERED]);
 
     controller.set(|switches| switches.cb_follow_redirects = false);
     let sink = Sink::new(|before, _| if before == 0 { Act::redirect(302, "/landing") } else { Act::status(200) });
     assert_eq!(status(controller.address(), job(&sink, "a", "")).await, Some(201));
-    controller.wait_until(PATIENCE, |ledger| finishes(ledger, 1).len() == 2).await.unwrap();
-    assert_eq!(finishes(&controller.ledger(), 1), [Outcome::Refused { status: 302 }, DELIVERED]);
+    controller.wait_until(PATIENCE, |journal| finishes(journal, 1).len() == 2).await.unwrap();
+    assert_eq!(finishes(&controller.journal(), 1), [Outcome::Refused { status: 302 }, DELIVERED]);
 }
 
 #[actix_web::test]
@@ -112,7 +112,7 @@ async fn whatever_is_not_a_complete_2xx_in_time_comes_again() {
         let sink = Sink::new(move |before, _| if before == 0 { failure() } else { Act::status(204) });
         let controller = run(&sink).await;
         let delivered = Outcome::Delivered { status: 204, swallowed: false };
-        assert_eq!(finishes(&controller.ledger(), 0), [outcome, delivered]);
+        assert_eq!(finishes(&controller.journal(), 0), [outcome, delivered]);
     }))
     .await;
 }
@@ -127,7 +127,7 @@ async fn every_framing_of_a_complete_answer_counts() {
     ] {
         let sink = Sink::new(move |_, _| Act::SayAndClose(answer.to_owned()));
         let controller = run(&sink).await;
-        assert_eq!(finishes(&controller.ledger(), 0), [DELIVERED], "{answer}");
+        assert_eq!(finishes(&controller.journal(), 0), [DELIVERED], "{answer}");
     }
 }
 
@@ -164,7 +164,7 @@ async fn a_failed_update_comes_after_the_later_state_and_not_after_the_finish() 
 
     let mut sink = Sink::new(|before, _| Act::status(if before == 0 { 500 } else { 200 }));
     assert_eq!(status(controller.address(), job(&sink, "b", "")).await, Some(201));
-    controller.wait_until(PATIENCE, |ledger| ledger.counters.callbacks_dropped == 1).await.unwrap();
+    controller.wait_until(PATIENCE, |journal| journal.counters.callbacks_dropped == 1).await.unwrap();
     let bodies: Vec<String> = sink.next_bodies(3).await.into_iter().map(|(_, body)| body).collect();
     assert_eq!(bodies, [PREPARING, JUDGING, ACCEPTED]);
     assert_eq!(sink.rest(), []);
@@ -182,22 +182,22 @@ async fn silent_then_quick(workers: usize, limit: Option<f64>) -> (FakeControlle
     for sink in &sinks {
         assert_eq!(status(controller.address(), job(sink, "a", "")).await, Some(201));
     }
-    controller.wait_until(PATIENCE, |ledger| ledger.counters.finishes_delivered == 1).await.unwrap();
+    controller.wait_until(PATIENCE, |journal| journal.counters.finishes_delivered == 1).await.unwrap();
     (controller, sinks)
 }
 
 #[actix_web::test]
 async fn one_silent_receiver_holds_up_every_other_unless_there_are_more_workers() {
     let (controller, _sinks) = silent_then_quick(1, Some(0.1)).await;
-    let ledger = controller.ledger();
-    let first = ledger.callbacks().next().unwrap();
+    let journal = controller.journal();
+    let first = journal.callbacks().next().unwrap();
     assert_eq!((first.job, first.outcome), (0, Outcome::TimedOut));
 
     // Without a limit the silent one would never be given up: the quick one did not wait for it.
     let (controller, _sinks) = silent_then_quick(2, Some(0.0)).await;
-    let ledger = controller.ledger();
-    let order: Vec<u64> = ledger.callbacks().map(|record| record.job).collect();
-    assert_eq!((order, ledger.pending.callbacks_held), (vec![1], 1));
+    let journal = controller.journal();
+    let order: Vec<u64> = journal.callbacks().map(|record| record.job).collect();
+    assert_eq!((order, journal.pending.callbacks_held), (vec![1], 1));
 }
 
 #[actix_web::test]
@@ -210,7 +210,8 @@ async fn what_can_never_be_sent_is_tried_for_ever() {
         let request = Request::new(body.replace(&finish, url));
         assert_eq!(status(controller.address(), request.signed()).await, Some(201));
     }
-    let tried_again = |ledger: &Ledger| ledger.jobs().len() == 3 && ledger.jobs().all(|job| job.finishes_tried >= 2);
+    let tried_again =
+        |journal: &Journal| journal.jobs().len() == 3 && journal.jobs().all(|job| job.finishes_tried >= 2);
     controller.wait_until(PATIENCE, tried_again).await.unwrap();
-    assert!(controller.ledger().callbacks().all(|record| record.outcome == Outcome::Undeliverable));
+    assert!(controller.journal().callbacks().all(|record| record.outcome == Outcome::Undeliverable));
 }

@@ -1,7 +1,7 @@
 //! The switches of judging and of what callbacks say.
 
 use judge_relay::embedded::fake_controller::{
-    DuplicateAfter, DuplicateFinish, FakeController, Ledger, OddBody, Outcome, Rejudge, Switches, When,
+    DuplicateAfter, DuplicateFinish, FakeController, Journal, OddBody, Outcome, Rejudge, Switches, When,
 };
 
 use super::client::{job, status};
@@ -18,7 +18,7 @@ async fn told(
     controller.set(change);
     let mut sink = Sink::new(move |before, _| Act::status(answer(before)));
     assert_eq!(status(controller.address(), job(&sink, "a", source)).await, Some(201));
-    controller.wait_until(PATIENCE, Ledger::is_quiet).await.unwrap();
+    controller.wait_until(PATIENCE, Journal::is_quiet).await.unwrap();
     (sink.rest().iter().map(|seen| seen.body().to_owned()).collect(), controller)
 }
 
@@ -30,7 +30,7 @@ fn always_200(_: usize) -> u16 {
 async fn a_lost_job_tells_its_states_and_no_finish() {
     let (bodies, controller) = told("", always_200, |switches| switches.job_lost = When::Always.into()).await;
     assert_eq!(bodies, [PREPARING, JUDGING]);
-    assert!(controller.ledger().job(0).unwrap().lost);
+    assert!(controller.journal().job(0).unwrap().lost);
     let (bodies, _) = told("// verdict: never", always_200, |_| ()).await;
     assert_eq!(bodies, [PREPARING, JUDGING]);
 }
@@ -43,7 +43,7 @@ async fn a_job_judged_again_starts_its_states_over_and_reports_once() {
     assert_eq!(bodies[..6], [PREPARING, JUDGING, PREPARING, JUDGING, PREPARING, JUDGING]);
     assert_eq!(bodies.len(), 7);
     assert!(bodies[6].contains("WrongAnswer"), "{}", bodies[6]);
-    assert_eq!(controller.ledger().job(0).unwrap().runs, 3);
+    assert_eq!(controller.journal().job(0).unwrap().runs, 3);
 }
 
 #[actix_web::test]
@@ -51,7 +51,7 @@ async fn a_job_judged_twice_at_once_interleaves_its_states_and_reports_once() {
     let change = |switches: &mut Switches| switches.job_twice_at_once = When::Always.into();
     let (bodies, controller) = told("", always_200, change).await;
     assert_eq!(bodies, [PREPARING, PREPARING, JUDGING, JUDGING, ACCEPTED]);
-    assert_eq!(controller.ledger().counters.callbacks_dropped, 1);
+    assert_eq!(controller.journal().counters.callbacks_dropped, 1);
 }
 
 #[actix_web::test]
@@ -63,7 +63,7 @@ async fn a_second_finish_can_follow_an_acknowledged_one_and_say_the_same_or_not(
         assert_eq!(bodies.len(), 4);
         assert_eq!(bodies[2], ACCEPTED);
         assert_eq!(bodies[3] != bodies[2], differ, "{bodies:?}");
-        assert_eq!(controller.ledger().job(0).unwrap().finishes_delivered, 2);
+        assert_eq!(controller.journal().job(0).unwrap().finishes_delivered, 2);
     }
 }
 
@@ -78,7 +78,7 @@ async fn a_second_finish_of_one_process_comes_only_after_the_first_failed() {
     assert_eq!(bodies.len(), 4);
     assert!(bodies[3].contains("WrongAnswer"), "{}", bodies[3]);
     // The first one's turn comes again, but by then its job is finished.
-    assert_eq!(controller.ledger().counters.callbacks_dropped, 1);
+    assert_eq!(controller.journal().counters.callbacks_dropped, 1);
 }
 
 #[actix_web::test]
@@ -96,7 +96,7 @@ async fn without_retry_a_failed_callback_is_forgotten() {
     let always_500 = |_| 500;
     let (bodies, controller) = told("", always_500, |switches| switches.cb_retry = false).await;
     assert_eq!(bodies, [PREPARING, JUDGING, ACCEPTED]);
-    assert_eq!(controller.ledger().counters.callbacks_failed, 3);
+    assert_eq!(controller.journal().counters.callbacks_failed, 3);
 }
 
 #[actix_web::test]
@@ -107,7 +107,7 @@ async fn a_callback_that_was_sent_and_abandoned_is_sent_again() {
     };
     let (bodies, controller) = told("", always_200, change).await;
     assert_eq!(bodies, [ACCEPTED, ACCEPTED]);
-    let outcomes: Vec<Outcome> = controller.ledger().callbacks().map(|record| record.outcome).collect();
+    let outcomes: Vec<Outcome> = controller.journal().callbacks().map(|record| record.outcome).collect();
     assert_eq!(outcomes, [Outcome::Aborted, Outcome::Delivered { status: 200, swallowed: false }]);
 }
 
@@ -146,7 +146,7 @@ async fn ten_mebibytes_are_sent_and_one_byte_more_is_not() {
         let (bodies, controller) = told("", always_200, change).await;
         assert_eq!(bodies.len(), expected);
         assert!(bodies.iter().all(|body| body.len() == size));
-        assert_eq!(controller.ledger().counters.finishes_delivered, expected as u64);
+        assert_eq!(controller.journal().counters.finishes_delivered, expected as u64);
     }
 }
 

@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use judge_relay::embedded::fake_controller::{Config, FakeController, Flush, Ledger, Restart};
+use judge_relay::embedded::fake_controller::{Config, FakeController, Flush, Journal, Restart};
 use judge_relay::protocol::heng::signing::Credentials;
 use serde_json::{Value, json};
 
@@ -80,7 +80,7 @@ async fn three_requests_tell_a_wrong_role_from_a_wrong_secret_and_an_unknown_key
         assert_eq!(answers, expected, "{key:?}");
     }
     assert_eq!(get(&controller, "/key/allRoleType", USER).await.1, json!(["admin", "observer", "judger", "user"]));
-    assert_eq!(controller.ledger().counters.created, 0);
+    assert_eq!(controller.journal().counters.created, 0);
 }
 
 #[actix_web::test]
@@ -91,9 +91,9 @@ async fn a_truthy_constructor_in_the_options_always_gives_500() {
         let body = job_body(sink.address(), "a", "", 1, "all").replace("{}", &options);
         assert_eq!(status(controller.address(), Request::new(body).signed()).await, Some(expected), "{value}");
     }
-    let ledger = controller.ledger();
-    assert_eq!((ledger.counters.created, ledger.rejections().len()), (2, 3));
-    assert!(ledger.rejections().all(|record| record.finish_url.ends_with("/a/finish")));
+    let journal = controller.journal();
+    assert_eq!((journal.counters.created, journal.rejections().len()), (2, 3));
+    assert!(journal.rejections().all(|record| record.finish_url.ends_with("/a/finish")));
 }
 
 #[actix_web::test]
@@ -102,11 +102,11 @@ async fn jobs_wait_until_a_judger_connects_and_start_in_order() {
     create(&controller, &sink, "// verdict: ac, slow 1s", 3).await;
     assert_eq!((counts(&controller).await, judgers(&controller, "/status").await), ([3, 3, 0], json!([])));
     controller.set(|switches| switches.judge_parallel = 1);
-    controller.wait_until(PATIENCE, Ledger::is_quiet).await.unwrap();
+    controller.wait_until(PATIENCE, Journal::is_quiet).await.unwrap();
     assert_eq!((counts(&controller).await, judgers(&controller, "/report").await), ([0; 3], json!([null])));
-    let ledger = controller.ledger();
-    assert!(ledger.runs().map(|run| run.job).eq(0..3));
-    assert!(ledger.runs().flat_map(|run| [run.started_at, run.ended_at.unwrap()]).is_sorted());
+    let journal = controller.journal();
+    assert!(journal.runs().map(|run| run.job).eq(0..3));
+    assert!(journal.runs().flat_map(|run| [run.started_at, run.ended_at.unwrap()]).is_sorted());
     controller.set(|switches| switches.judge_parallel = 0);
     assert_eq!(judgers(&controller, "/status").await, json!(["closed"]));
 }
@@ -147,10 +147,10 @@ async fn a_broken_judger_gets_every_job_while_the_others_work() {
     let (controller, sink) = (with_judgers(4, HOUR), Sink::agreeing());
     controller.set(|switches| switches.judge_broken = 1);
     create(&controller, &sink, LONG, 8).await;
-    controller.wait_until(PATIENCE, |ledger| ledger.counters.finishes_delivered == 5).await.unwrap();
-    let ledger = controller.ledger();
-    assert_eq!(ledger.runs().map(|run| run.slot).collect::<Vec<_>>(), [0, 1, 2, 3, 0, 0, 0, 0]);
-    assert_eq!(ledger.callbacks_of(7).map(|record| record.body.contains("SystemError")).collect::<Vec<_>>(), [true]);
+    controller.wait_until(PATIENCE, |journal| journal.counters.finishes_delivered == 5).await.unwrap();
+    let journal = controller.journal();
+    assert_eq!(journal.runs().map(|run| run.slot).collect::<Vec<_>>(), [0, 1, 2, 3, 0, 0, 0, 0]);
+    assert_eq!(journal.callbacks_of(7).map(|record| record.body.contains("SystemError")).collect::<Vec<_>>(), [true]);
 }
 
 #[actix_web::test]
@@ -159,9 +159,9 @@ async fn a_flush_loses_queued_and_running_jobs_with_or_without_the_keys() {
     create(&controller, &sink, LONG, 2).await;
     controller.flush(Flush { keep_keys: true });
     assert_eq!(counts(&controller).await, [0; 3]);
-    assert!(controller.ledger().jobs().all(|job| job.lost));
+    assert!(controller.journal().jobs().all(|job| job.lost));
     create(&controller, &sink, "", 1).await;
-    controller.wait_until(PATIENCE, |ledger| ledger.counters.finishes_delivered == 1).await.unwrap();
+    controller.wait_until(PATIENCE, |journal| journal.counters.finishes_delivered == 1).await.unwrap();
     assert_eq!(status(controller.address(), "POST /_fake/flush HTTP/1.1\r\nHost: fake\r\n\r\n").await, Some(200));
     assert_eq!(status(controller.address(), job(&sink, "a", "")).await, Some(500));
 }

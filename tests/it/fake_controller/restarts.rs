@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use judge_relay::embedded::fake_controller::{FakeController, Ledger, Restart};
+use judge_relay::embedded::fake_controller::{FakeController, Journal, Restart};
 use tokio::net::TcpStream;
 
 use super::client::{Client, job, status};
@@ -19,7 +19,7 @@ async fn with_a_long_job(sink: &mut Sink) -> FakeController {
     let controller = start(config);
     assert_eq!(status(controller.address(), job(sink, "a", LONG)).await, Some(201));
     assert_eq!(sink.next().await.body(), PREPARING);
-    controller.wait_until(PATIENCE, |ledger| ledger.counters.updates_delivered == 1).await.unwrap();
+    controller.wait_until(PATIENCE, |journal| journal.counters.updates_delivered == 1).await.unwrap();
     controller
 }
 
@@ -31,8 +31,8 @@ async fn what_a_judger_held_is_judged_again_from_the_start() {
     controller.restart(Restart::default()).await;
     assert_eq!(idle.try_answer().await, None);
     assert_eq!(sink.next().await.body(), PREPARING);
-    let ledger = controller.ledger();
-    assert_eq!((ledger.counters.restarts, ledger.job(0).unwrap().runs), (1, 2));
+    let journal = controller.journal();
+    assert_eq!((journal.counters.restarts, journal.job(0).unwrap().runs), (1, 2));
 }
 
 #[actix_web::test]
@@ -41,10 +41,10 @@ async fn a_new_process_with_the_old_id_never_judges_again_what_was_held() {
     let controller = with_a_long_job(&mut sink).await;
     controller.restart(Restart { lose_held: true, ..Restart::default() }).await;
     assert_eq!(status(controller.address(), job(&sink, "b", "")).await, Some(201));
-    controller.wait_until(PATIENCE, |ledger| ledger.counters.finishes_delivered == 1).await.unwrap();
-    let ledger = controller.ledger();
-    assert!(ledger.job(0).unwrap().lost);
-    assert_eq!((ledger.job(0).unwrap().runs, ledger.pending.runs_held, ledger.pending.jobs), (1, 0, 1));
+    controller.wait_until(PATIENCE, |journal| journal.counters.finishes_delivered == 1).await.unwrap();
+    let journal = controller.journal();
+    assert!(journal.job(0).unwrap().lost);
+    assert_eq!((journal.job(0).unwrap().runs, journal.pending.runs_held, journal.pending.jobs), (1, 0, 1));
 }
 
 #[actix_web::test]
@@ -56,8 +56,8 @@ async fn a_callback_under_way_is_sent_again_after_a_restart() {
     assert_eq!(sink.next().await.body(), ACCEPTED);
     controller.restart(Restart::default()).await;
     assert_eq!(sink.next().await.body(), ACCEPTED);
-    controller.wait_until(PATIENCE, Ledger::is_quiet).await.unwrap();
-    assert_eq!(controller.ledger().counters.finishes_delivered, 1);
+    controller.wait_until(PATIENCE, Journal::is_quiet).await.unwrap();
+    assert_eq!(controller.journal().counters.finishes_delivered, 1);
 }
 
 #[actix_web::test]
@@ -79,9 +79,9 @@ async fn a_flush_forgets_jobs_and_keys() {
     let mut sink = Sink::agreeing();
     let controller = with_a_long_job(&mut sink).await;
     controller.restart(Restart { flush: true, ..Restart::default() }).await;
-    let ledger = controller.ledger();
-    assert!(ledger.is_quiet() && ledger.pending.jobs == 0);
-    assert!(ledger.job(0).unwrap().lost);
+    let journal = controller.journal();
+    assert!(journal.is_quiet() && journal.pending.jobs == 0);
+    assert!(journal.job(0).unwrap().lost);
     assert_eq!(status(controller.address(), job(&sink, "b", "")).await, Some(500));
     controller.restore_keys();
     assert_eq!(status(controller.address(), job(&sink, "b", "")).await, Some(201));
@@ -94,7 +94,7 @@ async fn a_fake_on_its_own_thread_is_steered_from_here_and_ends_when_dropped() {
     assert_eq!(controller.base_url(), format!("http://{address}/c/v1"));
     let sink = Sink::agreeing();
     assert_eq!(status(address, job(&sink, "a", "")).await, Some(201));
-    controller.wait_until(PATIENCE, |ledger| ledger.counters.finishes_delivered == 1).await.unwrap();
+    controller.wait_until(PATIENCE, |journal| journal.counters.finishes_delivered == 1).await.unwrap();
     controller.restart(Restart::default()).await;
     assert_eq!(status(address, job(&sink, "b", "")).await, Some(201));
     drop(controller);
@@ -104,6 +104,6 @@ async fn a_fake_on_its_own_thread_is_steered_from_here_and_ends_when_dropped() {
 #[actix_web::test]
 async fn what_does_not_happen_in_time_is_reported_with_the_counters() {
     let controller = start(accepting());
-    let error = controller.wait_until(Duration::ZERO, |ledger| ledger.counters.created == 1).await.unwrap_err();
+    let error = controller.wait_until(Duration::ZERO, |journal| journal.counters.created == 1).await.unwrap_err();
     assert!(error.to_string().contains("created: 0"), "{error}");
 }

@@ -26,7 +26,7 @@ async fn a_process_that_is_asked_to_end_is_alive_and_not_ready_takes_callbacks_f
     service.controller.set(|s| s.judge_updates = false);
     service.submit("waits-for-its-callback", "// verdict: never").await;
     until(&database, "select count(*) from judge_attempts where state = 'accepted'", "1").await;
-    let finish_url = service.controller.with_ledger(|ledger| ledger.jobs().next().unwrap().finish_url.clone());
+    let finish_url = service.controller.with_journal(|journal| journal.jobs().next().unwrap().finish_url.clone());
     // The second POST is under way while the process is asked to end.
     service.controller.set(|s| s.create_delay = When::Next(1).with(3.0));
     service.submit("under-way", "// verdict: ac").await;

@@ -61,8 +61,8 @@ async fn no_line_of_the_log_has_a_secret_however_much_is_logged() {
     service.submit("refused", "// verdict: system_error").await;
     let database = connect(&service.stores.database_url).await;
     while rows(&database, "select 1 from submissions where state = 'judged'").await.is_empty() {}
-    let (update, finish) = service.controller.with_ledger(|ledger| {
-        let job = ledger.jobs().next().unwrap();
+    let (update, finish) = service.controller.with_journal(|journal| {
+        let job = journal.jobs().next().unwrap();
         (job.update_url.clone(), job.finish_url.clone())
     });
     // Forged, and after the fact; the stores go away once.

@@ -53,7 +53,7 @@ fn a_source_with_every_odd_character_reaches_the_controller_byte_for_byte() {
         item.request = JudgeRequest::parse(text.as_bytes()).expect("it passes intake").text;
         relay.submit_item(item).await;
         relay.run_until_settled().await;
-        let arrived = relay.fake.with_ledger(|ledger| ledger.jobs().next().and_then(|job| job.source.clone()));
+        let arrived = relay.fake.with_journal(|journal| journal.jobs().next().and_then(|job| job.source.clone()));
         assert_eq!(arrived.as_deref(), Some(HARD));
         assert_eq!(relay.database.row("select state, verdict from submissions").await, "judged accepted");
     });

@@ -319,12 +319,12 @@ impl Relay {
 
     /// How many jobs the controller has written down.
     pub fn jobs(&self) -> u64 {
-        self.fake.with_ledger(|ledger| ledger.counters.created)
+        self.fake.with_journal(|journal| journal.counters.created)
     }
 
     /// How many POSTs reached the controller.
     pub fn posts(&self) -> u64 {
-        self.fake.with_ledger(|ledger| ledger.counters.requests)
+        self.fake.with_journal(|journal| journal.counters.requests)
     }
 
     /// Where the newest attempt of a submission is called back.

@@ -15,7 +15,7 @@ use judge_relay::actors::stream_publisher::{self, StreamPublisher};
 use judge_relay::actors::{Engine, controller_monitor, outbox_poller, pel_reaper};
 use judge_relay::config::Config;
 use judge_relay::controller::Controller;
-use judge_relay::http::callbacks::{self, CallbackDoor};
+use judge_relay::http::callbacks::{self, CallbackEndpoint};
 use judge_relay::store::instances;
 use judge_relay::store::pool::PoolOptions;
 use judge_relay::stream::{StreamOptions, Streams};
@@ -165,7 +165,7 @@ pub(super) fn front(engine: &Arc<Engine>, registry: &Registry) -> Addr<CallbackV
 }
 
 pub(super) fn serve(listener: TcpListener, config: &Arc<Config>, verifier: Addr<CallbackVerifier>) -> ServerHandle {
-    let door = web::Data::new(CallbackDoor::new(Arc::clone(config), verifier));
+    let door = web::Data::new(CallbackEndpoint::new(Arc::clone(config), verifier));
     let server = HttpServer::new(move || {
         let door = door.clone();
         App::new().configure(|service| callbacks::configure(service, door))

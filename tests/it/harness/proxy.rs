@@ -4,39 +4,39 @@
 use std::net::SocketAddr;
 use std::ops::Deref;
 
-use judge_relay::embedded::cable::Cable;
+use judge_relay::embedded::tcp_proxy::TcpProxy;
 
 /// One cable. It ends when this is dropped.
-pub struct Proxy(Cable);
+pub struct Proxy(TcpProxy);
 
 impl Proxy {
     /// A cable to the PostgreSQL of this URL, and the URL that leads through it.
     pub async fn before_postgresql(url: &str) -> (Proxy, String) {
-        let (cable, through) = Cable::before_postgresql(url).await.expect("a cable to PostgreSQL");
-        (Proxy(cable), through)
+        let (tcp_proxy, through) = TcpProxy::before_postgresql(url).await.expect("a cable to PostgreSQL");
+        (Proxy(tcp_proxy), through)
     }
 
     /// A cable to the Redis of this URL, and the URL that leads through it.
     pub async fn before_redis(url: &str) -> (Proxy, String) {
-        let (cable, through) = Cable::before_redis(url).await.expect("a cable to Redis");
-        (Proxy(cable), through)
+        let (tcp_proxy, through) = TcpProxy::before_redis(url).await.expect("a cable to Redis");
+        (Proxy(tcp_proxy), through)
     }
 
     /// A cable to a port of this machine.
     pub async fn before(address: SocketAddr) -> Proxy {
-        Proxy(Cable::before(address).await.expect("a cable"))
+        Proxy(TcpProxy::before(address).await.expect("a cable"))
     }
 
     /// New connections lead to another Redis, as after a failover; those that are open stay with the old one.
-    pub fn lead_to_redis(&self, url: &str) {
-        self.0.lead_to_redis(url).expect("a Redis URL");
+    pub fn redirect_to_redis(&self, url: &str) {
+        self.0.redirect_to_redis(url).expect("a Redis URL");
     }
 }
 
 impl Deref for Proxy {
-    type Target = Cable;
+    type Target = TcpProxy;
 
-    fn deref(&self) -> &Cable {
+    fn deref(&self) -> &TcpProxy {
         &self.0
     }
 }

@@ -321,9 +321,9 @@ async fn callbacks_and_sessions_follow_the_manual_whatever_token_is_sent() {
     let service = Service::start(&[], "warn").await;
     store_tokens(&crate::harness::database::connect(&service.stores.database_url).await).await;
     service.submit("key", "// verdict: ac").await;
-    service.controller.wait_until(PATIENCE, |ledger| ledger.jobs().next().is_some()).await.unwrap();
-    let [update, finish] = service.controller.with_ledger(|ledger| {
-        let job = ledger.jobs().next().unwrap();
+    service.controller.wait_until(PATIENCE, |journal| journal.jobs().next().is_some()).await.unwrap();
+    let [update, finish] = service.controller.with_journal(|journal| {
+        let job = journal.jobs().next().unwrap();
         [&job.update_url, &job.finish_url].map(|url| url.replace(&service.base, ""))
     });
     for (route, caller) in

@@ -27,7 +27,7 @@ impl Actor for Failing {
 
     fn started(&mut self, ctx: &mut Self::Context) {
         let error = self.1;
-        self.0.is_hindered_by(Some(error));
+        self.0.set_blocked_by(Some(error));
         PassLoop::spawn(&self.0, ctx, async move || Err(anyhow::anyhow!(error)));
     }
 }

@@ -84,8 +84,8 @@ struct Given {
 
 /// Every job from this one on.
 fn jobs(fake: &FakeController, first: usize) -> Vec<Given> {
-    fake.with_ledger(|ledger| {
-        let new = ledger.jobs().skip(first).zip(1..);
+    fake.with_journal(|journal| {
+        let new = journal.jobs().skip(first).zip(1..);
         let given = |(job, number): (&JobRecord, u64)| Given {
             number,
             update: job.update_url.clone(),

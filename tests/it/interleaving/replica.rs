@@ -31,7 +31,7 @@ use judge_relay::actors::shortcut::Onward;
 use judge_relay::actors::steward::{self, Steward};
 use judge_relay::actors::stream_publisher::{self, StreamPublisher};
 use judge_relay::controller::Controller;
-use judge_relay::http::callbacks::{self, CallbackDoor};
+use judge_relay::http::callbacks::{self, CallbackEndpoint};
 use judge_relay::supervision::{ActorHandle, Escalation, PassPolicy, Policy, Registry};
 
 use super::scheduler::{Scheduler, Work};
@@ -175,7 +175,7 @@ impl Replica {
         nursery.start(gauge_collector::NAME, loop_only, |handle| GaugeCollector::new(handle, shared()));
         let all = nursery.registry.clone();
         nursery.start(steward::NAME, loop_only, |handle| Steward::new(handle, shared(), all));
-        let door = Data::new(CallbackDoor::new(Arc::clone(&engine.config), verifier));
+        let door = Data::new(CallbackEndpoint::new(Arc::clone(&engine.config), verifier));
         let app = Rc::new(init_service(App::new().configure(|service| callbacks::configure(service, door))).await);
         let door: Door = Rc::new(move |request: TestRequest| {
             let (app, call) = (Rc::clone(&app), Rc::clone(&calls));

@@ -9,8 +9,8 @@ use judge_relay::actors::{
     callback_verifier, controller_monitor, counter_keeper, gauge_collector, heartbeat, judge_dispatcher, outbox_poller,
     pel_reaper, reconciler, rejudge_runner, result_applier, retention_sweeper, steward, stream_publisher,
 };
-use judge_relay::chance;
 use judge_relay::embedded::fake_controller::Random;
+use judge_relay::jitter;
 
 use super::callers::Known;
 use super::cuts::Cuts;
@@ -101,7 +101,7 @@ impl<'a> Story<'a> {
     /// Tells the story of a seed to its end. Returns what happened, and what was wrong in the end.
     pub async fn tell(seed: u64, world: &'a mut World, cuts: &'a mut Cuts) -> (Vec<String>, Vec<String>) {
         tokio::time::pause();
-        chance::seed(seed);
+        jitter::seed(seed);
         let mut story = Story::new(seed, world, cuts).await;
         let already = story.fate.below(4);
         story.begins(already).await;
@@ -115,7 +115,7 @@ impl<'a> Story<'a> {
 
     async fn new(seed: u64, world: &'a mut World, cuts: &'a mut Cuts) -> Story<'a> {
         world.begin().await;
-        let first_job = world.fake.with_ledger(|ledger| ledger.jobs().len());
+        let first_job = world.fake.with_journal(|journal| journal.jobs().len());
         let mut story = Story {
             world,
             fate: Random::new(seed),

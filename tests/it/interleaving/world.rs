@@ -181,7 +181,7 @@ impl World {
         let evidence = Evidence {
             answered: answered.iter().cloned().collect(),
             jobs,
-            living_since: vec![self.since; PROCESSES],
+            running_since: vec![self.since; PROCESSES],
             // Redis's own clock says how long they idle, and no story moves that.
             consumers_go_after: Duration::from_secs(24 * 3600),
             events_may_be_lost: false,

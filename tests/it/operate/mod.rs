@@ -3,8 +3,8 @@
 
 mod actors;
 mod command_line;
+mod dead_letters;
 mod lanes;
-mod letters;
 mod quarantine;
 mod replays;
 mod statistics;

@@ -15,14 +15,14 @@ use crate::harness::database::{connect, pool, rows, until};
 use crate::http::token_row;
 
 /// A service with servers of its own, and a role that is no superuser.
-struct Site {
+struct DrillEnvironment {
     service: Service,
     postgres: PrivatePostgres,
     redis: PrivateRedis,
 }
 
-impl Site {
-    async fn start() -> Site {
+impl DrillEnvironment {
+    async fn start() -> DrillEnvironment {
         let options = StoreOptions::disposable()
             .setting("synchronous_commit", "on")
             .setting("wal_level", "replica")
@@ -36,7 +36,7 @@ impl Site {
             ("REDIS_URL", &*redis_url),
             ("JUDGE_RELAY_REDIS_PREFIX", "{judge-relay}"),
         ];
-        Site { service: Service::start(&variables, "warn").await, postgres, redis }
+        DrillEnvironment { service: Service::start(&variables, "warn").await, postgres, redis }
     }
 
     async fn sql(&self, sql: &str) {
@@ -77,39 +77,39 @@ impl Site {
 
 #[actix::test]
 async fn every_outage_of_postgresql_is_named_although_no_heartbeat_is_written() {
-    let mut site = Site::start().await;
+    let mut environment = DrillEnvironment::start().await;
     let disconnect = "select pg_terminate_backend(pid, 9000) from pg_stat_activity where usename = 'relay';
                       update instances set heartbeat_at = heartbeat_at - interval '1 minute'";
     for (change, cause) in [
         ("set default_transaction_read_only = on", "postgres_read_only"),
         ("connection limit 0", "postgres_connections"),
     ] {
-        site.sql(&format!("alter role relay {change}")).await;
-        site.sql(disconnect).await;
-        assert_eq!(site.submit().await, 503);
-        site.reports(cause).await;
+        environment.sql(&format!("alter role relay {change}")).await;
+        environment.sql(disconnect).await;
+        assert_eq!(environment.submit().await, 503);
+        environment.reports(cause).await;
     }
-    site.sql("alter role relay reset all; alter role relay connection limit -1").await;
-    site.recovers().await;
-    site.postgres.reconfigure(&[("synchronous_standby_names", "absent")]).unwrap();
-    site.reports("postgres_no_standby").await;
-    site.postgres.stop().unwrap();
-    site.reports("postgres_unreachable").await;
-    assert_eq!(site.service.get("/readyz").await.unwrap().status, 200);
+    environment.sql("alter role relay reset all; alter role relay connection limit -1").await;
+    environment.recovers().await;
+    environment.postgres.reconfigure(&[("synchronous_standby_names", "absent")]).unwrap();
+    environment.reports("postgres_no_standby").await;
+    environment.postgres.stop().unwrap();
+    environment.reports("postgres_unreachable").await;
+    assert_eq!(environment.service.get("/readyz").await.unwrap().status, 200);
 }
 
 #[actix::test]
 async fn refusals_and_a_full_redis_are_named_while_postgresql_answers() {
-    let site = Site::start().await;
-    site.sql("revoke insert on judge_requests from relay").await;
-    site.reports("postgres_denied").await;
-    site.sql("grant insert on judge_requests to relay").await;
-    site.recovers().await;
+    let environment = DrillEnvironment::start().await;
+    environment.sql("revoke insert on judge_requests from relay").await;
+    environment.reports("postgres_denied").await;
+    environment.sql("grant insert on judge_requests to relay").await;
+    environment.recovers().await;
 
-    site.redis.tell("CONFIG SET maxmemory 1").unwrap();
-    assert_eq!(site.submit().await, 202);
-    site.reports("redis_full").await;
-    let log = until_contains("maxmemory", async || site.service.log()).await;
+    environment.redis.tell("CONFIG SET maxmemory 1").unwrap();
+    assert_eq!(environment.submit().await, 202);
+    environment.reports("redis_full").await;
+    let log = until_contains("maxmemory", async || environment.service.log()).await;
     assert_eq!(
         log.lines().filter(|line| line.contains("maxmemory") && !line.contains("still fail")).count(),
         1,
@@ -117,20 +117,21 @@ async fn refusals_and_a_full_redis_are_named_while_postgresql_answers() {
     );
 
     // No probe finds this one.
-    site.sql("alter table judge_requests add constraint private_rule check (false) not valid").await;
-    assert_eq!(site.submit().await, 500);
-    assert!(site.reports("postgres_error").await.contains("private_rule"));
-    token_row(&pool(&site.postgres.url(), 1), "a-viewer", "other", "viewer").await.unwrap();
-    let seen = site.service.call("GET", "/v1/status", &[("Authorization", "Bearer a-viewer")], "").await.unwrap().text;
+    environment.sql("alter table judge_requests add constraint private_rule check (false) not valid").await;
+    assert_eq!(environment.submit().await, 500);
+    assert!(environment.reports("postgres_error").await.contains("private_rule"));
+    token_row(&pool(&environment.postgres.url(), 1), "a-viewer", "other", "viewer").await.unwrap();
+    let seen =
+        environment.service.call("GET", "/v1/status", &[("Authorization", "Bearer a-viewer")], "").await.unwrap().text;
     assert!(seen.contains("postgres_error") && !seen.contains("private_rule"), "{seen}");
 }
 
 #[actix::test]
 async fn nothing_writes_to_an_outdated_server_until_a_person_accepts_it() {
-    let site = Site::start().await;
-    let streams = &replica(&site.postgres.url(), &site.redis.url()).streams;
+    let environment = DrillEnvironment::start().await;
+    let streams = &replica(&environment.postgres.url(), &environment.redis.url()).streams;
     until_contains("Watermark", async || format!("{:?}", streams.position().await.unwrap().position())).await;
-    assert!(site.command("data-loss accept-server").0.contains("nothing to accept"));
+    assert!(environment.command("data-loss accept-server").0.contains("nothing to accept"));
     // Another replica has worked with a promoted standby.
     until_contains("true", async || {
         let stored = streams.position().await.unwrap();
@@ -139,29 +140,29 @@ async fn nothing_writes_to_an_outdated_server_until_a_person_accepts_it() {
         streams.replace_position(&stored, &newer).await.unwrap().to_string()
     })
     .await;
-    assert!(site.reports("outdated_server").await.contains("accept-server"));
-    assert_eq!(site.submit().await, 503);
+    assert!(environment.reports("outdated_server").await.contains("accept-server"));
+    assert_eq!(environment.submit().await, 503);
     for writes in ["lanes pause contest", "migrate --wait 0"] {
-        let (text, is_done) = site.command(writes);
+        let (text, is_done) = environment.command(writes);
         assert!(!is_done && text.contains("old primary"), "{text}");
     }
     let variables = variables_for(
-        &site.postgres.url(),
-        &site.redis.url(),
-        &site.service.controller.base_url(),
+        &environment.postgres.url(),
+        &environment.redis.url(),
+        &environment.service.controller.base_url(),
         free_port().unwrap(),
     );
     let new = ServiceThread::start(variables).unwrap();
     until_contains("old primary", async || format!("{:?}", new.registry().ready())).await;
-    let client = connect(&site.postgres.url()).await;
+    let client = connect(&environment.postgres.url()).await;
     assert_eq!(rows(&client, "select count(*) from instances").await, ["1"]);
 
-    let (text, is_done) = site.command("data-loss accept-server");
+    let (text, is_done) = environment.command("data-loss accept-server");
     assert!(is_done, "{text}");
-    until_contains("202", async || site.submit().await.to_string()).await;
+    until_contains("202", async || environment.submit().await.to_string()).await;
     until(&client, "select count(*) from instances", "2").await;
-    until_contains("judge_relay_data_losses_open 1", async || site.get("/metrics").await).await;
-    let status: Value = serde_json::from_str(&site.get("/v1/status").await).unwrap();
+    until_contains("judge_relay_data_losses_open 1", async || environment.get("/metrics").await).await;
+    let status: Value = serde_json::from_str(&environment.get("/v1/status").await).unwrap();
     assert!(status["problems"].as_array().unwrap().iter().any(|problem| problem["code"] == "data_loss"), "{status}");
     assert_eq!(rows(&client, "select action from operator_actions").await, ["server.accept"]);
 }

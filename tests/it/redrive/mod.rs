@@ -1,6 +1,6 @@
 //! Redrive: what is parked goes on in the same generation, what is not is left alone, and everything is on record.
 
-mod letters;
+mod dead_letters;
 
 use judge_relay::protocol::Verdict;
 use judge_relay::protocol::submission::Applied;

@@ -16,7 +16,7 @@ async fn connections_to_a_server_that_has_become_a_replica_are_thrown_away() {
     let (old, new) =
         (PrivateRedis::start(&StoreOptions::disposable()), PrivateRedis::start(&StoreOptions::disposable()));
     let (old, new) = (old.unwrap(), new.unwrap());
-    let (cable, through) = Proxy::before_redis(&old.url()).await;
+    let (tcp_proxy, through) = Proxy::before_redis(&old.url()).await;
     let streams_under_test = streams(&through);
     for server in [&old, &new] {
         streams(&server.url()).create(LANE).await.unwrap();
@@ -28,7 +28,7 @@ async fn connections_to_a_server_that_has_become_a_replica_are_thrown_away() {
 
     let mut admin = redis::Client::open(old.url()).unwrap().get_multiplexed_async_connection().await.unwrap();
     let _: () = redis::cmd("REPLICAOF").arg("127.0.0.1").arg(1).query_async(&mut admin).await.unwrap();
-    cable.lead_to_redis(&new.url());
+    tcp_proxy.redirect_to_redis(&new.url());
     let refused = streams_under_test.create(LANE).await;
     assert!(matches!(refused, Err(StreamError::Unavailable(_))), "{refused:?}");
     for number in 10..16 {

@@ -6,9 +6,9 @@ use uuid::Uuid;
 use super::super::super::admin::batches::BatchAnswer;
 use super::super::super::error::ApiError;
 use super::super::super::paging::{Parameters, next_cursor};
-use super::super::desk::Desk;
+use super::super::context::PageContext;
 use super::super::labels::{Label as L, fill};
-use super::super::parts::{number, submission_link, turns, verdict};
+use super::super::parts::{number, pager_with_labels, submission_link, verdict};
 use crate::store::rejudge_batches::{self as store, Difference};
 
 /// A page of them, from where the address says.
@@ -19,40 +19,40 @@ pub(super) struct Differences {
 
 impl Differences {
     /// Errors: as the API has them.
-    pub(super) async fn read(desk: &Desk, batch: Uuid) -> Result<Differences, ApiError> {
-        let mut parameters = Parameters::of(&desk.query, &["limit", "after", "tenant"]);
+    pub(super) async fn read(context: &PageContext, batch: Uuid) -> Result<Differences, ApiError> {
+        let mut parameters = Parameters::of(&context.query, &["limit", "after", "tenant"]);
         let (after, limit) = (parameters.after(), parameters.limit());
         parameters.checked(()).map_err(ApiError::Invalid)?;
-        let rows = store::differences(&desk.api.pool, &desk.caller.tenant, batch, after, limit + 1);
-        let mut rows = desk.api.store(rows).await?;
+        let rows = store::differences(&context.api.pool, &context.caller.tenant, batch, after, limit + 1);
+        let mut rows = context.api.store(rows).await?;
         let next = next_cursor(&mut rows, limit, |row| row.submission_id);
         Ok(Differences { rows, next })
     }
 
     /// The table. While a decision is due, whoever may take it can untick rows.
-    pub(super) fn shown(&self, desk: &Desk, batch: &BatchAnswer) -> Markup {
-        let has_boxes = batch.state == "compared" && desk.may_operate();
+    pub(super) fn shown(&self, context: &PageContext, batch: &BatchAnswer) -> Markup {
+        let has_boxes = batch.state == "compared" && context.may_operate();
         html! {
             @if !self.rows.is_empty() {
                 section.sheet.bare {
-                    h2 { (desk.say(L::WhichChanged)) }
+                    h2 { (context.label(L::WhichChanged)) }
                     div.scroll { table {
                         thead { tr {
-                            @if has_boxes { th.tick { input type="checkbox" checked data-all aria-label=(desk.say(L::ChooseAll)); } }
-                            th { (desk.say(L::Submission)) } th { (desk.say(L::Before)) } th { (desk.say(L::After)) }
-                            @if batch.shadow { th { (desk.say(L::Outcome)) } }
+                            @if has_boxes { th.tick { input type="checkbox" checked data-all aria-label=(context.label(L::ChooseAll)); } }
+                            th { (context.label(L::Submission)) } th { (context.label(L::Before)) } th { (context.label(L::After)) }
+                            @if batch.shadow { th { (context.label(L::Outcome)) } }
                         } }
                         tbody { @for row in &self.rows { tr data-key=(row.submission_id) {
                             @if has_boxes {
-                                td.tick { input type="checkbox" checked data-applies value=(row.submission_id) aria-label={ (desk.say(L::Apply)) " " (row.submission_id) }; }
+                                td.tick { input type="checkbox" checked data-applies value=(row.submission_id) aria-label={ (context.label(L::Apply)) " " (row.submission_id) }; }
                             }
-                            td { (submission_link(desk, row.submission_id)) }
-                            td { (verdict(desk, row.before.as_deref())) }
-                            td { (verdict(desk, Some(&row.after))) }
-                            @if batch.shadow { td { (desk.say(outcome(&batch.state, &row.state))) } }
+                            td { (submission_link(context, row.submission_id)) }
+                            td { (verdict(context, row.before.as_deref())) }
+                            td { (verdict(context, Some(&row.after))) }
+                            @if batch.shadow { td { (context.label(outcome(&batch.state, &row.state))) } }
                         } } }
                     } }
-                    (turns(desk, self.next.as_deref(), L::FirstPage, L::NextPage))
+                    (pager_with_labels(context, self.next.as_deref(), L::FirstPage, L::NextPage))
                 }
             }
         }
@@ -84,19 +84,19 @@ pub(super) fn told(batch: &BatchAnswer) -> L {
 }
 
 /// Apply or discard, each with how many verdicts that changes. What is unticked is sent along by the script.
-pub(super) fn decision(desk: &Desk, batch: &BatchAnswer, name: &str) -> Markup {
-    let call = |verb: &str| desk.api(&format!("admin/rejudge-batches/{}:{verb}", batch.id));
+pub(super) fn decision(context: &PageContext, batch: &BatchAnswer, name: &str) -> Markup {
+    let call = |verb: &str| context.api(&format!("admin/rejudge-batches/{}:{verb}", batch.id));
     let changed: i64 = batch.changes.iter().map(|change| change.count).sum();
-    let gives_up = fill(desk.say(L::DiscardAsks), &[&number(changed)]);
+    let gives_up = fill(context.label(L::DiscardAsks), &[&number(changed)]);
     html! {
-        @if desk.may_operate() {
+        @if context.may_operate() {
             @if batch.state == "compared" {
-                form.act data-url=(call("apply")) data-changes=(changed) data-confirm=(desk.named(L::ApplyBatch, name))
-                    data-ask=(desk.say(L::ApplyAsks)) { button { (desk.say(L::Apply)) } }
+                form.act data-url=(call("apply")) data-changes=(changed) data-confirm=(context.named(L::ApplyBatch, name))
+                    data-ask=(context.label(L::ApplyAsks)) { button { (context.label(L::Apply)) } }
             }
             @if matches!(&*batch.state, "running" | "paused" | "compared") {
-                form.act data-url=(call("cancel")) data-confirm=(desk.named(L::DiscardBatch, name))
-                    data-ask=(gives_up) { button.danger { (desk.say(L::Discard)) } }
+                form.act data-url=(call("cancel")) data-confirm=(context.named(L::DiscardBatch, name))
+                    data-ask=(gives_up) { button.danger { (context.label(L::Discard)) } }
             }
         }
     }

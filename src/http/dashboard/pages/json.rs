@@ -6,7 +6,7 @@ use uuid::Uuid;
 use super::super::super::admin::texts;
 use super::super::super::error::ApiError;
 use super::super::super::report::{TEXT_BYTES_MAX, WHOLE_BYTES_MAX, beginning};
-use super::super::desk::Desk;
+use super::super::context::PageContext;
 use super::super::labels::Label as L;
 use super::super::layout::Page;
 use crate::protocol::heng::json::{Value, parse, stringify};
@@ -16,39 +16,39 @@ const SMALL: usize = 8;
 const NEAR_THE_TOP: usize = 2;
 
 /// The page of the text that is judged.
-pub(super) async fn request(desk: &Desk, id: &str) -> Result<Page, ApiError> {
-    let text = texts::request_text(&desk.api, &desk.caller, id).await?;
-    Ok(page(desk, id, L::Request, "request", &text))
+pub(super) async fn request(context: &PageContext, id: &str) -> Result<Page, ApiError> {
+    let text = texts::request_text(&context.api, &context.caller, id).await?;
+    Ok(page(context, id, L::Request, "request", &text))
 }
 
 /// The page of the report behind the verdict that stands.
-pub(super) async fn report(desk: &Desk, id: &str) -> Result<Page, ApiError> {
-    let text = texts::report_text(&desk.api, &desk.caller, id).await?;
-    Ok(page(desk, id, L::Report, "report", &text))
+pub(super) async fn report(context: &PageContext, id: &str) -> Result<Page, ApiError> {
+    let text = texts::report_text(&context.api, &context.caller, id).await?;
+    Ok(page(context, id, L::Report, "report", &text))
 }
 
-fn page(desk: &Desk, id: &str, title: L, name: &str, text: &str) -> Page {
+fn page(context: &PageContext, id: &str, title: L, name: &str, text: &str) -> Page {
     let route = Uuid::parse_str(id).map(|id| format!("admin/submissions/{id}/{name}")).unwrap_or_default();
-    let raw = desk.api(&route);
+    let raw = context.api(&route);
     let body = html! {
-        div.lead { div { h1 { (desk.say(title)) }
-            p { a href=(desk.to(&format!("submissions/{id}"))) { (desk.say(L::Submission)) } " · " a href=(raw) { (desk.say(L::AsText)) } } } }
-        section.sheet { (bounded(desk, text, &route)) }
+        div.lead { div { h1 { (context.label(title)) }
+            p { a href=(context.to(&format!("submissions/{id}"))) { (context.label(L::Submission)) } " · " a href=(raw) { (context.label(L::AsText)) } } } }
+        section.sheet { (bounded(context, text, &route)) }
     };
-    Page::still(desk.say(title), body)
+    Page::still(context.label(title), body)
 }
 
 /// A text of any size: of a large one its beginning, and a link to the API's `route` that has all of it.
-pub(super) fn bounded(desk: &Desk, text: &str, route: &str) -> Markup {
+pub(super) fn bounded(context: &PageContext, text: &str, route: &str) -> Markup {
     if text.len() <= WHOLE_BYTES_MAX {
         return shown(text.as_bytes());
     }
-    html! { (truncation_notice(desk, route)) pre.code { (beginning(text, TEXT_BYTES_MAX)) } }
+    html! { (truncation_notice(context, route)) pre.code { (beginning(text, TEXT_BYTES_MAX)) } }
 }
 
 /// Says that only a part is shown, and offers the answer of the API's `route` as a file.
-pub(super) fn truncation_notice(desk: &Desk, route: &str) -> Markup {
-    html! { p { (desk.say(L::Truncated)) " " a href=(desk.api(route)) download { (desk.say(L::DownloadAll)) } } }
+pub(super) fn truncation_notice(context: &PageContext, route: &str) -> Markup {
+    html! { p { (context.label(L::Truncated)) " " a href=(context.api(route)) download { (context.label(L::DownloadAll)) } } }
 }
 
 /// What bytes say: JSON folded, anything else as it is.

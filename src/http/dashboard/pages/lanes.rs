@@ -3,86 +3,86 @@
 use maud::{Markup, html};
 
 use super::super::super::error::ApiError;
-use super::super::desk::Desk;
+use super::super::context::PageContext;
 use super::super::labels::Label as L;
 use super::super::layout::Page;
 use super::super::parts::{Button, number, time};
 use crate::store::lanes::{self as store, LaneReport, WEIGHT_MAX};
 
 /// The page.
-pub(super) async fn page(desk: &Desk) -> Result<Page, ApiError> {
-    let lanes = desk.api.store(store::report(&desk.api.pool)).await?;
+pub(super) async fn page(context: &PageContext) -> Result<Page, ApiError> {
+    let lanes = context.api.store(store::report(&context.api.pool)).await?;
     let body = html! {
-        div.lead { div { h1 { (desk.say(L::Lanes)) } p.quiet { (desk.say(L::LanesHelp)) } } }
-        @if desk.may_operate() && !desk.may_control() { p.quiet { (desk.say(L::NeedsSharedControls)) } }
-        section.sheet.bare { (table(desk, &lanes)) }
-        @if desk.may_control() { div.three { @for lane in &lanes { (settings(desk, lane)) } } }
+        div.lead { div { h1 { (context.label(L::Lanes)) } p.quiet { (context.label(L::LanesHelp)) } } }
+        @if context.may_operate() && !context.may_control() { p.quiet { (context.label(L::NeedsSharedControls)) } }
+        section.sheet.bare { (table(context, &lanes)) }
+        @if context.may_control() { div.three { @for lane in &lanes { (settings(context, lane)) } } }
     };
-    Ok(Page::live(desk.say(L::Lanes), body))
+    Ok(Page::live(context.label(L::Lanes), body))
 }
 
 /// All lanes, each with its switch.
-pub(super) fn table(desk: &Desk, lanes: &[LaneReport]) -> Markup {
+pub(super) fn table(context: &PageContext, lanes: &[LaneReport]) -> Markup {
     html! {
         div.scroll { table {
             thead { tr {
-                th { (desk.say(L::Lane)) } th { (desk.say(L::State)) } th.number { (desk.say(L::Waiting)) }
-                th.number { (desk.say(L::AtTheController)) } th.number { (desk.say(L::Weight)) } th.number { (desk.say(L::Cap)) }
-                th.number { (desk.say(L::Reserve)) } th { (desk.say(L::Changed)) }
-                @if desk.may_control() { th { span.skip { (desk.say(L::Actions)) } } }
+                th { (context.label(L::Lane)) } th { (context.label(L::State)) } th.number { (context.label(L::Waiting)) }
+                th.number { (context.label(L::AtTheController)) } th.number { (context.label(L::Weight)) } th.number { (context.label(L::Cap)) }
+                th.number { (context.label(L::Reserve)) } th { (context.label(L::Changed)) }
+                @if context.may_control() { th { span.skip { (context.label(L::Actions)) } } }
             } }
-            tbody { @for lane in lanes { (row(desk, lane)) } }
+            tbody { @for lane in lanes { (row(context, lane)) } }
         } }
     }
 }
 
-fn row(desk: &Desk, lane: &LaneReport) -> Markup {
+fn row(context: &PageContext, lane: &LaneReport) -> Markup {
     let cap = lane.in_flight_cap.map_or_else(|| "–".to_owned(), number);
     html! {
         tr data-key=(lane.name) {
             td.short { (lane.name) }
-            td { @if lane.paused { span.badge.warn { (desk.say(L::Paused)) } } @else { span.badge.good { (desk.say(L::Open)) } } }
+            td { @if lane.paused { span.badge.warn { (context.label(L::Paused)) } } @else { span.badge.good { (context.label(L::Open)) } } }
             td.number { (number(lane.waiting)) }
             td.number { (number(lane.in_flight)) }
             td.number { (lane.weight) }
             td.number { (cap) }
             td.number { (lane.reserve) }
-            td { (time(desk, lane.updated_at)) }
-            @if desk.may_control() { td { (switch(desk, lane)) } }
+            td { (time(context, lane.updated_at)) }
+            @if context.may_control() { td { (switch(context, lane)) } }
         }
     }
 }
 
-fn switch(desk: &Desk, lane: &LaneReport) -> Markup {
+fn switch(context: &PageContext, lane: &LaneReport) -> Markup {
     let call = |verb| format!("admin/lanes/{}:{verb}", lane.name);
     let (verb, labels, looks) = match lane.paused {
         true => ("resume", [L::Resume, L::ResumeLane, L::ResumeAsks], ""),
         false => ("pause", [L::Pause, L::PauseLane, L::PauseAsks], "plain"),
     };
-    let button = Button::plain(desk, call(verb), labels, &lane.name);
-    let waiting = desk.named(if lane.waiting == 1 { L::OneIsWaiting } else { L::AreWaiting }, &number(lane.waiting));
-    Button { asks: format!("{waiting} {}", button.asks), looks, ..button }.of(desk)
+    let button = Button::plain(context, call(verb), labels, &lane.name);
+    let waiting = context.named(if lane.waiting == 1 { L::OneIsWaiting } else { L::AreWaiting }, &number(lane.waiting));
+    Button { asks: format!("{waiting} {}", button.asks), looks, ..button }.of(context)
 }
 
-fn settings(desk: &Desk, lane: &LaneReport) -> Markup {
+fn settings(context: &PageContext, lane: &LaneReport) -> Markup {
     let field = |label, name, value: String, min, max: Option<i32>, empty: Option<&str>| {
         html! {
             label.slim {
-                span { (desk.say(label)) }
+                span { (context.label(label)) }
                 input type="number" name=(name) value=(value) min=(min) max=[max] placeholder="–" data-kind="number" data-empty=[empty];
             }
         }
     };
     let cap = lane.in_flight_cap.map(|cap| cap.to_string()).unwrap_or_default();
     html! {
-        form.act.sheet data-key={ "set " (lane.name) } data-method="PATCH" data-url=(desk.api(&format!("admin/lanes/{}", lane.name)))
-            data-confirm=(desk.named(L::ChangeLane, &lane.name)) data-ask=(desk.say(L::ChangeLaneAsks)) {
+        form.act.sheet data-key={ "set " (lane.name) } data-method="PATCH" data-url=(context.api(&format!("admin/lanes/{}", lane.name)))
+            data-confirm=(context.named(L::ChangeLane, &lane.name)) data-ask=(context.label(L::ChangeLaneAsks)) {
             h2 { (lane.name) }
             div.bar {
                 (field(L::Weight, "weight", lane.weight.to_string(), 1, Some(WEIGHT_MAX), None))
                 (field(L::Cap, "in_flight_cap", cap, 1, None, Some("null")))
                 (field(L::Reserve, "reserve", lane.reserve.to_string(), 0, None, None))
-                button { (desk.say(L::Save)) }
+                button { (context.label(L::Save)) }
             }
         }
     }

@@ -3,53 +3,53 @@
 mod actors;
 mod audit;
 mod charts;
+mod dead_letters;
 mod differences;
-mod entrance;
 mod json;
 mod lanes;
-mod letters;
 mod outbox;
 mod overview;
 mod quarantine;
 mod rejudges;
 mod relay;
 mod replays;
+mod sign_in;
 mod submission;
 mod submissions;
 mod tokens;
 
-pub(super) use entrance::{problem, sign_in};
 pub(in crate::http) use overview::oldest_seconds;
+pub(super) use sign_in::{problem, sign_in};
 
 use super::super::error::ApiError;
-use super::desk::Desk;
+use super::context::PageContext;
 use super::layout::Page;
 
 /// The page at this address. Errors: as the API has them; the reader gets a page that says so.
-pub(super) async fn page(desk: &Desk) -> Result<Page, ApiError> {
-    let parts: Vec<&str> = desk.page.split('/').collect();
+pub(super) async fn page(context: &PageContext) -> Result<Page, ApiError> {
+    let parts: Vec<&str> = context.page.split('/').collect();
     match parts[..] {
-        [""] => overview::page(desk).await,
-        ["submissions"] => submissions::page(desk).await,
-        ["submissions", id] => submission::page(desk, id).await,
-        ["submissions", id, "request"] => json::request(desk, id).await,
-        ["submissions", id, "report"] => json::report(desk, id).await,
-        ["dead-letters"] => letters::page(desk).await,
-        ["dead-letters", id] => letters::letter(desk, id).await,
-        ["quarantine"] => quarantine::page(desk).await,
-        ["quarantine", id] => quarantine::row(desk, id).await,
-        ["rejudges"] => rejudges::page(desk).await,
-        ["rejudges", id] => rejudges::batch(desk, id).await,
-        ["replays"] => replays::page(desk).await,
-        ["replays", id] => replays::replay(desk, id).await,
-        ["lanes"] => lanes::page(desk).await,
-        ["actors"] => actors::page(desk).await,
-        ["charts"] => charts::page(desk).await,
-        ["relay"] => relay::page(desk).await,
-        ["relay", "outbox"] => outbox::page(desk).await,
-        ["relay", "outbox", id] => outbox::row(desk, id).await,
-        ["audit"] => audit::page(desk).await,
-        ["tokens"] => tokens::page(desk).await,
+        [""] => overview::page(context).await,
+        ["submissions"] => submissions::page(context).await,
+        ["submissions", id] => submission::page(context, id).await,
+        ["submissions", id, "request"] => json::request(context, id).await,
+        ["submissions", id, "report"] => json::report(context, id).await,
+        ["dead-letters"] => dead_letters::page(context).await,
+        ["dead-letters", id] => dead_letters::letter(context, id).await,
+        ["quarantine"] => quarantine::page(context).await,
+        ["quarantine", id] => quarantine::row(context, id).await,
+        ["rejudges"] => rejudges::page(context).await,
+        ["rejudges", id] => rejudges::batch(context, id).await,
+        ["replays"] => replays::page(context).await,
+        ["replays", id] => replays::replay(context, id).await,
+        ["lanes"] => lanes::page(context).await,
+        ["actors"] => actors::page(context).await,
+        ["charts"] => charts::page(context).await,
+        ["relay"] => relay::page(context).await,
+        ["relay", "outbox"] => outbox::page(context).await,
+        ["relay", "outbox", id] => outbox::row(context, id).await,
+        ["audit"] => audit::page(context).await,
+        ["tokens"] => tokens::page(context).await,
         _ => Err(ApiError::NoSuchRoute),
     }
 }

@@ -2,9 +2,9 @@
 
 use maud::{Markup, html};
 
-use super::super::super::admin::letter_reads::whose;
+use super::super::super::admin::dead_letter_reads::whose;
 use super::super::super::error::ApiError;
-use super::super::desk::Desk;
+use super::super::context::PageContext;
 use super::super::labels::Label as L;
 use super::super::layout::Page;
 use super::super::panels;
@@ -66,36 +66,36 @@ fn depth(counts: &[(String, f64)], ages: &[(String, f64)], is_meant: impl Fn(&st
 }
 
 /// The page.
-pub(super) async fn page(desk: &Desk) -> Result<Page, ApiError> {
-    let api = &desk.api;
-    let caller = desk.caller.clone();
+pub(super) async fn page(context: &PageContext) -> Result<Page, ApiError> {
+    let api = &context.api;
+    let caller = context.caller.clone();
     let reader = format!("{:?}", whose(&caller));
     let (statistics, lanes, controller, facts) = tokio::join!(
-        panels::load(desk, "", async |pool| statistics::read(pool, Span::Hour, None).await),
-        panels::load(desk, "", lane_store::report),
-        panels::load(desk, "", async |pool| Ok((
+        panels::load(context, "", async |pool| statistics::read(pool, Span::Hour, None).await),
+        panels::load(context, "", lane_store::report),
+        panels::load(context, "", async |pool| Ok((
             status::read(pool).await?,
             attempts::oldest_live_seconds(pool).await?
         ))),
-        panels::load(desk, &reader, async move |pool| Facts::read(pool, whose(&caller), oldest_seconds()).await),
+        panels::load(context, &reader, async move |pool| Facts::read(pool, whose(&caller), oldest_seconds()).await),
     );
-    let facts = desk.caller.view(facts);
+    let facts = context.caller.view(facts);
     let oldest_attempt = controller.current().and_then(|(_, oldest)| *oldest);
-    let own: Vec<_> = desk.caller.view(api.registry.snapshot()).into_iter().map(told).collect();
+    let own: Vec<_> = context.caller.view(api.registry.snapshot()).into_iter().map(told).collect();
     let body = html! {
-        div.lead { h1 { (desk.say(L::Overview)) } }
-        section #problems { (problems::list(desk, &facts)) }
+        div.lead { h1 { (context.label(L::Overview)) } }
+        section #problems { (problems::list(context, &facts)) }
         section #journey {
-            (statistics.heading(desk, desk.say(L::Journey)))
-            (flow(desk, facts.current(), statistics.last(), oldest_attempt))
+            (statistics.heading(context, context.label(L::Journey)))
+            (flow(context, facts.current(), statistics.last(), oldest_attempt))
         }
-        section.sheet.bare #lanes { (lanes.show(desk, L::Lanes, |all| lanes::table(desk, all))) }
+        section.sheet.bare #lanes { (lanes.show(context, L::Lanes, |all| lanes::table(context, all))) }
         div.pair {
-            section.sheet #controller { (controller.show(desk, L::Controller, |(status, _)| self::controller(desk, status))) }
-            section.sheet.bare { h2 { (desk.say(L::ActorsHere)) } (actors::short(desk, &own)) }
+            section.sheet #controller { (controller.show(context, L::Controller, |(status, _)| self::controller(context, status))) }
+            section.sheet.bare { h2 { (context.label(L::ActorsHere)) } (actors::short(context, &own)) }
         }
     };
-    Ok(Page::live(desk.say(L::Overview), body))
+    Ok(Page::live(context.label(L::Overview), body))
 }
 
 /// A part of the journey.
@@ -111,7 +111,12 @@ struct Stage<'a> {
     boundaries: &'a [&'a str],
 }
 
-fn flow(desk: &Desk, facts: Option<&Facts>, statistics: Option<&Statistics>, oldest_attempt: Option<f64>) -> Markup {
+fn flow(
+    context: &PageContext,
+    facts: Option<&Facts>,
+    statistics: Option<&Statistics>,
+    oldest_attempt: Option<f64>,
+) -> Markup {
     let gauges = Gauges::read();
     let waiting = |label, depth: Option<Depth>, passes, boundaries| Stage {
         label,
@@ -150,7 +155,7 @@ fn flow(desk: &Desk, facts: Option<&Facts>, statistics: Option<&Statistics>, old
         waiting(L::ResultsToApply, gauges.spilled, Some(statistics::Stage::Apply), &["ResultApplier"]),
         events,
     ];
-    html! { ol.flow aria-label=(desk.say(L::Journey)) { @for one in &stages { (stage(desk, one, facts, statistics)) } } }
+    html! { ol.flow aria-label=(context.label(L::Journey)) { @for one in &stages { (stage(context, one, facts, statistics)) } } }
 }
 
 fn known(count: Option<i64>) -> String {
@@ -158,7 +163,7 @@ fn known(count: Option<i64>) -> String {
 }
 
 /// A stage always has the same lines, so that nothing below it moves.
-fn stage(desk: &Desk, stage: &Stage<'_>, facts: Option<&Facts>, statistics: Option<&Statistics>) -> Markup {
+fn stage(context: &PageContext, stage: &Stage<'_>, facts: Option<&Facts>, statistics: Option<&Statistics>) -> Markup {
     let passed = stage.passes.and_then(|passes| statistics?.stages.iter().find(|one| one.stage == passes));
     let failures: Option<i64> = facts.map(|facts| {
         facts.letters.iter().filter(|group| stage.boundaries.contains(&&*group.boundary)).map(|group| group.count).sum()
@@ -166,26 +171,26 @@ fn stage(desk: &Desk, stage: &Stage<'_>, facts: Option<&Facts>, statistics: Opti
     let oldest = stage.oldest_seconds.filter(|seconds| *seconds > 0.0);
     html! {
         li {
-            h3 { (desk.say(stage.label)) }
+            h3 { (context.label(stage.label)) }
             div.big { @if let Some(count) = stage.count { (number(count as i64)) } @else { "–" } }
             dl {
-                dt { (desk.say(L::Oldest)) }
-                dd { @if let Some(seconds) = oldest { (span(desk.look, chrono::TimeDelta::seconds(seconds as i64))) } @else { "–" } }
-                dt { (desk.say(L::LastHour)) }
-                dd { @if let Some(passed) = passed { a href=(desk.to("charts")) { (number(passed.figures.passed)) } } @else { "–" } }
-                dt { (desk.say(L::MostWithin)) }
-                dd { @if let Some(most) = passed.and_then(|passed| passed.figures.p95) { (charts::duration(desk, most.ms)) } @else { "–" } }
-                @for (label, value) in &stage.more { dt { (desk.say(*label)) } dd { (value) } }
+                dt { (context.label(L::Oldest)) }
+                dd { @if let Some(seconds) = oldest { (span(context.preferences, chrono::TimeDelta::seconds(seconds as i64))) } @else { "–" } }
+                dt { (context.label(L::LastHour)) }
+                dd { @if let Some(passed) = passed { a href=(context.to("charts")) { (number(passed.figures.passed)) } } @else { "–" } }
+                dt { (context.label(L::MostWithin)) }
+                dd { @if let Some(most) = passed.and_then(|passed| passed.figures.p95) { (charts::duration(context, most.ms)) } @else { "–" } }
+                @for (label, value) in &stage.more { dt { (context.label(*label)) } dd { (value) } }
                 @if !stage.boundaries.is_empty() {
-                    dt { (desk.say(L::Failures)) }
-                    dd { @if failures > Some(0) { a.alarm href=(desk.to("dead-letters")) { (known(failures)) } } @else { (known(failures)) } }
+                    dt { (context.label(L::Failures)) }
+                    dd { @if failures > Some(0) { a.alarm href=(context.to("dead-letters")) { (known(failures)) } } @else { (known(failures)) } }
                 }
             }
         }
     }
 }
 
-fn controller(desk: &Desk, controller: &ControllerStatus) -> Markup {
+fn controller(context: &PageContext, controller: &ControllerStatus) -> Markup {
     let state = match controller.state {
         Availability::Available if controller.no_judger => L::NothingIsJudged,
         Availability::Available => L::Available,
@@ -197,17 +202,17 @@ fn controller(desk: &Desk, controller: &ControllerStatus) -> Markup {
     let is_available = state == L::Available;
     html! {
         dl.facts {
-            div { dt { (desk.say(L::State)) } dd { span.badge.good[is_available].bad[!is_available] { (desk.say(state)) } } }
-            div { dt { (desk.say(L::LastHeard)) } dd { (maybe_time(desk, controller.last_heard_at)) } }
-            div { dt { (desk.say(L::Unstarted)) } dd { (number(controller.unstarted)) } }
-            div { dt { (desk.say(L::HeldForTheJudge)) } dd { (number(controller.held)) } }
-            @if let Some(undelivered) = controller.undelivered { div { dt { (desk.say(L::Undelivered)) } dd { (number(undelivered)) } } }
+            div { dt { (context.label(L::State)) } dd { span.badge.good[is_available].bad[!is_available] { (context.label(state)) } } }
+            div { dt { (context.label(L::LastHeard)) } dd { (maybe_time(context, controller.last_heard_at)) } }
+            div { dt { (context.label(L::Unstarted)) } dd { (number(controller.unstarted)) } }
+            div { dt { (context.label(L::HeldForTheJudge)) } dd { (number(controller.held)) } }
+            @if let Some(undelivered) = controller.undelivered { div { dt { (context.label(L::Undelivered)) } dd { (number(undelivered)) } } }
         }
         @match controller.judgers.as_deref() {
-            None => p.quiet { (desk.say(L::JudgersUnknown)) },
-            Some([]) => p { (desk.say(L::NoJudger)) },
+            None => p.quiet { (context.label(L::JudgersUnknown)) },
+            Some([]) => p { (context.label(L::NoJudger)) },
             Some(judgers) => div.scroll.judgers tabindex="0" { table {
-                thead { tr { th { (desk.say(L::Judger)) } th.number { (desk.say(L::JudgerLoad)) } } }
+                thead { tr { th { (context.label(L::Judger)) } th.number { (context.label(L::JudgerLoad)) } } }
                 tbody { @for judger in judgers {
                     tr { td { (judger.name) } td.number { (number(judger.load)) " / " (number(judger.capacity)) } }
                 } }

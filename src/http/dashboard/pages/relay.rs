@@ -5,7 +5,7 @@ use maud::{Markup, html};
 
 use super::super::super::admin::streams::stream_reports;
 use super::super::super::error::ApiError;
-use super::super::desk::Desk;
+use super::super::context::PageContext;
 use super::super::labels::Label as L;
 use super::super::layout::Page;
 use super::super::panels;
@@ -15,53 +15,53 @@ use crate::store::outbox_reads::{self, Waiting};
 use crate::stream::StreamReport;
 
 /// The page. The streams are left out when Redis does not answer; everything else is still worth seeing then.
-pub(super) async fn page(desk: &Desk) -> Result<Page, ApiError> {
-    let api = &desk.api;
+pub(super) async fn page(context: &PageContext) -> Result<Page, ApiError> {
+    let api = &context.api;
     let lanes = api.lane_names().await?;
     // Less than the whole page may take, so that a silent Redis costs the streams only.
     let (streams, waiting, processes) = tokio::join!(
         tokio::time::timeout(api.store_limit / 2, stream_reports(&api.streams, &lanes)),
-        panels::load(desk, "", outbox_reads::summary),
-        panels::load(desk, "", instances::list),
+        panels::load(context, "", outbox_reads::summary),
+        panels::load(context, "", instances::list),
     );
     let streams = streams.ok().and_then(Result::ok);
     let body = html! {
-        div.lead { div { h1 { (desk.say(L::Relay)) } p.quiet { (desk.say(L::RelayHelp)) } } }
-        section.sheet.bare { (waiting.show(desk, L::Outbox, |rows| outbox(desk, rows))) }
-        section.sheet.bare { h2 { (desk.say(L::Streams)) }
-            @match &streams { Some(streams) => (stream_table(desk, streams)), None => (empty(desk, L::RedisIsAway)) } }
-        section.sheet.bare { (processes.show(desk, L::Processes, |rows| process_table(desk, rows))) }
+        div.lead { div { h1 { (context.label(L::Relay)) } p.quiet { (context.label(L::RelayHelp)) } } }
+        section.sheet.bare { (waiting.show(context, L::Outbox, |rows| outbox(context, rows))) }
+        section.sheet.bare { h2 { (context.label(L::Streams)) }
+            @match &streams { Some(streams) => (stream_table(context, streams)), None => (empty(context, L::RedisIsAway)) } }
+        section.sheet.bare { (processes.show(context, L::Processes, |rows| process_table(context, rows))) }
     };
-    Ok(Page::live(desk.say(L::Relay), body))
+    Ok(Page::live(context.label(L::Relay), body))
 }
 
-fn outbox(desk: &Desk, waiting: &[Waiting]) -> Markup {
+fn outbox(context: &PageContext, waiting: &[Waiting]) -> Markup {
     let heads = [L::Due, L::Leased, L::Later, L::HeldForTheJudge, L::Quarantine];
     html! {
         div.scroll { table {
-            thead { tr { th { (desk.say(L::Destination)) } @for head in heads { th.number { (desk.say(head)) } } th { (desk.say(L::Oldest)) } } }
+            thead { tr { th { (context.label(L::Destination)) } @for head in heads { th.number { (context.label(head)) } } th { (context.label(L::Oldest)) } } }
             tbody { @for one in waiting {
                 tr data-key=(one.destination) {
-                    td { a href=(desk.to(&format!("relay/outbox?destination={}", one.destination))) { (one.destination) } @if one.paused { " " (badge(desk, "paused")) } }
+                    td { a href=(context.to(&format!("relay/outbox?destination={}", one.destination))) { (one.destination) } @if one.paused { " " (badge(context, "paused")) } }
                     td.number { (number(one.due)) @if one.has_more { "+" } }
                     @for count in [one.leased, one.later, one.held, one.quarantined] { td.number { (number(count)) } }
-                    td { (maybe_time(desk, one.oldest_at)) }
+                    td { (maybe_time(context, one.oldest_at)) }
                 }
             } }
         } }
     }
 }
 
-fn seconds(desk: &Desk, seconds: Option<f64>) -> String {
-    seconds.map_or_else(|| "–".to_owned(), |seconds| span(desk.look, TimeDelta::seconds(seconds as i64)))
+fn seconds(context: &PageContext, seconds: Option<f64>) -> String {
+    seconds.map_or_else(|| "–".to_owned(), |seconds| span(context.preferences, TimeDelta::seconds(seconds as i64)))
 }
 
-fn stream_table(desk: &Desk, streams: &[StreamReport]) -> Markup {
+fn stream_table(context: &PageContext, streams: &[StreamReport]) -> Markup {
     html! {
         div.scroll { table {
             thead { tr {
-                th { (desk.say(L::Stream)) } th.number { (desk.say(L::Entries)) } th { (desk.say(L::Oldest)) } th { (desk.say(L::Reader)) }
-                th.number { (desk.say(L::NotAcked)) } th.number { (desk.say(L::NotRead)) } th { (desk.say(L::Behind)) }
+                th { (context.label(L::Stream)) } th.number { (context.label(L::Entries)) } th { (context.label(L::Oldest)) } th { (context.label(L::Reader)) }
+                th.number { (context.label(L::NotAcked)) } th.number { (context.label(L::NotRead)) } th { (context.label(L::Behind)) }
             } }
             tbody { @for stream in streams {
                 @for (at, group) in stream.groups.iter().enumerate() {
@@ -69,20 +69,20 @@ fn stream_table(desk: &Desk, streams: &[StreamReport]) -> Markup {
                         @if at == 0 {
                             td rowspan=(stream.groups.len()) { (stream.name) }
                             td.number rowspan=(stream.groups.len()) { (number(i64::try_from(stream.length).unwrap_or(i64::MAX))) }
-                            td rowspan=(stream.groups.len()) { (seconds(desk, stream.oldest_seconds)) }
+                            td rowspan=(stream.groups.len()) { (seconds(context, stream.oldest_seconds)) }
                         }
                         td { (group.name) " " small { (group.consumers.len()) } }
                         td.number { (number(i64::try_from(group.pending).unwrap_or(i64::MAX))) }
                         td.number { (group.lag.and_then(|lag| i64::try_from(lag).ok()).map_or_else(|| "–".to_owned(), number)) }
-                        td { (seconds(desk, group.behind_seconds)) }
+                        td { (seconds(context, group.behind_seconds)) }
                     }
                 }
                 @if stream.groups.is_empty() {
                     tr data-key=(stream.name) {
                         td { (stream.name) }
                         td.number { (number(i64::try_from(stream.length).unwrap_or(i64::MAX))) }
-                        td { (seconds(desk, stream.oldest_seconds)) }
-                        td colspan="4" { @if stream.exists { "–" } @else { span.badge.warn { (desk.say(L::Missing)) } } }
+                        td { (seconds(context, stream.oldest_seconds)) }
+                        td colspan="4" { @if stream.exists { "–" } @else { span.badge.warn { (context.label(L::Missing)) } } }
                     }
                 }
             } }
@@ -90,20 +90,20 @@ fn stream_table(desk: &Desk, streams: &[StreamReport]) -> Markup {
     }
 }
 
-fn process_table(desk: &Desk, processes: &[InstanceReport]) -> Markup {
+fn process_table(context: &PageContext, processes: &[InstanceReport]) -> Markup {
     html! {
         div.scroll { table {
             thead { tr {
-                th { (desk.say(L::Process)) } th { (desk.say(L::State)) } th { (desk.say(L::Version)) } th { (desk.say(L::Since)) }
-                th { (desk.say(L::LastHeard)) } th.number { (desk.say(L::BeingSent)) } th { (desk.say(L::Troubled)) }
+                th { (context.label(L::Process)) } th { (context.label(L::State)) } th { (context.label(L::Version)) } th { (context.label(L::Since)) }
+                th { (context.label(L::LastHeard)) } th.number { (context.label(L::BeingSent)) } th { (context.label(L::Troubled)) }
             } }
             tbody { @for process in processes {
                 tr data-key=(process.instance_id) {
                     td { (process.hostname) " " small.code { (process.instance_id) } }
-                    td { (badge(desk, if process.is_alive { "running" } else { "stopped" })) }
+                    td { (badge(context, if process.is_alive { "running" } else { "stopped" })) }
                     td { (process.version) }
-                    td { (time(desk, process.started_at)) }
-                    td { (time(desk, process.heartbeat_at)) }
+                    td { (time(context, process.started_at)) }
+                    td { (time(context, process.heartbeat_at)) }
                     td.number { (number(process.sending)) }
                     td { @if process.troubled_actors.is_empty() { "–" } @else { (process.troubled_actors.join(", ")) } }
                 }

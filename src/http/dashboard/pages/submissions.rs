@@ -5,10 +5,10 @@ use maud::{Markup, html};
 use super::super::super::error::ApiError;
 use super::super::super::listing;
 use super::super::super::paging::cursor_of;
-use super::super::desk::Desk;
+use super::super::context::PageContext;
 use super::super::labels::Label as L;
 use super::super::layout::Page;
-use super::super::parts::{badge, choice, condition, empty, moment, pager, time, verdict};
+use super::super::parts::{badge, choice, condition, empty, pager, time, time_input, verdict};
 use super::rejudges::otherwise;
 use crate::protocol::Verdict;
 use crate::store::reports::SubmissionRow;
@@ -30,100 +30,100 @@ const CONDITIONS: [(&str, &str); 11] = [
 ];
 
 /// The page.
-pub(super) async fn page(desk: &Desk) -> Result<Page, ApiError> {
-    let asked = listing::asked(&desk.api, &desk.caller.tenant, &desk.query).await?;
-    let page = selection::page(&desk.api.pool, &desk.caller.tenant, &asked.selection, asked.before, asked.limit);
-    let page = desk.api.store(page).await?;
+pub(super) async fn page(context: &PageContext) -> Result<Page, ApiError> {
+    let asked = listing::asked(&context.api, &context.caller.tenant, &context.query).await?;
+    let page = selection::page(&context.api.pool, &context.caller.tenant, &asked.selection, asked.before, asked.limit);
+    let page = context.api.store(page).await?;
     let (rows, next) = (page.rows, page.next.or(asked.search_next).map(cursor_of));
-    let lanes = desk.api.lane_names().await?;
+    let lanes = context.api.lane_names().await?;
     let body = html! {
-        div.lead { h1 { (desk.say(L::Submissions)) } }
-        (conditions(desk, &lanes))
+        div.lead { h1 { (context.label(L::Submissions)) } }
+        (conditions(context, &lanes))
         section.sheet.bare {
-            @if !rows.is_empty() { (table(desk, &rows)) }
-            @if asked.search_next.is_some() { (empty(desk, L::SearchStopped)) } @else if rows.is_empty() { (empty(desk, L::NoSubmissions)) }
-            (pager(desk, next.as_deref()))
+            @if !rows.is_empty() { (table(context, &rows)) }
+            @if asked.search_next.is_some() { (empty(context, L::SearchStopped)) } @else if rows.is_empty() { (empty(context, L::NoSubmissions)) }
+            (pager(context, next.as_deref()))
         }
-        @if desk.may_operate() && !rows.is_empty() { (bulk(desk, &lanes)) }
-        @if desk.may_operate() { (submit(desk, &lanes)) }
+        @if context.may_operate() && !rows.is_empty() { (bulk(context, &lanes)) }
+        @if context.may_operate() { (submit(context, &lanes)) }
     };
-    Ok(Page::still(desk.say(L::Submissions), body))
+    Ok(Page::still(context.label(L::Submissions), body))
 }
 
-fn conditions(desk: &Desk, lanes: &[String]) -> Markup {
+fn conditions(context: &PageContext, lanes: &[String]) -> Markup {
     let lanes: Vec<&str> = lanes.iter().map(String::as_str).collect();
     html! {
         form.sheet.bar method="get" role="search" {
-            (condition(desk, "q", L::AnyId))
-            (condition(desk, "problem_id", L::Problem))
-            (condition(desk, "user_id", L::User))
-            (condition(desk, "contest_id", L::Contest))
-            (condition(desk, "course_id", L::Course))
-            (choice(desk, "lane", L::Lane, &lanes))
-            (choice(desk, "state", L::State, &selection::states()))
-            (choice(desk, "verdict", L::Verdict, &Verdict::ALL.map(Verdict::as_str)))
-            (moment(desk, "from", L::SubmittedFrom))
-            (moment(desk, "to", L::SubmittedBefore))
-            (condition(desk, "stuck_seconds", L::StuckFor))
-            @if !desk.given("external_id").is_empty() { (condition(desk, "external_id", L::ExternalId)) }
-            @if !desk.given("tenant").is_empty() { input type="hidden" name="tenant" value=(desk.given("tenant")); }
-            button { (desk.say(L::Search)) }
+            (condition(context, "q", L::AnyId))
+            (condition(context, "problem_id", L::Problem))
+            (condition(context, "user_id", L::User))
+            (condition(context, "contest_id", L::Contest))
+            (condition(context, "course_id", L::Course))
+            (choice(context, "lane", L::Lane, &lanes))
+            (choice(context, "state", L::State, &selection::states()))
+            (choice(context, "verdict", L::Verdict, &Verdict::ALL.map(Verdict::as_str)))
+            (time_input(context, "from", L::SubmittedFrom))
+            (time_input(context, "to", L::SubmittedBefore))
+            (condition(context, "stuck_seconds", L::StuckFor))
+            @if !context.given("external_id").is_empty() { (condition(context, "external_id", L::ExternalId)) }
+            @if !context.given("tenant").is_empty() { input type="hidden" name="tenant" value=(context.given("tenant")); }
+            button { (context.label(L::Search)) }
         }
     }
 }
 
-fn table(desk: &Desk, rows: &[SubmissionRow]) -> Markup {
+fn table(context: &PageContext, rows: &[SubmissionRow]) -> Markup {
     html! {
         div.scroll { table {
             thead { tr {
-                @if desk.may_operate() { th.tick { input type="checkbox" data-all aria-label=(desk.say(L::ChooseAll)); } }
-                th { (desk.say(L::Submission)) } th { (desk.say(L::State)) } th { (desk.say(L::Verdict)) }
-                th { (desk.say(L::Problem)) } th { (desk.say(L::User)) } th { (desk.say(L::Contest)) }
-                th { (desk.say(L::Lane)) } th { (desk.say(L::Submitted)) }
+                @if context.may_operate() { th.tick { input type="checkbox" data-all aria-label=(context.label(L::ChooseAll)); } }
+                th { (context.label(L::Submission)) } th { (context.label(L::State)) } th { (context.label(L::Verdict)) }
+                th { (context.label(L::Problem)) } th { (context.label(L::User)) } th { (context.label(L::Contest)) }
+                th { (context.label(L::Lane)) } th { (context.label(L::Submitted)) }
             } }
-            tbody { @for row in rows { (line(desk, row)) } }
+            tbody { @for row in rows { (line(context, row)) } }
         } }
     }
 }
 
-fn line(desk: &Desk, row: &SubmissionRow) -> Markup {
+fn line(context: &PageContext, row: &SubmissionRow) -> Markup {
     let name = row.external_id.clone().unwrap_or_else(|| row.id.to_string());
     html! {
         tr data-key=(row.id) {
-            @if desk.may_operate() {
+            @if context.may_operate() {
                 td.tick { input type="checkbox" name="selection.ids" data-kind="item" data-chosen value=(row.id) aria-label=(name); }
             }
-            td { a.code href=(desk.to(&format!("submissions/{}", row.id))) title=(row.id) { (name) } }
-            td { (badge(desk, &row.state)) @if row.generation > 1 { " " small { "#" (row.generation) } } }
-            td { (verdict(desk, row.verdict.as_deref())) @if row.excluded_at.is_some() { " " (badge(desk, "excluded")) } }
+            td { a.code href=(context.to(&format!("submissions/{}", row.id))) title=(row.id) { (name) } }
+            td { (badge(context, &row.state)) @if row.generation > 1 { " " small { "#" (row.generation) } } }
+            td { (verdict(context, row.verdict.as_deref())) @if row.excluded_at.is_some() { " " (badge(context, "excluded")) } }
             td { (row.problem_id) }
             td { (row.user_id) }
             td { (row.contest_id.as_deref().unwrap_or("–")) }
             td { (row.lane) }
-            td { (time(desk, row.created_at)) }
+            td { (time(context, row.created_at)) }
         }
     }
 }
 
-fn bulk(desk: &Desk, lanes: &[String]) -> Markup {
+fn bulk(context: &PageContext, lanes: &[String]) -> Markup {
     let given: Vec<(&str, &str)> = CONDITIONS
         .iter()
-        .map(|(name, member)| (*member, desk.given(name)))
+        .map(|(name, member)| (*member, context.given(name)))
         .filter(|(_, value)| !value.is_empty())
         .collect();
     // No command knows what is at hand, and without any condition it would be about everything.
-    let can_match = !given.is_empty() && desk.given("q").is_empty();
-    let state = desk.given("state");
+    let can_match = !given.is_empty() && context.given("q").is_empty();
+    let state = context.given("state");
     let both = |verb, [chosen, matching, confirm, asks]: [L; 4], looks| {
         html! {
-            (command(desk, verb, None, [chosen, confirm, asks], looks))
-            @if can_match { (command(desk, verb, Some(&given), [matching, confirm, asks], looks)) }
+            (command(context, verb, None, [chosen, confirm, asks], looks))
+            @if can_match { (command(context, verb, Some(&given), [matching, confirm, asks], looks)) }
         }
     };
     html! {
         section.sheet.bar {
-            (rejudge(desk, lanes, None, L::RejudgeChosen))
-            @if can_match { (rejudge(desk, lanes, Some(&given), L::RejudgeMatching)) }
+            (rejudge(context, lanes, None, L::RejudgeChosen))
+            @if can_match { (rejudge(context, lanes, Some(&given), L::RejudgeMatching)) }
         }
         section.sheet.bar {
             @if matches!(state, "" | "open" | "parked") {
@@ -153,52 +153,52 @@ fn sent(given: Given<'_>) -> Markup {
     }
 }
 
-fn rejudge(desk: &Desk, lanes: &[String], given: Given<'_>, label: L) -> Markup {
+fn rejudge(context: &PageContext, lanes: &[String], given: Given<'_>, label: L) -> Markup {
     let with_chosen = given.is_none().then_some("");
     html! {
-        form.act.bar data-with-chosen=[with_chosen] data-url=(desk.api("admin/rejudge-batches")) data-preview="count" data-then=(desk.to("rejudges/"))
-            data-confirm=(desk.say(L::RejudgeMany)) data-ask=(desk.say(L::RejudgeAsks)) {
+        form.act.bar data-with-chosen=[with_chosen] data-url=(context.api("admin/rejudge-batches")) data-preview="count" data-then=(context.to("rejudges/"))
+            data-confirm=(context.label(L::RejudgeMany)) data-ask=(context.label(L::RejudgeAsks)) {
             (sent(given))
-            label { span { (desk.say(L::Reason)) } input name="reason" maxlength="128"; }
+            label { span { (context.label(L::Reason)) } input name="reason" maxlength="128"; }
             label.check {
-                input type="checkbox" name="shadow" value="true" data-kind="json" data-ask=(desk.say(L::OnlyCompareAsks));
-                span { (desk.say(L::OnlyCompare)) }
+                input type="checkbox" name="shadow" value="true" data-kind="json" data-ask=(context.label(L::OnlyCompareAsks));
+                span { (context.label(L::OnlyCompare)) }
             }
-            (otherwise(desk, lanes, true, &html! {}))
-            button.plain { (desk.say(label)) }
+            (otherwise(context, lanes, true, &html! {}))
+            button.plain { (context.label(label)) }
         }
     }
 }
 
 /// A submission made by hand, as the judge's back end makes them.
-fn submit(desk: &Desk, lanes: &[String]) -> Markup {
+fn submit(context: &PageContext, lanes: &[String]) -> Markup {
     html! {
         details.sheet {
-            summary { (desk.say(L::SubmitOne)) }
-            form.act.stack data-url=(desk.api("submissions")) data-then=(desk.to("submissions/")) {
+            summary { (context.label(L::SubmitOne)) }
+            form.act.stack data-url=(context.api("submissions")) data-then=(context.to("submissions/")) {
                 div.grid {
-                    label { span { (desk.say(L::Problem)) } input name="problem_id" required maxlength="128" autocomplete="off"; }
-                    label { span { (desk.say(L::User)) } input name="user_id" required maxlength="128" autocomplete="off"; }
-                    label { span { (desk.say(L::ExternalId)) } input name="external_id" maxlength="128" autocomplete="off"; }
-                    label { span { (desk.say(L::Lane)) } select name="lane" {
+                    label { span { (context.label(L::Problem)) } input name="problem_id" required maxlength="128" autocomplete="off"; }
+                    label { span { (context.label(L::User)) } input name="user_id" required maxlength="128" autocomplete="off"; }
+                    label { span { (context.label(L::ExternalId)) } input name="external_id" maxlength="128" autocomplete="off"; }
+                    label { span { (context.label(L::Lane)) } select name="lane" {
                         option value="" { "–" }
                         @for lane in lanes { option value=(lane) { (lane) } }
                     } }
                 }
-                label { span { (desk.say(L::RequestHelp)) } textarea name="request" required data-kind="json" spellcheck="false" {} }
-                div { button { (desk.say(L::Submit)) } }
+                label { span { (context.label(L::RequestHelp)) } textarea name="request" required data-kind="json" spellcheck="false" {} }
+                div { button { (context.label(L::Submit)) } }
             }
         }
     }
 }
 
-fn command(desk: &Desk, verb: &str, given: Given<'_>, [label, confirm, asks]: [L; 3], looks: &str) -> Markup {
+fn command(context: &PageContext, verb: &str, given: Given<'_>, [label, confirm, asks]: [L; 3], looks: &str) -> Markup {
     let with_chosen = given.is_none().then_some("");
     html! {
-        form.act data-with-chosen=[with_chosen] data-url=(desk.api(&format!("admin/submissions:{verb}"))) data-preview="count"
-            data-confirm=(desk.say(confirm)) data-ask=(desk.say(asks)) {
+        form.act data-with-chosen=[with_chosen] data-url=(context.api(&format!("admin/submissions:{verb}"))) data-preview="count"
+            data-confirm=(context.label(confirm)) data-ask=(context.label(asks)) {
             (sent(given))
-            button.(looks) { (desk.say(label)) }
+            button.(looks) { (context.label(label)) }
         }
     }
 }

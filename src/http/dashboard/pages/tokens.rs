@@ -5,47 +5,47 @@ use percent_encoding::{NON_ALPHANUMERIC, utf8_percent_encode};
 
 use super::super::super::auth::{Permission, Role};
 use super::super::super::error::ApiError;
-use super::super::desk::Desk;
+use super::super::context::PageContext;
 use super::super::labels::Label as L;
 use super::super::layout::Page;
 use super::super::parts::{empty, maybe_time, time};
 use crate::store::tokens::{self as store, TokenReport};
 
 /// The page.
-pub(super) async fn page(desk: &Desk) -> Result<Page, ApiError> {
-    desk.caller.must(Permission::ManageTokens)?;
-    let tokens = desk.api.store(store::list(&desk.api.pool, &desk.caller.tenant)).await?;
+pub(super) async fn page(context: &PageContext) -> Result<Page, ApiError> {
+    context.caller.must(Permission::ManageTokens)?;
+    let tokens = context.api.store(store::list(&context.api.pool, &context.caller.tenant)).await?;
     let body = html! {
-        div.lead { div { h1 { (desk.say(L::Tokens)) } p.quiet { (desk.say(L::TokensHelp)) } } }
-        form.act.sheet.bar data-url=(desk.api("admin/tokens")) data-reveal="token" {
-            label { span { (desk.say(L::Name)) } input name="name" required maxlength="128" autocomplete="off"; }
-            label { span { (desk.say(L::Role)) } select name="role" { @for role in Role::ALL { option value=(role.as_str()) { (role.as_str()) } } } }
-            label { span { (desk.say(L::Expires)) } input type="datetime-local" name="expires_at" data-kind="time"; }
-            input type="hidden" name="tenant" value=(desk.caller.tenant);
-            button { (desk.say(L::NewToken)) }
+        div.lead { div { h1 { (context.label(L::Tokens)) } p.quiet { (context.label(L::TokensHelp)) } } }
+        form.act.sheet.bar data-url=(context.api("admin/tokens")) data-reveal="token" {
+            label { span { (context.label(L::Name)) } input name="name" required maxlength="128" autocomplete="off"; }
+            label { span { (context.label(L::Role)) } select name="role" { @for role in Role::ALL { option value=(role.as_str()) { (role.as_str()) } } } }
+            label { span { (context.label(L::Expires)) } input type="datetime-local" name="expires_at" data-kind="time"; }
+            input type="hidden" name="tenant" value=(context.caller.tenant);
+            button { (context.label(L::NewToken)) }
         }
-        section.sheet.bare { @if tokens.is_empty() { (empty(desk, L::NoTokens)) } @else { (table(desk, &tokens)) } }
+        section.sheet.bare { @if tokens.is_empty() { (empty(context, L::NoTokens)) } @else { (table(context, &tokens)) } }
     };
-    Ok(Page::still(desk.say(L::Tokens), body))
+    Ok(Page::still(context.label(L::Tokens), body))
 }
 
-fn table(desk: &Desk, tokens: &[TokenReport]) -> Markup {
+fn table(context: &PageContext, tokens: &[TokenReport]) -> Markup {
     html! {
         div.scroll { table {
             thead { tr {
-                th { (desk.say(L::Name)) } th { (desk.say(L::Role)) } th { (desk.say(L::Begun)) } th { (desk.say(L::LastUsed)) }
-                th { (desk.say(L::Expires)) }
-                th { span.skip { (desk.say(L::Actions)) } }
+                th { (context.label(L::Name)) } th { (context.label(L::Role)) } th { (context.label(L::Begun)) } th { (context.label(L::LastUsed)) }
+                th { (context.label(L::Expires)) }
+                th { span.skip { (context.label(L::Actions)) } }
             } }
             tbody { @for token in tokens {
                 tr data-key={ (token.name) " " (token.created_at) } {
-                    td { (token.name) @if token.is_replaced { " " span.badge.warn { (desk.say(L::Replaced)) } } }
-                    td { (token.role) @if token.shared_controls { " " span.badge { (desk.say(L::SharedControls)) } } }
-                    td { (time(desk, token.created_at)) }
-                    td { (maybe_time(desk, token.last_used_at)) }
-                    td { (maybe_time(desk, token.expires_at))
-                        @if token.expires_at.is_some_and(|at| at <= desk.now) { " " span.badge.bad { (desk.say(L::Expired)) } } }
-                    td { div.bar { (ways(desk, token, tokens)) } }
+                    td { (token.name) @if token.is_replaced { " " span.badge.warn { (context.label(L::Replaced)) } } }
+                    td { (token.role) @if token.shared_controls { " " span.badge { (context.label(L::SharedControls)) } } }
+                    td { (time(context, token.created_at)) }
+                    td { (maybe_time(context, token.last_used_at)) }
+                    td { (maybe_time(context, token.expires_at))
+                        @if token.expires_at.is_some_and(|at| at <= context.now) { " " span.badge.bad { (context.label(L::Expired)) } } }
+                    td { div.bar { (ways(context, token, tokens)) } }
                 }
             } }
         } }
@@ -53,21 +53,21 @@ fn table(desk: &Desk, tokens: &[TokenReport]) -> Markup {
 }
 
 /// One that has a successor can only go; one that has none can get one.
-fn ways(desk: &Desk, token: &TokenReport, tokens: &[TokenReport]) -> Markup {
+fn ways(context: &PageContext, token: &TokenReport, tokens: &[TokenReport]) -> Markup {
     let name = utf8_percent_encode(&token.name, NON_ALPHANUMERIC).to_string();
     let has_two = tokens.iter().filter(|other| other.name == token.name).count() > 1;
     let (which, revoke) = if token.is_replaced { ("?which=older", L::RevokeOlderToken) } else { ("", L::RevokeToken) };
     html! {
         @if !has_two {
-            form.act data-url=(desk.api(&format!("admin/tokens/{name}:rotate"))) data-reveal="token"
-                data-confirm=(desk.named(L::RotateToken, &token.name)) data-ask=(desk.say(L::RotateAsks)) {
-                button.plain { (desk.say(L::Rotate)) }
+            form.act data-url=(context.api(&format!("admin/tokens/{name}:rotate"))) data-reveal="token"
+                data-confirm=(context.named(L::RotateToken, &token.name)) data-ask=(context.label(L::RotateAsks)) {
+                button.plain { (context.label(L::Rotate)) }
             }
         }
         @if !has_two || token.is_replaced {
-            form.act data-method="DELETE" data-url=(desk.api(&format!("admin/tokens/{name}{which}")))
-                data-confirm=(desk.named(revoke, &token.name)) data-ask=(desk.say(L::RevokeAsks)) {
-                button.danger { (desk.say(L::Revoke)) }
+            form.act data-method="DELETE" data-url=(context.api(&format!("admin/tokens/{name}{which}")))
+                data-confirm=(context.named(revoke, &token.name)) data-ask=(context.label(L::RevokeAsks)) {
+                button.danger { (context.label(L::Revoke)) }
             }
         }
     }

@@ -124,7 +124,7 @@ impl Observer for Violations {
         self.ends.push(self.path.len());
         match step {
             Step::Item(index) => push_item(&mut self.path, index),
-            Step::Member(key) => push_member(&mut self.path, &shortened(key)),
+            Step::Field(key) => push_field(&mut self.path, &shortened(key)),
         }
     }
 
@@ -202,7 +202,7 @@ pub(crate) fn push_item(path: &mut String, index: usize) {
 }
 
 /// Appends a member's step to a JSON path: `.name`, or `["any text"]` where the name is no plain word.
-pub(crate) fn push_member(path: &mut String, key: &str) {
+pub(crate) fn push_field(path: &mut String, key: &str) {
     let is_word = !key.is_empty()
         && !key.starts_with(|first: char| first.is_ascii_digit())
         && key.bytes().all(|byte| byte.is_ascii_alphanumeric() || byte == b'_');

@@ -15,7 +15,7 @@ pub use canonical::{PROBLEMS_MAX, Problem, canonical};
 pub use parser::{DEPTH_MAX, ParseError, parse};
 pub use printer::{print_text, stringify};
 
-pub(crate) use canonical::{push_item, push_member, shortened_path};
+pub(crate) use canonical::{push_field, push_item, shortened_path};
 
 /// How many bytes stand as they are in a JSON string, up to the first quote, backslash or control character.
 ///
@@ -201,7 +201,7 @@ pub struct Object(Vec<(Text, Value)>);
 
 impl Object {
     /// Orders members as JavaScript does: of a repeated key the last value stands at the first place.
-    pub fn from_members(members: Vec<(Text, Value)>) -> Object {
+    pub fn from_fields(members: Vec<(Text, Value)>) -> Object {
         Object(parser::in_javascript_order(members))
     }
 

@@ -43,7 +43,7 @@ pub(super) fn decoded(bytes: &[u8]) -> Cow<'_, str> {
 
 /// One step of the way from the root to a value.
 pub(super) enum Step<'a> {
-    Member(&'a Text),
+    Field(&'a Text),
     Item(usize),
 }
 
@@ -191,11 +191,11 @@ impl<O: Observer> Parser<'_, O> {
         }
         self.at += 1;
         for key in repeated_keys(&members) {
-            self.observer.enter(Step::Member(key));
+            self.observer.enter(Step::Field(key));
             self.observer.repeated_key();
             self.observer.leave();
         }
-        Ok(Value::Object(Object::from_members(members)))
+        Ok(Value::Object(Object::from_fields(members)))
     }
 
     fn member(&mut self) -> Result<(Text, Value), ParseError> {
@@ -204,7 +204,7 @@ impl<O: Observer> Parser<'_, O> {
         }
         let start = self.at;
         let key = self.bare_string()?;
-        self.observer.enter(Step::Member(&key));
+        self.observer.enter(Step::Field(&key));
         self.observer.string(start..self.at, &key);
         if key.array_index().is_some() {
             self.observer.index_key();

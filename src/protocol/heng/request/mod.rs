@@ -21,7 +21,7 @@ pub use urls::{CALLBACK_BASE_BYTES_MAX, callback_host_problem, is_accepted_url};
 use super::json::Problem;
 
 /// The rule of a member that the controller does not know.
-const UNKNOWN_MEMBER: &str = "should not exist";
+const UNKNOWN_FIELD: &str = "should not exist";
 /// The rule of a value that should have had members.
 const NOT_NESTED: &str = "must be either object or array";
 /// The rule of a body that is no object at all.
@@ -38,7 +38,7 @@ impl Problem {
         }
         let mut steps = steps_of(&self.path);
         let message = match self.rule.as_str() {
-            UNKNOWN_MEMBER => format!("property {} {UNKNOWN_MEMBER}", steps.pop().unwrap_or_default()),
+            UNKNOWN_FIELD => format!("property {} {UNKNOWN_FIELD}", steps.pop().unwrap_or_default()),
             NOT_NESTED => {
                 // An item of a list is called by its list's name.
                 let is_name = |step: &&String| !step.bytes().all(|byte| byte.is_ascii_digit());
@@ -53,7 +53,7 @@ impl Problem {
     }
 }
 
-/// The names and indices in a JSON path that [`push_member`](super::json::push_member) built.
+/// The names and indices in a JSON path that [`push_field`](super::json::push_member) built.
 fn steps_of(path: &str) -> Vec<String> {
     let mut rest = path.strip_prefix('$').unwrap_or(path);
     let mut steps = Vec::new();

@@ -107,7 +107,7 @@ fn with_member(object: &Object, name: &str, value: Value) -> Object {
         Some((_, old)) => *old = value,
         None => members.push((Text::from(name), value)),
     }
-    Object::from_members(members)
+    Object::from_fields(members)
 }
 
 /// Where in the patch a problem of the patched request lies, if it lies there.

@@ -3,9 +3,9 @@
 //! Faithful, not sensible: what the controller lets pass by mistake passes here too. Intake is stricter.
 //! `enqueue()` has the same rules in SQL: a change here needs a migration.
 
-use super::super::json::{Problem, Value, push_item, push_member};
+use super::super::json::{Problem, Value, push_field, push_item};
 use super::urls::is_accepted_url;
-use super::{NOT_NESTED, UNKNOWN_MEMBER, UNKNOWN_VALUE};
+use super::{NOT_NESTED, UNKNOWN_FIELD, UNKNOWN_VALUE};
 
 /// Are the callback URLs part of the body?
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -16,11 +16,11 @@ pub enum Expected {
     Absent,
 }
 
-pub(super) struct Member {
+pub(super) struct Field {
     pub(super) name: &'static str,
     pub(super) when: When,
     pub(super) rules: &'static [Rule],
-    pub(super) nested: Option<&'static [Member]>,
+    pub(super) nested: Option<&'static [Field]>,
 }
 
 /// When a member's rules count at all. Otherwise any value passes.
@@ -44,16 +44,16 @@ pub(super) enum Rule {
     Url,
 }
 
-const fn member(name: &'static str, rules: &'static [Rule]) -> Member {
-    Member { name, when: When::Always, rules, nested: None }
+const fn member(name: &'static str, rules: &'static [Rule]) -> Field {
+    Field { name, when: When::Always, rules, nested: None }
 }
 
-const fn member_when(name: &'static str, when: When, rules: &'static [Rule]) -> Member {
-    Member { name, when, rules, nested: None }
+const fn member_when(name: &'static str, when: When, rules: &'static [Rule]) -> Field {
+    Field { name, when, rules, nested: None }
 }
 
-const fn nested(name: &'static str, when: When, members: &'static [Member]) -> Member {
-    Member { name, when, rules: REQUIRED, nested: Some(members) }
+const fn nested(name: &'static str, when: When, members: &'static [Field]) -> Field {
+    Field { name, when, rules: REQUIRED, nested: Some(members) }
 }
 
 const REQUIRED: &[Rule] = &[Rule::NotEmpty];
@@ -63,56 +63,56 @@ const CPU_TIME: &[Rule] = &[Rule::Max(60_000.0), Rule::Min(200.0), Rule::Integer
 const OUTPUT: &[Rule] = &[Rule::Max(134_217_728.0), Rule::Min(4_194_304.0), Rule::Integer];
 const MESSAGE: &[Rule] = &[Rule::Max(102_400.0), Rule::Min(128.0), Rule::Integer];
 
-static FILE: &[Member] = &[
+static FILE: &[Field] = &[
     member_when("hashsum", When::Given, &[Rule::Text]),
     member("type", &[Rule::OneOf(&["url", "direct"])]),
     member_when("url", When::TypeIs("url"), &[Rule::Url]),
     member_when("content", When::TypeIs("direct"), &[Rule::Text]),
 ];
 
-static DYNAMIC_FILE: &[Member] = &[
+static DYNAMIC_FILE: &[Field] = &[
     member("type", &[Rule::OneOf(&["remote", "builtin"])]),
     nested("file", When::TypeIs("remote"), FILE),
     member("name", TEXT),
 ];
 
-static ENVIRONMENT: &[Member] = &[
+static ENVIRONMENT: &[Field] = &[
     member("language", TEXT),
     member("system", &[Rule::OneOf(&["Windows", "Linux", "Darwin"])]),
     member("arch", &[Rule::OneOf(&["x64", "arm", "risc-v", "powerpc", "mips"])]),
     member_when("options", When::Never, &[]),
 ];
 
-static RUNTIME: &[Member] = &[member("memory", MEMORY), member("cpuTime", CPU_TIME), member("output", OUTPUT)];
+static RUNTIME: &[Field] = &[member("memory", MEMORY), member("cpuTime", CPU_TIME), member("output", OUTPUT)];
 
-static COMPILER: &[Member] =
+static COMPILER: &[Field] =
     &[member("memory", MEMORY), member("cpuTime", CPU_TIME), member("output", OUTPUT), member("message", MESSAGE)];
 
-static LIMIT: &[Member] = &[nested("runtime", When::Always, RUNTIME), nested("compiler", When::Always, COMPILER)];
+static LIMIT: &[Field] = &[nested("runtime", When::Always, RUNTIME), nested("compiler", When::Always, COMPILER)];
 
-static EXECUTABLE: &[Member] = &[
+static EXECUTABLE: &[Field] = &[
     nested("source", When::Always, FILE),
     nested("environment", When::Always, ENVIRONMENT),
     nested("limit", When::Always, LIMIT),
 ];
 
-static JUDGE: &[Member] = &[
+static JUDGE: &[Field] = &[
     member("type", &[Rule::OneOf(&["normal", "special", "interactive"])]),
     nested("user", When::Always, EXECUTABLE),
     nested("spj", When::TypeIs("special"), EXECUTABLE),
     nested("interactor", When::TypeIs("interactive"), EXECUTABLE),
 ];
 
-static CASE: &[Member] = &[member("input", TEXT), member("output", TEXT)];
+static CASE: &[Field] = &[member("input", TEXT), member("output", TEXT)];
 
-static TEST: &[Member] = &[nested("cases", When::Always, CASE), member("policy", &[Rule::OneOf(&["all", "fuse"])])];
+static TEST: &[Field] = &[nested("cases", When::Always, CASE), member("policy", &[Rule::OneOf(&["all", "fuse"])])];
 
-static CALLBACK_URLS: &[Member] = &[member("update", &[Rule::Url]), member("finish", &[Rule::Url])];
+static CALLBACK_URLS: &[Field] = &[member("update", &[Rule::Url]), member("finish", &[Rule::Url])];
 
 /// The callback URLs stand last, so that the rules without them are the start of this table.
-pub(super) static REQUEST: &[Member] = &[
-    Member { name: "data", when: When::Given, rules: &[], nested: Some(FILE) },
-    Member { name: "dynamicFiles", when: When::Given, rules: &[], nested: Some(DYNAMIC_FILE) },
+pub(super) static REQUEST: &[Field] = &[
+    Field { name: "data", when: When::Given, rules: &[], nested: Some(FILE) },
+    Field { name: "dynamicFiles", when: When::Given, rules: &[], nested: Some(DYNAMIC_FILE) },
     nested("judge", When::Always, JUDGE),
     nested("test", When::Always, TEST),
     nested("callbackUrls", When::Always, CALLBACK_URLS),
@@ -156,17 +156,17 @@ impl Walk {
     }
 
     /// An object, or a list of such, to any depth of lists.
-    fn nested(&mut self, value: &Value, members: &'static [Member]) {
+    fn nested(&mut self, value: &Value, members: &'static [Field]) {
         match value {
             Value::Object(object) => {
                 for (key, _) in object.iter() {
                     let key = key.to_lossy();
                     if members.iter().all(|member| member.name != key) {
-                        self.within(|path| push_member(path, &key), |walk| walk.add(UNKNOWN_MEMBER));
+                        self.within(|path| push_field(path, &key), |walk| walk.add(UNKNOWN_FIELD));
                     }
                 }
                 for member in members {
-                    self.within(|path| push_member(path, member.name), |walk| walk.member(value, member));
+                    self.within(|path| push_field(path, member.name), |walk| walk.member(value, member));
                 }
             }
             Value::Array(items) => {
@@ -178,7 +178,7 @@ impl Walk {
         }
     }
 
-    fn member(&mut self, parent: &Value, member: &'static Member) {
+    fn member(&mut self, parent: &Value, member: &'static Field) {
         let value = parent.get(member.name);
         if !applies(&member.when, parent, value) {
             return;

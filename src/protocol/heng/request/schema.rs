@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use serde_json::{Map, Value, json};
 
 use super::LISTS;
-use super::rules::{Member, REQUEST, Rule, When};
+use super::rules::{Field, REQUEST, Rule, When};
 
 type Schemas = BTreeMap<&'static str, Value>;
 
@@ -26,13 +26,13 @@ fn reference(name: &str) -> Value {
     json!({"$ref": format!("#/components/schemas/{name}")})
 }
 
-fn object(members: &[Member], schemas: &mut Schemas) -> Value {
+fn object(members: &[Field], schemas: &mut Schemas) -> Value {
     let required = members.iter().filter(|member| matches!(member.when, When::Always)).map(|member| member.name);
     let properties: Map<_, _> = members.iter().map(|member| (member.name.to_owned(), field(member, schemas))).collect();
     json!({"type": "object", "required": required.collect::<Vec<_>>(), "properties": properties, "additionalProperties": false})
 }
 
-fn field(member: &Member, schemas: &mut Schemas) -> Value {
+fn field(member: &Field, schemas: &mut Schemas) -> Value {
     let (name, meaning) = described(member.name);
     let mut schema = match member.nested {
         None => scalar(member.rules),

@@ -56,7 +56,7 @@ impl Parameter {
 
 fn map_value(members: Vec<(String, Parameter)>) -> Value {
     let members = members.into_iter().map(|(key, parameter)| (Text::from(key), parameter.into_value())).collect();
-    Value::Object(Object::from_members(members))
+    Value::Object(Object::from_fields(members))
 }
 
 /// The body that a form becomes.

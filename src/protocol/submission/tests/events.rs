@@ -28,7 +28,7 @@ impl Says {
 pub(super) enum Answer {
     Accepted,
     Ambiguous,
-    Door,
+    NotSent,
     Refused,
 }
 

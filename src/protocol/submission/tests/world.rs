@@ -109,7 +109,7 @@ impl World {
         }
         for (at, attempt) in self.attempts.iter().enumerate() {
             if attempt.sender_lives {
-                let answers = [Answer::Accepted, Answer::Ambiguous, Answer::Door, Answer::Refused];
+                let answers = [Answer::Accepted, Answer::Ambiguous, Answer::NotSent, Answer::Refused];
                 events.extend(answers.map(|answer| Event::Recorded(at, answer)));
                 events.push(Event::SenderDies(at));
             }
@@ -236,7 +236,7 @@ impl World {
         match answer {
             Answer::Accepted if is_sending => self.attempts[attempt].state = AttemptState::Accepted,
             Answer::Ambiguous if is_sending => self.attempts[attempt].state = AttemptState::Ambiguous,
-            Answer::Door if is_sending => {
+            Answer::NotSent if is_sending => {
                 self.close(attempt);
                 self.attempts[attempt].is_uncounted = true;
                 if !self.state.is_open() {
@@ -256,7 +256,7 @@ impl World {
                     self.park();
                 }
             }
-            Answer::Accepted | Answer::Ambiguous | Answer::Door => {}
+            Answer::Accepted | Answer::Ambiguous | Answer::NotSent => {}
         }
     }
 

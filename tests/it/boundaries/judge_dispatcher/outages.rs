@@ -108,7 +108,7 @@ fn with_postgresql_gone_during_the_post_its_outcome_is_written_down_later_and_no
         relay.postgresql.cut();
         tokio::select! {
             _ = &mut pass => panic!("nothing is forgotten"),
-            created = relay.fake.wait_until(Duration::from_secs(20), |ledger| ledger.counters.created == 1) => created.unwrap(),
+            created = relay.fake.wait_until(Duration::from_secs(20), |journal| journal.counters.created == 1) => created.unwrap(),
         }
         relay.postgresql.restore();
         assert_eq!(pass.await.unwrap(), 1);

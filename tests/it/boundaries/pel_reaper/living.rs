@@ -62,11 +62,11 @@ fn with_postgresql_or_redis_away_nothing_changes_hands_and_nothing_is_lost() {
             held_by(relay, "results", DEAD).await;
             held_by(relay, LANE, DEAD).await;
             let before = ["results", LANE].map(|destination| relay.engine().streams.key(destination));
-            let cable = if is_postgresql { &relay.postgresql } else { &relay.redis };
+            let tcp_proxy = if is_postgresql { &relay.postgresql } else { &relay.redis };
             if hangs {
-                cable.hang()
+                tcp_proxy.hang()
             } else {
-                cable.cut()
+                tcp_proxy.cut()
             }
             // A pass on a silent connection is given up by its loop.
             let pass = tokio::time::timeout(Duration::from_secs(3), relay.process.reaper.pass()).await;
@@ -82,7 +82,7 @@ fn with_postgresql_or_redis_away_nothing_changes_hands_and_nothing_is_lost() {
                     .unwrap();
                 assert!(rows.ids.iter().all(|row| row.consumer == DEAD && row.times_delivered == 1), "{:?}", rows.ids);
             }
-            cable.restore();
+            tcp_proxy.restore();
             relay.run_until_settled().await;
             assert_eq!(relay.standing(finished).await, "judged 1 accepted");
             assert_eq!(relay.standing(requested).await, "judged 1 accepted");

@@ -11,7 +11,7 @@ use utoipa::ToSchema;
 use super::super::Api;
 use super::super::answers::ForViewers;
 use super::super::auth::{Caller, Permission, caller};
-use super::super::error::{ApiError, InvalidMember, ProblemDetails};
+use super::super::error::{ApiError, InvalidField, ProblemDetails};
 use super::super::paging::{Paged, Parameters};
 use super::super::query::Query;
 use super::id_in;
@@ -19,7 +19,8 @@ use crate::store::letters::{self, Filter, Group, Letter, Whose};
 
 /// A page of dead letters.
 #[derive(Clone, Debug, Serialize, ToSchema)]
-pub struct LetterList {
+#[schema(as = LetterList)]
+pub struct DeadLetterList {
     /// The letters, the newest first.
     pub items: Vec<Letter>,
     /// The value of `after` for the next page; null on the last one.
@@ -37,7 +38,8 @@ pub struct GroupList {
 
 /// A dead letter, whole.
 #[derive(Clone, Debug, Serialize, ToSchema)]
-pub struct WholeLetter {
+#[schema(as = WholeLetter)]
+pub struct DeadLetterDetails {
     /// The letter.
     #[serde(flatten)]
     pub letter: Letter,
@@ -72,7 +74,7 @@ pub(in super::super) fn whose(caller: &Caller) -> Whose<'_> {
 }
 
 /// Reads the conditions; `after` and `limit` are for lists only.
-pub(in super::super) fn conditions(query: &Query, is_list: bool) -> Result<(Filter, i64), Vec<InvalidMember>> {
+pub(in super::super) fn conditions(query: &Query, is_list: bool) -> Result<(Filter, i64), Vec<InvalidField>> {
     let known = ["state", "cause_class", "boundary", "problem_id", "since", "tenant", "limit", "after"];
     let mut parameters = Parameters::of(query, if is_list { &known } else { &known[..6] });
     let is_open = match parameters.word("state", &["open", "resolved", "all"]).as_deref() {
@@ -106,7 +108,7 @@ pub(in super::super) fn conditions(query: &Query, is_list: bool) -> Result<(Filt
         ("tenant" = Option<String>, Query, description = "Another tenant; only for the environment's administrator token"),
     ),
     responses(
-        (status = 200, description = "A page", body = LetterList),
+        (status = 200, description = "A page", body = DeadLetterList),
         (status = 422, description = "Every bad parameter", body = ProblemDetails, content_type = "application/problem+json"),
         ForViewers,
     )
@@ -116,7 +118,7 @@ pub async fn list(api: web::Data<Api>, request: HttpRequest) -> Result<HttpRespo
     let (filter, limit) = conditions(&Query::parse(request.query_string()), true).map_err(ApiError::Invalid)?;
     let rows = caller.view(api.store(letters::list(&api.pool, whose(&caller), &filter, limit + 1)).await?);
     let Paged { rows: items, next, next_url } = Paged::of(&request, rows, limit, |letter| letter.id);
-    Ok(HttpResponse::Ok().json(LetterList { items, next, next_url }))
+    Ok(HttpResponse::Ok().json(DeadLetterList { items, next, next_url }))
 }
 
 /// Groups dead letters by cause and actor: how many, since when, until when, and the newest as an example.
@@ -151,7 +153,7 @@ pub async fn groups(api: web::Data<Api>, request: HttpRequest) -> Result<HttpRes
         ("tenant" = Option<String>, Query, description = "Another tenant; only for the environment's administrator token"),
     ),
     responses(
-        (status = 200, description = "The letter", body = WholeLetter),
+        (status = 200, description = "The letter", body = DeadLetterDetails),
         (status = 404, description = "The tenant has no such letter", body = ProblemDetails, content_type = "application/problem+json"),
         ForViewers,
     )
@@ -162,14 +164,14 @@ pub async fn read(api: web::Data<Api>, request: HttpRequest, id: web::Path<Strin
 }
 
 /// A letter with as much of what is kept with it as the caller may see.
-pub(in super::super) async fn whole(api: &Api, caller: &Caller, id: &str) -> Result<WholeLetter, ApiError> {
+pub(in super::super) async fn whole(api: &Api, caller: &Caller, id: &str) -> Result<DeadLetterDetails, ApiError> {
     let found = api.store(letters::read(&api.pool, whose(caller), id_in(id, "dead letter")?)).await?;
     let (letter, payload) = found.ok_or(ApiError::NotFound("dead letter"))?;
     let letter = caller.view(letter);
     let is_shown = caller.may(Permission::Operate);
     let payload_redacted = payload.is_some() && !is_shown;
     let payload = payload.filter(|_| is_shown).map(Payload::of);
-    Ok(WholeLetter { letter, payload, payload_redacted })
+    Ok(DeadLetterDetails { letter, payload, payload_redacted })
 }
 
 #[cfg(test)]

@@ -8,8 +8,8 @@ use std::fmt;
 use serde::de::{Deserialize, Deserializer, MapAccess, Visitor};
 use serde_json::value::RawValue;
 
-use super::error::InvalidMember;
-use crate::protocol::heng::json::{self, PROBLEMS_MAX, Value, push_member};
+use super::error::InvalidField;
+use crate::protocol::heng::json::{self, PROBLEMS_MAX, Value, push_field};
 
 /// The longest id, in characters.
 const ID_CHARACTERS_MAX: usize = 128;
@@ -18,10 +18,10 @@ const ID_CHARACTERS_MAX: usize = 128;
 const NAME_CHARACTERS_MAX: usize = 64;
 
 /// The members of one object, and what is wrong with them so far.
-pub(super) struct Members<'a> {
+pub(super) struct Fields<'a> {
     path: String,
-    members: Vec<(String, &'a RawValue)>,
-    problems: Vec<InvalidMember>,
+    fields: Vec<(String, &'a RawValue)>,
+    problems: Vec<InvalidField>,
 }
 
 /// The members in the order in which they were written, repeated ones included.
@@ -39,14 +39,14 @@ impl<'de> Deserialize<'de> for Written<'de> {
             }
 
             fn visit_map<A: MapAccess<'de>>(self, mut map: A) -> Result<Self::Value, A::Error> {
-                let mut members = Vec::new();
+                let mut fields = Vec::new();
                 while let Some(member) = map.next_entry::<String, &'de RawValue>()? {
                     // An object with more is refused for the first ones already.
-                    if members.len() < 2 * PROBLEMS_MAX {
-                        members.push(member);
+                    if fields.len() < 2 * PROBLEMS_MAX {
+                        fields.push(member);
                     }
                 }
-                Ok(Written(members))
+                Ok(Written(fields))
             }
         }
 
@@ -54,21 +54,21 @@ impl<'de> Deserialize<'de> for Written<'de> {
     }
 }
 
-impl<'a> Members<'a> {
+impl<'a> Fields<'a> {
     /// The members of the object at `path`, of which only `known` ones may be there, each once.
     ///
     /// The error is the one problem of a value that is no object.
-    pub(super) fn of(raw: &'a RawValue, path: &str, known: &[&str]) -> Result<Self, InvalidMember> {
-        let Ok(Written(members)) = serde_json::from_str(raw.get()) else {
+    pub(super) fn of(raw: &'a RawValue, path: &str, known: &[&str]) -> Result<Self, InvalidField> {
+        let Ok(Written(fields)) = serde_json::from_str(raw.get()) else {
             let is_object = raw.get().starts_with('{');
             let rule = if is_object { "must have names that are valid Unicode" } else { "must be an object" };
-            return Err(InvalidMember::new(path, rule));
+            return Err(InvalidField::new(path, rule));
         };
-        let mut walk = Members { path: path.to_owned(), members, problems: Vec::new() };
+        let mut walk = Fields { path: path.to_owned(), fields, problems: Vec::new() };
         let unknown_rule = format!("is not a member of this object; it takes {}", known.join(", "));
         // Counted, not compared pairwise: a body of nothing but members must not take quadratic time.
         let mut seen: HashMap<String, usize> = HashMap::new();
-        for (name, _) in walk.members.clone() {
+        for (name, _) in walk.fields.clone() {
             let before = seen.entry(name.clone()).or_default();
             *before += 1;
             match *before {
@@ -84,7 +84,7 @@ impl<'a> Members<'a> {
     pub(super) fn path_of(&self, name: &str) -> String {
         let mut path = self.path.clone();
         let shown: String = name.chars().take(NAME_CHARACTERS_MAX).collect();
-        push_member(&mut path, &shown);
+        push_field(&mut path, &shown);
         path
     }
 
@@ -93,27 +93,27 @@ impl<'a> Members<'a> {
         if self.problems.len() == PROBLEMS_MAX {
             return;
         }
-        self.problems.push(InvalidMember::new(self.path_of(name), rule));
+        self.problems.push(InvalidField::new(self.path_of(name), rule));
     }
 
-    pub(super) fn report_all(&mut self, problems: Vec<InvalidMember>) {
+    pub(super) fn report_all(&mut self, problems: Vec<InvalidField>) {
         self.problems.extend(problems);
     }
 
     /// Everything that was wrong with them.
-    pub(super) fn into_problems(self) -> Vec<InvalidMember> {
+    pub(super) fn into_problems(self) -> Vec<InvalidField> {
         self.problems
     }
 
     /// The raw text of a member; a member that is null counts as missing.
     pub(super) fn raw(&self, name: &str) -> Option<&'a RawValue> {
-        let (_, raw) = self.members.iter().find(|(key, _)| key == name)?;
+        let (_, raw) = self.fields.iter().find(|(key, _)| key == name)?;
         (raw.get() != "null").then_some(*raw)
     }
 
     /// Is a member there and null? Where null means something, it does not count as missing.
     pub(super) fn is_null(&self, name: &str) -> bool {
-        self.members.iter().any(|(key, raw)| key == name && raw.get() == "null")
+        self.fields.iter().any(|(key, raw)| key == name && raw.get() == "null")
     }
 
     /// The raw text of a member that must be there.
@@ -177,30 +177,30 @@ mod tests {
         serde_json::from_str(text).expect("JSON")
     }
 
-    fn paths(problems: Vec<InvalidMember>) -> Vec<String> {
+    fn paths(problems: Vec<InvalidField>) -> Vec<String> {
         problems.into_iter().map(|problem| problem.path).collect()
     }
 
     #[test]
     fn unknown_and_repeated_members_are_reported_once_each() {
         let document = raw(r#"{"a":1,"b":2,"b":3,"a":4,"a":5}"#);
-        let members = Members::of(&document, "$", &["a"]).expect("an object");
-        assert_eq!(paths(members.into_problems()), ["$.b", "$.b", "$.a"]);
+        let fields = Fields::of(&document, "$", &["a"]).expect("an object");
+        assert_eq!(paths(fields.into_problems()), ["$.b", "$.b", "$.a"]);
     }
 
     #[test]
     fn a_body_of_nothing_but_nonsense_gets_a_bounded_answer() {
         let document =
             raw(&format!("{{{}}}", (0..50_000).map(|n| format!("\"m{n}\":1")).collect::<Vec<_>>().join(",")));
-        let members = Members::of(&document, "$", &["a"]).expect("an object");
-        assert_eq!(members.into_problems().len(), PROBLEMS_MAX);
+        let fields = Fields::of(&document, "$", &["a"]).expect("an object");
+        assert_eq!(fields.into_problems().len(), PROBLEMS_MAX);
     }
 
     #[test]
     fn only_objects_have_members() {
         for text in ["[]", "1", "null", "\"a\""] {
             let document = raw(text);
-            assert_eq!(Members::of(&document, "$.x", &[]).err().expect("refused").path, "$.x", "{text}");
+            assert_eq!(Fields::of(&document, "$.x", &[]).err().expect("refused").path, "$.x", "{text}");
         }
     }
 
@@ -210,11 +210,11 @@ mod tests {
             "{\"empty\":\"\",\"null\":null,\"number\":1,\"zero\":\"a\\u0000\",\"tab\":\"\\t\",\"half\":\"\\ud800\",\"fine\":\"é\"}",
         );
         let known = ["empty", "null", "number", "zero", "tab", "half", "fine", "missing"];
-        let mut members = Members::of(&document, "$", &known).expect("an object");
-        let found: Vec<Option<String>> = known.iter().map(|name| members.required_id(name)).collect();
+        let mut fields = Fields::of(&document, "$", &known).expect("an object");
+        let found: Vec<Option<String>> = known.iter().map(|name| fields.required_id(name)).collect();
         assert_eq!(found.iter().flatten().collect::<Vec<_>>(), ["é"]);
         let expected = ["$.empty", "$.null", "$.number", "$.zero", "$.tab", "$.half", "$.missing"];
-        assert_eq!(paths(members.into_problems()), expected);
+        assert_eq!(paths(fields.into_problems()), expected);
     }
 
     #[test]

@@ -8,7 +8,7 @@ use tokio::net::TcpStream;
 use tokio::time::{Instant, timeout_at};
 use url::Url;
 
-use super::ledger::Outcome;
+use super::journal::Outcome;
 use super::target::{self, Target};
 use super::wire::{Framing, Wire};
 
@@ -30,7 +30,7 @@ pub(super) struct Orders {
 }
 
 /// One worker's HTTP client.
-pub(super) struct Courier {
+pub(super) struct CallbackClient {
     idle_close: Duration,
     idle: Vec<Idle>,
 }
@@ -56,7 +56,7 @@ enum Hop {
     Aborted,
 }
 
-impl Courier {
+impl CallbackClient {
     pub(super) fn new(idle_close: Duration) -> Self {
         Self { idle_close, idle: Vec::new() }
     }

@@ -4,20 +4,20 @@ use super::*;
 use crate::http::timeline::tests::{attempt, intent, journey, later, letter};
 
 fn stage(journey: &Journey) -> Stage {
-    whereabouts(journey).stage
+    current_status(journey).stage
 }
 
 #[test]
 fn a_fresh_submission_waits_in_the_outbox() {
     let mut journey = journey("pending");
     journey.intents.push(intent("judge:default"));
-    let place = whereabouts(&journey);
+    let place = current_status(&journey);
     assert_eq!((place.stage, place.next_at), (Stage::WaitingInOutbox, None));
     assert!(place.next.contains("lane default"), "{}", place.next);
     journey.lane_paused = true;
-    assert!(whereabouts(&journey).next.contains("paused"));
+    assert!(current_status(&journey).next.contains("paused"));
     (journey.lane_paused, journey.turned_away) = (false, Some("503 Service Unavailable".to_owned()));
-    assert!(whereabouts(&journey).next.contains("takes nothing now (503 Service Unavailable)"));
+    assert!(current_status(&journey).next.contains("takes nothing now (503 Service Unavailable)"));
 }
 
 #[test]
@@ -26,7 +26,7 @@ fn a_leased_intent_names_the_process_and_the_end_of_the_lease() {
     let mut leased = intent("judge:default");
     (leased.claimed_host, leased.claim_until) = (Some("pod-7".to_owned()), Some(later(30)));
     journey.intents.push(leased);
-    let place = whereabouts(&journey);
+    let place = current_status(&journey);
     assert_eq!((place.stage, place.next_at), (Stage::BeingPublished, Some(later(30))));
     assert!(place.holder.contains("pod-7"), "{}", place.holder);
     journey.intents[0].claim_until = Some(later(-1));
@@ -41,7 +41,7 @@ fn what_a_streak_holds_says_what_it_waits_for() {
     let mut held = intent("judge:default");
     (held.cause, held.available_at) = ("streak".to_owned(), later(3_600));
     journey.intents.push(held);
-    let place = whereabouts(&journey);
+    let place = current_status(&journey);
     assert_eq!((place.stage, place.next_at), (Stage::WaitingForRetry, Some(later(3_600))));
     assert!(place.holder.contains("which does not count"), "{}", place.holder);
     assert!(place.next.contains("the next verdict"), "{}", place.next);
@@ -53,7 +53,7 @@ fn a_retry_says_when_it_is_due_and_why() {
     let mut retry = intent("judge:default");
     (retry.cause, retry.available_at) = ("system_error".to_owned(), later(60));
     journey.intents.push(retry);
-    let place = whereabouts(&journey);
+    let place = current_status(&journey);
     assert_eq!((place.stage, place.next_at), (Stage::WaitingForRetry, Some(later(60))));
     assert!(place.holder.contains("the judge failed"), "{}", place.holder);
     journey.intents[0].available_at = later(2 * 86_400);
@@ -66,7 +66,7 @@ fn a_published_intent_is_found_by_its_entry() {
     let mut published = intent("judge:default");
     (published.published_at, published.stream_id) = (Some(later(-5)), Some("17-0".to_owned()));
     journey.intents.push(published);
-    let place = whereabouts(&journey);
+    let place = current_status(&journey);
     assert_eq!(place.stage, Stage::InStream);
     assert!(place.holder.contains("17-0") && place.holder.contains("judge:default"), "{}", place.holder);
 }
@@ -87,7 +87,7 @@ fn a_quarantined_intent_waits_for_a_person() {
     let mut poison = intent("judge:default");
     (poison.quarantined_at, poison.last_error) = (Some(later(-5)), Some("too large".to_owned()));
     journey.intents.push(poison);
-    let place = whereabouts(&journey);
+    let place = current_status(&journey);
     assert_eq!(place.stage, Stage::Quarantined);
     assert!(place.holder.contains("too large"));
 }
@@ -99,12 +99,12 @@ fn a_live_attempt_says_what_is_known_of_it() {
     assert_eq!(stage(&journey), Stage::BeingSent);
     journey.attempts[0] = attempt("ambiguous");
     journey.attempts[0].answer = Some("connection reset".to_owned());
-    let place = whereabouts(&journey);
+    let place = current_status(&journey);
     assert_eq!((place.stage, place.next_at), (Stage::AnswerAmbiguous, Some(later(100))));
     assert!(place.holder.contains("connection reset"), "{}", place.holder);
     journey.attempts[0] = attempt("accepted");
     journey.attempts[0].progress = Some("preparing".to_owned());
-    let place = whereabouts(&journey);
+    let place = current_status(&journey);
     assert_eq!((place.stage, place.next_at), (Stage::AtController, Some(later(100))));
     assert!(place.holder.contains(&attempt_name(journey.attempts[0].judge_id)), "{}", place.holder);
     assert!(place.holder.contains("preparing"), "{}", place.holder);
@@ -114,7 +114,7 @@ fn a_live_attempt_says_what_is_known_of_it() {
 fn a_passed_deadline_says_what_to_look_at() {
     let mut journey = journey("judging");
     journey.attempts.push(AttemptRow { deadline_at: later(-1), ..attempt("accepted") });
-    assert!(whereabouts(&journey).next.contains("BASE_URL"));
+    assert!(current_status(&journey).next.contains("BASE_URL"));
 }
 
 #[test]
@@ -131,7 +131,7 @@ fn a_submission_without_a_live_attempt_is_for_the_reconciler() {
 fn a_parked_submission_says_why_and_what_a_person_can_do() {
     let mut journey = journey("parked");
     journey.letters.push(letter());
-    let place = whereabouts(&journey);
+    let place = current_status(&journey);
     assert_eq!(place.stage, Stage::Parked);
     assert!(place.holder.contains("refused_400: test.cases should not be empty"), "{}", place.holder);
     assert!(place.next.contains("redrive"), "{}", place.next);
@@ -141,9 +141,9 @@ fn a_parked_submission_says_why_and_what_a_person_can_do() {
 fn a_judged_submission_shows_whether_its_event_has_left() {
     let mut journey = journey("judged");
     journey.intents.push(intent("events"));
-    assert!(whereabouts(&journey).next.contains("is published"));
+    assert!(current_status(&journey).next.contains("is published"));
     (journey.intents[0].published_at, journey.intents[0].stream_id) = (Some(later(0)), Some("1-0".to_owned()));
-    let place = whereabouts(&journey);
+    let place = current_status(&journey);
     assert!(place.holder.contains("accepted stands"), "{}", place.holder);
     assert!(place.next.starts_with("Nothing"));
 }

@@ -13,26 +13,26 @@ const LASTS: Duration = Duration::from_secs(60);
 static BEGIN: LazyLock<Instant> = LazyLock::new(Instant::now);
 
 /// A moment of this process, milliseconds since its beginning; a connection remembers when it was made.
-pub fn moment() -> u64 {
+pub fn monotonic_ms() -> u64 {
     u64::try_from(BEGIN.elapsed().as_millis()).unwrap_or(u64::MAX - 1)
 }
 
 /// One store's. All pools of a process share it: looking once too often costs a question.
 #[derive(Debug)]
-pub struct Suspicion {
+pub struct StaleConnectionCheck {
     /// A moment plus one; 0: never.
     noted_at: AtomicU64,
 }
 
-impl Suspicion {
+impl StaleConnectionCheck {
     /// None yet.
-    pub const fn none() -> Suspicion {
-        Suspicion { noted_at: AtomicU64::new(0) }
+    pub const fn none() -> StaleConnectionCheck {
+        StaleConnectionCheck { noted_at: AtomicU64::new(0) }
     }
 
     /// A server has refused a write because it takes none.
     pub fn note(&self) {
-        self.noted_at.store(moment() + 1, Ordering::Relaxed);
+        self.noted_at.store(monotonic_ms() + 1, Ordering::Relaxed);
     }
 
     /// Must a connection that was made then be looked at before it is used? A newer one is not: where the name leads to is where
@@ -49,11 +49,11 @@ mod tests {
 
     #[test]
     fn it_reaches_what_was_made_before_it_was_noted() {
-        let suspicion = Suspicion::none();
-        assert!(!suspicion.reaches(0));
-        suspicion.note();
-        let noted_at = suspicion.noted_at.load(Ordering::Relaxed);
-        assert!(suspicion.reaches(noted_at - 1));
-        assert!(!suspicion.reaches(noted_at));
+        let stale_connections = StaleConnectionCheck::none();
+        assert!(!stale_connections.reaches(0));
+        stale_connections.note();
+        let noted_at = stale_connections.noted_at.load(Ordering::Relaxed);
+        assert!(stale_connections.reaches(noted_at - 1));
+        assert!(!stale_connections.reaches(noted_at));
     }
 }

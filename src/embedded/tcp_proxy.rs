@@ -38,19 +38,19 @@ enum Mode {
 const PIECE: usize = 16 * 1024;
 
 /// One cable. It ends when this is dropped.
-pub struct Cable {
+pub struct TcpProxy {
     address: SocketAddr,
     mode: watch::Sender<Mode>,
     target: watch::Sender<Target>,
     _tasks: JoinSet<()>,
 }
 
-impl Cable {
+impl TcpProxy {
     /// A cable to the PostgreSQL of this URL, and the URL that leads through it.
     ///
     /// # Errors
     /// The URL cannot be read, or there is no free port.
-    pub async fn before_postgresql(url: &str) -> io::Result<(Cable, String)> {
+    pub async fn before_postgresql(url: &str) -> io::Result<(TcpProxy, String)> {
         let url = parsed(url)?;
         let host = host_of(&url)?;
         let host = percent_decode_str(host).decode_utf8_lossy().into_owned();
@@ -59,51 +59,52 @@ impl Cable {
             Some(_) => Target::Unix(PathBuf::from(host).join(format!(".s.PGSQL.{port}"))),
             None => Target::Tcp(format!("{host}:{port}")),
         };
-        let cable = Cable::to(target).await?;
+        let tcp_proxy = TcpProxy::to(target).await?;
         let secret = url.password().map(|password| format!(":{password}")).unwrap_or_default();
-        let through = format!("postgres://{}{secret}@{}{}?sslmode=disable", url.username(), cable.address, url.path());
-        Ok((cable, through))
+        let through =
+            format!("postgres://{}{secret}@{}{}?sslmode=disable", url.username(), tcp_proxy.address, url.path());
+        Ok((tcp_proxy, through))
     }
 
     /// A cable to the Redis of this URL, and the URL that leads through it.
     ///
     /// # Errors
     /// The URL cannot be read, or there is no free port.
-    pub async fn before_redis(url: &str) -> io::Result<(Cable, String)> {
+    pub async fn before_redis(url: &str) -> io::Result<(TcpProxy, String)> {
         let url = parsed(url)?;
-        let cable = Cable::to(redis_target(&url)?).await?;
+        let tcp_proxy = TcpProxy::to(redis_target(&url)?).await?;
         if url.scheme() == "redis+unix" {
-            let through = format!("redis://{}/0", cable.address);
-            return Ok((cable, through));
+            let through = format!("redis://{}/0", tcp_proxy.address);
+            return Ok((tcp_proxy, through));
         }
         let secret = url.password().map(|password| format!(":{password}@")).unwrap_or_default();
-        let through = format!("redis://{secret}{}{}", cable.address, url.path());
-        Ok((cable, through))
+        let through = format!("redis://{secret}{}{}", tcp_proxy.address, url.path());
+        Ok((tcp_proxy, through))
     }
 
     /// A cable to a port of this machine.
     ///
     /// # Errors
     /// There is no free port.
-    pub async fn before(address: SocketAddr) -> io::Result<Cable> {
-        Cable::to(Target::Tcp(address.to_string())).await
+    pub async fn before(address: SocketAddr) -> io::Result<TcpProxy> {
+        TcpProxy::to(Target::Tcp(address.to_string())).await
     }
 
-    async fn to(target: Target) -> io::Result<Cable> {
+    async fn to(target: Target) -> io::Result<TcpProxy> {
         let listener = TcpListener::bind("127.0.0.1:0").await?;
         let address = listener.local_addr()?;
         let (mode, watched) = watch::channel(Mode::Through);
         let (target, targets) = watch::channel(target);
         let mut tasks = JoinSet::new();
         tasks.spawn(serve(listener, targets, watched));
-        Ok(Cable { address, mode, target, _tasks: tasks })
+        Ok(TcpProxy { address, mode, target, _tasks: tasks })
     }
 
     /// New connections lead to another Redis, as after a failover; those that are open stay with the old one.
     ///
     /// # Errors
     /// The URL cannot be read.
-    pub fn lead_to_redis(&self, url: &str) -> io::Result<()> {
+    pub fn redirect_to_redis(&self, url: &str) -> io::Result<()> {
         self.target.send_replace(redis_target(&parsed(url)?)?);
         Ok(())
     }

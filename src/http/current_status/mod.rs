@@ -20,7 +20,8 @@ const DUE_DAYS_MAX: i64 = 1;
 
 /// Where a submission is.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, ToSchema)]
-pub struct Whereabouts {
+#[schema(as = Whereabouts)]
+pub struct CurrentStatus {
     /// The place on its way, as a stable word.
     pub stage: Stage,
     /// Who holds it, and since when.
@@ -62,11 +63,11 @@ pub enum Stage {
 }
 
 /// Where the submission is, by its rows of one moment.
-pub fn whereabouts(journey: &Journey) -> Whereabouts {
+pub fn current_status(journey: &Journey) -> CurrentStatus {
     match journey.submission.state.as_str() {
         "judged" => judged(journey),
         "parked" => parked(journey),
-        "cancelled" => Whereabouts {
+        "cancelled" => CurrentStatus {
             stage: Stage::Cancelled,
             holder: format!("nobody: it was cancelled at {}", at_text(journey.submission.updated_at)),
             next: "Nothing. An operator can have it judged after all by a rejudge.".to_owned(),
@@ -86,7 +87,7 @@ fn live_attempt(journey: &Journey) -> Option<&AttemptRow> {
     journey.attempts.iter().rfind(is_live)
 }
 
-fn judged(journey: &Journey) -> Whereabouts {
+fn judged(journey: &Journey) -> CurrentStatus {
     let submission = &journey.submission;
     let verdict = submission.verdict.as_deref().unwrap_or("unknown");
     let since = submission.judged_at.map(|at| format!(" since {}", at_text(at))).unwrap_or_default();
@@ -99,7 +100,7 @@ fn judged(journey: &Journey) -> Whereabouts {
         None => "Nothing. Only a rejudge changes what stands.",
     };
     let generation = submission.generation;
-    Whereabouts {
+    CurrentStatus {
         stage: Stage::Judged,
         holder: format!("PostgreSQL: {verdict} stands for generation {generation}{since}"),
         next: next.to_owned(),
@@ -107,7 +108,7 @@ fn judged(journey: &Journey) -> Whereabouts {
     }
 }
 
-fn parked(journey: &Journey) -> Whereabouts {
+fn parked(journey: &Journey) -> CurrentStatus {
     let letter = journey.letters.iter().rfind(|letter| letter.resolved_at.is_none());
     let holder = match letter {
         Some(letter) => format!(
@@ -119,7 +120,7 @@ fn parked(journey: &Journey) -> Whereabouts {
         ),
         None => format!("nobody since {}; its dead letter was resolved", at_text(journey.submission.updated_at)),
     };
-    Whereabouts {
+    CurrentStatus {
         stage: Stage::Parked,
         holder,
         next: "Nothing by itself, except that a late verdict of this generation still counts. After the cause is removed, \
@@ -129,12 +130,12 @@ fn parked(journey: &Journey) -> Whereabouts {
     }
 }
 
-fn at_attempt(journey: &Journey, attempt: &AttemptRow) -> Whereabouts {
+fn at_attempt(journey: &Journey, attempt: &AttemptRow) -> CurrentStatus {
     let name = attempt_name(attempt.judge_id);
     let since = at_text(attempt.answered_at.unwrap_or(attempt.started_at));
     let deadline = at_text(attempt.deadline_at);
     match attempt.state.as_str() {
-        "sending" => Whereabouts {
+        "sending" => CurrentStatus {
             stage: Stage::BeingSent,
             holder: format!("{}, which is sending it as attempt {name} since {since}", host_text(attempt.host.as_deref())),
             next: "The controller answers. If the sending process dies first, another one closes this attempt and sends a \
@@ -144,7 +145,7 @@ fn at_attempt(journey: &Journey, attempt: &AttemptRow) -> Whereabouts {
         },
         "ambiguous" => {
             let answer = attempt.answer.as_deref().unwrap_or("no answer");
-            Whereabouts {
+            CurrentStatus {
                 stage: Stage::AnswerAmbiguous,
                 holder: format!("perhaps the controller, as attempt {name} since {since}; its answer was: {answer}"),
                 next: overdue_or(journey, attempt, format!(
@@ -155,7 +156,7 @@ fn at_attempt(journey: &Journey, attempt: &AttemptRow) -> Whereabouts {
         }
         _ => {
             let progress = attempt.progress.as_deref().map(|word| format!(", last heard: {word}")).unwrap_or_default();
-            Whereabouts {
+            CurrentStatus {
                 stage: Stage::AtController,
                 holder: format!("the controller, as attempt {name} since {since}{progress}"),
                 next: overdue_or(journey, attempt, format!(
@@ -181,7 +182,7 @@ fn is_open(intent: &IntentRow) -> bool {
     intent.published_at.is_none() && intent.superseded_at.is_none()
 }
 
-fn pending(journey: &Journey) -> Whereabouts {
+fn pending(journey: &Journey) -> CurrentStatus {
     let wanted = |intent: &&IntentRow| {
         intent.destination != "events"
             && intent.generation == journey.submission.generation
@@ -202,7 +203,7 @@ fn pending(journey: &Journey) -> Whereabouts {
     let now = journey.now;
     let lease = intent.claim_until.filter(|end| *end > now && *end <= now + Duration::hours(LEASE_HOURS_MAX));
     if let Some(end) = lease {
-        return Whereabouts {
+        return CurrentStatus {
             stage: Stage::BeingPublished,
             holder: format!(
                 "{}, which leased its intent until {}",
@@ -217,7 +218,7 @@ fn pending(journey: &Journey) -> Whereabouts {
         };
     }
     if intent.available_at > now && intent.available_at <= now + Duration::days(DUE_DAYS_MAX) {
-        return Whereabouts {
+        return CurrentStatus {
             stage: Stage::WaitingForRetry,
             holder: format!(
                 "the outbox in PostgreSQL since {} ({})",
@@ -242,11 +243,11 @@ fn retry_text(intent: &IntentRow) -> String {
     text.to_owned()
 }
 
-fn waiting(journey: &Journey, intent: &IntentRow) -> Whereabouts {
+fn waiting(journey: &Journey, intent: &IntentRow) -> CurrentStatus {
     let cause = if intent.cause == "submit" { String::new() } else { format!(" ({})", cause_text(&intent.cause)) };
     let error = intent.last_error.as_deref().map(|error| format!("; the last try failed: {error}")).unwrap_or_default();
     let lane = &journey.submission.lane;
-    Whereabouts {
+    CurrentStatus {
         stage: Stage::WaitingInOutbox,
         holder: format!("the outbox in PostgreSQL since {}{cause}{error}", at_text(intent.occurred_at)),
         next: stopped_or(
@@ -269,8 +270,8 @@ fn stopped_or(journey: &Journey, next: String) -> String {
     }
 }
 
-fn in_stream(journey: &Journey, intent: &IntentRow, published: DateTime<Utc>, entry: &str) -> Whereabouts {
-    Whereabouts {
+fn in_stream(journey: &Journey, intent: &IntentRow, published: DateTime<Utc>, entry: &str) -> CurrentStatus {
+    CurrentStatus {
         stage: Stage::InStream,
         holder: format!("entry {entry} of the Redis stream {} since {}", intent.destination, at_text(published)),
         next: stopped_or(
@@ -283,9 +284,9 @@ fn in_stream(journey: &Journey, intent: &IntentRow, published: DateTime<Utc>, en
     }
 }
 
-fn quarantine(intent: &IntentRow, since: DateTime<Utc>) -> Whereabouts {
+fn quarantine(intent: &IntentRow, since: DateTime<Utc>) -> CurrentStatus {
     let error = intent.last_error.as_deref().unwrap_or("no reason was recorded");
-    Whereabouts {
+    CurrentStatus {
         stage: Stage::Quarantined,
         holder: format!("the outbox in PostgreSQL, quarantined since {}: {error}", at_text(since)),
         next: "Nothing by itself. After the cause is removed, an operator can redrive it.".to_owned(),
@@ -293,8 +294,8 @@ fn quarantine(intent: &IntentRow, since: DateTime<Utc>) -> Whereabouts {
     }
 }
 
-fn unheld(journey: &Journey) -> Whereabouts {
-    Whereabouts {
+fn unheld(journey: &Journey) -> CurrentStatus {
+    CurrentStatus {
         stage: Stage::Unheld,
         holder: format!("nobody since {}", at_text(journey.submission.updated_at)),
         next: stopped_or(journey, "The reconciler finds it and makes it due again.".to_owned()),

@@ -9,15 +9,15 @@ use std::time::{Duration, Instant, SystemTime};
 use anyhow::{Context, anyhow, bail};
 
 use super::fault::Plan;
-use super::front::Front;
+use super::load_balancer::LoadBalancer;
 use super::trace;
-use crate::embedded::cable::Cable;
-use crate::embedded::fake_controller::{Config as FakeConfig, FakeController, FakeThread, LedgerDetail, Timing};
+use crate::embedded::fake_controller::{Config as FakeConfig, FakeController, FakeThread, JournalDetail, Timing};
 use crate::embedded::ports::free_port;
 use crate::embedded::replica::Replica;
 use crate::embedded::spawning::SpawningThread;
 use crate::embedded::stack::variables_for;
 use crate::embedded::stores::{PrivatePostgres, PrivateRedis, StoreError, StoreOptions};
+use crate::embedded::tcp_proxy::TcpProxy;
 use crate::protocol::model::Rules;
 use crate::store::migrations;
 
@@ -33,19 +33,19 @@ const READY_LIMIT: Duration = Duration::from_secs(60);
 const LOOK_EVERY: Duration = Duration::from_millis(20);
 
 /// The lines that can be disturbed.
-pub(super) struct Cables {
-    pub(super) postgres: Cable,
-    pub(super) redis: Cable,
-    pub(super) controller: Cable,
-    pub(super) callbacks: Cable,
+pub(super) struct Proxies {
+    pub(super) postgres: TcpProxy,
+    pub(super) redis: TcpProxy,
+    pub(super) controller: TcpProxy,
+    pub(super) callbacks: TcpProxy,
 }
 
 /// Everything together. The fields are dropped in this order: replicas first, stores last.
-pub(super) struct Site {
+pub(super) struct DrillEnvironment {
     pub(super) replicas: Vec<tokio::sync::Mutex<Replica>>,
     pub(super) addresses: Vec<SocketAddr>,
-    pub(super) front: Front,
-    pub(super) cables: Option<Cables>,
+    pub(super) load_balancer: LoadBalancer,
+    pub(super) proxies: Option<Proxies>,
     pub(super) controller: FakeThread,
     redis: Arc<Mutex<PrivateRedis>>,
     postgres: Arc<Mutex<PrivatePostgres>>,
@@ -55,9 +55,14 @@ pub(super) struct Site {
     pub(super) rules: Rules,
 }
 
-impl Site {
+impl DrillEnvironment {
     /// Starts everything; comes back when every replica is ready. Their logs go into `logs`.
-    pub(super) async fn start(plan: &Plan, replicas: usize, seed: u64, logs: &Path) -> anyhow::Result<Site> {
+    pub(super) async fn start(
+        plan: &Plan,
+        replicas: usize,
+        seed: u64,
+        logs: &Path,
+    ) -> anyhow::Result<DrillEnvironment> {
         let stores = tokio::task::spawn_blocking(move || {
             let connections = CONNECTIONS_OF_REPLICA * replicas + CONNECTIONS_BESIDE;
             let options = StoreOptions::durable();
@@ -72,33 +77,43 @@ impl Site {
             FakeController::spawn_thread(controller(plan, seed)).context("the fake controller cannot start")?;
         let addresses = (0..replicas).map(|_| Ok(SocketAddr::from(([127, 0, 0, 1], free_port()?))));
         let addresses: Vec<SocketAddr> = addresses.collect::<std::io::Result<_>>()?;
-        let front = Front::before(&addresses).await?;
-        let (cables, urls) = lay(plan.has_cables, &database_url, &redis_url, &controller, &front).await?;
+        let load_balancer = LoadBalancer::before(&addresses).await?;
+        let (proxies, urls) = lay(plan.has_proxies, &database_url, &redis_url, &controller, &load_balancer).await?;
         let spawner = Arc::new(SpawningThread::start("replicas")?);
         let replica = |(number, address): (usize, &SocketAddr)| {
             let log = logs.join(format!("replica-{}.log", number + 1));
             let mut variables = variables(plan, &urls, address.port());
-            variables.push(("HOSTNAME".to_owned(), Site::hostname(number)));
+            variables.push(("HOSTNAME".to_owned(), DrillEnvironment::hostname(number)));
             tokio::sync::Mutex::new(Replica::new(number, variables, Arc::clone(&spawner), log))
         };
         let replicas = addresses.iter().enumerate().map(replica).collect();
         let (redis, postgres) = (Arc::new(Mutex::new(redis)), Arc::new(Mutex::new(postgres)));
         let rules = trace::rules_of(&plan.variables);
-        let site =
-            Site { replicas, addresses, front, cables, controller, redis, postgres, redis_url, database_url, rules };
-        for replica in &site.replicas {
+        let environment = DrillEnvironment {
+            replicas,
+            addresses,
+            load_balancer,
+            proxies,
+            controller,
+            redis,
+            postgres,
+            redis_url,
+            database_url,
+            rules,
+        };
+        for replica in &environment.replicas {
             replica.lock().await.start()?;
         }
-        site.until_ready(logs).await?;
-        Ok(site)
+        environment.until_ready(logs).await?;
+        Ok(environment)
     }
 
     async fn until_ready(&self, logs: &Path) -> anyhow::Result<()> {
         let deadline = Instant::now() + READY_LIMIT;
-        while self.front.ready() < self.replicas.len() {
-            let surprises = self.surprises().await;
-            if Instant::now() > deadline || !surprises.is_empty() {
-                bail!("not all replicas are ready; {} {}", surprises.join("; "), last_words(logs));
+        while self.load_balancer.ready() < self.replicas.len() {
+            let anomalies = self.anomalies().await;
+            if Instant::now() > deadline || !anomalies.is_empty() {
+                bail!("not all replicas are ready; {} {}", anomalies.join("; "), last_words(logs));
             }
             tokio::time::sleep(LOOK_EVERY).await;
         }
@@ -116,22 +131,22 @@ impl Site {
     }
 
     /// Replicas that ended although nobody asked them to.
-    pub(super) async fn surprises(&self) -> Vec<String> {
-        let mut surprises = Vec::new();
+    pub(super) async fn anomalies(&self) -> Vec<String> {
+        let mut anomalies = Vec::new();
         for replica in &self.replicas {
             // One that is locked is being killed or started on purpose.
             if let Ok(mut replica) = replica.try_lock() {
-                surprises.extend(replica.surprise());
+                anomalies.extend(replica.unexpected_exit());
             }
         }
-        surprises
+        anomalies
     }
 
     /// When each living replica was started.
-    pub(super) async fn living_since(&self) -> Vec<SystemTime> {
+    pub(super) async fn running_since(&self) -> Vec<SystemTime> {
         let mut found = Vec::new();
         for replica in &self.replicas {
-            found.extend(replica.lock().await.living_since());
+            found.extend(replica.lock().await.running_since());
         }
         found
     }
@@ -183,7 +198,7 @@ pub(super) fn controller(plan: &Plan, seed: u64) -> FakeConfig {
     }
     let timing = Timing { judging_scale: 1.0, ..Timing::scaled(RETRY_CLOCK) };
     // Everything is kept: the oracle must see every job.
-    FakeConfig { timing, seed, switches, ledger: LedgerDetail::Records { max: 4_000_000 }, ..FakeConfig::default() }
+    FakeConfig { timing, seed, switches, journal: JournalDetail::Records { max: 4_000_000 }, ..FakeConfig::default() }
 }
 
 /// Where the service finds what it needs.
@@ -196,24 +211,24 @@ struct Urls {
 }
 
 async fn lay(
-    has_cables: bool,
+    has_proxies: bool,
     database_url: &str,
     redis_url: &str,
     controller: &FakeThread,
-    front: &Front,
-) -> anyhow::Result<(Option<Cables>, Urls)> {
-    if !has_cables {
+    load_balancer: &LoadBalancer,
+) -> anyhow::Result<(Option<Proxies>, Urls)> {
+    if !has_proxies {
         let (database, redis) = (database_url.to_owned(), redis_url.to_owned());
-        return Ok((None, Urls { database, redis, controller: controller.base_url(), door: front.address() }));
+        return Ok((None, Urls { database, redis, controller: controller.base_url(), door: load_balancer.address() }));
     }
-    let (postgres, database) = Cable::before_postgresql(database_url).await?;
-    let (redis, through_redis) = Cable::before_redis(redis_url).await?;
-    let to_controller = Cable::before(controller.address()).await?;
+    let (postgres, database) = TcpProxy::before_postgresql(database_url).await?;
+    let (redis, through_redis) = TcpProxy::before_redis(redis_url).await?;
+    let to_controller = TcpProxy::before(controller.address()).await?;
     let direct = controller.address().to_string();
-    let through_cable = controller.base_url().replace(&direct, &to_controller.address().to_string());
-    let callbacks = Cable::before(front.address()).await?;
-    let urls = Urls { database, redis: through_redis, controller: through_cable, door: callbacks.address() };
-    Ok((Some(Cables { postgres, redis, controller: to_controller, callbacks }), urls))
+    let through_proxy = controller.base_url().replace(&direct, &to_controller.address().to_string());
+    let callbacks = TcpProxy::before(load_balancer.address()).await?;
+    let urls = Urls { database, redis: through_redis, controller: through_proxy, door: callbacks.address() };
+    Ok((Some(Proxies { postgres, redis, controller: to_controller, callbacks }), urls))
 }
 
 fn variables(plan: &Plan, urls: &Urls, port: u16) -> Vec<(String, String)> {

@@ -11,27 +11,27 @@ const COLOURS: &str = "judge-relay-colours";
 
 /// How a page is to look.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) struct Look {
+pub(super) struct Preferences {
     /// The labels' language.
     pub(super) language: Language,
     /// `dark` or `light`; none: as the system has it.
     pub(super) colours: Option<&'static str>,
 }
 
-impl Look {
+impl Preferences {
     /// What was chosen, or else what the browser prefers.
-    pub(super) fn of(request: &HttpRequest) -> Look {
+    pub(super) fn of(request: &HttpRequest) -> Preferences {
         let chosen = cookie(request, LANGUAGE).and_then(|word| Language::of(&word));
         let preferred = || {
             let accepted = request.headers().get(ACCEPT_LANGUAGE)?.to_str().ok()?;
             Language::of(accepted.get(..2)?)
         };
         let colours = cookie(request, COLOURS).and_then(|word| colours_of(&word));
-        Look { language: chosen.or_else(preferred).unwrap_or(Language::English), colours }
+        Preferences { language: chosen.or_else(preferred).unwrap_or(Language::English), colours }
     }
 
     /// A label in the language.
-    pub(super) const fn say(self, label: Label) -> &'static str {
+    pub(super) const fn label(self, label: Label) -> &'static str {
         label.text(self.language)
     }
 }
@@ -62,11 +62,11 @@ pub(super) async fn choose(request: HttpRequest) -> HttpResponse {
     if let Some(word) = asked("colours") {
         keep(COLOURS, colours_of(word).unwrap_or("system"));
     }
-    response.insert_header((LOCATION, way_back(asked("to").unwrap_or_default()))).finish()
+    response.insert_header((LOCATION, return_path(asked("to").unwrap_or_default()))).finish()
 }
 
 /// The address of a page below `/dashboard/`, relative to it; anything that leads elsewhere leads to the first page.
-pub(super) fn way_back(to: &str) -> String {
+pub(super) fn return_path(to: &str) -> String {
     let path = to.split(['?', '#']).next().unwrap_or_default();
     // Browsers take %2e for a dot, and some proxies decode slashes, or decode twice.
     let path = percent_encoding::percent_decode_str(path).decode_utf8_lossy();
@@ -84,9 +84,9 @@ mod tests {
     #[test]
     fn no_way_back_leads_out_of_the_dashboard() {
         for to in ["//evil.test", "/v1", "https://evil.test", "../v1", "a/../../b", "a\\b", "a\r\nb", "javascript:x"] {
-            assert_eq!(way_back(to), "./", "{to}");
+            assert_eq!(return_path(to), "./", "{to}");
         }
-        assert_eq!(way_back("submissions?user_id=a:b%2Fc"), "./submissions?user_id=a:b%2Fc");
-        assert_eq!(way_back(""), "./");
+        assert_eq!(return_path("submissions?user_id=a:b%2Fc"), "./submissions?user_id=a:b%2Fc");
+        assert_eq!(return_path(""), "./");
     }
 }

@@ -3,30 +3,30 @@
 use maud::{Markup, html};
 
 use super::super::super::error::ApiError;
-use super::super::desk::root;
+use super::super::context::root;
 use super::super::labels::Label as L;
-use super::super::look::Look;
+use super::super::preferences::Preferences;
 
 /// Asks for a token; `to` is where it leads, relative to the dashboard.
-pub(in super::super) fn sign_in(look: &Look, page: &str, to: &str, problem: Option<L>) -> Markup {
+pub(in super::super) fn sign_in(preferences: &Preferences, page: &str, to: &str, problem: Option<L>) -> Markup {
     html! {
         form.sheet.stack method="post" action={ (root(page)) "sign-in" } {
-            h1 { (look.say(L::SignInTo)) }
-            p.quiet { (look.say(L::SignInHelp)) }
+            h1 { (preferences.label(L::SignInTo)) }
+            p.quiet { (preferences.label(L::SignInHelp)) }
             input type="hidden" name="to" value=(to);
             label {
-                span { (look.say(L::Token)) }
+                span { (preferences.label(L::Token)) }
                 input type="password" name="token" required autofocus autocomplete="current-password"
                     aria-describedby=[problem.map(|_| "problem")];
             }
-            @if let Some(problem) = problem { p.badge.bad #problem role="alert" { (look.say(problem)) } }
-            button { (look.say(L::SignIn)) }
+            @if let Some(problem) = problem { p.badge.bad #problem role="alert" { (preferences.label(problem)) } }
+            button { (preferences.label(L::SignIn)) }
         }
     }
 }
 
 /// Says what went wrong, in the words of the API, and what can be done.
-pub(in super::super) fn problem(look: &Look, page: &str, error: &ApiError) -> Markup {
+pub(in super::super) fn problem(preferences: &Preferences, page: &str, error: &ApiError) -> Markup {
     let details = error.problem_details();
     let advice = match error {
         ApiError::StoreUnavailable => Some(L::StoreIsAway),
@@ -35,11 +35,11 @@ pub(in super::super) fn problem(look: &Look, page: &str, error: &ApiError) -> Ma
     html! {
         section.sheet role="alert" data-status=(details.status) {
             h1 { (details.title) }
-            p { @if let Some(advice) = advice { (look.say(advice)) } @else { (details.detail) } }
+            p { @if let Some(advice) = advice { (preferences.label(advice)) } @else { (details.detail) } }
             @if !details.problems.is_empty() {
                 ul { @for problem in &details.problems { li { span.code { (problem.path) } " " (problem.rule) } } }
             }
-            p { a href="" { (look.say(L::TryAgain)) } " · " a href=(root(page)) { (look.say(L::Overview)) } }
+            p { a href="" { (preferences.label(L::TryAgain)) } " · " a href=(root(page)) { (preferences.label(L::Overview)) } }
         }
     }
 }

@@ -21,15 +21,15 @@ struct Backend {
 }
 
 /// The address; it ends when this is dropped.
-pub(super) struct Front {
+pub(super) struct LoadBalancer {
     address: SocketAddr,
     backends: Arc<[Backend]>,
     _tasks: JoinSet<()>,
 }
 
-impl Front {
+impl LoadBalancer {
     /// Listens, and looks at the replicas all the time.
-    pub(super) async fn before(replicas: &[SocketAddr]) -> io::Result<Front> {
+    pub(super) async fn before(replicas: &[SocketAddr]) -> io::Result<LoadBalancer> {
         let listener = TcpListener::bind("127.0.0.1:0").await?;
         let address = listener.local_addr()?;
         let backend = |address: &SocketAddr| Backend { address: *address, is_ready: AtomicBool::new(false) };
@@ -39,7 +39,7 @@ impl Front {
             tasks.spawn(watch(Arc::clone(&backends), number));
         }
         tasks.spawn(accept(listener, Arc::clone(&backends)));
-        Ok(Front { address, backends, _tasks: tasks })
+        Ok(LoadBalancer { address, backends, _tasks: tasks })
     }
 
     /// Where it listens.

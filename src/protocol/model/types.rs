@@ -13,9 +13,9 @@ pub enum Cause {
     /// An attempt ended in a system error.
     SystemError,
     /// The same, and the judgers were at fault.
-    Streak,
+    JudgeUnhealthy,
     /// The controller did not accept the POST.
-    Door,
+    NotSent,
     /// An attempt was silent beyond its deadline.
     Deadline,
     /// Redis lost what held it.
@@ -36,8 +36,8 @@ impl Cause {
     const ALL: [(Cause, &str); 11] = [
         (Cause::Submit, "submit"),
         (Cause::SystemError, "system_error"),
-        (Cause::Streak, "streak"),
-        (Cause::Door, "door"),
+        (Cause::JudgeUnhealthy, "streak"),
+        (Cause::NotSent, "door"),
         (Cause::Deadline, "deadline"),
         (Cause::Loss, "loss"),
         (Cause::Redrive, "redrive"),
@@ -78,7 +78,7 @@ pub enum Answer {
     /// Nobody knows.
     Ambiguous,
     /// The controller was not available.
-    Door,
+    NotSent,
     /// The controller refused this very request.
     Refused,
 }

@@ -1,7 +1,7 @@
 //! The drill of the controller's own faults: each switch of the fake controller in turn. How they are injected is not said here.
 
 use super::catalogue::{Size, calm};
-use super::fault::{Act, Fault, Moment, Plan, Trouble};
+use super::fault::{Act, Fault, Plan, Trigger, Trouble};
 use crate::embedded::fake_controller::{
     DuplicateAfter, DuplicateFinish, LoseAnswer, OddBody, OrphanAnswer, Random, Rejudge, Restart, StatusAnswer,
     Switches, When,
@@ -62,7 +62,7 @@ pub(super) fn controller_faults(size: &Size, random: &mut Random) -> Plan {
     let restart = |flush| Act::RestartController { restart: Restart { flush, lose_held: flush, down_seconds: 2.0 } };
     acts.extend([restart(false), restart(true)]);
     random.shuffle(&mut acts);
-    let track = acts.into_iter().map(|act| Fault { when: Moment::Later(0.2), act }).collect();
+    let track = acts.into_iter().map(|act| Fault { when: Trigger::Later(0.2), act }).collect();
     // What the controller has lost comes back at its deadline; a production system would wait for minutes.
     let variables = [
         ("JUDGE_RELAY_DEADLINE_FLOOR_MS", "5000"),

@@ -10,18 +10,18 @@ use super::super::auth::{Caller, Permission, caller};
 use super::super::error::ApiError;
 use super::super::query::Query;
 use super::labels::{Label, fill};
-use super::look::Look;
+use super::preferences::Preferences;
 use super::{Api, session};
 use crate::store::clock;
 
 /// What every page is made with.
-pub(super) struct Desk {
+pub(super) struct PageContext {
     /// The store and the rest, as every handler of the API has them.
     pub(super) api: web::Data<Api>,
     /// Who asks.
     pub(super) caller: Caller,
     /// Language and colours.
-    pub(super) look: Look,
+    pub(super) preferences: Preferences,
     /// Below `/dashboard/`.
     pub(super) page: String,
     /// The conditions in the address; a field of a form that was left empty is none.
@@ -36,9 +36,9 @@ pub(super) struct Desk {
     tenant: Option<String>,
 }
 
-impl Desk {
+impl PageContext {
     /// Errors: the caller may not see the dashboard, or PostgreSQL does not answer.
-    pub(super) async fn open(api: &web::Data<Api>, request: &HttpRequest, page: &str) -> Result<Desk, ApiError> {
+    pub(super) async fn open(api: &web::Data<Api>, request: &HttpRequest, page: &str) -> Result<PageContext, ApiError> {
         let caller = caller(api, request, Permission::ReadStatus).await?;
         let given = parse(request.query_string().as_bytes()).filter(|(_, value)| !value.is_empty());
         let given = given.map(|(name, value)| {
@@ -48,10 +48,10 @@ impl Desk {
         let query_text = Serializer::new(String::new()).extend_pairs(given).finish();
         let query = Query::parse(&query_text);
         let tenant = query.single("tenant").ok().flatten().map(str::to_owned);
-        Ok(Desk {
+        Ok(PageContext {
             api: api.clone(),
             caller,
-            look: Look::of(request),
+            preferences: Preferences::of(request),
             page: page.to_owned(),
             query,
             query_text,
@@ -62,13 +62,13 @@ impl Desk {
     }
 
     /// A label in the reader's language.
-    pub(super) const fn say(&self, label: Label) -> &'static str {
-        self.look.say(label)
+    pub(super) const fn label(&self, label: Label) -> &'static str {
+        self.preferences.label(label)
     }
 
     /// The same, with the name of an object filled in.
     pub(super) fn named(&self, label: Label, object: &str) -> String {
-        fill(self.say(label), &[object])
+        fill(self.label(label), &[object])
     }
 
     /// May the reader act? Whoever may not sees no button, no source and no payload.

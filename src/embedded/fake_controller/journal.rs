@@ -6,7 +6,7 @@ use std::time::SystemTime;
 
 use serde::Serialize;
 
-use super::config::LedgerDetail;
+use super::config::JournalDetail;
 use crate::protocol::CallbackKind;
 
 /// Why a request was not carried out. The client is told less.
@@ -208,7 +208,7 @@ pub struct Pending {
 
 /// All of it.
 #[derive(Clone, Debug)]
-pub struct Ledger {
+pub struct Journal {
     /// Totals.
     pub counters: Counters,
     /// What was under way when this was looked at.
@@ -221,11 +221,11 @@ pub struct Ledger {
     rejections: VecDeque<RejectionRecord>,
 }
 
-impl Ledger {
-    pub(super) fn new(detail: LedgerDetail) -> Self {
+impl Journal {
+    pub(super) fn new(detail: JournalDetail) -> Self {
         let max = match detail {
-            LedgerDetail::Counters => 0,
-            LedgerDetail::Records { max } => max,
+            JournalDetail::Counters => 0,
+            JournalDetail::Records { max } => max,
         };
         let (counters, pending, jobs, callbacks, runs, rejections) = Default::default();
         Self { counters, pending, max, first_job: 0, jobs, callbacks, runs, rejections }

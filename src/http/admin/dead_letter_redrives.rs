@@ -12,9 +12,9 @@ use super::super::Api;
 use super::super::answers::{ForOperators, WithBody};
 use super::super::auth::{Caller, Permission, caller};
 use super::super::body::read_json;
-use super::super::error::{ApiError, InvalidMember, ProblemDetails};
-use super::super::members::Members;
-use super::submissions::outcome_word;
+use super::super::error::{ApiError, InvalidField, ProblemDetails};
+use super::super::fields::Fields;
+use super::submissions::outcome_name;
 use super::typed;
 use crate::protocol::SubmissionId;
 use crate::store::operated::Answered;
@@ -22,7 +22,8 @@ use crate::store::redrive::{self, Letter, Redriven, TOGETHER_MAX};
 
 /// Which letters, for the documentation. Either `ids` or `cause_class`.
 #[derive(Debug, Serialize, Deserialize, ToSchema)]
-pub struct LettersBody {
+#[schema(as = LettersBody)]
+pub struct DeadLettersBody {
     /// These letters, at most 500.
     #[schema(max_items = 500)]
     pub ids: Option<Vec<Uuid>>,
@@ -34,7 +35,8 @@ pub struct LettersBody {
 
 /// What became of the letters.
 #[derive(Clone, Debug, Serialize, ToSchema)]
-pub struct LettersAnswer {
+#[schema(as = LettersAnswer)]
+pub struct DeadLettersAnswer {
     /// Was nothing changed?
     pub dry_run: bool,
     /// How many letters of the cause there are; with `ids`: how many were named.
@@ -44,12 +46,13 @@ pub struct LettersAnswer {
     /// How many letters of the cause are left for another call.
     pub left: i64,
     /// Each letter.
-    pub items: Vec<LetterAnswer>,
+    pub items: Vec<DeadLetterAnswer>,
 }
 
 /// What became of one letter.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, ToSchema)]
-pub struct LetterAnswer {
+#[schema(as = LetterAnswer)]
+pub struct DeadLetterAnswer {
     /// The letter.
     pub dead_letter_id: Uuid,
     /// Its submission.
@@ -73,14 +76,14 @@ pub(super) enum Which {
 #[utoipa::path(
     post, path = "/v1/admin/dead-letters:redrive", tag = "operators", security(("bearer" = [])),
     params(("tenant" = Option<String>, Query, description = "Another tenant; only for the environment's administrator token")),
-    request_body(content = LettersBody),
+    request_body(content = DeadLettersBody),
     responses(
-        (status = 200, description = "What became of each", body = LettersAnswer),
+        (status = 200, description = "What became of each", body = DeadLettersAnswer),
         (status = 422, description = "Every problem of the body", body = ProblemDetails, content_type = "application/problem+json"),
         ForOperators, WithBody,
     )
 )]
-pub async fn redrive_letters(
+pub async fn redrive_dead_letters(
     api: web::Data<Api>,
     request: HttpRequest,
     body: web::Payload,
@@ -104,17 +107,17 @@ pub async fn redrive_letters(
         }
     };
     let left = matched - i64::try_from(letters.len() + missing.len()).unwrap_or(i64::MAX);
-    let answered = if dry_run { HashMap::new() } else { carry_out(&api, &caller, &letters, &target).await? };
+    let answered = if dry_run { HashMap::new() } else { execute(&api, &caller, &letters, &target).await? };
     let redriven = answered.values().filter(|one| matches!(one, Answered::Done(_))).count();
     let items = letters.into_iter().map(|letter| answer(letter, &answered)).chain(missing.into_iter().map(not_found));
-    Ok(HttpResponse::Ok().json(LettersAnswer { dry_run, matched, redriven, left, items: items.collect() }))
+    Ok(HttpResponse::Ok().json(DeadLettersAnswer { dry_run, matched, redriven, left, items: items.collect() }))
 }
 
-fn checked(raw: &RawValue) -> Result<(Which, bool), Vec<InvalidMember>> {
-    let mut members = Members::of(raw, "$", &["ids", "cause_class", "dry_run"]).map_err(|problem| vec![problem])?;
-    let which = which_of(&mut members);
-    let dry_run: Option<bool> = typed(&mut members, "dry_run", "must be true or false");
-    let problems = members.into_problems();
+fn checked(raw: &RawValue) -> Result<(Which, bool), Vec<InvalidField>> {
+    let mut fields = Fields::of(raw, "$", &["ids", "cause_class", "dry_run"]).map_err(|problem| vec![problem])?;
+    let which = which_of(&mut fields);
+    let dry_run: Option<bool> = typed(&mut fields, "dry_run", "must be true or false");
+    let problems = fields.into_problems();
     match (problems.is_empty(), which) {
         (true, Some(which)) => Ok((which, dry_run.unwrap_or(false))),
         _ => Err(problems),
@@ -122,21 +125,21 @@ fn checked(raw: &RawValue) -> Result<(Which, bool), Vec<InvalidMember>> {
 }
 
 /// `ids` or `cause_class`, one of which must be there.
-pub(super) fn which_of(members: &mut Members<'_>) -> Option<Which> {
-    let ids: Option<Vec<Uuid>> = typed(members, "ids", "must be a list of ids");
+pub(super) fn which_of(fields: &mut Fields<'_>) -> Option<Which> {
+    let ids: Option<Vec<Uuid>> = typed(fields, "ids", "must be a list of ids");
     if ids.as_ref().is_some_and(|ids| !(1..=TOGETHER_MAX).contains(&ids.len())) {
-        members.report("ids", format!("must have 1 to {TOGETHER_MAX} items"));
+        fields.report("ids", format!("must have 1 to {TOGETHER_MAX} items"));
     }
-    let cause = members.id("cause_class");
-    if members.raw("ids").is_some() == members.raw("cause_class").is_some() {
-        members.report("ids", "must be given, or cause_class, and not both");
+    let cause = fields.id("cause_class");
+    if fields.raw("ids").is_some() == fields.raw("cause_class").is_some() {
+        fields.report("ids", "must be given, or cause_class, and not both");
     }
     ids.map(Which::Ids).or(cause.map(Which::Cause))
 }
 
 type AnsweredById = HashMap<SubmissionId, Answered<Redriven>>;
 
-async fn carry_out(api: &Api, caller: &Caller, letters: &[Letter], target: &str) -> Result<AnsweredById, ApiError> {
+async fn execute(api: &Api, caller: &Caller, letters: &[Letter], target: &str) -> Result<AnsweredById, ApiError> {
     let open = letters.iter().filter(|letter| letter.resolved_by.is_none());
     let ids: Vec<SubmissionId> = open.map(|letter| letter.submission).collect::<HashSet<_>>().into_iter().collect();
     if ids.is_empty() {
@@ -148,17 +151,17 @@ async fn carry_out(api: &Api, caller: &Caller, letters: &[Letter], target: &str)
     Ok(ids.into_iter().zip(answered).collect())
 }
 
-fn answer(letter: Letter, answered: &AnsweredById) -> LetterAnswer {
+fn answer(letter: Letter, answered: &AnsweredById) -> DeadLetterAnswer {
     let (outcome, reason) = match (&letter.resolved_by, answered.get(&letter.submission)) {
         (Some(who), _) => ("refused", Some(format!("it was resolved by {who} already"))),
-        (None, Some(Answered::Done(redriven))) => (outcome_word(*redriven), None),
+        (None, Some(Answered::Done(redriven))) => (outcome_name(*redriven), None),
         (None, Some(Answered::Refused(reason))) => {
             ("refused", Some(format!("its submission cannot be redriven: {reason}")))
         }
         (None, Some(Answered::Missing)) => ("not_found", None),
         (None, None) => ("found", None),
     };
-    LetterAnswer {
+    DeadLetterAnswer {
         dead_letter_id: letter.id,
         submission_id: Some(letter.submission.0),
         cause_class: Some(letter.cause_class),
@@ -167,7 +170,7 @@ fn answer(letter: Letter, answered: &AnsweredById) -> LetterAnswer {
     }
 }
 
-fn not_found(id: Uuid) -> LetterAnswer {
+fn not_found(id: Uuid) -> DeadLetterAnswer {
     let outcome = "not_found".to_owned();
-    LetterAnswer { dead_letter_id: id, submission_id: None, cause_class: None, outcome, reason: None }
+    DeadLetterAnswer { dead_letter_id: id, submission_id: None, cause_class: None, outcome, reason: None }
 }

@@ -44,7 +44,7 @@ enum Port {
 }
 
 /// The door and everything behind it.
-pub(super) struct Door {
+pub(super) struct Acceptor {
     shared: Arc<Shared>,
     address: SocketAddr,
     port: Port,
@@ -63,7 +63,7 @@ fn bind(address: SocketAddr) -> io::Result<TcpSocket> {
     Ok(socket)
 }
 
-impl Door {
+impl Acceptor {
     pub(super) fn new(shared: Arc<Shared>, address: SocketAddr, listener: TcpListener) -> Self {
         Self { shared, address, port: Port::Open(listener), connections: JoinSet::new() }
     }
@@ -171,7 +171,7 @@ impl Port {
 impl World {
     /// What a new process finds; returns the judgings that are queued again in a while.
     fn restarted(&mut self, restart: Restart) -> Vec<Run> {
-        self.ledger.counters.restarts += 1;
+        self.journal.counters.restarts += 1;
         self.workers.clear();
         let mut held = self.abort_runs();
         self.judgers.disconnect(restart.lose_held);
@@ -180,7 +180,7 @@ impl World {
         }
         if restart.flush || restart.lose_held {
             for run in held.drain(..) {
-                self.ledger.change_job(run.job.number, |record| record.lost = true);
+                self.journal.change_job(run.job.number, |record| record.lost = true);
             }
         }
         held

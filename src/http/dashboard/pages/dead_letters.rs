@@ -1,0 +1,211 @@
+//! Dead letters by cause, then one by one: what waits for a person, and the ways out.
+
+use maud::{Markup, html};
+
+use super::super::super::admin::dead_letter_reads::{conditions, whole, whose};
+use super::super::super::error::ApiError;
+use super::super::super::paging::next_cursor;
+use super::super::context::PageContext;
+use super::super::labels::Label as L;
+use super::super::layout::Page;
+use super::super::parts::{Button, badge, condition, empty, maybe_time, number, pager, submission_link, time};
+use super::json;
+use crate::http::admin::dead_letter_reads::Payload;
+use crate::store::letters::{self, Group, Letter};
+
+/// The page.
+pub(super) async fn page(context: &PageContext) -> Result<Page, ApiError> {
+    let (filter, limit) = conditions(&context.query, true).map_err(ApiError::Invalid)?;
+    let (api, whose) = (&context.api, whose(&context.caller));
+    let all_pages = letters::Filter { before: None, ..filter.clone() };
+    let groups = context.caller.view(api.store(letters::groups(&api.pool, whose, &all_pages)).await?);
+    let mut rows = context.caller.view(api.store(letters::list(&api.pool, whose, &filter, limit + 1)).await?);
+    let next = next_cursor(&mut rows, limit, |letter| letter.id);
+    let body = html! {
+        div.lead { div { h1 { (context.label(L::DeadLetters)) } p.quiet { (context.label(L::DeadLettersHelp)) } } }
+        form.sheet.bar method="get" role="search" {
+            (states(context))
+            (condition(context, "cause_class", L::Cause))
+            (condition(context, "boundary", L::Actor))
+            (condition(context, "problem_id", L::Problem))
+            @if !context.given("tenant").is_empty() { input type="hidden" name="tenant" value=(context.given("tenant")); }
+            button { (context.label(L::Search)) }
+        }
+        @if rows.is_empty() { section.sheet.bare { (empty(context, L::NoDeadLetters)) (pager(context, None)) } } @else {
+            section.sheet.bare { h2 { (context.label(L::ByCause)) } (by_cause(context, &groups))
+                @if context.may_operate() && shows_some(context) { p.quiet { (context.label(L::GroupsAreWhole)) } } }
+            section.sheet.bare { h2 { (context.label(L::OneByOne)) } (one_by_one(context, &rows)) (pager(context, next.as_deref())) }
+            (chosen(context))
+        }
+    };
+    Ok(Page::still(context.label(L::DeadLetters), body))
+}
+
+/// Nothing chosen means open ones here, so that there is no "any" beside "all".
+fn states(context: &PageContext) -> Markup {
+    let given = context.given("state");
+    let states = [("open", L::Open), ("resolved", L::Resolved), ("all", L::All)];
+    html! { label { span { (context.label(L::State)) } select name="state" {
+        @for (word, label) in states { option value=(word) selected[word == given] { (context.label(label)) } }
+    } } }
+}
+
+/// A command for a cause is for all of its open letters: beside a list of some of them it would do more than is to be seen.
+fn acts_on_groups(context: &PageContext) -> bool {
+    context.may_operate() && context.given("state") != "resolved" && !shows_some(context)
+}
+
+fn shows_some(context: &PageContext) -> bool {
+    ["problem_id", "boundary", "since"].iter().any(|name| !context.given(name).is_empty())
+}
+
+fn by_cause(context: &PageContext, groups: &[Group]) -> Markup {
+    html! {
+        div.scroll { table {
+            thead { tr {
+                th { (context.label(L::Cause)) } th.number { (context.label(L::Count)) } th { (context.label(L::FirstSeen)) }
+                th { (context.label(L::LastSeen)) } th { (context.label(L::Example)) }
+                @if acts_on_groups(context) { th { span.skip { (context.label(L::Actions)) } } }
+            } }
+            tbody { @for group in groups { (group_row(context, group)) } }
+        } }
+    }
+}
+
+fn group_row(context: &PageContext, group: &Group) -> Markup {
+    let call = "admin/dead-letters:redrive".to_owned();
+    let sends = [("cause_class", group.cause_class.as_str())];
+    let redrive = Button {
+        preview: Some("matched"),
+        looks: "",
+        sends: &sends,
+        // The script fills in how many the preview has found.
+        ..Button::plain(context, call, [L::RedriveGroup, L::RedriveDeadLetters, L::RedriveAsks], "{}")
+    };
+    html! {
+        tr data-key={ (group.cause_class) " " (group.boundary) } {
+            td { a href=(context.with(&[("cause_class", &group.cause_class), ("after", "")])) { (group.cause_class) } " " small { (group.boundary) } }
+            td.number { (number(group.count)) }
+            td { (time(context, group.first_seen)) }
+            td { (time(context, group.last_seen)) }
+            td.wide { a href=(context.to(&format!("dead-letters/{}", group.example.id))) { (group.example.message) } }
+            @if acts_on_groups(context) { td { div.stack {
+                (redrive.of(context))
+                details { summary { (context.label(L::Dismiss)) } (dismissal(context, None, &sends)) }
+            } } }
+        }
+    }
+}
+
+/// A dismissal needs a reason.
+fn dismissal(context: &PageContext, id: Option<&str>, sends: &[(&str, &str)]) -> Markup {
+    html! {
+        form.act.bar id=[id] data-url=(context.api("admin/dead-letters:dismiss")) data-preview="matched"
+                    data-confirm=(context.label(L::DismissDeadLetters)) data-ask=(context.label(L::DismissAsks)) {
+            @for (name, value) in sends { input type="hidden" name=(name) value=(value); }
+            label { span { (context.label(L::Reason)) } input name="reason" required maxlength="128"; }
+            button.plain { (context.label(L::Dismiss)) }
+        }
+    }
+}
+
+fn one_by_one(context: &PageContext, rows: &[Letter]) -> Markup {
+    html! {
+        div.scroll { table {
+            thead { tr {
+                @if context.may_operate() { th.tick { input type="checkbox" data-all aria-label=(context.label(L::ChooseAll)); } }
+                th { (context.label(L::Cause)) } th { (context.label(L::Message)) } th { (context.label(L::Submission)) }
+                th { (context.label(L::Problem)) } th { (context.label(L::Written)) } th { (context.label(L::Resolved)) }
+            } }
+            tbody { @for letter in rows { (letter_row(context, letter)) } }
+        } }
+    }
+}
+
+fn letter_row(context: &PageContext, letter: &Letter) -> Markup {
+    html! {
+        tr data-key=(letter.id) {
+            @if context.may_operate() {
+                td.tick { input type="checkbox" name="ids" data-kind="item" data-chosen value=(letter.id) aria-label=(letter.message); }
+            }
+            td { (letter.cause_class) " " small { (letter.boundary) } }
+            td.wide { a href=(context.to(&format!("dead-letters/{}", letter.id))) { (letter.message) } }
+            td { @if let Some(id) = letter.submission_id { (submission_link(context, id)) } @else { "–" } }
+            td { (letter.problem_id.as_deref().unwrap_or("–")) }
+            td { (time(context, letter.created_at)) }
+            td { (maybe_time(context, letter.resolved_at)) @if let Some(how) = &letter.resolution { " " small { (how) } } }
+        }
+    }
+}
+
+/// Both ways out for the rows that are ticked.
+fn chosen(context: &PageContext) -> Markup {
+    html! {
+        @if context.may_operate() {
+            section.sheet.bar {
+                form.act data-with-chosen data-url=(context.api("admin/dead-letters:redrive")) data-preview="matched"
+                    data-confirm=(context.label(L::RedriveDeadLetters)) data-ask=(context.label(L::RedriveAsks)) {
+                    button { (context.label(L::RedriveChosen)) }
+                }
+                form.act.bar data-with-chosen data-url=(context.api("admin/dead-letters:dismiss")) data-preview="matched"
+                    data-confirm=(context.label(L::DismissDeadLetters)) data-ask=(context.label(L::DismissAsks)) {
+                    label { span { (context.label(L::Reason)) } input name="reason" required maxlength="128"; }
+                    button.plain { (context.label(L::DismissChosen)) }
+                }
+            }
+        }
+    }
+}
+
+/// The page of one letter.
+pub(super) async fn letter(context: &PageContext, id: &str) -> Result<Page, ApiError> {
+    let found = whole(&context.api, &context.caller, id).await?;
+    let letter = &found.letter;
+    let id = letter.id.to_string();
+    let ids = [("ids", id.as_str())];
+    let body = html! {
+        div.lead { div { h1 { (letter.cause_class) " " @if letter.resolved_at.is_none() { span.badge.bad { (context.label(L::Open)) } } }
+            p { (letter.message) } }
+            @if context.may_operate() && letter.resolved_at.is_none() { div.bar { (one_letter(context, letter, &ids)) } } }
+        section.sheet { dl.facts {
+            div { dt { (context.label(L::Actor)) } dd { (letter.boundary) } }
+            div { dt { (context.label(L::Written)) } dd { (time(context, letter.created_at)) } }
+            @if let Some(id) = letter.submission_id {
+                div { dt { (context.label(L::Submission)) } dd { (submission_link(context, id)) " "
+                    @if let Some(state) = &letter.submission_state { (badge(context, state)) } } }
+            }
+            @if let Some(problem) = &letter.problem_id { div { dt { (context.label(L::Problem)) } dd { (problem) } } }
+            @if let Some(at) = letter.resolved_at {
+                div { dt { (context.label(L::Resolved)) } dd { (time(context, at)) " " (letter.resolved_by.as_deref().unwrap_or_default()) ": "
+                    (letter.resolution.as_deref().unwrap_or_default()) } }
+            }
+        } }
+        @if let Some(payload) = &found.payload {
+            section.sheet { h2 { (context.label(L::KeptWithIt)) }
+                @match payload { Payload::Text(text) | Payload::Base64(text) => (json::bounded(context, text, &format!("admin/dead-letters/{id}"))) } }
+        }
+        @if found.payload_redacted { p.quiet { (context.label(L::NotForViewers)) } }
+    };
+    Ok(Page::still(letter.cause_class.clone(), body))
+}
+
+/// What a submission waits on is redriven; anything else can only be dismissed.
+fn one_letter(context: &PageContext, letter: &Letter, ids: &[(&str, &str)]) -> Markup {
+    let submission = letter.submission_id.unwrap_or_default().to_string();
+    let form = |verb: &str| context.api(&format!("admin/dead-letters:{verb}"));
+    html! {
+        @if letter.is_waited_for {
+            form.act data-url=(form("redrive")) data-confirm=(context.named(L::RedriveOne, &submission)) data-ask=(context.label(L::RedriveAsks)) {
+                @for (name, value) in ids { input type="hidden" name=(name) value=(value) data-kind="item"; }
+                button { (context.label(L::Redrive)) }
+            }
+        } @else {
+            form.act.bar data-url=(form("dismiss")) data-confirm=(context.named(L::DismissDeadLetter, &letter.id.to_string()))
+                data-ask=(context.label(L::DismissAsks)) {
+                @for (name, value) in ids { input type="hidden" name=(name) value=(value) data-kind="item"; }
+                label { span { (context.label(L::Reason)) } input name="reason" required maxlength="128"; }
+                button.plain { (context.label(L::Dismiss)) }
+            }
+        }
+    }
+}
