@@ -1,4 +1,4 @@
-//! The wiring: pools, actors under supervision, the HTTP server; what starts first and what ends last. It decides nothing.
+//! Wires up the pools, the supervised actors and the HTTP server, and orders their start-up and shutdown.
 
 use std::net::{SocketAddr, TcpListener};
 use std::sync::Arc;
@@ -23,9 +23,9 @@ use crate::supervision::{Registry, Watchdog, exit_process_hook, exit_stuck_proce
 
 /// A thread that makes no progress for this long ends the process.
 const STUCK_AFTER: Duration = Duration::from_secs(60);
-/// A process that ends waits no longer for Redis to take its pending entries back.
+/// Timeout for releasing this process's pending entries in Redis at shutdown.
 const GIVE_UP_LIMIT: Duration = Duration::from_secs(1);
-/// A process that was never ready has nothing to finish but the callbacks that it is putting into Redis.
+/// Shutdown timeout of a process that was never ready. It only has to finish buffering callbacks in Redis.
 const EARLY_STOP_LIMIT: Duration = Duration::from_millis(500);
 
 /// A service that was built and has not been run.
@@ -56,17 +56,17 @@ impl App {
         Ok(App { config, engine, registry, pools, edge_streams, listener, crew, _watchdog: watchdog })
     }
 
-    /// Where it listens.
+    /// The address that the server listens on.
     pub fn address(&self) -> std::io::Result<SocketAddr> {
         self.listener.local_addr()
     }
 
-    /// What is supervised.
+    /// The registry of supervised actors.
     pub fn registry(&self) -> Registry {
         self.registry.clone()
     }
 
-    /// Runs until `shutdown` completes, then drains: intake stops at once, callbacks are taken to the last.
+    /// Runs until `shutdown` completes, then drains. Intake stops at once; callbacks are accepted until the end.
     pub async fn run(self, shutdown: impl Future<Output = ()>) -> anyhow::Result<()> {
         let server = self.server()?;
         let handle = server.handle();
@@ -83,7 +83,7 @@ impl App {
             return Ok(());
         }
         log::info!("draining");
-        // The server is driven all the while: dropped, it would refuse the callbacks of what is under way.
+        // Keep polling the server: dropping it would refuse the callbacks of jobs in flight.
         let ((), ended) = tokio::join!(self.drain_and_leave(handle), serving);
         ended
     }
@@ -91,7 +91,7 @@ impl App {
     async fn drain_and_leave(&self, server: ServerHandle) {
         self.engine.shortcut.close();
         finish_what_is_in_hand(&self.config, &self.engine, &self.pools.heartbeat, &self.registry).await;
-        // A store that has stopped answering ends no statement of its own accord, so all of this has one limit.
+        // A statement on an unresponsive store never ends by itself, so one timeout covers all of this.
         let last = last_quarter(&self.config);
         let give_back = tokio::time::timeout(last, give_back_and_leave(&self.engine));
         let (given_back, ()) = tokio::join!(give_back, server.stop(true));
@@ -133,10 +133,11 @@ impl App {
         let server = server
             .on_connect(move |stream, data| connections.admit(stream, data))
             .workers(self.config.http_workers)
-            // Longer than the controller's own five seconds, so that it is never us who closes a connection that it reuses.
+            // Longer than the controller's five seconds, so that this side never closes a connection that the
+            // controller is reusing.
             .keep_alive(Duration::from_secs(75))
             .client_request_timeout(self.config.access.anonymous_timeout)
-            // For the callbacks that are being answered when the rest is done. The server counts in seconds, and 0 cuts them off.
+            // Lets callbacks in progress finish. The unit is seconds, and 0 would abort them.
             .shutdown_timeout(last_quarter(&self.config).as_secs().max(1))
             .disable_signals()
             .listen(self.listener.try_clone().context("the listening socket cannot be shared")?)
@@ -166,12 +167,12 @@ fn streams(config: &Config, size: u32) -> anyhow::Result<Streams> {
     Streams::new(config.redis_url.expose(), &options)
 }
 
-/// What is left of the drain when the actors have had theirs.
+/// The part of the drain timeout that remains after the actors' share.
 fn last_quarter(config: &Config) -> Duration {
     config.pace.drain / 4
 }
 
-/// Stops all intake at once and finishes what is in hand; takes three quarters of the drain at most.
+/// Stops all intake and finishes the work in flight, within three quarters of the drain timeout.
 async fn finish_what_is_in_hand(config: &Config, engine: &Engine, heartbeat: &Pool, registry: &Registry) {
     registry.drain();
     let finished = async {
@@ -182,7 +183,7 @@ async fn finish_what_is_in_hand(config: &Config, engine: &Engine, heartbeat: &Po
             tokio::time::sleep(Duration::from_millis(20)).await;
         }
     };
-    // The Heartbeat drains like the others; whoever takes this process for dead now would send again what is under way.
+    // Heartbeat drains like every actor. Without heartbeats, other replicas would resend the work that is still in flight here.
     let beating = async {
         loop {
             if let Err(error) = instances::heartbeat(heartbeat, engine.instance, "draining").await {
@@ -199,7 +200,7 @@ async fn finish_what_is_in_hand(config: &Config, engine: &Engine, heartbeat: &Po
     }
 }
 
-/// Gives back what could not be finished and says that this process has ended. What fails is found by others all the same, later.
+/// Releases unfinished work and marks this process as stopped. If a step fails, other replicas find the work later.
 async fn give_back_and_leave(engine: &Engine) {
     if let Err(error) = outbox::release_all(&engine.pool, engine.instance).await {
         log::debug!("leases run out by themselves: {error}");
@@ -219,7 +220,7 @@ async fn give_back_and_leave(engine: &Engine) {
             }
         }
     };
-    // What is left of the drain is needed to leave.
+    // The rest of the drain timeout is needed to deregister.
     if tokio::time::timeout(GIVE_UP_LIMIT, giving_up).await.is_err() {
         log::debug!("Redis is silent: pending entries are found by their consumer's absence");
     }
@@ -228,7 +229,7 @@ async fn give_back_and_leave(engine: &Engine) {
     }
 }
 
-/// The metrics' text; what the registry knows is put in when it is asked for.
+/// Renders the metrics, adding the registry's current state on each request.
 fn metrics(registry: Registry) -> Arc<dyn Fn() -> String + Send + Sync> {
     use crate::telemetry::METRICS;
     Arc::new(move || {

@@ -1,4 +1,4 @@
-//! This process's wall clock, for what is shown to people and signed for the controller. Stored times are the database's.
+//! The process's wall clock, for display and for signing requests to the controller. Stored times come from the database.
 
 use std::sync::atomic::{AtomicI64, Ordering};
 
@@ -13,7 +13,7 @@ pub fn now() -> DateTime<Utc> {
     Utc::now().checked_add_signed(offset).unwrap_or_default()
 }
 
-/// Puts the clock forward or back, to rehearse a machine whose clock is off; milliseconds.
+/// Shifts the clock by a number of milliseconds, to test clock skew.
 pub fn set_offset(milliseconds: i64) {
     OFFSET_MS.store(milliseconds, Ordering::Relaxed);
 }

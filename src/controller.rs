@@ -21,9 +21,9 @@ use crate::protocol::{CallbackKind, Generation, JudgeId, SubmissionId};
 
 /// The controller closes idle connections after five seconds; a POST on a connection that it is closing has an unknown outcome.
 const IDLE_MAX: Duration = Duration::from_secs(2);
-/// An answer is read up to here: the status of some thousand judgers.
+/// Maximum size of an answer; enough for the status of several thousand judgers.
 const ANSWER_BYTES_MAX: usize = 2 * 1024 * 1024;
-/// As much of an answer is kept.
+/// How much of an answer is stored.
 const ANSWER_KEPT_MAX: usize = 2_000;
 /// The controller has no such route. Its 404 names the path that it saw.
 const NO_ROUTE: &str = "/judge-relay-path-check";
@@ -59,7 +59,7 @@ impl Controller {
         self.clock_offset_ms.get().unwrap_or(0)
     }
 
-    /// How many POSTs may be under way now.
+    /// How many POSTs may be in progress now.
     pub fn concurrency(&self) -> usize {
         self.latency.get().concurrency(self.config.controller.concurrency)
     }
@@ -100,7 +100,7 @@ impl Controller {
         )
     }
 
-    /// The body of `GET /judger/systemStatus`. Errors: why there is none, for people.
+    /// The body of `GET /judger/systemStatus`. The error is a message for operators.
     pub async fn system_status(&self, observer: &Credentials) -> Result<Bytes, String> {
         let answer = self.request(observer, Method::GET, "/judger/systemStatus", "").await;
         let (response, body) = answer.map_err(|error| error.to_string())?;
@@ -170,14 +170,14 @@ impl Controller {
     fn learn_clock(&self, headers: &HeaderMap) {
         let date = headers.get(DATE).and_then(|value| value.to_str().ok());
         let Some(theirs) = date.and_then(|text| chrono::DateTime::parse_from_rfc2822(text).ok()) else { return };
-        // The header has whole seconds, cut off: half a second is the best guess of the rest.
+        // The header is truncated to whole seconds, so add half a second.
         let offset = theirs.timestamp_millis() + 500 - crate::clock::now().timestamp_millis();
-        // Within a second and a half it says nothing but the cut and the way here.
+        // Truncation and latency explain an offset of up to 1.5 s.
         self.clock_offset_ms.set(Some(if offset.abs() <= 1_500 { 0 } else { offset }));
     }
 }
 
-/// The beginning of an answer as PostgreSQL's text can hold it: U+0000 would keep the outcome from ever being written down.
+/// The start of an answer without U+0000, which PostgreSQL's text rejects and which would keep the outcome from being recorded.
 fn storable(text: &[u8]) -> String {
     String::from_utf8_lossy(text)
         .chars()
@@ -191,7 +191,7 @@ fn retry_after(headers: &HeaderMap) -> Option<Duration> {
     Some(Duration::from_secs(seconds))
 }
 
-/// Before a connection stood nothing was sent; after that the outcome is unknown.
+/// An error before the connection is established means that nothing was sent. After that, the outcome is unknown.
 fn by_error(error: &SendRequestError) -> Answer {
     let why = error.to_string();
     match error {

@@ -1,4 +1,4 @@
-//! Chance for jitter: whoever tries again does not do so at the same moment as everybody else. Not for secrets.
+//! Random jitter, so that retries do not all happen at once. Not for secrets.
 
 use std::cell::RefCell;
 
@@ -14,7 +14,7 @@ pub fn fraction() -> f64 {
     SEEDED.with_borrow_mut(|seeded| seeded.as_mut().map_or_else(rand::random, |seeded| seeded.random()))
 }
 
-/// From now on this thread draws what this seed says: a test can tell what happened once more.
+/// Seeds this thread's generator, which makes a test reproducible.
 pub fn seed(seed: u64) {
     SEEDED.replace(Some(StdRng::seed_from_u64(seed)));
 }

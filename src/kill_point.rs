@@ -1,10 +1,10 @@
-//! Places between two steps where a drill lets this process die, to see that either order of events is survived. Built with the feature
-//! `kill-points` only; otherwise every line that names one is nothing.
+//! Points between two steps at which a drill kills the process, to test recovery. Without the feature `kill-points`
+//! they are no-ops.
 //!
-//! `JUDGE_RELAY_KILL_POINT=appended:3` ends the process when it comes to that place for the third time, as SIGKILL does: nothing is
-//! unwound, no destructor runs, no connection is closed in order.
+//! `JUDGE_RELAY_KILL_POINT=appended:3` sends SIGKILL when the process reaches that point for the third time. Nothing is
+//! unwound, no destructor runs, and no connection is closed gracefully.
 
-/// One such place. What is done there already, and what is not, is its name's meaning.
+/// A kill point, named after the step that was just completed or is in progress.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum KillPoint {
     /// A submission is checked, and not committed.
@@ -19,9 +19,9 @@ pub enum KillPoint {
     Appended,
     /// An attempt has its row, and was not sent.
     Begun,
-    /// The controller has answered, and the answer is not written down.
+    /// The controller has answered, and the answer is not recorded.
     Posted,
-    /// The answer is written down, and the entry not acked.
+    /// The answer is recorded, and the entry not acked.
     Recorded,
     /// A callback is found authentic, and not applied.
     Verified,
@@ -36,10 +36,10 @@ pub enum KillPoint {
 }
 
 impl KillPoint {
-    /// Can a process of this build die at them?
+    /// Whether this build includes kill points.
     pub const ARE_BUILT: bool = cfg!(feature = "kill-points");
 
-    /// All of them, along a submission's way.
+    /// All kill points, in processing order.
     pub const ALL: [KillPoint; 13] = [
         KillPoint::Checked,
         KillPoint::Submitted,
@@ -56,7 +56,7 @@ impl KillPoint {
         KillPoint::Sweeping,
     ];
 
-    /// Its name, and where it is, for people.
+    /// The name and a description.
     pub const fn names(self) -> (&'static str, &'static str) {
         match self {
             KillPoint::Checked => ("checked", "before a submission's commit"),
@@ -75,19 +75,19 @@ impl KillPoint {
         }
     }
 
-    /// The process comes by, and ends here if a drill has asked for that.
+    /// Kills the process if a drill has armed this point.
     #[cfg(not(feature = "kill-points"))]
     #[inline(always)]
     pub const fn pass(self) {}
 
-    /// The process comes by, and ends here if a drill has asked for that.
+    /// Kills the process if a drill has armed this point.
     #[cfg(feature = "kill-points")]
     pub fn pass(self) {
         armed::pass(self);
     }
 }
 
-/// The variable that a drill sets: the name of a place, a colon, and which passing.
+/// The variable that a drill sets to `<point>:<occurrence>`.
 pub const VARIABLE: &str = "JUDGE_RELAY_KILL_POINT";
 
 #[cfg(feature = "kill-points")]
@@ -99,7 +99,7 @@ mod armed {
 
     use super::{KillPoint, VARIABLE};
 
-    /// Where this process is to die, and how often it may still come by.
+    /// The armed point and its remaining count.
     static DEATH: LazyLock<Option<(KillPoint, AtomicU64)>> = LazyLock::new(|| {
         let wish = std::env::var(VARIABLE).ok()?;
         let death = read(&wish);
@@ -120,7 +120,7 @@ mod armed {
         let Some((point, left)) = &*DEATH else { return };
         if *point == here && left.fetch_sub(1, Ordering::Relaxed) == 1 {
             log::warn!("ends here as a drill wishes: {}", here.names().1);
-            // Whoever is on the way to the next line stops with this one: the kernel ends all threads together.
+            // The kernel stops all threads together, so no other thread continues either.
             kill_process(getpid(), Signal::KILL).ok();
         }
     }
@@ -131,7 +131,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_wish_names_a_place_and_a_passing() {
+    fn the_variable_names_a_point_and_an_occurrence() {
         for point in KillPoint::ALL {
             let (found, left) = armed::read(&format!("{}:3", point.names().0)).unwrap();
             assert_eq!((found, left.into_inner()), (point, 3));

@@ -1,10 +1,10 @@
 //! The service between an online judge and heng-controller: submissions in, verdicts applied exactly once.
 //!
-//! Read it in this order. What is decided, without any I/O:
+//! The modules are listed in reading order. First the decisions, which need no I/O:
 
 pub mod protocol;
 
-// The adapters: the only code that speaks SQL, Redis, and the controller's HTTP.
+// The adapters: the only code that uses SQL, Redis or the controller's HTTP API.
 
 pub mod store;
 
@@ -14,7 +14,7 @@ pub mod controller;
 
 mod per_thread;
 
-// The journey of a submission: the edge where it enters, then actor by actor, and what keeps the actors going.
+// The path of a submission: the HTTP API, the actors, and their supervision.
 
 pub mod http;
 
@@ -22,7 +22,7 @@ pub mod actors;
 
 pub mod supervision;
 
-// What holds it together.
+// Configuration, wiring and utilities.
 
 pub mod config;
 
@@ -53,7 +53,7 @@ pub mod self_test;
 
 pub mod health;
 
-// What stands around it in demos, benches, drills and tests.
+// Support for demos, benchmarks, drills and tests.
 
 pub mod embedded;
 

@@ -1,4 +1,4 @@
-//! The `judge-relay` command: reads the command line and hands over.
+//! The entry point of the `judge-relay` command.
 
 use std::process::ExitCode;
 

@@ -1,7 +1,7 @@
-//! A pool of connections for each thread that asks for one.
+//! One connection pool per thread.
 //!
-//! A connection is driven by the thread that made it. Used from another, each answer has to wake both, and while little is to be done waking a
-//! thread takes longer than most of our questions. So nobody borrows a connection from another thread.
+//! A connection is driven by the thread that opened it. If another thread uses it, each reply must wake both threads,
+//! and under light load that takes longer than most queries. So threads do not share connections.
 
 use std::sync::Arc;
 
@@ -20,7 +20,7 @@ impl<Manager: bb8::ManageConnection> Clone for PerThread<Manager> {
 }
 
 impl<Manager: bb8::ManageConnection> PerThread<Manager> {
-    /// Pools that are made by `make`, each when its thread first asks.
+    /// `make` creates each thread's pool on first use.
     pub(crate) fn new(make: impl Fn() -> bb8::Pool<Manager> + Send + Sync + 'static) -> Self {
         PerThread { pools: Arc::default(), make: Arc::new(make) }
     }

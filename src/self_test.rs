@@ -1,7 +1,9 @@
-//! Would the controller's callbacks arrive? The service calls its own callback door through `BASE_URL`, with a question that only a process
-//! with the same callback keys can answer: neither a web page that says 200 to everything nor another installation can.
+//! Checks that callbacks can arrive. The service sends a challenge to its own callback endpoint through `BASE_URL`.
+//! Only a process with the same callback keys can answer it, which rules out other installations and servers that
+//! answer 200 to everything.
 //!
-//! What it finds is said in the log, in `/v1/status` and in a gauge. Nothing depends on it: the way from here need not be the controller's.
+//! The result appears in the log, in `/v1/status` and in a gauge. Nothing depends on it, because the controller may use
+//! a different network path.
 
 use std::cell::Cell;
 use std::sync::{Arc, Mutex, PoisonError};
@@ -15,34 +17,34 @@ use uuid::Uuid;
 use crate::config::Config;
 use crate::telemetry::METRICS;
 
-/// Between two questions while all is well, and while it is not.
+/// Intervals between probes, after a success and after a failure.
 const EVERY: Duration = Duration::from_secs(300);
 const AGAIN: Duration = Duration::from_secs(10);
 /// The longest wait for the answer.
 const LIMIT: Duration = Duration::from_secs(5);
-/// So many questions in a row must fail before it is said: while a first pod starts, nothing leads to it yet.
+/// Consecutive failures before a problem is reported. No traffic reaches the first pod while it starts.
 const FAILURES: u32 = 3;
 /// An answer is a line of hex digits; a web page may be long.
 const ANSWER_BYTES_MAX: usize = 4 * 1024;
 
-/// What this process last found.
+/// The latest result of this process.
 static FOUND: Mutex<Arrival> = Mutex::new(Arrival { would_arrive: None, problem: None });
 
 /// Would callbacks arrive?
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, ToSchema)]
 pub struct Arrival {
-    /// Did this process reach its own callback door through `BASE_URL`? Null: that is not known yet.
+    /// Whether this process reached its own callback endpoint through `BASE_URL`; null if not known yet.
     pub would_arrive: Option<bool>,
     /// Why not, and what to do.
     pub problem: Option<String>,
 }
 
-/// What this process last found.
+/// The latest result of this process.
 pub fn found() -> Arrival {
     FOUND.lock().unwrap_or_else(PoisonError::into_inner).clone()
 }
 
-/// Asks now and then; it lives on one thread.
+/// The periodic probe. It stays on one thread.
 pub struct SelfTest {
     client: awc::Client,
     config: Arc<Config>,
@@ -51,7 +53,7 @@ pub struct SelfTest {
 }
 
 impl SelfTest {
-    /// The first question is due at once.
+    /// The first probe is due at once.
     pub fn new(config: &Arc<Config>) -> SelfTest {
         METRICS.callbacks_would_arrive.set(-1);
         let connector = awc::Connector::new().timeout(LIMIT);
@@ -66,14 +68,14 @@ impl SelfTest {
         SelfTest { client, config: Arc::clone(config), due: Cell::new(Instant::now()), failures: Cell::new(0) }
     }
 
-    /// Asks if it is time to.
+    /// Probes if a probe is due.
     pub async fn pass(&self) {
         if Instant::now() >= self.due.get() {
             self.look().await;
         }
     }
 
-    /// Asks, and shows what that says; none: it says nothing yet.
+    /// Probes and publishes the result. `None`: no conclusion yet.
     pub async fn look(&self) -> Option<Arrival> {
         let answer = self.ask().await;
         let is_well = answer.is_ok();
@@ -95,7 +97,7 @@ impl SelfTest {
         Some(arrival)
     }
 
-    /// Asks the callback door behind `BASE_URL` for the proof that it is ours. The error says what is there instead, and what to do.
+    /// Sends the challenge to the callback endpoint at `BASE_URL`. The error says what answered instead, and what to do.
     pub async fn ask(&self) -> Result<(), String> {
         let callbacks = &self.config.callbacks;
         let question = Uuid::new_v4();

@@ -1,5 +1,5 @@
-//! The suspicion that connections lead to a server that takes no writes any more: after a failover the old ones stay open and
-//! answer everything else. While it lasts, pools look at a connection before they hand it out.
+//! Detects connections to a server that no longer accepts writes. After a failover, old connections stay open and still
+//! answer reads. For a while after a refused write, pools therefore check a connection before they return it.
 
 use std::sync::LazyLock;
 use std::sync::atomic::{AtomicU64, Ordering};
@@ -7,36 +7,36 @@ use std::time::Duration;
 
 use tokio::time::Instant;
 
-/// Longer than any connection is in use at once, so that each is looked at once.
+/// Longer than any single use of a connection, so that every connection is checked.
 const LASTS: Duration = Duration::from_secs(60);
 
 static BEGIN: LazyLock<Instant> = LazyLock::new(Instant::now);
 
-/// A moment of this process, milliseconds since its beginning; a connection remembers when it was made.
+/// Monotonic milliseconds since the first call. Connections record when they were opened.
 pub fn monotonic_ms() -> u64 {
     u64::try_from(BEGIN.elapsed().as_millis()).unwrap_or(u64::MAX - 1)
 }
 
-/// One store's. All pools of a process share it: looking once too often costs a question.
+/// The state for one store. All pools of a process share it; an unnecessary check costs only one query.
 #[derive(Debug)]
 pub struct StaleConnectionCheck {
-    /// A moment plus one; 0: never.
+    /// `monotonic_ms()` of the last refused write, plus one; 0: never.
     noted_at: AtomicU64,
 }
 
 impl StaleConnectionCheck {
-    /// None yet.
+    /// No write has been refused yet.
     pub const fn none() -> StaleConnectionCheck {
         StaleConnectionCheck { noted_at: AtomicU64::new(0) }
     }
 
-    /// A server has refused a write because it takes none.
+    /// Records that a server refused a write because it is read-only.
     pub fn note(&self) {
         self.noted_at.store(monotonic_ms() + 1, Ordering::Relaxed);
     }
 
-    /// Must a connection that was made then be looked at before it is used? A newer one is not: where the name leads to is where
-    /// it leads to, and asking for yet another one would only knock faster.
+    /// Whether a connection opened at `made_at` needs a check before use. Newer connections do not: they already reach
+    /// the server that the name resolves to, and replacing them would only cause a reconnect loop.
     pub fn reaches(&self, made_at: u64) -> bool {
         let noted_at = self.noted_at.load(Ordering::Relaxed);
         made_at < noted_at && BEGIN.elapsed() < Duration::from_millis(noted_at) + LASTS
@@ -48,7 +48,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn it_reaches_what_was_made_before_it_was_noted() {
+    fn only_connections_older_than_the_refusal_are_checked() {
         let stale_connections = StaleConnectionCheck::none();
         assert!(!stale_connections.reaches(0));
         stale_connections.note();

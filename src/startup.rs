@@ -1,6 +1,6 @@
 //! From the open port to readiness: waits for a supported, writable and migrated database, and checks Redis.
 //!
-//! Until then no actor takes a pass and the pools hand out no connections. Callbacks are kept in Redis meanwhile.
+//! Until then no actor runs a pass and the pools hand out no connections. Callbacks are buffered in Redis meanwhile.
 
 use std::time::{Duration, Instant};
 
@@ -14,7 +14,7 @@ use crate::supervision::Registry;
 const RETRY: Backoff = Backoff { base: Duration::from_millis(250), max: Duration::from_secs(2) };
 /// A migration takes locks that the running replicas need, so one that failed is not repeated at once.
 const MIGRATE_AGAIN: Duration = Duration::from_secs(5);
-/// Redis knows which servers are outdated. Each try takes a second if it does not answer; then the start goes on without it.
+/// Redis knows which servers are outdated. Each try takes a second if it does not answer; then the start continues without it.
 const TIMELINE_TRIES: u32 = 5;
 const REMIND_EVERY: Duration = Duration::from_secs(60);
 

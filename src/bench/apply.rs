@@ -1,5 +1,5 @@
-//! How fast results take effect: the service's own transaction and nothing around it, beside plain SQL with the same effects. Both have one
-//! connection, as the service's applier has; the sums of the counters are made beside it.
+//! Measures the transaction that applies results, against plain SQL with the same effects. Both use one connection,
+//! like ResultApplier; the counters are summed concurrently.
 
 use std::time::Duration;
 
@@ -51,7 +51,7 @@ pub(super) async fn measure(options: &Options, progress: Progress<'_>) -> anyhow
     Ok(rounds.figures())
 }
 
-/// With the sums of the counters, which the service's CounterKeeper makes meanwhile: the last one, too.
+/// Includes CounterKeeper's concurrent sums of the counters, and a final one.
 async fn by_service_and_summed(pool: &Pool, lives: &[Lives]) -> anyhow::Result<()> {
     let over = Notify::new();
     let apply = async {

@@ -1,5 +1,5 @@
-//! How fast the service's own statements claim and apply in tables with a long past and much ahead of them, beside the same in empty tables of
-//! the same server. There is no service and no Redis.
+//! Measures the claim and apply statements in tables with a long history and a large backlog, against empty tables on
+//! the same server. Neither the service nor Redis takes part.
 
 use std::collections::HashSet;
 use std::time::{Duration, Instant};
@@ -17,7 +17,7 @@ use crate::store::floor::{self, ROWS_OF_FINISHED, Stage};
 use crate::store::outbox::{self, Published};
 use crate::store::{Pool, migrations};
 
-/// Whose submissions fill the tables.
+/// The tenant whose submissions fill the tables.
 const CROWD: &str = "crowd";
 const LANE: &str = "judge:default";
 /// Rows of one claim: the service's own default.
@@ -36,7 +36,7 @@ pub(super) struct Tables {
     pub(super) empty: Pool,
     /// Owns the server.
     here: Installation,
-    /// So many submissions of the crowd were made to wait in either.
+    /// The number of pending submissions created in each set.
     made: usize,
 }
 
@@ -51,7 +51,7 @@ impl Tables {
         Ok(Tables { full: here.pool.clone(), empty: pool(&url, 2)?, here, made: 0 })
     }
 
-    /// Fills the first of them up to so many waiting submissions, and adds rows of finished ones.
+    /// Fills the first of them up to this many waiting submissions, and adds rows of finished ones.
     pub(super) async fn fill(&mut self, pending: usize, finished: usize, progress: Progress<'_>) -> anyhow::Result<()> {
         let past = finished.div_ceil(ROWS_OF_FINISHED);
         self.check_room(3 * pending + finished)?;
@@ -81,7 +81,7 @@ impl Tables {
         Ok(())
     }
 
-    /// As many more wait in both, so that a round of claims leaves as many as it found.
+    /// Adds pending submissions to both sets, so that a round of claims leaves the backlog unchanged.
     pub(super) async fn more(&mut self, count: usize) -> anyhow::Result<()> {
         for pool in [&self.full, &self.empty] {
             floor::pending(pool, CROWD, self.made, count, "{}", Duration::ZERO).await?;
@@ -134,7 +134,7 @@ pub(super) async fn measure(options: &Options, progress: Progress<'_>) -> anyhow
     Ok(vec![claimed.note(note).scale(options.finished), applied.scale(options.finished)])
 }
 
-/// Claims so many rows and marks them as published; returns how long each claim with its mark took, milliseconds.
+/// Claims this many rows and marks them as published; returns how long each claim with its mark took, milliseconds.
 /// Errors: a row was claimed twice, or too few were there.
 pub(super) async fn claim(pool: &Pool, count: usize) -> anyhow::Result<Vec<f64>> {
     let (owner, mut seen, mut taken) = (Uuid::new_v4(), HashSet::new(), Vec::new());

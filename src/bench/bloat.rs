@@ -1,4 +1,4 @@
-//! What a transaction that somebody forgot to end does to the speed: while it is open, no dead row of any table can be removed.
+//! Measures throughput while a long transaction keeps vacuum from removing dead rows.
 
 use std::cell::Cell;
 use std::time::{Duration, Instant};
@@ -13,16 +13,16 @@ use super::report::Figure;
 use super::{Options, Progress};
 use crate::store::floor::HeldOpen;
 
-/// The speed is taken at the end of the time that the transaction is open, in so many windows.
+/// The number of measuring windows at the end of the long transaction.
 const WINDOWS: usize = 20;
 /// Each is a hundredth of that time, within these.
 const WINDOW: (Duration, Duration) = (Duration::from_millis(200), Duration::from_secs(6));
-/// Submissions that may wait for their verdict: the load must not run away from the service.
+/// Maximum number of open submissions, so that the load does not outrun the service.
 const AHEAD: u64 = 2_000;
-/// Recovery is waited for no longer.
+/// The longest wait for recovery.
 const PATIENCE: Duration = Duration::from_secs(300);
 
-/// Submissions without end, as many as the service can judge.
+/// A continuous load at the rate that the service can judge.
 struct Load<'a> {
     here: &'a Installation,
     submitted: Cell<usize>,
@@ -74,7 +74,7 @@ impl Speeds {
         self.0.iter().sum::<f64>() / self.0.len() as f64
     }
 
-    /// One window in ten is slower: whoever reaches this is within the noise.
+    /// The 10th percentile. A speed above it is within the noise.
     fn lowest(&self) -> f64 {
         let mut sorted = self.0.clone();
         sorted.sort_by(f64::total_cmp);
@@ -82,7 +82,7 @@ impl Speeds {
     }
 }
 
-/// Has `course` measure beside the load, then looks whether all was judged once.
+/// Runs `course` under load, then verifies that everything was judged exactly once.
 async fn under_load<T>(
     options: &Options,
     course: impl AsyncFnOnce(&Load<'_>) -> anyhow::Result<T>,
@@ -103,14 +103,15 @@ async fn under_load<T>(
     Ok(done)
 }
 
-/// Measures the speed after so long without and with the transaction, and until it is back: tables that fill are slower than empty ones.
+/// Measures the speed after equal times without and with the transaction, because tables slow down as they fill. Then
+/// measures the recovery.
 pub(super) async fn measure(options: &Options, progress: Progress<'_>) -> anyhow::Result<Vec<Figure>> {
     let held = Duration::from_secs(options.held_seconds);
     let window = (held / 100).clamp(WINDOW.0, WINDOW.1);
     let until_the_end = held.saturating_sub(window * u32::try_from(WINDOWS)?);
     progress(&format!("bloat: the load alone for {} s", held.as_secs()));
     let usual = under_load(options, async |load| {
-        // The first submissions find everything cold.
+        // Warm up.
         load.speed(window).await?;
         tokio::time::sleep(until_the_end).await;
         Speeds::measure(load, window).await

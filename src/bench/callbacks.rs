@@ -1,5 +1,5 @@
-//! How fast callbacks are answered, which is after their effects were committed, beside the same effects by plain SQL; and how long one takes
-//! at the pace of a real controller.
+//! Measures callback throughput, including the commit, against plain SQL with the same effects. Also measures latency
+//! at a real controller's rate.
 
 use futures_util::future::try_join_all;
 use uuid::Uuid;
@@ -14,18 +14,18 @@ use crate::protocol::{CallbackKind, Generation};
 use crate::store::Pool;
 use crate::store::floor::{self, Lives, Stage};
 
-/// The floor's connections: more gain nothing on few cores.
+/// The baseline's connections: more gain nothing on few cores.
 const FLOOR_CONNECTIONS: usize = 4;
-/// The floor's rows per statement.
+/// The baseline's rows per statement.
 const FLOOR_ROWS: usize = 100;
-/// Callbacks under way at once: as many as the floor has in hand.
+/// Callbacks in progress at once: as many as the baseline has in flight.
 const CONCURRENCY: usize = FLOOR_CONNECTIONS * FLOOR_ROWS;
 /// As many as the fake controller sends at once.
 const FEW: usize = 32;
 /// Rows per statement where work is prepared.
 const PREPARED_ROWS: usize = 1_000;
 
-/// Submissions at the controller, which has taken them; so many in each set.
+/// Submissions at the controller, which has taken them; this many in each set.
 pub(super) async fn at_controller(
     pool: &Pool,
     tenant: &str,
@@ -113,8 +113,7 @@ async fn service_round(
     .await
 }
 
-/// The same effects, a hundred to a statement, from a few connections. What tells of them is written down as well, outside the time that
-/// counts.
+/// The same effects, 100 per statement, from a few connections. The related records are also written, outside the measured time.
 async fn floor_round(here: &Installation, from: usize, count: usize) -> anyhow::Result<Effort> {
     let prepare = at_controller(&here.pool, floor::TENANT, from, count, FLOOR_ROWS);
     observed(here, prepare, async |lives| {

@@ -1,9 +1,8 @@
-//! Two reports side by side. Machines differ from day to day, so floors are divided out wherever there is one.
+//! Compares two reports. Machines vary from day to day, so figures are taken relative to their baselines.
 
 use super::report::{Figure, Report, ratio};
 
-/// A figure now by what it was then: the ratio of their ratios to the floors, or of the figures where there is no floor. None: it was not
-/// measured then, or came to nothing.
+/// The new figure divided by the old one, each relative to its baseline if it has one. `None`: the old one is missing or zero.
 pub(super) fn change(now: &Figure, earlier: &Report) -> Option<f64> {
     let then = earlier.figures.iter().find(|figure| figure.id == now.id)?;
     let change = match (now.ratio, then.ratio) {
@@ -52,7 +51,7 @@ mod tests {
     }
 
     #[test]
-    fn what_differs_is_said() {
+    fn differences_are_reported() {
         let (now, then) = (report(Vec::new(), 3), report(Vec::new(), 3));
         assert!(differences(&now, &then).contains("The same machine"));
         let mut then = report(Vec::new(), 5);

@@ -1,4 +1,4 @@
-//! How speed and waiting change with the size of one thing while everything else stays. Each size is measured once in every round.
+//! Scaling curves: throughput and latency as one parameter varies. Each size is measured once per round.
 
 use clap::ValueEnum;
 use serde::{Deserialize, Serialize};
@@ -14,7 +14,7 @@ use crate::store::floor;
 /// Lanes that are there besides the usual ones, used or not.
 const LANES: usize = 16;
 
-/// What is changed.
+/// The parameter that varies.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, ValueEnum)]
 #[serde(rename_all = "kebab-case")]
 pub enum Axis {
@@ -39,7 +39,7 @@ pub struct Point {
     pub size: f64,
     /// What is counted per second, median of the rounds.
     pub per_second: f64,
-    /// The slowest of a hundred, milliseconds, median of the rounds.
+    /// The 99th percentile in milliseconds, median of the rounds.
     pub p99_ms: f64,
 }
 
@@ -77,7 +77,7 @@ impl Axis {
         }
     }
 
-    /// What is counted, and what the waiting time is of.
+    /// The labels of the throughput and the latency.
     pub(super) fn measures(self) -> [&'static str; 2] {
         match self {
             Axis::Backlog => ["claims per second", "p99 of a claim of 200 with its mark, ms"],
@@ -131,7 +131,7 @@ impl Curve {
     }
 }
 
-/// Per second, and the slowest of a hundred in milliseconds, of one round.
+/// Throughput and 99th percentile latency (ms) of one round.
 type Measured = (f64, f64);
 
 /// Measures every size.
@@ -148,7 +148,7 @@ pub(super) async fn measure(axis: Axis, options: &Options, progress: Progress<'_
     Ok(Curve { axis, points: sizes.iter().zip(measured).map(point).collect() })
 }
 
-/// Replicas are started anew for each size on the same stores, so that all sizes meet the same tables.
+/// Replicas are started again for each size on the same stores, so that all sizes meet the same tables.
 async fn journeys(
     axis: Axis,
     sizes: &[usize],

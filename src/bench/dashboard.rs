@@ -1,4 +1,4 @@
-//! How soon the pages of the dashboard come when a long past lies behind them. There is no floor: people compare with their patience.
+//! Measures the latency of dashboard pages on a large database. There is no baseline.
 
 use std::time::Instant;
 

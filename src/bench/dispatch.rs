@@ -17,10 +17,10 @@ use crate::protocol::controller::answer::Answer;
 use crate::protocol::{Generation, JudgeId, SubmissionId};
 use crate::store::floor::{self, Stage};
 
-/// POSTs that the service has under way at once, and the floor as well.
+/// POSTs that the service has in progress at once, and the baseline as well.
 const CONCURRENCY: usize = 64;
 
-/// What holds jobs and never judges them, for a service that may have as many there as are measured.
+/// A controller that accepts jobs and never judges them.
 pub(super) fn holding(switches: &Switches) -> Switches {
     Switches { job_lost: When::Always.into(), ..switches.clone() }
 }
@@ -30,7 +30,7 @@ pub(super) fn unlimited() -> [(&'static str, String); 2] {
     ["JUDGE_RELAY_IN_FLIGHT_CAP", "JUDGE_RELAY_RESERVE_MIN"].map(|name| (name, "100000".to_owned()))
 }
 
-/// Measures the dispatcher. What is at the controller at once is limited, so a round has at most so many.
+/// Measures the dispatcher. What is at the controller at once is limited, so a round has at most this many.
 pub(super) async fn measure(options: &Options, progress: Progress<'_>) -> anyhow::Result<Vec<Figure>> {
     let plan = Plan::default();
     let mut here = Installation::without_service(Plan { switches: holding(&plan.switches), ..plan }).await?;

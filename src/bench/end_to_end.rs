@@ -1,4 +1,4 @@
-//! How fast submissions get their verdict under load, beside the SQL of their lives alone.
+//! Measures end-to-end throughput under load, against the submissions' SQL alone.
 
 use std::time::{Duration, SystemTime};
 
@@ -13,14 +13,14 @@ use super::rounds::{Effort, Rounds, nothing, observed};
 use super::{CONTROLLER_CALLBACKS_PER_SECOND, Options, Progress, TENANT, median};
 use crate::store::floor::{self, Judged, Lives, Stage};
 
-/// The floor's connections: more gain nothing on few cores.
+/// The baseline's connections: more gain nothing on few cores.
 const FLOOR_CONNECTIONS: usize = 4;
-/// The floor's rows per statement.
+/// The baseline's rows per statement.
 const FLOOR_ROWS: usize = 100;
 /// Two updates and a finish.
 const CALLBACKS_PER_JOB: f64 = 3.0;
 
-/// The steps of a journey that are measured alone, and how often it has each: it begins with one event and ends with another.
+/// The steps that are measured separately, and how often a submission passes each. It has two outbox rows: an intent and an event.
 const STEPS: [(&str, f64); 4] = [
     ("submit_batch/per_second", 1.0),
     ("relay/per_second", 2.0),
@@ -62,8 +62,8 @@ pub(super) async fn measure(options: &Options, progress: Progress<'_>) -> anyhow
     Ok(figures)
 }
 
-/// Adds how many journeys a second the floors of their steps would allow one after another, if all were measured in this run: no service whose
-/// steps are as fast as its floors does more on this machine.
+/// Adds the throughput that the baselines of all steps would allow in sequence, if all were measured. It is an upper
+/// bound for this machine.
 pub(super) fn add_best(figures: &mut Vec<Figure>) {
     let floor = |id: &str| figures.iter().find(|figure| figure.id == id)?.floor.filter(|floor| *floor > 0.0);
     let seconds = STEPS.iter().map(|(id, times)| Some(times / floor(id)?)).sum::<Option<f64>>();
@@ -101,7 +101,7 @@ fn just_before() -> Uuid {
     Uuid::new_v7(Timestamp::from_unix(NoContext, before.as_secs(), before.subsec_nanos()))
 }
 
-/// Errors: something of so many journeys is missing, or was done twice.
+/// Errors: something of this many journeys is missing, or was done twice.
 pub(super) async fn verify(here: &Installation, submissions: usize) -> anyhow::Result<()> {
     here.verify(TENANT, Stage::Judged, submissions).await?;
     let created = here.controller.with_journal(|journal| journal.counters.created);
@@ -112,7 +112,7 @@ pub(super) async fn verify(here: &Installation, submissions: usize) -> anyhow::R
     Ok(())
 }
 
-/// The whole SQL life of as many submissions, a hundred to a statement, from a few connections, and nothing else.
+/// Runs only the SQL of as many submissions, 100 per statement, from a few connections.
 async fn floor_round(here: &Installation, first: usize, submissions: usize) -> anyhow::Result<Effort> {
     let request = Job::default().request;
     let one_connection = async |part: usize| {

@@ -1,4 +1,4 @@
-//! What a replica costs that has nothing to do: processor time, and questions to its stores.
+//! Measures the cost of an idle replica: CPU time and queries.
 
 use std::time::Duration;
 
@@ -10,13 +10,13 @@ use super::load::{Clients, Job};
 use super::report::Figure;
 use super::{Options, Progress};
 
-/// PostgreSQL writes down every statement and who sent it: its own statistics are late and count transactions only.
+/// PostgreSQL records every statement and who sent it: its own statistics are late and count transactions only.
 const LOG: [(&str, &str); 2] = [("log_statement", "all"), ("log_line_prefix", "%a|")];
-/// How the service's connections call themselves.
+/// The `application_name` of the service's connections.
 const SERVICE: &str = "judge-relay";
-/// After its last work a replica looks for more for some seconds: that belongs to the work.
+/// A replica keeps polling quickly for some seconds after its last work. That does not count as idle.
 const SETTLES: Duration = Duration::from_secs(10);
-/// Submissions that were judged before, so that nothing is met for the first time.
+/// The number of warm-up submissions.
 const BEFORE: usize = 20;
 
 /// Measures a replica that has worked and has nothing left to do.
@@ -31,7 +31,7 @@ pub(super) async fn measure(options: &Options, progress: Progress<'_>) -> anyhow
     let used = here.processor_time()? - processor;
     let per_second = |now: f64, before: f64| (now - before) / seconds as f64;
     let statements = per_second(self::statements(&here)?, statements);
-    // One of them is the question itself.
+    // One of the commands is this query itself.
     let commands = per_second(self::commands(&here)? - 1.0, commands);
     verify(&here, BEFORE).await?;
     let percent = |milliseconds: f64| milliseconds / 10.0 / seconds as f64;
@@ -53,7 +53,7 @@ fn statements(here: &Installation) -> anyhow::Result<f64> {
     Ok(String::from_utf8_lossy(&log).lines().filter(is_statement).count() as f64)
 }
 
-/// Commands that Redis has carried out up to now, for anyone.
+/// Commands that Redis has executed up to now, for anyone.
 fn commands(here: &Installation) -> anyhow::Result<f64> {
     let statistics = here.redis.tell("INFO stats")?;
     let count = statistics.lines().find_map(|line| line.strip_prefix("total_commands_processed:")?.trim().parse().ok());

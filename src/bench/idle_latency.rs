@@ -1,4 +1,4 @@
-//! How long one submission takes while nothing else is to be done, beside its SQL alone, a row to a statement.
+//! Measures the latency of one submission on an idle system, against its SQL alone, one row per statement.
 
 use std::ops::Range;
 use std::time::{Duration, Instant, SystemTime};
@@ -15,9 +15,9 @@ use crate::embedded::fake_controller::{CallbackRecord, Journal, JournalDetail};
 use crate::protocol::CallbackKind;
 use crate::store::floor::{self, Lives, Stage};
 
-/// One submission takes no longer.
+/// The timeout for one submission.
 const LIMIT: Duration = Duration::from_secs(90);
-/// Long enough for everything to come to rest, and never in step with anyone's poll.
+/// Long enough for the system to become idle, and never in phase with a poll.
 const REST_MS: std::ops::Range<u64> = 5..40;
 
 /// Milliseconds of each submission until its POST and until its verdict, round by round.

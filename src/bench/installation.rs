@@ -1,5 +1,4 @@
-//! Where a bench runs: durable stores, a controller that only plays judging, replicas of the installed program, and connections of the
-//! bench's own beside theirs.
+//! The environment of a bench: durable stores, a fake controller, replicas of this program, and the bench's own connections.
 
 use std::sync::Arc;
 use std::time::{Duration, Instant};
@@ -25,12 +24,12 @@ use crate::store::pool::PoolOptions;
 use crate::store::{Pool, floor, lanes, migrations};
 use crate::stream::{StreamOptions, Streams};
 
-/// Whatever stands still for this long will not go on: longer than any pause that the service makes by itself.
+/// No progress for this long is a stall. It exceeds every pause that the service makes.
 const STALLED_AFTER: Duration = Duration::from_secs(90);
-/// Between two looks at what is under way.
+/// The polling interval.
 const LOOK_EVERY: Duration = Duration::from_millis(20);
 const READY_LIMIT: Duration = Duration::from_secs(60);
-/// Callbacks that the fake controller has under way at once. The real one sends them one at a time.
+/// Callbacks that the fake controller has in progress at once. The real one sends them one at a time.
 const CALLBACK_WORKERS: usize = 32;
 /// A callback that fails comes again after four to seven seconds instead of 40 to 70: longer than any answer takes, so that none is sent
 /// twice for being slow.
@@ -104,7 +103,7 @@ impl Installation {
         Ok(Installation { pool, streams, replicas, urls, variables, controller, redis, postgres, spawner, logs })
     }
 
-    /// Starts so many replicas with these variables beside the necessary ones, instead of those that run; comes back when they are ready.
+    /// Starts this many replicas with these variables beside the necessary ones, instead of those that run; returns when they are ready.
     pub(super) async fn serve(&mut self, replicas: usize, variables: &[(&str, String)]) -> anyhow::Result<()> {
         self.end_service().await?;
         // Made here, so that no replica begins by finding them missing.
@@ -158,7 +157,7 @@ impl Installation {
         }
     }
 
-    /// Ends all replicas in good order.
+    /// Ends all replicas gracefully.
     pub(super) async fn end_service(&mut self) -> anyhow::Result<()> {
         for mut replica in self.replicas.drain(..) {
             replica.terminate().await?;
@@ -167,7 +166,7 @@ impl Installation {
         Ok(())
     }
 
-    /// Has the replicas stand still while work is prepared for them, so that they meet all of it at once.
+    /// Suspends the replicas while work is prepared, so that they find all of it at once.
     pub(super) async fn while_frozen<T>(&self, prepare: impl Future<Output = anyhow::Result<T>>) -> anyhow::Result<T> {
         self.replicas.iter().try_for_each(Replica::freeze)?;
         let prepared = prepare.await;
@@ -210,8 +209,8 @@ impl Installation {
         self.until("outbox rows that wait", 0, async || Ok(floor::waiting(&self.pool, destination).await?)).await
     }
 
-    /// Waits until so many submissions of the service's tenant, from the id `first` on, have their verdict and everybody was told. A callback
-    /// that was answered may still wait in Redis: PostgreSQL was silent for a moment.
+    /// Waits until this many submissions from the id `first` on are judged and their events published. An answered
+    /// callback may still be buffered in Redis.
     pub(super) async fn until_judged(&self, first: Uuid, wanted: usize) -> anyhow::Result<()> {
         let judged = async || Ok(floor::judged(&self.pool, TENANT, first).await?.judged);
         self.until("verdicts", i64::try_from(wanted)?, judged).await?;

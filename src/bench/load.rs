@@ -1,4 +1,4 @@
-//! The load: submissions as a judge sends them and callbacks as the controller does, over HTTP. It measures nothing but waiting times.
+//! The HTTP load generator for submissions and callbacks. It measures only latencies.
 
 use std::cell::Cell;
 use std::time::{Duration, Instant};
@@ -13,11 +13,11 @@ use serde_json::{Value, json};
 
 use crate::embedded::stack::ADMIN_TOKEN;
 
-/// Bytes of a source, about what people hand in.
+/// The size of a typical source, in bytes.
 const SOURCE_BYTES: usize = 1_500;
 const CASES: usize = 2;
 const TIMEOUT: Duration = Duration::from_secs(30);
-/// Between two tries, and until the last one.
+/// The retry interval and the overall timeout.
 const AGAIN: Duration = Duration::from_millis(50);
 const AGAIN_LIMIT: Duration = Duration::from_secs(60);
 
@@ -37,7 +37,7 @@ impl Default for Job {
 }
 
 impl Job {
-    /// A job with a source of so many bytes and so many cases.
+    /// A job with a source of this many bytes and this many cases.
     pub(super) fn of(source_bytes: usize, cases: usize) -> Job {
         Job { request: request(source_bytes, cases).to_string(), lanes: Vec::new() }
     }
@@ -141,7 +141,7 @@ fn beginning(answer: &[u8]) -> String {
     String::from_utf8_lossy(answer).chars().take(500).collect()
 }
 
-/// Does this replica want work?
+/// Whether this replica is ready.
 pub(super) async fn is_ready(url: &str) -> bool {
     let answer = awc::Client::default().get(format!("{url}/readyz")).send().await;
     answer.is_ok_and(|answer| answer.status() == StatusCode::OK)
@@ -178,7 +178,7 @@ pub(super) async fn paced(
     let began = tokio::time::Instant::now();
     let timed = async |number: usize| {
         tokio::time::sleep_until(began + Duration::from_secs_f64(number as f64 / per_second)).await;
-        // The timer's own lateness is none of the one who answers.
+        // Timer lateness must not count as server latency.
         let sent = Instant::now();
         one(number).await?;
         anyhow::Ok(sent.elapsed().as_secs_f64() * 1000.0)

@@ -1,4 +1,4 @@
-//! On what was measured, and with which program: figures of two machines, or two builds, are not the same question.
+//! The machine and build that were measured. Figures from different ones are not comparable.
 
 use std::fmt;
 use std::fs;
@@ -11,11 +11,11 @@ use serde::{Deserialize, Serialize};
 pub struct Machine {
     /// Cores that this process may use. Stores, controller and clients share them with the service.
     pub cores: usize,
-    /// What the processor calls itself.
+    /// The processor's model name.
     pub processor: String,
     /// Memory, MiB.
     pub memory_mib: u64,
-    /// Linux, as it names itself.
+    /// The kernel version.
     pub kernel: String,
     /// PostgreSQL's version.
     pub postgresql: String,
@@ -56,7 +56,7 @@ impl Machine {
         }
     }
 
-    /// What another one has that this one has not, each a sentence; the time of measuring is no difference.
+    /// The differences from another machine, one sentence each, ignoring the time of measurement.
     pub(super) fn differences(&self, earlier: &Machine) -> Vec<String> {
         let pairs = [
             ("cores", self.cores.to_string(), earlier.cores.to_string()),

@@ -1,4 +1,4 @@
-//! How much memory the service needs for what is at the controller. What it knows of that is in PostgreSQL.
+//! Measures the service's memory per job at the controller. The state of those jobs is in PostgreSQL.
 
 use std::time::Duration;
 
@@ -15,7 +15,7 @@ const MEBIBYTE: f64 = 1_048_576.0;
 /// Submissions made by one statement.
 const MADE: usize = 20_000;
 
-/// Measures one replica before and after it has sent so many jobs, none of which has ended.
+/// Measures one replica before and after it has sent this many jobs, none of which has ended.
 pub(super) async fn measure(options: &Options, progress: Progress<'_>) -> anyhow::Result<Vec<Figure>> {
     let plan = Plan::default();
     let mut here = Installation::without_service(Plan { switches: holding(&plan.switches), ..plan }).await?;

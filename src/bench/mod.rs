@@ -1,7 +1,8 @@
-//! Measures the service on this machine, with stores and a controller of its own, beside floors of the same run.
+//! Benchmarks the service with private stores and a fake controller, against baselines from the same run. The output
+//! calls a baseline `floor`.
 //!
-//! It compares with what the same machine could do at best, never with other machines: only the ratios travel. Everything is
-//! counted in the tables afterwards; a bench that lost or doubled something fails. The service in it is the installed program itself.
+//! Only ratios to the baselines are comparable across machines. The tables are verified afterwards, and a bench that
+//! lost or duplicated anything fails. The replicas run this same executable.
 
 mod apply;
 mod backlog;
@@ -56,26 +57,26 @@ pub enum Part {
     Callbacks,
     /// How fast results take effect, without HTTP.
     Apply,
-    /// How fast submissions are taken, one by one and in batches.
+    /// How fast submissions are accepted, one by one and in batches.
     Submit,
     /// How fast submissions get their verdict, under load.
     EndToEnd,
-    /// How long one submission takes while nothing else is to be done.
+    /// The latency of one submission on an idle system.
     IdleLatency,
-    /// What a replica costs that has nothing to do.
+    /// The cost of an idle replica.
     Idle,
     /// Memory of a replica with many jobs at the controller.
     Memory,
     /// How fast claims and effects are in full tables.
     Backlog,
-    /// How fast it stays while somebody's transaction is open, and how soon it recovers.
+    /// Throughput while a long transaction is open, and the time to recover.
     Bloat,
-    /// How soon the pages of the dashboard come when there are many submissions.
+    /// The latency of dashboard pages with many submissions.
     Desk,
 }
 
 impl Part {
-    /// What is measured when nothing is named: the journey, in a few minutes.
+    /// The default parts, which take a few minutes.
     pub const USUAL: [Part; 3] = [Part::Relay, Part::EndToEnd, Part::IdleLatency];
 }
 
@@ -95,9 +96,9 @@ pub struct Options {
     pub single: usize,
     /// Callbacks at a real controller's pace.
     pub paced: usize,
-    /// Rounds, each with its floor; their median counts.
+    /// Rounds, each with its baseline; their median counts.
     pub rounds: usize,
-    /// HTTP clients that submit side by side.
+    /// HTTP clients that submit concurrently.
     pub clients: usize,
     /// Submissions that wait in the full tables, or that a page has behind it.
     pub pending: usize,
@@ -137,7 +138,7 @@ impl Options {
         self.submissions.div_ceil(4)
     }
 
-    /// Every amount that another run had otherwise, as sentences.
+    /// The options that differ from another run's, as sentences.
     fn differences(&self, earlier: &Options) -> Vec<String> {
         let members = |options: &Options| match serde_json::to_value(options) {
             Ok(serde_json::Value::Object(members)) => members,
@@ -155,13 +156,13 @@ impl Options {
     }
 }
 
-/// Told what has been done so far.
+/// Receives progress messages.
 pub type Progress<'a> = &'a dyn Fn(&str);
 
-/// Runs the parts one after another, each in an installation of its own. It blocks: call it outside every runtime, from a thread that
-/// lives until it returns.
+/// Runs the parts one after another, each in an installation of its own. It blocks: call it outside every runtime, from
+/// a thread that lives until it returns.
 ///
-/// Errors: PostgreSQL or Redis is not installed here, something stood still, or the counts are not what they must be.
+/// Errors: PostgreSQL or Redis is not installed here, something stalled, or the counts are not what they must be.
 pub fn run(options: &Options, progress: Progress<'_>) -> anyhow::Result<Report> {
     actix::System::new().block_on(async {
         let [postgresql, redis] = installed_versions()?;

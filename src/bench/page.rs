@@ -1,4 +1,4 @@
-//! Puts what was measured into a page of the documentation: between marks, so that the text around them stays.
+//! Writes measurements into a documentation page, between markers, leaving the other text unchanged.
 
 use std::fs;
 use std::path::Path;
@@ -62,10 +62,10 @@ fn figures(report: &Report) -> String {
 
 /// Cores of PostgreSQL that are planned for.
 const CORES: [u32; 5] = [2, 4, 8, 16, 32];
-/// So much of a processor may be used in the long run; the rest is for peaks.
+/// The sustained CPU utilisation to plan for; the rest is for peaks.
 const USED: f64 = 0.7;
 
-/// What larger installations should do, by the costs of a submission; none when they were not measured, or are too small to be.
+/// Extrapolates the capacity of larger installations from the cost per submission; `None` if that was not measured or is too small.
 fn capacity(report: &Report) -> Option<String> {
     let cost = |id: &str| {
         let figure = report.figures.iter().find(|figure| figure.id == format!("end_to_end/{id}"))?;

@@ -1,4 +1,4 @@
-//! Curves as pictures: SVG that needs nothing else, one panel for the speed and one for the waiting time. It decides nothing.
+//! Draws curves as self-contained SVG, with one panel for throughput and one for latency.
 
 use std::fmt::Write as _;
 
@@ -18,7 +18,7 @@ const LINES: u32 = 4;
 const STYLE: &str = "text{font:13px system-ui,sans-serif;fill:#222}.title{font-weight:600}.axis{fill:#555}.grid{stroke:#ddd}.zero{stroke:#888}\
                      polyline{fill:none;stroke-width:2.5}.per-second{stroke:#0b62a4;fill:#0b62a4}.p99{stroke:#a4400b;fill:#a4400b}";
 
-/// The whole picture. Sizes stand side by side in equal steps; both panels begin at zero.
+/// The whole chart. Sizes are evenly spaced, and both panels start at zero.
 pub(super) fn svg(curve: &Curve) -> String {
     let height = TOP + PANEL + GAP + PANEL + BOTTOM;
     let [rate, wait] = curve.axis.measures();

@@ -1,4 +1,4 @@
-//! The plainest HTTP servers that could stand in the service's place: one answers a constant, one inserts and answers. Floors, nothing else.
+//! Minimal HTTP servers as baselines: one returns a constant, the other inserts a row.
 
 use std::sync::Arc;
 use std::sync::atomic::{AtomicUsize, Ordering};
@@ -14,7 +14,7 @@ const CONNECTIONS: u32 = 24;
 /// As many threads as the service's own server has.
 const WORKERS: usize = 2;
 
-/// What the inserting one needs.
+/// The state of the inserting server.
 struct Desk {
     pool: Pool,
     request: String,
@@ -22,7 +22,7 @@ struct Desk {
 }
 
 /// Runs `work` beside a server on this machine; `work` gets its address. `/constant` reads a body and answers 200; `/insert` commits one
-/// submission of the floor by a plain statement, whatever the body says, and answers 200.
+/// submission of the baseline by a plain statement, whatever the body says, and answers 200.
 pub(super) async fn beside_server<T>(
     database_url: &str,
     request: &str,

@@ -1,5 +1,5 @@
-//! Who used how much processor time and memory, read from /proc. The service and the stores are processes of their own; the fake
-//! controller is a thread of this one, told apart by its name. Nothing here knows what they do.
+//! CPU time and memory per component, read from /proc. The service and the stores are separate processes; the fake
+//! controller is a thread of this one, identified by its name.
 
 use std::fs;
 use std::io;
@@ -22,7 +22,7 @@ pub struct ProcessorTime {
     pub redis: f64,
     /// The fake controller's thread.
     pub controller: f64,
-    /// The bench itself, all other threads of this process: HTTP clients, floors.
+    /// The bench itself, all other threads of this process: HTTP clients, baselines.
     pub bench: f64,
 }
 

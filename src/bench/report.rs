@@ -1,4 +1,4 @@
-//! What a bench has to say: figures beside their floors, as a table for people and as JSON for machines. It measures nothing.
+//! Formats bench results, figures with their baselines, as a table and as JSON.
 
 use serde::{Deserialize, Serialize};
 
@@ -10,9 +10,9 @@ use super::{Options, compare, median};
 /// Everything that was measured in one run.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub struct Report {
-    /// Where.
+    /// The machine that was measured.
     pub machine: Machine,
-    /// How much.
+    /// The sizes that were used.
     pub options: Options,
     /// The figures, part by part.
     pub figures: Vec<Figure>,
@@ -21,7 +21,7 @@ pub struct Report {
     pub curves: Vec<Curve>,
 }
 
-/// Something that was measured, and the best that the same machine did in the same run with less to do.
+/// A measurement and its baseline from the same run.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 pub struct Figure {
     /// Its name for machines, the same in every version: `<part>/<measure>`. What ends with `per_second` is better when it is higher,
@@ -31,38 +31,39 @@ pub struct Figure {
     pub name: String,
     /// The median of the rounds.
     pub figure: f64,
-    /// The median of the floor's rounds.
+    /// The median of the baseline's rounds.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub floor: Option<f64>,
-    /// The figure in floors. Of rounds, the median of their own ratios: each follows its floor, and a slow minute of the machine meets both.
+    /// The figure divided by its baseline. With rounds it is the median of their ratios, because a slow phase of the
+    /// machine affects both sides of a round.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub ratio: Option<f64>,
     /// The size of what it was measured beside, where a target depends on that.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub scale: Option<u64>,
-    /// What must be known to read it.
+    /// A note needed to interpret it.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub note: Option<String>,
     /// Each round.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub rounds: Vec<f64>,
-    /// Each round of the floor.
+    /// Each round of the baseline.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub floor_rounds: Vec<f64>,
 }
 
 impl Figure {
-    /// A figure that has no floor.
+    /// A figure that has no baseline.
     pub(super) fn alone(id: &str, name: &str, figure: f64) -> Figure {
         Figure { id: id.to_owned(), name: name.to_owned(), figure, ..Figure::default() }
     }
 
-    /// A figure beside its floor.
+    /// A figure beside its baseline.
     pub(super) fn beside(id: &str, name: &str, figure: f64, floor: f64) -> Figure {
         Figure { floor: Some(floor), ratio: Some(ratio(figure, floor)), ..Figure::alone(id, name, figure) }
     }
 
-    /// A figure that was measured in rounds, each with its floor.
+    /// A figure that was measured in rounds, each with its baseline.
     pub(super) fn in_rounds(id: &str, name: &str, rounds: Vec<f64>, floor_rounds: Vec<f64>) -> Figure {
         let ratios: Vec<f64> = rounds.iter().zip(&floor_rounds).map(|(round, floor)| ratio(*round, *floor)).collect();
         let figure = Figure::beside(id, name, median(&rounds), median(&floor_rounds));
@@ -85,12 +86,12 @@ impl Figure {
 pub struct Shown<'a> {
     /// An earlier report to compare with.
     pub earlier: Option<&'a Report>,
-    /// Is it said which targets are met?
+    /// Whether to show which targets are met.
     pub targets: bool,
 }
 
 impl Report {
-    /// The targets, as far as they speak of what was measured.
+    /// The targets that apply to the measured figures.
     pub fn judgements(&self) -> Vec<Judgement> {
         self.figures.iter().flat_map(targets::judge).collect()
     }
@@ -160,7 +161,7 @@ pub(super) fn ratio(of: f64, to: f64) -> f64 {
     if to > 0.0 { of / to } else { 0.0 }
 }
 
-/// A number with as many decimals as say something.
+/// Formats a number with its significant decimals.
 pub(super) fn print(number: f64) -> String {
     match number.abs() {
         size if size >= 99.95 || size.fract() == 0.0 => count(number),
@@ -170,7 +171,7 @@ pub(super) fn print(number: f64) -> String {
     }
 }
 
-/// A whole number with its thousands apart.
+/// Formats an integer with thousands separators.
 pub(super) fn count(number: f64) -> String {
     let digits = format!("{number:.0}");
     let mut text = String::new();

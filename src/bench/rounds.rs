@@ -1,4 +1,4 @@
-//! Rounds of the service between rounds of its floor, each with what it cost. The machine's moods meet both sides alike.
+//! Alternates rounds of the service and its baseline, so that noise affects both alike, and records the cost of each.
 
 use std::time::Instant;
 
@@ -23,8 +23,8 @@ impl Effort {
     }
 }
 
-/// Measures what is used and written while `work` runs; `work` says itself how many seconds count. `prepare` runs before, while the service
-/// stands still.
+/// Measures resource use while `work` runs; `work` returns the seconds that count. `prepare` runs first, while the
+/// service is suspended.
 pub(super) async fn observed<T>(
     here: &Installation,
     prepare: impl Future<Output = anyhow::Result<T>>,
@@ -69,7 +69,7 @@ pub(super) struct Rounds {
 }
 
 impl Rounds {
-    /// Runs them in turns; each side is told the number of the round, from 0.
+    /// Runs both sides alternately, passing each the round's number, from 0.
     pub(super) async fn run(
         (part, what, items): (&'static str, &'static str, usize),
         options: &Options,
@@ -140,8 +140,8 @@ impl Rounds {
     }
 }
 
-/// A figure of latency beside its floor, from the milliseconds that each thing took in each round. A single pause of the machine is the slowest
-/// hundredth of its round, and of no other.
+/// A latency figure and its baseline, from the milliseconds per item in each round. A single pause of the machine
+/// affects the p99 of one round only.
 pub(super) fn latency(id: &str, name: &str, share: f64, ours: &[Vec<f64>], floor: &[Vec<f64>]) -> Figure {
     let each = |rounds: &[Vec<f64>]| rounds.iter().map(|round| percentile(round, share)).collect::<Vec<_>>();
     Figure::in_rounds(id, name, each(ours), each(floor))

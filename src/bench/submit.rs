@@ -11,9 +11,9 @@ use super::{Options, Progress, TENANT};
 use crate::store::floor::{self, Lives, Stage};
 use crate::store::lanes::{self, Change};
 
-/// Submissions in a batch, and the floor's rows per statement.
+/// Submissions in a batch, and the baseline's rows per statement.
 const BATCH: usize = 100;
-/// Clients that send batches side by side, and the floor's connections.
+/// Clients that send batches concurrently, and the baseline's connections.
 const BATCH_CLIENTS: usize = 4;
 
 /// Measures intake.
@@ -39,7 +39,7 @@ pub(super) async fn measure(options: &Options, progress: Progress<'_>) -> anyhow
     Ok(figures)
 }
 
-/// The floor is a server that inserts a row a request and checks nothing.
+/// The baseline is a server that inserts a row a request and checks nothing.
 async fn singles(
     here: &Installation,
     clients: &Clients,
@@ -75,7 +75,7 @@ async fn beside_constant(
     Ok(Figure::beside("submit/of_constant_per_second", "  beside a server that answers a constant, /s", ours, constant))
 }
 
-/// The floor is as many rows per statement from as many connections, without HTTP.
+/// The baseline is as many rows per statement from as many connections, without HTTP.
 async fn batches(here: &Installation, options: &Options, progress: Progress<'_>) -> anyhow::Result<Vec<Figure>> {
     let count = options.submissions;
     let clients = Clients::new(&here.urls, BATCH_CLIENTS, Job::default());

@@ -1,4 +1,4 @@
-//! What the service wants to reach on two cores with everything on the same machine, and whether a figure reaches it.
+//! Performance targets for two cores shared by all components, and whether a figure meets them.
 
 use std::fmt;
 
@@ -11,7 +11,7 @@ use super::report::{Figure, print};
 enum Of {
     /// The figure itself.
     Figure,
-    /// The figure in floors.
+    /// The ratio to the baseline.
     Ratio,
 }
 
@@ -25,7 +25,7 @@ struct Target {
     id: &'static str,
     of: Of,
     aim: Aim,
-    /// It speaks of no smaller scale than this.
+    /// The smallest scale to which the target applies.
     scale: u64,
 }
 
@@ -77,7 +77,7 @@ pub struct Judgement {
     pub id: String,
     /// The target in words.
     pub target: String,
-    /// None: it speaks of a larger scale than what was measured.
+    /// None: it applies to a larger scale than what was measured.
     pub met: Option<bool>,
 }
 

@@ -1,4 +1,4 @@
-//! `actors`: how the actors of every running process are; one is restarted, or made to fail on purpose.
+//! `actors`: lists the actors of every running process, restarts them, or injects a failure.
 
 use std::process::ExitCode;
 use std::time::{Duration, Instant};
@@ -11,11 +11,11 @@ use super::operation::{self, CommandOutput, Operation, actor, refused, table, ti
 use crate::store::actors::{self as store, Deed, Order, Ordered, ToldActor, ToldActors, Wish};
 use crate::store::{Pool, StoreResult};
 
-/// A running process obeys within a second; one that has not by now has other troubles.
+/// How long to wait for acknowledgements. A healthy process acknowledges within a second.
 const PATIENCE: Duration = Duration::from_secs(10);
 const LOOK_EVERY: Duration = Duration::from_millis(100);
 
-/// What to do.
+/// The arguments of the command.
 #[derive(Args)]
 #[command(after_help = operation::HELP)]
 pub(super) struct Arguments {
@@ -29,22 +29,22 @@ pub(super) struct Arguments {
 enum Verb {
     /// List the actors of every running process: state, what they wait for, restarts, last failure.
     List,
-    /// Restart an actor in good order. Its mailbox stays, and it counts as no failure.
+    /// Restart an actor gracefully. It keeps its mailbox, and the restart does not count as a failure.
     Restart {
         /// The actor's name.
         name: String,
-        /// Only in this process; else in every running one.
+        /// Only in this process [default: all running processes].
         #[arg(long, value_name = "ID")]
         instance: Option<Uuid>,
     },
-    /// Make an actor fail on purpose, where JUDGE_RELAY_DRILLS=true is set. It counts as a real failure.
+    /// Make an actor fail in processes that have JUDGE_RELAY_DRILLS=true. This counts as a real failure.
     Crash {
         /// The actor's name.
         name: String,
-        /// In which way.
+        /// The kind of failure.
         #[arg(long, value_enum)]
         how: How,
-        /// Only in this process; else in every running one.
+        /// Only in this process [default: all running processes].
         #[arg(long, value_name = "ID")]
         instance: Option<Uuid>,
     },
@@ -56,7 +56,7 @@ enum How {
     Panic,
     /// It stops itself.
     Stop,
-    /// It takes no further turn; that is noticed after JUDGE_RELAY_HANG_AFTER_MS.
+    /// It hangs, which is detected after JUDGE_RELAY_HANG_AFTER_MS.
     Hang,
 }
 
@@ -70,7 +70,7 @@ impl From<How> for Deed {
     }
 }
 
-/// Does what the verb says.
+/// Runs the subcommand.
 pub(super) fn actors(arguments: &Arguments) -> ExitCode {
     arguments.operation.run(async |pool| match &arguments.verb {
         Verb::List => {
@@ -83,7 +83,7 @@ pub(super) fn actors(arguments: &Arguments) -> ExitCode {
     })
 }
 
-/// What became of an order in one process.
+/// The outcome of a command in one process.
 #[derive(Serialize)]
 struct Line {
     instance_id: Uuid,

@@ -1,4 +1,4 @@
-//! `audit`: who did what by hand, the newest first.
+//! `audit`: lists operator actions, newest first.
 
 use std::process::ExitCode;
 
@@ -9,19 +9,19 @@ use uuid::Uuid;
 use super::operation::{self, CommandOutput, Operation, table, time};
 use crate::store::audit::{self as store, Filter, RecordedAction};
 
-/// Which actions. All conditions that are given must hold.
+/// Which actions. All given conditions must match.
 #[derive(Args)]
 #[command(after_help = operation::HELP)]
 pub(super) struct Arguments {
     #[command(flatten)]
     operation: Operation,
-    /// By this token or person: the name of a token, or `command line of ann`.
+    /// By this token or user: a token's name, or `command line of ann`.
     #[arg(long)]
     actor: Option<String>,
-    /// Of this kind: `lane.pause`, or `lane` for all that is done to lanes.
+    /// Of this kind: `lane.pause`, or `lane` for all actions on lanes.
     #[arg(long)]
     action: Option<String>,
-    /// To this: a submission's id, a lane, an actor.
+    /// On this target: a submission id, a lane or an actor.
     #[arg(long)]
     target: Option<String>,
     /// At this time or later: 2030-01-31T12:00:00Z.
@@ -30,15 +30,15 @@ pub(super) struct Arguments {
     /// Before this time.
     #[arg(long)]
     to: Option<DateTime<Utc>>,
-    /// At most so many.
+    /// Maximum number of rows.
     #[arg(long, default_value_t = 50, value_parser = clap::value_parser!(i64).range(1..=10_000))]
     limit: i64,
-    /// Only those older than this action: the last one of the page before.
+    /// Continue after this action, the last one of the previous page.
     #[arg(long, value_name = "ID")]
     after: Option<Uuid>,
 }
 
-/// Lists them.
+/// Lists the actions.
 pub(super) fn audit(arguments: &Arguments) -> ExitCode {
     let filter = Filter {
         actor: arguments.actor.clone(),

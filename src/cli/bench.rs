@@ -1,4 +1,4 @@
-//! `bench`: how much is measured, what it is compared with, and where the results go. Nothing here measures.
+//! `bench`: options and output. The measurements are in `crate::bench`.
 
 use std::path::{Path, PathBuf};
 use std::process::ExitCode;
@@ -11,10 +11,10 @@ use super::fail;
 use crate::bench::{self, Axis, Judgement, Options, Part, Report, Shown};
 use crate::telemetry::logging;
 
-/// The progress is the bench's own; the replicas write logs of their own.
+/// The default log filter. The bench prints its progress itself, and the replicas write separate logs.
 const LOG: &str = "error";
 
-/// What the parts are measured against.
+/// The end of `--help`: the baseline of each part.
 pub(super) const HELP: &str = "\
 Needs the programs of PostgreSQL and Redis on this machine, and nothing else. Each part has stores, a controller and replicas of its own.
 The fake controller takes 32 callbacks at once and judges in no time: end to end is the speed of this service, not of a judge.
@@ -49,26 +49,26 @@ pub(super) struct Arguments {
     /// What to measure [default: relay, end-to-end and idle-latency].
     #[arg(value_enum)]
     parts: Vec<Part>,
-    /// Measure every part. With the usual amounts, allow three quarters of an hour and 10 GB of disk.
+    /// Measure every part. With the default sizes, allow 45 minutes and 10 GB of disk.
     #[arg(long, conflicts_with = "parts")]
     all: bool,
-    /// Measure how speed and waiting change with the size of something; all curves, or those named: --curves=payload,lanes. Without
-    /// parts nothing else is measured.
+    /// Measure how throughput and latency scale: all curves, or those named (--curves=payload,lanes). Nothing else is
+    /// measured unless parts are given.
     #[arg(long, value_enum, value_name = "CURVE", num_args = 0.., require_equals = true, value_delimiter = ',')]
     curves: Option<Vec<Axis>>,
-    /// Events or submissions of a round [default: 20000 events, 10000 submissions]. One after another at most 500 are sent.
+    /// Events or submissions per round [default: 20000 events, 10000 submissions]. Sequential measurements send at most 500.
     #[arg(long, value_parser = clap::value_parser!(u32).range(1..=1_000_000))]
     count: Option<u32>,
-    /// Rounds, each with its floor; the medians count.
+    /// Number of rounds, each with its baseline. The medians are reported.
     #[arg(long, default_value_t = 3, value_parser = clap::value_parser!(u32).range(1..=100))]
     rounds: u32,
-    /// HTTP clients that submit side by side.
+    /// Number of concurrent HTTP clients.
     #[arg(long, default_value_t = 64, value_parser = clap::value_parser!(u32).range(1..=1_000))]
     clients: u32,
-    /// backlog: submissions that wait.
+    /// backlog: pending submissions.
     #[arg(long, default_value_t = 1_000_000, value_parser = clap::value_parser!(u32).range(1_000..=100_000_000))]
     pending: u32,
-    /// backlog: rows of submissions that are over, seven each.
+    /// backlog: rows of finished submissions, seven per submission.
     #[arg(long, value_name = "ROWS", default_value_t = 10_000_000, value_parser = clap::value_parser!(u32).range(0..=1_000_000_000))]
     finished: u32,
     /// memory: jobs at the controller.
@@ -83,16 +83,16 @@ pub(super) struct Arguments {
     /// A quarter of the work of each round.
     #[arg(long, conflicts_with = "count")]
     quick: bool,
-    /// Say beside each figure whether it reaches what is wanted on two cores.
+    /// Show whether each figure meets its target for two cores.
     #[arg(long)]
     targets: bool,
-    /// Set the figures beside those of an earlier run, a file that --json made: the ratio of the ratios to the floors.
+    /// Compare with the --json output of an earlier run. Each figure is taken relative to its own baseline.
     #[arg(long, value_name = "FILE", conflicts_with = "json")]
     compare: Option<PathBuf>,
     /// Print one JSON object instead of the table.
     #[arg(long)]
     json: bool,
-    /// Renew the tables and pictures of a page between its marks, as docs/performance.md has them.
+    /// Update the tables and charts between the markers of a page such as docs/performance.md.
     #[arg(long, value_name = "FILE")]
     page: Option<PathBuf>,
 }
@@ -132,7 +132,7 @@ impl Arguments {
     }
 
     fn run(&self, options: &Options) -> anyhow::Result<(Report, Option<Report>)> {
-        // Read first: an hour of measuring must not end at a wrong name.
+        // Read the files first, so that a wrong name does not waste an hour of measuring.
         let earlier = self.compare.as_deref().map(read).transpose()?;
         if let Some(page) = &self.page {
             std::fs::read_to_string(page).with_context(|| format!("{} cannot be read", page.display()))?;
@@ -159,7 +159,7 @@ struct Document<'a> {
     targets: Option<Vec<Judgement>>,
 }
 
-/// Measures, and says what came of it.
+/// Runs the benchmarks and prints the results.
 pub(super) fn bench(arguments: &Arguments) -> ExitCode {
     logging::start(LOG);
     match arguments.run(&arguments.options()) {

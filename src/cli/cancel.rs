@@ -1,4 +1,4 @@
-//! `cancel`: submissions, or rejudges of them, are withdrawn before their verdict.
+//! `cancel`: cancels submissions or their rejudges before the verdict.
 
 use std::process::ExitCode;
 
@@ -18,12 +18,12 @@ use crate::store::operated::Answered;
 pub(super) struct Arguments {
     #[command(flatten)]
     operation: Operation,
-    /// Submissions. Without any: all open ones that fit every condition, at least one of which must be given.
+    /// Submission ids. Without ids: all open submissions that match the conditions; at least one condition is required.
     #[arg(conflicts_with = "dry_run")]
     ids: Vec<Uuid>,
     #[command(flatten)]
     conditions: Conditions,
-    /// Only say which they are.
+    /// Only show which submissions would be affected.
     #[arg(long)]
     dry_run: bool,
 }
@@ -51,7 +51,7 @@ fn line(id: Uuid, answered: Answered<Withdrawn>) -> Line {
     }
 }
 
-/// Cancels and says of each submission what is left.
+/// Cancels the submissions and prints the outcome of each.
 pub(super) fn cancel(arguments: &Arguments) -> ExitCode {
     arguments.operation.run(async |pool| {
         let (by, tenant, selection) = (actor(), &arguments.operation.tenant, arguments.conditions.selection());

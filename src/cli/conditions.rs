@@ -1,4 +1,4 @@
-//! Which submissions a command is about: the same conditions for lists and for everything that is done to many.
+//! The conditions that select submissions, shared by lists and bulk commands.
 
 use chrono::{DateTime, Utc};
 use clap::Args;
@@ -10,7 +10,7 @@ use crate::store::reports::SubmissionRow;
 use crate::store::selection::{self, Count, Preview, Selection};
 use crate::store::{Pool, StoreResult};
 
-/// All that are given must hold.
+/// A submission must match all given conditions.
 #[derive(Args)]
 pub(super) struct Conditions {
     /// For this problem.
@@ -25,19 +25,19 @@ pub(super) struct Conditions {
     /// In this course.
     #[arg(long, help_heading = "Conditions")]
     course: Option<String>,
-    /// With this id of the judge's own.
+    /// With this external id, assigned by the online judge.
     #[arg(long, help_heading = "Conditions")]
     external_id: Option<String>,
     /// In this lane.
     #[arg(long, value_name = "LANE", help_heading = "Conditions")]
     in_lane: Option<String>,
-    /// With this standing verdict.
+    /// With this current verdict.
     #[arg(long, value_parser = PossibleValuesParser::new(Verdict::ALL.map(Verdict::as_str)), help_heading = "Conditions")]
     verdict: Option<String>,
     /// In this state; open: pending, judging or parked; excluded: left out of the counters.
     #[arg(long, value_parser = PossibleValuesParser::new(selection::states()), help_heading = "Conditions")]
     state: Option<String>,
-    /// Pending or judging, and unchanged for longer than so many seconds.
+    /// Pending or judging, and unchanged for more than this many seconds.
     #[arg(long, value_name = "SECONDS", value_parser = clap::value_parser!(i32).range(0..), help_heading = "Conditions")]
     stuck: Option<i32>,
     /// Submitted at this time or later: 2030-01-31T12:00:00Z.
@@ -67,18 +67,18 @@ impl Conditions {
     }
 }
 
-/// What to say when no condition is given where all submissions cannot be meant.
+/// The error of a command that requires a condition and got none.
 pub(super) const NOTHING_NAMED: &str = "name at least one condition: --problem, --user, --contest, --state …";
 
-/// So many at a time.
+/// Page size.
 const TOGETHER: i64 = 500;
 
-/// A number that says whether it was counted.
+/// Formats a count, marking it if it is not exact.
 pub(super) fn number(count: Count) -> String {
     if count.is_exact { count.count.to_string() } else { format!("about {}", count.count) }
 }
 
-/// How many and which a command would meet.
+/// Shows which submissions a command would affect.
 pub(super) fn preview(found: &Preview, would_be: &str) -> CommandOutput {
     let group = |group: &selection::Group| {
         vec![group.state.clone(), group.verdict.clone().unwrap_or_default(), group.count.to_string()]
@@ -93,7 +93,7 @@ pub(super) fn preview(found: &Preview, would_be: &str) -> CommandOutput {
     CommandOutput { json, text, is_done: true }
 }
 
-/// Does it to all that a selection has, page by page; `Err`: what there is to say instead, of a dry run or without any condition.
+/// Applies a command to a selection, page by page. `Err` is the output of a dry run, or of a call without conditions.
 pub(super) async fn each<Line>(
     pool: &Pool,
     tenant: &str,

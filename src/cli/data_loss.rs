@@ -16,7 +16,7 @@ use crate::stream::{Position, StreamResult, Streams};
 
 const NO_LOSS: &str = "No data loss is recorded.";
 
-/// What to do.
+/// The arguments of the command.
 #[derive(Args)]
 #[command(after_help = operation::HELP)]
 pub(super) struct Arguments {
@@ -28,7 +28,7 @@ pub(super) struct Arguments {
 
 #[derive(Subcommand)]
 enum Verb {
-    /// List the lost time ranges, the newest first.
+    /// List the lost time ranges, newest first.
     List,
     /// Show a loss with its missing submissions: those of the tenant, and those whose tenant is unknown.
     Show {
@@ -50,7 +50,7 @@ enum Verb {
     },
 }
 
-/// Does it.
+/// Runs the subcommand.
 pub(super) fn data_loss(arguments: &Arguments) -> ExitCode {
     let operation = &arguments.operation;
     let whose = Whose { tenant: &operation.tenant, also_nobodys: true };

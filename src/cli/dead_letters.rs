@@ -1,4 +1,4 @@
-//! `dead-letters`: what waits for a person, by cause or one by one; letters that nothing waits for are dismissed.
+//! `dead-letters`: lists, groups, shows and dismisses dead letters.
 
 use std::process::ExitCode;
 
@@ -12,7 +12,7 @@ use crate::store::letters::{self, Dismissal, Filter, Group, Handled, Letter, TOG
 use crate::store::operated::Answered;
 use crate::store::{Pool, StoreResult};
 
-/// What to do.
+/// The arguments of the command.
 #[derive(Args)]
 #[command(after_help = operation::HELP)]
 pub(super) struct Arguments {
@@ -24,39 +24,39 @@ pub(super) struct Arguments {
 
 #[derive(Subcommand)]
 enum Verb {
-    /// List letters, the newest first.
+    /// List dead letters, newest first.
     List {
         #[command(flatten)]
         which: Conditions,
-        /// At most so many.
+        /// Maximum number of rows.
         #[arg(long, default_value_t = 50, value_parser = clap::value_parser!(i64).range(1..=10_000))]
         limit: i64,
-        /// Only those older than this letter: the last one of the page before.
+        /// Continue after this dead letter, the last one of the previous page.
         #[arg(long, value_name = "ID")]
         after: Option<Uuid>,
     },
-    /// Count letters by cause: since when, until when, and one as an example.
+    /// Count dead letters by cause, with the first and last occurrence and an example.
     Groups {
         #[command(flatten)]
         which: Conditions,
     },
-    /// Show a letter with what is kept with it.
+    /// Show a dead letter with its payload.
     Show {
-        /// The letter.
+        /// The dead letter's id.
         id: Uuid,
     },
-    /// Close letters that nothing waits for. What a submission is parked on is refused: redrive, rejudge or cancel the submission.
+    /// Dismiss dead letters. Those of parked submissions are refused: redrive, rejudge or cancel the submission instead.
     Dismiss {
-        /// Letters.
+        /// Dead letter ids.
         #[arg(required_unless_present = "cause_class", conflicts_with = "cause_class")]
         ids: Vec<Uuid>,
-        /// All open letters of this cause that no parked submission waits for.
+        /// All open dead letters of this cause, except those of parked submissions.
         #[arg(long)]
         cause_class: Option<String>,
-        /// Why, for people.
+        /// The reason, as free text.
         #[arg(long)]
         reason: String,
-        /// Only say what would become of each.
+        /// Only show the outcome for each, without changing anything.
         #[arg(long)]
         dry_run: bool,
     },
@@ -71,7 +71,7 @@ enum State {
 
 #[derive(Args)]
 struct Conditions {
-    /// Which of them.
+    /// In this state.
     #[arg(long, value_enum, default_value = "open")]
     state: State,
     /// Of this cause.
@@ -105,7 +105,7 @@ impl Conditions {
     }
 }
 
-/// Does what the verb says. Letters that speak of no known submission are shown, too: whoever is here has the database.
+/// Runs the subcommand. It includes dead letters without a known submission, because the user has database access anyway.
 pub(super) fn dead_letters(arguments: &Arguments) -> ExitCode {
     let whose = Whose { tenant: &arguments.operation.tenant, also_nobodys: true };
     arguments.operation.run(async |pool| match &arguments.verb {
@@ -159,7 +159,7 @@ async fn show(pool: &Pool, whose: Whose<'_>, id: Uuid) -> StoreResult<CommandOut
     Ok(said)
 }
 
-/// Page by page: what was dismissed is not found again.
+/// Works page by page; dismissed dead letters drop out of the query.
 async fn dismiss_cause(pool: &Pool, cause: &str, dismissal: Dismissal<'_>) -> StoreResult<CommandOutput> {
     let target = format!("cause {cause}");
     let dismissal = Dismissal { target: &target, ..dismissal };

@@ -1,4 +1,4 @@
-//! `demo`: everything at once on this machine, without any configuration; what happens in it is `embedded::demo`'s.
+//! `demo`: options and output. The demo itself is `embedded::demo`.
 
 use std::pin::pin;
 use std::process::ExitCode;
@@ -10,7 +10,7 @@ use crate::embedded::demo::{self, Options, Report};
 use crate::embedded::stack::{ADMIN_TOKEN, Stack};
 use crate::telemetry::logging;
 
-/// What a shell expects of a process that Ctrl-C ended.
+/// The conventional exit code after Ctrl-C.
 const INTERRUPTED: u8 = 130;
 
 /// The options of the demo.
@@ -25,7 +25,7 @@ pub(super) struct DemoOptions {
     /// Seed for the generated sources and the injected faults.
     #[arg(long, value_name = "SEED", default_value_t = 1)]
     seed: u64,
-    /// Let the judge fail every time for one in fifty of the first half: they end parked, each with a dead letter.
+    /// Make judging always fail for one in fifty of the first half of the submissions. They end parked, each with a dead letter.
     #[arg(long)]
     hopeless: bool,
     /// Keep running until Ctrl-C, and print the dashboard's address and the variables for the manual's examples.
@@ -36,7 +36,7 @@ pub(super) struct DemoOptions {
     json: bool,
 }
 
-/// What the help says at its end.
+/// The end of `--help`.
 pub(super) const HELP: &str = "\
 Starts a private PostgreSQL and Redis, a fake heng-controller and the service. Submits over HTTP, waits for the verdicts, and \
 checks that verdicts, events, counters and jobs add up. All data is deleted at the end.
@@ -63,7 +63,7 @@ pub(super) fn demo(arguments: &DemoOptions) -> ExitCode {
     actix::System::new().block_on(async {
         let mut interrupted = pin!(asked_to_stop());
         let stack = tokio::select! {
-            // A start under way cannot be broken off, but the servers end with the process.
+            // A start-up in progress cannot be cancelled, but the servers exit with this process.
             () = &mut interrupted => std::process::exit(i32::from(INTERRUPTED)),
             started = demo::start(&options) => match started {
                 Ok(stack) => stack,

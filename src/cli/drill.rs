@@ -1,4 +1,4 @@
-//! `drill`: which drills are run, how large, and where the results go. Nothing here breaks anything.
+//! `drill`: options and output. The drills are in `crate::drill`.
 
 use std::path::PathBuf;
 use std::pin::pin;
@@ -10,13 +10,13 @@ use super::{asked_to_stop, fail};
 use crate::drill::{self, DRILLS, Drill, Options, Report};
 use crate::telemetry::logging;
 
-/// What a shell expects of a process that Ctrl-C ended.
+/// The conventional exit code after Ctrl-C.
 const INTERRUPTED: u8 = 130;
 
-/// What is done with drills.
+/// The subcommands of `drill`.
 #[derive(Subcommand)]
 pub(super) enum DrillCommand {
-    /// Say which drills there are, and what each is about.
+    /// List the drills with their descriptions.
     List,
     /// Run drills, one after another.
     Run(RunOptions),
@@ -31,16 +31,16 @@ pub(super) struct RunOptions {
     /// Run every drill.
     #[arg(long)]
     all: bool,
-    /// Seed of all chance: the same seed injects the same faults in the same order.
+    /// Random seed. The same seed injects the same faults in the same order.
     #[arg(long, value_name = "N", default_value_t = 1)]
     seed: u64,
-    /// How many submissions, instead of each drill's own number.
+    /// Number of submissions [default: depends on the drill].
     #[arg(long, value_name = "N", value_parser = clap::value_parser!(u32).range(1..=1_000_000))]
     count: Option<u32>,
-    /// How many processes of the service, instead of each drill's own number.
+    /// Number of replicas [default: depends on the drill].
     #[arg(long, value_name = "N", value_parser = clap::value_parser!(u32).range(1..=16))]
     replicas: Option<u32>,
-    /// Over how many seconds the submissions are spread, instead of each drill's own. Without --count their number grows with it.
+    /// Spread the submissions over this many seconds [default: depends on the drill]. Without --count, their number scales with it.
     #[arg(long, value_name = "SECONDS", value_parser = clap::value_parser!(u32).range(1..=86_400))]
     duration: Option<u32>,
     /// Run only this variant; `drill list` shows the drills that have variants.
@@ -57,7 +57,7 @@ pub(super) struct RunOptions {
     report: Option<PathBuf>,
 }
 
-/// What the help says at its end.
+/// The end of `--help`.
 pub(super) const HELP: &str = "\
 Each drill starts a PostgreSQL, a Redis and some replicas of this program of its own, and a heng-controller that only plays judging; \
 submits all the time as a judge's backend does, with keys, again after a 503 or no answer; injects its faults into the real processes; waits until \
@@ -79,7 +79,7 @@ fn named(name: &str) -> Result<&'static Drill, String> {
     drill.lacks().map_or(Ok(drill), |why| Err(why.to_owned()))
 }
 
-/// Does what the command line says.
+/// Runs the subcommand.
 pub(super) fn drill(command: DrillCommand) -> ExitCode {
     match command {
         DrillCommand::List => list(),
@@ -129,7 +129,7 @@ fn run(arguments: RunOptions) -> ExitCode {
     let ran = actix::System::new().block_on(async {
         let interrupted = pin!(asked_to_stop());
         tokio::select! {
-            // What runs is dropped, and with it every process that was started.
+            // Dropping the running drill ends every process that it started.
             () = interrupted => None,
             ran = drill::run(&options, &say) => Some(ran),
         }

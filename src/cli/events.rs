@@ -1,4 +1,4 @@
-//! `events`: published events are sent to consumers again, by a replay that the running services carry out.
+//! `events`: manages replays, which send published events again. The running replicas execute them.
 
 use std::process::ExitCode;
 
@@ -12,7 +12,7 @@ use crate::store::event_replays::{self as store, IDS_MAX, NewReplay, Replay, Sel
 use crate::store::operated::Answered;
 use crate::store::{Pool, StoreResult};
 
-/// What to do.
+/// The arguments of the command.
 #[derive(Args)]
 #[command(after_help = operation::HELP)]
 pub(super) struct Arguments {
@@ -24,17 +24,17 @@ pub(super) struct Arguments {
 
 #[derive(Subcommand)]
 enum Verb {
-    /// Send published events again, with the ids that they had. Every later event of their submissions goes with them, so that the
-    /// order holds. All conditions that are given must hold, and at least one must be given.
+    /// Send published events again, with their original ids. All later events of the same submissions follow, to
+    /// preserve the order. Events must match all given conditions; at least one is required.
     Replay(ReplayArguments),
     /// List the newest replays.
     List,
-    /// Show a replay: how far it is.
+    /// Show a replay and its progress.
     Show {
         /// The replay.
         id: Uuid,
     },
-    /// Send nothing more of a replay; what is due by now still goes out.
+    /// Cancel a replay. Events that are already due are still sent.
     Cancel {
         /// The replay.
         id: Uuid,
@@ -57,10 +57,10 @@ struct ReplayArguments {
     /// Last published before this time.
     #[arg(long)]
     to: Option<DateTime<Utc>>,
-    /// Why, for people.
+    /// The reason, as free text.
     #[arg(long)]
     reason: Option<String>,
-    /// Names this command: the same key with the same conditions is the same replay. One is made if none is given.
+    /// The same key with the same conditions returns the same replay [default: a new key].
     #[arg(long, value_name = "KEY")]
     idempotency_key: Option<String>,
     /// Only count what would be sent.
@@ -68,7 +68,7 @@ struct ReplayArguments {
     dry_run: bool,
 }
 
-/// Does what the verb says.
+/// Runs the subcommand.
 pub(super) fn events(arguments: &Arguments) -> ExitCode {
     let tenant = &*arguments.operation.tenant;
     arguments.operation.run(async |pool| match &arguments.verb {

@@ -26,7 +26,7 @@ pub(super) struct Arguments {
     /// Why, in at most 128 characters.
     #[arg(long, value_parser = reason)]
     reason: Option<String>,
-    /// Only say which they are.
+    /// Only show which submissions would be affected.
     #[arg(long)]
     dry_run: bool,
     #[command(flatten)]
@@ -44,7 +44,7 @@ struct Line {
     reason: Option<String>,
 }
 
-/// Makes the change, and says what became of each submission.
+/// Applies the change and prints the outcome for each submission.
 pub(super) fn change(arguments: &Arguments, change: Change) -> ExitCode {
     let line = |(id, answered): (&SubmissionId, Answered<()>)| match answered {
         Answered::Done(()) => Line { id: id.0, outcome: change.outcome(), reason: None },

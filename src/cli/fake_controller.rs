@@ -1,4 +1,4 @@
-//! `fake-controller`: the controller of the tests as a process of its own, steered over HTTP.
+//! `fake-controller`: runs the fake controller as a separate process, controlled over HTTP.
 
 use std::net::SocketAddr;
 use std::path::{Path, PathBuf};
@@ -15,17 +15,17 @@ use crate::telemetry::logging;
 /// The options of the fake controller.
 #[derive(Args)]
 pub(super) struct FakeControllerOptions {
-    /// Where it listens; port 0 takes a free one.
+    /// The address to listen on; port 0 picks a free port.
     #[arg(long, value_name = "HOST:PORT", default_value = "127.0.0.1:8081")]
     listen: SocketAddr,
-    /// The path before every route, as a proxy in front of the real one adds it.
+    /// The path prefix of every route, like the one that a proxy adds to the real controller.
     #[arg(long, value_name = "PATH", default_value = "/c/v1")]
     prefix: String,
-    /// Factor on its retry clock and its judging: 1 is real (failed callbacks come again after 40 to 70 s), 0.01 is a hundred times
-    /// faster.
+    /// Scales retry delays and judging times: 1 is real time (failed callbacks are retried after 40 to 70 s), 0.01 is
+    /// 100 times faster.
     #[arg(long, value_name = "FACTOR", default_value_t = 1.0)]
     time_scale: f64,
-    /// Seed of all chance: one seed gives one story.
+    /// Random seed. The same seed gives the same behaviour.
     #[arg(long, value_name = "SEED", default_value_t = 1)]
     seed: u64,
     /// How many jobs are judged at the same time; 0 means that no judger is connected [default: that of the switches file, else 16].
@@ -37,8 +37,8 @@ pub(super) struct FakeControllerOptions {
     /// How many seconds a judging takes, before --time-scale [default: that of the switches file, else 0.5].
     #[arg(long, value_name = "SECONDS")]
     judge_time: Option<f64>,
-    /// How many callbacks are under way at the same time; the real one has one per process [default: that of the switches file,
-    /// else 1].
+    /// How many callbacks are in flight at the same time; the real one has one per process [default: that of the
+    /// switches file, else 1].
     #[arg(long, value_name = "N")]
     callback_workers: Option<usize>,
     /// The access key that may create jobs.
@@ -58,7 +58,7 @@ pub(super) struct FakeControllerOptions {
     switches: Option<PathBuf>,
 }
 
-/// What the help says at its end.
+/// The end of `--help`.
 pub(super) const HELP: &str = "\
 It speaks as heng-controller does on the wire: it checks signatures, takes jobs, and sends updates and a finish to the callback \
 URLs, again later where they fail. It judges nothing: the verdict comes from a comment in the submitted source, else from chance.
@@ -131,7 +131,7 @@ fn config(options: FakeControllerOptions) -> anyhow::Result<Config> {
     })
 }
 
-/// With a slash in front and none behind; nothing for no prefix.
+/// Normalises a prefix: a leading slash and no trailing one, or empty.
 fn prefix(text: &str) -> anyhow::Result<String> {
     let inner = text.trim_matches('/');
     let is_sound = inner.bytes().all(|byte| byte.is_ascii_alphanumeric() || b"/-._~".contains(&byte));
@@ -185,7 +185,7 @@ mod tests {
     }
 
     #[test]
-    fn what_cannot_work_is_refused_in_words() {
+    fn invalid_options_are_refused_with_a_message() {
         let said = |arguments: &[&str]| format!("{:#}", of(arguments).unwrap_err());
         assert!(said(&["--time-scale=-1"]).contains("--time-scale"));
         assert!(said(&["--judge-time", "NaN"]).contains("--judge-time"));

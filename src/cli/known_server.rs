@@ -7,7 +7,7 @@ use crate::config::{REDIS_URL, clean, from_process};
 use crate::store::connect::Connector;
 use crate::stream::{StreamOptions, Streams};
 
-/// Tells the connector what Redis knows, and returns that Redis. `None`: `REDIS_URL` is not set or not usable.
+/// Passes the server position stored in Redis to the connector, and returns that Redis. `None`: `REDIS_URL` is unset or unusable.
 pub(super) async fn consult_redis(connector: &Connector) -> Option<Streams> {
     let url = REDIS_URL.complete(&from_process("REDIS_URL")?).ok()?;
     let prefix = from_process("JUDGE_RELAY_REDIS_PREFIX")

@@ -1,4 +1,4 @@
-//! `lanes`: what waits where; a lane is paused, resumed, or given another weight, cap or reserve.
+//! `lanes`: lists, pauses and resumes lanes, and sets their weight, cap and reserve.
 
 use std::process::ExitCode;
 
@@ -9,7 +9,7 @@ use crate::store::lanes::{self, Change, LaneReport};
 use crate::store::operated::Answered;
 use crate::store::{Pool, StoreResult};
 
-/// What to do.
+/// The arguments of the command.
 #[derive(Args)]
 #[command(after_help = operation::HELP)]
 pub(super) struct Arguments {
@@ -21,15 +21,15 @@ pub(super) struct Arguments {
 
 #[derive(Subcommand)]
 enum Verb {
-    /// List the lanes: how they are set, what waits, what is at the controller.
+    /// List the lanes with their settings, backlog and jobs at the controller.
     List,
-    /// Claim and dispatch nothing of lanes until they are resumed. What is at the controller goes on.
+    /// Stop dispatching from lanes until they are resumed. Jobs at the controller continue.
     Pause {
         /// The lanes.
         #[arg(required = true)]
         names: Vec<String>,
     },
-    /// Go on with paused lanes.
+    /// Resume paused lanes.
     Resume {
         /// The lanes.
         #[arg(required = true)]
@@ -42,13 +42,13 @@ enum Verb {
 #[derive(Args)]
 #[group(required = true, multiple = true)]
 struct Numbers {
-    /// Share of the permits while several lanes wait.
+    /// The lane's share of the dispatches while several lanes have a backlog.
     #[arg(long, value_parser = clap::value_parser!(i32).range(1..=i64::from(lanes::WEIGHT_MAX)))]
     weight: Option<i32>,
-    /// At most this many at the controller; `none`: only the global cap.
+    /// Maximum number of its jobs at the controller; `none`: only the global cap applies.
     #[arg(long, value_name = "NUMBER|none", value_parser = cap)]
     in_flight_cap: Option<Cap>,
-    /// This many of the global cap are kept for it.
+    /// The part of the global cap that is reserved for this lane.
     #[arg(long, value_parser = clap::value_parser!(i32).range(0..))]
     reserve: Option<i32>,
 }
@@ -72,7 +72,7 @@ fn cap(text: &str) -> Result<Cap, String> {
     }
 }
 
-/// Does what the verb says and shows the lanes.
+/// Runs the subcommand and shows the lanes.
 pub(super) fn lanes(arguments: &Arguments) -> ExitCode {
     arguments.operation.run(async |pool| match &arguments.verb {
         Verb::List => all(pool).await,

@@ -1,4 +1,4 @@
-//! The command line: one verb, one file. `--help` of each teaches it; nothing here knows how the work is done.
+//! The command line, one file per command. These modules only parse arguments and format output.
 
 #[macro_use]
 mod output;
@@ -49,56 +49,56 @@ enum Command {
     Serve,
     /// Apply pending database migrations and exit. Needs DATABASE_URL only; several at once wait for each other.
     Migrate(migrate::Arguments),
-    /// See whether anything needs a person, what to do about it, and where all submissions are.
+    /// Show problems that need an operator, what to do about them, and the submission counts.
     Status(status::Arguments),
-    /// See submissions: lists, counts, what is at hand, and where one is and what happened to it.
+    /// List, count, find, show and create submissions.
     Submissions(submissions::Arguments),
     /// Send parked submissions again: same generation, fresh budget.
     Redrive(redrive::Arguments),
-    /// Have submissions judged anew, one by one or many by one command.
+    /// Rejudge one submission or a batch.
     Rejudge(rejudge::Arguments),
-    /// Withdraw submissions, or rejudges of them, before their verdict.
+    /// Cancel submissions or their rejudges before the verdict.
     Cancel(cancel::Arguments),
     /// Take judged submissions out of the counters and of first to solve. Their verdicts and history stay.
     Exclude(exclusions::Arguments),
     /// Count excluded submissions again.
     Include(exclusions::Arguments),
-    /// See what waits for a person, by cause or one by one, and dismiss what nothing waits for.
+    /// List, group, show and dismiss dead letters.
     DeadLetters(dead_letters::Arguments),
-    /// See outbox rows that can never be published as they are and what they block; repair or skip them.
+    /// List, repair or skip outbox rows that cannot be published.
     Quarantine(quarantine::Arguments),
-    /// See what waits to be published, how much and which rows.
+    /// Count and list the rows that wait to be published.
     Outbox(outbox::Arguments),
-    /// See the Redis streams: length, who reads them, who is behind.
+    /// Show the Redis streams with their length, consumers and lag.
     Streams(streams::StreamArguments),
     /// Send published events to consumers again.
     Events(events::Arguments),
-    /// See lanes, pause and resume them, change their weight, cap or reserve.
+    /// List, pause and resume lanes, or change their weight, cap or reserve.
     Lanes(lanes::Arguments),
-    /// See the actors of every running process, restart them, or make them fail to rehearse it.
+    /// List or restart the actors of every running process, or inject a failure.
     Actors(actors::Arguments),
-    /// See the processes of the service, living and dead.
+    /// List the live and dead replicas.
     Instances(streams::InstanceArguments),
-    /// See what PostgreSQL has lost in a failover or restore, or accept an outdated server.
+    /// Show what PostgreSQL has lost in a failover or restore, or accept an outdated server.
     DataLoss(data_loss::Arguments),
-    /// See who did what by hand.
+    /// Show the audit log of operator actions.
     Audit(audit::Arguments),
-    /// See, make, replace and revoke bearer tokens.
+    /// List, create, rotate and revoke bearer tokens.
     Tokens(tokens::Arguments),
-    /// See how many submissions passed each stage of their journey, how fast, and what failed there.
+    /// Show throughput, latency and failures for each processing stage.
     Statistics(statistics::Arguments),
     /// Print the OpenAPI document of the HTTP API.
     Openapi,
-    /// Show it all at work on this machine, without any configuration.
+    /// Run a local demo. Needs no configuration.
     #[command(after_long_help = demo::HELP)]
     Demo(demo::DemoOptions),
-    /// Rehearse failures on this machine, without any configuration.
+    /// Run failure drills on this machine. Needs no configuration.
     #[command(subcommand, after_long_help = drill::HELP)]
     Drill(drill::DrillCommand),
-    /// Run a heng-controller that only plays judging, to try a service against.
+    /// Run a fake heng-controller that simulates judging, for testing.
     #[command(after_long_help = fake_controller::HELP)]
     FakeController(fake_controller::FakeControllerOptions),
-    /// Measure this version on this machine, with stores and a controller of its own, beside floors of the same run.
+    /// Benchmark this version against baselines, with private stores and a fake controller.
     #[command(after_long_help = bench::HELP)]
     Bench(bench::Arguments),
 }
@@ -145,7 +145,7 @@ fn execute(command: Command) -> ExitCode {
     }
 }
 
-/// Ctrl-C, or an orderly kill.
+/// Waits for Ctrl-C or SIGTERM.
 async fn asked_to_stop() {
     use tokio::signal::unix::{SignalKind, signal};
     let (Ok(mut interrupt), Ok(mut terminate)) = (signal(SignalKind::interrupt()), signal(SignalKind::terminate()))

@@ -1,7 +1,7 @@
-//! What the operators' commands share: the database they work on, whose submissions, who acts, and how answers are printed.
+//! Shared parts of the operator commands: database, tenant, audit identity and output.
 //!
-//! They work on the tables directly, not through a running service, so that they work on the day on which it does not. What they
-//! begin is carried out by the services that run on the same database.
+//! The commands use the tables directly, so they also work while the service is down. Replicas on the same database
+//! execute the work that they start.
 
 use std::process::ExitCode;
 use std::time::Duration;
@@ -17,12 +17,12 @@ pub(super) use crate::table::table;
 use crate::telemetry::logging;
 use crate::visible;
 
-/// At the end of the help of each of them.
+/// The end of each operator command's `--help`.
 pub(super) const HELP: &str = "Works on the database directly; what it begins is carried out by the services that run on it. Every action\n\
                                is on record in operator_actions.\n\n\
                                Exit codes: 0 done, 1 something was refused or not found, 2 the command line cannot be read.";
 
-/// Where, whose, and how it is shown.
+/// Options of every operator command.
 #[derive(Args)]
 pub(super) struct Operation {
     /// PostgreSQL: postgres://user:password@host/database.
@@ -36,7 +36,7 @@ pub(super) struct Operation {
         hide_default_value = true
     )]
     database_url: String,
-    /// Whose submissions.
+    /// The tenant to work on.
     #[arg(long, global = true, env = "JUDGE_RELAY_ADMIN_TENANT", default_value = "default", value_parser = crate::config::clean)]
     pub(super) tenant: String,
     /// Print JSON instead of a table.
@@ -44,18 +44,18 @@ pub(super) struct Operation {
     json: bool,
 }
 
-/// What a command has to say.
+/// The output of a command.
 pub(super) struct CommandOutput {
-    /// For programs.
+    /// Printed with `--json`.
     pub(super) json: serde_json::Value,
-    /// For people.
+    /// Printed otherwise.
     pub(super) text: String,
-    /// Was everything done?
+    /// Whether the command succeeded completely.
     pub(super) is_done: bool,
 }
 
 impl CommandOutput {
-    /// An answer whose JSON is `value`; one that cannot be printed is null.
+    /// Output whose JSON is `value`, or null if that cannot be serialised.
     pub(super) fn of(value: &impl Serialize, text: String, is_done: bool) -> CommandOutput {
         CommandOutput { json: serde_json::to_value(value).unwrap_or_default(), text, is_done }
     }
@@ -83,7 +83,7 @@ impl Operation {
         Ok(Some(refused(format!("unknown tenant {tenant:?}: it has no token and no submission. {advice}"))))
     }
 
-    /// Does the work on a pool of its own and prints what it says.
+    /// Runs the work on a new pool and prints its output.
     pub(super) fn run_for_any_tenant(&self, work: impl AsyncFnOnce(&Pool) -> StoreResult<CommandOutput>) -> ExitCode {
         self.run_unchecked(async |pool, _| {
             pool.connector().check_requirements().await?;
@@ -91,7 +91,7 @@ impl Operation {
         })
     }
 
-    /// The same for work that has something to say when PostgreSQL is not usable. It also gets Redis, if `REDIS_URL` is set.
+    /// Also runs the work when PostgreSQL is unusable, and passes it Redis if `REDIS_URL` is set.
     pub(super) fn run_unchecked(
         &self,
         work: impl AsyncFnOnce(&Pool, Option<&Streams>) -> StoreResult<CommandOutput>,
@@ -132,18 +132,18 @@ impl Operation {
     }
 }
 
-/// What was asked for cannot be done, said in words.
+/// The output of a refused command.
 pub(super) fn refused(why: String) -> CommandOutput {
     CommandOutput { json: serde_json::json!({ "refused": why }), text: visible::line(&why), is_done: false }
 }
 
-/// Who acts, for the record: the user of the machine, as far as the environment tells.
+/// The actor for the audit log: the operating system user, if the environment names one.
 pub(super) fn actor() -> String {
     let user = std::env::var("USER").or_else(|_| std::env::var("LOGNAME")).unwrap_or_default();
     if user.is_empty() { "command line".to_owned() } else { format!("command line of {user}") }
 }
 
-/// Does again what PostgreSQL did not answer, a few times: only for what has a key, and so is never done twice.
+/// Retries a few times while PostgreSQL does not answer. Only for idempotent work.
 pub(super) async fn again<T>(work: impl AsyncFn() -> StoreResult<T>) -> StoreResult<T> {
     const TRIES: u32 = 4;
     const PAUSE: Duration = Duration::from_millis(500);
@@ -160,7 +160,7 @@ pub(super) async fn again<T>(work: impl AsyncFn() -> StoreResult<T>) -> StoreRes
     }
 }
 
-/// A time as people read it, to the second.
+/// Formats a time to the second.
 pub(super) fn time(at: DateTime<Utc>) -> String {
     at.to_rfc3339_opts(SecondsFormat::Secs, true)
 }

@@ -1,4 +1,4 @@
-//! `outbox`: how much waits to be published where, which rows come next, and one row whole.
+//! `outbox`: counts, lists and shows outbox rows.
 
 use std::process::ExitCode;
 
@@ -9,7 +9,7 @@ use uuid::Uuid;
 use super::operation::{self, CommandOutput, Operation, refused, table, time};
 use crate::store::outbox_reads::{self as store, Condition, OutboxPage, OutboxRow, WAITING, Waiting};
 
-/// What to do.
+/// The arguments of the command.
 #[derive(Args)]
 #[command(after_help = operation::HELP)]
 pub(super) struct Arguments {
@@ -21,9 +21,9 @@ pub(super) struct Arguments {
 
 #[derive(Subcommand)]
 enum Verb {
-    /// Count what waits for each lane and for the events, of all tenants together: due, leased, later, held, in quarantine.
+    /// Count the unpublished rows of all tenants, per lane and for events: due, leased, later, held, quarantined.
     Summary,
-    /// List rows that wait, in the order in which they leave; or every row of a submission.
+    /// List unpublished rows in publishing order, or all rows of a submission.
     List {
         /// `judge:<lane>`, or `events`.
         #[arg(required_unless_present = "submission", conflicts_with = "submission")]
@@ -34,10 +34,10 @@ enum Verb {
         /// Every row of this submission, published ones included.
         #[arg(long, value_name = "ID")]
         submission: Option<Uuid>,
-        /// At most so many.
+        /// Maximum number of rows.
         #[arg(long, default_value_t = 50, value_parser = clap::value_parser!(i64).range(1..=10_000))]
         limit: i64,
-        /// Only those behind this row: what the page before named.
+        /// Continue from the cursor that the previous page printed.
         #[arg(long, value_name = "ID")]
         after: Option<Uuid>,
     },
@@ -48,7 +48,7 @@ enum Verb {
     },
 }
 
-/// Does what the verb says.
+/// Runs the subcommand.
 pub(super) fn outbox(arguments: &Arguments) -> ExitCode {
     let tenant = &*arguments.operation.tenant;
     arguments.operation.run(async |pool| match &arguments.verb {
@@ -79,7 +79,7 @@ pub(super) fn outbox(arguments: &Arguments) -> ExitCode {
     })
 }
 
-/// A value without the quotes of JSON; null is nothing.
+/// Formats a JSON value without quotes; null is empty.
 fn plain(value: &serde_json::Value) -> String {
     match value {
         serde_json::Value::Null => String::new(),

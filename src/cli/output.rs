@@ -29,7 +29,7 @@ pub(super) fn to_stderr(line: Arguments<'_>) {
     writeln!(stderr(), "{line}").unwrap_or_default();
 }
 
-/// Why output that somebody wanted was lost, such as a full disk.
+/// The write error that lost output, such as a full disk. A closed pipe does not count.
 pub(super) fn failure() -> Option<&'static std::io::Error> {
     FAILURE.get()
 }

@@ -1,4 +1,4 @@
-//! `quarantine`: outbox rows that can never be published as they are, what they block, and the ways out.
+//! `quarantine`: lists, repairs and skips outbox rows that cannot be published.
 
 use std::path::PathBuf;
 use std::process::ExitCode;
@@ -12,7 +12,7 @@ use crate::store::operated::Answered;
 use crate::store::quarantine::{self as store, Quarantined, Repair, Skip, TOGETHER_MAX};
 use crate::store::{Pool, StoreResult};
 
-/// What to do.
+/// The arguments of the command.
 #[derive(Args)]
 #[command(after_help = operation::HELP)]
 pub(super) struct Arguments {
@@ -24,15 +24,15 @@ pub(super) struct Arguments {
 
 #[derive(Subcommand)]
 enum Verb {
-    /// List rows, the newest first, with what they block.
+    /// List rows, newest first, with what they block.
     List {
         /// Of submissions for this problem.
         #[arg(long)]
         problem: Option<String>,
-        /// At most so many.
+        /// Maximum number of rows.
         #[arg(long, default_value_t = 50, value_parser = clap::value_parser!(i64).range(1..=10_000))]
         limit: i64,
-        /// Only those older than this row: the last one of the page before.
+        /// Continue after this row, the last one of the previous page.
         #[arg(long, value_name = "ID")]
         after: Option<Uuid>,
     },
@@ -41,32 +41,33 @@ enum Verb {
         /// The row's event id.
         id: Uuid,
     },
-    /// Give a row another payload, which must agree with what the row says. It is due in its place; the old payload is kept.
+    /// Replace a row's payload, which must agree with the row's columns. The row is due again in its original order;
+    /// the old payload is kept.
     Repair {
         /// The row's event id.
         id: Uuid,
-        /// A file of JSON.
+        /// A JSON file with the new payload.
         #[arg(long, value_name = "FILE")]
         payload: PathBuf,
-        /// Why, for people.
+        /// The reason, as free text.
         #[arg(long)]
         reason: Option<String>,
     },
-    /// Never publish rows, so that later events of their submissions flow. `redrive` sends them as they are.
+    /// Skip rows for good, which unblocks later events of their submissions. To send them unchanged, use `redrive`.
     Skip {
         /// The rows' event ids.
         #[arg(required = true)]
         ids: Vec<Uuid>,
-        /// Why, for people.
+        /// The reason, as free text.
         #[arg(long)]
         reason: String,
-        /// Only say what would become of each.
+        /// Only show the outcome for each, without changing anything.
         #[arg(long)]
         dry_run: bool,
     },
 }
 
-/// Does what the verb says.
+/// Runs the subcommand.
 pub(super) fn quarantine(arguments: &Arguments) -> ExitCode {
     let tenant = &*arguments.operation.tenant;
     arguments.operation.run(async |pool| match &arguments.verb {

@@ -1,4 +1,4 @@
-//! `redrive`: parked submissions are sent again, named one by one, by conditions, or by the cause of their dead letters.
+//! `redrive`: retries parked submissions, selected by id, by conditions or by the cause of their dead letters.
 
 use std::process::ExitCode;
 
@@ -19,7 +19,7 @@ use crate::store::{Pool, StoreResult};
 pub(super) struct Arguments {
     #[command(flatten)]
     operation: Operation,
-    /// Submissions. Without any: all parked ones that fit every condition, at least one of which must be given.
+    /// Submission ids. Without ids: all parked submissions that match the conditions; at least one condition is required.
     #[arg(conflicts_with_all = ["cause_class", "dry_run"])]
     ids: Vec<Uuid>,
     /// All parked submissions with an open dead letter of this cause.
@@ -27,7 +27,7 @@ pub(super) struct Arguments {
     cause_class: Option<String>,
     #[command(flatten)]
     conditions: Conditions,
-    /// Only say which they are.
+    /// Only show which submissions would be affected.
     #[arg(long)]
     dry_run: bool,
 }
@@ -39,7 +39,7 @@ struct Line {
     reason: Option<String>,
 }
 
-/// Redrives and says of each submission what became of it.
+/// Redrives the submissions and prints the outcome of each.
 pub(super) fn redrive(arguments: &Arguments) -> ExitCode {
     arguments.operation.run(async |pool| {
         let selection = arguments.conditions.selection();
@@ -80,7 +80,7 @@ pub(super) fn redrive(arguments: &Arguments) -> ExitCode {
     })
 }
 
-/// Page by page: what was redriven is not found again.
+/// Works page by page; redriven submissions drop out of the query.
 async fn of_cause(pool: &Pool, arguments: &Arguments, cause: &str) -> StoreResult<Vec<Line>> {
     let limit = i32::try_from(TOGETHER_MAX).unwrap_or(i32::MAX);
     let target = format!("cause {cause}");

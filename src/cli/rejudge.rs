@@ -1,4 +1,4 @@
-//! `rejudge`: one submission at once, or a batch that the running services carry out; and what became of batches.
+//! `rejudge`: rejudges one submission, or manages batches, which the running replicas execute.
 
 use std::process::ExitCode;
 
@@ -18,7 +18,7 @@ use crate::store::rejudge_batches::{self as batches, BatchRow, Control, Differen
 use crate::store::selection::{Selection, queued};
 use crate::store::{Pool, StoreResult, lanes};
 
-/// What to do.
+/// The arguments of the command.
 #[derive(Args)]
 #[command(after_help = operation::HELP)]
 pub(super) struct Arguments {
@@ -30,50 +30,50 @@ pub(super) struct Arguments {
 
 #[derive(Subcommand)]
 enum Verb {
-    /// Have one submission judged anew. What stands stays until its new verdict.
+    /// Rejudge one submission. Its current verdict stays until the new one arrives.
     Submission {
         /// The submission.
         id: Uuid,
         #[command(flatten)]
         how: How,
-        /// Names this command: the same key with the same submission and options is the same rejudge. One is made if none is given.
+        /// The same key with the same submission and options returns the same rejudge [default: a new key].
         #[arg(long, value_name = "KEY")]
         idempotency_key: Option<String>,
     },
-    /// Have many submissions judged anew: all that fit every condition. At least one condition must be given.
+    /// Rejudge all submissions that match the conditions. At least one condition is required.
     Batch(Box<BatchArguments>),
     /// List the newest batches.
     List,
-    /// Show a batch: how far it is, what it changed, what failed.
+    /// Show a batch with its progress, changes and failures.
     Show {
         /// The batch.
         id: Uuid,
     },
-    /// Begin nothing new of a batch until it is resumed.
+    /// Start no more rejudges of a batch until it is resumed.
     Pause {
         /// The batch.
         id: Uuid,
     },
-    /// Go on with a paused batch.
+    /// Resume a paused batch.
     Resume {
         /// The batch.
         id: Uuid,
     },
-    /// Begin nothing new of a batch ever; discard a shadow batch.
+    /// Cancel the rejudges of a batch that have not started, or discard a shadow batch.
     Cancel {
         /// The batch.
         id: Uuid,
     },
-    /// List the submissions whose verdict a batch changed, or of a shadow batch would change.
+    /// List the submissions whose verdict a batch changed, or a shadow batch would change.
     Diff {
         /// The batch.
         id: Uuid,
     },
-    /// Let the verdicts of a compared shadow batch stand, each as a new generation.
+    /// Apply the verdicts of a compared shadow batch, each as a new generation.
     Apply {
         /// The batch.
         id: Uuid,
-        /// But not of this submission; may be given several times.
+        /// Leave out this submission; may be given several times.
         #[arg(long = "except", value_name = "ID")]
         but: Vec<Uuid>,
     },
@@ -81,10 +81,10 @@ enum Verb {
 
 #[derive(Args)]
 struct How {
-    /// A file of JSON whose members replace those of the request: data, dynamicFiles, test, limits.
+    /// A JSON file whose fields replace those of the request: data, dynamicFiles, test, limits.
     #[arg(long, value_name = "FILE")]
     patch: Option<std::path::PathBuf>,
-    /// How urgent it is. Submissions that still wait for their first verdict are never moved back.
+    /// The priority. It is never lowered for submissions that still wait for their first verdict.
     #[arg(long, value_enum, default_value_t = Priority::Low)]
     priority: Priority,
     /// The lane to wait in, instead of a priority.
@@ -107,22 +107,22 @@ struct BatchArguments {
     ids: Vec<Uuid>,
     #[command(flatten)]
     conditions: Conditions,
-    /// Why, for people.
+    /// The reason, as free text.
     #[arg(long)]
     reason: Option<String>,
-    /// Names this command: the same key with the same conditions is the same batch. One is made if none is given.
+    /// The same key with the same conditions returns the same batch [default: a new key].
     #[arg(long, value_name = "KEY")]
     idempotency_key: Option<String>,
-    /// At most this many of its generations are open at once.
+    /// Maximum number of the batch's rejudges in progress at once.
     #[arg(long, default_value_t = 1_000, value_parser = clap::value_parser!(i32).range(1..=100_000))]
     open_max: i32,
-    /// Judge again without touching what stands: then `diff` shows what would change, and `apply` or `cancel` decides.
+    /// Rejudge without changing the current verdicts. `diff` then shows what would change; finish with `apply` or `cancel`.
     #[arg(long)]
     shadow: bool,
     /// With --verdict: also rejudge unfinished submissions that match the other conditions. True by default with --patch.
     #[arg(long, value_name = "BOOL", num_args = 0..=1, default_missing_value = "true")]
     include_queued: Option<bool>,
-    /// Only say how many and which would be rejudged.
+    /// Only show which submissions would be rejudged.
     #[arg(long)]
     dry_run: bool,
 }
@@ -134,7 +134,7 @@ impl BatchArguments {
     }
 }
 
-/// Does what the verb says.
+/// Runs the subcommand.
 pub(super) fn rejudge(arguments: &Arguments) -> ExitCode {
     let tenant = &arguments.operation.tenant;
     arguments.operation.run(async |pool| match &arguments.verb {
@@ -162,7 +162,7 @@ fn in_words(problems: Vec<Problem>) -> String {
     problems.into_iter().map(|problem| format!("patch {problem}")).collect::<Vec<_>>().join("\n")
 }
 
-/// The patch of the file, or what is wrong with it or with the lane.
+/// Reads the patch file, and validates the patch and the lane.
 async fn checked(pool: &Pool, how: &How) -> StoreResult<Result<Option<Patch>, String>> {
     let lanes: Vec<String> = lanes::list(pool).await?.into_iter().map(|lane| lane.name).collect();
     if !lanes.iter().any(|lane| lane == how.lane()) {
@@ -272,7 +272,7 @@ async fn control(pool: &Pool, tenant: &str, id: Uuid, what: Control) -> StoreRes
     }
 }
 
-/// All of them, page by page.
+/// Lists all differences, page by page.
 async fn diff(pool: &Pool, tenant: &str, id: Uuid) -> StoreResult<CommandOutput> {
     const PAGE: i64 = 1_000;
     let mut found: Vec<Difference> = Vec::new();

@@ -57,7 +57,7 @@ pub(super) fn serve() -> ExitCode {
                 ended.map_or_else(|error| if error.is::<Unsupported>() { EXIT_CONFIGURATION } else { 1 }, |()| 0);
             actix::System::current().stop_with_code(code);
         };
-        // Beside the system, not inside a `block_on`: an actor that keeps failing stops the system with its own code.
+        // Spawned instead of run in `block_on`, so that an actor that keeps failing can stop the system with its own exit code.
         Arbiter::current().spawn(run);
         anyhow::Ok(())
     });
@@ -70,7 +70,7 @@ pub(super) fn serve() -> ExitCode {
     }
 }
 
-/// Every problem at once, each with its variable.
+/// Prints all configuration problems, each with its variable.
 pub(super) fn refuse(problems: &[String]) -> ExitCode {
     err!("judge-relay: the configuration cannot work; `judge-relay serve --help` explains every variable");
     for problem in problems {

@@ -1,4 +1,4 @@
-//! `statistics`: what passed each stage of the journey, how fast, and what failed there.
+//! `statistics`: throughput, latency and failures for each processing stage.
 
 use std::process::ExitCode;
 
@@ -15,7 +15,7 @@ use crate::store::{Pool, StoreResult, lanes};
 pub(super) struct Arguments {
     #[command(flatten)]
     operation: Operation,
-    /// How far back, and how fine: an hour by the minute, a day by ten minutes, a month by four hours.
+    /// Period and resolution: an hour by the minute, a day by ten minutes, or a month by four hours.
     #[arg(long, value_enum, default_value_t = SpanArgument::Hour)]
     span: SpanArgument,
     /// Only this lane.
@@ -30,7 +30,7 @@ enum SpanArgument {
     Month,
 }
 
-/// Shows them.
+/// Prints the statistics.
 pub(super) fn statistics(arguments: &Arguments) -> ExitCode {
     let span = match arguments.span {
         SpanArgument::Hour => Span::Hour,
@@ -88,7 +88,7 @@ const fn name(stage: Stage) -> &'static str {
     }
 }
 
-/// Two digits that mean something, in the unit that people would choose.
+/// Formats a duration with two significant digits and a suitable unit.
 fn duration(found: Percentile) -> String {
     let units = [(86_400_000.0, "d"), (3_600_000.0, "h"), (60_000.0, "min"), (1_000.0, "s"), (1.0, "ms")];
     let (size, unit) = units.into_iter().find(|(size, _)| found.ms >= *size).unwrap_or((0.0, ""));
@@ -99,10 +99,10 @@ fn duration(found: Percentile) -> String {
     }
 }
 
-/// One bar for up to so many points.
+/// Maximum number of bars; further points are merged.
 const BARS: usize = 60;
 
-/// Bars in proportion to the highest; nothing at all is a dot, and the least there is a low bar.
+/// Bars scaled to the maximum. Zero is a dot; any other value is at least the lowest bar.
 fn sparkline(counts: &[i64]) -> String {
     const LEVELS: [char; 8] = ['▁', '▂', '▃', '▄', '▅', '▆', '▇', '█'];
     let sums: Vec<i64> = counts.chunks(counts.len().div_ceil(BARS).max(1)).map(|chunk| chunk.iter().sum()).collect();
@@ -119,7 +119,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn bars_are_in_proportion_and_the_least_is_seen() {
+    fn bars_are_proportional_and_small_values_are_visible() {
         assert_eq!(sparkline(&[0, 1, 50, 100]), "·▁▄█");
         assert_eq!(sparkline(&[0, 0]), "··");
         assert_eq!(sparkline(&[1; 144]).chars().count(), 48);

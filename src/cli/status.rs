@@ -1,4 +1,4 @@
-//! `status`: does anything need a person, and where are all submissions? What the dashboard's first page says, without a running service.
+//! `status`: the problems and counts of the dashboard's overview, without needing a running service.
 
 use std::process::ExitCode;
 
@@ -18,7 +18,7 @@ const HELP: &str = "Reads the database directly, so it answers with no service r
                     reports replicas that cannot write to the database, and an outdated server.\n\n\
                     Exit codes: 0 nothing is urgent, 1 something is, or the database does not answer, 2 the command line cannot be read.";
 
-/// Nothing is chosen.
+/// Only the common options.
 #[derive(Args)]
 #[command(after_help = HELP)]
 pub(super) struct Arguments {
@@ -26,7 +26,7 @@ pub(super) struct Arguments {
     operation: Operation,
 }
 
-/// The whole service at one moment.
+/// A snapshot of the whole service.
 #[derive(Serialize)]
 struct Status {
     problems: Vec<Problem>,
@@ -35,7 +35,7 @@ struct Status {
     facts: Facts,
 }
 
-/// Shows it.
+/// Prints the status.
 pub(super) fn status(arguments: &Arguments) -> ExitCode {
     arguments.operation.run_unchecked(async |pool, streams| match look(pool, streams, &arguments.operation).await {
         Ok(said) => Ok(said),
@@ -96,7 +96,7 @@ fn text(status: &Status) -> String {
     )
 }
 
-/// The equation that the metrics show, too.
+/// Formats the reconciliation counts, which the metrics also show.
 fn books(books: &Books) -> String {
     let open = if books.is_cut_short { "many".to_owned() } else { (books.waiting + books.at_controller).to_string() };
     format!(

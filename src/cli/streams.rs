@@ -1,4 +1,4 @@
-//! `streams` and `instances`: what lies in Redis and who reads it, and which processes there are.
+//! `streams` and `instances`: list the Redis streams with their consumers, and the replicas.
 
 use std::process::ExitCode;
 use std::time::Duration;
@@ -11,7 +11,7 @@ use crate::store::instances::{self, InstanceReport};
 use crate::store::lanes;
 use crate::stream::{GroupReport, StreamOptions, StreamReport, Streams};
 
-/// Where Redis is.
+/// The options of `streams`.
 #[derive(Args)]
 #[command(after_help = operation::HELP)]
 pub(super) struct StreamArguments {
@@ -20,12 +20,12 @@ pub(super) struct StreamArguments {
     /// Redis: redis://host:6379/0.
     #[arg(long, env = "REDIS_URL", hide_env_values = true)]
     redis_url: String,
-    /// Before every Redis key, as the service has it.
+    /// The prefix of every Redis key, as configured for the service.
     #[arg(long, env = "JUDGE_RELAY_REDIS_PREFIX", default_value = "{judge-relay}", value_parser = crate::config::clean)]
     redis_prefix: String,
 }
 
-/// Nothing is chosen.
+/// Only the common options.
 #[derive(Args)]
 #[command(after_help = operation::HELP)]
 pub(super) struct InstanceArguments {

@@ -1,4 +1,4 @@
-//! `submissions`: lists, counts, what is at hand, and one submission with where it is and what happened to it.
+//! `submissions`: lists, counts, finds, creates and shows submissions.
 
 use std::path::{Path, PathBuf};
 use std::process::ExitCode;
@@ -17,7 +17,7 @@ use crate::store::selection::{self, Selection};
 use crate::store::submissions::{self, Submitted};
 use crate::store::{Pool, StoreResult, lanes, rejudge};
 
-/// What to do.
+/// The arguments of the command.
 #[derive(Args)]
 #[command(after_help = operation::HELP)]
 pub(super) struct Arguments {
@@ -29,50 +29,49 @@ pub(super) struct Arguments {
 
 #[derive(Subcommand)]
 enum Verb {
-    /// List submissions, the newest first.
+    /// List submissions, newest first.
     List {
         #[command(flatten)]
         conditions: Box<Conditions>,
-        /// At most so many.
+        /// Maximum number of rows.
         #[arg(long, default_value_t = 50, value_parser = clap::value_parser!(i64).range(1..=10_000))]
         limit: i64,
-        /// Only those older than this submission: the last one of the page before.
+        /// Continue after this submission, the last one of the previous page.
         #[arg(long, value_name = "ID")]
         after: Option<Uuid>,
     },
-    /// Count submissions: exactly up to ten thousand, an estimate that says so beyond.
+    /// Count submissions. Counts above 10,000 are estimates and are marked as such.
     Count(Box<Conditions>),
-    /// Find submissions by what is at hand: six or more of the first digits of a submission's, an attempt's or an event's id, or the whole
-    /// id of the judge's own.
+    /// Find submissions by a complete external id, or by the first six or more digits of a submission, attempt or event id.
     Find {
-        /// What is at hand.
+        /// The id or id prefix.
         text: String,
         /// Continue a search that stopped at its limit.
         #[arg(long, value_name = "ID")]
         after: Option<Uuid>,
     },
-    /// Make a submission, as POST /v1/submissions does. The services find it by themselves.
+    /// Create a submission, as POST /v1/submissions does. The running replicas pick it up.
     Submit {
         /// The file with the body that the API takes; - reads standard input.
         file: PathBuf,
-        /// Names the submission: the same key with the same body is the same submission, however often it is sent.
+        /// The idempotency key. The same key with the same body always returns the same submission.
         #[arg(long)]
         key: String,
     },
-    /// Show a submission: what stands, where it is, who holds it, what happens next and when, and what happened so far.
+    /// Show a submission: its verdict, current status, next step and history.
     Show {
         /// The submission.
         id: Uuid,
         /// Also the request as it is sent to the controller, the program's source included.
         #[arg(long)]
         request: bool,
-        /// Also the controller's report behind what stands.
+        /// Also the controller's report for the current verdict.
         #[arg(long)]
         report: bool,
     },
 }
 
-/// Does what the verb says.
+/// Runs the subcommand.
 pub(super) fn submissions(arguments: &Arguments) -> ExitCode {
     let tenant = &*arguments.operation.tenant;
     arguments.operation.run(async |pool| match &arguments.verb {
@@ -129,10 +128,10 @@ async fn find(pool: &Pool, tenant: &str, text: &str, after: Option<Uuid>) -> Sto
     list(pool, tenant, &Selection { ids: Some(found.ids), ..Selection::default() }, FOUND_MAX, None).await
 }
 
-/// No text finds more.
+/// Maximum number of search results.
 const FOUND_MAX: i64 = 200;
 
-/// Goes on where a page was short although there is more.
+/// Keeps reading when a page is short although more rows may match.
 async fn list(
     pool: &Pool,
     tenant: &str,

@@ -1,4 +1,4 @@
-//! `tokens`: bearer tokens are made, replaced without a gap, listed and revoked.
+//! `tokens`: creates, rotates, lists and revokes bearer tokens.
 
 use std::process::ExitCode;
 
@@ -10,7 +10,7 @@ use crate::http::{Role, fresh_token, hash_of, name_problem, parse_expiry, token_
 use crate::store::tokens::{self as store, Change, Manager, Refusal, Settings, Token, TokenReport, TokenRow};
 use crate::store::{Pool, StoreError, StoreResult};
 
-/// What to do.
+/// The arguments of the command.
 #[derive(Args)]
 #[command(after_help = operation::HELP)]
 pub(super) struct Arguments {
@@ -24,12 +24,12 @@ pub(super) struct Arguments {
 enum Verb {
     /// List the tenant's live tokens, and when each was last used.
     List,
-    /// Make a token of the tenant. It is shown this once.
+    /// Create a token for the tenant. It is shown only once.
     Make {
-        /// Its name, for people and the record.
+        /// The name shown in lists and in the audit log.
         #[arg(value_parser = name)]
         name: String,
-        /// What it may do.
+        /// The token's role.
         #[arg(long, value_enum)]
         role: RoleWord,
         #[command(flatten)]
@@ -43,7 +43,7 @@ enum Verb {
         #[command(flatten)]
         options: Options,
     },
-    /// Make a second token of the same name, tenant, role and settings. Both are valid until the older one is revoked.
+    /// Create a second token of the same name, tenant, role and settings. Both are valid until the older one is revoked.
     Rotate {
         /// The token's name.
         name: String,
@@ -105,7 +105,7 @@ fn name(text: &str) -> Result<String, String> {
     name_problem(text).map_or_else(|| Ok(text.to_owned()), |rule| Err(rule.to_owned()))
 }
 
-/// Does what the verb says.
+/// Runs the subcommand.
 pub(super) fn tokens(arguments: &Arguments) -> ExitCode {
     let tenant = &*arguments.operation.tenant;
     let work = async |pool: &Pool| match &arguments.verb {

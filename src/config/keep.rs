@@ -1,4 +1,4 @@
-//! How long what is over is kept. Removing it is the sweeper's business.
+//! Retention periods. RetentionSweeper enforces them.
 
 use super::Pace;
 use super::read::Reader;

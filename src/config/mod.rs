@@ -26,25 +26,25 @@ use read::Reader;
 pub use stores::{DATABASE_URL, REDIS_URL};
 pub use values::{clean, from_process, unknown_variable};
 
-/// The exit code of a configuration that cannot work (`EX_USAGE` of sysexits).
+/// The exit code of an invalid configuration (`EX_USAGE` of sysexits).
 pub const EXIT_CONFIGURATION: i32 = 64;
 
-/// A configuration that was checked.
+/// A validated configuration.
 #[derive(Debug)]
 pub struct Config {
     /// Where the HTTP server listens, `host:port`.
     pub listen: String,
     /// PostgreSQL.
     pub database_url: Secret,
-    /// Most connections of this process to PostgreSQL.
+    /// Maximum number of this process's connections to PostgreSQL.
     pub database_connections: u32,
     /// Redis.
     pub redis_url: Secret,
-    /// Before every Redis key.
+    /// The prefix of every Redis key.
     pub redis_prefix: String,
     /// The controller.
     pub controller: ControllerConfig,
-    /// The callback door.
+    /// The callback endpoint.
     pub callbacks: CallbackConfig,
     /// SHA-256 of the first admin token, from the environment.
     pub admin_token_hashes: Vec<[u8; 32]>,
@@ -56,15 +56,15 @@ pub struct Config {
     pub access: AccessConfig,
     /// How work is paced.
     pub pace: Pace,
-    /// How long what is over is kept.
+    /// Retention periods.
     pub keep: Keep,
     /// HTTP worker threads.
     pub http_workers: usize,
     /// Apply pending migrations at start.
     pub migrate_at_start: bool,
-    /// Added to the process's clock, milliseconds; only ever other than 0 in rehearsals.
+    /// Milliseconds added to the process's clock; 0 except in tests.
     pub clock_offset_ms: i64,
-    /// An actor that takes no turn for this long is restarted.
+    /// An actor that makes no progress for this long is restarted.
     pub hang_after: Duration,
     /// May actors be made to fail on purpose?
     pub drills: bool,
@@ -85,11 +85,11 @@ pub struct ControllerConfig {
     pub ca_file: Option<PathBuf>,
     /// Longest wait for the answer to a POST.
     pub timeout: Duration,
-    /// POSTs under way at once.
+    /// Maximum number of concurrent POSTs.
     pub concurrency: usize,
 }
 
-/// How callbacks come in.
+/// Settings of the callback endpoint.
 #[derive(Debug)]
 pub struct CallbackConfig {
     /// Our address as the controller reaches it, without a trailing slash.
@@ -100,7 +100,7 @@ pub struct CallbackConfig {
     pub concurrency: usize,
     /// Bytes of bodies being held at once.
     pub bytes_max: usize,
-    /// Finishes that may wait in Redis while PostgreSQL is silent.
+    /// Maximum number of finishes buffered in Redis while PostgreSQL is unavailable.
     pub spill_max: usize,
 }
 
@@ -115,25 +115,25 @@ pub struct Pace {
     pub lease_margin: Duration,
     /// How long a deduplication key of the streams lives.
     pub dedup_ttl: Duration,
-    /// Longest wait before the outbox is looked at again without a wake-up.
+    /// Longest interval between polls of the outbox.
     pub poll: Duration,
-    /// What bounds the jobs at the controller, all replicas together.
+    /// Limits on the jobs at the controller, across all replicas.
     pub in_flight: Bounds,
     /// A job is lost this long after a later one has started.
     pub lost_after: Duration,
-    /// How many tries a generation has.
+    /// The retry budget of a generation.
     pub budget: Budget,
-    /// How often a stream entry may be handed out.
+    /// Maximum number of deliveries of a stream entry.
     pub deliveries_max: usize,
     /// Wait before the attempt after a system error.
     pub retry: Backoff,
-    /// Judgers are blamed only for system errors of at least so many submissions.
+    /// Judgers are blamed only for system errors of at least this many submissions.
     pub streak_max: usize,
     /// How long an attempt may be silent.
     pub deadlines: DeadlinePolicy,
     /// How long events stay in the `events` stream.
     pub events_age: Duration,
-    /// Events published within this before Redis lost them are sent again; shorter than they stay.
+    /// After data loss in Redis, events up to this age are sent again. Shorter than `events_age`.
     pub events_resend: Duration,
     /// Longest time between SIGTERM and the end.
     pub drain: Duration,
@@ -149,7 +149,7 @@ impl Secret {
         Secret(text.into())
     }
 
-    /// The secret itself, for the one who needs it.
+    /// Returns the secret's value.
     pub fn expose(&self) -> &str {
         &self.0
     }
@@ -467,7 +467,7 @@ fn read_pace(reader: &mut Reader<'_>) -> Pace {
             ceiling: reader.duration("JUDGE_RELAY_DEADLINE_CEILING_MS", 1_000, 604_800_000),
         },
         events_age,
-        // What was trimmed for its age must not be taken for lost.
+        // Events trimmed by age must not be mistaken for lost ones.
         events_resend: events_resend.min(events_age / 10 * 9),
         drain: reader.duration("JUDGE_RELAY_DRAIN_MS", 1_000, 600_000),
     };

@@ -1,4 +1,4 @@
-//! Reading one variable at a time, and collecting what is wrong. Nothing here knows what a variable means.
+//! Parses variables and collects their errors, without knowing what the variables mean.
 
 use std::str::FromStr;
 use std::time::Duration;

@@ -27,7 +27,7 @@ pub fn from_process(name: &str) -> Option<String> {
     std::env::var_os(name).map(|value| value.to_string_lossy().into_owned())
 }
 
-/// A warning if this looks like one of our variables and is none.
+/// A warning if the name resembles one of our variables but is unknown.
 pub fn unknown_variable(name: &str, value: &str) -> Option<String> {
     let own = name.strip_prefix(PREFIX)?;
     let names = || VARIABLES.iter().map(|variable| variable.name);

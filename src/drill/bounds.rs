@@ -1,15 +1,15 @@
-//! Decides from the looks at a run whether something grows without bound, or costs more than it should.
+//! Checks a run's samples for unbounded growth and excessive cost.
 //!
-//! Growth: the first third of a run is warm-up (pools, caches, statistics) and ignored. While the load stays the same, the median of the last
-//! third may be no more than that of the middle third times a factor, plus what a moment's noise makes. Rows that are kept on purpose are
-//! divided by the submissions that they belong to. The longer the run, the smaller the leak that shows.
+//! The first third of a run is warm-up (pools, caches, statistics) and is ignored. Under constant load, the median of
+//! the last third must not exceed that of the middle third times a factor, plus an allowance for noise. Rows that are
+//! retained on purpose are counted per submission. Longer runs reveal smaller leaks.
 
 use super::meter::Sample;
 use super::oracle::CONNECTIONS_MAX;
 use super::report::{DrillReport, Figure};
 
 const MIB: f64 = 1024.0 * 1024.0;
-/// Fewer looks say nothing of growth.
+/// The minimum number of samples needed to detect growth.
 const THIRD_MIN: usize = 3;
 /// What a verdict may cost PostgreSQL while a backlog is drained, against the same without one.
 const COST_MAX: f64 = 2.5;
@@ -61,7 +61,7 @@ const LEVELS: [Level; 5] = [
     },
 ];
 
-/// Holds a run under an even load against what must stay level.
+/// Checks that nothing grows under constant load.
 pub(super) fn growth(samples: &[Sample], replicas: usize, report: &mut DrillReport) {
     let third = samples.len() / 3;
     if third < THIRD_MIN {
@@ -81,7 +81,7 @@ pub(super) fn growth(samples: &[Sample], replicas: usize, report: &mut DrillRepo
     connections(samples, replicas, report);
 }
 
-/// Holds the draining of a backlog, which began `after` so many seconds, against the time before it.
+/// Compares the draining of a backlog, which began at second `after`, with the time before.
 pub(super) fn backlog(samples: &[Sample], after: f64, replicas: usize, report: &mut DrillReport) {
     connections(samples, replicas, report);
     let open = |sample: &Sample| sample.held.open;
@@ -124,7 +124,7 @@ fn connections(samples: &[Sample], replicas: usize, report: &mut DrillReport) {
     }
 }
 
-/// Processor time of PostgreSQL for each verdict between the first and the last look.
+/// Processor time of PostgreSQL for each verdict between the first and the last sample.
 fn cost(samples: &[Sample]) -> f64 {
     let (Some(first), Some(last)) = (samples.first(), samples.last()) else { return 0.0 };
     let judged = last.held.judged.saturating_sub(first.held.judged).max(1);
@@ -142,7 +142,7 @@ mod tests {
     use super::*;
     use crate::drill::oracle::Held;
 
-    /// Thirty looks, a second apart.
+    /// Thirty samples, a second apart.
     fn run(change: fn(u64, &mut Sample)) -> Vec<Sample> {
         let look = |second: u64| {
             let (submitted, judged) = (100 * second + 100, 100 * second);

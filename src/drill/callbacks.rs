@@ -1,5 +1,5 @@
-//! Callbacks that the controller's work does not explain: repeated, late, contradicting, forged and huge ones. Each is made of one that the
-//! controller did send, for a submission that is judged. How each must be answered is said here; what must not come of it, the oracle sees.
+//! Injects repeated, late, conflicting, forged and oversized callbacks, each derived from a real one for a judged
+//! submission. This module checks the responses; the oracle checks the effects.
 
 use std::collections::HashSet;
 use std::fmt;
@@ -16,7 +16,7 @@ use crate::embedded::fake_controller::{Journal, Outcome};
 use crate::protocol::CallbackKind;
 use crate::store::{Pool, tally};
 
-/// Under way at once; together with the controller's own.
+/// In progress at once; together with the controller's own.
 const CONCURRENCY: usize = 32;
 /// More than the controller can send.
 const HUGE: usize = 11 * 1024 * 1024;
@@ -55,7 +55,7 @@ struct Taken {
     body: String,
 }
 
-/// Sends so many of one sort, spread over everything that was judged so far, old generations included. Returns what was wrong with the answers.
+/// Sends this many of one sort, spread over everything that was judged so far, old generations included. Returns what was wrong with the answers.
 pub(super) async fn send(
     sort: Sort,
     count: usize,
@@ -87,7 +87,7 @@ pub(super) async fn judged(pool: &Pool) -> anyhow::Result<HashSet<String>> {
     Ok(standings.into_iter().filter(|(_, state, _)| state == "judged").map(|(id, _, _)| id.to_string()).collect())
 }
 
-/// So many of these, evenly; some more than once when there are fewer.
+/// Picks items evenly, repeating some if there are too few.
 pub(super) fn spread<T>(all: &[T], count: usize) -> impl Iterator<Item = &T> {
     (0..count).filter_map(move |number| all.get(number * all.len() / count.max(1)))
 }
@@ -138,7 +138,7 @@ fn forged(url: &str, number: usize) -> String {
 fn is_right(sort: Sort, status: u16) -> bool {
     match sort {
         Sort::Forged => status == 404,
-        // Busy: it is to come again, like every callback.
+        // 503 asks for a retry, which is valid for every callback.
         _ => status == 200 || status == 503,
     }
 }

@@ -1,4 +1,4 @@
-//! The drills: what each is about, how large it is, and how its faults are drawn from the seed. Nothing runs here.
+//! The list of drills, with their descriptions, sizes and seeded fault plans.
 
 use super::fault::{Act, Fault, Line, Plan, Trigger, Trouble};
 use super::scenarios::{self, Variant};
@@ -13,12 +13,12 @@ pub struct Size {
     pub count: usize,
     /// Processes of the service.
     pub replicas: usize,
-    /// Over so many seconds the submissions are spread.
+    /// Over this many seconds the submissions are spread.
     pub seconds: f64,
 }
 
 impl Size {
-    /// This size with what somebody wishes. A length alone keeps the pace.
+    /// Applies the requested overrides. Changing only the duration keeps the rate.
     #[must_use]
     pub fn with_overrides(self, count: Option<usize>, replicas: Option<usize>, seconds: Option<f64>) -> Size {
         let seconds = seconds.unwrap_or(self.seconds);
@@ -30,7 +30,7 @@ impl Size {
 /// How a drill is made.
 #[derive(Clone, Copy, Debug)]
 pub(super) enum Kind {
-    /// Load and faults side by side.
+    /// Load and faults concurrently.
     Faults(fn(&Size, &mut Random) -> Plan),
     /// Load of one user in front of another's.
     Fairness,
@@ -45,13 +45,13 @@ pub(super) enum Kind {
 /// One drill.
 #[derive(Clone, Copy, Debug)]
 pub struct Drill {
-    /// How it is called.
+    /// Its name.
     pub name: &'static str,
     /// The boundary that it is about.
     pub boundary: &'static str,
     /// What happens in it.
     pub what: &'static str,
-    /// Its size, if nothing else is wished.
+    /// Its default size.
     pub size: Size,
     /// Does it need replicas that can die at [`KillPoint`]s?
     pub(super) dies_at_points: bool,
@@ -241,14 +241,14 @@ pub const DRILLS: &[Drill] = &[
 
 const NETWORK: &str = "the line is cut, silent for a moment and for longer than every limit, half open so that answers are lost, and slow, in random order";
 
-/// A controller with some judgers, which is never the bottleneck but always has work in hand, and whose answers take long enough that POSTs
-/// are always under way.
+/// A healthy controller that is never the bottleneck but always has work. Its answers are slow enough that POSTs are
+/// always in flight.
 pub(super) fn calm() -> Switches {
     let create_delay = When::Always.with(0.05);
     Switches { judge_parallel: 256, judge_seconds: 0.1, cb_workers: 16, create_delay, ..Switches::default() }
 }
 
-/// These faults at a calm controller.
+/// A plan with these faults and a healthy controller.
 pub(super) fn plan(tracks: Vec<Vec<Fault>>) -> Plan {
     Plan { tracks, calm: calm(), ..Plan::default() }
 }
@@ -261,7 +261,7 @@ fn judged(size: &Size, share: f64, act: Act) -> Fault {
 pub(super) fn spread(size: &Size, random: &mut Random, acts: Vec<Act>) -> Vec<Fault> {
     let parts = acts.len() as f64;
     let place = |(number, act): (usize, Act)| {
-        // The first tenth is for getting going, the last for what a fault must not be too late for.
+        // Skip the first tenth for start-up, and the last so that every fault still meets work.
         judged(size, 0.1 + 0.8 * (number as f64 + random.fraction()) / parts, act)
     };
     acts.into_iter().enumerate().map(place).collect()
@@ -269,7 +269,7 @@ pub(super) fn spread(size: &Size, random: &mut Random, acts: Vec<Act>) -> Vec<Fa
 
 fn storm(size: &Size, random: &mut Random) -> Plan {
     let outage = Act::RestartPostgres { down: 1.0 + 2.0 * random.fraction() };
-    // PostgreSQL last: finishes that wait for it in Redis, and are forgotten there before it is back, are judged again after minutes only.
+    // PostgreSQL comes last: buffered finishes that Redis loses before PostgreSQL is back would take minutes to be judged again.
     let stores = spread(size, random, vec![Act::FlushAll, Act::FlushAll, outage]);
     let every = (size.seconds / 3.0).min(10.0);
     let kills = (1..).map(|number| f64::from(number) * every).take_while(|at| *at < size.seconds).map(|at| {
@@ -359,7 +359,7 @@ mod tests {
     }
 
     #[test]
-    fn a_longer_drill_has_more_submissions_unless_their_number_is_wished() {
+    fn a_longer_drill_has_more_submissions_unless_their_number_is_given() {
         let size = Size { count: 600, replicas: 2, seconds: 60.0 };
         assert_eq!(size.with_overrides(None, None, Some(3600.0)), Size { count: 36_000, seconds: 3600.0, ..size });
         assert_eq!(size.with_overrides(Some(10), Some(3), Some(5.0)), Size { count: 10, replicas: 3, seconds: 5.0 });

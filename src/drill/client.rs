@@ -1,5 +1,4 @@
-//! A judge's backend: it submits by HTTP with keys, and repeats what was not answered, or with 503, through another replica. It waits for
-//! nothing else.
+//! A simulated back end. It submits over HTTP with idempotency keys, and retries through another replica after a timeout or a 503.
 
 use std::cell::{Cell, RefCell};
 use std::collections::HashMap;
@@ -16,9 +15,9 @@ use crate::embedded::stack::ADMIN_TOKEN;
 const ANSWER_LIMIT: Duration = Duration::from_secs(10);
 /// Before a request is sent again.
 const PAUSE: Duration = Duration::from_millis(100);
-/// A submission that nobody has taken for so long is given up: the service does not recover.
+/// If a submission is not accepted within this time, the service has failed to recover.
 const PATIENCE: Duration = Duration::from_secs(120);
-/// Requests under way at once.
+/// Requests in progress at once.
 const CONCURRENCY: usize = 64;
 /// Unexpected answers that are kept.
 const SURPRISES_MAX: usize = 20;
@@ -30,7 +29,7 @@ pub(super) struct Submission {
     pub(super) body: Value,
 }
 
-/// What was heard.
+/// The responses that the client received.
 #[derive(Clone, Debug, Default)]
 pub(super) struct Heard {
     /// Id and key of each submission that was answered 202.
@@ -61,12 +60,12 @@ impl Client {
         Client { http, replicas, turn: Cell::new(0), heard: RefCell::default() }
     }
 
-    /// What was heard so far.
+    /// The responses so far.
     pub(super) fn heard(&self) -> Heard {
         self.heard.borrow().clone()
     }
 
-    /// Submits so many, spread evenly over `duration`, and goes on at that pace while `goes_on` says so. Returns how many there were. What is
+    /// Submits this many, spread evenly over `duration`, and continues at that pace while `goes_on` says so. Returns how many there were. What is
     /// submitted comes from `templates`, again and again with other keys. Errors: a submission was not taken for two minutes.
     pub(super) async fn submit_all(
         &self,
@@ -99,7 +98,7 @@ impl Client {
         Ok(id.to_owned())
     }
 
-    /// Has a submission judged anew. Repeated after no answer, it may be judged anew twice.
+    /// Has a submission rejudged. Repeated after no answer, it may be rejudged twice.
     pub(super) async fn rejudge(&self, submission: &str) -> anyhow::Result<()> {
         let path = format!("/v1/admin/submissions/{submission}:rejudge");
         self.send(&path, None, &json!({}), 202).await.map(drop)

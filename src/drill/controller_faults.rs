@@ -1,4 +1,4 @@
-//! The drill of the controller's own faults: each switch of the fake controller in turn. How they are injected is not said here.
+//! The drill that enables each fault of the fake controller in turn.
 
 use super::catalogue::{Size, calm};
 use super::fault::{Act, Fault, Plan, Trigger, Trouble};
@@ -10,7 +10,7 @@ use crate::embedded::fake_controller::{
 /// A case of the judge's own failure, as the judger reports it.
 const JUDGE_FAILED: &str = r#"{"result":{"cases":[{"kind":"SystemError","time":0,"memory":0}]}}"#;
 
-/// A trouble that goes by: its name, for how many units of time, and its switches.
+/// A temporary fault: its name, its duration in time units, and its switches.
 type Passing = (&'static str, f64, fn(&mut Switches));
 
 const TROUBLES: &[Passing] = &[
@@ -45,7 +45,7 @@ const TROUBLES: &[Passing] = &[
     ("the door shut, 404", 3.0, |s| s.create_status = When::Always.with(status(404, None))),
 ];
 
-/// Of so many units the drill's time consists: the troubles, and a rest for the restarts.
+/// The drill's duration in time units: all faults, plus time for the restarts.
 const UNITS: f64 = 32.0;
 
 fn status(status: u16, retry_after: Option<u32>) -> StatusAnswer {

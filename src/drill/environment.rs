@@ -1,5 +1,5 @@
-//! Where a drill takes place: private durable stores, the fake controller, the replicas and the front, and the cables between them. Everything ends
-//! with it. Nothing is broken here.
+//! The environment of a drill: private durable stores, the fake controller, the replicas, a load balancer and TCP
+//! proxies. Dropping it stops everything.
 
 use std::net::SocketAddr;
 use std::path::{Path, PathBuf};
@@ -25,14 +25,14 @@ use crate::store::migrations;
 pub(super) const PREFIX: &str = "{judge-relay}";
 /// The real controller sends failed callbacks again after 40 to 70 seconds; here after 2 to 3.5, so that a drill takes no hour.
 pub(super) const RETRY_CLOCK: f64 = 0.05;
-/// What the pools of one replica may hold, twice: the connections of one that was killed go a moment later.
+/// Twice one replica's pool size, because a killed replica's connections linger briefly.
 const CONNECTIONS_OF_REPLICA: usize = 2 * super::oracle::CONNECTIONS_MAX;
 /// The drill's own, and PostgreSQL's reserve.
 const CONNECTIONS_BESIDE: usize = 20;
 const READY_LIMIT: Duration = Duration::from_secs(60);
 const LOOK_EVERY: Duration = Duration::from_millis(20);
 
-/// The lines that can be disturbed.
+/// The proxies through which network faults are injected.
 pub(super) struct Proxies {
     pub(super) postgres: TcpProxy,
     pub(super) redis: TcpProxy,
@@ -51,12 +51,12 @@ pub(super) struct DrillEnvironment {
     postgres: Arc<Mutex<PrivatePostgres>>,
     pub(super) redis_url: String,
     pub(super) database_url: String,
-    /// What the replicas decide by.
+    /// The protocol rules that the replicas use.
     pub(super) rules: Rules,
 }
 
 impl DrillEnvironment {
-    /// Starts everything; comes back when every replica is ready. Their logs go into `logs`.
+    /// Starts everything; returns when every replica is ready. Their logs go into `logs`.
     pub(super) async fn start(
         plan: &Plan,
         replicas: usize,
@@ -130,7 +130,7 @@ impl DrillEnvironment {
         self.addresses.iter().map(|address| format!("http://{address}")).collect()
     }
 
-    /// Replicas that ended although nobody asked them to.
+    /// Replicas that exited unexpectedly.
     pub(super) async fn anomalies(&self) -> Vec<String> {
         let mut anomalies = Vec::new();
         for replica in &self.replicas {
@@ -142,7 +142,7 @@ impl DrillEnvironment {
         anomalies
     }
 
-    /// When each living replica was started.
+    /// When each live replica was started.
     pub(super) async fn running_since(&self) -> Vec<SystemTime> {
         let mut found = Vec::new();
         for replica in &self.replicas {
@@ -151,7 +151,7 @@ impl DrillEnvironment {
         found
     }
 
-    /// Keeps what the stores have said, and returns how many deadlocks PostgreSQL has met.
+    /// Saves the stores' logs, and returns how many deadlocks PostgreSQL has met.
     pub(super) async fn keep_logs(&self, logs: &Path) -> anyhow::Result<usize> {
         let directory = self.with_postgres(|postgres| Ok(postgres.directory().to_owned())).await?;
         let said = std::fs::read_to_string(directory.join("server.log")).context("PostgreSQL's log cannot be read")?;
@@ -178,7 +178,7 @@ impl DrillEnvironment {
     }
 }
 
-/// On a thread of its own: the cables and the clients live on this one.
+/// On a thread of its own: the TCP proxies and the clients live on this one.
 async fn with<S: Send + 'static, T: Send + 'static>(
     store: &Arc<Mutex<S>>,
     act: impl FnOnce(&mut S) -> anyhow::Result<T> + Send + 'static,
@@ -233,7 +233,7 @@ async fn lay(
 
 fn variables(plan: &Plan, urls: &Urls, port: u16) -> Vec<(String, String)> {
     let mut variables = variables_for(&urls.database, &urls.redis, &urls.controller, port);
-    // Callbacks come through the front, whichever replica made the job.
+    // Callbacks come through the load balancer, whichever replica made the job.
     let own = [
         ("BASE_URL", format!("http://{}", urls.door)),
         ("JUDGE_RELAY_RETRY_BASE_MS", "200".to_owned()),
@@ -250,7 +250,7 @@ fn variables(plan: &Plan, urls: &Urls, port: u16) -> Vec<(String, String)> {
     variables
 }
 
-/// The last line of each replica.
+/// The last log line of each replica.
 fn last_words(logs: &Path) -> String {
     let files = std::fs::read_dir(logs).into_iter().flatten().flatten().map(|entry| entry.path());
     let last = |path: PathBuf| Some(std::fs::read_to_string(path).ok()?.lines().last()?.to_owned());

@@ -1,5 +1,5 @@
-//! The drill of fairness: how long a single submission waits for its POST when nothing else is there, when another user's thousands wait in the
-//! rejudge lane, and when they wait in the same lane. Only waiting is measured, never judging.
+//! The fairness drill: how long a single submission waits for its POST on an idle system, with another user's backlog
+//! in the rejudge lane, and with that backlog in the same lane. Judging time is not measured.
 
 use std::collections::HashMap;
 use std::time::{Duration, SystemTime};
@@ -21,7 +21,7 @@ use crate::embedded::fake_controller::{FakeThread, Switches};
 const SINGLES: usize = 100;
 /// Items of a batch.
 const BATCH: usize = 100;
-/// At most so large a part of the mass may be sent to the controller between a single submission and its own POST.
+/// The largest share of the backlog that may be sent while a single submission waits for its POST.
 const OVERTAKEN_MAX: f64 = 0.1;
 
 /// One measurement.
@@ -29,7 +29,7 @@ struct Scene {
     name: &'static str,
     /// The lane of the single submissions.
     lane: &'static str,
-    /// The lane where the mass waits.
+    /// The lane of the backlog.
     mass: Option<&'static str>,
 }
 
@@ -43,9 +43,9 @@ const SCENES: [Scene; 4] = [
 /// A single submission: its id and when it was sent.
 type Sent = (String, SystemTime);
 
-/// Runs all scenes on one site.
+/// Runs all scenes in one environment.
 pub(super) async fn run(course: &Course<'_>) -> anyhow::Result<DrillReport> {
-    // So few judgers that the mass waits for as long as the singles are measured.
+    // So few judgers that the backlog lasts for as long as the singles are measured.
     let calm = Switches { judge_parallel: 64, ..calm() };
     let plan = Plan { calm, ..Plan::default() };
     let environment = DrillEnvironment::start(&plan, course.size.replicas, course.seed, course.logs).await?;

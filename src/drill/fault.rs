@@ -1,4 +1,4 @@
-//! What a drill breaks, when, and where, as a list that is drawn before anything runs. Nothing is broken here.
+//! Fault plans: what a drill breaks and when. A plan is generated before the drill runs.
 
 use std::fmt;
 
@@ -9,11 +9,11 @@ use crate::kill_point::KillPoint;
 /// When a fault comes.
 #[derive(Clone, Copy, Debug, PartialEq)]
 pub enum Trigger {
-    /// When so many submissions are judged.
+    /// When this many submissions are judged.
     Judged(u64),
-    /// So many seconds after the first submission.
+    /// This many seconds after the first submission.
     Seconds(f64),
-    /// So many seconds after the fault before it in its track is over.
+    /// This many seconds after the fault before it in its track is over.
     Later(f64),
 }
 
@@ -50,7 +50,7 @@ pub enum Disturbance {
     Silent,
     /// Half open: what the caller says arrives, and no answer comes back.
     Deaf,
-    /// Everything comes later, by so many milliseconds in each direction.
+    /// Everything comes later, by this many milliseconds in each direction.
     Slow(u32),
 }
 
@@ -86,7 +86,7 @@ impl fmt::Display for Refusal {
     }
 }
 
-/// A time of trouble at the controller.
+/// A temporary fault of the controller.
 #[derive(Clone, Copy, Debug)]
 pub struct Trouble {
     /// What is wrong, for people.
@@ -98,7 +98,7 @@ pub struct Trouble {
 /// What happens.
 #[derive(Clone, Debug)]
 pub enum Act {
-    /// SIGKILL of a replica, which is started again after so many seconds.
+    /// SIGKILL of a replica, which is started again after this many seconds.
     Kill { replica: usize, down: f64 },
     /// SIGTERM of a replica, which is started again when it has ended; over when it is ready.
     Terminate { replica: usize },
@@ -108,23 +108,24 @@ pub enum Act {
     Delete { stream: &'static str },
     /// The consumer group of a stream is destroyed.
     DestroyGroup { stream: &'static str },
-    /// SIGKILL of PostgreSQL and all its processes, started again after so many seconds.
+    /// SIGKILL of PostgreSQL and all its processes, started again after this many seconds.
     RestartPostgres { down: f64 },
-    /// SIGKILL of Redis, started again after so many seconds, with what it has written or empty.
+    /// SIGKILL of Redis, started again after this many seconds, with what it has written or empty.
     RestartRedis { down: f64, keeps: bool },
-    /// A replica dies when it comes to this place for the `passing`th time. It stays dead until the next act of its track, or the end.
+    /// A replica dies when it reaches this kill point for the `passing`th time. It stays dead until the next act of its
+    /// track, or the end.
     DieAt { replica: usize, point: KillPoint, passing: u64 },
-    /// SIGTERM of a replica, which is started again with its clock so many seconds ahead, or behind.
+    /// SIGTERM of a replica, which is started again with its clock this many seconds ahead, or behind.
     Clock { replica: usize, seconds: i64 },
-    /// A line is disturbed.
+    /// A network fault.
     Disturb { line: Line, how: Disturbance, seconds: f64 },
     /// A store answers, and takes no writes.
     Refuse { refusal: Refusal, seconds: f64 },
     /// Somebody else sends callbacks.
     Callbacks { sort: Sort, count: usize },
-    /// An operator has so many judged submissions judged anew.
+    /// An operator has this many judged submissions rejudged.
     Rejudge { count: usize },
-    /// The controller is in trouble.
+    /// The controller has a temporary fault.
     Trouble { trouble: Trouble, seconds: f64 },
     /// The controller's process dies and comes back.
     RestartController { restart: Restart },
@@ -196,7 +197,7 @@ pub enum Measured {
 /// What a drill does beside submitting.
 #[derive(Clone, Debug, Default)]
 pub struct Plan {
-    /// Faults in their order; the tracks run side by side.
+    /// Faults in their order; the tracks run concurrently.
     pub tracks: Vec<Vec<Fault>>,
     /// The controller's switches when nothing is wrong.
     pub calm: Switches,
@@ -204,15 +205,15 @@ pub struct Plan {
     pub always: Option<Trouble>,
     /// Variables of the service beside those that every drill sets.
     pub variables: Vec<(String, String)>,
-    /// Do the lines to the stores and the controller go through cables that can be disturbed?
+    /// Whether connections to the stores and the controller go through TCP proxies.
     pub has_proxies: bool,
     /// Is the same run done before, without any fault?
     pub compares: bool,
     /// Must every callback be answered 2xx at once?
     pub callbacks_stay_answered: bool,
-    /// Are there more submissions than were wished for until the last fault is over?
+    /// Whether submitting continues beyond the requested count until the last fault ends.
     pub submits_to_the_end: bool,
-    /// What is measured all the time, and held against what.
+    /// What is sampled and checked during the run.
     pub measured: Measured,
 }
 

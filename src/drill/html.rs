@@ -146,7 +146,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn what_a_service_said_cannot_become_markup() {
+    fn service_output_cannot_become_markup() {
         let violations = vec!["answered 500: <script>alert(1)</script>".to_owned()];
         let drill = DrillReport { drill: "storm", violations, ..DrillReport::default() };
         let page = page(&Report::of(vec![drill], Vec::new()));

@@ -1,4 +1,4 @@
-//! Breaks what a plan says, when it says so, and notes what it did. What becomes of it is others' to see.
+//! Injects the faults of a plan on schedule, and records them. The oracle checks their effects.
 
 use std::cell::RefCell;
 use std::time::{Duration, Instant, SystemTime};
@@ -21,11 +21,11 @@ use crate::store::Pool;
 
 /// How long a replica that was started again may take until it is ready.
 const READY_LIMIT: Duration = Duration::from_secs(60);
-/// Within so long a replica must come to the place where it is to die.
+/// The time within which a replica must reach its kill point.
 const REACH_LIMIT: Duration = Duration::from_secs(90);
-/// So long PostgreSQL is silent for finishes to be kept in Redis, and so long they are then waited for.
+/// How long PostgreSQL is cut off so that finishes are buffered in Redis, and how long they are then awaited.
 const SPILL: (Duration, Duration) = (Duration::from_secs(3), Duration::from_secs(5));
-/// Commands under way at once.
+/// Commands in progress at once.
 const REJUDGES: usize = 16;
 const LOOK_EVERY: Duration = Duration::from_millis(20);
 const CLOCK: &str = "JUDGE_RELAY_CLOCK_OFFSET_MS";
@@ -41,7 +41,7 @@ pub struct Injected {
     pub what: String,
 }
 
-/// Injects faults into one site.
+/// Injects faults into one environment.
 pub(super) struct Injector<'a> {
     environment: &'a DrillEnvironment,
     plan: &'a Plan,
@@ -66,7 +66,7 @@ impl<'a> Injector<'a> {
         Injector { environment, plan, client, pool, seen, began, done, last, wrong, say }
     }
 
-    /// Injects everything; comes back when the last fault is over and every replica runs. Errors: a store or a replica cannot be started again.
+    /// Injects everything; returns when the last fault is over and every replica runs. Errors: a store or a replica cannot be started again.
     pub(super) async fn run(&self) -> anyhow::Result<()> {
         try_join_all(self.plan.tracks.iter().map(|track| self.track(track))).await?;
         for replica in &self.environment.replicas {
@@ -75,7 +75,7 @@ impl<'a> Injector<'a> {
         Ok(())
     }
 
-    /// What did not come about as it must.
+    /// The faults that did not go as planned.
     pub(super) fn wrong(&self) -> Vec<String> {
         self.wrong.borrow().clone()
     }
@@ -163,7 +163,7 @@ impl<'a> Injector<'a> {
         replica.start()
     }
 
-    /// Ends a replica in good order and starts it again, with a variable changed.
+    /// Ends a replica gracefully and starts it again, with a variable changed.
     async fn restart(&self, number: usize, variable: Option<(&str, i64)>) -> anyhow::Result<()> {
         {
             let mut replica = self.replica(number)?.lock().await;
@@ -186,7 +186,7 @@ impl<'a> Injector<'a> {
         Ok(())
     }
 
-    /// Starts a replica that dies at a place, and waits for its death. One that never came there is killed, and noted.
+    /// Starts a replica with a kill point and waits for its death. If it never gets there, it is killed and reported.
     async fn die_at(&self, number: usize, point: KillPoint, passing: u64) -> anyhow::Result<()> {
         let (name, place) = point.names();
         let mut replica = self.replica(number)?.lock().await;

@@ -14,13 +14,13 @@ use tokio::task::JoinSet;
 const PROBE_EVERY: Duration = Duration::from_millis(100);
 const PROBE_LIMIT: Duration = Duration::from_secs(1);
 
-/// A replica as the front sees it.
+/// A replica behind the load balancer.
 struct Backend {
     address: SocketAddr,
     is_ready: AtomicBool,
 }
 
-/// The address; it ends when this is dropped.
+/// The load balancer; it stops when dropped.
 pub(super) struct LoadBalancer {
     address: SocketAddr,
     backends: Arc<[Backend]>,
@@ -28,7 +28,7 @@ pub(super) struct LoadBalancer {
 }
 
 impl LoadBalancer {
-    /// Listens, and looks at the replicas all the time.
+    /// Listens, and keeps polling the replicas' readiness.
     pub(super) async fn before(replicas: &[SocketAddr]) -> io::Result<LoadBalancer> {
         let listener = TcpListener::bind("127.0.0.1:0").await?;
         let address = listener.local_addr()?;
@@ -42,7 +42,7 @@ impl LoadBalancer {
         Ok(LoadBalancer { address, backends, _tasks: tasks })
     }
 
-    /// Where it listens.
+    /// The address that it listens on.
     pub(super) fn address(&self) -> SocketAddr {
         self.address
     }
@@ -52,7 +52,7 @@ impl LoadBalancer {
         self.backends.iter().filter(|backend| backend.is_ready.load(Ordering::Relaxed)).count()
     }
 
-    /// Is this one?
+    /// Whether this replica is ready.
     pub(super) fn is_ready(&self, replica: usize) -> bool {
         self.backends.get(replica).is_some_and(|backend| backend.is_ready.load(Ordering::Relaxed))
     }

@@ -1,4 +1,4 @@
-//! Looks once a second at what a run costs. Whether that is too much is said in `bounds`.
+//! Samples a run's resource use once a second. `bounds` evaluates the samples.
 
 use std::cell::RefCell;
 use std::collections::HashMap;
@@ -12,7 +12,7 @@ use crate::bench::processor_time::of_process;
 
 const LOOK_EVERY: Duration = Duration::from_secs(1);
 
-/// One look.
+/// One sample.
 #[derive(Clone, Debug, Default)]
 pub(super) struct Sample {
     /// Seconds after the first submission.
@@ -25,7 +25,7 @@ pub(super) struct Sample {
     pub(super) processor_ms: f64,
 }
 
-/// The looks of one run.
+/// The samples of one run.
 pub(super) struct Meter<'a> {
     environment: &'a DrillEnvironment,
     samples: RefCell<Vec<Sample>>,
@@ -36,12 +36,12 @@ impl<'a> Meter<'a> {
         Meter { environment, samples: RefCell::default() }
     }
 
-    /// What was seen.
+    /// The samples so far.
     pub(super) fn samples(&self) -> Vec<Sample> {
         self.samples.borrow().clone()
     }
 
-    /// Looks until `work` is done. Errors: a store does not answer.
+    /// Samples until `work` is done. Errors: a store does not answer.
     pub(super) async fn beside<T>(&self, work: impl Future<Output = anyhow::Result<T>>) -> anyhow::Result<T> {
         tokio::select! {
             done = work => done,

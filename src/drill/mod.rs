@@ -1,7 +1,6 @@
-//! Failure drills: real processes of the service, real stores, a controller that only plays judging, faults that are drawn from a seed, and an oracle
-//! that says whether every promise was kept.
+//! Failure drills: real processes and stores, a fake controller, seeded faults, and an oracle that checks every guarantee.
 //!
-//! The service in it is the installed program itself. Nothing here is used by `serve`.
+//! The replicas run this same executable. `serve` uses nothing from here.
 
 mod bounds;
 mod callbacks;
@@ -42,15 +41,15 @@ use crate::embedded::fake_controller::Random;
 /// Which drills are run, and how.
 #[derive(Clone, Debug)]
 pub struct Options {
-    /// One after another, each with a site of its own.
+    /// Run in sequence, each in its own environment.
     pub drills: Vec<&'static Drill>,
-    /// Of all chance.
+    /// The random seed.
     pub seed: u64,
     /// Submissions, instead of each drill's own number.
     pub count: Option<usize>,
     /// Replicas, instead of each drill's own number.
     pub replicas: Option<usize>,
-    /// Seconds of load, instead of each drill's own. Without a number of submissions there are as many more, or fewer.
+    /// Overrides the duration of the load. Without `count`, the number of submissions scales with it.
     pub seconds: Option<f64>,
     /// Only this variant of a drill that has variants.
     pub variant: Option<String>,
@@ -60,7 +59,7 @@ pub struct Options {
     pub directory: Option<PathBuf>,
 }
 
-/// Runs the drills; must be called inside an actix system. `say` is told what happens, and the drill's name.
+/// Runs the drills; must be called inside an actix system. `say` receives progress messages and the drill's name.
 ///
 /// # Errors
 /// A report cannot be written. A drill that breaks off is a drill that failed, and the next one follows.
@@ -117,11 +116,11 @@ fn write(directory: &Path, name: &str, text: &str) -> anyhow::Result<()> {
     std::fs::write(&path, text).with_context(|| format!("{} cannot be written", path.display()))
 }
 
-/// Where a drill's replicas write what they have to say.
+/// Where a drill's replicas write their logs.
 enum Logs {
     /// Beside the report.
     Kept(PathBuf),
-    /// Somewhere; gone unless the drill fails.
+    /// In a temporary directory, kept only if the drill fails.
     Passing(TempDir),
 }
 

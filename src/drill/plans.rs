@@ -6,7 +6,7 @@ use super::fault::{Act, Disturbance, Fault, Line, Measured, Plan, Refusal, Trigg
 use crate::embedded::fake_controller::{Random, Switches, When};
 use crate::kill_point::KillPoint;
 
-/// Every place once, shared out among the replicas, which die side by side.
+/// Every kill point once, distributed over the replicas, which die concurrently.
 pub(super) fn kill_points(size: &Size, random: &mut Random) -> Plan {
     let mut points = KillPoint::ALL;
     random.shuffle(&mut points);
@@ -26,7 +26,7 @@ pub(super) fn kill_points(size: &Size, random: &mut Random) -> Plan {
     Plan { has_proxies: true, submits_to_the_end: true, ..plan(tracks) }
 }
 
-/// Everything that can happen to one line. In the usual size, silences are shorter and longer than the limits of the service's waits.
+/// All network faults for one connection. At the default size, some hangs are shorter and some longer than the service's timeouts.
 pub(super) fn network(size: &Size, random: &mut Random, line: Line) -> Plan {
     let unit = size.seconds / 40.0;
     let mut acts = [
@@ -42,7 +42,7 @@ pub(super) fn network(size: &Size, random: &mut Random, line: Line) -> Plan {
     Plan { has_proxies: true, ..plan(vec![spread(size, random, acts)]) }
 }
 
-/// Stores that answer and take nothing.
+/// Stores that answer but refuse writes.
 pub(super) fn refusals(size: &Size, random: &mut Random) -> Plan {
     let mut acts = [Refusal::RedisMemory, Refusal::RedisDisk, Refusal::PostgresReadOnly, Refusal::PostgresReadOnly]
         .map(|refusal| Act::Refuse { refusal, seconds: size.seconds * (0.07 + 0.2 * random.fraction()) })
@@ -51,7 +51,7 @@ pub(super) fn refusals(size: &Size, random: &mut Random) -> Plan {
     plan(vec![spread(size, random, acts)])
 }
 
-/// Every replica lives at another time than the stores, and the controller at a third.
+/// The replicas, the stores and the controller all have different clocks.
 pub(super) fn clocks(size: &Size, random: &mut Random) -> Plan {
     const HOUR: f64 = 3600.0;
     let turn = |replica: usize| {
@@ -69,7 +69,7 @@ pub(super) fn clocks(size: &Size, random: &mut Random) -> Plan {
     plan(vec![replicas, spread(size, random, skews)])
 }
 
-/// Callbacks of every sort while submissions, rejudges and the controller's own callbacks go on.
+/// Callbacks of every sort while submissions, rejudges and the controller's own callbacks continue.
 pub(super) fn callback_storm(size: &Size, random: &mut Random) -> Plan {
     let share = |part: f64| (size.count as f64 * part).ceil() as usize;
     let mut waves = vec![

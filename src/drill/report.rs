@@ -1,4 +1,4 @@
-//! What a drill has shown, as JSON and as a table. It judges nothing.
+//! Formats drill results as JSON and as a table.
 
 use std::fmt::Write as _;
 
@@ -39,7 +39,7 @@ pub struct DrillReport {
     pub boundary: &'static str,
     /// What happens in it.
     pub what: &'static str,
-    /// Is everything as promised?
+    /// Whether all guarantees held.
     pub ok: bool,
     /// The seed of its faults.
     pub seed: u64,
@@ -53,11 +53,11 @@ pub struct DrillReport {
     pub generations: u64,
     /// The faults, in the order in which they came.
     pub faults: Vec<Injected>,
-    /// Submissions that were promised and have no end, or are not there.
+    /// Submissions that were accepted but are unfinished or missing.
     pub lost: u64,
-    /// Effects that were made more often than once.
+    /// Effects that were applied more than once.
     pub doubled: u64,
-    /// Submissions that a person must look at.
+    /// Parked submissions.
     pub parked: u64,
     /// Jobs that the controller got beyond the judgings that were asked for.
     pub duplicates_of_judging: u64,
@@ -73,7 +73,7 @@ pub struct DrillReport {
     pub recoveries: Vec<Recovery>,
     /// What else was measured.
     pub figures: Vec<Figure>,
-    /// What is wrong, each a sentence.
+    /// The violations, one sentence each.
     pub violations: Vec<String>,
     /// Where the replicas' logs are, if they are kept.
     pub logs: Option<String>,
@@ -90,7 +90,7 @@ pub struct Report {
     pub profile: &'static str,
     /// Of this machine.
     pub cores: usize,
-    /// Is everything as promised in every drill?
+    /// Whether all guarantees held in every drill.
     pub ok: bool,
     /// One for each drill.
     pub drills: Vec<DrillReport>,

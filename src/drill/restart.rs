@@ -1,5 +1,5 @@
-//! The restart drill: every actor panics, stops and hangs under load, by an order like an operator's, and the time until it works again is
-//! measured. What that did to submissions is the oracle's to say.
+//! The restart drill: operator commands make every actor panic, stop and hang under load, and its recovery time is
+//! measured. The oracle checks the effect on submissions.
 
 use std::cell::{Cell, RefCell};
 use std::collections::BTreeSet;
@@ -42,7 +42,8 @@ pub struct Recovery {
     pub actor: String,
     /// How it failed.
     pub how: Deed,
-    /// From the failure to the end of its first pass after it, or to its first turn if it has no passes. A hang begins with the last turn.
+    /// From the failure to the end of the next pass, or to the next heartbeat for an actor without passes. A hang
+    /// starts at the last heartbeat.
     pub seconds: f64,
 }
 
@@ -60,7 +61,7 @@ pub(super) fn table(recoveries: &[Recovery]) -> Vec<[String; 4]> {
     actors.into_iter().map(line).collect()
 }
 
-/// Runs the load and the failures side by side.
+/// Runs the load and the failures concurrently.
 pub(super) async fn run(course: &Course<'_>) -> anyhow::Result<DrillReport> {
     let hang_after = HANG_AFTER.as_millis().to_string();
     let variables = [("JUDGE_RELAY_DRILLS", "true"), ("JUDGE_RELAY_HANG_AFTER_MS", &hang_after)];
@@ -94,7 +95,7 @@ pub(super) async fn run(course: &Course<'_>) -> anyhow::Result<DrillReport> {
     Ok(report)
 }
 
-/// Who makes actors fail.
+/// Injects failures into actors.
 struct Saboteur<'a> {
     environment: &'a DrillEnvironment,
     pool: &'a Pool,
@@ -124,7 +125,7 @@ impl<'a> Saboteur<'a> {
         }
     }
 
-    /// The failures are dealt to the replicas, which fail side by side; each actor fails alone in its process.
+    /// The failures are dealt to the replicas, which fail concurrently; each actor fails alone in its process.
     async fn run(&self, course: &Course<'_>) -> anyhow::Result<()> {
         let (instances, actors) = self.crew().await?;
         let failures = drawn(&actors, course.size.seconds >= WHOLE_SECONDS, &mut Random::new(course.seed));
@@ -181,7 +182,7 @@ impl<'a> Saboteur<'a> {
         }
         let deadline = Instant::now() + RECOVERY_LIMIT;
         loop {
-            // A process that is busy may leave a question without an answer; one that has ended is a surprise, which ends the drill.
+            // A busy process may not answer. One that has exited is reported separately, which ends the drill.
             if let Ok(status) = look(*address, actor).await
                 && status.restarts > before
                 && let Some(back) = status.worked_again_after()
@@ -241,7 +242,7 @@ impl Status {
     }
 }
 
-/// Asks the process itself: what it tells in PostgreSQL is half a second old.
+/// Asks the process directly, because its report in PostgreSQL is half a second old.
 async fn look(address: SocketAddr, actor: &str) -> anyhow::Result<Status> {
     let mut stream = TcpStream::connect(address).await?;
     stream.write_all(b"GET /readyz HTTP/1.1\r\nHost: drill\r\nConnection: close\r\n\r\n").await?;

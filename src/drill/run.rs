@@ -1,4 +1,4 @@
-//! One drill from start to verdict: a site, its load, its faults, and what the oracle finds. It draws nothing and breaks nothing itself.
+//! Runs one drill: environment, load, faults, and the oracle's check.
 
 use std::cell::Cell;
 use std::path::Path;
@@ -25,7 +25,7 @@ use crate::store::tally;
 /// Different submissions; a long run sends each again with another key.
 const TEMPLATES_MAX: usize = 10_000;
 
-/// Under which circumstances a drill runs.
+/// The parameters of a drill run.
 pub(super) struct Course<'a> {
     pub(super) size: Size,
     pub(super) seed: u64,
@@ -35,7 +35,7 @@ pub(super) struct Course<'a> {
     pub(super) is_short: bool,
 }
 
-/// Runs a plan, and before it the same without faults if it wishes so.
+/// Runs a plan, preceded by a run without faults if the plan requests one.
 pub(super) async fn run(plan: &Plan, course: &Course<'_>) -> anyhow::Result<DrillReport> {
     let calm = match plan.compares {
         true => {
@@ -132,7 +132,7 @@ pub(super) fn summary(began: SystemTime, last_fault: Option<SystemTime>, finding
     }
 }
 
-/// How fast it went, and how long it took for one.
+/// Records throughput and latency.
 async fn note_pace(report: &mut DrillReport, heard: &Heard, pool: &Pool) -> anyhow::Result<()> {
     let mut waits = heard.waits_ms.clone();
     waits.sort_by(f32::total_cmp);

@@ -1,4 +1,4 @@
-//! Looks how far a drill is, shows it, and sees when everything is settled or nothing moves any more. What is right is the oracle's to say.
+//! Tracks a drill's progress and detects when it has settled or stalled. The oracle checks correctness.
 
 use std::cell::RefCell;
 use std::collections::HashMap;
@@ -23,10 +23,10 @@ const CONSUMERS_GO_AFTER: Duration = Duration::from_secs(150);
 const LOOK_EVERY: Duration = Duration::from_millis(500);
 /// Between two lines of progress.
 const SAY_EVERY: Duration = Duration::from_secs(5);
-/// Between two questions to the oracle, which reads whole tables.
+/// The interval between oracle checks, which read whole tables.
 const ASK_EVERY: Duration = Duration::from_secs(1);
 
-/// How far it is, as far as PostgreSQL has answered.
+/// The last progress read from PostgreSQL.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub(super) struct Seen {
     pub(super) submitted: u64,
@@ -34,7 +34,7 @@ pub(super) struct Seen {
     pub(super) parked: u64,
 }
 
-/// Watches one site.
+/// Watches one environment.
 pub(super) struct Watcher<'a> {
     environment: &'a DrillEnvironment,
     pool: Pool,
@@ -66,22 +66,22 @@ impl<'a> Watcher<'a> {
         Ok(Watcher { environment, pool, seen: watch::Sender::new(Seen::default()), state: RefCell::new(state), say })
     }
 
-    /// The drill's own way to the tables.
+    /// The drill's own connection pool.
     pub(super) fn pool(&self) -> &Pool {
         &self.pool
     }
 
-    /// Told of every change.
+    /// Subscribes to changes of the progress.
     pub(super) fn subscribe(&self) -> watch::Receiver<Seen> {
         self.seen.subscribe()
     }
 
-    /// Replicas that ended although nobody asked them to.
+    /// Replicas that exited unexpectedly.
     pub(super) fn anomalies(&self) -> Vec<String> {
         self.state.borrow().anomalies.clone()
     }
 
-    /// Looks until `work` is done. Says what stands still, if that comes first.
+    /// Watches until `work` is done, or reports a stall.
     pub(super) async fn during<T>(
         &self,
         work: impl Future<Output = anyhow::Result<T>>,
@@ -100,7 +100,7 @@ impl<'a> Watcher<'a> {
         }
     }
 
-    /// Waits until so many submissions have their end and nothing is under way anywhere. Says what stands still, if that comes first.
+    /// Waits until this many submissions have finished and nothing is in flight, or reports a stall.
     pub(super) async fn until_settled(&self, count: u64) -> Option<String> {
         loop {
             let standstill = self.look().await;
@@ -116,7 +116,8 @@ impl<'a> Watcher<'a> {
         }
     }
 
-    /// Asks the oracle, again and again while what it finds changes: the last entries of the dead are taken over after everything is judged.
+    /// Repeats the oracle's check while its findings change: the last entries of dead replicas are taken over after
+    /// everything is judged.
     pub(super) async fn verdict(&self, client: &Client, events_may_be_lost: bool) -> anyhow::Result<Findings> {
         let (mut before, mut changed_at) = (None, Instant::now());
         loop {
@@ -140,7 +141,7 @@ impl<'a> Watcher<'a> {
         }
     }
 
-    /// Once everything has its end: was every step on the way there one that the protocol allows?
+    /// After the run, checks that the protocol allows every recorded step.
     pub(super) async fn replay(&self) -> anyhow::Result<Replayed> {
         let jobs = self.environment.controller.with_journal(jobs_of);
         Ok(trace::check(&self.pool, &jobs, &self.environment.rules).await?)
@@ -189,7 +190,7 @@ impl<'a> Watcher<'a> {
     }
 }
 
-/// What the controller wrote down, for the oracle.
+/// What the controller recorded, for the oracle.
 pub fn jobs_of(journal: &Journal) -> Vec<Job> {
     let mut finishes: HashMap<u64, Vec<_>> = HashMap::new();
     for record in journal.callbacks() {

@@ -1,16 +1,16 @@
-//! Ports for servers that end and start again at the same place.
+//! Ports for servers that restart on the same address.
 
 use std::io;
 use std::net::{Ipv4Addr, TcpListener};
 use std::ops::Range;
 use std::sync::atomic::{AtomicU16, Ordering};
 
-/// Below those that the system gives to whoever asks for any, outgoing connections included: one of them may be taken while our server is down.
+/// Below the ephemeral range, where an outgoing connection could take the port while our server is down.
 const PORTS: Range<u16> = 20_000..32_000;
-/// Processes that were started one after another begin to look so far apart.
+/// The distance between the first ports that consecutive processes try.
 const APART: u32 = 251;
 
-/// Where the next look begins.
+/// The next port to try.
 static NEXT: AtomicU16 = AtomicU16::new(0);
 
 /// A port of this machine that nobody listens to, and that is given to nobody else in this process for long.

@@ -1,4 +1,4 @@
-//! One process of the service: started, killed, ended in good order, started again. It decides nothing.
+//! Starts, kills, stops and restarts one process of the service.
 
 use std::fs::{File, OpenOptions};
 use std::io;
@@ -17,7 +17,7 @@ use super::stores::ends_with_owner;
 /// Longer than the service's own drain.
 const DRAIN_LIMIT: Duration = Duration::from_secs(40);
 const LOOK_EVERY: Duration = Duration::from_millis(20);
-/// Everything that goes wrong, and what its actors did about it.
+/// The log filter: failures and the actors' reactions.
 const LOG: &str = "warn,judge_relay=info";
 
 /// A replica, which ends with its handle, and with this process however that ends.
@@ -31,7 +31,7 @@ pub(crate) struct Replica {
 }
 
 impl Replica {
-    /// A replica that does not run yet. What it says is appended to `log`.
+    /// A replica that does not run yet. Its output is appended to `log`.
     pub(crate) fn new(
         number: usize,
         variables: Vec<(String, String)>,
@@ -92,19 +92,19 @@ impl Replica {
         self.child.as_ref().map(|_| self.started_at)
     }
 
-    /// Says how it ended, if it ended although nobody asked.
+    /// Describes the exit if the replica has exited unexpectedly.
     pub(crate) fn unexpected_exit(&mut self) -> Option<String> {
         let status = self.child.as_mut()?.try_wait().ok()??;
         self.child = None;
         Some(format!("replica {} ended by itself: {status}", self.number + 1))
     }
 
-    /// Has it stand still until [`Replica::thaw`]. For less than a minute: its watchdog would take it for stuck.
+    /// Suspends it until [`Replica::thaw`]. Keep this below a minute, or its watchdog considers it stuck.
     pub(crate) fn freeze(&self) -> io::Result<()> {
         self.signal(Signal::STOP)
     }
 
-    /// Has it go on.
+    /// Resumes it.
     pub(crate) fn thaw(&self) -> io::Result<()> {
         self.signal(Signal::CONT)
     }

@@ -20,7 +20,7 @@ impl SpawningThread {
         let (requests, received) = mpsc::channel::<Request>();
         let thread = thread::Builder::new().name(name.to_owned()).spawn(move || {
             for (mut command, answer) in received {
-                // Whoever asked waits for the answer; if it is gone all the same, the child is nobody's.
+                // If the caller is gone, the child has no owner.
                 if let Err(mpsc::SendError(Ok(mut orphan))) = answer.send(command.spawn()) {
                     orphan.kill().ok();
                     orphan.wait().ok();

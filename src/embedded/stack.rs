@@ -107,7 +107,7 @@ pub struct Stack {
 }
 
 impl Stack {
-    /// Starts everything; comes back when the service is ready.
+    /// Starts everything; returns when the service is ready.
     pub fn start(options: StackOptions) -> anyhow::Result<Stack> {
         let postgres = PrivatePostgres::start(&options.stores)?;
         let redis = PrivateRedis::start(&options.stores)?;

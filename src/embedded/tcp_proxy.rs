@@ -1,5 +1,5 @@
-//! A cable between the service and a server, which can be cut, left silent, slowed down, made deaf on one side, and mended.
-//! It never looks at what goes through it.
+//! A TCP proxy between the service and a server that can cut, hang or delay connections, or drop responses. It does not
+//! inspect the traffic.
 
 use std::io;
 use std::net::SocketAddr;
@@ -13,18 +13,18 @@ use tokio::sync::watch;
 use tokio::task::JoinSet;
 use url::Url;
 
-/// Where the cable ends.
+/// The upstream server.
 #[derive(Clone, Debug)]
 enum Target {
     Tcp(String),
     Unix(PathBuf),
 }
 
-/// What the cable does.
+/// What the TCP proxy does.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum Mode {
     Through,
-    /// Each piece waits for so long before it goes on.
+    /// Each piece waits for this long before it continues.
     Slow(Duration),
     Cut,
     Hang,
@@ -37,7 +37,7 @@ enum Mode {
 /// Bytes that are carried at once.
 const PIECE: usize = 16 * 1024;
 
-/// One cable. It ends when this is dropped.
+/// One TCP proxy. It ends when this is dropped.
 pub struct TcpProxy {
     address: SocketAddr,
     mode: watch::Sender<Mode>,
@@ -46,7 +46,7 @@ pub struct TcpProxy {
 }
 
 impl TcpProxy {
-    /// A cable to the PostgreSQL of this URL, and the URL that leads through it.
+    /// A TCP proxy to the PostgreSQL of this URL, and the URL that leads through it.
     ///
     /// # Errors
     /// The URL cannot be read, or there is no free port.
@@ -66,7 +66,7 @@ impl TcpProxy {
         Ok((tcp_proxy, through))
     }
 
-    /// A cable to the Redis of this URL, and the URL that leads through it.
+    /// A TCP proxy to the Redis of this URL, and the URL that leads through it.
     ///
     /// # Errors
     /// The URL cannot be read, or there is no free port.
@@ -82,7 +82,7 @@ impl TcpProxy {
         Ok((tcp_proxy, through))
     }
 
-    /// A cable to a port of this machine.
+    /// A TCP proxy to a port of this machine.
     ///
     /// # Errors
     /// There is no free port.
@@ -109,7 +109,7 @@ impl TcpProxy {
         Ok(())
     }
 
-    /// Where it listens.
+    /// The address that it listens on.
     pub fn address(&self) -> SocketAddr {
         self.address
     }
@@ -134,7 +134,7 @@ impl TcpProxy {
         self.mode.send_replace(Mode::Slow(by));
     }
 
-    /// What clients say arrives, and no answer comes back to them: each side takes the connection for open.
+    /// Forwards requests and drops responses; both sides consider the connection open.
     pub fn swallow_answers(&self) {
         self.mode.send_replace(Mode::OneWay);
     }
@@ -223,7 +223,7 @@ async fn pump(
         }
         if !may_pass(now) {
             if read == 0 {
-                // Its end is not heard either; the mended cable ends the connection.
+                // The close is dropped too; restoring the proxy ends the connection.
                 return std::future::pending().await;
             }
             continue;
@@ -235,7 +235,7 @@ async fn pump(
     }
 }
 
-/// Comes back when a connection cannot go on: it was cut, or it is mended and something on it was lost.
+/// Returns when the connection must end: it was cut, or it lost data and the proxy is restored.
 async fn until_broken(mode: &mut watch::Receiver<Mode>) {
     let loses = |mode: Mode| matches!(mode, Mode::Hang | Mode::HangAndRefuse | Mode::OneWay);
     let mut before = *mode.borrow_and_update();

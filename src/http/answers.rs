@@ -1,4 +1,4 @@
-//! Problems that many addresses answer with, for the OpenAPI document: written once, so that they are described alike everywhere.
+//! Error responses that many routes share in the OpenAPI document, defined once so that they are described alike.
 
 use std::collections::BTreeMap;
 
@@ -12,7 +12,7 @@ fn problem(description: &str) -> RefOr<Response> {
     ResponseBuilder::new().description(description).content(PROBLEM_JSON, details).build().into()
 }
 
-/// Each is named in the `responses` of an address.
+/// Defines a type to list in a route's `responses`.
 macro_rules! shared {
     ($($(#[$about:meta])+ $name:ident { $($status:literal $description:literal)+ })+) => {$(
         $(#[$about])+
@@ -27,30 +27,30 @@ macro_rules! shared {
 }
 
 shared! {
-    /// Of every address that wants a token.
+    /// For routes that need a token.
     WithToken {
         "401" "No valid token"
         "503" "PostgreSQL does not answer"
     }
-    /// Of what viewers may see.
+    /// For routes that viewers may use.
     ForViewers {
         "401" "No valid token"
         "403" "The role may not see it"
         "503" "PostgreSQL does not answer"
     }
-    /// Of what operators may do.
+    /// For routes that operators may use.
     ForOperators {
         "401" "No valid token"
         "403" "Not an operator"
         "503" "PostgreSQL does not answer"
     }
-    /// Of the controls that all tenants share.
+    /// For the controls that all tenants share.
     ForSharedControls {
         "401" "No valid token"
         "403" "The token lacks the right shared_controls"
         "503" "PostgreSQL does not answer"
     }
-    /// Of every address that takes a JSON body.
+    /// For routes that take a JSON body.
     WithBody {
         "400" "The body is not JSON"
         "408" "The body came too slowly"

@@ -1,4 +1,4 @@
-//! Who calls: a bearer token, its tenant and its role. What a role may do is decided here, and nowhere else.
+//! Authentication and authorisation: bearer tokens, tenants and roles. Only this module decides what a role may do.
 //!
 //! Tokens are kept as SHA-256 only; neither a token nor its hash is ever logged or sent.
 
@@ -19,17 +19,17 @@ use super::{Api, ApiError};
 use crate::store::StoreError;
 use crate::store::tokens::{self, Token};
 
-/// A revoked token may be believed this long by the replicas that did not revoke it.
+/// How long a valid token is cached, and so how long other replicas may accept it after it was revoked.
 const KNOWN_FOR: Duration = Duration::from_secs(10);
-/// A fresh token may be refused this long where it was tried before it existed.
+/// How long an unknown token is cached, and so how long a token that was tried before its creation may be refused.
 const UNKNOWN_FOR: Duration = Duration::from_secs(1);
-/// Entries of either kind; whoever sends made-up tokens fills only the list of unknown ones.
+/// The size limit of each cache. Made-up tokens fill only the cache of unknown ones.
 const ENTRIES_MAX: usize = 1_000;
 
 /// The name of the environment's token in the audit; no stored token may have it.
 pub const ENVIRONMENT_ADMIN: &str = "environment-admin";
 
-/// What a token is for.
+/// The role of a token.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 #[serde(rename_all = "snake_case")]
 pub enum Role {
@@ -47,7 +47,7 @@ impl Role {
     /// All roles, the least powerful first.
     pub const ALL: [Role; 4] = [Role::Client, Role::Viewer, Role::Operator, Role::Admin];
 
-    /// The word used in the database and the API.
+    /// The name used in the database and the API.
     pub const fn as_str(self) -> &'static str {
         match self {
             Role::Client => "client",
@@ -62,7 +62,7 @@ impl Role {
         matches!(self, Role::Operator | Role::Admin)
     }
 
-    /// The role of that word.
+    /// Parses a role's name.
     pub fn of(word: &str) -> Option<Role> {
         Role::ALL.into_iter().find(|role| role.as_str() == word)
     }
@@ -112,9 +112,9 @@ impl Permission {
 pub struct Caller {
     /// The token's name, for the audit.
     pub name: String,
-    /// Whose submissions it sees and makes.
+    /// The token's tenant.
     pub tenant: String,
-    /// What it may do.
+    /// The token's role.
     pub role: Role,
     /// Is it the environment's token? Only that one reaches beyond its tenant.
     pub is_environment_admin: bool,
@@ -123,12 +123,12 @@ pub struct Caller {
 }
 
 impl Caller {
-    /// May it do this, too?
+    /// Whether the caller has this permission.
     pub(super) const fn may(&self, permission: Permission) -> bool {
         permission.is_given_to(self.role) && (self.shared_controls || !matches!(permission, Permission::SharedControls))
     }
 
-    /// Refuses whoever may not.
+    /// Fails unless the caller has this permission.
     pub(super) fn must(&self, permission: Permission) -> Result<(), ApiError> {
         match permission {
             _ if self.may(permission) => Ok(()),
@@ -138,7 +138,7 @@ impl Caller {
     }
 }
 
-/// The caller of this request, if it may do what it wants to do.
+/// Authenticates the request and checks the permission.
 pub async fn caller(api: &Api, request: &HttpRequest, permission: Permission) -> Result<Caller, ApiError> {
     let mut caller = authenticate(api, request).await?;
     connections::authenticated(request);
@@ -156,7 +156,7 @@ pub async fn caller(api: &Api, request: &HttpRequest, permission: Permission) ->
 /// The tenant that an authenticated request acts for; kept in the request's extensions.
 pub(super) struct Tenant(pub(super) String);
 
-/// `?tenant=`, which is part of every address that needs a token.
+/// `?tenant=`, which every authenticated route accepts.
 pub(super) fn tenant_asked_for(request: &HttpRequest) -> Result<Option<String>, ApiError> {
     let query = super::query::Query::parse(request.query_string());
     super::query::single_id(&query, "tenant").map_err(|problem| ApiError::Invalid(vec![problem]))
@@ -166,7 +166,7 @@ async fn authenticate(api: &Api, request: &HttpRequest) -> Result<Caller, ApiErr
     holder(api, bearer(request).ok_or(ApiError::Unauthenticated)?).await
 }
 
-/// Whose token this is.
+/// Looks up the owner of a token.
 pub(super) async fn holder(api: &Api, token: &str) -> Result<Caller, ApiError> {
     let hash = hash_of(token);
     if api.admin_token_hashes.iter().any(|admin| bool::from(admin.ct_eq(&hash))) {
@@ -227,7 +227,7 @@ pub fn hash_of(token: &str) -> [u8; 32] {
     Sha256::digest(token.as_bytes()).into()
 }
 
-/// What PostgreSQL said of tokens lately, so that it is not asked for every request.
+/// Recent token look-ups, so that not every request queries PostgreSQL.
 #[derive(Default)]
 pub(super) struct TokenCache {
     entries: Mutex<Entries>,
@@ -245,7 +245,7 @@ struct Entries {
 
 impl TokenCache {
     fn entries(&self) -> std::sync::MutexGuard<'_, Entries> {
-        // The maps are whole after every statement, so a panic elsewhere does not make them wrong.
+        // The maps are consistent after every statement, so a panic elsewhere does not invalidate them.
         self.entries.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
@@ -305,7 +305,7 @@ mod tests {
     }
 
     #[test]
-    fn what_is_known_of_a_token_ends_by_itself() {
+    fn cached_tokens_expire() {
         let (cache, start) = (TokenCache::default(), Instant::now());
         cache.put(number(1), Some(someone("a")), start, Duration::MAX);
         cache.put(number(2), None, start, Duration::MAX);
@@ -336,7 +336,7 @@ mod tests {
     }
 
     #[test]
-    fn a_token_that_was_made_after_it_was_tried_is_believed() {
+    fn a_token_created_after_a_failed_lookup_is_accepted() {
         let (cache, start) = (TokenCache::default(), Instant::now());
         cache.put(number(1), None, start, Duration::MAX);
         cache.put(number(1), Some(someone("a")), start, Duration::MAX);
@@ -355,7 +355,7 @@ mod tests {
     }
 
     #[test]
-    fn the_roles_in_a_refusal_are_those_that_would_be_let_in() {
+    fn a_refusal_lists_the_permitted_roles() {
         for permission in ALL {
             let let_in: Vec<&str> =
                 Role::ALL.into_iter().filter(|role| permission.is_given_to(*role)).map(Role::as_str).collect();

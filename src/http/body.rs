@@ -1,4 +1,4 @@
-//! Reading a request's body: declared as JSON, bounded in size and in time. What it means is read elsewhere.
+//! Reads a JSON request body within limits on size and time. Other modules interpret it.
 
 use actix_web::http::header::{CONTENT_ENCODING, CONTENT_LENGTH, TRANSFER_ENCODING};
 use actix_web::web::{BytesMut, Payload};
@@ -9,7 +9,7 @@ use serde_json::value::RawValue;
 use super::ApiError;
 use super::limits::bodies::within_budget;
 
-/// As much is kept free for a body of which only the length has come.
+/// The most memory that is preallocated on the basis of `Content-Length`.
 const ROOM_MAX: usize = 1 << 20;
 
 /// The body as one JSON document of at most `limit` bytes.
@@ -64,7 +64,7 @@ fn parse(bytes: &[u8]) -> Result<Box<RawValue>, ApiError> {
     })
 }
 
-/// Compressed bodies are not taken: the size that counts is not the one that is sent.
+/// Compressed bodies are refused, because their real size differs from the transmitted one.
 fn check_headers(request: &HttpRequest) -> Result<(), ApiError> {
     let mut encodings = request.headers().get_all(CONTENT_ENCODING);
     if encodings.any(|name| !name.is_empty() && !name.as_bytes().eq_ignore_ascii_case(b"identity")) {

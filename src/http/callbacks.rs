@@ -1,7 +1,8 @@
-//! The door for the controller's callbacks: tag first, then a permit, then the body. What a body means is decided elsewhere.
+//! The endpoint for the controller's callbacks. It verifies the tag, takes a permit, then reads the body, which other
+//! modules interpret.
 //!
-//! 2xx means stored. 404: not authentic, whatever is wrong with it. 503: not stored, the controller comes again. Never a redirect.
-//! A refusal closes the connection.
+//! 2xx: stored. 404: not authentic, for whatever reason. 503: not stored, and the controller retries. It never
+//! redirects. A refusal closes the connection.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -21,16 +22,16 @@ use crate::config::Config;
 use crate::protocol::CallbackKind;
 use crate::telemetry::METRICS;
 
-/// The controller itself sends no more than 10 MiB; what is longer is cut and then makes no sense, which is recorded.
+/// The controller sends at most 10 MiB. A longer body is truncated, and then recorded as unreadable.
 pub const BODY_BYTES_MAX: usize = 10 * 1024 * 1024;
 /// Permits for bytes are counted in units of this.
 const UNIT: usize = 4 * 1024;
-/// No permit for this long: the controller comes again.
+/// The longest wait for a permit. After that the controller has to retry.
 const PERMIT_LIMIT: Duration = Duration::from_millis(500);
-/// A body that trickles for longer is not waited for.
+/// Timeout for reading the body.
 const BODY_LIMIT: Duration = Duration::from_secs(10);
 
-/// What the door needs.
+/// The state of the callback endpoint.
 pub struct CallbackEndpoint {
     config: Arc<Config>,
     verifier: Addr<CallbackVerifier>,
@@ -39,14 +40,14 @@ pub struct CallbackEndpoint {
 }
 
 impl CallbackEndpoint {
-    /// A door that hands authentic callbacks to `verifier`.
+    /// An endpoint that passes authentic callbacks to `verifier`.
     pub fn new(config: Arc<Config>, verifier: Addr<CallbackVerifier>) -> CallbackEndpoint {
         let callbacks = Arc::new(Semaphore::new(config.callbacks.concurrency));
         let bytes = Arc::new(Semaphore::new(config.callbacks.bytes_max / UNIT));
         CallbackEndpoint { config, verifier, callbacks, bytes }
     }
 
-    /// A place among the callbacks and room for its body, before a byte of it is read.
+    /// Reserves a callback slot and memory for the body before reading it.
     async fn permits(&self, length: usize) -> Option<(OwnedSemaphorePermit, OwnedSemaphorePermit)> {
         let units = u32::try_from(length.div_ceil(UNIT).max(1)).ok()?;
         let both = async {
@@ -58,7 +59,7 @@ impl CallbackEndpoint {
     }
 }
 
-/// Mounts the controller's two routes, and the one by which we ask ourselves whether they can be reached.
+/// Mounts the two callback routes and the route of the self-test.
 pub fn configure(service: &mut web::ServiceConfig, door: web::Data<CallbackEndpoint>) {
     service
         .app_data(door)
@@ -67,7 +68,7 @@ pub fn configure(service: &mut web::ServiceConfig, door: web::Data<CallbackEndpo
         .route("/heng/proof/{key_id}/{question}", web::post().to(prove));
 }
 
-/// Proves to another process of this installation, or to this one, that the door is ours.
+/// Answers the self-test's challenge, which proves that this endpoint belongs to the same installation.
 async fn prove(path: web::Path<(String, Uuid)>, door: web::Data<CallbackEndpoint>) -> HttpResponse {
     let (key_id, question) = path.into_inner();
     match door.config.callbacks.keys.proof(&key_id, question) {
@@ -130,12 +131,12 @@ async fn receive(
     }
 }
 
-/// Every callback is counted once, by what it was answered for: only here, as only here it is known.
+/// Counts each callback once, by outcome. Only this module knows the final outcome.
 fn count(kind: CallbackKind, outcome: &str) {
     METRICS.callbacks_total.with_label_values(&[kind.as_str(), outcome]).inc();
 }
 
-/// The controller sends again after 30 to 70 seconds, whatever is said here.
+/// The controller retries after 30 to 70 seconds, whatever the response says.
 fn again(kind: CallbackKind, why: &str) -> HttpResponse {
     count(kind, why);
     HttpResponse::ServiceUnavailable()
@@ -144,7 +145,7 @@ fn again(kind: CallbackKind, why: &str) -> HttpResponse {
         .body("not stored, send again")
 }
 
-/// The whole body, cut at the limit; none when it broke off or took too long.
+/// The body, truncated at the limit; `None` if it broke off or timed out.
 async fn read(mut payload: web::Payload) -> Option<Bytes> {
     let reading = async {
         let mut body = BytesMut::new();

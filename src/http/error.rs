@@ -1,6 +1,6 @@
-//! What the API answers when it does not do what was asked: one enum, each kind with its status and its reason.
+//! The API's errors: one enum, each kind with its status and message.
 //!
-//! Causes from inside (SQL, addresses, panics) are logged where the error is made and are never sent.
+//! Internal causes (SQL, addresses, panics) are logged where the error is created, and are never sent.
 
 use std::fmt;
 
@@ -23,34 +23,34 @@ pub const PROBLEM_JSON: &str = "application/problem+json";
 /// Seconds after which a caller may try again when PostgreSQL does not answer.
 const RETRY_AFTER_SECONDS: u32 = 2;
 
-/// Why a request was not carried out.
+/// Why a request was not executed.
 #[derive(Debug)]
 pub enum ApiError {
     /// 400: the body is not JSON, or ended early, so nothing in it can be named.
     BadBody(String),
-    /// 401: no bearer token, or one that nobody was given. An unknown token and a revoked one look the same.
+    /// 401: the bearer token is missing or unknown. Unknown and revoked tokens look the same.
     Unauthenticated,
     /// 403: the token is good, its role does not allow this. The text says which roles do.
     Forbidden(&'static str),
     /// 403: the token may not control what all tenants share.
     NeedsSharedControls,
-    /// 403: a browser's session was used by something else than our own pages.
+    /// 403: a browser session was used from outside our own pages.
     NotFromOurPages,
-    /// 404: no such address.
+    /// 404: no such route.
     NoSuchRoute,
-    /// 404: nothing of that name that the caller may see. Another tenant's looks exactly like none.
+    /// 404: not found. Another tenant's resource is indistinguishable from a missing one.
     NotFound(&'static str),
-    /// 404: nothing has that name; these do.
+    /// 404: unknown name; lists the valid ones.
     NoSuchName(&'static str, Vec<String>),
-    /// 405: the address exists and takes other methods.
+    /// 405: the route exists and takes other methods.
     MethodNotAllowed(Vec<Method>),
     /// 408: the body did not arrive in time; the connection is not held for ever.
     BodyTooSlow,
     /// 409: the idempotency key belongs to another request of the same tenant.
     KeyTaken(SubmissionId),
-    /// 409: the idempotency key belongs to another command of the same tenant; what was made with it, and its id.
+    /// 409: the idempotency key belongs to another command of the same tenant; holds that command's kind and id.
     CommandKeyTaken(&'static str, Uuid),
-    /// 409: the state of what was named does not allow it now. The text says why.
+    /// 409: the resource's current state does not allow it. The text says why.
     NotNow(String),
     /// 409: a live token has this name already.
     TokenNameTaken,
@@ -68,7 +68,7 @@ pub enum ApiError {
     Busy,
     /// 503: Redis did not answer in time.
     StreamsUnavailable,
-    /// 500: the rows broke a rule of the schema, which this service should have seen before.
+    /// 500: a database constraint was violated, which validation should have prevented.
     Internal,
 }
 
@@ -79,7 +79,7 @@ pub struct InvalidField {
     /// Where: a JSON path into the body, `header Name`, or `query name`.
     #[schema(example = "$.request.judge.user.limit.runtime.memory")]
     pub path: String,
-    /// The rule that the value breaks, said of the value.
+    /// The rule that the value breaks.
     #[schema(example = "must not be less than 4194304")]
     pub rule: String,
 }
@@ -90,7 +90,7 @@ impl InvalidField {
         Self { path: path.into(), rule: rule.into() }
     }
 
-    /// A problem that was found in a document which stands at `prefix` of the body.
+    /// A problem in a document that is nested at `prefix` of the body.
     pub(super) fn below(prefix: &str, problem: json::Problem) -> Self {
         let inner = problem.path.strip_prefix('$').unwrap_or(&problem.path);
         Self { path: json::shortened_path(&format!("{prefix}{inner}")), rule: problem.rule }
@@ -104,7 +104,7 @@ pub struct ProblemDetails {
     #[serde(rename = "type")]
     #[schema(example = "urn:judge-relay:invalid-request")]
     pub kind: String,
-    /// The kind of error in words, the same for every occurrence.
+    /// A short description of the kind of error, the same for every occurrence.
     pub title: String,
     /// The HTTP status.
     pub status: u16,
@@ -145,7 +145,7 @@ impl ApiError {
         }
     }
 
-    /// The stable name of the kind, and the kind in words.
+    /// The stable name of the kind, and its title.
     const fn kind(&self) -> (&'static str, &'static str) {
         match self {
             ApiError::BadBody(_) => ("bad-body", "The body is not JSON"),

@@ -1,6 +1,6 @@
-//! A walk over a JSON object's members that keeps their raw text and collects every problem instead of stopping at the first.
+//! Reads the fields of a JSON object, keeping their raw text and collecting all problems instead of stopping at the first.
 //!
-//! It knows no particular document; those are in `submission_body` and `tokens`.
+//! The specific documents are in modules such as `submission_body` and `tokens`.
 
 use std::collections::HashMap;
 use std::fmt;
@@ -14,17 +14,17 @@ use crate::protocol::heng::json::{self, PROBLEMS_MAX, Value, push_field};
 /// The longest id, in characters.
 const ID_CHARACTERS_MAX: usize = 128;
 
-/// Longer names of members are cut in paths, so that an answer never grows with its request.
+/// Longer field names are truncated in paths, so that the size of a response stays bounded.
 const NAME_CHARACTERS_MAX: usize = 64;
 
-/// The members of one object, and what is wrong with them so far.
+/// The fields of one object, and what is wrong with them so far.
 pub(super) struct Fields<'a> {
     path: String,
     fields: Vec<(String, &'a RawValue)>,
     problems: Vec<InvalidField>,
 }
 
-/// The members in the order in which they were written, repeated ones included.
+/// The fields in the order in which they were written, repeated ones included.
 struct Written<'a>(Vec<(String, &'a RawValue)>);
 
 impl<'de> Deserialize<'de> for Written<'de> {
@@ -41,7 +41,7 @@ impl<'de> Deserialize<'de> for Written<'de> {
             fn visit_map<A: MapAccess<'de>>(self, mut map: A) -> Result<Self::Value, A::Error> {
                 let mut fields = Vec::new();
                 while let Some(member) = map.next_entry::<String, &'de RawValue>()? {
-                    // An object with more is refused for the first ones already.
+                    // An object with more fields is already invalid because of the first ones.
                     if fields.len() < 2 * PROBLEMS_MAX {
                         fields.push(member);
                     }
@@ -55,9 +55,9 @@ impl<'de> Deserialize<'de> for Written<'de> {
 }
 
 impl<'a> Fields<'a> {
-    /// The members of the object at `path`, of which only `known` ones may be there, each once.
+    /// The fields of the object at `path`. Only `known` fields are allowed, each once.
     ///
-    /// The error is the one problem of a value that is no object.
+    /// Errors: the value is not an object.
     pub(super) fn of(raw: &'a RawValue, path: &str, known: &[&str]) -> Result<Self, InvalidField> {
         let Ok(Written(fields)) = serde_json::from_str(raw.get()) else {
             let is_object = raw.get().starts_with('{');
@@ -66,7 +66,7 @@ impl<'a> Fields<'a> {
         };
         let mut walk = Fields { path: path.to_owned(), fields, problems: Vec::new() };
         let unknown_rule = format!("is not a member of this object; it takes {}", known.join(", "));
-        // Counted, not compared pairwise: a body of nothing but members must not take quadratic time.
+        // Counted, not compared pairwise: a body of nothing but fields must not take quadratic time.
         let mut seen: HashMap<String, usize> = HashMap::new();
         for (name, _) in walk.fields.clone() {
             let before = seen.entry(name.clone()).or_default();
@@ -80,7 +80,7 @@ impl<'a> Fields<'a> {
         Ok(walk)
     }
 
-    /// The path of a member.
+    /// The path of a field.
     pub(super) fn path_of(&self, name: &str) -> String {
         let mut path = self.path.clone();
         let shown: String = name.chars().take(NAME_CHARACTERS_MAX).collect();
@@ -88,7 +88,7 @@ impl<'a> Fields<'a> {
         path
     }
 
-    /// Adds a problem of a member. So many are listed one by one; an answer must not grow with the nonsense in its request.
+    /// Records a problem of a field. Their number is limited, so that the size of a response stays bounded.
     pub(super) fn report(&mut self, name: &str, rule: impl Into<String>) {
         if self.problems.len() == PROBLEMS_MAX {
             return;
@@ -100,23 +100,23 @@ impl<'a> Fields<'a> {
         self.problems.extend(problems);
     }
 
-    /// Everything that was wrong with them.
+    /// All recorded problems.
     pub(super) fn into_problems(self) -> Vec<InvalidField> {
         self.problems
     }
 
-    /// The raw text of a member; a member that is null counts as missing.
+    /// The raw text of a field; a field that is null counts as missing.
     pub(super) fn raw(&self, name: &str) -> Option<&'a RawValue> {
         let (_, raw) = self.fields.iter().find(|(key, _)| key == name)?;
         (raw.get() != "null").then_some(*raw)
     }
 
-    /// Is a member there and null? Where null means something, it does not count as missing.
+    /// Is a field there and null? Where null means something, it does not count as missing.
     pub(super) fn is_null(&self, name: &str) -> bool {
         self.fields.iter().any(|(key, raw)| key == name && raw.get() == "null")
     }
 
-    /// The raw text of a member that must be there.
+    /// The raw text of a field that must be there.
     pub(super) fn required_raw(&mut self, name: &str) -> Option<&'a RawValue> {
         let raw = self.raw(name);
         if raw.is_none() {
@@ -182,14 +182,14 @@ mod tests {
     }
 
     #[test]
-    fn unknown_and_repeated_members_are_reported_once_each() {
+    fn unknown_and_repeated_fields_are_reported_once_each() {
         let document = raw(r#"{"a":1,"b":2,"b":3,"a":4,"a":5}"#);
         let fields = Fields::of(&document, "$", &["a"]).expect("an object");
         assert_eq!(paths(fields.into_problems()), ["$.b", "$.b", "$.a"]);
     }
 
     #[test]
-    fn a_body_of_nothing_but_nonsense_gets_a_bounded_answer() {
+    fn many_invalid_fields_get_a_bounded_answer() {
         let document =
             raw(&format!("{{{}}}", (0..50_000).map(|n| format!("\"m{n}\":1")).collect::<Vec<_>>().join(",")));
         let fields = Fields::of(&document, "$", &["a"]).expect("an object");
@@ -197,7 +197,7 @@ mod tests {
     }
 
     #[test]
-    fn only_objects_have_members() {
+    fn only_objects_have_fields() {
         for text in ["[]", "1", "null", "\"a\""] {
             let document = raw(text);
             assert_eq!(Fields::of(&document, "$.x", &[]).err().expect("refused").path, "$.x", "{text}");

@@ -8,7 +8,7 @@ use super::submission_body::key_problem;
 /// The header that names a request.
 const IDEMPOTENCY_KEY: &str = "Idempotency-Key";
 
-/// Is there when the answer is that of an earlier request.
+/// The response header that marks the replay of an earlier answer.
 pub(super) const REPLAYED: &str = "Idempotency-Replayed";
 
 fn problem(rule: &str) -> InvalidField {

@@ -1,4 +1,4 @@
-//! `GET /v1/submissions`: lists, newest first, page by page, without gaps or repeats while submissions come in; and how many there are.
+//! `GET /v1/submissions`: counts and paged lists, newest first. Concurrent submissions cause no gaps or repeats.
 
 use actix_web::{HttpRequest, HttpResponse, web};
 use serde::{Deserialize, Serialize};
@@ -36,18 +36,19 @@ const PARAMETERS: &[&str] = &[
 /// A page of submissions.
 #[derive(Clone, Debug, Serialize, Deserialize, ToSchema)]
 pub struct SubmissionList {
-    /// The submissions, newest first. Where few fit the conditions a page may be short, even empty, although there is a next one.
+    /// The submissions, newest first. If few match, a short or empty page can still have a next one.
     pub items: Vec<SubmissionSummary>,
     /// The value of `after` for the next page; null on the last one.
     pub next: Option<String>,
-    /// The address of the next page; null on the last one.
+    /// The URL of the next page; null on the last one.
     pub next_url: Option<String>,
     /// Present if the search by `q` stopped at its limit. The next page continues it.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub search_incomplete: bool,
 }
 
-/// Which submissions, for the documentation.
+/// Which submissions.
+// Used only for the OpenAPI document.
 #[derive(Debug, IntoParams)]
 #[into_params(parameter_in = Query)]
 #[expect(dead_code, reason = "it describes parameters that are read one by one")]
@@ -60,43 +61,43 @@ struct Conditions {
     contest_id: Option<String>,
     /// In this course.
     course_id: Option<String>,
-    /// With this id of the judge's own.
+    /// With this external id.
     external_id: Option<String>,
     /// In this lane.
     lane: Option<String>,
     /// pending, judging, judged, parked or cancelled; open: one of pending, judging, parked; excluded: left out of the counters.
     state: Option<String>,
-    /// With this standing verdict.
+    /// With this current verdict.
     verdict: Option<String>,
     /// Submitted at this time or later: 2030-01-31T12:00:00Z.
     from: Option<String>,
     /// Submitted before this time.
     to: Option<String>,
-    /// Pending or judging, and unchanged for longer than so many seconds.
+    /// Pending or judging, and unchanged for longer than this many seconds.
     stuck_seconds: Option<i32>,
-    /// Whatever is at hand: six or more of the first digits of a submission's, an attempt's or an event's id, or the whole id of the
-    /// judge's own.
+    /// A complete external id, or the first six or more digits of a submission, attempt or event id.
     q: Option<String>,
     /// Another tenant; only for the environment's administrator token.
     tenant: Option<String>,
 }
 
-/// Which part of a list, for the documentation.
+/// The paging parameters.
+// Used only for the OpenAPI document.
 #[derive(Debug, IntoParams)]
 #[into_params(parameter_in = Query)]
 #[expect(dead_code, reason = "it describes parameters that are read one by one")]
 struct Place {
-    /// Items of a page, 1 to 200; 50 if it is not given.
+    /// Page size, 1 to 200; default 50.
     limit: Option<i64>,
-    /// `next` of the page before.
+    /// `next` of the previous page.
     after: Option<String>,
 }
 
-/// What is asked for.
+/// The validated request.
 #[derive(Debug, Default)]
 pub(super) struct Asked {
     pub(super) selection: Selection,
-    /// Whatever a person has at hand.
+    /// The search text.
     text: Option<String>,
     pub(super) before: Option<Uuid>,
     pub(super) limit: i64,
@@ -104,7 +105,7 @@ pub(super) struct Asked {
     pub(super) search_next: Option<Uuid>,
 }
 
-/// Lists submissions of the tenant, newest first. All conditions that are given must hold.
+/// Lists submissions of the tenant, newest first. All given conditions must match.
 #[utoipa::path(
     get, path = "/v1/submissions", tag = "submissions", security(("bearer" = [])),
     params(Conditions, Place),
@@ -130,7 +131,7 @@ pub async fn list(api: web::Data<Api>, request: HttpRequest) -> Result<HttpRespo
     }))
 }
 
-/// Counts what a list with the same conditions has: exactly up to ten thousand, an estimate that says so beyond.
+/// Counts the submissions that match. Counts above 10,000 are estimates and are marked as such.
 #[utoipa::path(
     get, path = "/v1/submissions:count", tag = "submissions", security(("bearer" = [])),
     params(Conditions),
@@ -149,7 +150,7 @@ pub async fn count(api: web::Data<Api>, request: HttpRequest) -> Result<HttpResp
     Ok(HttpResponse::Ok().json(count))
 }
 
-/// The conditions of a request, with the submissions that its text speaks of.
+/// Parses the conditions and resolves the search text to submissions.
 pub(super) async fn asked(api: &Api, tenant: &str, query: &Query) -> Result<Asked, ApiError> {
     let lanes = api.lane_names().await?;
     let mut asked = Asked::of(query, &lanes).map_err(ApiError::Invalid)?;

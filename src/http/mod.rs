@@ -1,7 +1,7 @@
-//! The HTTP API under `/v1`, health and metrics: who may ask what, and what is answered.
+//! The HTTP API under `/v1`, health checks and metrics.
 //!
-//! The callback door is not here but beside it. Handlers read, check, call the store once and answer; no state of a submission
-//! is decided in them.
+//! The callback endpoint is mounted separately. Handlers parse, validate, call the store once and respond; they decide
+//! no state transitions.
 
 pub mod callbacks;
 
@@ -66,11 +66,11 @@ pub const STORE_LIMIT: Duration = Duration::from_millis(1_800);
 /// How old the list of lanes may be that submissions are checked against.
 const LANES_KNOWN_FOR: Duration = Duration::from_secs(1);
 
-/// What the API is made of.
+/// The dependencies and settings of the API.
 pub struct ApiOptions {
-    /// Connections of the edge, apart from those of the actors.
+    /// The HTTP server's connections, separate from those of the actors.
     pub pool: Pool,
-    /// The streams, for people who look at them; connections apart from those of the actors.
+    /// For stream reports; the connections are separate from those of the actors.
     pub streams: Streams,
     /// The actors, for health and status.
     pub registry: Registry,
@@ -86,7 +86,7 @@ pub struct ApiOptions {
     pub metrics: Arc<dyn Fn() -> String + Send + Sync>,
     /// How large bodies may be.
     pub body_limits: BodyLimits,
-    /// The longest wait for one call of the store; [`STORE_LIMIT`] where people wait.
+    /// Timeout of one store call; [`STORE_LIMIT`] in production.
     pub store_limit: Duration,
     /// Send the dashboard's session over TLS only, whatever the request looks like.
     pub secure_cookies: bool,
@@ -97,7 +97,7 @@ pub struct ApiOptions {
 /// The largest bodies, in bytes.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct BodyLimits {
-    /// Of one submission, and of everything else that is no batch.
+    /// For everything except batches.
     pub single: usize,
     /// Of a batch.
     pub batch: usize,
@@ -143,7 +143,7 @@ impl fmt::Debug for Api {
 }
 
 impl Api {
-    /// The API; it connects when it is first asked.
+    /// Creates the API, which connects on first use.
     pub fn new(options: ApiOptions) -> Api {
         Api {
             health: options.onward.as_ref().map(|onward| Arc::clone(&onward.engine.health)).unwrap_or_default(),
@@ -168,7 +168,7 @@ impl Api {
         }
     }
 
-    /// Waits for the store, but not longer than a caller would.
+    /// Runs a store call with the timeout.
     async fn store<T>(&self, call: impl Future<Output = StoreResult<T>>) -> Result<T, ApiError> {
         Ok(self.within_limit(call).await?)
     }

@@ -1,6 +1,6 @@
 //! The OpenAPI document, generated from the handlers and their types.
 //!
-//! The callback door is mounted elsewhere, so its addresses are described here by hand.
+//! The callback endpoint is mounted elsewhere, so its routes are described here manually.
 
 use utoipa::openapi::security::{HttpAuthScheme, HttpBuilder, SecurityScheme};
 use utoipa::{Modify, OpenApi};
@@ -8,7 +8,7 @@ use utoipa::{Modify, OpenApi};
 use super::error::ProblemDetails;
 use super::{admin, listing, ops, reads, submissions, tokens};
 
-/// The addresses of the callback door, as they stand in the document.
+/// The paths of the callback endpoint in the document.
 pub const CALLBACK_PATHS: [&str; 3] = [
     "/heng/update/{submission_id}/{judge_id}",
     "/heng/finish/{submission_id}/{judge_id}",
@@ -149,7 +149,7 @@ impl Modify for Bearer {
 #[expect(dead_code, reason = "it carries the description of an address that is handled elsewhere")]
 fn heng_update() {}
 
-/// The result of an attempt. 2xx means that it was applied, or kept to be applied.
+/// The result of an attempt. 2xx means that it was applied, or buffered to be applied later.
 #[utoipa::path(
     post, path = "/heng/finish/{submission_id}/{judge_id}", tag = "callbacks",
     params(

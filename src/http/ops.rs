@@ -22,7 +22,7 @@ use crate::supervision::ActorStatus;
 /// The format of Prometheus's text.
 const METRICS_TYPE: &str = "text/plain; version=0.0.4; charset=utf-8";
 
-/// The process lives.
+/// The liveness response.
 #[derive(Clone, Debug, Serialize, ToSchema)]
 pub struct Health {
     /// Always `alive`.
@@ -32,24 +32,24 @@ pub struct Health {
 /// Whether the process should be given work.
 #[derive(Clone, Debug, Serialize, ToSchema)]
 pub struct Readiness {
-    /// Should it?
+    /// True if it is ready.
     pub ready: bool,
-    /// Every reason against it. Once it was ready, outages of stores and of the controller are none.
+    /// The reasons why it is not ready. Once it has been ready, outages of the stores or the controller do not count.
     pub reasons: Vec<String>,
     /// The actors, without error texts.
     pub actors: Vec<ActorStatus>,
 }
 
-/// A lane and what is at the controller of it.
+/// A lane and its jobs at the controller.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, ToSchema)]
 pub struct LaneStatus {
     /// Its name.
     pub name: String,
-    /// Share of the permits while several lanes wait.
+    /// The lane's share of the dispatches while several lanes have a backlog.
     pub weight: i32,
-    /// At most this many at the controller; null: only the global cap.
+    /// Maximum number of its jobs at the controller; null: only the global cap applies.
     pub in_flight_cap: Option<i32>,
-    /// This many of the global cap are kept for it.
+    /// The part of the global cap that is reserved for this lane.
     pub reserve: i32,
     /// Nothing is claimed or dispatched.
     pub paused: bool,
@@ -64,18 +64,18 @@ pub struct Status {
     pub version: &'static str,
     /// Should this process be given work?
     pub ready: bool,
-    /// Every reason against it.
+    /// The reasons why it is not ready.
     pub reasons: Vec<String>,
-    /// Does it end?
+    /// Whether it is shutting down.
     pub draining: bool,
     /// Did PostgreSQL answer just now?
     pub store_answers: bool,
-    /// What a person should know of the whole service, the worst first; during an outage of PostgreSQL its cause.
-    /// Null when PostgreSQL works, but the figures take too long to read.
+    /// Problems of the whole service, worst first; during an outage of PostgreSQL its cause. Null when PostgreSQL
+    /// works, but the figures take too long to read.
     pub problems: Option<Vec<Problem>>,
     /// The lanes in reading order; null when PostgreSQL does not answer.
     pub lanes: Option<Vec<LaneStatus>>,
-    /// The controller, by what PostgreSQL knows of it; null when PostgreSQL does not answer.
+    /// The controller's state as recorded in PostgreSQL; null when PostgreSQL does not answer.
     pub controller: Option<ControllerStatus>,
     /// Would the controller's callbacks arrive?
     pub callbacks: Arrival,
@@ -83,7 +83,7 @@ pub struct Status {
     pub actors: Vec<ActorStatus>,
 }
 
-/// The process lives: 200 until it ends, whatever is broken around it.
+/// Liveness: always 200 while the process runs, whatever the state of its dependencies.
 #[utoipa::path(get, path = "/healthz", tag = "operation", responses((status = 200, description = "Alive", body = Health)))]
 pub async fn healthz() -> HttpResponse {
     HttpResponse::Ok().json(Health { status: "alive" })
@@ -128,7 +128,7 @@ pub async fn status(api: web::Data<Api>, request: HttpRequest) -> Result<HttpRes
         log::warn!("the status is shown without its lanes: {cause}");
     }
     let controller = if lanes.is_ok() { api.within_limit(controller::read(&api.pool)).await.ok() } else { None };
-    // Apart from the rest: with much waiting it takes longest, and without it the rest is still worth an answer.
+    // Read separately: this is the slowest part under a large backlog, and the rest is useful without it.
     let facts = Facts::read(&api.pool, whose(&caller), oldest_seconds());
     let facts = if controller.is_some() { api.within_limit(facts).await.ok() } else { None };
     let problems = problems(&api, &caller, caller.view(facts), lanes.as_ref().err()).await;
@@ -178,7 +178,7 @@ async fn lane_statuses(pool: &Pool) -> StoreResult<Vec<LaneStatus>> {
     Ok(lanes.into_iter().map(status).collect())
 }
 
-/// This document's own address.
+/// Returns this OpenAPI document.
 #[utoipa::path(
     get, path = "/openapi.json", tag = "operation",
     responses((status = 200, description = "The OpenAPI document of this service", body = Object, content_type = "application/json"))

@@ -1,4 +1,4 @@
-//! Lists page by page: a page ends where the next begins, at an id. Nothing counts rows or skips them.
+//! Keyset pagination by id, without counting or skipping rows.
 
 use actix_web::HttpRequest;
 use base64::Engine;
@@ -10,31 +10,31 @@ use uuid::Uuid;
 use super::error::InvalidField;
 use super::query::{Query, problem};
 
-/// Items of a page unless another number is given.
+/// The default page size.
 pub(super) const LIMIT_DEFAULT: i64 = 50;
-/// The largest number that can be given.
+/// The maximum page size.
 const LIMIT_MAX: i64 = 200;
 
-/// What is no number of seconds breaks this.
+/// The error for an invalid number of seconds.
 pub(super) const SECONDS_RULE: &str = "must be a whole number of seconds, 0 or more";
 
-/// A page and the way to the next.
+/// A page and the cursor of the next one.
 pub(super) struct Paged<Row> {
     pub(super) rows: Vec<Row>,
     /// The value of `after` for the next page; none on the last one.
     pub(super) next: Option<String>,
-    /// The address of the next page; none on the last one.
+    /// The URL of the next page; none on the last one.
     pub(super) next_url: Option<String>,
 }
 
 impl<Row> Paged<Row> {
-    /// Of `limit` rows, of which one more was read: it tells whether there is a next page.
+    /// Builds a page from up to `limit + 1` rows. The extra row shows that there is a next page.
     pub(super) fn of(request: &HttpRequest, mut rows: Vec<Row>, limit: i64, id: impl Fn(&Row) -> Uuid) -> Paged<Row> {
         let next = next_cursor(&mut rows, limit, id);
         Paged::at(request, rows, next)
     }
 
-    /// Of a page that says itself where the next one begins.
+    /// Builds a page whose next cursor is already known.
     pub(super) fn until(request: &HttpRequest, rows: Vec<Row>, next: Option<Uuid>) -> Paged<Row> {
         Paged::at(request, rows, next.map(cursor_of))
     }
@@ -45,7 +45,7 @@ impl<Row> Paged<Row> {
     }
 }
 
-/// Cuts rows, of which one more than `limit` was read, to their page; the value of `after` for the next one, if there is any.
+/// Truncates up to `limit + 1` rows to one page, and returns the next page's cursor, if any.
 pub(super) fn next_cursor<Row>(rows: &mut Vec<Row>, limit: i64, id: impl Fn(&Row) -> Uuid) -> Option<String> {
     let length = usize::try_from(limit).unwrap_or(usize::MAX);
     let has_next = rows.len() > length;
@@ -53,7 +53,7 @@ pub(super) fn next_cursor<Row>(rows: &mut Vec<Row>, limit: i64, id: impl Fn(&Row
     rows.last().filter(|_| has_next).map(|row| cursor_of(id(row)))
 }
 
-/// The place and the length of a page of a list that has no conditions.
+/// Parses the cursor and page size of a list without filters.
 pub(super) fn place_of(query: &Query) -> Result<(Option<Uuid>, i64), Vec<InvalidField>> {
     let mut parameters = Parameters::of(query, &["limit", "after", "tenant"]);
     let place = (parameters.after(), parameters.limit());
@@ -66,14 +66,14 @@ fn time_of(text: &str) -> Option<DateTime<Utc>> {
     text.parse().ok().or_else(with_plus)
 }
 
-/// Reads parameters one by one and keeps what is wrong with them.
+/// Parses query parameters and collects their problems.
 pub(super) struct Parameters<'a> {
     query: &'a Query,
     problems: Vec<InvalidField>,
 }
 
 impl<'a> Parameters<'a> {
-    /// Of a query that may have only the `known` ones.
+    /// Only the `known` parameters are allowed.
     pub(super) fn of(query: &'a Query, known: &[&str]) -> Parameters<'a> {
         Parameters { query, problems: query.unknown_parameters(known) }
     }
@@ -90,7 +90,7 @@ impl<'a> Parameters<'a> {
         self.kept(super::query::single_id(self.query, name))
     }
 
-    /// One of these words.
+    /// One of the given values.
     pub(super) fn word(&mut self, name: &str, words: &[&str]) -> Option<String> {
         let found = self.query.single(name).and_then(|value| match value {
             Some(value) if !words.contains(&value) => {
@@ -101,7 +101,7 @@ impl<'a> Parameters<'a> {
         self.kept(found)
     }
 
-    /// An id of ours.
+    /// A UUID.
     pub(super) fn uuid(&mut self, name: &str) -> Option<Uuid> {
         let found = self.query.single(name).and_then(|value| {
             value.map(|text| Uuid::parse_str(text).map_err(|_| problem(name, "must be a UUID"))).transpose()
@@ -128,7 +128,7 @@ impl<'a> Parameters<'a> {
         self.kept(found)
     }
 
-    /// A text of any kind, with something in it.
+    /// Any non-empty text.
     pub(super) fn text(&mut self, name: &str) -> Option<String> {
         let found = self.query.single(name).and_then(|value| match value.map(str::trim) {
             Some(text) if text.is_empty() || text.len() > 255 || text.contains('\0') => {
@@ -139,7 +139,7 @@ impl<'a> Parameters<'a> {
         self.kept(found)
     }
 
-    /// `after`: where the page before ended.
+    /// `after`: where the previous page ended.
     pub(super) fn after(&mut self) -> Option<Uuid> {
         let found = self.query.single("after").and_then(|value| {
             let id = |text| URL_SAFE_NO_PAD.decode(text).ok().and_then(|bytes| Uuid::from_slice(&bytes).ok());
@@ -149,7 +149,7 @@ impl<'a> Parameters<'a> {
         self.kept(found)
     }
 
-    /// `limit`: items of a page.
+    /// `limit`: the page size.
     pub(super) fn limit(&mut self) -> i64 {
         let found = self.query.single("limit").and_then(|value| {
             let number = |text: &str| text.parse().ok().filter(|number| (1..=LIMIT_MAX).contains(number));
@@ -159,18 +159,18 @@ impl<'a> Parameters<'a> {
         self.kept(found).unwrap_or(LIMIT_DEFAULT)
     }
 
-    /// What was made of them, unless something is wrong.
+    /// Returns the value unless a parameter was invalid.
     pub(super) fn checked<T>(self, made: T) -> Result<T, Vec<InvalidField>> {
         if self.problems.is_empty() { Ok(made) } else { Err(self.problems) }
     }
 }
 
-/// Opaque, so that nobody builds on what is in it.
+/// Opaque, so that clients do not depend on its content.
 pub(super) fn cursor_of(id: Uuid) -> String {
     URL_SAFE_NO_PAD.encode(id.as_bytes())
 }
 
-/// The same list from behind a cursor on.
+/// The URL of the same list after a cursor.
 pub(super) fn address_after(path: &str, query: &str, cursor: &str) -> String {
     let kept = form_urlencoded::parse(query.as_bytes()).filter(|(name, _)| name != "after");
     let query =

@@ -1,13 +1,13 @@
-//! The query of an address: its parameters by name, each at most once, and what is wrong with them.
+//! Parses a query string. Each parameter may appear once.
 //!
-//! Which parameters an address takes is said where it is handled.
+//! Each handler defines the parameters that it takes.
 
 use std::collections::HashSet;
 
 use super::error::InvalidField;
 use super::fields::id_problem;
 
-/// So many unknown parameters are named; an answer must not grow with the nonsense in its request.
+/// Maximum number of unknown parameters reported, so that the size of a response stays bounded.
 const STRANGERS_MAX: usize = 20;
 
 /// The parameters as they were sent, decoded.
@@ -64,7 +64,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_parameter_that_nobody_asked_for_is_named_once() {
+    fn an_unknown_parameter_is_reported_once() {
         let query = Query::parse("a=1&b=2&b=3");
         let named: Vec<String> = query.unknown_parameters(&["a"]).into_iter().map(|problem| problem.path).collect();
         assert_eq!(named, ["query b"]);

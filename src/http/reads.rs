@@ -1,4 +1,4 @@
-//! `GET /v1/submissions/{id}`: the submission, what stands, where it is and what happened to it.
+//! `GET /v1/submissions/{id}`: a submission with its verdict, current status and history.
 //!
 //! Sources and request texts are never part of these answers; operators read them at `admin::texts`.
 
@@ -20,7 +20,7 @@ use super::timeline::{TimelineEvent, timeline};
 use crate::protocol::SubmissionId;
 use crate::store::reports::{self, Journey, SubmissionRow};
 
-/// Where a submission is read.
+/// The URL of a submission.
 pub(super) fn url_of(id: SubmissionId) -> String {
     format!("/v1/submissions/{id}")
 }
@@ -30,25 +30,25 @@ pub(super) fn url_of(id: SubmissionId) -> String {
 pub struct SubmissionSummary {
     /// Its id.
     pub id: Uuid,
-    /// The judge's own id of it.
+    /// The id assigned by the online judge.
     pub external_id: Option<String>,
-    /// Whose it is.
+    /// The user who submitted it.
     pub user_id: String,
-    /// For which problem.
+    /// The problem.
     pub problem_id: String,
     /// In which contest or course it counts.
     pub scope: Scope,
-    /// Where it waits.
+    /// Its lane.
     pub lane: String,
     /// pending, judging, judged, parked or cancelled.
     #[schema(example = "judged")]
     pub state: String,
-    /// The work in hand; a rejudge raises it.
+    /// The current generation; a rejudge increments it.
     pub generation: i32,
-    /// What stands; may be of an older generation while a rejudge is under way.
+    /// The current verdict. During a rejudge it belongs to an older generation.
     #[schema(example = "accepted")]
     pub verdict: Option<String>,
-    /// The generation of what stands.
+    /// The generation of the current verdict.
     pub verdict_generation: Option<i32>,
     /// Longest time of a case, milliseconds.
     pub time_max_ms: Option<i64>,
@@ -60,7 +60,7 @@ pub struct SubmissionSummary {
     pub created_at: DateTime<Utc>,
     /// When its state or generation last changed.
     pub updated_at: DateTime<Utc>,
-    /// When what stands was applied.
+    /// When the current verdict was applied.
     pub judged_at: Option<DateTime<Utc>>,
     /// Since when it is excluded from the counters and from first to solve; null: it is not.
     pub excluded_at: Option<DateTime<Utc>>,
@@ -93,7 +93,7 @@ impl From<SubmissionRow> for SubmissionSummary {
     }
 }
 
-/// The answer to a read.
+/// A submission with its details.
 #[derive(Clone, Debug, Serialize, ToSchema)]
 pub struct SubmissionAnswer {
     /// The submission.
@@ -101,21 +101,21 @@ pub struct SubmissionAnswer {
     pub summary: SubmissionSummary,
     /// Attempts of the current generation that count against its budget.
     pub attempts_used: i32,
-    /// The cases behind what stands; without the judger's messages for viewers.
+    /// The cases of the current verdict; without the judger's messages for viewers.
     pub cases: Vec<ReportedCase>,
-    /// What the compiler said of the user's program, behind what stands. It quotes the program: null for viewers.
+    /// The compiler's output for the current verdict. It quotes the program, so it is null for viewers.
     pub compile_message: Option<String>,
     /// Were `cases` or messages cut, because the report exceeds 256 KiB? Read with `report=full` to get everything.
     pub report_truncated: bool,
-    /// Where it is now, who holds it, what happens next and when.
+    /// Its current status and next step.
     #[serde(rename = "where")]
     pub place: CurrentStatus,
-    /// What happened to it, the oldest first.
+    /// Its history, oldest first.
     pub timeline: Vec<TimelineEvent>,
 }
 
 impl SubmissionAnswer {
-    /// What this caller may see of it: whoever may neither submit nor operate sees no piece of a program.
+    /// Builds the response for a caller. Callers who may neither submit nor operate see no part of a program.
     pub(super) fn of(caller: &Caller, journey: &Journey, report: Excerpt) -> Self {
         let mut answer = SubmissionAnswer {
             cases: report.cases,
@@ -134,7 +134,7 @@ impl SubmissionAnswer {
     }
 }
 
-/// Reads a submission: what stands, where it is now, who holds it, what happens next and when, and what happened so far.
+/// Reads a submission with its verdict, current status, next step and history.
 #[utoipa::path(
     get, path = "/v1/submissions/{id}", tag = "submissions", security(("bearer" = [])),
     params(

@@ -16,14 +16,14 @@ pub(super) const WHOLE_BYTES_MAX: usize = 256 * 1024;
 pub(super) const TEXT_BYTES_MAX: usize = 16 * 1024;
 const CASES_MAX: usize = 1_000;
 const KIND_BYTES_MAX: usize = 64;
-/// So many excerpts are cached.
+/// This many excerpts are cached.
 const CACHED_MAX: usize = 64;
 
-/// A case as the judger reported it; what it left out, or wrote as something else, is null.
+/// A case as the judger reported it. Missing fields and fields of the wrong type are null.
 #[derive(Clone, Debug, PartialEq, Serialize, ToSchema)]
 #[serde(rename_all = "camelCase")]
 pub struct ReportedCase {
-    /// The judger's own word.
+    /// The judger's own name for the result.
     #[schema(example = "WrongAnswer")]
     pub kind: Option<String>,
     /// Milliseconds.

@@ -1,6 +1,6 @@
-//! The addresses of the API: one table, from which the routes are mounted and against which the OpenAPI document is tested.
+//! The route table. Routes are mounted from it, and the OpenAPI document is tested against it.
 //!
-//! The callback door is mounted beside it.
+//! The callback endpoint is mounted separately.
 
 use actix_web::body::MessageBody;
 use actix_web::dev::{ServiceRequest, ServiceResponse};
@@ -12,17 +12,17 @@ use actix_web::{HttpRequest, HttpResponse, ResponseError, Route, web};
 use super::error::ApiError;
 use super::{Api, admin, dashboard, listing, ops, reads, submissions, tokens};
 
-/// One method of one address.
+/// One method on one path.
 #[derive(Clone, Debug)]
 pub struct Endpoint {
     /// The method.
     pub method: Method,
-    /// The address, its parameters in braces.
+    /// The path, with parameters in braces.
     pub path: &'static str,
     mount: fn(Route) -> Route,
 }
 
-/// Every address with its method. GET is answered to HEAD, too.
+/// All routes. GET routes also answer HEAD.
 pub fn endpoints() -> Vec<Endpoint> {
     let get = |path, mount| Endpoint { method: Method::GET, path, mount };
     let post = |path, mount| Endpoint { method: Method::POST, path, mount };
@@ -31,7 +31,7 @@ pub fn endpoints() -> Vec<Endpoint> {
         get("/v1/submissions", |route| route.to(listing::list)),
         get("/v1/submissions:count", |route| route.to(listing::count)),
         post("/v1/submissions:batch", |route| route.to(submissions::submit_batch)),
-        // Before the address without a verb, which would take the verb for a part of the id.
+        // Must precede the route without a verb, which would parse the verb as part of the id.
         post("/v1/submissions/{id}:cancel", |route| route.to(admin::submissions::cancel_own)),
         get("/v1/submissions/{id}", |route| route.to(reads::read)),
         post("/v1/admin/submissions:redrive", |route| route.to(admin::many::redrive)),
@@ -95,7 +95,7 @@ pub fn endpoints() -> Vec<Endpoint> {
     ]
 }
 
-/// Mounts everything, with 404 for any other address.
+/// Mounts everything, with 404 for any other path.
 pub fn configure(config: &mut web::ServiceConfig, api: web::Data<Api>) {
     config.app_data(api);
     dashboard::mount(config);
@@ -103,7 +103,7 @@ pub fn configure(config: &mut web::ServiceConfig, api: web::Data<Api>) {
     config.default_service(web::to(no_such_route));
 }
 
-/// The addresses of the API.
+/// Mounts the API's routes.
 pub(super) fn mount(config: &mut web::ServiceConfig) {
     let endpoints = endpoints();
     for (at, endpoint) in endpoints.iter().enumerate() {
@@ -138,7 +138,7 @@ async fn no_such_route(api: web::Data<Api>, _: HttpRequest) -> HttpResponse {
     response
 }
 
-/// What holds for every answer: it is not kept by caches, and while draining the caller is sent to another process.
+/// Middleware: forbids caching, and closes connections while draining so that callers move to another replica.
 pub(super) async fn add_common_headers(
     request: ServiceRequest,
     next: Next<impl MessageBody>,

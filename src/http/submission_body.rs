@@ -1,6 +1,6 @@
-//! What a caller sends to make submissions, checked completely: every problem is found in one go.
+//! Parses and validates submission bodies, reporting all problems at once.
 //!
-//! It stores nothing, and what a judge request must look like is the protocol's business.
+//! The rules for a judge request are in `protocol`.
 
 use serde::{Deserialize, Serialize};
 use serde_json::value::RawValue;
@@ -18,7 +18,7 @@ use crate::store::submissions::NewSubmission;
 /// Most items of a batch.
 pub const BATCH_ITEMS_MAX: usize = 500;
 
-/// So many problems of one item of a batch are listed one by one.
+/// Maximum number of problems listed per batch item.
 const ITEM_PROBLEMS_MAX: usize = 50;
 
 /// The longest idempotency key, in characters.
@@ -27,7 +27,8 @@ const KEY_CHARACTERS_MAX: usize = 255;
 const SINGLE_MEMBERS: &[&str] = &["problem_id", "user_id", "scope", "lane", "external_id", "request"];
 const ITEM_MEMBERS: &[&str] = &["idempotency_key", "problem_id", "user_id", "scope", "lane", "external_id", "request"];
 
-/// The form of a submission's body, for the documentation; it is read member by member, to find all problems.
+/// A new submission. All its problems are reported at once.
+// Used only for the OpenAPI document.
 #[derive(Debug, Serialize, Deserialize, ToSchema)]
 pub struct SubmissionBody {
     /// The judge's id of the problem.
@@ -59,7 +60,8 @@ pub struct Scope {
     pub course: Option<String>,
 }
 
-/// The form of a batch's body, for the documentation.
+/// A batch of submissions.
+// Used only for the OpenAPI document.
 #[derive(Debug, Serialize, Deserialize, ToSchema)]
 pub struct BatchBody {
     /// 1 to 500 submissions, each answered on its own.
@@ -67,10 +69,11 @@ pub struct BatchBody {
     pub items: Vec<BatchItemBody>,
 }
 
-/// The form of one item of a batch, for the documentation.
+/// One item of a batch.
+// Used only for the OpenAPI document.
 #[derive(Debug, Serialize, Deserialize, ToSchema)]
 pub struct BatchItemBody {
-    /// What the header Idempotency-Key is for a single submission.
+    /// The equivalent of the Idempotency-Key header of a single submission.
     #[schema(min_length = 1, max_length = 255)]
     pub idempotency_key: String,
     /// The submission.
@@ -125,7 +128,7 @@ pub(super) fn batch(raw: &RawValue, lanes: &[String]) -> Result<Vec<Checked>, Ve
     Ok(items.iter().enumerate().map(checked).collect())
 }
 
-/// The first `max` problems and how many more there are: an answer must not grow with the nonsense in its request.
+/// The first `max` problems and a count of the rest, so that the size of a response stays bounded.
 fn bounded(mut problems: Vec<InvalidField>, max: usize, path: &str) -> Vec<InvalidField> {
     if problems.len() > max {
         let more = problems.len() - max;
@@ -152,7 +155,7 @@ pub(super) fn key_problem(key: &str) -> Option<&'static str> {
     (!is_sound).then_some("must be 1 to 255 visible ASCII characters")
 }
 
-/// `key` is none when it was reported already.
+/// `key` is `None` if its problem was already reported.
 fn submission(mut fields: Fields<'_>, key: Option<String>, lanes: &[String]) -> Checked {
     let problem_id = fields.required_id("problem_id");
     let user_id = fields.required_id("user_id");
@@ -220,13 +223,13 @@ fn lane(fields: &mut Fields<'_>, is_of_contest: bool, lanes: &[String]) -> Strin
     lane
 }
 
-/// The rule that a lane's name breaks which is none.
+/// The error for an unknown lane.
 pub(super) fn unknown_lane(lanes: &[String]) -> String {
     format!("must be one of the lanes: {}", lanes.join(", "))
 }
 
 fn request(fields: &mut Fields<'_>) -> Option<JudgeRequest> {
-    // A request that is null is for the protocol to refuse, but one that is missing is not there to be read.
+    // A missing request is reported here; the protocol's rules validate one that is present.
     let raw = fields.required_raw("request")?;
     match JudgeRequest::parse(raw.get().as_bytes()) {
         Ok(request) => Some(request),

@@ -1,6 +1,6 @@
-//! `POST /v1/submissions` and `POST /v1/submissions:batch`: committed, or not made; the same key is the same submission.
+//! `POST /v1/submissions` and `POST /v1/submissions:batch`: atomic and idempotent by key.
 //!
-//! What the body must look like is in `submission_body`; the one transaction is the store's.
+//! `submission_body` validates the body, and the store runs the transaction.
 
 use std::collections::HashMap;
 use std::sync::Arc;
@@ -35,7 +35,7 @@ pub struct AcceptedSubmission {
     /// Its current state: `pending` if it is new.
     #[schema(example = "pending")]
     pub state: String,
-    /// Where to read it.
+    /// The URL of the submission.
     pub status_url: String,
 }
 
@@ -70,7 +70,7 @@ pub struct BatchItemAnswer {
     pub problem: Option<ProblemDetails>,
 }
 
-/// What became of one submission.
+/// The outcome for one submission.
 #[derive(Clone, Debug)]
 enum Outcome {
     Committed { submission: AcceptedSubmission, is_replay: bool },
@@ -78,7 +78,7 @@ enum Outcome {
     Invalid(Vec<InvalidField>),
 }
 
-/// Makes a submission. It is committed, with its intent to be judged, before this answers 202.
+/// Creates a submission. It is committed and queued for judging before the 202 is sent.
 #[utoipa::path(
     post, path = "/v1/submissions", tag = "submissions", security(("bearer" = [])),
     params(
@@ -113,7 +113,7 @@ pub async fn submit(api: web::Data<Api>, request: HttpRequest, body: web::Payloa
     }
 }
 
-/// Makes up to 500 submissions. Each item is answered on its own; one that is invalid does not keep the others back.
+/// Creates up to 500 submissions. Each item gets its own answer; an invalid one does not affect the others.
 #[utoipa::path(
     post, path = "/v1/submissions:batch", tag = "submissions", security(("bearer" = [])),
     params(("tenant" = Option<String>, Query, description = "Another tenant; only for the environment's administrator token")),
@@ -180,7 +180,7 @@ fn item_answer(outcome: Outcome) -> BatchItemAnswer {
     BatchItemAnswer { status: error.status().as_u16(), submission: None, replayed: None, problem }
 }
 
-/// Stores what may be stored and says of each what became of it, in order.
+/// Stores the valid items and returns the outcome of each, in order.
 ///
 /// Of several items with one key only the first goes to the store; the others are compared with it.
 async fn store(api: &Api, tenant: &str, checked: Vec<Checked>) -> Result<Vec<Outcome>, ApiError> {
@@ -238,7 +238,7 @@ async fn with_current_states(api: &Api, mut outcomes: Vec<Outcome>) -> Result<Ve
     Ok(outcomes)
 }
 
-/// Writes the items down and says what became of each; a single one shares its statement with others of the moment.
+/// Commits the items and returns their outcomes. A single item shares its statement with concurrent requests.
 async fn commit(api: &Api, tenant: &str, items: &[Arc<NewSubmission>]) -> Result<Vec<Submitted>, ApiError> {
     if let [only] = items {
         return Ok(vec![api.store(api.intake.submit(tenant, only)).await?]);

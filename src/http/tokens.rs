@@ -1,4 +1,4 @@
-//! `/v1/admin/tokens`: bearer tokens, shown once and kept only as a hash; one is replaced without a gap.
+//! `/v1/admin/tokens`: bearer tokens, shown once and kept only as a hash; rotation needs no downtime.
 //!
 //! What a role may do is in `auth`.
 
@@ -27,16 +27,16 @@ use crate::store::tokens::{self as store, Change, Manager, Refusal, Settings, To
 /// Marks our tokens, so that a leaked one is recognised.
 const PREFIX: &str = "jr_";
 
-/// A token to be made.
+/// A new token.
 #[derive(Clone, Debug, Serialize, Deserialize, ToSchema)]
 pub struct NewToken {
-    /// Its name, for people and the audit; no other live token may have it.
+    /// The name shown in lists and in the audit log; unique among live tokens.
     #[schema(min_length = 1, max_length = 128)]
     pub name: String,
-    /// Whose submissions it sees and makes.
+    /// The token's tenant.
     #[schema(min_length = 1, max_length = 128)]
     pub tenant: String,
-    /// What it may do.
+    /// The token's role.
     pub role: Role,
     /// May it control the lanes and actors that all tenants share? Left out: operators and administrators may while only one tenant exists.
     pub shared_controls: Option<bool>,
@@ -53,20 +53,20 @@ pub struct TokenSettings {
     pub expires_at: Option<DateTime<Utc>>,
 }
 
-/// A token that was made.
+/// A created token.
 #[derive(Clone, Serialize, ToSchema)]
 pub struct MadeToken {
     /// Its name.
     pub name: String,
-    /// Whose submissions it sees and makes.
+    /// The token's tenant.
     pub tenant: String,
-    /// What it may do.
+    /// The token's role.
     pub role: Role,
     /// May it control the lanes and actors that all tenants share?
     pub shared_controls: bool,
     /// When it expires; null: never.
     pub expires_at: Option<DateTime<Utc>>,
-    /// The token itself. It is shown this once and cannot be read again.
+    /// The token itself. It is shown only once and cannot be read again.
     #[schema(example = "jr_…")]
     pub token: String,
 }
@@ -77,7 +77,7 @@ impl fmt::Debug for MadeToken {
     }
 }
 
-/// Makes a token. The answer is the only time that it is shown.
+/// Creates a token. Only this response contains it.
 #[utoipa::path(
     post, path = "/v1/admin/tokens", tag = "tokens", security(("bearer" = [])),
     request_body(content = NewToken),
@@ -123,7 +123,7 @@ pub struct TokenList {
     pub items: Vec<TokenReport>,
 }
 
-/// Lists the live tokens of the tenant, and when each was last used. The tokens themselves are known to nobody here.
+/// Lists the live tokens of the tenant, and when each was last used. The tokens themselves are not stored.
 #[utoipa::path(
     get, path = "/v1/admin/tokens", tag = "tokens", security(("bearer" = [])),
     params(("tenant" = Option<String>, Query, description = "Another tenant; only for the environment's administrator token")),
@@ -139,7 +139,7 @@ pub async fn list(api: web::Data<Api>, request: HttpRequest) -> Result<HttpRespo
     Ok(HttpResponse::Ok().json(TokenList { items }))
 }
 
-/// Makes a second live token of the same name, tenant, role and settings. Both are valid until the older one is revoked.
+/// Creates a second live token of the same name, tenant, role and settings. Both are valid until the older one is revoked.
 #[utoipa::path(
     post, path = "/v1/admin/tokens/{name}:rotate", tag = "tokens", security(("bearer" = [])),
     params(("name" = String, Path, description = "The token's name")),
@@ -219,8 +219,8 @@ async fn change(
     Ok(token)
 }
 
-/// Revokes the live tokens of a name, or only the older of two. Replicas that used one within the last ten seconds may believe it for that
-/// long.
+/// Revokes the live tokens of a name, or only the older of two. Replicas that have cached one may accept it for up to
+/// ten more seconds.
 #[utoipa::path(
     delete, path = "/v1/admin/tokens/{name}", tag = "tokens", security(("bearer" = [])),
     params(
@@ -288,7 +288,7 @@ fn settings_in(fields: &mut Fields<'_>) -> Settings {
     Settings { shared_controls, expires_at: (date.is_some() || fields.is_null("expires_at")).then_some(date) }
 }
 
-/// A token that nobody has. 256 random bits: nothing to guess, so one round of SHA-256 is enough to keep it by.
+/// Generates a token of 256 random bits. It cannot be guessed, so a single SHA-256 is enough for storing it.
 pub fn fresh_token() -> String {
     format!("{PREFIX}{}", URL_SAFE_NO_PAD.encode(rand::random::<[u8; 32]>()))
 }
@@ -309,7 +309,7 @@ mod tests {
     }
 
     #[test]
-    fn a_made_token_does_not_show_itself_to_logs() {
+    fn debug_output_hides_a_created_token() {
         let made = MadeToken {
             name: "n".to_owned(),
             tenant: "t".to_owned(),

@@ -1,6 +1,6 @@
-//! The address that the controller calls back, and the tag in it that proves the address is ours.
+//! Callback URLs and their tags (signatures), which prove that this service issued a URL.
 //!
-//! Not the callback's body and not its effect: only who may speak for which attempt.
+//! This module only authenticates a callback and identifies its attempt. It does not read the body.
 
 use std::fmt;
 
@@ -11,10 +11,10 @@ use uuid::Uuid;
 use super::heng::signing::{HmacSha256, keyed_mac};
 use super::{CallbackKind, Generation, JudgeId, SubmissionId};
 
-/// Shorter secrets could be guessed offline from one address.
+/// Shorter secrets could be guessed offline from one URL.
 pub const SECRET_BYTES_MIN: usize = 32;
 
-/// Key ids are in every address, so they are kept short.
+/// Key ids are in every URL, so they are kept short.
 pub const KEY_ID_BYTES_MAX: usize = 16;
 
 /// A tag is this many hex digits.
@@ -70,7 +70,7 @@ impl CallbackKeys {
         self.all().map(|key| key.id.as_str())
     }
 
-    /// The address to give to the controller: `{base}/heng/{kind}/{submission}/{judge id}?g=…&k=…&t=…`.
+    /// The URL to give to the controller: `{base}/heng/{kind}/{submission}/{judge id}?g=…&k=…&t=…`.
     pub fn url(
         &self,
         base: &str,
@@ -84,8 +84,8 @@ impl CallbackKeys {
         format!("{base}/heng/{kind}/{submission}/{judge_id}?g={generation}&k={}&t={tag}", self.signing.id)
     }
 
-    /// Believes a callback, or not, by its address alone. `submission_text` and `judge_id_text` are path segments, the
-    /// query is without its question mark; parameters that are not ours are ignored.
+    /// Authenticates a callback by its URL alone. `submission_text` and `judge_id_text` are path segments, the query is
+    /// without its question mark; parameters that are not ours are ignored.
     pub fn verify(
         &self,
         kind: CallbackKind,
@@ -107,8 +107,8 @@ impl CallbackKeys {
         }
     }
 
-    /// What only a holder of the key can answer to a question of our own; none without that key. No tag can be had by it: a kind is part of
-    /// each.
+    /// The response to a self-test challenge; `None` for an unknown key. It cannot be used as a tag, because every tag
+    /// also signs a callback kind.
     pub fn proof(&self, key_id: &str, question: Uuid) -> Option<String> {
         let mut mac = self.all().find(|key| key.id == key_id)?.mac.clone();
         mac.update(format!("v1|proof|{question}").as_bytes());
@@ -134,7 +134,7 @@ impl Key {
     }
 }
 
-/// A callback whose address carries our tag. Only [`CallbackKeys::verify`] makes one.
+/// A callback whose URL has a valid tag. Only [`CallbackKeys::verify`] makes one.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct AuthenticCallback {
     kind: CallbackKind,
@@ -149,30 +149,30 @@ impl AuthenticCallback {
         self.kind
     }
 
-    /// Whose result it is.
+    /// The submission.
     pub fn submission(&self) -> SubmissionId {
         self.submission
     }
 
-    /// Of which judging.
+    /// The generation.
     pub fn generation(&self) -> Generation {
         self.generation
     }
 
-    /// Of which attempt.
+    /// The attempt.
     pub fn judge_id(&self) -> JudgeId {
         self.judge_id
     }
 }
 
-/// Why a callback is not believed.
+/// Why a callback is not authentic.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 pub enum Rejection {
-    /// Not of the form of our addresses.
+    /// The URL is malformed.
     Malformed,
     /// Names a key that is not in the list.
     UnknownKey,
-    /// The tag belongs to another address, or was made up.
+    /// The tag belongs to another URL or is forged.
     WrongTag,
 }
 
@@ -189,7 +189,7 @@ impl fmt::Display for Rejection {
 impl std::error::Error for Rejection {}
 
 impl Rejection {
-    /// The word used in metrics and logs.
+    /// The name used in metrics and logs.
     pub const fn as_str(self) -> &'static str {
         match self {
             Rejection::Malformed => "malformed",
@@ -208,7 +208,7 @@ fn is_tag(text: &str) -> bool {
     text.len() == TAG_DIGITS && text.bytes().all(|byte| byte.is_ascii_digit() || (b'a'..=b'f').contains(&byte))
 }
 
-/// Only the spelling that we print, so that one callback has one address.
+/// Accepts only the canonical spelling, so that each callback has exactly one URL.
 fn submission_of(text: &str) -> Option<SubmissionId> {
     let id = Uuid::try_parse(text).map(SubmissionId).ok()?;
     (id.to_string() == text).then_some(id)
@@ -249,7 +249,7 @@ mod tests {
         keys.url(BASE, kind, submission, generation, judge_id)
     }
 
-    /// Verifies the parts of an address as the door would cut them.
+    /// Splits a URL as the callback endpoint does, and verifies it.
     fn verified(keys: &CallbackKeys, url: &str) -> Result<AuthenticCallback, Rejection> {
         let (path, query) = url.strip_prefix(BASE).expect("base").split_once('?').expect("query");
         let segments: Vec<&str> = path.split('/').skip(1).collect();
@@ -284,7 +284,7 @@ mod tests {
     }
 
     #[test]
-    fn what_was_signed_is_believed() {
+    fn signed_urls_are_accepted() {
         let keys = keys(OLD);
         for kind in [CallbackKind::Update, CallbackKind::Finish] {
             let callback = verified(&keys, &url_of(&keys, kind)).expect("authentic");

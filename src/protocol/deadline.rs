@@ -1,4 +1,4 @@
-//! How long an attempt may be silent before the silence means something.
+//! Deadlines: how long an attempt may go without a callback.
 
 use std::time::Duration;
 

@@ -1,6 +1,6 @@
-//! Durations counted in bins that grow by a fifth, and what can be said of percentiles afterwards: between which two limits they lie.
+//! A histogram of durations whose bins grow by about a fifth, and the percentile bounds that it gives.
 //!
-//! The bins are the same for ever: counts of different days, lanes and versions can be added.
+//! The bins never change, so counts from different days, lanes and versions can be added.
 
 use serde::Serialize;
 use utoipa::ToSchema;
@@ -17,21 +17,21 @@ fn limit(number: usize) -> f64 {
     2_f64.powf(number as f64 / 4.0)
 }
 
-/// A percentile as far as a histogram knows it.
+/// A percentile estimated from a histogram.
 #[derive(Clone, Copy, Debug, PartialEq, Serialize, ToSchema)]
 pub struct Percentile {
-    /// The middle of its bin, milliseconds; at most a tenth off, from one millisecond on.
+    /// The middle of its bin in milliseconds; accurate to 10 % above one millisecond.
     #[schema(example = 215.3)]
     pub ms: f64,
-    /// It is not less than this.
+    /// The lower bound, inclusive.
     #[schema(example = 197.4)]
     pub from_ms: f64,
-    /// It is less than this; null: nobody knows how much more.
+    /// The upper bound, exclusive; null if there is none.
     #[schema(example = 234.8)]
     pub to_ms: Option<f64>,
 }
 
-/// The limits of a bin; one above the last has none.
+/// The bounds of a bin. The last one has no upper bound.
 pub fn bounds(bin: usize) -> (f64, Option<f64>) {
     let from = bin.checked_sub(1).map_or(0.0, limit);
     (from, (bin < BINS - 1).then(|| limit(bin)))

@@ -1,6 +1,6 @@
-//! What is decided, and nothing else: pure functions and the vocabulary they share.
+//! The decisions of the service: pure functions and their shared types.
 //!
-//! No I/O, no async, no clock and no randomness in here; time and chance come in as arguments, so every decision can be
+//! There is no I/O, async, clock or randomness here. Times and random values are arguments, so every decision can be
 //! tested by enumeration.
 
 pub mod submission;
@@ -58,8 +58,8 @@ impl fmt::Display for Generation {
 pub struct JudgeId(pub Uuid);
 
 impl JudgeId {
-    /// The id of something that this attempt has once: always the same for the same name. It begins with the attempt's time, as an index over
-    /// millions of ids without order is written to all over.
+    /// A deterministic id derived from this attempt and a name. It starts with the attempt's timestamp, because
+    /// unordered ids scatter the writes to a large index.
     pub fn derived(self, name: &[u8]) -> Uuid {
         let derived = Uuid::new_v5(&self.0, name);
         // Attempts of earlier versions have no time in their ids.
@@ -100,7 +100,7 @@ impl Serialize for JudgeId {
     }
 }
 
-/// A lease's token: it only grows, and every write-back names the one it was given.
+/// A lease's fencing token. It only grows, and every write names the token that it was given.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize)]
 #[serde(transparent)]
 pub struct Fence(pub i64);
@@ -149,7 +149,7 @@ impl Verdict {
         Verdict::CompileFileLimitExceeded,
     ];
 
-    /// The word used in the database, the API and the metrics.
+    /// The name used in the database, the API and the metrics.
     pub const fn as_str(self) -> &'static str {
         match self {
             Verdict::Accepted => "accepted",
@@ -190,7 +190,7 @@ impl fmt::Display for Verdict {
     }
 }
 
-/// The word names no verdict.
+/// The text is not the name of a verdict.
 #[derive(Debug, PartialEq, Eq)]
 pub struct NotAVerdict;
 
@@ -213,7 +213,7 @@ pub enum CallbackKind {
 }
 
 impl CallbackKind {
-    /// The word in the callback's path and in its tag.
+    /// The name in the callback's path and in its tag.
     pub const fn as_str(self) -> &'static str {
         match self {
             CallbackKind::Update => "update",
@@ -233,7 +233,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn what_belongs_to_an_attempt_has_one_id_beside_it_and_as_before_if_its_own_has_no_time() {
+    fn derived_ids_are_stable_and_keep_the_timestamp_if_there_is_one() {
         let attempt = JudgeId(Uuid::from_u128(0x019b_4d00_1234_7abc_8def_0123_4567_89ab));
         let (one, other) = (attempt.derived(b"one"), attempt.derived(b"other"));
         assert_eq!(one, attempt.derived(b"one"));

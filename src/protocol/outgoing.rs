@@ -1,6 +1,4 @@
-//! What an outbox row must be to leave PostgreSQL, and what a payload must be that a person puts in the place of a bad one.
-//!
-//! Not how rows are written or published.
+//! Validates outbox rows before publishing, and replacement payloads from operators.
 
 use serde_json::Value;
 
@@ -30,22 +28,22 @@ pub fn unpublishable(destination: &str, payload: &Value) -> Option<String> {
     (bytes > PAYLOAD_BYTES_MAX).then(|| format!("its payload of {bytes} bytes is over {PAYLOAD_BYTES_MAX}"))
 }
 
-/// What a row says beside its payload, and what its payload must agree with.
+/// The columns of a row that its payload must agree with.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct RowFacts {
     /// `judge:<lane>` or `events`.
     pub destination: String,
-    /// What happened or is wanted.
+    /// The event type.
     pub event_type: String,
-    /// Whose submission.
+    /// The tenant.
     pub tenant: String,
-    /// Which.
+    /// The submission.
     pub submission: SubmissionId,
-    /// Which work of it.
+    /// The generation.
     pub generation: Generation,
-    /// Its place among the submission's events.
+    /// Its position among the submission's events.
     pub sequence: i64,
-    /// The verdict of that work, if it stands.
+    /// That generation's verdict, if it is the current one.
     pub standing: Option<String>,
 }
 
@@ -167,7 +165,7 @@ mod tests {
     }
 
     #[test]
-    fn a_verdict_that_stands_is_the_only_one_that_may_be_told() {
+    fn only_the_current_verdict_may_be_published() {
         let judged = RowFacts { standing: Some("wrong_answer".to_owned()), ..told("SubmissionJudged") };
         assert_eq!(paths(&judged, &payload(json!({"verdict": "accepted"}))), ["$.verdict"]);
         assert_eq!(paths(&judged, &payload(json!({"verdict": "wrong_answer"}))), Vec::<String>::new());
@@ -181,7 +179,7 @@ mod tests {
     }
 
     #[test]
-    fn what_cannot_be_published_or_stored_is_no_repair() {
+    fn a_repair_must_be_publishable_and_storable() {
         let judged = told("SubmissionJudged");
         assert_eq!(paths(&judged, &json!([1])), ["$"]);
         let large = payload(json!({"verdict": "accepted", "x": "y".repeat(PAYLOAD_BYTES_MAX)}));

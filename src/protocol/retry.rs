@@ -7,7 +7,7 @@ use std::time::Duration;
 /// Where a retry waits in its lane.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Place {
-    /// Where the submission stood.
+    /// At the submission's previous position.
     Kept,
     /// Behind all first attempts, also those that arrive later.
     Behind,
@@ -23,7 +23,7 @@ pub struct Retry {
 }
 
 impl Retry {
-    /// Due after `delay`, in its place.
+    /// Due after `delay`, at its previous position.
     pub const fn after(delay: Duration) -> Retry {
         Retry { delay, place: Place::Kept }
     }
@@ -38,7 +38,7 @@ pub struct Backoff {
     pub max: Duration,
 }
 
-/// The retries of a submission are spread over this before it is parked: time for a person to repair the cause.
+/// The retries of a submission are spread over this before it is parked: time for an operator to repair the cause.
 const SPREAD: Duration = Duration::from_secs(600);
 
 impl Backoff {
@@ -47,7 +47,7 @@ impl Backoff {
         Backoff { max: self.max.min(max), ..self }
     }
 
-    /// The retry after so many failed attempts. The first is quick and keeps its place; later ones wait behind first attempts.
+    /// The retry after this many failed attempts. The first is quick and keeps its place; later ones wait behind first attempts.
     pub fn retry(&self, failures: u32, random: f64) -> Retry {
         Retry {
             delay: self.delay(failures.max(1), random),
@@ -62,7 +62,7 @@ impl Backoff {
         Retry { delay: retry.delay.saturating_add(share).min(self.max), ..retry }
     }
 
-    /// The longest wait after so many failures in a row; none after no failure.
+    /// The longest wait after this many failures in a row; none after no failure.
     pub fn ceiling(&self, failures: u32) -> Duration {
         let Some(doublings) = failures.checked_sub(1) else {
             return Duration::ZERO;
@@ -71,7 +71,7 @@ impl Backoff {
         factor.and_then(|factor| self.base.checked_mul(factor)).map_or(self.max, |ceiling| ceiling.min(self.max))
     }
 
-    /// A wait between nothing and the ceiling. `random` is uniform in [0, 1); what lies outside is moved to its border.
+    /// A wait between zero and the ceiling. `random` is uniform in [0, 1); other values are clamped.
     pub fn delay(&self, failures: u32, random: f64) -> Duration {
         let share = if random.is_finite() { random.clamp(0.0, 1.0) } else { 1.0 };
         let ceiling = self.ceiling(failures);

@@ -1,6 +1,6 @@
-//! How permits and stream windows are shared among lanes: by weight while several wait, wholly by one that waits alone.
+//! Divides permits and stream windows among lanes by weight. A lane that waits alone gets everything.
 
-/// A lane as the sharing sees it.
+/// A lane's weight and demand.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Claimant {
     /// Its share while others wait, too.
@@ -9,9 +9,8 @@ pub struct Claimant {
     pub wants: usize,
 }
 
-/// Shares `total` among the claimants: nobody gets more than wanted, what one leaves goes to the others, and each one that wants
-/// something gets at least one while there are enough. When there are not, it is the turn of as many as there are: of so many turns in a
-/// row each claimant is first as often as its weight says.
+/// Divides `total` among the claimants. None gets more than it requests, unused shares go to the others, and each gets
+/// at least one if there are enough. Otherwise they take turns, and each comes first in proportion to its weight.
 pub fn share(total: usize, claimants: &[Claimant], turn: usize) -> Vec<usize> {
     let mut shares = vec![0; claimants.len()];
     let wanting: Vec<usize> = (0..claimants.len()).filter(|index| claimants[*index].wants > 0).collect();
@@ -30,7 +29,7 @@ pub fn share(total: usize, claimants: &[Claimant], turn: usize) -> Vec<usize> {
         let weights: usize = open.iter().map(|&index| weight(index)).sum();
         let round = left;
         for index in open {
-            // At least one, so that a light lane is not starved; in order, so that the first comes first when there is too little.
+            // At least one, so that a light lane is not starved. The order decides when there are too few.
             let fair = (round * weight(index) / weights).max(1);
             let given = fair.min(claimants[index].wants - shares[index]).min(left);
             shares[index] += given;
@@ -138,7 +137,7 @@ mod tests {
     }
 
     #[test]
-    fn nobody_gets_more_than_wanted_and_never_more_than_there_is_is_given() {
+    fn shares_exceed_neither_the_request_nor_the_total() {
         for total in 0..40 {
             for wants in [[0, 0, 0], [1, 2, 3], [50, 0, 7], [9, 9, 9]] {
                 let shares = share(total, &lanes(wants), 0);

@@ -1,7 +1,7 @@
-//! How connections to Redis are made, checked and closed.
+//! Opens, checks and closes connections to Redis.
 //!
-//! A connection that owes an answer is never reused. One that failed takes all others with it: they lead to the same server, and finding
-//! that out one by one would cost a time limit each.
+//! A connection with an outstanding reply is never reused. When one fails, all are closed: they lead to the same
+//! server, and detecting each failure separately would cost a timeout each.
 
 use std::ops::{Deref, DerefMut};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
@@ -23,9 +23,9 @@ use crate::stale_connections::monotonic_ms;
 const CONNECT_LIMIT: Duration = Duration::from_secs(2);
 /// A connection is pinged before use at most this often: a ping costs as much as most commands.
 const PING_EVERY_MS: u64 = 5_000;
-/// A master that is cut off from its Sentinels goes on taking writes, so they are asked again this often.
+/// A master that is cut off from its Sentinels continues taking writes, so they are asked again this often.
 const ASK_SENTINELS_EVERY_MS: u64 = 2_000;
-/// Work goes on with the known master if they take longer.
+/// Work continues with the known master if they take longer.
 const ASK_SENTINELS_LIMIT: Duration = Duration::from_millis(400);
 
 /// Makes the connections of one pool, on all its threads.
@@ -45,7 +45,7 @@ struct Known {
     generation: u64,
     master: Option<Master>,
     master_asked_at: u64,
-    /// Of the last attempt to connect: bb8 itself reports nothing but a time-out.
+    /// The error of the last connection attempt; bb8 itself only reports a timeout.
     failure: Option<String>,
 }
 
@@ -105,7 +105,7 @@ impl Connections {
             let manager = RedisConnectionManager::new(trusting(server.clone(), self.0.address.ca_file.as_ref())?)?;
             let mut connection = manager.connect().await?;
             connection.set_response_timeout(self.0.response_limit);
-            // A server that has just started knows none, and no batch is to find that out.
+            // A restarted server has no scripts. Load them now, so that no batch fails on that.
             scripts::load(&connection).await?;
             let is_usable = matches!(self.0.address.route, Route::Server(_)) || is_master(&mut connection).await?;
             RedisResult::Ok(is_usable.then_some(connection))
@@ -144,7 +144,7 @@ impl ManageConnection for Connections {
         if !may_be_replica && monotonic_ms() < pooled.pinged_at + PING_EVERY_MS {
             return Ok(());
         }
-        // Set first: the pool may stop waiting before the answer's own limit.
+        // Set first, because the pool may time out before the reply does.
         pooled.state = State::Failed;
         redis::cmd("PING").exec_async(&mut pooled.inner).await.map_err(drop)?;
         if may_be_replica && !is_master(&mut pooled.inner).await.map_err(drop)? {
@@ -200,7 +200,7 @@ pub(super) struct Watched {
 #[derive(Clone, Copy, PartialEq, Eq)]
 enum State {
     Ready,
-    /// Also after its user has stopped waiting.
+    /// A reply is outstanding, even if the caller has stopped waiting.
     Waiting,
     Failed,
 }

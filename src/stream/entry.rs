@@ -1,5 +1,5 @@
-//! What stands in a stream entry, and how it is read back. A field that is missing or unreadable is named, never guessed.
-//! Redis itself is not spoken here: the fuzz targets read entries without it.
+//! Encodes and decodes stream entries. A missing or unreadable field is reported, never guessed. This module does not
+//! depend on Redis, so the fuzz targets can use it.
 
 use uuid::Uuid;
 
@@ -7,10 +7,10 @@ use super::Bytes;
 use crate::protocol::outgoing::EVENTS;
 use crate::protocol::{Generation, JudgeId, SubmissionId};
 
-/// The newest form of an entry that this version understands.
+/// The newest entry format that this version understands.
 pub const SCHEMA_VERSION: i16 = 1;
 
-/// An entry as Redis handed it out.
+/// An entry as read from Redis.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Entry {
     /// Its stream's key.
@@ -66,24 +66,24 @@ impl Entry {
     }
 }
 
-/// An event on its way into a stream.
+/// An event to append to a stream.
 #[derive(Clone, Debug, PartialEq)]
 pub struct EventOut {
     /// `judge:<lane>` or `events`.
     pub destination: String,
     /// The outbox row.
     pub event_id: Uuid,
-    /// Which sending of it.
+    /// The replay number.
     pub replay: i32,
-    /// What it tells of.
+    /// The id of its aggregate.
     pub aggregate_id: Uuid,
-    /// Its place among the aggregate's events.
+    /// Its position among the aggregate's events.
     pub sequence: i64,
-    /// Which work.
+    /// The generation.
     pub generation: Generation,
-    /// What happened or is wanted.
+    /// The event type.
     pub event_type: String,
-    /// Form of the entry.
+    /// The version of the entry format.
     pub schema_version: i16,
     /// Why it was written.
     pub cause: String,
@@ -106,7 +106,7 @@ impl EventOut {
             ("cause", self.cause.clone()),
             ("occurred_ms", self.occurred_ms.to_string()),
         ];
-        // Only consumers look at it: every judging that is sent again is an intent of its own.
+        // Only consumers need it: a repeated judging is a new intent.
         if self.destination == EVENTS {
             fields.push(("replay", self.replay.to_string()));
         }
@@ -117,16 +117,16 @@ impl EventOut {
     }
 }
 
-/// A judging that is wanted.
+/// A request for a judging.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct JudgeRequested {
     /// The outbox row.
     pub event_id: Uuid,
     /// What is to be judged.
     pub submission: SubmissionId,
-    /// Which work.
+    /// The generation.
     pub generation: Generation,
-    /// When it was wanted, milliseconds since 1970.
+    /// When it was requested, milliseconds since 1970.
     pub occurred_ms: i64,
 }
 
@@ -143,7 +143,7 @@ impl JudgeRequested {
     }
 }
 
-/// A finish that waits for PostgreSQL.
+/// A finish that is buffered in Redis until PostgreSQL is available.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct SpilledFinish {
     /// Of which submission.

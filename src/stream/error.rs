@@ -1,10 +1,10 @@
-//! What Redis's refusals mean, by what follows from them. Read from the error's code, never from its text.
+//! Classifies Redis errors by the reaction that they need. It uses the error code, never the text.
 
 use redis::RedisError;
 
 use crate::stale_connections::StaleConnectionCheck;
 
-/// Redis's codes for a server that a failover has left behind.
+/// The error codes of a server that was demoted in a failover.
 const TAKES_NO_WRITES: [&str; 2] = ["READONLY", "MASTERDOWN"];
 
 /// Connections may lead to such a server.
@@ -13,7 +13,7 @@ pub(super) static NO_WRITES: StaleConnectionCheck = StaleConnectionCheck::none()
 /// Redis's code for a stream or a group that is not there.
 const NO_GROUP: &str = "NOGROUP";
 
-/// Why Redis did not do it, by what follows from it.
+/// A Redis error, classified by the reaction that it needs.
 #[derive(Debug, thiserror::Error)]
 pub enum StreamError {
     /// Redis did not answer, or refused for a reason of its own. It may have happened; try again later.
@@ -22,22 +22,22 @@ pub enum StreamError {
     /// The stream or its group is gone: record the loss, create it, make the lost work due again.
     #[error("stream {0} or its group is missing")]
     Missing(String),
-    /// The stream holds as much as it may.
+    /// The stream has reached its size limit.
     #[error("stream {0} is full")]
     Full(String),
 }
 
-/// What streams give back.
+/// The result of a stream operation.
 pub type StreamResult<T> = Result<T, StreamError>;
 
-/// Looks at the first word of a refusal.
+/// Starts the stale-connection check if the error code shows a read-only server.
 pub(super) fn note_code(refusal: &str) {
     if refusal.split(' ').next().is_some_and(|code| TAKES_NO_WRITES.contains(&code)) {
         NO_WRITES.note();
     }
 }
 
-/// A failed pipeline has no code of its own: if any of its commands missed its group, that is what must be mended first.
+/// A failed pipeline has no code of its own. A missing group in any of its commands takes precedence.
 pub(super) fn classify(error: RedisError, key: &str) -> StreamError {
     let message = error.to_string();
     let code = error.code().map(str::to_owned).or_else(|| {

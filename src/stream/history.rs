@@ -1,5 +1,5 @@
-//! Which history of Redis this is. A server that restarts or hands over to a replica begins another one, and may have lost its newest
-//! entries. And whether its streams hold anything at all. What follows from that is not decided here.
+//! Reads Redis's replication history and checks what its streams contain. A restart or failover starts a new history
+//! and may lose the newest entries. The callers decide how to react.
 
 use redis::RedisError;
 use uuid::Uuid;
@@ -32,7 +32,8 @@ pub(super) async fn is_other(connection: &mut Connection<'_>, expected: Option<&
 }
 
 impl Streams {
-    /// The server's replication id: the same as long as nothing can have been lost but by deleting it. `None`: it may not be read.
+    /// The server's replication id. While it stays the same, entries can be lost only by deletion. `None`: no
+    /// permission to read it.
     pub async fn history(&self) -> StreamResult<Option<String>> {
         history_of(&mut self.connection().await?).await
     }

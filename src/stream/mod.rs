@@ -1,6 +1,6 @@
-//! The only code that speaks Redis: work streams with consumer groups, and nothing that is not also in PostgreSQL.
+//! The only code that uses Redis: work streams with consumer groups, and nothing that is not also in PostgreSQL.
 //!
-//! Work streams hold only entries that nobody has acked: ack and deletion are one script, and there is no MAXLEN. Streams are
+//! Work streams hold only unacknowledged entries: ack and deletion are one script, and there is no MAXLEN. Streams are
 //! created in one place only (`create`), after their absence was recorded; everything else fails on a missing stream.
 
 mod address;
@@ -39,25 +39,25 @@ use crate::store::outbox::EVENTS;
 /// The consumer group of all our streams.
 pub const GROUP: &str = "judge-relay";
 
-/// Access to the streams, with a limit on every wait.
+/// Access to the streams, with a timeout on every operation.
 #[derive(Clone)]
 pub struct Streams {
     pool: PerThread<Connections>,
     connections: Connections,
     prefix: String,
-    /// Waits for answers as long as this, not as the options say.
+    /// Overrides the response timeout of the options.
     patience: Option<Duration>,
 }
 
-/// A body of ten mebibytes has so long to come or go.
+/// The timeout for transferring a body of 10 MiB.
 const PATIENCE: Duration = Duration::from_secs(5);
 
 /// How the connections are made.
 #[derive(Clone, Debug)]
 pub struct StreamOptions {
-    /// Before every key. Its braces keep all keys in one slot of a cluster.
+    /// The prefix of every key. Its braces keep all keys in one slot of a cluster.
     pub prefix: String,
-    /// Most connections of each thread.
+    /// Maximum number of connections per thread.
     pub size: u32,
     /// Longest wait for a connection.
     pub connect_limit: Duration,
@@ -84,7 +84,7 @@ impl Streams {
         address::Address::parse(url).err().map(|problem| format!("{problem:#}"))
     }
 
-    /// The same streams, for long bodies: Redis's answers are waited for longer.
+    /// The same streams with a longer response timeout, for large bodies.
     pub fn patient(&self) -> Streams {
         Streams { patience: Some(PATIENCE), ..self.clone() }
     }
@@ -105,7 +105,7 @@ impl Streams {
         format!("{}:{destination}", self.prefix)
     }
 
-    /// The key of the stream where finishes wait while PostgreSQL is silent.
+    /// The key of the stream that buffers finishes while PostgreSQL is unavailable.
     pub fn results_key(&self) -> String {
         self.key("results")
     }
@@ -136,7 +136,7 @@ impl Streams {
             _ => {}
         }
         if destination == EVENTS {
-            // Its readers are others; only a group makes an empty stream.
+            // Only consumers read this stream. The group was needed just to create an empty stream.
             let destroyed: Result<bool, RedisError> = connection.xgroup_destroy(&key, GROUP).await;
             destroyed.map_err(|error| classify(error, &key))?;
         }
@@ -157,7 +157,7 @@ impl Streams {
         pipeline.query_async(&mut **connection).await.map_err(|error| classify(error, "of the lanes"))
     }
 
-    /// Appends a batch by one script call and says of each how it fared, in order.
+    /// Appends a batch in one script call and returns each entry's outcome, in order.
     pub async fn append(&self, entries: &[EventOut], dedup_ttl: Duration) -> StreamResult<Vec<Appended>> {
         self.append_to(None, entries, dedup_ttl).await
     }
@@ -257,7 +257,7 @@ impl Streams {
         Ok(reply.ids.into_iter().map(pending).collect())
     }
 
-    /// Reads one entry without claiming it, for a look at what is over its budget.
+    /// Reads one entry without claiming it, to inspect one that has exceeded its takeover limit.
     pub async fn look(&self, destination: &str, id: &str) -> StreamResult<Option<Entry>> {
         let key = self.key(destination);
         let mut connection = self.connection().await?;
@@ -279,7 +279,7 @@ impl Streams {
             .map_err(|error| classify(error, &key))
     }
 
-    /// Deletes consumers that are idle *and* empty and not among the living; the check and the deletion are one step.
+    /// Atomically deletes consumers that are idle, have no pending entries, and are not live.
     pub async fn delete_consumers(&self, destination: &str, idle: Duration, living: &[Uuid]) -> StreamResult<usize> {
         let key = self.key(destination);
         let mut connection = self.connection().await?;
@@ -291,7 +291,7 @@ impl Streams {
         invocation.invoke_async(&mut **connection).await.map_err(|error| classify(error, &key))
     }
 
-    /// Keeps a finish until PostgreSQL answers again. The caller knows how long that may take. Errors: `Full`, `Missing`.
+    /// Buffers a finish until PostgreSQL is available. The caller sets the timeout. Errors: `Full`, `Missing`.
     pub async fn spill(&self, finish: &SpilledFinish, length_max: usize) -> StreamResult<()> {
         let key = self.results_key();
         let patient = self.patient();
@@ -310,8 +310,7 @@ impl Streams {
         }
     }
 
-    /// Redis's own time, milliseconds since 1970. Ages of entries are told by it alone: their ids are its times, and no other clock
-    /// need agree with it.
+    /// Redis's time in milliseconds since 1970. Entry ids use this clock, so their ages are computed from it alone.
     pub async fn now_ms(&self) -> StreamResult<u64> {
         let mut connection = self.connection().await?;
         let (seconds, microseconds): (u64, u64) =
@@ -349,7 +348,7 @@ impl Streams {
             .map_err(|error| classify(error, &key))
     }
 
-    /// The server's settings that the promises rest on: `maxmemory-policy` and its version.
+    /// The server's settings that the guarantees depend on: `maxmemory-policy` and its version.
     pub async fn settings(&self) -> StreamResult<(Option<String>, Option<String>)> {
         let mut connection = self.connection().await?;
         // Managed servers may forbid CONFIG; then nothing is known of the policy.

@@ -1,4 +1,4 @@
-//! What the processes keep in Redis about PostgreSQL: how far it had come, and why it takes no submissions.
+//! What replicas store in Redis about PostgreSQL: its last known position, and why it refuses submissions.
 
 use redis::AsyncCommands;
 use redis::streams::StreamRangeReply;
@@ -11,10 +11,10 @@ use crate::health::Report;
 use crate::store::timeline::Timeline;
 use crate::store::watermarks::Watermark;
 
-/// A report that its process does not renew expires after so many seconds.
+/// A report that its process does not renew expires after this many seconds.
 const REPORT_SECONDS: u64 = 15;
 
-/// How far PostgreSQL had come.
+/// PostgreSQL's last known position.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Position {
     /// Its system identifier.
@@ -58,7 +58,7 @@ impl Streams {
         self.note("postgres").await.map(StoredPosition)
     }
 
-    /// Replaces it. False: somebody else has since it was read.
+    /// Replaces the position. False: another process changed it since it was read.
     pub async fn replace_position(&self, old: &StoredPosition, new: &Position) -> StreamResult<bool> {
         let key = self.key("postgres");
         let mut connection = self.connection().await?;

@@ -1,4 +1,4 @@
-//! What Redis answers, in our words.
+//! Typed replies from Redis.
 
 use std::time::Duration;
 
@@ -7,12 +7,12 @@ use redis::streams::{StreamId, StreamReadReply};
 use super::Entry;
 use super::error::note_code;
 
-/// How one entry of a batch fared.
+/// The outcome of appending one entry.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Appended {
     /// It is in the stream under this id.
     Now(String),
-    /// It was there already: an earlier try got through and its mark did not.
+    /// It was already there: an earlier append succeeded, but its row was not marked.
     Before(String),
     /// The stream is missing.
     StreamMissing,
@@ -20,16 +20,16 @@ pub enum Appended {
     Refused(String),
 }
 
-/// An entry that somebody read and has not acked.
+/// An entry that was read and not acknowledged.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Pending {
     /// Its id.
     pub id: String,
-    /// Who read it last.
+    /// The consumer that read it last.
     pub consumer: String,
     /// How long ago.
     pub idle: Duration,
-    /// How often Redis handed it out. A reader's second look at its own list counts, too, so this says nothing of deaths.
+    /// Redis's delivery count. Rereading one's own pending entries counts too, so it does not measure crashes.
     pub deliveries: usize,
 }
 
@@ -44,7 +44,7 @@ pub struct Depth {
     pub oldest_ms: Option<u64>,
 }
 
-/// An entry as Redis tells it, its fields in the order of their names.
+/// Converts an entry from Redis, sorting its fields by name.
 pub(super) fn entry_of(key: String, id: StreamId) -> Entry {
     let bytes = |value: redis::Value| redis::from_redis_value::<Vec<u8>>(value).unwrap_or_default();
     let mut fields: Vec<(String, Vec<u8>)> = id.map.into_iter().map(|(name, value)| (name, bytes(value))).collect();

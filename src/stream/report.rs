@@ -1,4 +1,4 @@
-//! The streams as people look at them: how long, who reads, who is behind. Nothing is read for anybody, nothing is changed.
+//! Read-only reports on the streams: length, consumers and lag.
 
 use redis::AsyncCommands;
 use redis::streams::{StreamInfoConsumersReply, StreamInfoGroup, StreamInfoGroupsReply, StreamRangeReply};
@@ -16,13 +16,13 @@ pub struct StreamReport {
     pub name: String,
     /// Its key in Redis.
     pub key: String,
-    /// Is it there? The Reconciler makes a missing one again within a second or so.
+    /// Whether it exists. Reconciler recreates a missing stream within about a second.
     pub exists: bool,
     /// Entries in it.
     pub length: u64,
     /// Age of its oldest entry, seconds.
     pub oldest_seconds: Option<f64>,
-    /// Who reads it.
+    /// Its consumer groups.
     pub groups: Vec<GroupReport>,
 }
 
@@ -48,16 +48,16 @@ pub struct GroupReport {
 /// A consumer.
 #[derive(Clone, Debug, PartialEq, Serialize, ToSchema)]
 pub struct ConsumerReport {
-    /// Its name; of the service's own group the process's id.
+    /// Its name. In the service's own group, this is the process's id.
     pub name: String,
     /// Entries that it has read and not acked.
     pub pending: u64,
-    /// Since it last asked, seconds.
+    /// Seconds since its last read.
     pub idle_seconds: f64,
 }
 
 impl Streams {
-    /// How a stream is and who reads it.
+    /// Reports on a stream and its consumers.
     pub async fn report(&self, destination: &str) -> StreamResult<StreamReport> {
         let key = self.key(destination);
         let now_ms = self.now_ms().await?;

@@ -1,4 +1,4 @@
-//! The scripts: what Redis must do in one step. Each call carries a whole batch.
+//! Lua scripts for operations that must be atomic. Each call handles a whole batch.
 
 use std::sync::LazyLock;
 
@@ -10,7 +10,7 @@ use redis::{RedisResult, Script};
 static ALL: [&LazyLock<Script>; 10] =
     [&APPEND, &ACK, &TAKE_OVER, &GIVE_UP, &DELETE_CONSUMERS, &SPILL, &TRIM, &ADOPT, &UNTRIMMED, &REPLACE];
 
-/// Makes a server know all of them, in one round trip.
+/// Loads all scripts in one round trip.
 pub(super) async fn load(connection: &MultiplexedConnection) -> RedisResult<()> {
     let loads = ALL.map(|script| {
         let mut connection = connection.clone();
@@ -50,7 +50,7 @@ return out
     )
 });
 
-/// Acks and deletes. A deleted entry leaves no hole in the pending list, an acked one no body in the stream.
+/// Acknowledges and deletes together, so that neither the pending list nor the stream keeps a remnant.
 pub(super) static ACK: LazyLock<Script> = LazyLock::new(|| {
     Script::new(
         r"
@@ -90,7 +90,7 @@ return #rows
     )
 });
 
-/// Deletes consumers that hold nothing, have been idle long enough and are not in the list of the living.
+/// Deletes consumers that hold nothing, have been idle long enough and are not in the list of live replicas.
 pub(super) static DELETE_CONSUMERS: LazyLock<Script> = LazyLock::new(|| {
     Script::new(
         r"

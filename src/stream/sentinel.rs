@@ -1,7 +1,7 @@
 //! Asks Sentinels for the master.
 //!
-//! redis-rs asks them one after another and believes the first. Here all are asked at once, so that one that hangs delays little, and the
-//! newest configuration wins, so that one that was cut off with the old master misleads nobody.
+//! redis-rs asks them one after another and trusts the first. Here all are asked at once, so that one that hangs delays
+//! little, and the newest configuration wins, so that one that was cut off with the old master is overruled.
 
 use std::collections::HashMap;
 use std::path::PathBuf;

@@ -1,7 +1,7 @@
-//! Entries that change hands because their reader is gone, and how often that happened to each.
+//! Takes over the entries of dead readers, and counts the takeovers of each.
 //!
-//! Redis's own count of deliveries is of no use for that: it grows whenever a reader looks at its own pending list again, as it
-//! does throughout an outage. So take-overs have a count of their own, which ends when somebody survives the entry.
+//! Redis's delivery count is unsuitable: it grows whenever a reader rereads its pending list, as it does throughout an
+//! outage. So takeovers have their own counter, which is reset when a reader handles the entry without crashing.
 
 use std::time::Duration;
 
@@ -11,7 +11,7 @@ use redis::streams::StreamClaimReply;
 use super::error::classify;
 use super::{Entry, GROUP, Pending, StreamResult, Streams, entry_of, scripts};
 
-/// A count that nobody adds to for so long is forgotten; its entry has been handled by then.
+/// The expiry of an unchanged counter; its entry has been handled by then.
 const REMEMBERED: Duration = Duration::from_secs(24 * 3600);
 
 impl Streams {
@@ -19,8 +19,8 @@ impl Streams {
         format!("{}:taken:{destination}:{id}", self.prefix)
     }
 
-    /// Finds up to `limit` entries that nobody will ever read, as `XGROUP DELCONSUMER`, `XGROUP SETID` or `XACK` by hand leave them,
-    /// and makes them pending under a consumer that is not alive. Returns how many.
+    /// Finds up to `limit` entries orphaned by a manual `XGROUP DELCONSUMER`, `XGROUP SETID` or `XACK`, and makes them
+    /// pending under a dead consumer. Returns their number.
     pub async fn adopt_orphans(&self, destination: &str, limit: usize) -> StreamResult<usize> {
         let key = self.key(destination);
         let mut connection = self.connection().await?;
@@ -29,8 +29,9 @@ impl Streams {
         invocation.invoke_async(&mut **connection).await.map_err(|error| classify(error, &key))
     }
 
-    /// Takes one pending entry over, if its owner is still the one that was seen and it has idled this long since, and counts
-    /// that. `None`: somebody else was first, or the entry is gone (Redis then drops it from the pending list).
+    /// Takes one pending entry over, if its owner is still the one that was seen and it has idled this long since, and
+    /// counts that. `None`: another replica was first, or the entry is gone (Redis then drops it from the pending
+    /// list).
     pub async fn take_over(&self, destination: &str, seen: &Pending, consumer: &str) -> StreamResult<Option<Entry>> {
         let key = self.key(destination);
         let mut connection = self.connection().await?;
@@ -50,7 +51,7 @@ impl Streams {
         Ok(ids.pop().map(|id| entry_of(key, id)))
     }
 
-    /// How often an entry was taken over since somebody last survived it.
+    /// How often an entry was taken over since a reader last survived it.
     pub async fn takeovers(&self, destination: &str, id: &str) -> StreamResult<usize> {
         let mut connection = self.connection().await?;
         let key = self.takeovers_key(destination, id);
@@ -58,7 +59,7 @@ impl Streams {
         Ok(count.unwrap_or(0))
     }
 
-    /// Somebody had the entry in hand and is still alive: what happened to its readers before was not its doing.
+    /// Resets the counter. A reader handled the entry and is alive, so the entry did not cause the earlier crashes.
     pub async fn survived(&self, destination: &str, id: &str) -> StreamResult<()> {
         let mut connection = self.connection().await?;
         let key = self.takeovers_key(destination, id);

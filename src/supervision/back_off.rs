@@ -36,7 +36,7 @@ impl BackOff {
     }
 }
 
-/// Anywhere between nothing and the ceiling: replicas that failed together come back apart.
+/// Between zero and the ceiling, so that replicas that failed together retry at different times.
 pub(super) fn full_jitter(ceiling: Duration) -> Duration {
     ceiling.mul_f64(jitter::fraction())
 }
@@ -81,7 +81,7 @@ mod tests {
         }
     }
 
-    /// The pause of every idle pass goes through it: replicas that began together do not go on looking together.
+    /// Every idle delay uses it, so replicas that started together do not keep polling together.
     #[test]
     fn half_jitter_spreads_what_began_together() {
         let waits: std::collections::BTreeSet<Duration> = (0..100).map(|_| half_jitter(MAX)).collect();

@@ -1,6 +1,6 @@
-//! The status cell of one actor: written by its supervisor and its loop, read by anyone without waiting for the actor.
+//! The status of one actor. Its supervisor and its loop write it; readers never wait for the actor.
 //!
-//! It decides nothing; and no message passes through it, so health never queues behind work.
+//! It makes no decisions and carries no messages, so health checks never queue behind work.
 
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::{Duration, Instant, SystemTime};
@@ -13,7 +13,7 @@ use super::policy::Policy;
 use super::registry::{Fault, Registry};
 use super::status::{ActorState, ActorStatus, FailureKind, FailureStatus, PassOutcome, PassStatus};
 
-/// What somebody outside asks a supervisor to do to its actor.
+/// An external command for an actor's supervisor.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Order {
     Inject(Fault),
@@ -42,18 +42,18 @@ struct Life {
     passes: u64,
     turns: u64,
     pass_running: bool,
-    /// Pieces of work beside the passes that would be done twice if they were dropped.
+    /// Work in flight outside the passes, which would be repeated if it were dropped.
     in_hand: usize,
-    /// It was ordered to restart, finishes what it has in hand, and begins no pass.
+    /// A restart was requested: the actor finishes its work and starts no new pass.
     retires: bool,
     pacing: Pacing,
     /// The last heartbeat, or for an actor with a loop the last end of a pass.
     last_turn: Instant,
-    /// Without a further turn the actor is not ready from here on.
+    /// The actor becomes unready at this time unless it makes progress.
     ready_until: Instant,
 }
 
-/// Whether the actor runs a pass loop, and when that must show a turn at the latest.
+/// Whether the actor runs a pass loop, and the deadline for that loop's next progress.
 #[derive(Debug)]
 enum Pacing {
     NoLoop,
@@ -75,7 +75,7 @@ fn wall_clock() -> DateTime<Utc> {
     SystemTime::now().into()
 }
 
-/// Locks even after a panic elsewhere: the values behind these locks are whole after every statement.
+/// Ignores poisoning: the values behind these locks are consistent after every statement.
 pub(super) fn lock<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
     mutex.lock().unwrap_or_else(PoisonError::into_inner)
 }
@@ -125,7 +125,7 @@ impl StatusCell {
         self.ordered.notify_one();
     }
 
-    /// Waits for an order. Dropping this future loses none: an order stays until it is taken.
+    /// Waits for a command. Cancel-safe: a command stays until it is taken.
     pub(super) async fn order(&self) -> Order {
         loop {
             if let Some(order) = lock(&self.order).take() {
@@ -153,8 +153,8 @@ impl StatusCell {
         self.life().last_failure = Some(FailureStatus { kind, text: text.to_owned(), at: wall_clock() });
     }
 
-    /// The actor waits `delay` before its restart. A pause that its loop announced excuses it no longer; but one that is
-    /// only shown as failing stays ready for as long as it waits.
+    /// The actor waits `delay` before its restart. A pause announced by its loop no longer keeps it ready, but an actor
+    /// that is only shown as failing stays ready during the wait.
     pub(super) fn backs_off(&self, delay: Duration, failing: bool) {
         let mut life = self.life();
         life.back_off = Some(delay);
@@ -163,7 +163,7 @@ impl StatusCell {
         life.ready_until = if failing { limit + delay } else { life.ready_until.min(limit) };
     }
 
-    /// The actor starts anew; what its former loop promised no longer holds.
+    /// The actor restarts, which clears the deadlines of its former loop.
     pub(super) fn restarts(&self, failing: bool) {
         let mut life = self.life();
         life.restarts += 1;
@@ -190,7 +190,7 @@ impl StatusCell {
         }
     }
 
-    /// The loop takes a turn, or waits on purpose for `pause`: it must show the next turn within the hang period after that.
+    /// The loop made progress and waits for `pause`. It must make progress again within the hang timeout after that.
     fn loop_turns(&self, pause: Duration) {
         self.life().pacing = Pacing::LoopDue(Instant::now() + pause + self.policy.hang_after);
     }
@@ -238,7 +238,7 @@ impl StatusCell {
         self.life().retires
     }
 
-    /// Would a restart drop nothing?
+    /// Whether a restart would drop no work.
     pub(super) fn has_nothing_in_flight(&self) -> bool {
         let life = self.life();
         !life.pass_running && life.in_hand == 0
@@ -270,7 +270,7 @@ impl StatusCell {
         }
     }
 
-    /// Why this actor is not ready, in words, or `None` if it is. Anyone can read this, so it quotes no error.
+    /// Why this actor is not ready, or `None` if it is. Anyone can read this, so it quotes no error.
     pub(super) fn unready(&self) -> Option<String> {
         let (name, life) = (&self.policy.name, self.life());
         let now = Instant::now();
@@ -315,7 +315,7 @@ impl Life {
         }
     }
 
-    /// What an actor that has not been silent for long still lacks to count as started.
+    /// Why a responsive actor does not count as started yet.
     fn unstarted(&self) -> Option<&'static str> {
         if self.turns == 0 {
             Some("has not started yet")
@@ -327,7 +327,7 @@ impl Life {
     }
 }
 
-/// What a supervised actor holds of its own supervision: its name, its wake-up and the way to spawn its loop.
+/// An actor's handle to its supervision: its name, its wake-up, and the spawning of its loop.
 #[derive(Clone, Debug)]
 pub struct ActorHandle {
     pub(super) cell: Arc<StatusCell>,
@@ -345,17 +345,17 @@ impl ActorHandle {
         &self.cell.policy
     }
 
-    /// Ends the loop's wait for work at once. A hint: never lost, never more than one pass, and it shortens no back-off.
+    /// Wakes an idle loop. A wake-up is never lost, causes at most one extra pass, and does not shorten a backoff.
     pub fn wake(&self) {
         self.cell.wake.notify_one();
     }
 
-    /// Whether a pass of the actor's loop is under way.
+    /// Whether a pass of the actor's loop is in progress.
     pub fn in_pass(&self) -> bool {
         self.cell.pass_running()
     }
 
-    /// Says what outside keeps the actor from its work, for people who look; none: nothing does. A restart forgets it.
+    /// Reports the external cause that blocks the actor, or `None`. A restart clears it.
     pub fn set_blocked_by(&self, cause: Option<&str>) {
         let mut life = self.cell.life();
         if life.blocked_by.as_deref() != cause {
@@ -368,14 +368,14 @@ impl ActorHandle {
         self.registry.draining()
     }
 
-    /// Something is in hand beside the passes: a restart that an operator orders waits for the end of it, a crash does not.
+    /// Marks work in flight outside the passes. A requested restart waits for it; a crash does not.
     pub fn hold(&self) -> InFlight {
         self.cell.life().in_hand += 1;
         InFlight(self.clone())
     }
 }
 
-/// A piece of work in an actor's hand, until this is dropped.
+/// A guard that marks work as in flight until it is dropped.
 #[derive(Debug)]
 pub struct InFlight(ActorHandle);
 

@@ -13,7 +13,7 @@ pub const EXIT_THREAD_STUCK: i32 = 71;
 pub enum Escalation {
     /// The registry's hook is called; in production it ends the process. For boundaries without which the service is of no use.
     EndProcess,
-    /// The actor goes on at most once a minute and is shown as failing. For clean-up and repair: never worth the process.
+    /// The actor restarts at most once a minute and is shown as failing. For clean-up and repair, which do not justify an exit.
     BackOffToAMinute,
 }
 

@@ -1,6 +1,6 @@
-//! When a failing boundary is worth a log line: when it begins, once a minute while it lasts, when it ends.
+//! Decides when an outage is logged: at its start, once a minute, and at its end.
 //!
-//! It does not log and reads no clock; the caller does both.
+//! The caller does the logging and reads the clock.
 
 use std::time::{Duration, Instant};
 
@@ -14,7 +14,7 @@ pub(super) struct Outage {
     said_at: Option<Instant>,
 }
 
-/// What is worth saying about the pass that just ended.
+/// What to log about the pass that just ended.
 #[derive(Debug, PartialEq, Eq)]
 pub(super) enum Announcement {
     Nothing,

@@ -14,7 +14,7 @@ use futures_util::FutureExt;
 pub struct PanicText(pub String);
 
 impl PanicText {
-    /// Reads the payload of a panic, which is a text unless somebody panicked with something else.
+    /// Reads a panic's payload, which is usually a string.
     pub(super) fn of(payload: &(dyn Any + Send)) -> Self {
         let text = payload
             .downcast_ref::<&str>()

@@ -9,19 +9,19 @@ use super::escalation::Escalation;
 /// The limits of one actor. Fill the fields, then [`checked`](Policy::checked).
 #[derive(Clone, Debug)]
 pub struct Policy {
-    /// The actor's name in logs, status and orders; unique in its registry.
+    /// The actor's name in logs, status and commands; unique in its registry.
     pub name: String,
     /// Failures tolerated `within`; one more escalates.
     pub max_restarts: usize,
     /// The window in which failures count.
     pub within: Duration,
-    /// An actor that takes no turn for this long is hung and is restarted.
+    /// An actor that makes no progress for this long is hung and is restarted.
     pub hang_after: Duration,
     /// The first wait before a restart is at most this; each further one doubles.
     pub back_off_base: Duration,
     /// No wait before a restart is longer, unless the actor went on failing under [`Escalation::BackOffToAMinute`].
     pub back_off_max: Duration,
-    /// After this long without a failure the back-off starts again at its base.
+    /// After this long without a failure the backoff starts again at its base.
     pub healthy_after: Duration,
     /// What follows when `max_restarts` is exceeded.
     pub escalation: Escalation,
@@ -63,7 +63,7 @@ impl CheckedPolicy {
         &self.0
     }
 
-    /// The same with another hang period, and with passes that may take the same part of it.
+    /// Changes the hang timeout and scales the pass timeout with it.
     pub fn hung_after(mut self, hang_after: Duration) -> Result<CheckedPolicy, PolicyError> {
         let part = self.0.passes.limit.div_duration_f64(self.0.hang_after);
         self.0.passes.limit = hang_after.mul_f64(part);
@@ -95,12 +95,12 @@ pub enum PolicyError {
         /// The limit's name.
         what: &'static str,
     },
-    /// A back-off that starts above its own cap.
+    /// A backoff that starts above its own cap.
     #[error("{name}: {what} starts at {base:?}, above its maximum of {max:?}")]
     BaseAboveMax {
         /// The actor.
         name: String,
-        /// Which back-off.
+        /// Which backoff.
         what: &'static str,
         /// Where it starts.
         base: Duration,
@@ -110,7 +110,7 @@ pub enum PolicyError {
 }
 
 impl Policy {
-    /// The defaults: 5 restarts in 60 s, hung after 30 s, back-off of 100 ms to 10 s, healthy again after 60 s.
+    /// The defaults: 5 restarts in 60 s, hung after 30 s, backoff of 100 ms to 10 s, healthy again after 60 s.
     pub fn new(name: impl Into<String>, escalation: Escalation) -> Self {
         Self {
             name: name.into(),

@@ -1,6 +1,6 @@
-//! Every supervised actor of the process in one list: for health, for status, for drain and for the orders of drills.
+//! The list of all supervised actors, used for health, status, draining and operator commands.
 //!
-//! It sends no messages and waits for no actor: everything it says is read from the status cells.
+//! It only reads the status cells, so it sends no messages and never waits for an actor.
 
 use std::fmt;
 use std::sync::{Arc, Mutex};
@@ -12,14 +12,14 @@ use super::cell::{ActorHandle, Order, StatusCell, lock};
 use super::policy::CheckedPolicy;
 use super::status::ActorStatus;
 
-/// A failure made on purpose, for drills.
+/// An injected failure, for drills.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Fault {
     /// The actor panics.
     Panic,
     /// The actor stops itself.
     Stop,
-    /// The actor takes no further turn.
+    /// The actor hangs.
     Hang,
 }
 
@@ -80,10 +80,10 @@ impl Registry {
         self.named(name).map(|cell| cell.status(self.draining()))
     }
 
-    /// Whether this process should be given work; else every reason against it, in words.
+    /// Whether this process is ready, or all the reasons why not.
     ///
-    /// Ready means: not on hold, not draining, every actor started, every actor's loop took a turn recently. A pass that ended in an
-    /// error is a turn, so an outage of a store never makes a process unready.
+    /// Ready means: not on hold, not draining, every actor started, and every loop made progress recently. A failed
+    /// pass counts as progress, so a store outage never makes a process unready.
     pub fn ready(&self) -> Result<(), Vec<String>> {
         if let Some(reason) = self.on_hold() {
             return Err(vec![reason.to_owned()]);
@@ -116,7 +116,7 @@ impl Registry {
         self.order(name, Order::Inject(fault))
     }
 
-    /// Restarts an actor in good order; not a failure, and an end to a running back-off. False if there is none of that name.
+    /// Restarts an actor gracefully. This is not a failure, and it ends any backoff. False if there is no such actor.
     pub fn restart(&self, name: &str) -> bool {
         self.order(name, Order::Restart)
     }
@@ -126,7 +126,7 @@ impl Registry {
         self.named(name).map(|cell| cell.wake().notify_one()).is_some()
     }
 
-    /// Ends every loop after the pass that it is in. Actors go on answering messages. There is no way back.
+    /// Ends every loop after its current pass, irreversibly. Actors still answer messages.
     pub fn drain(&self) {
         lock(&self.shared.flow).draining = true;
         self.shared.draining.send_replace(true);
@@ -168,7 +168,7 @@ impl Registry {
         }
     }
 
-    /// Enters an actor into the list. [`supervise`](super::supervise) does it; whoever calls it himself drives the actor himself, too.
+    /// Registers an actor. [`supervise`](super::supervise) calls this; any other caller must also drive the actor.
     pub fn enroll(&self, policy: CheckedPolicy) -> ActorHandle {
         let cell = Arc::new(StatusCell::new(policy.0));
         lock(&self.shared.cells).push(cell.clone());

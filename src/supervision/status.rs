@@ -1,4 +1,4 @@
-//! What an operator sees of an actor: plain values, taken at one moment.
+//! Snapshots of an actor's status for operators.
 //!
 //! They carry no handle to the actor, so reading them never waits for it.
 
@@ -6,19 +6,19 @@ use chrono::{DateTime, Utc};
 use serde::Serialize;
 use utoipa::ToSchema;
 
-/// Where an actor is in its life.
+/// The lifecycle state of an actor.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, ToSchema)]
 #[serde(rename_all = "snake_case")]
 pub enum ActorState {
-    /// Made, but it has taken no turn yet. Left by its first turn.
+    /// Created, but it has not run yet.
     Starting,
-    /// It takes turns. A loop whose passes end in errors is running: an outage is no crash.
+    /// It is running, even if its passes fail: an outage is not a crash.
     Running,
     /// It failed and waits to be restarted.
     BackingOff,
-    /// It failed more often than its policy allows and goes on at most once a minute, until it is healthy again.
+    /// It failed more often than its policy allows and restarts at most once a minute, until it is healthy again.
     Failing,
-    /// It finishes what it has and takes no new pass.
+    /// It finishes its current work and starts no new pass.
     Draining,
     /// Its loop has ended after a drain, its thread has stopped, or it was given up.
     Stopped,
@@ -32,16 +32,16 @@ pub enum FailureKind {
     Panic,
     /// It stopped itself.
     Stop,
-    /// It took no turn within its hang period.
+    /// It made no progress within its hang timeout.
     Hang,
 }
 
 /// The last failure of an actor.
 #[derive(Clone, Debug, Serialize, ToSchema)]
 pub struct FailureStatus {
-    /// How.
+    /// The kind of failure.
     pub kind: FailureKind,
-    /// What it said.
+    /// The message.
     pub text: String,
     /// When, by this process's clock.
     pub at: DateTime<Utc>,
@@ -66,22 +66,22 @@ pub struct PassStatus {
     pub outcome: PassOutcome,
     /// When it ended, by this process's clock.
     pub at: DateTime<Utc>,
-    /// How long ago that was, in milliseconds, by a clock that never jumps.
+    /// How long ago that was, in milliseconds, by a monotonic clock.
     pub age_ms: u64,
 }
 
-/// One actor at one moment.
+/// A snapshot of an actor's status.
 #[derive(Clone, Debug, Serialize, ToSchema)]
 pub struct ActorStatus {
     /// Its name.
     pub name: String,
-    /// Where it is in its life.
+    /// Its lifecycle state.
     pub state: ActorState,
-    /// What it waits for, in words.
+    /// A description of what it waits for.
     pub waits_for: String,
-    /// What outside keeps it from its work, in words; null: nothing.
+    /// The external cause that it is blocked by; null if there is none.
     pub hindrance: Option<String>,
-    /// Restarts since the process started, the ordered ones included.
+    /// Restarts since the process started, including requested ones.
     pub restarts: u64,
     /// The wait before the restart that is pending, in milliseconds.
     pub back_off_ms: Option<u64>,
@@ -93,6 +93,6 @@ pub struct ActorStatus {
     pub consecutive_errors: u64,
     /// Passes that have ended.
     pub passes: u64,
-    /// Turns that it is known to have taken: one per heartbeat.
+    /// The number of supervisor heartbeats that it has answered.
     pub turns: u64,
 }

@@ -1,7 +1,7 @@
-//! The supervisor of one actor: drives the actor's own context, sees it panic, stop or hang, and starts it anew in place.
+//! The supervisor of one actor: drives the actor's own context, detects a panic, stop or hang, and restarts it in place.
 //!
-//! It never makes a new actor nor a new mailbox: addresses and queued messages survive every restart. Its counts concern
-//! one actor only; one actor's crashes never use up another's restarts.
+//! It never makes a new actor nor a new mailbox: addresses and queued messages survive every restart. Its counts
+//! concern one actor only; one actor's crashes never use up another's restarts.
 
 use std::collections::VecDeque;
 use std::panic::{AssertUnwindSafe, catch_unwind};
@@ -27,14 +27,14 @@ use super::status::FailureKind;
 /// Messages that wait before `try_send` reports a full mailbox; an actor may set another capacity in `started`.
 const MAILBOX_CAPACITY: usize = 16;
 
-/// Heartbeats per hang period; so many missed in a row mean hung. Counting beats instead of reading a clock spares an
-/// actor that could take no turn because its whole thread was held up.
+/// Heartbeats per hang timeout; an actor that misses this many in a row is hung. Counting beats instead of time avoids
+/// blaming an actor whose whole thread was blocked.
 const BEATS_PER_HANG: u32 = 4;
 
-/// This part of the hang period an actor has to finish what it has in hand before a restart that an operator ordered.
+/// The fraction of the hang timeout that an actor gets to finish its work before a requested restart.
 const FINISH_PART: u32 = 6;
 
-/// How rarely an actor is tried that goes on failing without being worth the process.
+/// The restart interval of a non-essential actor that keeps failing.
 const A_MINUTE: Duration = Duration::from_secs(60);
 
 type Child<A> = ContextFut<A, Context<A>>;
@@ -98,13 +98,13 @@ impl Failure {
     }
 }
 
-/// How one life of the child ended.
+/// How one run of the child ended.
 enum End {
     Failed(Failure),
     Ordered,
 }
 
-/// The heartbeat of one life: a future spawned into the child, which runs only if the child takes turns.
+/// The heartbeat of one run: a future spawned into the child, which runs only while the child is responsive.
 struct Heart {
     beat: Interval,
     turned: Rc<std::cell::Cell<bool>>,
@@ -125,7 +125,7 @@ struct Supervisor {
     back_off: BackOff,
     /// When the failures happened that still count.
     failures: VecDeque<Instant>,
-    /// The restarts were spent, and the policy is to go on all the same.
+    /// The restarts were spent, and the policy is to continue anyway.
     failing: bool,
 }
 
@@ -167,7 +167,7 @@ impl Supervisor {
         }
     }
 
-    /// Drives the child until it fails, or has finished what it had in hand when somebody ordered its restart.
+    /// Drives the child until it fails, or until it has finished its work after a restart request.
     async fn live<A>(&mut self, child: &mut Child<A>) -> End
     where
         A: Supervised + Actor<Context = Context<A>>,
@@ -176,8 +176,8 @@ impl Supervisor {
         let mut heart = Heart::new(handle.policy());
         let mut finishing: Option<LocalBoxFuture<'static, ()>> = None;
         loop {
-            // The child first: after a held-up thread it takes its turn before anybody asks whether it took one. The
-            // others outside the budget of the runtime: a busy child may use all of that up, every time.
+            // Poll the child first, so that it runs before its heartbeat is checked after a blocked thread. The other
+            // branches bypass tokio's cooperative budget, which a busy child could use up every time.
             tokio::select! {
                 biased;
                 end = AssertUnwindSafe(&mut *child).catch_unwind() => {
@@ -200,7 +200,7 @@ impl Supervisor {
         }
     }
 
-    /// Looks whether the child took a turn since the last beat, and asks for the next one.
+    /// Checks that the child answered the last heartbeat, and sends the next.
     fn beat<A>(&mut self, child: &mut Child<A>, heart: &mut Heart) -> Option<Failure>
     where
         A: Actor<Context = Context<A>>,
@@ -229,7 +229,7 @@ impl Supervisor {
         None
     }
 
-    /// A healthy period has passed: what happened before it is forgotten.
+    /// Clears the failure history after a healthy period.
     fn recovered(&mut self) {
         self.back_off.reset();
         if std::mem::take(&mut self.failing) {
@@ -270,11 +270,11 @@ impl Supervisor {
         cell.backs_off(delay, self.failing);
         self.handle.registry.changed();
         let ordered = async { while cell.order().await != Order::Restart {} };
-        // Either way the restart follows: the wait has passed, or somebody asked for it now.
+        // The restart follows either way: the delay has passed, or an operator requested it.
         drop(tokio::time::timeout(delay, ordered).await);
     }
 
-    /// Drops the child's futures, lets it rebuild itself and makes it start again on its next turn.
+    /// Drops the child's futures, lets it rebuild itself and makes it start again when it is next polled.
     fn restart<A>(&self, child: &mut Child<A>) -> Result<(), Failure>
     where
         A: Supervised + Actor<Context = Context<A>>,
@@ -299,7 +299,7 @@ impl Supervisor {
     }
 }
 
-/// Waits until nothing is in the actor's hand, but not for ever.
+/// Waits, with a timeout, until the actor has no work in flight.
 async fn finish(handle: ActorHandle) {
     let empty = handle.registry.until(|_| handle.cell.has_nothing_in_flight());
     if tokio::time::timeout(handle.policy().hang_after / FINISH_PART, empty).await.is_err() {
@@ -307,7 +307,7 @@ async fn finish(handle: ActorHandle) {
     }
 }
 
-/// The end of finishing; without an order there is none.
+/// Completes when the actor is ready for a requested restart; never without a request.
 async fn finished(finishing: &mut Option<LocalBoxFuture<'static, ()>>) {
     match finishing {
         Some(finishing) => finishing.await,
@@ -315,7 +315,7 @@ async fn finished(finishing: &mut Option<LocalBoxFuture<'static, ()>>) {
     }
 }
 
-/// Makes the child fail on its next turn.
+/// Makes the child fail when it is next polled.
 fn inject<A>(child: &mut Child<A>, fault: Fault)
 where
     A: Actor<Context = Context<A>>,

@@ -12,8 +12,8 @@ use actix::ArbiterHandle;
 
 use super::cell::lock;
 
-/// Looks per limit; so many in a row without a beat between mean stuck. Counted in looks and not by a clock, so that a
-/// machine that slept does not end the process when it wakes up.
+/// Checks per timeout; a thread without a beat for this many checks is stuck. Counting checks instead of time keeps a
+/// suspended machine from ending the process when it resumes.
 const LOOKS_PER_LIMIT: u32 = 4;
 
 /// Watches the threads of arbiters. Dropping it ends the watching.
@@ -36,7 +36,7 @@ struct Watched {
 struct Pulse {
     name: String,
     beats: AtomicU64,
-    /// The arbiter ended in good order, or the watchdog is gone.
+    /// The arbiter ended normally, or the watchdog is gone.
     over: AtomicBool,
 }
 
@@ -50,8 +50,9 @@ impl Drop for Beating {
 }
 
 impl Watchdog {
-    /// Starts the thread. `on_stuck` is called there, once per stuck thread, with the name given to [`watch`](Self::watch);
-    /// in production it is [`exit_stuck_process`](super::exit_stuck_process). The error is the system's: no thread to be had.
+    /// Starts the thread. `on_stuck` is called there, once per stuck thread, with the name given to
+    /// [`watch`](Self::watch); in production it is [`exit_stuck_process`](super::exit_stuck_process). Errors: the
+    /// thread cannot be spawned.
     pub fn start(limit: Duration, on_stuck: impl FnMut(&str) + Send + 'static) -> std::io::Result<Self> {
         let watched = Arc::new(Mutex::new(Vec::new()));
         let (stop, stopped) = channel();
@@ -101,7 +102,7 @@ fn look_around(period: Duration, list: &Mutex<Vec<Watched>>, stopped: &Receiver<
     }
 }
 
-/// One look at every thread; returns those that were found stuck just now.
+/// Checks every thread and returns those that are newly stuck.
 fn find_stuck(list: &mut Vec<Watched>) -> Vec<String> {
     list.retain(|watched| !watched.pulse.over.load(Ordering::Relaxed));
     let missed = list.iter_mut().filter_map(|watched| {
@@ -123,7 +124,7 @@ mod tests {
     }
 
     #[test]
-    fn a_thread_without_beats_is_reported_once_after_all_looks_and_a_beating_one_never() {
+    fn a_thread_without_beats_is_reported_once_after_all_checks_and_a_beating_one_never() {
         let mut list = vec![watched("stuck"), watched("alive")];
         let mut reports = Vec::new();
         for look in 1..=3 * LOOKS_PER_LIMIT {
@@ -134,7 +135,7 @@ mod tests {
     }
 
     #[test]
-    fn a_thread_that_ended_in_good_order_is_forgotten() {
+    fn a_thread_that_ended_normally_is_forgotten() {
         let mut list = vec![watched("ended")];
         drop(Beating(list[0].pulse.clone()));
         assert!((0..9).all(|_| find_stuck(&mut list).is_empty()));

@@ -1,10 +1,10 @@
-//! The log's form: time with milliseconds and zone, level, module, message. It never decides what is logged.
+//! The log format: time with milliseconds and zone, level, module, message.
 
 use std::io::Write;
 
 use crate::visible;
 
-/// Starts logging to standard error; `RUST_LOG` chooses what, by default warnings of libraries and information of ours.
+/// Starts logging to standard error. `RUST_LOG` sets the filter; the default is `warn` for libraries and `info` for this crate.
 pub fn start(default_filter: &str) {
     let filter = crate::config::from_process("RUST_LOG").and_then(|filter| crate::config::clean(&filter).ok());
     let started = env_logger::Builder::new()

@@ -1,4 +1,4 @@
-//! Every metric's name and label, and the log's form, in one place. Nothing is measured here.
+//! Defines all metrics with their labels, and the log format. Other modules do the measuring.
 
 pub mod logging;
 
@@ -39,9 +39,9 @@ macro_rules! metrics {
 }
 
 metrics! {
-    /// Submissions answered, by answer.
+    /// Submission requests, by answer.
     submissions_total: IntCounterVec ["answer"],
-    /// Submissions that came one by one and are not committed yet.
+    /// Single submissions that wait for their commit.
     intake_uncommitted: IntGauge,
     /// Requests refused and connections closed by a resource limit.
     http_limited_total: IntCounterVec ["limit"],
@@ -57,17 +57,17 @@ metrics! {
     outbox_claimed_total: IntCounterVec ["destination"],
     /// Outbox rows appended to a stream, or found there already.
     outbox_published_total: IntCounterVec ["destination"],
-    /// Rows whose fence had moved on when they were to be marked.
+    /// Rows that could not be marked as published because they had been claimed again.
     outbox_claim_lost_total: IntCounter,
     /// Rows that were claimed again because their lease had expired.
     outbox_lease_expired_total: IntCounter,
-    /// Appends that a deduplication key answered.
+    /// Appends suppressed by a deduplication key.
     outbox_dedup_hits_total: IntCounter,
     /// Rows put into quarantine.
     outbox_quarantined_total: IntCounter,
-    /// Publishing that failed, by cause.
+    /// Failures to publish, by cause.
     outbox_errors_total: IntCounterVec ["cause"],
-    /// Seconds from the claim to the mark.
+    /// Seconds from claiming a row to marking it as published.
     outbox_publish_seconds: Histogram,
     /// Unpublished rows, by destination.
     outbox_pending: IntGaugeVec ["destination"],
@@ -83,7 +83,7 @@ metrics! {
     stream_pending: IntGaugeVec ["stream"],
     /// Age of a stream's oldest entry since it was appended.
     stream_oldest_seconds: GaugeVec ["stream"],
-    /// Seconds from the writing of an intent to its reading from the stream, its back-off included.
+    /// Seconds from writing an intent to reading it from the stream, including its backoff.
     stream_delay_seconds: Histogram,
     /// Streams or groups found missing and created again.
     stream_losses_total: IntCounterVec ["stream"],
@@ -103,9 +103,9 @@ metrics! {
     breaker_open: IntGauge,
     /// Offset of the controller's clock.
     controller_clock_offset_seconds: Gauge,
-    /// Seconds since anything authentic came from the controller; -1: never.
+    /// Seconds since the last authentic message from the controller; -1: never.
     controller_silent_seconds: Gauge,
-    /// Seconds since the judgers fail whatever they get; 0: they do not.
+    /// Seconds for which the judgers have been failing every job; 0 if they are healthy.
     controller_failing_seconds: Gauge,
     /// 1 for the state that the controller is in, 0 for the others.
     controller_state: IntGaugeVec ["state"],
@@ -121,29 +121,29 @@ metrics! {
     judger_load: GaugeVec ["judger"],
     /// Callbacks, by kind and outcome.
     callbacks_total: IntCounterVec ["kind", "outcome"],
-    /// 1 when this process reaches its own callback door through BASE_URL, 0 when it does not, -1 while that is not known.
+    /// 1 when this process reaches its own callback endpoint through BASE_URL, 0 when it does not, -1 while that is not known.
     callbacks_would_arrive: IntGauge,
     /// Seconds from a callback's last byte to its answer.
     callback_seconds: Histogram,
-    /// Finishes by what they did.
+    /// Finish callbacks, by their effect.
     results_total: IntCounterVec ["disposition"],
-    /// Finishes without an effect that were only counted: enough of their attempt are kept.
+    /// Finish callbacks without effect that were not stored because their attempt has reached the limit.
     results_not_kept_total: IntCounter,
     /// Seconds of the transaction that applies a batch.
     apply_seconds: Histogram,
-    /// Items of rejudge batches, by what became of them.
+    /// Items of rejudge batches, by outcome.
     rejudge_items_total: IntCounterVec ["outcome"],
     /// Submissions that wait for a judging or are at the controller, by state.
     submissions_open: IntGaugeVec ["state"],
-    /// Submissions ever committed, and where each of them is now: what was committed is the sum of all others.
+    /// Reconciliation counts of submissions: committed must equal the sum of all other entries.
     ledger: IntGaugeVec ["entry"],
-    /// What the Reconciler found and repaired, by kind.
+    /// Problems that Reconciler found and repaired, by kind.
     reconciler_findings_total: IntCounterVec ["kind"],
     /// Open dead letters, by cause.
     dead_letters_open: IntGaugeVec ["cause"],
     /// Dead rows that vacuum has not removed, by hot table.
     table_dead_rows: IntGaugeVec ["table"],
-    /// Rows removed after their keeping time, by table.
+    /// Rows deleted after their retention period, by table.
     rows_swept_total: IntCounterVec ["table"],
     /// Restarts of an actor.
     actor_restarts: IntGaugeVec ["actor"],
@@ -151,9 +151,9 @@ metrics! {
     actor_up: IntGaugeVec ["actor"],
     /// Seconds since an actor's last pass ended.
     actor_last_pass_seconds: GaugeVec ["actor"],
-    /// 1 when the last collection of the gauges of tables and streams succeeded; after a failure those that failed are gone.
+    /// 1 if the last collection of table and stream gauges succeeded. Gauges that could not be collected are absent.
     collector_up: IntGauge,
-    /// Collections of gauges that failed, by what they read.
+    /// Failed gauge collections, by source.
     collector_errors_total: IntCounterVec ["source"],
 }
 
@@ -166,7 +166,7 @@ trait Made: Sized {
     fn make(registry: &Registry, name: &str, help: &str, labels: &[&str]) -> Self;
 }
 
-/// Registers what was made; a name that is taken or malformed is a mistake of this file, found by its first use.
+/// Registers a metric. A duplicate or malformed name is a bug in this file and panics on first use.
 #[expect(clippy::expect_used, reason = "names and labels are literals of this file")]
 fn registered<C: prometheus::core::Collector + Clone + 'static>(registry: &Registry, made: prometheus::Result<C>) -> C {
     let made = made.expect("the name and the labels are well-formed");
@@ -205,7 +205,7 @@ impl Made for Histogram {
 }
 
 impl Metrics {
-    /// Shows as 0 what an alert waits for: a series that comes into the world with its first count has never grown.
+    /// Initialises the series that alerts watch. Prometheus sees no increase in a series that first appears with the value 1.
     fn begin_at_zero(self) -> Metrics {
         for kind in ["entries", "events", "stranded", "overdue", "astray"] {
             self.reconciler_findings_total.with_label_values(&[kind]);
@@ -233,7 +233,7 @@ impl Metrics {
     }
 }
 
-/// What gauges show now, by their first label. Asking for one by its name would make it, and show it as 0 from then on.
+/// The current gauge values by first label. Looking a gauge up by its label would create it, and export it as 0 from then on.
 pub fn by_label(gauges: &impl prometheus::core::Collector) -> Vec<(String, f64)> {
     let families = gauges.collect();
     let shown = families.iter().flat_map(|family| family.get_metric());
@@ -242,7 +242,7 @@ pub fn by_label(gauges: &impl prometheus::core::Collector) -> Vec<(String, f64)>
     named.collect()
 }
 
-/// `judge:contest` and its like are one kind of destination for counters.
+/// Maps all `judge:<lane>` destinations to one label value.
 pub fn destination_kind(destination: &str) -> &'static str {
     if destination == crate::store::outbox::EVENTS { "events" } else { "judge" }
 }

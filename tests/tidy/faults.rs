@@ -67,6 +67,6 @@ fn tests_are_found_where_their_paths_say() {
     assert!(is_a_test("tidy::faults::tests_are_found_where_their_paths_say"));
     assert!(is_a_test("it::http::intake::all_problems_are_listed_at_once"));
     assert!(is_a_test("judge_relay::protocol::submission::tests::sequences::every_sequence_keeps_the_promises"));
-    assert!(is_a_test("judge_relay::stale_connections::tests::it_reaches_what_was_made_before_it_was_noted"));
+    assert!(is_a_test("judge_relay::stale_connections::tests::only_connections_older_than_the_refusal_are_checked"));
     assert!(!is_a_test("tidy::is_a_test") && !is_a_test("it::http::all_problems_are_listed_at_once"));
 }

@@ -34,7 +34,7 @@ pub(super) enum Failure {
     Returns,
     /// It is replaced by a backup.
     Restored,
-    /// It is replaced by a backup from before a failover, which a person must accept.
+    /// It is replaced by a backup from before a failover, which an operator must accept.
     RestoredOlderTimeline,
 }
 
@@ -57,7 +57,7 @@ impl Store {
     }
 }
 
-/// Half of the submissions come before the failure and half after the recovery; between them the load goes on at the same rate.
+/// Half of the submissions come before the failure and half after the recovery; between them the load continues at the same rate.
 const SIZE: Size = Size { count: 400, replicas: 2, seconds: 10.0 };
 
 pub(super) const POSTGRES: Drill = Drill {

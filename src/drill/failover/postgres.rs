@@ -1,4 +1,4 @@
-//! A PostgreSQL primary with two streaming standbys, and what a failover manager or a person does to them.
+//! A PostgreSQL primary with two streaming standbys, and what a failover manager or an operator does to them.
 
 use std::process::Command;
 use std::time::Duration;
@@ -74,7 +74,7 @@ impl Cluster {
             Failure::Hanging => self.servers[0].freeze()?,
             Failure::Silent => self.tcp_proxy.hang_and_refuse(),
             Failure::Split => self.tcp_proxy.cut(),
-            // In good order, so that the standbys have everything.
+            // Gracefully, so that the standbys have everything.
             Failure::Returns => self.servers[0].stop()?,
             Failure::Lagging => {
                 self.servers[1..].iter().try_for_each(|standby| standby.follow(None))?;

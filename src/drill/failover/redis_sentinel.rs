@@ -65,7 +65,7 @@ impl Group {
             Failure::Hanging => self.servers[0].freeze()?,
             // The pause swallows the end of this conversation, too.
             Failure::Silent => drop(self.servers[0].tell("CONFIG SET maxclients 1\r\nCLIENT PAUSE 3600000 ALL")),
-            // The Sentinels demote a master that is well only some seconds later.
+            // The Sentinels demote a healthy master only some seconds later.
             Failure::Split => order(&self.sentinels[..1], &format!("SENTINEL FAILOVER {NAME}"))?,
             Failure::Lagging => {
                 order(&self.servers[1..], "CONFIG SET masterauth wrong\r\nCLIENT KILL TYPE master")?;

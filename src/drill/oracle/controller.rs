@@ -1,5 +1,5 @@
-//! The rules about the controller: what it was given, what it said, and what was made of that. It knows the controller's words from the
-//! protocol's description, not from the service's code.
+//! Checks the controller's jobs and results against the tables. The result names come from the protocol's description,
+//! not from the service's code.
 
 use std::collections::{HashMap, HashSet};
 use std::sync::Arc;
@@ -36,7 +36,7 @@ pub(super) const ROWS: &str = "
     left join rejudge_items i on i.submission_id = s.id and i.generation = s.verdict_generation and i.state = 'applied'
     left join submissions shadow on shadow.id = i.shadow_id";
 
-/// Where a callback goes says whose it is: `…/heng/finish/{submission}/{attempt}?…`.
+/// Extracts the ids from a callback URL: `…/heng/finish/{submission}/{attempt}?…`.
 pub fn whose(finish_url: &str) -> Option<(String, String)> {
     let path = finish_url.split('?').next()?;
     let mut parts = path.rsplit('/');
@@ -76,7 +76,7 @@ pub(super) fn violations(rows: &[Row], jobs: &[Job]) -> Vec<String> {
     found
 }
 
-/// The controller's words, misspellings included, and ours.
+/// The controller's verdict names, misspellings included, and ours.
 const WORDS: [(&str, &str); 11] = [
     ("Accepted", "accepted"),
     ("WrongAnswer", "wrong_answer"),

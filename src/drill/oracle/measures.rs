@@ -1,4 +1,4 @@
-//! How much there is of what a long run must not pile up. Only numbers: whether they are too large is said elsewhere.
+//! Measures the quantities that must not accumulate in a long run. `bounds` evaluates them.
 
 use anyhow::Context;
 use redis::aio::MultiplexedConnection;

@@ -1,7 +1,7 @@
-//! The one oracle: is everything at its end, and was every promise kept on the way there?
+//! The oracle: checks that all work has finished and that every guarantee held.
 //!
-//! Written from the promises, it reads tables and streams directly, and what the controller wrote down. Nothing of the store, the actors or
-//! the protocol is used, so that a mistake of theirs cannot be repeated here.
+//! It is written from the guarantees, and reads the tables, the streams and the controller's journal directly. It uses
+//! no code of the store, the actors or the protocol, so it cannot repeat their bugs.
 
 mod controller;
 mod measures;
@@ -22,10 +22,10 @@ pub use measures::{Held, Measures};
 pub const APPLICATION_NAME: &str = "judge-relay drill";
 /// The connections that one process of the service may hold by default.
 pub const CONNECTIONS_MAX: usize = 20;
-/// Whose they are.
+/// Selects the service's connections.
 const OWN_CONNECTIONS: &str = "datname = current_database()
     and application_name in ('judge-relay engine', 'judge-relay edge', 'judge-relay heartbeat')";
-/// Who lives: a consumer that is gone must be cleared away.
+/// Selects the live replicas; the consumers of all others must be deleted.
 const LIVING: &str =
     "select instance_id::text from instances where heartbeat_at > clock_timestamp() - interval '10 seconds'";
 /// A process connects a moment after it is started, and the clocks are read at different moments.
@@ -46,7 +46,7 @@ pub async fn settled(database_url: &str, redis: Option<(&str, &str)>) -> anyhow:
     Ok(violations)
 }
 
-/// What the tables say that they must not.
+/// The violations in the tables.
 ///
 /// # Errors
 /// PostgreSQL does not answer.
@@ -81,17 +81,17 @@ pub struct Evidence {
 /// What was found after a drill.
 #[derive(Clone, Debug, Default)]
 pub struct Findings {
-    /// What is wrong, each a sentence.
+    /// The violations, one sentence each.
     pub violations: Vec<String>,
     /// Submissions in the tables.
     pub submissions: u64,
     /// Those with a verdict.
     pub judged: u64,
-    /// Those that a person must look at.
+    /// Those that are parked.
     pub parked: u64,
-    /// Those that were promised and have no end, or are not there.
+    /// Those that were accepted but are unfinished or missing.
     pub lost: u64,
-    /// Effects that were made more often than once.
+    /// Effects that were applied more than once.
     pub doubled: u64,
     /// Judgings that were asked for: one of each submission, and one more for each of its rejudges.
     pub generations: u64,
@@ -103,7 +103,7 @@ pub struct Findings {
     pub last_verdict: Option<SystemTime>,
 }
 
-/// Looks at everything.
+/// Runs all checks.
 ///
 /// # Errors
 /// A store does not answer.

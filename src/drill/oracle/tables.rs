@@ -1,7 +1,7 @@
 //! The rules about tables, each a statement that finds what breaks it. Nothing here asks a store.
 
-/// Each finds the rows that break one rule, and says so in a sentence. Of a submission whose history was removed after its keeping time only
-/// what came later is there; the table `sweeps` says how much of all was removed, so that sums still must agree.
+/// Each query describes the rows that violate one rule. Retention deletes old history, so the sums include the deleted
+/// amounts from the table `sweeps`.
 pub(super) const RULES: &[&str] = &[
     // No submitted job is lost.
     "select format('submission %s is still %s', id, state) from submissions
@@ -16,7 +16,7 @@ pub(super) const RULES: &[&str] = &[
      where event_type = 'JudgeRequested' and cause = 'submit' group by aggregate_id having count(*) > 1",
     "select format('dead letter %s of submission %s gives no reason', id, submission_id) from dead_letters
      where cause_class = '' or message = ''",
-    // Whoever waits for a person is shown to one, and nobody else is.
+    // Exactly the parked submissions have an open dead letter.
     "select format('submission %s is parked without an open dead letter', id) from submissions s
      where state = 'parked' and not exists (
          select 1 from dead_letters d
@@ -43,7 +43,7 @@ pub(super) const RULES: &[&str] = &[
      where effects <> inbox",
     "select format('attempt %s had %s effects of one kind', judge_id, count(*)) from results
      where disposition in ('applied', 'system_error') group by judge_id, disposition having count(*) > 1",
-    // What stands is the newest applied result, and it is the one that consumers were told.
+    // The current verdict is the newest applied result, and the one that was published.
     "select format('submission %s stands at generation %s, the newest applied one is %s',
                    s.id, coalesce(s.verdict_generation, 0), coalesce(newest, 0))
      from submissions s
@@ -68,7 +68,7 @@ pub(super) const RULES: &[&str] = &[
            (('judged', 'SubmissionJudged'), ('parked', 'SubmissionParked'), ('cancelled', 'SubmissionCancelled'))
        -- A rejudge that was cancelled leaves what was judged before it.
        and not (s.state = 'judged' and last.event_type = 'SubmissionCancelled' and last.generation > s.generation)",
-    // A shadow is nobody's: consumers are told nothing of it, and what it came to stands where a person had it applied, and only there.
+    // A shadow publishes no events, and its verdict takes effect only where an operator applied it.
     "select format('event %s of shadow %s was published', event_id, aggregate_id)
      from outbox_events o join submissions s on s.id = o.aggregate_id
      where s.tenant like '~shadow:%' and o.destination = 'events' and o.published_at is not null",
@@ -105,7 +105,7 @@ pub(super) const RULES: &[&str] = &[
        and string_to_array(later.stream_id, '-')::bigint[] <= string_to_array(earlier.stream_id, '-')::bigint[]",
 ];
 
-/// The counters, computed anew from what is counted of every submission. A missing row is as good as one of zeros. Once submissions were
+/// The counters, computed again from what is counted of every submission. A missing row is as good as one of zeros. Once submissions were
 /// removed as wholes, which leaves the counters as they are, only the sums can be compared.
 pub(super) const COUNTERS: &[&str] = &[
     "select format('%s standing verdicts, but problems count %s, users %s, and %s submissions have a verdict event',
@@ -185,7 +185,7 @@ pub(super) const COUNTERS: &[&str] = &[
        and not exists (select 1 from sweeps where kind = 'submissions' and removed > 0)",
 ];
 
-/// What a source asks the controller for, in a comment, against the verdict that stands.
+/// Compares the verdict that a source's comment requests with the current verdict.
 pub(super) const AS_ASKED: &str = "
     select format('submission %s stands as %s, its source asks for %s', s.id, s.verdict, asked) from submissions s
     join lateral (select substring(r.body from 'verdict: ([a-z_]+)') as asked from judge_requests r

@@ -134,7 +134,8 @@ impl<'a> Environment<'a> {
     }
 }
 
-/// A submission for which the fake finds `verdict`. Each problem has a user of its own. The CPU limits are so low that the floor sets every deadline.
+/// A submission for which the fake finds `verdict`. Each problem has a user of its own. The CPU limits are so low that
+/// the minimum sets every deadline.
 pub(in crate::drill) fn body(problem: &str, lane: &str, verdict: &str) -> Value {
     let program = |source: &str| {
         json!({

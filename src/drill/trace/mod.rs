@@ -1,8 +1,7 @@
-//! Is what happened possible? The rows that a run has left are put into the order of their steps and replayed against the protocol's
-//! transition function (`protocol::model`), one submission after the other.
+//! Trace validation: orders the rows that a run has left and replays them against `protocol::model`, one submission at a time.
 //!
-//! The oracle asks whether the end is right; this asks whether there is an allowed way to it. Unlike the oracle it knows the service's own
-//! decisions: a step that they would not have taken is what it looks for.
+//! The oracle checks the final state; this module checks that an allowed sequence of steps leads to it. Unlike the
+//! oracle it uses the service's own decisions, and looks for steps that they would not have taken.
 
 mod replay;
 mod steps;
@@ -32,7 +31,7 @@ pub struct Replayed {
     pub submissions: u64,
     /// Those steps.
     pub steps: u64,
-    /// Each submission that has another way behind it, with the step and what the model would have allowed.
+    /// Each submission with a forbidden step, and what the model would have allowed instead.
     pub violations: Vec<String>,
 }
 

@@ -9,19 +9,19 @@ use crate::protocol::model::Rules;
 use crate::protocol::submission::State;
 use crate::store::histories::History;
 
-/// An answer is written down without the submission's lock: it may belong before a step that is so much older, microseconds.
+/// An answer is recorded without the submission's lock: it may belong before a step that is so much older, microseconds.
 const UNLOCKED: i64 = 100_000;
-/// Places of one search; a history that needs more is too ambiguous to be believed.
+/// The limit on search states. A history that needs more is too ambiguous to validate.
 const PLACES_MAX: usize = 20_000;
 
-/// A row, and the moments between which its step was made.
+/// A row, and the interval in which its step happened.
 struct Item {
     happened: Happened,
     from: i64,
     to: i64,
 }
 
-/// What was found on the longest way that the model allows.
+/// Where the longest allowed prefix ends.
 struct Stuck {
     steps: usize,
     place: Place,
@@ -65,7 +65,7 @@ pub fn replay(history: &History, rules: &Rules) -> Result<usize, String> {
     Err(stuck.map_or_else(String::new, |stuck| stuck.tell()))
 }
 
-/// Every place that one step leads to, and why the others do not.
+/// All successor states, and why other steps are not allowed.
 fn next(
     place: &Place,
     done: &[bool],

@@ -1,4 +1,4 @@
-//! One step of a replay: what a row says happened is done to the model's rows, and must leave what the tables have.
+//! One step of a replay: applies a recorded step to the model and compares the result with the tables.
 
 use crate::protocol::Verdict;
 use crate::protocol::model::{Answer, Callback, Cause, DeadLetter, Entry, Fate, Rows, Rules, Says};
@@ -10,7 +10,7 @@ use crate::store::histories::{History, Told, Tried};
 pub(super) enum Happened {
     /// An attempt's row was written.
     Begun(usize),
-    /// The answer to its POST, or its first progress, was written down.
+    /// The answer to its POST, or its first progress, was recorded.
     Answered(usize),
     /// An attempt was taken off the budget.
     Refunded(usize),
@@ -20,11 +20,11 @@ pub(super) enum Happened {
     Published(usize),
 }
 
-/// How far a replay is.
+/// The state of a replay.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub(super) struct Place {
     pub(super) rows: Rows,
-    /// By the history's attempts: which one of the model's it is.
+    /// Maps each attempt of the history to one of the model.
     names: Vec<Option<usize>>,
 }
 
@@ -39,7 +39,7 @@ impl Place {
         Some((live, self.names.iter().position(|name| *name == Some(live))?))
     }
 
-    /// After what that row tells of.
+    /// The state after the step that this row records.
     pub(super) fn after(&self, happened: Happened, history: &History, rules: &Rules) -> Result<Place, String> {
         let mut place = self.clone();
         match happened {
@@ -74,7 +74,7 @@ impl Place {
         if intent.cause.is_event() || intent.generation != tried.generation {
             return Err(format!("its intent is of generation {}", intent.generation));
         }
-        // An entry is told from a second copy of it by its id.
+        // The entry id distinguishes an entry from its duplicate.
         let copy = history.attempts.iter().position(|other| other.stream_id == tried.stream_id).unwrap_or_default();
         let entry = Entry { row, copy: u8::try_from(copy).unwrap_or(u8::MAX) };
         let decided = self.rows.decide(entry, rules);
@@ -106,7 +106,7 @@ impl Place {
         let callback =
             |says| Callback { attempt: known, generation: came.generation, says, is_uncounted: next == Some("streak") };
         let Some(says) = says else {
-            // What it said is not known: one of both must have been without an effect.
+            // The content is unknown, so one of the two possibilities must have no effect.
             let is_vain = |says| !self.rows.clone().finish(callback(says), rules).has_effect();
             let is_possible = is_vain(Says::Failed) || is_vain(Says::Verdict(Verdict::Accepted));
             return if is_possible { Ok(()) } else { Err("it was to take effect".to_owned()) };
@@ -126,7 +126,7 @@ impl Place {
         Ok(())
     }
 
-    /// The ways in which the next outbox row may have been written without any other row that tells of it.
+    /// The steps that could have written the next outbox row without leaving any other row.
     pub(super) fn told(&self, history: &History, rules: &Rules) -> Vec<Place> {
         let written = self.rows.outbox.len();
         let Some(next) = history.outbox.get(written) else { return Vec::new() };
@@ -149,7 +149,7 @@ impl Place {
             "redrive" => way(&|place| place.rows.redrive()),
             "cancelled" => way(&|place| place.rows.cancel()),
             "rejudge" => way(&|place| {
-                // A generation that only a finish told of is left out.
+                // Skips a generation that is known only from a finish.
                 place.rows.rejudge(Some(next.generation - 1));
                 true
             }),

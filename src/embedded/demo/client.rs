@@ -16,7 +16,7 @@ use crate::embedded::stack::ADMIN_TOKEN;
 
 /// Items of a batch.
 const BATCH: usize = 25;
-/// One in so many of those sent only once goes alone; the others go in batches.
+/// One in this many of those sent only once goes alone; the others go in batches.
 const ALONE_EVERY: usize = 2;
 /// Longest wait for an answer.
 const ANSWER_LIMIT: Duration = Duration::from_secs(30);
@@ -27,7 +27,7 @@ const TRY_AGAIN: Duration = Duration::from_millis(250);
 /// What the service answered.
 #[derive(Debug, Default)]
 pub struct Answers {
-    /// What must become of each submission that was accepted.
+    /// The expected outcome of each accepted submission.
     pub accepted: HashMap<Uuid, Expected>,
     /// Submissions that were sent twice at once with one key.
     pub sent_twice: usize,
@@ -43,7 +43,7 @@ pub struct Answers {
     pub tried_again: usize,
 }
 
-/// The client and what it has heard.
+/// The client and its recorded responses.
 pub struct Client {
     http: awc::Client,
     base: String,
@@ -70,7 +70,7 @@ impl Client {
         Client { http, base, answers: RefCell::default() }
     }
 
-    /// Submits everything, with so many requests under way at once. Errors: an answer that a valid submission must not get.
+    /// Submits everything, with this many requests in progress at once. Errors: an answer that a valid submission must not get.
     pub async fn submit(&self, plan: &[Planned], concurrency: usize) -> anyhow::Result<()> {
         let sends = futures_util::stream::iter(units(plan)).map(|unit| async move {
             match unit {
@@ -85,7 +85,7 @@ impl Client {
         Ok(())
     }
 
-    /// What was heard so far.
+    /// The responses so far.
     pub fn answers(self) -> Answers {
         self.answers.into_inner()
     }
@@ -179,7 +179,7 @@ fn accepted_id(answer: &Answer) -> anyhow::Result<Uuid> {
     }
 }
 
-/// Those whose key is used again go alone, and every second of the others, so that both doors are used.
+/// Those whose key is used again go alone, and every second of the others, so that both routes are used.
 fn units(plan: &[Planned]) -> Vec<Unit<'_>> {
     let (once, again): (Vec<&Planned>, Vec<&Planned>) =
         plan.iter().partition(|planned| planned.repeat == Repeat::Never);

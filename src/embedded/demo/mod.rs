@@ -1,6 +1,6 @@
-//! The demo: a whole installation of its own, a judge's backend that submits, a controller with faults, and an account of all.
+//! The demo: a private installation, a simulated back end, a faulty controller, and a final reconciliation.
 //!
-//! The service in it is the real one, and the client uses its HTTP API only. Counting is the store's, comparing the report's.
+//! It runs the real service and uses only its HTTP API. The store counts, and the report compares.
 
 mod client;
 mod progress;
@@ -27,12 +27,12 @@ use crate::store::tally::{self, Progress};
 use crate::store::{Pool, lanes, outbox};
 use crate::stream::{StreamOptions, Streams};
 
-/// Without any change for so long, the demo gives up.
+/// Without any change for this long, the demo gives up.
 const STANDSTILL: Duration = Duration::from_secs(60);
 const LOOK_EVERY: Duration = Duration::from_millis(200);
 /// The controller sends failed callbacks again after 40 to 70 seconds; here after 2 to 3.5.
 const RETRY_CLOCK: f64 = 0.05;
-/// How many jobs get a second finish, of one.
+/// The share of jobs that get a second finish.
 const SECOND_FINISHES: f64 = 0.06;
 /// A case of the judge's own failure, as the judger reports it.
 const JUDGE_FAILED: &str = r#"{"result":{"cases":[{"kind":"SystemError","time":0,"memory":0}]}}"#;
@@ -44,7 +44,7 @@ pub struct Options {
     pub count: usize,
     /// How many requests at once.
     pub concurrency: usize,
-    /// Of all chance: the sources, and when the controller fails.
+    /// The random seed for the sources and the controller's faults.
     pub seed: u64,
     /// Does the judge fail for some submissions every time? They end parked.
     pub hopeless: bool,
@@ -109,7 +109,7 @@ fn without_faults() -> Switches {
     Switches { judge_parallel: 128, judge_seconds: 0.02, cb_workers: 16, ..Switches::default() }
 }
 
-/// A controller in moderate trouble from the start.
+/// A controller with a moderate rate of faults.
 fn controller(seed: u64) -> FakeConfig {
     let switches = Switches {
         create_lose_answer: When::Chance(0.03).with(LoseAnswer::Close),
@@ -175,7 +175,7 @@ impl<'a> Observer<'a> {
         }
     }
 
-    /// Waits until nothing is under way anywhere; says why when it gave up.
+    /// Waits until nothing is in progress anywhere; says why when it gave up.
     async fn until_settled(&self, display: &mut Display, count: usize) -> anyhow::Result<Option<String>> {
         let count = i64::try_from(count).context("so many submissions cannot be counted")?;
         let (mut before, mut moved_at) = (Progress::default(), Instant::now());

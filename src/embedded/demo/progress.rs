@@ -19,7 +19,7 @@ pub struct Display {
 }
 
 impl Display {
-    /// For so many submissions.
+    /// For this many submissions.
     pub fn new(count: usize) -> Display {
         let count = count as u64;
         let bar = std::io::stderr().is_terminal().then(|| bar(count));

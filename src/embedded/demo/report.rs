@@ -1,4 +1,4 @@
-//! What the demo found: every count that must agree with another, said with the number it must be, and the figures around them.
+//! The demo's report: each count with its expected value, and further figures.
 
 use std::collections::HashMap;
 use std::fmt::{self, Write};
@@ -15,15 +15,15 @@ use crate::store::tally::Tally;
 pub struct Observed {
     /// How many submissions there were to be.
     pub count: usize,
-    /// What the client heard.
+    /// The responses that the client received.
     pub answers: Answers,
     /// What the tables hold.
     pub tally: Tally,
-    /// What became of each submission: state and verdict.
+    /// The outcome for each submission: state and verdict.
     pub standings: Vec<(Uuid, String, Option<String>)>,
     /// Entries of the `events` stream.
     pub events_in_stream: u64,
-    /// Entries left in the streams of the lanes and of the spilled results.
+    /// Entries left in the streams of the lanes and of the buffered results.
     pub work_in_streams: u64,
     /// What the controller counted.
     pub journal: Journal,
@@ -72,7 +72,7 @@ pub struct Check {
     pub found: i64,
     /// What it must be.
     pub wanted: Wanted,
-    /// Is it?
+    /// Whether the count is as expected.
     pub holds: bool,
 }
 
@@ -81,7 +81,7 @@ pub struct Check {
 pub struct ControllerFigures {
     /// Its own counters.
     pub counters: Counters,
-    /// Jobs that it created without anybody hearing of it.
+    /// Jobs that it created but whose answer was lost.
     pub answers_lost: usize,
 }
 
@@ -228,7 +228,7 @@ fn outside_checks(observed: &Observed) -> Vec<Check> {
     ]
 }
 
-/// Which submissions came to something else than their source asks for, the first few by name.
+/// The first few submissions whose outcome differs from what their source requests.
 fn surprises(observed: &Observed) -> Vec<String> {
     let surprising = observed.standings.iter().filter(|standing| !is_expected(&observed.answers.accepted, standing));
     let told = |(id, state, verdict): &(Uuid, String, Option<String>)| {

@@ -7,10 +7,10 @@ use serde_json::{Value, json};
 use crate::embedded::fake_controller::Random;
 use crate::protocol::Verdict;
 
-/// What must become of a submission.
+/// The expected outcome of a submission.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Expected {
-    /// This verdict stands.
+    /// It gets this verdict.
     Verdict(Verdict),
     /// The judge fails every time: it is parked when its attempts are spent.
     Parked,
@@ -23,7 +23,7 @@ pub struct Planned {
     pub key: String,
     /// The body without the key.
     pub body: Value,
-    /// What must become of it.
+    /// Its expected outcome.
     pub expected: Expected,
     /// Is its key used again?
     pub repeat: Repeat,
@@ -56,15 +56,15 @@ const VERDICTS: [(Verdict, u64); 10] = [
 
 const USERS: u64 = 40;
 const PROBLEMS: u64 = 12;
-/// One in so many, of those that may, fails in the judge every time; this one is the first.
+/// One in this many, of those that may, fails in the judge every time; this one is the first.
 const PARKED_EVERY: usize = 50;
 const PARKED_AT: usize = 13;
-/// One in so many is sent twice.
+/// One in this many is sent twice.
 const TWICE_EVERY: usize = 20;
-/// One in so many has its key used for another body.
+/// One in this many has its key used for another body.
 const OTHER_BODY_EVERY: usize = 75;
 
-/// Names as they are: of any script, and never a reason for a special case.
+/// Names in various scripts; none may need special handling.
 const NAMES: [&str; 8] = ["张三", "李四", "王小明", "佐藤", "김민수", "ada", "Łukasz", "नेहा"];
 
 const SOURCES: [(&str, &str); 5] = [
@@ -89,7 +89,7 @@ pub fn with_judge_failures(count: usize) -> usize {
     count.div_ceil(2)
 }
 
-/// Makes `count` submissions; if wished, with some for which the judge fails every time.
+/// Makes `count` submissions; if requested, with some for which the judge fails every time.
 pub fn plan(count: usize, seed: u64, hopeless: bool) -> Vec<Planned> {
     let mut random = Random::new(seed);
     let failures_end = with_judge_failures(count);
@@ -220,7 +220,7 @@ mod tests {
     }
 
     #[test]
-    fn a_seed_gives_one_story_and_it_has_every_sort_of_trouble() {
+    fn a_seed_gives_one_workload_with_every_kind_of_fault() {
         let story = plan(200, 7, true);
         let bodies = |seed| plan(200, seed, true).into_iter().map(|planned| planned.body).collect::<Vec<_>>();
         assert_eq!(bodies(7), bodies(7));

@@ -1,4 +1,4 @@
-//! The listening socket and the life of the process behind it: open, closed, restarted.
+//! The listening socket and the simulated process lifecycle: up, down, restart.
 
 use std::io;
 use std::net::SocketAddr;
@@ -28,7 +28,7 @@ pub struct Restart {
     pub down_seconds: f64,
 }
 
-/// What the door is told; answered when it is done.
+/// A command for the acceptor, acknowledged when it is done.
 pub(super) enum Order {
     Down(oneshot::Sender<()>),
     Up(oneshot::Sender<()>),
@@ -43,7 +43,7 @@ enum Port {
     Lost,
 }
 
-/// The door and everything behind it.
+/// Owns the listener and its connections.
 pub(super) struct Acceptor {
     shared: Arc<Shared>,
     address: SocketAddr,
@@ -68,7 +68,7 @@ impl Acceptor {
         Self { shared, address, port: Port::Open(listener), connections: JoinSet::new() }
     }
 
-    /// Keeps the door until it is dropped.
+    /// Accepts connections and executes commands until it is dropped.
     pub(super) async fn keep(mut self, mut orders: mpsc::UnboundedReceiver<Order>) {
         self.start_work(Vec::new());
         loop {

@@ -79,7 +79,7 @@ impl Answer {
     }
 
     fn error(status: u16, message: serde_json::Value, name: Option<&str>) -> Self {
-        // Written by hand because the order of the members is part of the recorded bytes.
+        // Written by hand because the order of the fields is part of the recorded bytes.
         let name = name.map(|name| format!(",\"error\":{}", json!(name))).unwrap_or_default();
         let body = format!("{{\"statusCode\":{status},\"message\":{message}{name}}}");
         Self { status, content: Content::Express { media_type: "application/json; charset=utf-8", body } }

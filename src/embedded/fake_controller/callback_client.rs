@@ -1,5 +1,6 @@
 //! Sends one callback after another as axios on Node.js does: its headers, its connections, its idea of what counts as
-//! delivered. Not spoken: https, proxies from the environment, and compressed answers (their content is ignored anyway).
+//! delivered. Not supported: https, proxies from the environment, and compressed answers (their content is ignored
+//! anyway).
 
 use std::io;
 use std::time::Duration;

@@ -1,5 +1,4 @@
-//! The queue of callbacks: workers, what a failed one becomes, and the clock by which it comes again. How one is sent is
-//! the courier's business.
+//! The callback queue: workers, failures and the retry timer. `callback_client` does the sending.
 
 use std::sync::Arc;
 use std::time::SystemTime;
@@ -12,7 +11,7 @@ use super::journal::{CallbackRecord, Outcome};
 use super::world::{Job, Shared, World, sleep_until};
 use crate::protocol::CallbackKind;
 
-/// One callback, waiting or under way.
+/// One callback, waiting or in progress.
 #[derive(Clone)]
 pub(super) struct Callback {
     job: Arc<Job>,
@@ -194,7 +193,7 @@ impl World {
         let now = Instant::now();
         let due = self.backups.extract_if(|_, backup| backup.began + age <= now);
         let mut due: Vec<(u64, Backup)> = due.collect();
-        // Chance comes from the seed alone, not from the order of a hash map.
+        // Randomness must come from the seed alone, not from the order of a hash map.
         due.sort_by_key(|(number, _)| *number);
         self.random.shuffle(&mut due);
         for (_, backup) in due {

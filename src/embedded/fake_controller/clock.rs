@@ -13,7 +13,7 @@ pub(super) fn seconds(number: f64) -> Duration {
     Duration::try_from_secs_f64(number).unwrap_or_default()
 }
 
-/// The text of the `Date` header, written anew only when the second changes.
+/// The text of the `Date` header, written again only when the second changes.
 #[derive(Default)]
 pub(super) struct DateText {
     second: i64,

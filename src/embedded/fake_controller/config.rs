@@ -1,4 +1,4 @@
-//! With what the fake controller starts; what can be changed while it runs is in the switches.
+//! The fake controller's start-up configuration. The switches hold what can change at run time.
 
 use std::collections::BTreeMap;
 use std::fmt;
@@ -61,7 +61,7 @@ pub struct Timing {
     pub retry_scan: Duration,
     /// How old a failed callback must be, not counting `retry_block`.
     pub retry_expire: Duration,
-    /// How long a worker waits for the next callback before its entry's clock starts anew.
+    /// How long a worker waits for the next callback before its entry's clock starts again.
     pub retry_block: Duration,
     /// Within this long after a restart the jobs that judgers held are queued again.
     pub held_again: Duration,
@@ -144,14 +144,14 @@ impl Weights {
 /// Where the numbers and the texts of a result come from.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub enum Measurements {
-    /// Drawn by chance, within the limits of the job.
+    /// Random, within the limits of the job.
     #[default]
     Drawn,
     /// Always those of the recorded traffic, so that a result can be compared byte for byte.
     Recorded,
 }
 
-/// How much the ledger keeps besides its counters.
+/// How much the journal keeps besides its counters.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum JournalDetail {
     /// Nothing: for benches.
@@ -163,7 +163,7 @@ pub enum JournalDetail {
     },
 }
 
-/// With what a fake controller starts.
+/// The start-up configuration.
 #[derive(Clone, Debug)]
 pub struct Config {
     /// Where it listens; port 0 takes a free one.
@@ -178,7 +178,7 @@ pub struct Config {
     pub weights: Weights,
     /// Numbers and texts of the results.
     pub measurements: Measurements,
-    /// The seed of all chance.
+    /// The random seed.
     pub seed: u64,
     /// How much is remembered for oracles.
     pub journal: JournalDetail,

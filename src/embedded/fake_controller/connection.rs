@@ -1,4 +1,4 @@
-//! One incoming connection: request after request, until one side has enough. What is answered is decided elsewhere.
+//! Serves requests on one incoming connection until either side closes it. Other modules decide the responses.
 
 use std::sync::Arc;
 
@@ -162,7 +162,7 @@ impl Connection {
         if head.keep_alive { Ok(()) } else { Err(End::Close) }
     }
 
-    /// Says nothing until the client leaves.
+    /// Sends nothing until the client disconnects.
     async fn outlast(&mut self) {
         while self.wire.fill().await.is_ok() {
             self.wire.consume(self.wire.unread().len());

@@ -1,8 +1,8 @@
 //! Control over HTTP, for a fake in a process of its own; not part of the real controller, and without authentication.
 //!
-//! * `GET /_fake/ledger`: counters, and what is under way.
+//! * `GET /_fake/ledger`: counters, and what is in progress.
 //! * `GET /_fake/switches`: all switches. `PUT /_fake/switches` with some of them as a JSON object changes these.
-//! * `POST /_fake/restart` with `{"flush": false, "lose_held": false, "down_seconds": 0}`, every member optional: 202, then
+//! * `POST /_fake/restart` with `{"flush": false, "lose_held": false, "down_seconds": 0}`, every field optional: 202, then
 //!   the restart.
 //! * `POST /_fake/flush` with `{"keep_keys": false}` or no body: empties Redis without a restart.
 //! * `POST /_fake/keys`: fills the configured keys in again after a flush.

@@ -30,7 +30,7 @@ pub(super) enum Reply {
     Hang,
 }
 
-/// What the client hears once its job is written down.
+/// The response to the client after its job is recorded.
 enum Fate {
     Answer(Answer),
     Lose(LoseAnswer),
@@ -178,7 +178,7 @@ fn wanted(body: &Value) -> Option<Wanted> {
 }
 
 impl World {
-    /// Writes the job down, queues it, and decides what its creator hears; all as the switches say.
+    /// Records and queues the job and chooses the response, according to the switches.
     fn write_down(&mut self, wanted: Wanted, body_sha256: String) -> Fate {
         if self.switches.create_500_not_created.take(&mut self.random).is_some() {
             self.journal.refused(Refusal::Switch);
@@ -190,7 +190,7 @@ impl World {
             return Fate::Answer(Answer::gateway(StatusAnswer { status, ..StatusAnswer::default() }));
         }
         let faults = self.draw_faults();
-        // The ledger finds a job by its number, so these count jobs and nothing else.
+        // The journal finds a job by its number, so these count jobs and nothing else.
         let number = self.journal.counters.created;
         let job = Job { number, update_url, finish_url, task, faults, tried: Default::default() };
         let job = Arc::new(job);

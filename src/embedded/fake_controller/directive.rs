@@ -1,4 +1,4 @@
-//! What a source tells the fake to find, in a comment of the form `verdict: WORD, WORD, …`; everything else is chance.
+//! What a source tells the fake to find, in a comment of the form `verdict: WORD, WORD, …`; everything else is random.
 //!
 //! Words, separated by commas, up to the end of the line:
 //! * a verdict as judge-relay writes it (`wrong_answer`), or shortened: `ac wa pe tle mle ole re ce`;
@@ -8,7 +8,7 @@
 //! * `never`: no finish ever;
 //! * `status 403`: no job; something in front of the controller, a filter of contents, answers so instead.
 //!
-//! For example `// verdict: wrong_answer, case 2, slow 3s`. Unknown words say nothing.
+//! For example `// verdict: wrong_answer, case 2, slow 3s`. Unknown words are ignored.
 
 use std::time::Duration;
 
@@ -29,7 +29,7 @@ pub(super) enum Ruling {
 /// What a source asks for.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub(super) struct Directive {
-    /// None: chance decides.
+    /// `None`: random.
     pub(super) ruling: Option<Ruling>,
     /// Counted from 1; none: every case.
     pub(super) case: Option<usize>,
@@ -112,7 +112,7 @@ mod tests {
     }
 
     #[test]
-    fn a_source_without_a_directive_leaves_it_to_chance() {
+    fn a_source_without_a_directive_gets_a_random_verdict() {
         assert_eq!(parse("int main(){return 0;}"), Directive::default());
         assert_eq!(parse("// verdict: something else"), Directive::default());
     }

@@ -1,4 +1,4 @@
-//! Starting, steering and stopping a fake controller.
+//! Starting, controlling and stopping a fake controller.
 
 use std::io;
 use std::net::SocketAddr;
@@ -63,13 +63,13 @@ impl FakeController {
         Ok(FakeThread { handle, stop: Some(stop), thread: Some(thread) })
     }
 
-    /// What steers it from anywhere.
+    /// A handle that controls it from any thread.
     pub fn handle(&self) -> FakeHandle {
         self.handle.clone()
     }
 }
 
-/// The life of the thread: until the sender of `stopped` is gone.
+/// The thread's body; runs until the sender of `stopped` is dropped.
 fn live(
     config: Config,
     started: &std_mpsc::Sender<io::Result<FakeHandle>>,
@@ -79,7 +79,7 @@ fn live(
     runtime.block_on(async {
         let controller = FakeController::start(config)?;
         if started.send(Ok(controller.handle())).is_ok() {
-            // Told or dropped, it means the same.
+            // A message and a dropped sender both mean stop.
             drop(stopped.await);
         }
         Ok(())
@@ -108,7 +108,7 @@ pub struct FakeThread {
 }
 
 impl FakeThread {
-    /// What steers it from anywhere.
+    /// A handle that controls it from any thread.
     pub fn handle(&self) -> FakeHandle {
         self.handle.clone()
     }
@@ -131,7 +131,7 @@ impl Drop for FakeThread {
     }
 }
 
-/// Runs one until this process is asked to stop (SIGINT or SIGTERM); `started` is told once where it listens.
+/// Runs one until this process is asked to stop (SIGINT or SIGTERM); `started` is called once with the listening address.
 ///
 /// # Errors
 /// The address cannot be listened to, or signals cannot be received.
@@ -155,7 +155,7 @@ pub struct NotInTime {
     counters: String,
 }
 
-/// Steers a fake controller, from any thread and any runtime.
+/// Controls a fake controller, from any thread and any runtime.
 #[derive(Clone)]
 pub struct FakeHandle {
     shared: Arc<Shared>,
@@ -163,7 +163,7 @@ pub struct FakeHandle {
 }
 
 impl FakeHandle {
-    /// Where it listens.
+    /// The address that it listens on.
     pub fn address(&self) -> SocketAddr {
         self.address
     }
@@ -205,17 +205,17 @@ impl FakeHandle {
         self.shared.with(|world| world.restore_keys());
     }
 
-    /// A copy of the ledger.
+    /// A copy of the journal.
     pub fn journal(&self) -> Journal {
         self.with_journal(Clone::clone)
     }
 
-    /// Reads the ledger in place. The fake stands still meanwhile.
+    /// Reads the journal in place. The fake is blocked meanwhile.
     pub fn with_journal<R>(&self, read: impl FnOnce(&Journal) -> R) -> R {
         self.shared.with(|world| read(world.current_journal()))
     }
 
-    /// Waits until the ledger fulfils a condition, which is looked at after every change.
+    /// Waits until the journal fulfils a condition, which is looked at after every change.
     ///
     /// # Errors
     /// It did not within `limit`.
@@ -241,7 +241,7 @@ impl FakeHandle {
         }
     }
 
-    /// Refuses connections, and drops those there are, until [`FakeHandle::come_up`]. Judging and callbacks go on.
+    /// Refuses connections, and drops those there are, until [`FakeHandle::come_up`]. Judging and callbacks continue.
     pub async fn go_down(&self) {
         self.order(Order::Down).await;
     }
@@ -251,7 +251,7 @@ impl FakeHandle {
         self.order(Order::Up).await;
     }
 
-    /// The process dies and comes back: connections and judgings are dropped, the queues stay. Callbacks under way are sent
+    /// The process dies and comes back: connections and judgings are dropped, the queues stay. Callbacks in progress are sent
     /// again by the retry clock, judgings that were held are queued again after a while. Returns when it listens again.
     pub async fn restart(&self, restart: Restart) {
         self.order(|done| Order::Restart(restart, Some(done))).await;

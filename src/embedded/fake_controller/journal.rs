@@ -1,4 +1,4 @@
-//! What the fake controller saw and did, for oracles to read; it decides nothing.
+//! The journal of what the fake controller received and did, for oracles to read.
 
 use std::collections::{BTreeMap, VecDeque};
 use std::sync::Arc;
@@ -9,7 +9,7 @@ use serde::Serialize;
 use super::config::JournalDetail;
 use crate::protocol::CallbackKind;
 
-/// Why a request was not carried out. The client is told less.
+/// Why a request was refused. The client gets less detail.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize)]
 #[serde(rename_all = "snake_case")]
 pub enum Refusal {
@@ -41,7 +41,7 @@ pub enum Refusal {
     Switch,
 }
 
-/// What the creator of a job was told.
+/// The response to a job's creation.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
 #[serde(rename_all = "snake_case")]
 pub enum CreateAnswer {
@@ -103,9 +103,9 @@ pub struct JobRecord {
     pub created_at: SystemTime,
     /// The user's source, unless it is a URL.
     pub source: Option<Arc<str>>,
-    /// What the creator was told.
+    /// The response that the client got.
     pub answer: CreateAnswer,
-    /// It was written down and never queued.
+    /// It was recorded and never queued.
     pub orphan: bool,
     /// It was, or will be, forgotten without a finish.
     pub lost: bool,
@@ -165,11 +165,11 @@ pub struct Counters {
     pub connections: u64,
     /// Requests read completely, those to `/_fake/` not counted.
     pub requests: u64,
-    /// Jobs written down.
+    /// Jobs recorded.
     pub created: u64,
     /// Answers to requests, by status.
     pub answers: BTreeMap<u16, u64>,
-    /// Requests not carried out, by reason.
+    /// Requests not executed, by reason.
     pub refusals: BTreeMap<Refusal, u64>,
     /// Judgings begun.
     pub runs: u64,
@@ -191,27 +191,27 @@ pub struct Counters {
     pub restarts: u64,
 }
 
-/// What is under way at this moment.
+/// What is in progress at this moment.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize)]
 pub struct Pending {
-    /// Jobs written down and not finished, orphans and lost ones included.
+    /// Jobs recorded and not finished, orphans and lost ones included.
     pub jobs: usize,
     /// Judgings waiting for a judger.
     pub runs_queued: usize,
-    /// Judgings under way.
+    /// Judgings in progress.
     pub runs_held: usize,
     /// Callbacks waiting for a worker.
     pub callbacks_queued: usize,
-    /// Callbacks under way, or failed and waiting to be sent again.
+    /// Callbacks in progress, or failed and waiting to be sent again.
     pub callbacks_held: usize,
 }
 
-/// All of it.
+/// The complete journal.
 #[derive(Clone, Debug)]
 pub struct Journal {
     /// Totals.
     pub counters: Counters,
-    /// What was under way when this was looked at.
+    /// What was in progress when this was looked at.
     pub pending: Pending,
     max: usize,
     first_job: u64,
@@ -262,7 +262,7 @@ impl Journal {
         self.callbacks.iter().filter(move |record| record.job == job)
     }
 
-    /// Is there no work left: nothing queued, nothing judged, no callback under way or to be repeated?
+    /// Is there no work left: nothing queued, nothing judged, no callback in progress or to be repeated?
     pub fn is_quiet(&self) -> bool {
         let Pending { jobs: _, runs_queued, runs_held, callbacks_queued, callbacks_held } = self.pending;
         runs_queued + runs_held + callbacks_queued + callbacks_held == 0

@@ -77,7 +77,7 @@ const COMPILE_ERROR: &str = "main.cpp:3:5: error: expected ';' before 'return' �
 const SYSTEM_ERROR: &str = "judger: cannot prepare the sandbox: 设备上没有空间";
 const UNJUDGED: Case<'static> = Case { kind: "Unjudged", time: 0, memory: 0, message: None };
 
-/// A judge with its habits.
+/// The simulated judge and its settings.
 pub(super) struct Judge<'a> {
     pub(super) weights: &'a Weights,
     pub(super) measurements: Measurements,
@@ -182,7 +182,7 @@ impl Judge<'_> {
     }
 }
 
-/// Something else than `ruling`, for second opinions.
+/// A ruling other than `ruling`, for conflicting results.
 pub(super) fn another(ruling: Ruling) -> Ruling {
     match ruling {
         Ruling::Verdict(Verdict::Accepted) => Ruling::Verdict(Verdict::WrongAnswer),
@@ -233,7 +233,7 @@ fn body_of(finish: &Finish<'_>) -> Arc<str> {
     serde_json::to_string(finish).unwrap_or_else(|_| "{}".to_owned()).into()
 }
 
-/// The controller's word for a verdict, its misspellings included.
+/// The controller's name for a verdict, its misspellings included.
 fn kind_of(verdict: Verdict) -> &'static str {
     match verdict {
         Verdict::Accepted => "Accepted",

@@ -1,4 +1,4 @@
-//! The nonces seen lately; a replay guard that forgets.
+//! Recently seen nonces, for replay protection.
 
 use std::collections::{HashMap, VecDeque};
 use std::hash::{BuildHasher, RandomState};
@@ -27,7 +27,7 @@ impl Nonces {
         self.order.clear();
     }
 
-    /// Records a nonce, and says whether it is new. A repeat starts its lifetime anew.
+    /// Records a nonce, and says whether it is new. A repeat starts its lifetime again.
     pub(super) fn record(&mut self, access_key: &str, nonce: &str, now: Instant) -> bool {
         self.drop_expired(now);
         let [high, low] = self.hashers.each_ref().map(|hasher| u128::from(hasher.hash_one((access_key, nonce))));

@@ -1,15 +1,15 @@
-//! A small repeatable source of chance; not for secrets, and the same on every machine and version.
+//! A small repeatable random generator; not for secrets, and the same on every machine and version.
 
 use std::time::Duration;
 
-/// A SplitMix64 generator: one seed gives one story, so a failing run can be told again.
+/// A SplitMix64 generator. The seed determines the sequence, so a failing run can be reproduced.
 #[derive(Clone, Debug)]
 pub struct Random {
     state: u64,
 }
 
 impl Random {
-    /// A generator that always tells the same story for the same seed.
+    /// A generator with this seed.
     pub fn new(seed: u64) -> Self {
         Self { state: seed }
     }
@@ -38,7 +38,7 @@ impl Random {
         self.fraction() < probability
     }
 
-    /// A moment within the given span.
+    /// A random duration within the given span.
     pub fn within(&mut self, span: Duration) -> Duration {
         span.mul_f64(self.fraction())
     }

@@ -1,4 +1,4 @@
-//! Judging as it goes through the queue: capacity, states, repetitions. What is found is the judge's business.
+//! The judging queue: capacity, states and repetitions. `judge` decides the results.
 
 use std::sync::Arc;
 use std::time::Duration;

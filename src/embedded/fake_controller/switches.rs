@@ -1,7 +1,7 @@
-//! Everything of the fake's behaviour that can be changed while it runs, each thing one that really happens to the real one.
+//! The behaviour that can be changed at run time. Each fault also occurs with the real controller.
 //!
-//! As JSON (PUT `/_fake/switches`) a switch is `{"when": W, "how": H}`, where W is `"never"`, `"always"`, `{"next": 3}` or
-//! `{"chance": 0.1}`, and H may be left out where it says nothing; members that are left out stay as they are.
+//! As JSON (PUT `/_fake/switches`) a switch is `{"when": W, "how": H}`, where W is `"never"`, `"always"`, `{"next": 3}`
+//! or `{"chance": 0.1}`, and H may be left out where it says nothing; fields that are left out stay as they are.
 
 use serde::{Deserialize, Serialize};
 
@@ -243,7 +243,7 @@ pub struct Switches {
     /// Are failed callbacks sent again?
     #[serde(rename = "cb.retry")]
     pub cb_retry: bool,
-    /// How many callbacks are under way at the same time. 1, a single process, is head-of-line blocking.
+    /// How many callbacks are in progress at the same time. 1, a single process, is head-of-line blocking.
     #[serde(rename = "cb.workers")]
     pub cb_workers: usize,
     /// Close the connection right after a callback was sent; it is sent again later.
@@ -294,7 +294,7 @@ impl Default for Switches {
 }
 
 impl Switches {
-    /// These switches with the members of a JSON object changed.
+    /// These switches with the fields of a JSON object changed.
     ///
     /// # Errors
     /// What is wrong with the object, for the person who wrote it.

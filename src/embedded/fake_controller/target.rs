@@ -1,4 +1,4 @@
-//! A callback URL as Node.js takes it apart; URLs that can never be delivered are told from those that can.
+//! Parses a callback URL as Node.js does, and detects undeliverable ones.
 
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;

@@ -12,7 +12,7 @@ use tokio::time::{Instant, timeout, timeout_at};
 pub(super) enum Framing {
     /// There is no body.
     None,
-    /// So many bytes.
+    /// This many bytes.
     Length(u64),
     /// `Transfer-Encoding: chunked`.
     Chunked,
@@ -20,7 +20,7 @@ pub(super) enum Framing {
     UntilClose,
 }
 
-/// A body as far as it was wanted.
+/// A body, up to a size limit.
 #[derive(Debug, Default)]
 pub(super) struct Body {
     /// The first bytes, at most as many as were asked for.
@@ -86,7 +86,7 @@ impl Wire {
         }
     }
 
-    /// Like [`Wire::fill`], and `TimedOut` when nothing came for so long.
+    /// Like [`Wire::fill`], and `TimedOut` when nothing came for this long.
     pub(super) async fn fill_within(&mut self, patience: Option<Duration>) -> io::Result<()> {
         match patience {
             None => self.fill().await,
@@ -94,7 +94,7 @@ impl Wire {
         }
     }
 
-    /// Has the other side said or closed something although nothing was due?
+    /// Whether the peer has sent data or closed the connection unexpectedly.
     pub(super) fn is_stale(&self) -> bool {
         let mut byte = [0];
         let nothing =

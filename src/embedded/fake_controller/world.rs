@@ -24,14 +24,14 @@ use super::random::Random;
 use super::runs::{Held, Run};
 use super::switches::{DuplicateFinish, OddBody, Rejudge, Switches};
 
-/// A job as it was written down.
+/// A job as it was recorded.
 pub(super) struct Job {
     pub(super) number: u64,
     pub(super) update_url: String,
     pub(super) finish_url: String,
     pub(super) task: Task,
     pub(super) faults: JobFaults,
-    /// Told after each attempt of a callback; whoever holds the 201 back waits for it.
+    /// Notified after each callback attempt; a delayed 201 waits for it.
     pub(super) tried: Notify,
 }
 
@@ -67,12 +67,12 @@ pub(super) struct World {
     pub(super) jobs: HashMap<u64, Arc<Job>>,
     /// Judgings waiting for a judger, first in, first out.
     pub(super) queue: VecDeque<Run>,
-    /// Judgings that take time and are under way, by their number in the ledger.
+    /// Judgings that take time and are in progress, by their number in the journal.
     pub(super) held: BTreeMap<u64, Held>,
     pub(super) judgers: Judgers,
     /// Callbacks waiting for a worker.
     pub(super) callbacks: VecDeque<Callback>,
-    /// Callbacks under way or failed.
+    /// Callbacks in progress or failed.
     pub(super) backups: HashMap<u64, Backup>,
     /// The workers that run.
     pub(super) workers: BTreeSet<usize>,
@@ -101,7 +101,7 @@ impl World {
         self.keys.insert(access_key.to_owned(), Arc::new(KnownKey::new(access_key, key)));
     }
 
-    /// Redis is flushed: jobs, callbacks and nonces are gone, and the judgers connect anew. The ledger is not the controller's.
+    /// Redis is flushed: jobs, callbacks and nonces are gone, and the judgers connect again. The journal is not the controller's.
     pub(super) fn forget(&mut self, flush: Flush) {
         if !flush.keep_keys {
             self.keys.clear();
@@ -118,7 +118,7 @@ impl World {
         self.backups.clear();
     }
 
-    /// The ledger with what is under way at this moment.
+    /// The journal with what is in progress at this moment.
     pub(super) fn current_journal(&mut self) -> &Journal {
         self.journal.pending = Pending {
             jobs: self.jobs.len(),
@@ -135,7 +135,7 @@ impl World {
 pub(super) struct Shared {
     pub(super) config: Arc<Config>,
     world: Mutex<World>,
-    /// Told after every change that a test may wait for.
+    /// Notified after every change that a test may wait for.
     pub(super) changed: Notify,
     pub(super) callbacks_ready: Arc<Notify>,
     pub(super) work: Work,
@@ -171,13 +171,13 @@ impl Shared {
         Self { config, world, changed, callbacks_ready, work, orders, skew_milliseconds }
     }
 
-    /// Looks at or changes the world. Tests that wait are not told; see [`Shared::change`].
+    /// Looks at or changes the world. Tests that wait are not notified; see [`Shared::change`].
     pub(super) fn with<R>(&self, act: impl FnOnce(&mut World) -> R) -> R {
         // A panic elsewhere is a bug of the fake; what it left behind is still the best there is.
         act(&mut self.world.lock().unwrap_or_else(PoisonError::into_inner))
     }
 
-    /// Changes the world and tells those who wait.
+    /// Changes the state and notifies waiting tests.
     pub(super) fn change<R>(&self, act: impl FnOnce(&mut World) -> R) -> R {
         let result = self.with(act);
         self.changed.notify_waiters();

@@ -112,7 +112,7 @@ pub enum StoreError {
     Directory {
         /// The file or directory concerned.
         path: PathBuf,
-        /// What the system said.
+        /// The operating system's error.
         source: io::Error,
     },
     /// The system allows no socket with so long a path.
@@ -130,7 +130,7 @@ pub enum StoreError {
         verb: &'static str,
         /// The program concerned.
         program: &'static str,
-        /// What the system said.
+        /// The operating system's error.
         source: io::Error,
     },
     /// The program ended instead of serving.

@@ -116,7 +116,7 @@ impl PrivatePostgres {
         self.server.id()
     }
 
-    /// Disconnects the clients and shuts the server down in good order. Data and address stay, for [`Self::start_again`].
+    /// Disconnects the clients and shuts the server down gracefully. Data and address stay, for [`Self::start_again`].
     ///
     /// # Errors
     ///
@@ -134,7 +134,7 @@ impl PrivatePostgres {
         self.server.kill()
     }
 
-    /// Holds the server still with SIGSTOP: its kernel accepts connections, and nothing answers.
+    /// Suspends the server with SIGSTOP: its kernel accepts connections, and nothing answers.
     pub fn freeze(&mut self) -> Result<(), StoreError> {
         self.server.freeze()
     }

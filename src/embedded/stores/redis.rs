@@ -108,7 +108,7 @@ impl PrivateRedis {
         self.server.id()
     }
 
-    /// Shuts the server down in good order. Address and, if durable, data stay, for [`Self::start_again`].
+    /// Shuts the server down gracefully. Address and, if durable, data stay, for [`Self::start_again`].
     ///
     /// # Errors
     ///
@@ -126,7 +126,7 @@ impl PrivateRedis {
         self.server.kill()
     }
 
-    /// Holds the server still with SIGSTOP: its kernel accepts connections, and nothing answers.
+    /// Suspends the server with SIGSTOP: its kernel accepts connections, and nothing answers.
     pub fn freeze(&mut self) -> Result<(), StoreError> {
         self.server.freeze()
     }
@@ -157,7 +157,7 @@ impl PrivateRedis {
     ///
     /// # Errors
     ///
-    /// The server does not answer, or has saved its snapshot all the same.
+    /// The server does not answer, or has saved its snapshot anyway.
     pub fn lose_disk(&self) -> io::Result<()> {
         // A directory where the snapshot should go: the new file cannot take its place.
         fs::create_dir(self.directory().join(SNAPSHOT))?;
@@ -183,7 +183,7 @@ impl PrivateRedis {
         fs::remove_dir(self.directory().join(SNAPSHOT))
     }
 
-    /// Sends one command, as a person with a terminal would, and returns the server's raw answer.
+    /// Sends one command, as an operator with a terminal would, and returns the server's raw answer.
     ///
     /// # Errors
     ///
@@ -218,7 +218,7 @@ fn settings(server: &Server, options: &StoreOptions) -> String {
         "save \"\"".to_owned(),
         format!("appendonly {append}"),
         "appendfsync everysec".to_owned(),
-        // The streams are a conveyor, not a cache.
+        // The streams are queues, so nothing may be evicted.
         "maxmemory-policy noeviction".to_owned(),
     ];
     match &server.address {

@@ -20,7 +20,7 @@ use crate::embedded::spawning::SpawningThread;
 const READY_LIMIT: Duration = Duration::from_secs(60);
 /// How long an orderly stop may take before the server is killed.
 const STOP_LIMIT: Duration = Duration::from_secs(10);
-/// Between two looks at a process that is starting or ending.
+/// The polling interval while a process starts or exits.
 const LOOK_EVERY: Duration = Duration::from_millis(5);
 /// How often the first start tries another port when it fails.
 const PORT_ATTEMPTS: u32 = 5;
@@ -126,7 +126,7 @@ impl Server {
         kill_process(Pid::from_child(child), signal).map_err(|source| failed(source.into()))
     }
 
-    /// Holds the server and its workers still until it is stopped or killed.
+    /// Suspends the server and its workers until it is stopped or killed.
     pub(super) fn freeze(&mut self) -> Result<(), StoreError> {
         self.signal(Signal::STOP)?;
         self.is_frozen = true;
@@ -166,8 +166,8 @@ impl Server {
     pub(super) fn kill(&mut self) -> Result<(), StoreError> {
         let Some(mut child) = self.child.take() else { return Ok(()) };
         let failed = process_error("kill", self.program);
-        // Held still, it starts no further worker between our list and its end. PostgreSQL's workers are in process
-        // groups of their own and would go on for a moment, with their clients still connected.
+        // While suspended, it starts no further worker between our list and its end. PostgreSQL's workers are in
+        // process groups of their own and would continue for a moment, with their clients still connected.
         let workers = match kill_process(Pid::from_child(&child), Signal::STOP) {
             Ok(()) => workers_of(child.id()),
             Err(_) => Vec::new(),

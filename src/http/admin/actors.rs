@@ -1,5 +1,4 @@
-//! `/v1/admin/actors`: how the actors of every living process are, and the orders that they take. What an order does is the
-//! Steward's business.
+//! `/v1/admin/actors`: the state of the actors in every live process, and operator commands for them, which Steward executes.
 
 use actix_web::{HttpRequest, HttpResponse, web};
 use serde::{Deserialize, Serialize};
@@ -15,42 +14,44 @@ use super::super::fields::Fields;
 use super::{optional_json, typed};
 use crate::store::actors::{self as store, Deed, Order, Ordered, ToldActors, Wish};
 
-/// The actors of all living processes.
+/// The actors of all live processes.
 #[derive(Clone, Debug, Serialize, ToSchema)]
 pub struct ActorList {
     /// The processes, by host.
     pub items: Vec<ToldActors>,
 }
 
-/// Which processes are meant, for the documentation. The body may be left out.
+/// The processes to restart the actor in. The body is optional.
+// Used only for the OpenAPI document.
 #[derive(Debug, Serialize, Deserialize, ToSchema)]
 pub struct RestartBody {
-    /// Only in this process; left out: in every living one.
+    /// Only in this process; by default in all live ones.
     pub instance: Option<Uuid>,
 }
 
-/// How an actor shall fail, for the documentation.
+/// The failure to inject.
+// Used only for the OpenAPI document.
 #[derive(Debug, Serialize, Deserialize, ToSchema)]
 pub struct CrashBody {
     /// panic, stop or hang.
     #[schema(example = "panic")]
     pub how: String,
-    /// Only in this process; left out: in every living one.
+    /// Only in this process; by default in all live ones.
     pub instance: Option<Uuid>,
 }
 
-/// Who was ordered.
+/// The commands that were issued.
 #[derive(Clone, Debug, Serialize, ToSchema)]
 pub struct OrderAnswer {
     /// The actor.
     pub actor: String,
-    /// What it shall do.
+    /// The requested action.
     pub what: Deed,
-    /// One order for each process that is meant. Each obeys within a second or so.
+    /// One command per target process. Each is executed within about a second.
     pub orders: Vec<Order>,
 }
 
-/// Lists the actors of every living process: state, what they wait for, restarts, last failure, last pass.
+/// Lists the actors of every live process: state, what they wait for, restarts, last failure, last pass.
 #[utoipa::path(
     get, path = "/v1/admin/actors", tag = "operators", security(("bearer" = [])),
     responses(
@@ -64,8 +65,8 @@ pub async fn list(api: web::Data<Api>, request: HttpRequest) -> Result<HttpRespo
     Ok(HttpResponse::Ok().json(ActorList { items }))
 }
 
-/// Restarts an actor in good order, in every living process or in one. What it has in hand is finished first, for ten seconds at most; its mailbox
-/// and queued messages stay; and it counts as no failure.
+/// Restarts an actor gracefully, in all live processes or in one. The actor gets up to ten seconds to finish its work
+/// and keeps its queued messages. The restart does not count as a failure.
 #[utoipa::path(
     post, path = "/v1/admin/actors/{name}:restart", tag = "operators", security(("bearer" = [])),
     params(("name" = String, Path, description = "The actor's name")),
@@ -93,7 +94,7 @@ pub async fn restart(
     order(&api, &Wish { actor: &name, instance, deed: Deed::Restart, by: &caller.name }).await
 }
 
-/// Makes an actor fail on purpose, to rehearse it: only in processes with JUDGE_RELAY_DRILLS=true. It counts as a real failure.
+/// Injects a failure into an actor, in processes with JUDGE_RELAY_DRILLS=true. It counts as a real failure.
 #[utoipa::path(
     post, path = "/v1/admin/actors/{name}:crash", tag = "operators", security(("bearer" = [])),
     params(("name" = String, Path, description = "The actor's name")),
@@ -129,7 +130,7 @@ async fn order(api: &Api, wish: &Wish<'_>) -> Result<HttpResponse, ApiError> {
     }
 }
 
-/// What is wanted and where. Without `how` among the known members it is a restart.
+/// Parses the command and its target. It is a restart unless `how` is among the known fields.
 fn checked(raw: &RawValue, known: &[&str]) -> Result<(Deed, Option<Uuid>), Vec<InvalidField>> {
     let mut fields = Fields::of(raw, "$", known).map_err(|problem| vec![problem])?;
     let mut deed = Deed::Restart;

@@ -1,4 +1,4 @@
-//! `/v1/admin/audit`: who did what by hand. Nothing here writes the record.
+//! `/v1/admin/audit`: reads the audit log.
 
 use actix_web::{HttpRequest, HttpResponse, web};
 use serde::Serialize;
@@ -12,18 +12,18 @@ use super::super::paging::{Paged, Parameters};
 use super::super::query::Query;
 use crate::store::audit::{self as store, Filter, RecordedAction};
 
-/// A page of the record.
+/// A page of the audit log.
 #[derive(Clone, Debug, Serialize, ToSchema)]
 pub struct AuditList {
-    /// The actions, the newest first.
+    /// The actions, newest first.
     pub items: Vec<RecordedAction>,
     /// The value of `after` for the next page; null on the last one.
     pub next: Option<String>,
-    /// The address of the next page; null on the last one.
+    /// The URL of the next page; null on the last one.
     pub next_url: Option<String>,
 }
 
-/// Lists what people did, or were refused: to the tenant's submissions, and to what all tenants share.
+/// Lists operator actions, including refused ones, on the tenant's submissions and on resources that all tenants share.
 #[utoipa::path(
     get, path = "/v1/admin/audit", tag = "operators", security(("bearer" = [])),
     params(
@@ -50,7 +50,7 @@ pub async fn list(api: web::Data<Api>, request: HttpRequest) -> Result<HttpRespo
     Ok(HttpResponse::Ok().json(AuditList { items, next, next_url }))
 }
 
-/// Which actions a query asks for, and how many of them.
+/// Parses the filter and the page size.
 pub(in super::super) fn asked(query: &Query) -> Result<(Filter, i64), Vec<InvalidField>> {
     let known = ["actor", "action", "target", "from", "to", "limit", "after", "tenant"];
     let mut parameters = Parameters::of(query, &known);

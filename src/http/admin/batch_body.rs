@@ -1,4 +1,4 @@
-//! What a caller sends to make a batch of rejudges, checked completely. It stores nothing.
+//! Parses and validates the body that creates a rejudge batch.
 
 use serde::{Deserialize, Serialize};
 use serde_json::value::RawValue;
@@ -13,39 +13,40 @@ use crate::protocol::heng::request::Patch;
 use crate::store::rejudge::Priority;
 use crate::store::selection::Selection;
 
-/// Open generations of a batch unless another number is given.
+/// The default of `open_max`.
 const OPEN_DEFAULT: i32 = 1_000;
-/// The largest number that can be given.
+/// The maximum of `open_max`.
 const OPEN_MAX: i32 = 100_000;
 
-/// A batch to be made, for the documentation.
+/// A new rejudge batch.
+// Used only for the OpenAPI document.
 #[derive(Debug, Serialize, Deserialize, ToSchema)]
 #[schema(as = RejudgeBatchBody)]
 pub struct BatchBody {
-    /// Which submissions: all conditions that are given must hold, and at least one must be given.
+    /// Which submissions: all given conditions must match; at least one is required.
     pub selection: SelectionBody,
-    /// Members of every request to be replaced, as for a single rejudge. A request that it does not fit fails alone.
+    /// Fields to replace in every request, as for a single rejudge. If the patch does not fit a request, only that item fails.
     #[schema(value_type = Option<crate::http::openapi::RequestPatch>)]
     pub patch: Option<Box<RawValue>>,
-    /// How urgent it is; `low` if neither this nor `lane` is given. Submissions that still wait for their first verdict are never moved back.
+    /// The priority; `low` if neither this nor `lane` is given. It is never lowered for submissions that wait for their first verdict.
     pub priority: Option<Priority>,
     /// The lane to wait in, instead of a priority.
     pub lane: Option<String>,
-    /// Why, for people.
+    /// The reason, as free text.
     pub reason: Option<String>,
-    /// At most this many of its generations are open at once; 1000 if it is not given.
+    /// Maximum number of the batch's rejudges in progress at once; default 1000.
     #[schema(minimum = 1, maximum = 100_000)]
     pub open_max: Option<i32>,
-    /// Judge again without touching what stands; then look at the differences, and apply or cancel the batch.
+    /// Rejudge without changing the current verdicts. Review the differences, then apply or cancel the batch.
     pub shadow: Option<bool>,
     /// With a `verdict` filter: also rejudge unfinished submissions that match the other conditions, so that none is judged with the old
     /// tests. True by default if there is a `patch`.
     pub include_queued: Option<bool>,
-    /// Only say how many and which would be rejudged.
+    /// Only show which submissions would be rejudged.
     pub dry_run: Option<bool>,
 }
 
-/// What was asked for.
+/// The validated request.
 #[derive(Debug)]
 pub(super) struct Asked {
     pub selection: Selection,
@@ -113,7 +114,7 @@ mod tests {
     }
 
     #[test]
-    fn a_batch_over_everything_must_be_asked_for_in_some_words() {
+    fn a_batch_requires_a_condition() {
         assert_eq!(refused(r#"{"selection":{}}"#), ["$.selection"]);
         assert_eq!(refused("{}"), ["$.selection"]);
     }
@@ -130,7 +131,7 @@ mod tests {
     }
 
     #[test]
-    fn what_is_not_said_has_its_default() {
+    fn omitted_fields_have_defaults() {
         let raw: Box<RawValue> = serde_json::from_str(r#"{"selection":{"problem_id":"p"}}"#).expect("JSON");
         let asked = checked(&raw, &["rejudge".to_owned()]).expect("sound");
         assert_eq!((asked.lane.as_str(), asked.open_max, asked.dry_run), ("rejudge", 1_000, false));

@@ -1,4 +1,4 @@
-//! `/v1/admin/rejudge-batches`: made with one call, carried out by the RejudgeRunner, watched and controlled here.
+//! `/v1/admin/rejudge-batches`: creates, reads and controls batches. RejudgeRunner executes them.
 
 use actix_web::http::header::LOCATION;
 use actix_web::{HttpRequest, HttpResponse, web};
@@ -30,58 +30,59 @@ use crate::store::selection::queued;
 pub struct BatchAnswer {
     /// Its id.
     pub id: Uuid,
-    /// running, paused, cancelled or done. Of a shadow batch also compared: all were judged again, apply it or cancel it; and applying.
+    /// running, paused, cancelled or done. A shadow batch can also be compared (all items are rejudged; apply or cancel
+    /// it) or applying.
     #[schema(example = "running")]
     pub state: String,
-    /// Does it leave what stands alone until it is applied?
+    /// Whether the current verdicts stay unchanged until the batch is applied.
     pub shadow: bool,
-    /// Why, for people.
+    /// The reason, as free text.
     pub reason: Option<String>,
-    /// Who made it.
+    /// Who created it.
     pub created_by: String,
-    /// When.
+    /// When it was created.
     pub created_at: DateTime<Utc>,
-    /// Which submissions, as it was asked for.
+    /// The selection as it was requested.
     #[schema(value_type = Object)]
     pub selection: serde_json::Value,
     /// Is every request patched?
     pub patched: bool,
     /// The lane of its generations.
     pub lane: String,
-    /// At most this many of its generations are open at once.
+    /// Maximum number of its rejudges in progress at once.
     pub open_max: i32,
     /// Are all its submissions selected?
     pub selected: bool,
     /// How many submissions were selected so far.
     pub count: i32,
-    /// How far they are.
+    /// The number of items in each state.
     pub items: ItemsAnswer,
-    /// When it last moved.
+    /// When it last made progress.
     pub updated_at: DateTime<Utc>,
-    /// When nothing of it was open any more.
+    /// When its last item finished.
     pub finished_at: Option<DateTime<Utc>>,
-    /// Verdicts that it changed; only where one batch is read.
+    /// The verdicts that it changed; not included in lists.
     pub changes: Vec<ChangeAnswer>,
-    /// The first hundred items that could not be begun; only where one batch is read.
+    /// The first 100 items that could not be started; not included in lists.
     pub failures: Vec<FailureAnswer>,
 }
 
-/// Items of a batch by where they are.
+/// The number of a batch's items in each state.
 #[derive(Clone, Copy, Debug, Serialize, ToSchema)]
 pub struct ItemsAnswer {
-    /// Not begun yet.
+    /// Not started yet.
     pub waiting: i64,
-    /// Their generation is open.
+    /// Being rejudged.
     pub begun: i64,
-    /// Their generation got its verdict.
+    /// Rejudged.
     pub judged: i64,
-    /// Their generation was parked; a person must look.
+    /// Parked; an operator must act.
     pub parked: i64,
-    /// Their generation was cancelled by itself.
+    /// Cancelled individually.
     pub cancelled: i64,
     /// A newer rejudge came before their verdict.
     pub overtaken: i64,
-    /// They could not be begun, or not applied.
+    /// They could not be started or applied.
     pub failed: i64,
     /// The verdict of their shadow was applied.
     pub applied: i64,
@@ -92,20 +93,20 @@ pub struct ItemsAnswer {
 /// A verdict that a batch changed, or would change.
 #[derive(Clone, Debug, Serialize, ToSchema)]
 pub struct ChangeAnswer {
-    /// What stood before.
+    /// The previous verdict.
     pub before: Option<String>,
-    /// What stands since.
+    /// The new verdict.
     pub after: String,
     /// How many submissions.
     pub count: i64,
 }
 
-/// An item that could not be begun.
+/// An item that could not be started.
 #[derive(Clone, Debug, Serialize, ToSchema)]
 pub struct FailureAnswer {
     /// The submission.
     pub submission_id: Uuid,
-    /// Why.
+    /// The reason.
     pub message: String,
 }
 
@@ -149,15 +150,15 @@ impl From<BatchRow> for BatchAnswer {
 /// Batches of a tenant.
 #[derive(Clone, Debug, Serialize, ToSchema)]
 pub struct BatchList {
-    /// The batches, the newest first.
+    /// The batches, newest first.
     pub items: Vec<BatchAnswer>,
     /// The value of `after` for the next page; null on the last one.
     pub next: Option<String>,
-    /// The address of the next page; null on the last one.
+    /// The URL of the next page; null on the last one.
     pub next_url: Option<String>,
 }
 
-/// Has many submissions judged anew. With `dry_run` it only counts them.
+/// Rejudges many submissions. With `dry_run` it only counts them.
 #[utoipa::path(
     post, path = "/v1/admin/rejudge-batches", tag = "operators", security(("bearer" = [])),
     params(
@@ -220,7 +221,7 @@ pub async fn make(api: web::Data<Api>, request: HttpRequest, body: web::Payload)
     Ok(response.json(BatchAnswer::from(row)))
 }
 
-/// Lists the batches of the tenant, the newest first.
+/// Lists the batches of the tenant, newest first.
 #[utoipa::path(
     get, path = "/v1/admin/rejudge-batches", tag = "operators", security(("bearer" = [])),
     params(
@@ -243,7 +244,7 @@ pub async fn list(api: web::Data<Api>, request: HttpRequest) -> Result<HttpRespo
     Ok(HttpResponse::Ok().json(BatchList { items, next, next_url }))
 }
 
-/// Reads a batch: how far it is, what it changed, what failed.
+/// Reads a batch with its progress, changes and failures.
 #[utoipa::path(
     get, path = "/v1/admin/rejudge-batches/{id}", tag = "operators", security(("bearer" = [])),
     params(
@@ -266,7 +267,7 @@ pub(super) async fn answer(api: &Api, caller: &Caller, id: Uuid) -> Result<HttpR
     Ok(HttpResponse::Ok().json(BatchAnswer::from(caller.view(row))))
 }
 
-/// One verb at a batch: the same but for its name and what it does.
+/// Defines the handler of one action on a batch.
 macro_rules! controls {
     ($($(#[doc = $help:literal])+ $name:ident $path:literal $control:expr;)+) => {$(
         $(#[doc = $help])+
@@ -293,10 +294,11 @@ macro_rules! controls {
 }
 
 controls! {
-    /// Begins nothing new until it is resumed; what was begun goes on.
+    /// Pauses a batch. Rejudges that have started continue.
     pause "/v1/admin/rejudge-batches/{id}:pause" Control::Pause;
-    /// Goes on with a paused batch.
+    /// Resumes a paused batch.
     resume "/v1/admin/rejudge-batches/{id}:resume" Control::Resume;
-    /// Begins nothing new ever; what was begun goes on, and can be cancelled submission by submission. A shadow batch is discarded as a whole.
+    /// Cancels a batch. Rejudges that have started continue and can be cancelled individually. A shadow batch is
+    /// discarded entirely.
     cancel "/v1/admin/rejudge-batches/{id}:cancel" Control::Cancel;
 }

@@ -17,7 +17,7 @@ use crate::store::data_losses::{self as store, DataLoss, MissingSubmission, NOTE
 /// The losses.
 #[derive(Clone, Debug, Serialize, ToSchema)]
 pub struct DataLossList {
-    /// The newest 100, the newest first.
+    /// The newest 100, newest first.
     pub items: Vec<DataLoss>,
     /// Says that more may be missing, and what to do.
     pub note: &'static str,
@@ -26,11 +26,11 @@ pub struct DataLossList {
 /// A page of missing submissions.
 #[derive(Clone, Debug, Serialize, ToSchema)]
 pub struct MissingSubmissionList {
-    /// The oldest first.
+    /// Oldest first.
     pub items: Vec<MissingSubmission>,
     /// The value of `after` for the next page; null on the last one.
     pub next: Option<String>,
-    /// The address of the next page; null on the last one.
+    /// The URL of the next page; null on the last one.
     pub next_url: Option<String>,
     /// Says that more may be missing, and what to do.
     pub note: &'static str,

@@ -1,6 +1,6 @@
-//! `GET /v1/admin/dead-letters`, one of them, and `/v1/admin/dead-letter-groups`: what waits for a person, and why.
+//! Reads of `/v1/admin/dead-letters` and `/v1/admin/dead-letter-groups`.
 //!
-//! What is kept with a letter may hold a program's output or its messages, so it is shown to operators only.
+//! A payload can contain a program's output or messages, so only operators see it.
 
 use actix_web::{HttpRequest, HttpResponse, web};
 use base64::Engine;
@@ -21,41 +21,41 @@ use crate::store::letters::{self, Filter, Group, Letter, Whose};
 #[derive(Clone, Debug, Serialize, ToSchema)]
 #[schema(as = LetterList)]
 pub struct DeadLetterList {
-    /// The letters, the newest first.
+    /// The dead letters, newest first.
     pub items: Vec<Letter>,
     /// The value of `after` for the next page; null on the last one.
     pub next: Option<String>,
-    /// The address of the next page; null on the last one.
+    /// The URL of the next page; null on the last one.
     pub next_url: Option<String>,
 }
 
 /// Dead letters by cause.
 #[derive(Clone, Debug, Serialize, ToSchema)]
 pub struct GroupList {
-    /// The groups, the most frequent first.
+    /// The groups, most frequent first.
     pub items: Vec<Group>,
 }
 
-/// A dead letter, whole.
+/// A dead letter with its payload.
 #[derive(Clone, Debug, Serialize, ToSchema)]
 #[schema(as = WholeLetter)]
 pub struct DeadLetterDetails {
-    /// The letter.
+    /// The dead letter.
     #[serde(flatten)]
     pub letter: Letter,
-    /// What is kept with it: an entry's fields, a finish's body. Null when there is nothing, or for viewers.
+    /// The fields of a stream entry or the body of a finish callback. Null if there is none, and for viewers.
     pub payload: Option<Payload>,
     /// Is there a payload that the role may not see?
     pub payload_redacted: bool,
 }
 
-/// Bytes, as text if they are.
+/// A payload, as text if possible.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, ToSchema)]
 #[serde(tag = "encoding", content = "content", rename_all = "snake_case")]
 pub enum Payload {
-    /// They are UTF-8.
+    /// Valid UTF-8.
     Text(String),
-    /// They are not.
+    /// Other bytes, in Base64.
     Base64(String),
 }
 
@@ -68,7 +68,8 @@ impl Payload {
     }
 }
 
-/// Whose letters a caller sees. Those of nobody may be any tenant's, so they are for the environment's administrator only.
+/// The dead letters that a caller may see. Those without a known tenant could be anyone's, so only the environment's
+/// administrator sees them.
 pub(in super::super) fn whose(caller: &Caller) -> Whose<'_> {
     Whose { tenant: &caller.tenant, also_nobodys: caller.is_environment_admin }
 }
@@ -94,7 +95,7 @@ pub(in super::super) fn conditions(query: &Query, is_list: bool) -> Result<(Filt
     parameters.checked((filter, limit))
 }
 
-/// Lists dead letters, the newest first. Those that speak of no known submission are shown to the environment's administrator only.
+/// Lists dead letters, newest first. Only the environment's administrator sees those without a known submission.
 #[utoipa::path(
     get, path = "/v1/admin/dead-letters", tag = "operators", security(("bearer" = [])),
     params(
@@ -121,7 +122,7 @@ pub async fn list(api: web::Data<Api>, request: HttpRequest) -> Result<HttpRespo
     Ok(HttpResponse::Ok().json(DeadLetterList { items, next, next_url }))
 }
 
-/// Groups dead letters by cause and actor: how many, since when, until when, and the newest as an example.
+/// Groups dead letters by cause and actor, with their count, first and last occurrence, and the newest as an example.
 #[utoipa::path(
     get, path = "/v1/admin/dead-letter-groups", tag = "operators", security(("bearer" = [])),
     params(
@@ -145,7 +146,7 @@ pub async fn groups(api: web::Data<Api>, request: HttpRequest) -> Result<HttpRes
     Ok(HttpResponse::Ok().json(GroupList { items }))
 }
 
-/// Reads a dead letter with what is kept with it. Viewers do not see that.
+/// Reads a dead letter with its payload. Viewers do not see the payload.
 #[utoipa::path(
     get, path = "/v1/admin/dead-letters/{id}", tag = "operators", security(("bearer" = [])),
     params(
@@ -163,7 +164,7 @@ pub async fn read(api: web::Data<Api>, request: HttpRequest, id: web::Path<Strin
     Ok(HttpResponse::Ok().json(whole(&api, &caller, &id).await?))
 }
 
-/// A letter with as much of what is kept with it as the caller may see.
+/// A dead letter, with its payload if the caller may see it.
 pub(in super::super) async fn whole(api: &Api, caller: &Caller, id: &str) -> Result<DeadLetterDetails, ApiError> {
     let found = api.store(letters::read(&api.pool, whose(caller), id_in(id, "dead letter")?)).await?;
     let (letter, payload) = found.ok_or(ApiError::NotFound("dead letter"))?;
@@ -179,7 +180,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn open_letters_are_meant_unless_others_are_asked_for() {
+    fn the_default_filter_is_open_dead_letters() {
         for (query, is_open) in
             [("", Some(true)), ("state=open", Some(true)), ("state=resolved", Some(false)), ("state=all", None)]
         {
@@ -200,7 +201,7 @@ mod tests {
     }
 
     #[test]
-    fn bytes_that_are_no_text_are_base64() {
+    fn binary_payloads_are_base64() {
         assert_eq!(Payload::of(b"{}".to_vec()), Payload::Text("{}".to_owned()));
         assert_eq!(Payload::of(vec![255, 0]), Payload::Base64("/wA=".to_owned()));
     }

@@ -1,4 +1,4 @@
-//! `POST /v1/admin/dead-letters:redrive`: many parked submissions at once, named by their letters or by a cause.
+//! `POST /v1/admin/dead-letters:redrive`: redrives parked submissions, selected by dead letter or by cause.
 
 use std::collections::{HashMap, HashSet};
 
@@ -20,40 +20,41 @@ use crate::protocol::SubmissionId;
 use crate::store::operated::Answered;
 use crate::store::redrive::{self, Letter, Redriven, TOGETHER_MAX};
 
-/// Which letters, for the documentation. Either `ids` or `cause_class`.
+/// Which dead letters. Either `ids` or `cause_class`.
+// Used only for the OpenAPI document.
 #[derive(Debug, Serialize, Deserialize, ToSchema)]
 #[schema(as = LettersBody)]
 pub struct DeadLettersBody {
-    /// These letters, at most 500.
+    /// These dead letters, at most 500.
     #[schema(max_items = 500)]
     pub ids: Option<Vec<Uuid>>,
-    /// The open letters of this cause whose submission is parked; at most 500 at a time, the oldest first.
+    /// The open dead letters of this cause whose submission is parked; at most 500 at a time, oldest first.
     pub cause_class: Option<String>,
-    /// Only say which they are.
+    /// Only show which submissions would be affected.
     pub dry_run: Option<bool>,
 }
 
-/// What became of the letters.
+/// The outcome for the dead letters.
 #[derive(Clone, Debug, Serialize, ToSchema)]
 #[schema(as = LettersAnswer)]
 pub struct DeadLettersAnswer {
-    /// Was nothing changed?
+    /// True if this was a dry run.
     pub dry_run: bool,
-    /// How many letters of the cause there are; with `ids`: how many were named.
+    /// How many dead letters of the cause there are; with `ids`: how many were named.
     pub matched: i64,
-    /// How many submissions are on their way again.
+    /// How many submissions were redriven.
     pub redriven: usize,
-    /// How many letters of the cause are left for another call.
+    /// How many dead letters of the cause are left for another call.
     pub left: i64,
-    /// Each letter.
+    /// Each dead letter.
     pub items: Vec<DeadLetterAnswer>,
 }
 
-/// What became of one letter.
+/// The outcome for one dead letter.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, ToSchema)]
 #[schema(as = LetterAnswer)]
 pub struct DeadLetterAnswer {
-    /// The letter.
+    /// The dead letter.
     pub dead_letter_id: Uuid,
     /// Its submission.
     pub submission_id: Option<Uuid>,
@@ -66,7 +67,7 @@ pub struct DeadLetterAnswer {
     pub reason: Option<String>,
 }
 
-/// Which letters are meant.
+/// A selection of dead letters.
 pub(super) enum Which {
     Ids(Vec<Uuid>),
     Cause(String),

@@ -1,4 +1,4 @@
-//! `POST /v1/admin/dead-letters:dismiss`: letters that nothing waits for are closed, with a reason.
+//! `POST /v1/admin/dead-letters:dismiss`: closes dead letters that block no submission, and records a reason.
 
 use actix_web::{HttpRequest, HttpResponse, web};
 use serde::{Deserialize, Serialize};
@@ -18,36 +18,37 @@ use super::typed;
 use crate::store::letters::{self, Dismissal, Handled, TOGETHER_MAX};
 use crate::store::operated::Answered;
 
-/// Which letters, for the documentation. Either `ids` or `cause_class`.
+/// Which dead letters. Either `ids` or `cause_class`.
+// Used only for the OpenAPI document.
 #[derive(Debug, Serialize, Deserialize, ToSchema)]
 pub struct DismissBody {
-    /// These letters, at most 500.
+    /// These dead letters, at most 500.
     #[schema(max_items = 500)]
     pub ids: Option<Vec<Uuid>>,
-    /// The open letters of this cause that no parked submission waits for; at most 500 at a time, the oldest first.
+    /// The open dead letters of this cause, except those of parked submissions; at most 500 at a time, oldest first.
     pub cause_class: Option<String>,
-    /// Why, for people.
+    /// The reason, as free text.
     pub reason: String,
-    /// Only say what would become of each.
+    /// Only show the outcome for each, without changing anything.
     pub dry_run: Option<bool>,
 }
 
-/// What became of the letters.
+/// The outcome for the dead letters.
 #[derive(Clone, Debug, Serialize, ToSchema)]
 pub struct DismissAnswer {
-    /// Was nothing changed?
+    /// True if this was a dry run.
     pub dry_run: bool,
-    /// How many letters of the cause can be dismissed; with `ids`: how many were named.
+    /// How many dead letters of the cause can be dismissed; with `ids`: how many were named.
     pub matched: i64,
     /// How many were dismissed, or would be.
     pub dismissed: usize,
-    /// How many letters of the cause are left for another call.
+    /// How many dead letters of the cause are left for another call.
     pub left: i64,
-    /// Each letter: `dismissed` (in a dry run `found`), `refused`, `not_found`.
+    /// Each dead letter: `dismissed` (in a dry run `found`), `refused`, `not_found`.
     pub items: Vec<DeadLetterAnswer>,
 }
 
-/// Closes dead letters that nothing waits for. What a submission is parked on is refused: redrive, rejudge or cancel the submission.
+/// Dismisses dead letters. Those of parked submissions are refused: redrive, rejudge or cancel the submission instead.
 #[utoipa::path(
     post, path = "/v1/admin/dead-letters:dismiss", tag = "operators", security(("bearer" = [])),
     params(("tenant" = Option<String>, Query, description = "Another tenant; only for the environment's administrator token")),

@@ -28,11 +28,11 @@ pub struct ExclusionBody {
 /// The exclusion or inclusion of many submissions.
 #[derive(Debug, Serialize, Deserialize, ToSchema)]
 pub struct ExclusionsBody {
-    /// Which submissions: all conditions that are given must hold, and at least one must be given.
+    /// Which submissions: all given conditions must match; at least one is required.
     pub selection: SelectionBody,
     /// Why, in at most 128 characters.
     pub reason: Option<String>,
-    /// Only say how many and which they are.
+    /// Only show which submissions would be affected.
     pub dry_run: Option<bool>,
     /// `next` of the previous answer.
     pub after: Option<Uuid>,
@@ -45,7 +45,7 @@ pub struct ExclusionAnswer {
     pub id: Uuid,
     /// Is it excluded now?
     pub excluded: bool,
-    /// Where to read it.
+    /// The URL of the submission.
     pub status_url: String,
 }
 
@@ -74,7 +74,7 @@ pub async fn exclude_submission(
     one(&api, &request, &id, body, Change::Exclude).await
 }
 
-/// Excludes the judged submissions of a selection, 500 at a time, the newest first.
+/// Excludes the judged submissions of a selection, 500 at a time, newest first.
 #[utoipa::path(
     post, path = "/v1/admin/submissions:exclude", tag = "operators", security(("bearer" = [])),
     params(("tenant" = Option<String>, Query, description = "Another tenant; only for the environment's administrator token")),
@@ -118,7 +118,7 @@ pub async fn include_submission(
     one(&api, &request, &id, body, Change::Include).await
 }
 
-/// Counts the excluded submissions of a selection again, 500 at a time, the newest first.
+/// Counts the excluded submissions of a selection again, 500 at a time, newest first.
 #[utoipa::path(
     post, path = "/v1/admin/submissions:include", tag = "operators", security(("bearer" = [])),
     params(("tenant" = Option<String>, Query, description = "Another tenant; only for the environment's administrator token")),

@@ -1,4 +1,4 @@
-//! `/v1/admin/lanes`: what waits where, and which lane goes first, how far, or not at all. Lanes are shared by all tenants.
+//! `/v1/admin/lanes`: backlog, weights, caps and pausing. All tenants share the lanes.
 
 use actix_web::{HttpRequest, HttpResponse, web};
 use serde::{Deserialize, Serialize};
@@ -21,21 +21,22 @@ pub struct LaneList {
     pub items: Vec<LaneReport>,
 }
 
-/// What is to be different about a lane, for the documentation. What is left out stays.
+/// Changes to a lane. Omitted fields stay unchanged.
+// Used only for the OpenAPI document.
 #[derive(Debug, Serialize, Deserialize, ToSchema)]
 pub struct LaneBody {
-    /// Share of the permits while several lanes wait.
+    /// The lane's share of the dispatches while several lanes have a backlog.
     #[schema(minimum = 1, maximum = 1_000)]
     pub weight: Option<i32>,
-    /// At most this many at the controller; null: only the global cap.
+    /// Maximum number of its jobs at the controller; null: only the global cap applies.
     #[schema(minimum = 1)]
     pub in_flight_cap: Option<i32>,
-    /// This many of the global cap are kept for it.
+    /// The part of the global cap that is reserved for this lane.
     #[schema(minimum = 0)]
     pub reserve: Option<i32>,
 }
 
-/// Lists the lanes: how they are set, what waits and what is at the controller.
+/// Lists the lanes with their settings, backlog and jobs at the controller.
 #[utoipa::path(
     get, path = "/v1/admin/lanes", tag = "operators", security(("bearer" = [])),
     responses(
@@ -49,7 +50,7 @@ pub async fn list(api: web::Data<Api>, request: HttpRequest) -> Result<HttpRespo
     Ok(HttpResponse::Ok().json(LaneList { items }))
 }
 
-/// One verb at a lane.
+/// Defines the handler of one action on a lane.
 macro_rules! verbs {
     ($($(#[doc = $help:literal])+ $name:ident $path:literal $change:expr;)+) => {$(
         $(#[doc = $help])+
@@ -70,13 +71,13 @@ macro_rules! verbs {
 }
 
 verbs! {
-    /// Claims and dispatches nothing of the lane until it is resumed; every replica obeys within a second. What is at the controller goes on.
+    /// Pauses a lane. Every replica stops dispatching from it within a second; jobs at the controller continue.
     pause "/v1/admin/lanes/{name}:pause" Change::paused(true);
-    /// Goes on with a paused lane.
+    /// Resumes a paused lane.
     resume "/v1/admin/lanes/{name}:resume" Change::paused(false);
 }
 
-/// Changes weight, cap or reserve of a lane; every replica obeys within a second.
+/// Changes the weight, cap or reserve of a lane. Every replica applies the change within a second.
 #[utoipa::path(
     patch, path = "/v1/admin/lanes/{name}", tag = "operators", security(("bearer" = [])),
     params(("name" = String, Path, description = "The lane's name")),
@@ -141,7 +142,7 @@ mod tests {
     }
 
     #[test]
-    fn null_takes_a_cap_away_and_what_is_left_out_stays() {
+    fn null_removes_a_cap_and_omitted_fields_stay() {
         let none = Change { in_flight_cap: Some(None), ..Change::default() };
         assert_eq!(read(r#"{"in_flight_cap":null}"#), Ok(none));
         let some = Change { weight: Some(3), in_flight_cap: Some(Some(7)), reserve: Some(0), paused: None };

@@ -1,5 +1,5 @@
-//! `POST /v1/admin/submissions:redrive` and `:cancel`: the same as for one submission, for all that a selection has. Rejudging many is a
-//! batch (`batches`), with the same selection.
+//! `POST /v1/admin/submissions:redrive` and `:cancel`: bulk commands on a selection. Bulk rejudges take the same
+//! selection; see `batches`.
 
 use actix_web::{HttpRequest, HttpResponse, web};
 use serde::{Deserialize, Serialize};
@@ -21,27 +21,28 @@ use crate::store::redrive::{self, TOGETHER_MAX};
 use crate::store::selection::{self as store, Selection};
 use crate::store::{StoreResult, cancel};
 
-/// Many submissions, for the documentation.
+/// Many submissions.
+// Used only for the OpenAPI document.
 #[derive(Debug, Serialize, Deserialize, ToSchema)]
 pub struct ManyBody {
-    /// Which submissions: all conditions that are given must hold, and at least one must be given.
+    /// Which submissions: all given conditions must match; at least one is required.
     pub selection: SelectionBody,
-    /// Only say how many and which they are.
+    /// Only show which submissions would be affected.
     pub dry_run: Option<bool>,
-    /// `next` of the answer before.
+    /// `next` of the previous response.
     pub after: Option<Uuid>,
 }
 
-/// What became of them.
+/// The outcome of a bulk command.
 #[derive(Clone, Debug, Serialize, ToSchema)]
 pub struct ManyAnswer {
     /// Always false.
     pub dry_run: bool,
-    /// For how many it was done.
+    /// How many submissions were changed.
     pub done: usize,
-    /// Those for which it was not, and why.
+    /// The submissions that were refused, with the reasons.
     pub refused: Vec<Refused>,
-    /// There may be more: send the same again with this as `after`. Null: these were all.
+    /// To continue, repeat the request with this value as `after`. Null: none are left.
     pub next: Option<Uuid>,
 }
 
@@ -50,11 +51,11 @@ pub struct ManyAnswer {
 pub struct Refused {
     /// The submission.
     pub id: Uuid,
-    /// Why.
+    /// The reason.
     pub reason: String,
 }
 
-/// What is asked for.
+/// The validated request.
 struct Asked {
     selection: Selection,
     dry_run: bool,
@@ -77,7 +78,7 @@ fn checked(raw: &RawValue, lanes: &[String], takes_reason: bool) -> Result<Asked
     }
 }
 
-/// Does it to the next of the selection, or says which all of them are.
+/// Applies the command to the next page of the selection, or previews the whole selection.
 pub(super) async fn execute<T>(
     api: &Api,
     request: &HttpRequest,
@@ -92,7 +93,7 @@ pub(super) async fn execute<T>(
     let Asked { mut selection, dry_run, after, reason } =
         checked(&body, &lanes, takes_reason).map_err(ApiError::Invalid)?;
     known_tenant(api, &caller).await?;
-    // What a selection without a state means is what can be done to it.
+    // By default, select the state that the command applies to.
     if selection.state.is_none() {
         selection.state = default_state.map(str::to_owned);
     }
@@ -135,7 +136,7 @@ async fn cancel_these(api: &Api, caller: &Caller, ids: &[SubmissionId], target: 
     cancel::cancel_many(&api.pool, &caller.tenant, ids, &caller.name, target).await
 }
 
-/// One verb for many submissions.
+/// Defines the handler of one bulk command.
 macro_rules! verbs {
     ($($(#[doc = $help:literal])+ $name:ident $path:literal $only:expr, $work:expr;)+) => {$(
         $(#[doc = $help])+
@@ -155,7 +156,8 @@ macro_rules! verbs {
     )+};
 }
 
-/// The two forms of an answer, for the documentation.
+/// The two forms of an answer.
+// Used only for the OpenAPI document.
 #[derive(Serialize, ToSchema)]
 #[serde(untagged)]
 #[expect(dead_code, reason = "it describes an answer that is written as what it is")]
@@ -167,8 +169,8 @@ pub enum ManyOrPreview {
 }
 
 verbs! {
-    /// Sends the parked submissions of a selection again, 500 at a time, the newest first.
+    /// Sends the parked submissions of a selection again, 500 at a time, newest first.
     redrive "/v1/admin/submissions:redrive" "parked", redrive_these;
-    /// Withdraws the submissions of a selection before their verdict, 500 at a time, the newest first.
+    /// Cancels the submissions of a selection before their verdict, 500 at a time, newest first.
     cancel "/v1/admin/submissions:cancel" "open", cancel_these;
 }

@@ -1,4 +1,4 @@
-//! `/v1/admin`: what operators do by hand. Each is one call of the store, which writes down who did it.
+//! `/v1/admin`: operator actions. Each is one call of the store, which also writes the audit log.
 //!
 //! What a submission's state allows is decided in `protocol::submission::operator`.
 
@@ -43,12 +43,12 @@ async fn known_tenant(api: &super::Api, caller: &super::Caller) -> Result<(), Ap
     Ok(())
 }
 
-/// The id in an address; what is no id names nothing.
+/// Parses an id in the path. A malformed id gives 404.
 pub(super) fn id_in(address: &str, what: &'static str) -> Result<Uuid, ApiError> {
     Uuid::parse_str(address).map_err(|_| ApiError::NotFound(what))
 }
 
-/// What the store answered, as the API answers it.
+/// Converts the outcome of an operator command into the API's result.
 fn done<T>(answered: Answered<T>, what: &'static str) -> Result<T, ApiError> {
     match answered {
         Answered::Done(done) => Ok(done),
@@ -57,7 +57,7 @@ fn done<T>(answered: Answered<T>, what: &'static str) -> Result<T, ApiError> {
     }
 }
 
-/// A member of a type that JSON has; `rule` is what a value of another type breaks.
+/// Deserialises a field. `rule` is the error for a value of another type.
 fn typed<T: DeserializeOwned>(fields: &mut Fields<'_>, name: &str, rule: &str) -> Option<T> {
     let raw = fields.raw(name)?;
     let value = serde_json::from_str(raw.get()).ok();

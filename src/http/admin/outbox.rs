@@ -1,4 +1,4 @@
-//! `/v1/admin/outbox`: how much waits to be published where, which rows come next, and one row whole.
+//! `/v1/admin/outbox`: counts, lists and reads outbox rows.
 
 use actix_web::{HttpRequest, HttpResponse, web};
 use serde::Serialize;
@@ -23,15 +23,15 @@ pub struct OutboxSummary {
 /// A page of rows.
 #[derive(Clone, Debug, Serialize, ToSchema)]
 pub struct OutboxList {
-    /// The rows. A page may be short, or empty, and have a next one: a bounded part of the backlog is looked at for each.
+    /// The rows. Each request scans a limited part of the backlog, so a short or empty page can still have a next one.
     pub items: Vec<OutboxRow>,
     /// The value of `after` for the next page; null on the last one.
     pub next: Option<String>,
-    /// The address of the next page; null on the last one.
+    /// The URL of the next page; null on the last one.
     pub next_url: Option<String>,
 }
 
-/// A row with everything that the table has of it.
+/// An outbox row with all its columns.
 #[derive(Clone, Debug, Serialize, ToSchema)]
 pub struct OutboxAnswer {
     /// The row.
@@ -41,7 +41,7 @@ pub struct OutboxAnswer {
     pub payload_redacted: bool,
 }
 
-/// Counts what waits to be published: each lane's judgings, and the events; all tenants together.
+/// Counts the unpublished rows of all tenants, for each lane and for events.
 #[utoipa::path(
     get, path = "/v1/admin/outbox", tag = "operators", security(("bearer" = [])),
     responses(
@@ -81,7 +81,7 @@ pub(in super::super) async fn asked_for(api: &Api, caller: &Caller, query: &Quer
     Ok(caller.view(page))
 }
 
-/// Lists rows that wait to be published, in the order in which they leave; or all rows of a submission.
+/// Lists unpublished rows in publishing order, or all rows of a submission.
 #[utoipa::path(
     get, path = "/v1/admin/outbox/rows", tag = "operators", security(("bearer" = [])),
     params(
@@ -124,7 +124,7 @@ pub async fn read(api: web::Data<Api>, request: HttpRequest, id: web::Path<Strin
     Ok(HttpResponse::Ok().json(whole(&api, &caller, &id).await?))
 }
 
-/// A row with as much of it as the caller may see.
+/// A row, with its payload if the caller may see it.
 pub(in super::super) async fn whole(api: &Api, caller: &Caller, id: &str) -> Result<OutboxAnswer, ApiError> {
     let found = api.store(store::read(&api.pool, &caller.tenant, id_in(id, "outbox row")?)).await?;
     let mut row = caller.view(found).ok_or(ApiError::NotFound("outbox row"))?;

@@ -1,4 +1,4 @@
-//! `/v1/admin/quarantine`: outbox rows that can never be published as they are, what they block, and the ways out.
+//! `/v1/admin/quarantine`: lists, repairs and skips outbox rows that cannot be published.
 
 use actix_web::{HttpRequest, HttpResponse, web};
 use serde::{Deserialize, Serialize};
@@ -21,11 +21,11 @@ use crate::store::quarantine::{self as store, Quarantined, Repair, Skip, TOGETHE
 /// A page of rows in quarantine.
 #[derive(Clone, Debug, Serialize, ToSchema)]
 pub struct QuarantineList {
-    /// The rows, the newest first.
+    /// The rows, newest first.
     pub items: Vec<Quarantined>,
     /// The value of `after` for the next page; null on the last one.
     pub next: Option<String>,
-    /// The address of the next page; null on the last one.
+    /// The URL of the next page; null on the last one.
     pub next_url: Option<String>,
 }
 
@@ -41,13 +41,14 @@ pub struct WholeRow {
     pub payload_redacted: bool,
 }
 
-/// Another payload, for the documentation.
+/// A replacement payload.
+// Used only for the OpenAPI document.
 #[derive(Debug, Serialize, Deserialize, ToSchema)]
 pub struct RepairBody {
-    /// What the row shall hold. It must agree with its row: tenant, submission, generation, sequence, and the verdict that stands.
+    /// The new payload. It must agree with the row's tenant, submission, generation and sequence, and with the current verdict.
     #[schema(value_type = Object)]
     pub payload: Box<RawValue>,
-    /// Why, for people.
+    /// The reason, as free text.
     pub reason: Option<String>,
 }
 
@@ -56,26 +57,27 @@ pub struct RepairBody {
 pub struct RepairAnswer {
     /// The row.
     pub event_id: Uuid,
-    /// Always `repaired`: it is due in its place, and what waits for it follows.
+    /// Always `repaired`: the row is due again in its original order, and the rows that it blocked follow.
     pub outcome: &'static str,
 }
 
-/// Which rows, for the documentation.
+/// Which rows.
+// Used only for the OpenAPI document.
 #[derive(Debug, Serialize, Deserialize, ToSchema)]
 pub struct SkipBody {
     /// These rows, at most 500.
     #[schema(max_items = 500)]
     pub ids: Vec<Uuid>,
-    /// Why, for people.
+    /// The reason, as free text.
     pub reason: String,
-    /// Only say what would become of each.
+    /// Only show the outcome for each, without changing anything.
     pub dry_run: Option<bool>,
 }
 
-/// What became of the rows.
+/// The outcome for the rows.
 #[derive(Clone, Debug, Serialize, ToSchema)]
 pub struct SkipAnswer {
-    /// Was nothing changed?
+    /// True if this was a dry run.
     pub dry_run: bool,
     /// How many were skipped, or would be.
     pub skipped: usize,
@@ -83,7 +85,7 @@ pub struct SkipAnswer {
     pub items: Vec<SkippedRow>,
 }
 
-/// What became of one row.
+/// The outcome for one row.
 #[derive(Clone, Debug, Serialize, ToSchema)]
 pub struct SkippedRow {
     /// The row.
@@ -95,7 +97,7 @@ pub struct SkippedRow {
     pub reason: Option<String>,
 }
 
-/// Lists outbox rows in quarantine, the newest first, with what they block.
+/// Lists outbox rows in quarantine, newest first, with what they block.
 #[utoipa::path(
     get, path = "/v1/admin/quarantine", tag = "operators", security(("bearer" = [])),
     params(
@@ -119,14 +121,14 @@ pub async fn list(api: web::Data<Api>, request: HttpRequest) -> Result<HttpRespo
     Ok(HttpResponse::Ok().json(QuarantineList { items, next, next_url }))
 }
 
-/// Which rows a query asks for: the problem, where the page before ended, how many.
+/// Parses the problem id, the cursor and the page size.
 pub(in super::super) fn asked(query: &Query) -> Result<(Option<String>, Option<Uuid>, i64), Vec<InvalidField>> {
     let mut parameters = Parameters::of(query, &["problem_id", "limit", "after", "tenant"]);
     let asked = (parameters.id("problem_id"), parameters.after(), parameters.limit());
     parameters.checked(asked)
 }
 
-/// Reads a row in quarantine with its payload. Viewers do not see that.
+/// Reads a quarantined row with its payload. Viewers do not see the payload.
 #[utoipa::path(
     get, path = "/v1/admin/quarantine/{id}", tag = "operators", security(("bearer" = [])),
     params(
@@ -153,7 +155,8 @@ pub(in super::super) async fn whole(api: &Api, caller: &Caller, id: &str) -> Res
     Ok(WholeRow { row: caller.view(row), payload, payload_redacted })
 }
 
-/// Gives a row in quarantine another payload, checked against what its row says. It is due in its place; the old payload is kept.
+/// Replaces the payload of a quarantined row, after checking it against the row's columns. The row is due again in its
+/// original order; the old payload is kept.
 #[utoipa::path(
     post, path = "/v1/admin/quarantine/{id}:repair", tag = "operators", security(("bearer" = [])),
     params(
@@ -202,7 +205,7 @@ fn repair_body(raw: &RawValue) -> Result<(serde_json::Value, Option<String>), Ve
     }
 }
 
-/// Has rows in quarantine never be published, so that later events of their submissions flow. Consumers never see a skipped event.
+/// Skips quarantined rows, which unblocks later events of their submissions. Consumers never see a skipped event.
 #[utoipa::path(
     post, path = "/v1/admin/quarantine:skip", tag = "operators", security(("bearer" = [])),
     params(("tenant" = Option<String>, Query, description = "Another tenant; only for the environment's administrator token")),

@@ -1,4 +1,4 @@
-//! `/v1/admin/event-replays`: made with one call, carried out by the RejudgeRunner, watched and cancelled here.
+//! `/v1/admin/event-replays`: creates, reads and cancels replays. RejudgeRunner executes them.
 
 use actix_web::http::header::LOCATION;
 use actix_web::{HttpRequest, HttpResponse, web};
@@ -20,12 +20,13 @@ use super::{done, id_in, known_tenant, typed};
 use crate::store::commanded::Made;
 use crate::store::event_replays::{self as store, IDS_MAX, NewReplay, Preview, Replay, Selection};
 
-/// A replay to be made, for the documentation.
+/// A new replay.
+// Used only for the OpenAPI document.
 #[derive(Debug, Serialize, Deserialize, ToSchema)]
 pub struct ReplayBody {
-    /// Which published events: all conditions that are given must hold, and at least one must be given.
+    /// Which published events: all given conditions must match; at least one is required.
     pub selection: Selection,
-    /// Why, for people.
+    /// The reason, as free text.
     pub reason: Option<String>,
     /// Only count what would be sent.
     pub dry_run: Option<bool>,
@@ -44,15 +45,15 @@ pub struct ReplayPreview {
 /// Replays of a tenant.
 #[derive(Clone, Debug, Serialize, ToSchema)]
 pub struct ReplayList {
-    /// The replays, the newest first.
+    /// The replays, newest first.
     pub items: Vec<Replay>,
     /// The value of `after` for the next page; null on the last one.
     pub next: Option<String>,
-    /// The address of the next page; null on the last one.
+    /// The URL of the next page; null on the last one.
     pub next_url: Option<String>,
 }
 
-/// Sends published events to consumers again, with the ids that they had and a higher `replay`. With `dry_run` it only counts them.
+/// Sends published events to consumers again, with their original ids and a higher `replay`. With `dry_run` it only counts them.
 #[utoipa::path(
     post, path = "/v1/admin/event-replays", tag = "operators", security(("bearer" = [])),
     params(
@@ -109,7 +110,7 @@ struct Asked {
     dry_run: bool,
 }
 
-/// Both, or everything that is wrong with either.
+/// Combines two results, keeping the errors of both.
 pub(super) fn both<T, K>(
     body: Result<T, Vec<InvalidField>>,
     key: Result<K, InvalidField>,
@@ -166,7 +167,7 @@ fn selection(fields: &mut Fields<'_>) -> Option<Selection> {
     Some(selection)
 }
 
-/// Lists the replays of the tenant, the newest first.
+/// Lists the replays of the tenant, newest first.
 #[utoipa::path(
     get, path = "/v1/admin/event-replays", tag = "operators", security(("bearer" = [])),
     params(
@@ -188,7 +189,7 @@ pub async fn list(api: web::Data<Api>, request: HttpRequest) -> Result<HttpRespo
     Ok(HttpResponse::Ok().json(ReplayList { items, next, next_url }))
 }
 
-/// Reads a replay: how far it is.
+/// Reads a replay and its progress.
 #[utoipa::path(
     get, path = "/v1/admin/event-replays/{id}", tag = "operators", security(("bearer" = [])),
     params(
@@ -206,7 +207,7 @@ pub async fn read(api: web::Data<Api>, request: HttpRequest, id: web::Path<Strin
     answer(&api, &caller.tenant, id_in(&id, "replay")?).await
 }
 
-/// Sends nothing more of a replay; what is due by now still goes out.
+/// Cancels a replay. Events that are already due are still sent.
 #[utoipa::path(
     post, path = "/v1/admin/event-replays/{id}:cancel", tag = "operators", security(("bearer" = [])),
     params(

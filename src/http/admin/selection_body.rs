@@ -1,4 +1,4 @@
-//! Which submissions a command is about, as a caller says it, and what is answered when it is only to say which they are.
+//! The selection of submissions in a command's body, and the preview that a dry run returns.
 
 use chrono::{DateTime, Utc};
 use serde::{Deserialize, Serialize};
@@ -15,10 +15,11 @@ use super::typed;
 use crate::protocol::Verdict;
 use crate::store::selection::{self, Group, Selection};
 
-/// Most submissions that can be named one by one.
+/// Maximum number of ids in a selection.
 const IDS_MAX: usize = 5_000;
 
-/// Conditions on submissions, for the documentation.
+/// Conditions on submissions.
+// Used only for the OpenAPI document.
 #[derive(Debug, Serialize, Deserialize, ToSchema)]
 pub struct SelectionBody {
     /// These, at most 5000.
@@ -30,15 +31,15 @@ pub struct SelectionBody {
     pub user_id: Option<String>,
     /// In this contest, course, or both.
     pub scope: Option<Scope>,
-    /// With this id of the judge's own.
+    /// With this external id.
     pub external_id: Option<String>,
     /// In this lane.
     pub lane: Option<String>,
-    /// With this standing verdict.
+    /// With this current verdict.
     pub verdict: Option<String>,
     /// In this state, `open` (pending, judging or parked) or `excluded`. If it is not given, in every state that the command is for.
     pub state: Option<String>,
-    /// Pending or judging, and unchanged for longer than so many seconds.
+    /// Pending or judging, and unchanged for longer than this many seconds.
     #[schema(minimum = 0)]
     pub stuck_seconds: Option<i32>,
     /// Submitted at this time or later.
@@ -54,9 +55,9 @@ pub struct PreviewAnswer {
     pub dry_run: bool,
     /// How many submissions.
     pub count: i64,
-    /// False: they are too many to be counted, `count` is an estimate.
+    /// False if there are too many to count, and `count` is an estimate.
     pub is_exact: bool,
-    /// The same by state and standing verdict, the most frequent first; of the first ten thousand.
+    /// Counts of the first 10,000 by state and current verdict, most frequent first.
     pub by: Vec<Group>,
     /// The newest few of them.
     pub examples: Vec<SubmissionSummary>,
@@ -96,12 +97,12 @@ impl PreviewAnswer {
     }
 }
 
-/// Says how many and which submissions a command would meet.
+/// Previews the submissions that a command would affect.
 pub(super) async fn preview(api: &Api, tenant: &str, selection: &Selection) -> Result<PreviewAnswer, ApiError> {
     Ok(PreviewAnswer::of(api.store(selection::preview(&api.pool, tenant, selection)).await?, None))
 }
 
-/// Reads the member `selection`, which must be there and name at least one condition.
+/// Reads the field `selection`, which must be there and name at least one condition.
 pub(super) fn selection_of(fields: &mut Fields<'_>, lanes: &[String]) -> Option<Selection> {
     let raw = fields.required_raw("selection")?;
     let known = [

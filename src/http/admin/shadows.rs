@@ -1,4 +1,4 @@
-//! `/v1/admin/rejudge-batches/{id}/differences` and `:apply`: what a batch changes, and the decision over a shadow batch.
+//! `/v1/admin/rejudge-batches/{id}/differences` and `:apply`: lists a batch's changes, and applies a shadow batch.
 
 use actix_web::{HttpRequest, HttpResponse, web};
 use serde::{Deserialize, Serialize};
@@ -17,25 +17,26 @@ use super::batches::{self, BatchAnswer};
 use super::{done, id_in, optional_json, typed};
 use crate::store::rejudge_batches::{self as store, Difference, shadows};
 
-/// Part of the differences.
+/// A page of differences.
 #[derive(Clone, Debug, Serialize, ToSchema)]
 pub struct DifferenceList {
     /// Submissions whose verdict changes, by their ids.
     pub items: Vec<Difference>,
     /// The value of `after` for the next page; null on the last one.
     pub next: Option<String>,
-    /// The address of the next page; null on the last one.
+    /// The URL of the next page; null on the last one.
     pub next_url: Option<String>,
 }
 
-/// What is not to be applied, for the documentation.
+/// Exceptions when applying a shadow batch.
+// Used only for the OpenAPI document.
 #[derive(Debug, Serialize, Deserialize, ToSchema)]
 pub struct ApplyBody {
     /// Submissions whose verdict is to stay.
     pub except: Option<Vec<Uuid>>,
 }
 
-/// Lists the submissions whose verdict a batch changed, or of a shadow batch would change.
+/// Lists the submissions whose verdict a batch changed, or a shadow batch would change.
 #[utoipa::path(
     get, path = "/v1/admin/rejudge-batches/{id}/differences", tag = "operators", security(("bearer" = [])),
     params(
@@ -68,8 +69,8 @@ pub async fn differences(
     Ok(HttpResponse::Ok().json(DifferenceList { items, next, next_url }))
 }
 
-/// Lets the verdicts of a compared shadow batch stand, each as a new generation, but for submissions that were rejudged or cancelled
-/// meanwhile. To discard them instead, cancel the batch.
+/// Applies the verdicts of a compared shadow batch, each as a new generation. Submissions that were rejudged or
+/// cancelled meanwhile are left out. To discard the verdicts, cancel the batch.
 #[utoipa::path(
     post, path = "/v1/admin/rejudge-batches/{id}:apply", tag = "operators", security(("bearer" = [])),
     params(

@@ -1,4 +1,4 @@
-//! `GET /v1/admin/statistics`: how many submissions passed each stage of their journey, how fast, and what failed. Of all tenants.
+//! `GET /v1/admin/statistics`: throughput, latency and failures for each processing stage, across all tenants.
 
 use actix_web::{HttpRequest, HttpResponse, web};
 

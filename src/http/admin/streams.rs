@@ -1,4 +1,4 @@
-//! `/v1/admin/streams` and `/v1/admin/instances`: what lies in Redis and who reads it, and which processes there are.
+//! `/v1/admin/streams` and `/v1/admin/instances`: the Redis streams with their consumers, and the replicas.
 
 use actix_web::{HttpRequest, HttpResponse, web};
 use serde::Serialize;
@@ -15,14 +15,14 @@ use crate::stream::{StreamError, StreamReport, StreamResult, Streams};
 /// All streams.
 #[derive(Clone, Debug, Serialize, ToSchema)]
 pub struct StreamList {
-    /// Each lane's, then the results that wait for PostgreSQL, then the events.
+    /// The lanes' streams, then the buffered results, then the events.
     pub items: Vec<StreamReport>,
 }
 
 /// All processes.
 #[derive(Clone, Debug, Serialize, ToSchema)]
 pub struct InstanceList {
-    /// The living first.
+    /// Live processes first.
     pub items: Vec<InstanceReport>,
 }
 
@@ -59,7 +59,7 @@ pub async fn stream_reports(streams: &Streams, lanes: &[String]) -> StreamResult
     Ok(reports)
 }
 
-/// Lists the processes of the service: those that live, and those that died within a day without a word.
+/// Lists the live processes of the service, and those that died within the last day without shutting down.
 #[utoipa::path(
     get, path = "/v1/admin/instances", tag = "operators", security(("bearer" = [])),
     responses(

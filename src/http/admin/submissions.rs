@@ -30,7 +30,7 @@ pub struct RedriveAnswer {
     /// `redriven`: pending again with a fresh budget. `released`: it was not parked, but its quarantined rows are due again.
     #[schema(example = "redriven")]
     pub outcome: String,
-    /// Where to read it.
+    /// The URL of the submission.
     pub status_url: String,
 }
 
@@ -39,9 +39,9 @@ pub struct RedriveAnswer {
 pub struct RejudgeAnswer {
     /// The submission.
     pub id: Uuid,
-    /// The new generation. What stood before stays until its verdict.
+    /// The new generation. The previous verdict stays until the new one arrives.
     pub generation: i32,
-    /// Where to read it.
+    /// The URL of the submission.
     pub status_url: String,
 }
 
@@ -52,21 +52,22 @@ pub struct CancelAnswer {
     pub id: Uuid,
     /// The generation that will not be judged.
     pub cancelled_generation: i32,
-    /// `cancelled`, or `judged` when it was a rejudge and an older verdict stands.
+    /// `cancelled`, or `judged` if a rejudge was cancelled and the previous verdict remains.
     #[schema(example = "cancelled")]
     pub state: String,
-    /// Where to read it.
+    /// The URL of the submission.
     pub status_url: String,
 }
 
-/// What may be said of a rejudge, for the documentation. All of it may be left out.
+/// The options of a rejudge. All are optional.
+// Used only for the OpenAPI document.
 #[derive(Debug, Serialize, Deserialize, ToSchema)]
 pub struct RejudgeBody {
-    /// How urgent it is; `low` if neither this nor `lane` is given. Submissions that still wait for their first verdict are never moved back.
+    /// The priority; `low` if neither this nor `lane` is given. It is never lowered for submissions that wait for their first verdict.
     pub priority: Option<Priority>,
     /// The lane to wait in, instead of a priority.
     pub lane: Option<String>,
-    /// Members of the request to be replaced: `data`, `dynamicFiles`, `test` as wholes, and `limits` with the limits of `user`,
+    /// Fields of the request to be replaced: `data`, `dynamicFiles`, `test` as wholes, and `limits` with the limits of `user`,
     /// `spj` or `interactor`. The patched request is checked as at intake.
     #[schema(value_type = Option<crate::http::openapi::RequestPatch>)]
     pub patch: Option<Box<RawValue>>,
@@ -103,7 +104,7 @@ pub async fn redrive(
     Ok(HttpResponse::Ok().json(RedriveAnswer { id: id.0, outcome, status_url: reads::url_of(id) }))
 }
 
-/// The word for what a redrive did.
+/// The API's name for the outcome of a redrive.
 pub(super) fn outcome_name(redriven: Redriven) -> &'static str {
     match redriven {
         Redriven::Again => "redriven",
@@ -111,7 +112,7 @@ pub(super) fn outcome_name(redriven: Redriven) -> &'static str {
     }
 }
 
-/// Has a submission judged anew, in a new generation. What stands, and the counters, stay until the new verdict.
+/// Rejudges a submission in a new generation. The current verdict and the counters stay until the new verdict arrives.
 #[utoipa::path(
     post, path = "/v1/admin/submissions/{id}:rejudge", tag = "operators", security(("bearer" = [])),
     params(
@@ -203,7 +204,7 @@ fn below_patch(problems: Vec<crate::protocol::heng::json::Problem>) -> Vec<Inval
     problems.into_iter().map(|problem| InvalidField::below("$.patch", problem)).collect()
 }
 
-/// Withdraws a submission before its verdict, or a rejudge of it. Nothing is counted; what stands stays.
+/// Cancels a submission or its rejudge before the verdict. The counters and any previous verdict stay unchanged.
 #[utoipa::path(
     post, path = "/v1/admin/submissions/{id}:cancel", tag = "operators", security(("bearer" = [])),
     params(
@@ -225,7 +226,7 @@ pub async fn cancel(
     withdraw(&api, &request, &id, Permission::Operate).await
 }
 
-/// Withdraws a submission of the token's tenant before its verdict.
+/// Cancels a submission of the token's tenant before its verdict.
 #[utoipa::path(
     post, path = "/v1/submissions/{id}:cancel", tag = "submissions", security(("bearer" = [])),
     params(

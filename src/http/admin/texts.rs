@@ -33,7 +33,7 @@ pub async fn request(
     Ok(HttpResponse::Ok().insert_header(ContentType::json()).body(request_text(&api, &caller, &id).await?))
 }
 
-/// Reads the judger's report behind the verdict that stands. It may hold what the program printed.
+/// Reads the judger's report behind the current verdict. It may hold what the program printed.
 #[utoipa::path(
     get, path = "/v1/admin/submissions/{id}/report", tag = "operators", security(("bearer" = [])),
     params(
@@ -55,7 +55,7 @@ pub async fn report(
     Ok(HttpResponse::Ok().insert_header(ContentType::json()).body(report_text(&api, &caller, &id).await?))
 }
 
-/// The text that is judged, for whoever may operate.
+/// The stored request; for operators only.
 pub(in super::super) async fn request_text(api: &Api, caller: &Caller, id: &str) -> Result<String, ApiError> {
     caller.must(Permission::Operate)?;
     let id = SubmissionId(id_in(id, "submission")?);
@@ -63,7 +63,7 @@ pub(in super::super) async fn request_text(api: &Api, caller: &Caller, id: &str)
     found.and_then(|(_, text)| text).ok_or(ApiError::NotFound("request"))
 }
 
-/// The report behind what stands, for whoever may operate.
+/// The report of the current verdict; for operators only.
 pub(in super::super) async fn report_text(api: &Api, caller: &Caller, id: &str) -> Result<String, ApiError> {
     caller.must(Permission::Operate)?;
     let id = id_in(id, "submission")?;

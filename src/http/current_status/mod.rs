@@ -1,6 +1,6 @@
-//! Where a submission is now, who holds it, what happens next and when: said in words, from its rows alone.
+//! Describes the current status of a submission: its stage, what holds it, and what happens next and when.
 //!
-//! A pure function; what happened before is the timeline's business.
+//! A pure function of its rows. `timeline` describes the past.
 
 #[cfg(test)]
 mod tests;
@@ -12,27 +12,27 @@ use utoipa::ToSchema;
 use super::timeline::{at_text, attempt_name, host_text};
 use crate::store::reports::{AttemptRow, IntentRow, Journey};
 
-/// A lease that ends later than this is one from before a jump of the clock, and counts as over.
+/// A lease that ends further ahead than this predates a clock jump, and counts as expired.
 const LEASE_HOURS_MAX: i64 = 1;
 
-/// A due time later than this is one from before a jump of the clock, and counts as come.
+/// A due time further ahead than this predates a clock jump, and counts as due.
 const DUE_DAYS_MAX: i64 = 1;
 
-/// Where a submission is.
+/// The current status of a submission.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, ToSchema)]
 #[schema(as = Whereabouts)]
 pub struct CurrentStatus {
-    /// The place on its way, as a stable word.
+    /// The processing stage; a stable value for programs.
     pub stage: Stage,
-    /// Who holds it, and since when.
+    /// The component that holds it, and since when.
     pub holder: String,
-    /// What happens next, and what a person can do if nothing happens by itself.
+    /// What happens next, and what an operator can do if nothing happens by itself.
     pub next: String,
     /// When that happens at the latest, if that is known; by the database's clock.
     pub next_at: Option<DateTime<Utc>>,
 }
 
-/// The places on the way of a submission.
+/// The processing stages of a submission.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, ToSchema)]
 #[serde(rename_all = "snake_case")]
 pub enum Stage {
@@ -52,17 +52,17 @@ pub enum Stage {
     AtController,
     /// It was sent, and whether the controller has it is not known.
     AnswerAmbiguous,
-    /// Nothing holds it; the reconciler looks for such submissions.
+    /// It is orphaned; Reconciler looks for such submissions.
     Unheld,
-    /// It cannot go on by itself.
+    /// It needs an operator.
     Parked,
-    /// Its verdict stands.
+    /// It has a verdict.
     Judged,
-    /// It was withdrawn.
+    /// It was cancelled.
     Cancelled,
 }
 
-/// Where the submission is, by its rows of one moment.
+/// Derives the current status from one snapshot of the submission's rows.
 pub fn current_status(journey: &Journey) -> CurrentStatus {
     match journey.submission.state.as_str() {
         "judged" => judged(journey),
@@ -190,7 +190,7 @@ fn pending(journey: &Journey) -> CurrentStatus {
     };
     let Some(intent) = journey.intents.iter().rfind(wanted) else { return unheld(journey) };
     if let (Some(published), Some(entry)) = (intent.published_at, &intent.stream_id) {
-        // A submission whose entry was consumed has an attempt that ended: then only the reconciler helps.
+        // If the entry was consumed and its attempt has ended, only Reconciler can requeue the submission.
         return if journey.submission.state == "judging" {
             unheld(journey)
         } else {
@@ -258,7 +258,7 @@ fn waiting(journey: &Journey, intent: &IntentRow) -> CurrentStatus {
     }
 }
 
-/// What stops everybody, or else what happens next.
+/// Describes what blocks the lane or the controller, or else returns the next step.
 fn stopped_or(journey: &Journey, next: String) -> String {
     let lane = &journey.submission.lane;
     match &journey.turned_away {
@@ -303,7 +303,7 @@ fn unheld(journey: &Journey) -> CurrentStatus {
     }
 }
 
-/// Why an intent was written, in words.
+/// Describes why an intent was written.
 pub(super) fn cause_text(cause: &str) -> &str {
     match cause {
         "submit" => "submitted",

@@ -1,4 +1,4 @@
-//! Every place on the way, from seeded rows.
+//! Tests every stage with constructed rows.
 
 use super::*;
 use crate::http::timeline::tests::{attempt, intent, journey, later, letter};
@@ -36,7 +36,7 @@ fn a_leased_intent_names_the_process_and_the_end_of_the_lease() {
 }
 
 #[test]
-fn what_a_streak_holds_says_what_it_waits_for() {
+fn a_submission_held_after_judger_failures_says_what_it_waits_for() {
     let mut journey = journey("pending");
     let mut held = intent("judge:default");
     (held.cause, held.available_at) = ("streak".to_owned(), later(3_600));
@@ -72,7 +72,7 @@ fn a_published_intent_is_found_by_its_entry() {
 }
 
 #[test]
-fn intents_of_other_generations_and_events_say_nothing_of_the_place() {
+fn events_and_other_generations_do_not_affect_the_stage() {
     let mut journey = journey("pending");
     journey.submission.generation = 2;
     journey.intents.extend([intent("judge:default"), intent("events")]);
@@ -82,7 +82,7 @@ fn intents_of_other_generations_and_events_say_nothing_of_the_place() {
 }
 
 #[test]
-fn a_quarantined_intent_waits_for_a_person() {
+fn a_quarantined_intent_waits_for_an_operator() {
     let mut journey = journey("pending");
     let mut poison = intent("judge:default");
     (poison.quarantined_at, poison.last_error) = (Some(later(-5)), Some("too large".to_owned()));
@@ -128,7 +128,7 @@ fn a_submission_without_a_live_attempt_is_for_the_reconciler() {
 }
 
 #[test]
-fn a_parked_submission_says_why_and_what_a_person_can_do() {
+fn a_parked_submission_says_why_and_what_an_operator_can_do() {
     let mut journey = journey("parked");
     journey.letters.push(letter());
     let place = current_status(&journey);

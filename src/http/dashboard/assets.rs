@@ -1,4 +1,4 @@
-//! The script, the style and the icon, embedded in the binary. Their addresses carry a hash of what is in them, so browsers keep them.
+//! The script, style sheet and icon, embedded in the binary. Their URLs contain a content hash, so browsers can cache them.
 
 use std::sync::LazyLock;
 
@@ -14,7 +14,7 @@ const FILES: [(&str, &str, &str); 3] = [
     ("icon.svg", "image/svg+xml", include_str!("assets/icon.svg")),
 ];
 
-/// Of all files together: they belong together.
+/// One hash for all files, because they depend on each other.
 static VERSION: LazyLock<String> = LazyLock::new(|| {
     let mut hash = Sha256::new();
     FILES.iter().for_each(|(_, _, text)| hash.update(text.as_bytes()));

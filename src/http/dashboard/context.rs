@@ -1,4 +1,4 @@
-//! One request for a page: who asks, for what, in which words; and the addresses that lead on from there.
+//! The context of one page request: caller, query and language, and helpers for links.
 
 use std::borrow::Cow;
 
@@ -14,23 +14,23 @@ use super::preferences::Preferences;
 use super::{Api, session};
 use crate::store::clock;
 
-/// What every page is made with.
+/// The input of every page.
 pub(super) struct PageContext {
-    /// The store and the rest, as every handler of the API has them.
+    /// The state shared with the API's handlers.
     pub(super) api: web::Data<Api>,
-    /// Who asks.
+    /// The authenticated caller.
     pub(super) caller: Caller,
     /// Language and colours.
     pub(super) preferences: Preferences,
-    /// Below `/dashboard/`.
+    /// The path below `/dashboard/`.
     pub(super) page: String,
-    /// The conditions in the address; a field of a form that was left empty is none.
+    /// The query parameters, without empty form fields.
     pub(super) query: Query,
     /// The same as text.
     pub(super) query_text: String,
-    /// The database's time, by which everything is dated.
+    /// The database's time; all ages are relative to it.
     pub(super) now: DateTime<Utc>,
-    /// For the buttons.
+    /// The CSRF token that buttons send.
     pub(super) form_token: String,
     /// Another tenant than the token's own, if one was named.
     tenant: Option<String>,
@@ -71,7 +71,7 @@ impl PageContext {
         fill(self.label(label), &[object])
     }
 
-    /// May the reader act? Whoever may not sees no button, no source and no payload.
+    /// Whether the reader is an operator. Others see no buttons, sources or payloads.
     pub(super) const fn may_operate(&self) -> bool {
         self.caller.may(Permission::Operate)
     }
@@ -81,7 +81,7 @@ impl PageContext {
         self.caller.may(Permission::SharedControls)
     }
 
-    /// An address below `/dashboard/`, from this page.
+    /// A relative link to a page below `/dashboard/`.
     pub(super) fn to(&self, address: &str) -> String {
         let mut address = format!("{}{address}", root(&self.page));
         if let Some(tenant) = &self.tenant {
@@ -92,12 +92,12 @@ impl PageContext {
         address
     }
 
-    /// An address of the API, from this page.
+    /// A relative link to a route of the API.
     pub(super) fn api(&self, address: &str) -> String {
         self.to(&format!("api/v1/{address}"))
     }
 
-    /// This page with other conditions; an empty value takes one away.
+    /// A link to this page with changed parameters; an empty value removes one.
     pub(super) fn with(&self, changes: &[(&str, &str)]) -> String {
         let kept =
             parse(self.query_text.as_bytes()).filter(|(name, _)| changes.iter().all(|(changed, _)| name != changed));
@@ -106,7 +106,7 @@ impl PageContext {
         format!("{}{}?{query}", root(&self.page), self.page)
     }
 
-    /// The value of a condition, for the field that shows it.
+    /// The value of a parameter, to prefill its form field.
     pub(super) fn given(&self, name: &str) -> &str {
         self.query.single(name).ok().flatten().unwrap_or_default()
     }
@@ -121,7 +121,7 @@ fn in_utc<'a>(name: &str, value: Cow<'a, str>) -> Cow<'a, str> {
     }
 }
 
-/// From a page back to `/dashboard/`.
+/// The relative link from a page to `/dashboard/`.
 pub(super) fn root(page: &str) -> String {
     match page.matches('/').count() {
         0 => "./".to_owned(),
@@ -134,7 +134,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn every_page_finds_back_to_the_first() {
+    fn every_page_links_to_the_root() {
         assert_eq!(["", "lanes", "submissions/x", "submissions/x/report"].map(root), ["./", "./", "../", "../../"]);
     }
 }

@@ -1,6 +1,6 @@
-//! The labels of the pages in every language. The table is in `words`; a label without one of the languages does not compile.
+//! Languages and label look-up. The table is in `translations`; a label that lacks a language does not compile.
 //!
-//! What the service says of single submissions (who holds it, what failed) is English everywhere, as in the API and the logs.
+//! Descriptions of individual submissions (status, errors) are always English, as in the API and the logs.
 
 use super::super::timeline::Happened;
 pub(super) use super::translations::Label;
@@ -16,7 +16,7 @@ impl Language {
     /// All of them.
     pub(super) const ALL: [Language; 2] = [Language::English, Language::Chinese];
 
-    /// The word for browsers.
+    /// The language tag.
     pub(super) const fn word(self) -> &'static str {
         match self {
             Language::English => "en",
@@ -24,7 +24,7 @@ impl Language {
         }
     }
 
-    /// Its own name.
+    /// The language's native name.
     pub(super) const fn name(self) -> &'static str {
         match self {
             Language::English => "English",
@@ -32,7 +32,7 @@ impl Language {
         }
     }
 
-    /// The language of that word.
+    /// Parses a language tag.
     pub(super) fn of(word: &str) -> Option<Language> {
         Language::ALL.into_iter().find(|language| language.word() == word)
     }
@@ -49,7 +49,7 @@ pub(super) fn fill(text: &str, values: &[&str]) -> String {
     filled
 }
 
-/// The label for a word of the database or the API: states, verdicts, stages.
+/// The label for a value of the database or the API: states, verdicts, stages.
 pub(super) fn state_label(word: &str) -> Option<Label> {
     let label = match word {
         "pending" => Label::Pending,
@@ -140,7 +140,7 @@ pub(super) const fn happened(event: Happened, language: Language) -> &'static st
     }
 }
 
-/// What the script says, as JSON.
+/// The labels that the script uses, as JSON.
 pub(super) fn script_labels(language: Language) -> String {
     let words = [
         ("live", Label::Live),
@@ -174,7 +174,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn every_label_is_there_in_every_language_and_has_the_same_places_for_values() {
+    fn every_label_has_all_languages_and_the_same_placeholders() {
         // Names and units that Chinese readers know as they are.
         let shared = ["SLA", "ms", "{}?"];
         for label in Label::ALL {
@@ -187,7 +187,7 @@ mod tests {
     }
 
     #[test]
-    fn values_go_to_their_places() {
+    fn placeholders_are_filled_in_order() {
         assert_eq!(fill("{} of {}!", &["1", "2"]), "1 of 2!");
         assert_eq!(fill("none", &["1"]), "none");
     }

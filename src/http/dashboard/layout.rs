@@ -1,4 +1,4 @@
-//! What stands around every page, and the headers that keep others out of it.
+//! The layout around every page, and the security headers.
 
 use actix_web::body::MessageBody;
 use actix_web::dev::{ServiceRequest, ServiceResponse};
@@ -13,33 +13,33 @@ use super::labels::{Label as L, Language, script_labels};
 use super::preferences::Preferences;
 use crate::http::auth::Permission;
 
-/// Nothing inline, nothing from elsewhere, in nobody's frame.
+/// The content security policy: no inline code, no other origins, no framing.
 const POLICY: &str = "default-src 'none'; script-src 'self'; style-src 'self'; img-src 'self'; connect-src 'self'; \
                       form-action 'self'; base-uri 'none'; frame-ancestors 'none'";
 
-/// A page's own part.
+/// The content of a page.
 pub(super) struct Page {
-    /// What it is called.
+    /// The title.
     pub(super) title: String,
-    /// What stands in it.
+    /// The main content.
     pub(super) body: Markup,
-    /// Does it follow what happens? Lists do not: nothing moves away under a pointer.
+    /// Whether the page gets live updates. Lists do not, so that rows do not move under the pointer.
     pub(super) is_live: bool,
 }
 
 impl Page {
-    /// A page that stays as it is.
+    /// A static page.
     pub(super) fn still(title: impl Into<String>, body: Markup) -> Page {
         Page { title: title.into(), body, is_live: false }
     }
 
-    /// A page that follows what happens.
+    /// A page with live updates.
     pub(super) fn live(title: impl Into<String>, body: Markup) -> Page {
         Page { title: title.into(), body, is_live: true }
     }
 }
 
-/// Where one can go, and who.
+/// The navigation entries, and who may see them.
 const PLACES: &[(&str, L, Permission)] = &[
     ("", L::Overview, Permission::ReadStatus),
     ("submissions", L::Submissions, Permission::ReadStatus),
@@ -83,7 +83,7 @@ fn head(preferences: Preferences, page: &str, title: &str) -> Markup {
     }
 }
 
-/// A whole page for somebody who is signed in.
+/// The full document for a signed-in user.
 pub(super) fn document(context: &PageContext, page: &Page) -> Markup {
     let preferences = context.preferences;
     let here = context.page.split('/').next().unwrap_or_default();
@@ -133,7 +133,7 @@ fn account(context: &PageContext) -> Markup {
     }
 }
 
-/// A page for somebody who is not signed in, or when there is nothing to be shown.
+/// The document for sign-in and error pages.
 pub(super) fn plain(preferences: &Preferences, page: &str, body: &Markup) -> Markup {
     html! {
         (DOCTYPE)
@@ -171,7 +171,7 @@ fn foot(preferences: Preferences, page: &str, query: &str) -> Markup {
     }
 }
 
-/// Asks for itself again: then the browser is on our own site, and sends its cookies.
+/// A page that reloads itself. The second request is same-site, so the browser sends its cookies.
 pub(super) fn reload_page() -> Markup {
     html! {
         (DOCTYPE)

@@ -1,5 +1,4 @@
-//! A page that follows what happens: sent anew whenever it has changed, as server-sent events, until the reader leaves or the process
-//! drains.
+//! Live updates: sends a page as a server-sent event whenever it changes, until the reader leaves or the process drains.
 
 use std::convert::Infallible;
 use std::time::{Duration, Instant};
@@ -16,9 +15,9 @@ use super::{Api, pages, rendered};
 
 /// The content type of server-sent events.
 pub(super) const EVENT_STREAM: &str = "text/event-stream";
-/// Between two looks.
+/// The interval between renderings.
 const EVERY: Duration = Duration::from_secs(2);
-/// Without anything new a sign of life is sent, by which a connection that is gone is found.
+/// The interval between keep-alive messages, which detect closed connections.
 const SIGN_OF_LIFE: Duration = Duration::from_secs(15);
 
 struct Reader {
@@ -31,7 +30,7 @@ struct Reader {
     _place: Place,
 }
 
-/// Answers with the page now, and again whenever it has changed. A page that gets no place polls.
+/// Streams the page now and after each change. A page that gets no slot polls instead.
 pub(super) async fn follow(api: web::Data<Api>, request: HttpRequest, page: String) -> HttpResponse {
     let place = match caller(&api, &request, Permission::ReadStatus).await {
         Ok(caller) => api.live_pages.take(caller).filter(|_| !api.registry.draining()),
@@ -48,13 +47,13 @@ pub(super) async fn follow(api: web::Data<Api>, request: HttpRequest, page: Stri
     });
     HttpResponse::Ok()
         .insert_header((CONTENT_TYPE, EVENT_STREAM))
-        // nginx would collect the events otherwise.
+        // nginx would buffer the events otherwise.
         .insert_header((HeaderName::from_static("x-accel-buffering"), "no"))
         .streaming(events)
 }
 
 impl Reader {
-    /// The next event, and who waits for the one after it: nobody after a sign-out. None when the process drains.
+    /// The next event and the state for the one after it, which is absent after a sign-out. `None` when the process drains.
     async fn next(mut self) -> Option<(String, Option<Reader>)> {
         loop {
             let registry = self.api.registry.clone();

@@ -1,8 +1,8 @@
-//! `/dashboard`: the operator's desk, for a browser.
+//! `/dashboard`: the web interface for operators.
 //!
-//! Pages are read with the same calls of the store and the same permissions as the API's answers. What they do, they do through the API
-//! itself, which is mounted below them for the browser's session: there is one set of actions. All links are relative, so any prefix
-//! that a proxy puts before `/dashboard` works without being configured.
+//! Pages use the same store calls and permissions as the API. Their actions call the API itself, which is mounted below
+//! them with cookie authentication, so each action exists once. All links are relative, so a proxy's path prefix needs
+//! no configuration.
 
 mod assets;
 mod context;
@@ -30,9 +30,9 @@ pub use self::store_problems::StoreFacts;
 use super::error::ApiError;
 use super::{Api, routes};
 
-/// Mounts the pages, what they look like, and the API for their buttons.
+/// Mounts the pages, their assets, and the API for their buttons.
 pub(super) fn mount(config: &mut web::ServiceConfig) {
-    // Apart from the rest, because only this may be kept by caches.
+    // Mounted separately, because only assets may be cached.
     config.service(web::resource("/dashboard/assets/{name}").route(web::get().to(assets::asset)));
     config.service(pages_and_actions());
 }
@@ -65,7 +65,7 @@ async fn to_the_first_page() -> HttpResponse {
     HttpResponse::PermanentRedirect().insert_header((LOCATION, "dashboard/")).finish()
 }
 
-/// A page, once or again and again: a browser that asks for events gets the page anew whenever it has changed.
+/// Serves a page, or its live updates if the browser asks for server-sent events.
 async fn show(api: web::Data<Api>, request: HttpRequest, page: web::Path<String>) -> HttpResponse {
     let follows =
         request.headers().get(ACCEPT).is_some_and(|accept| accept.as_bytes() == live::EVENT_STREAM.as_bytes());
@@ -87,7 +87,7 @@ async fn show(api: web::Data<Api>, request: HttpRequest, page: web::Path<String>
     }
 }
 
-/// Everything of one page. Together its questions may take as long as one question of the API.
+/// Renders a page. All its queries share the timeout of one API call.
 async fn rendered(
     api: &web::Data<Api>,
     request: &HttpRequest,

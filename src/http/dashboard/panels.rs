@@ -21,9 +21,9 @@ use crate::store::{Pool, StoreResult};
 
 /// No query runs longer.
 const QUERY_LIMIT: Duration = Duration::from_secs(10);
-/// Data counts as current for so long, which is about one live update.
+/// Data counts as current for this long, which is about one live update.
 const CURRENT_FOR: Duration = Duration::from_secs(3);
-/// The result of a panel that nobody has looked at for so long is forgotten.
+/// The result of a panel that nobody has looked at for this long is forgotten.
 const KEPT_FOR: Duration = Duration::from_secs(600);
 
 /// A panel is identified by the type of its data, and by whose data it is.

@@ -1,4 +1,4 @@
-//! The small things that pages are made of: times, states, buttons, tables without rows, ways to the next page.
+//! Small components of pages: times, badges, buttons, empty tables and pagers.
 
 use chrono::{DateTime, SecondsFormat, TimeDelta, Utc};
 use maud::{Markup, html};
@@ -43,7 +43,7 @@ pub(super) fn span(preferences: Preferences, length: TimeDelta) -> String {
     fill(preferences.label(unit), &[&number.to_string()])
 }
 
-/// A number with its thousands apart.
+/// A number with thousands separators.
 pub(super) fn number(value: impl TryInto<i64>) -> String {
     let Ok(value) = value.try_into() else { return "–".to_owned() };
     let digits = value.unsigned_abs().to_string();
@@ -74,36 +74,36 @@ pub(super) fn badge(context: &PageContext, word: &str) -> Markup {
     html! { span.badge.(colour) { (text) } }
 }
 
-/// The verdict that stands: only *accepted* is good, and none other is anybody's fault here.
+/// The badge of a verdict. Only *accepted* is green; the others are neutral, because they are not faults of the service.
 pub(super) fn verdict(context: &PageContext, verdict: Option<&str>) -> Markup {
     html! { @if let Some(verdict) = verdict { (badge(context, verdict)) } @else { "–" } }
 }
 
-/// The beginning of an id, which leads to its page.
+/// A shortened id that links to the submission's page.
 pub(super) fn submission_link(context: &PageContext, id: uuid::Uuid) -> Markup {
     html! { a.code href=(context.to(&format!("submissions/{id}"))) { (id) } }
 }
 
-/// A button that calls the API. Whoever may not act gets none.
+/// A button that calls the API. Only operators see it.
 pub(super) struct Button<'a> {
     /// Below `/v1/`.
     pub(super) call: String,
-    /// What it says.
+    /// The button's text.
     pub(super) label: L,
     /// The action with its object: the question of the confirmation, and the label of its button.
     pub(super) confirm: String,
     /// The effect.
     pub(super) asks: String,
-    /// First shows what it would do; the answer's member that says to how many.
+    /// If set, a dry run comes first; names the field of its response that holds the count.
     pub(super) preview: Option<&'a str>,
     /// `plain`, `danger` or nothing; `with-reason` has the confirmation ask for a reason.
     pub(super) looks: &'a str,
-    /// What is sent.
+    /// The request body.
     pub(super) sends: &'a [(&'a str, &'a str)],
 }
 
 impl Button<'_> {
-    /// One that sends nothing. `object` is filled into `confirm`.
+    /// A button without a request body. `object` is filled into `confirm`.
     pub(super) fn plain(
         context: &PageContext,
         call: String,
@@ -114,7 +114,7 @@ impl Button<'_> {
         Button { call, label, confirm, asks, preview: None, looks: "plain", sends: &[] }
     }
 
-    /// As it stands in the page.
+    /// Renders the button.
     pub(super) fn of(&self, context: &PageContext) -> Markup {
         html! {
             @if context.may_operate() {
@@ -127,17 +127,17 @@ impl Button<'_> {
     }
 }
 
-/// What a table without rows says.
+/// The placeholder of an empty table.
 pub(super) fn empty(context: &PageContext, label: L) -> Markup {
     html! { p.empty { (context.label(label)) } }
 }
 
-/// The way to older rows, and back to the newest.
+/// Links to older rows and back to the newest.
 pub(super) fn pager(context: &PageContext, next: Option<&str>) -> Markup {
     pager_with_labels(context, next, L::Newest, L::Older)
 }
 
-/// The same for a list in another order, with its own words for the first page and the next one.
+/// The same for a list in another order, with its own labels for the first page and the next one.
 pub(super) fn pager_with_labels(context: &PageContext, next: Option<&str>, first_page: L, next_page: L) -> Markup {
     let is_first = context.given("after").is_empty();
     html! {
@@ -150,23 +150,23 @@ pub(super) fn pager_with_labels(context: &PageContext, next: Option<&str>, first
     }
 }
 
-/// A field of a form of conditions.
+/// A text field of a filter form.
 pub(super) fn condition(context: &PageContext, name: &str, label: L) -> Markup {
     html! { label { span { (context.label(label)) } input name=(name) value=(context.given(name)) maxlength="128" autocomplete="off"; } }
 }
 
-/// A condition that is a time, in UTC.
+/// A time field of a filter form, in UTC.
 pub(super) fn time_input(context: &PageContext, name: &str, label: L) -> Markup {
     let given = context.given(name).trim_end_matches('Z');
     html! { label { span { (context.label(label)) } input type="datetime-local" name=(name) value=(given); } }
 }
 
-/// A condition that is one of some words; nothing chosen means any.
+/// A drop-down filter whose default is "any".
 pub(super) fn choice(context: &PageContext, name: &str, label: L, words: &[&str]) -> Markup {
     one_of(context, name, label, &[&[""], words].concat())
 }
 
-/// A choice of one of some words; nothing chosen means the first.
+/// A drop-down list whose default is its first option.
 pub(super) fn one_of(context: &PageContext, name: &str, label: L, words: &[&str]) -> Markup {
     let given = context.given(name);
     html! {
@@ -193,7 +193,7 @@ mod tests {
     const LOOK: Preferences = Preferences { language: Language::English, colours: None };
 
     #[test]
-    fn times_are_told_in_their_largest_unit() {
+    fn times_are_shown_in_their_largest_unit() {
         let now = DateTime::from_timestamp(1_800_000_000, 0).expect("a time");
         let told = |seconds| relative(LOOK, now, now + TimeDelta::seconds(seconds));
         assert_eq!(

@@ -1,4 +1,4 @@
-//! What a browser wants to see: the language and the colours, kept in cookies that say nothing else.
+//! Language and colour scheme, stored in cookies that hold nothing else.
 
 use actix_web::http::header::{ACCEPT_LANGUAGE, COOKIE, LOCATION, SET_COOKIE};
 use actix_web::{HttpRequest, HttpResponse};
@@ -9,17 +9,17 @@ use super::labels::{Label, Language};
 const LANGUAGE: &str = "judge-relay-language";
 const COLOURS: &str = "judge-relay-colours";
 
-/// How a page is to look.
+/// The display preferences of a browser.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) struct Preferences {
     /// The labels' language.
     pub(super) language: Language,
-    /// `dark` or `light`; none: as the system has it.
+    /// `dark` or `light`; `None` follows the system.
     pub(super) colours: Option<&'static str>,
 }
 
 impl Preferences {
-    /// What was chosen, or else what the browser prefers.
+    /// Reads the cookies, falling back to the browser's preferences.
     pub(super) fn of(request: &HttpRequest) -> Preferences {
         let chosen = cookie(request, LANGUAGE).and_then(|word| Language::of(&word));
         let preferred = || {
@@ -47,12 +47,12 @@ pub(super) fn cookie(request: &HttpRequest, name: &str) -> Option<String> {
     headers.flat_map(|header| header.split(';')).find_map(value)
 }
 
-/// Keeps what was chosen and goes back to where it was chosen.
+/// Stores the choice in cookies and redirects back.
 pub(super) async fn choose(request: HttpRequest) -> HttpResponse {
     let query = Query::parse(request.query_string());
     let asked = |name| query.single(name).ok().flatten();
     let mut response = HttpResponse::SeeOther();
-    // Without a path a cookie holds for the folder of this address, as the browser sees it: any prefix of a proxy included.
+    // Without `Path`, a cookie applies to this URL's directory as the browser sees it, including any proxy prefix.
     let mut keep = |name, word: &str| {
         response.append_header((SET_COOKIE, format!("{name}={word}; Max-Age=31536000; SameSite=Strict; HttpOnly")));
     };
@@ -65,7 +65,7 @@ pub(super) async fn choose(request: HttpRequest) -> HttpResponse {
     response.insert_header((LOCATION, return_path(asked("to").unwrap_or_default()))).finish()
 }
 
-/// The address of a page below `/dashboard/`, relative to it; anything that leads elsewhere leads to the first page.
+/// A safe redirect target relative to `/dashboard/`. Anything outside the dashboard becomes the overview.
 pub(super) fn return_path(to: &str) -> String {
     let path = to.split(['?', '#']).next().unwrap_or_default();
     // Browsers take %2e for a dot, and some proxies decode slashes, or decode twice.
@@ -82,7 +82,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn no_way_back_leads_out_of_the_dashboard() {
+    fn no_return_path_leaves_the_dashboard() {
         for to in ["//evil.test", "/v1", "https://evil.test", "../v1", "a/../../b", "a\\b", "a\r\nb", "javascript:x"] {
             assert_eq!(return_path(to), "./", "{to}");
         }

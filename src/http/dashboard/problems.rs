@@ -1,5 +1,7 @@
-//! What a person should know, in words, with what to do: the worst first. The first page, `GET /v1/status` and `judge-relay status` say the same,
-//! because all of it is found in the tables: on any replica, and with none running. Only whether callbacks would arrive is each process's own.
+//! Problems that an operator should know about, with advice, worst first.
+//!
+//! The overview, `GET /v1/status` and `judge-relay status` agree, on any replica or with none running, because they
+//! derive the problems from the tables. Only the callback self-test is specific to a process.
 
 use chrono::{DateTime, TimeDelta, Utc};
 use maud::{Markup, html};
@@ -21,21 +23,21 @@ use crate::store::lanes::{self, LaneReport};
 use crate::store::letters::{self, Filter, Group, Whose};
 use crate::store::{Pool, StoreResult, clock, quarantine};
 
-/// The oldest waits for so long although nothing holds it.
+/// A backlog is reported when its oldest submission has waited this long without being blocked.
 const SLOW_AFTER_SECONDS: f64 = 120.0;
-/// Errors in a row of an actor that are worth a word; one or two happen whenever a store restarts.
+/// Consecutive errors before an actor is reported. One or two occur whenever a store restarts.
 const ERRORS: u64 = 3;
 /// Rows in quarantine are counted up to this.
 const QUARANTINE_COUNTED: i64 = 100;
 
-/// Something that a person should know.
+/// A problem that an operator should know about.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, ToSchema)]
 pub struct Problem {
-    /// It keeps submissions from their verdicts; otherwise it is only good to know.
+    /// True if it keeps submissions from getting verdicts; otherwise it is informational.
     pub urgent: bool,
-    /// What it is.
+    /// The description.
     pub text: String,
-    /// What to do.
+    /// The recommended action.
     pub advice: &'static str,
     /// Names a problem of the stores for programs, such as `data_loss`, `outdated_server` or `redis_full`.
     #[serde(skip_serializing_if = "Option::is_none")]
@@ -43,12 +45,12 @@ pub struct Problem {
     /// The error of the store; only for the environment's administrator.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub detail: Option<String>,
-    /// Where more is to be seen, below `/dashboard/`.
+    /// The page with details, below `/dashboard/`.
     #[serde(skip)]
     pub(super) place: Option<&'static str>,
 }
 
-/// What problems are found in.
+/// The data from which problems are derived.
 #[derive(Clone, Serialize)]
 pub struct Facts {
     /// The database's time when this was read.
@@ -59,20 +61,20 @@ pub struct Facts {
     pub(super) quarantined: i64,
     /// The controller, and the judgers behind it.
     pub controller: ControllerStatus,
-    /// Every living process, with its actors.
+    /// Every live process, with its actors.
     pub processes: Vec<ToldActors>,
     /// What is wrong with the stores.
     #[serde(skip)]
     pub stores: StoreFacts,
-    /// Why the controller's callbacks would not arrive at this process, if it serves and knows that they would not.
+    /// The failure of this process's callback self-test, if any.
     #[serde(skip)]
     would_not_arrive: Option<String>,
-    /// Since when the oldest submission waits in PostgreSQL, seconds; none: the collector could not read its numbers.
+    /// The age in seconds of the oldest submission that waits in PostgreSQL; `None`: the collector failed.
     pub oldest_seconds: Option<f64>,
 }
 
 impl Facts {
-    /// Reads them, but for the oldest: to know that costs a walk through all that waits, which the collector makes anyway.
+    /// Reads everything except `oldest_seconds`, which needs a scan of the backlog that the collector does anyway.
     pub async fn read(pool: &Pool, whose: Whose<'_>, oldest_seconds: Option<f64>) -> StoreResult<Facts> {
         let open = Filter { is_open: Some(true), ..Filter::default() };
         let quarantined = quarantine::list(pool, whose.tenant, None, None, QUARANTINE_COUNTED).await?.len();
@@ -258,12 +260,12 @@ impl Found {
     }
 }
 
-/// Is this actor worth a look?
+/// Whether this actor should be reported.
 pub(super) fn is_unhealthy(actor: &ToldActor) -> bool {
     matches!(actor.state.as_str(), "backing_off" | "failing" | "stopped") || actor.consecutive_errors >= ERRORS
 }
 
-/// What it last complained of.
+/// The actor's last error.
 fn last_error(actor: &ToldActor) -> &str {
     let of_pass = actor.last_pass.as_ref().and_then(|pass| pass.error.as_deref());
     of_pass.or_else(|| actor.last_failure.as_ref().map(|failure| failure.text.as_str())).unwrap_or("–")

@@ -1,5 +1,5 @@
-//! The browser's session: a token in a cookie that no script can read. It is the same token as everybody's, asked for at every request,
-//! so a session ends when its token is revoked, and nothing about sessions is stored.
+//! The browser session: an ordinary token in an `HttpOnly` cookie. It is checked on every request, so revoking the
+//! token ends the session, and the server stores no sessions.
 
 use actix_web::body::MessageBody;
 use actix_web::dev::{ServiceRequest, ServiceResponse};
@@ -22,7 +22,7 @@ use super::{Api, html, layout, pages};
 use crate::config::host_of;
 
 const SESSION: &str = "judge-relay-session";
-/// What a request that changes something must carry beside the cookie: only our own pages know it.
+/// The CSRF header that every modifying request must carry. Only our own pages know its value.
 pub(super) const FORM_HEADER: HeaderName = HeaderName::from_static("x-judge-relay-form");
 const SEC_FETCH_SITE: &str = "sec-fetch-site";
 
@@ -32,7 +32,7 @@ fn token_of(request: &HttpRequest) -> Option<String> {
     String::from_utf8(bytes).ok().filter(|token| !token.is_empty())
 }
 
-/// Derived from the session's token, which it does not give away; the same in every replica.
+/// The CSRF token. It is derived from the session's token without revealing it, and is the same on every replica.
 pub(super) fn form_token(request: &HttpRequest) -> Option<String> {
     let mut mac = Hmac::<Sha256>::new_from_slice(token_of(request)?.as_bytes()).ok()?;
     mac.update(b"judge-relay dashboard form");
@@ -44,8 +44,8 @@ fn is_form_token(request: &HttpRequest, sent: Option<&[u8]>) -> bool {
     expected.is_some_and(|expected| sent.is_some_and(|sent| bool::from(expected.as_bytes().ct_eq(sent))))
 }
 
-/// Lets the rest of the API see the session as the bearer token that it is. A header of the request's own does not count here: what
-/// comes to the dashboard is a browser.
+/// Presents the session's token to the API as a bearer token. The request's own `Authorization` header is ignored,
+/// because the dashboard serves only browsers.
 pub(super) async fn as_bearer(
     mut request: ServiceRequest,
     next: Next<impl MessageBody>,
@@ -60,7 +60,7 @@ pub(super) async fn as_bearer(
     next.call(request).await
 }
 
-/// Refuses what another site may have made this browser send.
+/// Refuses possible cross-site requests.
 pub(super) async fn sent_by_our_pages(
     request: ServiceRequest,
     next: Next<impl MessageBody>,
@@ -91,7 +91,7 @@ fn has_foreign_origin(api: &Api, request: &HttpRequest) -> bool {
     })
 }
 
-/// A strict cookie does not come along when a link in a chat or a mail is followed. The page then asks for itself once more, and it does.
+/// Browsers omit a `SameSite=Strict` cookie when following a link from a chat or mail. The page then reloads itself to get it.
 pub(super) fn lost_its_cookie_on_the_way(request: &HttpRequest) -> bool {
     comes_from_elsewhere(request) && cookie(request, SESSION).is_none()
 }
@@ -104,7 +104,7 @@ pub(super) struct SignIn {
     to: String,
 }
 
-/// Checks a token and keeps it in the browser.
+/// Validates a token and stores it in the session cookie.
 pub(super) async fn sign_in(api: web::Data<Api>, request: HttpRequest, form: web::Form<SignIn>) -> HttpResponse {
     if comes_from_elsewhere(&request) {
         return sign_in_page(&request, "", None);
@@ -130,7 +130,7 @@ pub(super) async fn sign_in(api: web::Data<Api>, request: HttpRequest, form: web
         .finish()
 }
 
-/// Without a path: it holds for the folder of this address as the browser sees it, any prefix of a proxy included.
+/// Without `Path`, the cookie applies to this URL's directory as the browser sees it, including any proxy prefix.
 fn session_cookie(api: &Api, request: &HttpRequest, value: &str, more: &str) -> String {
     let is_secure = api.secure_cookies || request.connection_info().scheme() == "https";
     let secure = if is_secure { "; Secure" } else { "" };
@@ -152,7 +152,7 @@ pub(super) async fn sign_out(api: web::Data<Api>, request: HttpRequest, form: we
     response.insert_header((LOCATION, "./")).finish()
 }
 
-/// The form, at the address that was asked for; it leads back there.
+/// Shows the sign-in form at the requested URL, and returns there afterwards.
 pub(super) fn sign_in_page(request: &HttpRequest, page: &str, problem: Option<L>) -> HttpResponse {
     let preferences = Preferences::of(request);
     let is_page = request.method() != Method::POST;
@@ -160,7 +160,7 @@ pub(super) fn sign_in_page(request: &HttpRequest, page: &str, problem: Option<L>
         query if is_page && !query.is_empty() => format!("{page}?{query}"),
         _ => page.to_owned(),
     };
-    // The answer to the form stands at `sign-in`, right below the dashboard, whatever page is meant.
+    // The response to the form is served at `sign-in`, directly below the dashboard, whatever the target page is.
     let at = if is_page { page } else { "" };
     let document = layout::plain(&preferences, at, &pages::sign_in(&preferences, at, &to, problem));
     html(HttpResponse::Unauthorized(), document.into_string())

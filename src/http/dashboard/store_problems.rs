@@ -18,7 +18,7 @@ use crate::stream::Streams;
 /// The status does not wait longer for Redis.
 const REDIS_LIMIT: Duration = Duration::from_millis(500);
 
-/// What is known about the stores. Each source can be away, so each is added on its own.
+/// What is known about the stores. Each source can be unavailable, so each is added separately.
 #[derive(Clone, Debug, Default)]
 pub struct StoreFacts {
     reports: Vec<Report>,

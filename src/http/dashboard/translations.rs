@@ -44,7 +44,7 @@ labels! {
     AsTheSystem "As the system" "跟随系统"
     Live "Live" "实时"
     NotLive "Not connected" "未连接"
-    // The entrance.
+    // Sign-in.
     SignInTo "Sign in to judge-relay" "登录 judge-relay"
     SignInHelp "Use a token of the role viewer, operator or admin. It is kept in this browser until you sign out or it is revoked." "请使用 viewer、operator 或 admin 角色的令牌。它只保存在本浏览器中，直到您退出登录或令牌被吊销。"
     SignIn "Sign in" "登录"
@@ -60,7 +60,7 @@ labels! {
     TokenCannotBeChecked "The token cannot be checked: PostgreSQL does not answer. Try again in a moment." "无法验证令牌：PostgreSQL 没有响应。请稍后再试。"
     StoreIsAway "Nothing can be shown until it does. Submissions that were accepted are safe; results of the judge are kept until then. Look at PostgreSQL and the way to it." "在它恢复之前无法显示任何内容。已接收的提交是安全的，评测结果会一直保留。请检查 PostgreSQL 及其网络连接。"
     TryAgain "Try again" "重试"
-    // Words of many pages.
+    // Shared by many pages.
     Submission "Submission" "提交"
     Problem "Problem" "题目"
     User "User" "用户"
@@ -448,7 +448,7 @@ labels! {
     RotateToken "Replace token {}" "替换令牌 {}"
     RevokeToken "Revoke token {}" "吊销令牌 {}"
     RevokeOlderToken "Revoke the older token {}" "吊销较旧的令牌 {}"
-    // What the script says.
+    // Used by the script.
     Question "{}?" "{}？"
     GoBack "Go back" "返回"
     KeepIt "Keep it|Keep them" "保留"

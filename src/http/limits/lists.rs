@@ -5,7 +5,7 @@ use std::fmt;
 use serde::de::{Deserializer, SeqAccess, Visitor};
 use serde_json::value::RawValue;
 
-/// The first `max` items of a list, and the number of all its items. Errors: it is no list.
+/// The first `max` items of a list, and the number of all its items. Errors: it is not a list.
 pub fn first_items(list: &RawValue, max: usize) -> serde_json::Result<(Vec<&RawValue>, usize)> {
     serde_json::Deserializer::from_str(list.get()).deserialize_seq(First(max))
 }

@@ -1,29 +1,29 @@
-//! Places for dashboard pages with live updates. Each costs the queries of its page every two seconds.
+//! Slots for dashboard pages with live updates. Each costs the queries of its page every two seconds.
 
 use std::sync::{Arc, Mutex, Weak};
 
 use super::{count_hit, lock};
 use crate::http::Caller;
 
-/// A tenant has twice the places of a token, and at least this many. A replica has twice those of a tenant.
+/// A tenant has twice the slots of a token, and at least this many. A replica has twice those of a tenant.
 const PER_TENANT_MIN: usize = 64;
 
-/// The places of one replica.
+/// The slots of one replica.
 pub struct Places {
     per_token: usize,
     taken: Mutex<Vec<Weak<Caller>>>,
 }
 
-/// A place, until it is dropped.
+/// A slot, held until it is dropped.
 pub type Place = Arc<Caller>;
 
 impl Places {
-    /// No place is taken yet.
+    /// All slots are free.
     pub fn new(per_token: usize) -> Places {
         Places { per_token, taken: Mutex::default() }
     }
 
-    /// A place, unless the token, its tenant or the replica has none left.
+    /// A slot, unless the token, its tenant or the replica has none left.
     pub fn take(&self, caller: Caller) -> Option<Place> {
         let mut taken = lock(&self.taken);
         taken.retain(|place| place.strong_count() > 0);

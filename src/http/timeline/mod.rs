@@ -16,9 +16,9 @@ use crate::store::reports::{AttemptRow, IntentRow, Journey, LetterRow, ResultRow
 pub struct TimelineEvent {
     /// When, by the database's clock.
     pub at: DateTime<Utc>,
-    /// What, as a stable word.
+    /// The kind of event; a stable value for programs.
     pub event: Happened,
-    /// What, in words.
+    /// A readable description.
     pub detail: String,
 }
 
@@ -34,13 +34,13 @@ pub enum Happened {
     Claimed,
     /// An intent entered its lane's stream.
     Published,
-    /// An intent became pointless before it left.
+    /// An intent became obsolete before it was published.
     Superseded,
     /// An intent was found to be unpublishable.
     Quarantined,
     /// An attempt was begun and its POST sent.
     Dispatched,
-    /// The controller answered the POST, or was first heard of the attempt.
+    /// The controller answered the POST, or sent its first callback for the attempt.
     Answered,
     /// The newest progress update of an attempt came.
     Progress,
@@ -48,25 +48,25 @@ pub enum Happened {
     AttemptClosed,
     /// A result came.
     Callback,
-    /// A result became the verdict that stands.
+    /// A result became the current verdict.
     Applied,
-    /// It, or a rejudge of it, was withdrawn.
+    /// The submission or its rejudge was cancelled.
     Cancelled,
     /// An operator took it out of the counters.
     Excluded,
     /// An operator put it back.
     Included,
-    /// The judge's consumers were told.
+    /// An event was published for consumers.
     EventPublished,
-    /// It could not go on by itself.
+    /// It was parked until an operator acts.
     Parked,
     /// Its dead letter was resolved.
     Resolved,
-    /// What is not told of the time before had reached its keeping time and was removed.
+    /// Earlier history was deleted after its retention period.
     Swept,
 }
 
-/// Everything that the rows remember, the oldest first.
+/// Everything that the rows remember, oldest first.
 pub fn timeline(journey: &Journey) -> Vec<TimelineEvent> {
     let submission = &journey.submission;
     let mut events = Events(Vec::new());
@@ -79,13 +79,13 @@ pub fn timeline(journey: &Journey) -> Vec<TimelineEvent> {
     journey.attempts.iter().for_each(|attempt| events.of_attempt(attempt));
     journey.results.iter().for_each(|result| events.of_result(result));
     journey.letters.iter().for_each(|letter| events.of_letter(letter));
-    // Stable: what has the same time stays in the order of the journey.
+    // A stable sort keeps events with equal times in processing order.
     events.0.sort_by_key(|event| event.at);
     events.0
 }
 
-/// A rejudge moves a submission to another lane; its first intent, if it is still among those that were read, tells where it began. Once
-/// that was removed, nobody knows.
+/// A rejudge moves a submission to another lane, so only its first intent shows the original one. Without that row the
+/// lane is unknown.
 fn first_lane(journey: &Journey) -> String {
     let first = journey.intents.iter().find(|intent| intent.cause == "submit");
     let lane = first.and_then(|intent| intent.destination.strip_prefix("judge:"));
@@ -131,7 +131,7 @@ impl Events {
         }
         if let Some(at) = intent.claimed_at {
             let nth = intent.attempt_count;
-            // A lease that is over is no longer on the row, so who held it is not known.
+            // The row does not record the holder of a lease that has ended.
             let holder = match intent.claimed_by {
                 Some(_) => format!(" by {}", host_text(intent.claimed_host.as_deref())),
                 None => String::new(),

@@ -1,4 +1,4 @@
-//! Journeys as tests make them, and what is told of them.
+//! Tests the timeline with constructed rows.
 
 use super::*;
 use crate::store::reports::SubmissionRow;
@@ -110,7 +110,7 @@ fn words(journey: &Journey) -> Vec<Happened> {
 }
 
 #[test]
-fn a_whole_journey_is_told_in_the_order_in_which_it_happened() {
+fn a_full_history_is_listed_in_order() {
     let mut journey = journey("judged");
     let mut request = intent("judge:default");
     (request.claimed_at, request.attempt_count) = (Some(later(-90)), 1);
@@ -151,7 +151,7 @@ fn every_further_intent_says_why_it_was_written() {
 }
 
 #[test]
-fn a_cancelled_rejudge_is_told_and_the_first_lane_stays_the_first() {
+fn a_cancelled_rejudge_is_listed_and_the_original_lane_is_kept() {
     let mut journey = journey("judged");
     journey.submission.lane = "rejudge".to_owned();
     journey.intents.push(intent("judge:contest"));
@@ -162,7 +162,7 @@ fn a_cancelled_rejudge_is_told_and_the_first_lane_stays_the_first() {
 }
 
 #[test]
-fn parking_and_its_end_are_told_with_cause_and_person() {
+fn parking_and_resolution_are_listed_with_cause_and_operator() {
     let mut journey = journey("parked");
     journey.attempts.push(AttemptRow {
         close_reason: Some("refused".to_owned()),
@@ -188,7 +188,7 @@ fn ordinals_are_english() {
 }
 
 #[test]
-fn what_was_removed_is_said_to_be_and_its_lane_is_not_guessed() {
+fn deleted_history_is_marked_and_its_lane_is_not_guessed() {
     let mut journey = journey("judged");
     journey.submission.lane = "rejudge".to_owned();
     journey.submission.swept_at = Some(later(-3));

@@ -6,7 +6,7 @@ use serde::{Deserialize, Serialize};
 
 use super::Availability;
 
-/// `Retry-After` is obeyed up to this.
+/// The longest `Retry-After` that is honoured.
 const RETRY_AFTER_MAX: Duration = Duration::from_secs(300);
 /// A controller without its Redis answers 500 for a few seconds and then exits.
 const REDIS_OUTAGE_MAX: Duration = Duration::from_secs(10);
@@ -65,7 +65,7 @@ impl Response {
 pub struct Fault {
     /// The state that follows from it.
     pub state: Availability,
-    /// What happened and what to do, for people. It may quote the controller or the HTTP client.
+    /// What happened and what to do, for operators. It may quote the controller or the HTTP client.
     pub cause: String,
     /// The same without foreign text; none if an earlier version stored the fault.
     #[serde(default)]
@@ -76,7 +76,7 @@ pub struct Fault {
 }
 
 impl Fault {
-    /// A fault without a requested pause, described in our own words.
+    /// A fault without a requested pause or foreign text.
     pub fn new(state: Availability, summary: &str) -> Fault {
         Fault { state, cause: summary.to_owned(), summary: Some(summary.to_owned()), retry_after: Duration::ZERO }
     }
@@ -97,23 +97,23 @@ impl Fault {
     }
 }
 
-/// What follows from a POST for its attempt.
+/// The effect of a POST on its attempt.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum SendOutcome {
     /// The controller has the job.
     Accepted,
     /// The job may exist. The attempt stays live until it calls back or counts as lost.
     Unknown(String),
-    /// The controller is at fault. The submission is due again in its place, and the attempt does not count.
+    /// The controller is at fault. The submission is due again at its queue position, and the attempt does not count.
     Unavailable(String),
-    /// The controller is well and failed on this request. The attempt counts.
+    /// The controller is healthy and failed on this request. The attempt counts.
     Failed(String),
     /// The request is invalid and would be refused again. The submission is parked.
     Refused(String),
 }
 
 impl SendOutcome {
-    /// What went wrong, for people.
+    /// The error message.
     pub fn message(&self) -> Option<&str> {
         match self {
             Self::Accepted => None,
@@ -121,7 +121,7 @@ impl SendOutcome {
         }
     }
 
-    /// Does the controller have the job, or may it?
+    /// Whether the controller has, or may have, the job.
     pub fn is_in_flight(&self) -> bool {
         matches!(self, SendOutcome::Accepted | SendOutcome::Unknown(_))
     }
@@ -142,7 +142,7 @@ impl Answer {
         matches!(self, Answer::Unknown { timed_out: true, .. }) || self.status() == Some(504)
     }
 
-    /// Must the check request tell whose fault this is?
+    /// Whether a check request is needed to assign the fault.
     pub fn needs_check(&self) -> bool {
         *self != Answer::Accepted && !self.timed_out()
     }
@@ -167,7 +167,7 @@ impl Answer {
         }
     }
 
-    /// The fault that this answer to the check request shows. A controller that is well lists the fields that `{}` lacks.
+    /// The fault that this answer to the check request shows. A healthy controller lists the fields that `{}` lacks.
     pub fn fault_of_check(&self) -> Option<Fault> {
         let unreachable = |why: &str| {
             let advice = "Check that the controller runs, and HENG_BASE_URL";
@@ -256,22 +256,22 @@ impl Forbidden {
     }
 }
 
-/// How long POSTs take lately. While they are slow, fewer are sent at once and each is waited for longer.
+/// The recent latency of POSTs. While it is high, concurrency is lower and the timeout is longer.
 #[derive(Clone, Copy, Debug, Default)]
 pub struct Latency(Duration);
 
 impl Latency {
-    /// Takes in one POST. The estimate rises at once and falls gradually.
+    /// Records one POST. The estimate rises at once and falls gradually.
     pub fn after(self, took: Duration) -> Latency {
         Latency(took.max((self.0 * 3 + took) / 4))
     }
 
-    /// The wait for the next answer. PelReaper's patience with a living replica covers two of the longest.
+    /// The timeout of the next POST. PelReaper waits for two of the longest before it takes an entry from a live replica.
     pub fn timeout(self, configured: Duration) -> Duration {
         (self.0 * 3).clamp(configured, configured + Duration::from_secs(12))
     }
 
-    /// How many POSTs may be under way: the setting, divided by the whole seconds that one takes.
+    /// How many POSTs may be in progress: the setting, divided by the whole seconds that one takes.
     pub fn concurrency(self, configured: usize) -> usize {
         configured.div_ceil(usize::try_from(self.0.as_secs()).unwrap_or(usize::MAX).max(1))
     }

@@ -10,11 +10,11 @@ use super::answer::Fault;
 use super::{Availability, Model, Time, is_recent};
 use crate::protocol::SubmissionId;
 
-/// System errors within this are looked at together.
+/// System errors within this window are evaluated together.
 const WINDOW: Duration = Duration::from_secs(60);
-/// A verdict between the errors shows for so long that some judger works.
+/// A verdict between the errors shows for this long that some judger works.
 const WORKING: Duration = Duration::from_secs(10);
-/// So many system errors are remembered.
+/// This many system errors are remembered.
 const RECENT_MAX: usize = 128;
 
 /// One system error.
@@ -24,7 +24,7 @@ pub struct Failure {
     pub judge_id: Uuid,
     /// Its submission.
     pub submission: SubmissionId,
-    /// Stands for tenant and problem.
+    /// Identifies the tenant and problem.
     pub problem: Uuid,
     /// The judger ran, and the problem's checker or interactor failed.
     pub is_checker: bool,
@@ -81,7 +81,7 @@ impl Model {
         self.judging.is_active() || !self.failures.consecutive.is_empty()
     }
 
-    /// Takes in a verdict.
+    /// Records a verdict.
     pub fn verdict(&mut self, now: Time) {
         if self.needs_verdict() {
             self.judging.end(now);
@@ -90,11 +90,11 @@ impl Model {
         }
     }
 
-    /// Takes in a system error, and says whether it counts against its submission. Judgers are blamed only for errors of at least
-    /// `threshold` submissions.
+    /// Records a system error, and says whether it counts against its submission. Judgers are blamed only for errors of
+    /// at least `threshold` submissions.
     ///
-    /// `parks_unproven`: it would park its submission although nothing at all was judged during its retries. Where only one problem is
-    /// active, that is the only sign of broken judgers.
+    /// `parks_unproven`: it would park its submission although nothing at all was judged during its retries. Where only
+    /// one problem is active, that is the only sign of broken judgers.
     pub fn system_error(&mut self, failure: Failure, parks_unproven: bool, threshold: usize) -> bool {
         let (failures, now) = (&mut self.failures, failure.at);
         failures.forget_old(now);

@@ -18,11 +18,11 @@ const AT_ONCE: Duration = Duration::from_millis(150);
 const SMOOTHING: Duration = Duration::from_millis(500);
 /// After this long without an update, updates may be missing.
 const PAUSE: Duration = Duration::from_secs(10);
-/// A longer wait is not put down to preparation.
+/// A longer wait is not attributed to preparation.
 const PREPARATION_MAX: Duration = Duration::from_secs(10);
-/// So many more late starts than timely ones show that preparation takes longer.
+/// This many more late starts than timely ones show that preparation takes longer.
 const LATE_STARTS: u32 = 3;
-/// After so many verdicts without an update the judgers are taken to send none.
+/// After this many verdicts without an update the judgers are taken to send none.
 const BARE_VERDICTS: u32 = 3;
 /// When nothing starts, one more job is sent after a time between these.
 const STALL_MIN: Duration = Duration::from_secs(2);
@@ -57,7 +57,7 @@ pub struct News {
 #[serde(default)]
 pub struct Reserve {
     size: usize,
-    /// Without further starts the size holds for so long.
+    /// Without further starts the size holds for this long.
     holds_for: Duration,
     starts_per_second: f64,
     /// When a job last started.

@@ -1,4 +1,4 @@
-//! Which jobs the controller has forgotten. It reports no loss, and has no way to look a job up.
+//! Detects lost jobs. The controller reports no losses and cannot look up a job.
 
 use std::time::Duration;
 
@@ -6,7 +6,7 @@ use super::answer::Fault;
 use super::report::Report;
 use super::{Availability, Model, Time, is_recent};
 
-/// With so many callbacks in the controller's queue, callbacks in general are late.
+/// With this many callbacks in the controller's queue, callbacks in general are late.
 const CALLBACK_BACKLOG: usize = 100;
 /// A finish that was buffered in Redis is applied within this after PostgreSQL answers again.
 const BUFFERED: Duration = Duration::from_secs(5);
@@ -22,7 +22,7 @@ pub struct Lost {
     pub accepted_before: Option<Time>,
 }
 
-/// The circumstances in which jobs are looked at.
+/// The context in which jobs are checked for loss.
 #[derive(Clone, Copy, Debug)]
 pub struct Watch<'a> {
     /// The time in which the controller repeats a failed callback.

@@ -61,7 +61,7 @@ impl Availability {
     /// All states.
     pub const ALL: [Self; 5] = [Self::Available, Self::Unreachable, Self::Rejecting, Self::Silent, Self::Failing];
 
-    /// The word in the database, the API and the metrics.
+    /// The name in the database, the API and the metrics.
     pub const fn as_str(self) -> &'static str {
         match self {
             Self::Available => "available",
@@ -104,7 +104,7 @@ impl Outage {
         self.fault = Some(fault);
     }
 
-    /// What failed has succeeded.
+    /// Ends the outage after a success.
     pub fn end(&mut self, now: Time) {
         if self.fault.take().is_some() {
             self.changed_at = Some(now);
@@ -164,7 +164,7 @@ impl Model {
         self.outage()?.fault.as_ref()
     }
 
-    /// The state in one word.
+    /// The overall state.
     pub fn state(&self) -> Availability {
         self.fault().map_or(Availability::Available, |fault| fault.state)
     }
@@ -174,8 +174,8 @@ impl Model {
         self.outages().iter().all(|outage| !outage.is_active() && outage.changed_at <= Some(then))
     }
 
-    /// Takes in a replica's check request. `was_well`: its request before had succeeded. A replica that keeps failing after another has
-    /// ended the outage is at fault itself, and does not stop the others again.
+    /// Records a replica's check request. `was_well`: its previous request had succeeded. A replica that keeps failing
+    /// after another has ended the outage is at fault itself, and does not stop the others again.
     pub fn checked(&mut self, fault: Option<Fault>, was_well: bool, backoff: Backoff, now: Time) {
         match fault {
             None => self.requests.end(now),
@@ -187,7 +187,7 @@ impl Model {
         }
     }
 
-    /// Takes in the callbacks that a replica has received. `send_time` is how long that replica needs to send a job.
+    /// Records the callbacks that a replica has received. `send_time` is how long that replica needs to send a job.
     pub fn hear(&mut self, news: &News, send_time: Duration, now: Time) {
         self.last_heard_at = Some(now);
         self.started_until = self.started_until.max(news.starts.iter().map(|start| start.sent_at).max());

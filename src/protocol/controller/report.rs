@@ -15,7 +15,7 @@ const PILE: usize = 20;
 const PILE_FOR: Duration = Duration::from_secs(60);
 const NAME_CHARACTERS_MAX: usize = 64;
 
-/// A judger that the controller takes for connected.
+/// A judger that the controller considers connected.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 pub struct Judger {
     /// The name that it gave itself; not unique.

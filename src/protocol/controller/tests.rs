@@ -118,7 +118,7 @@ fn errors_of_one_problem_count_and_errors_of_several_do_not_even_if_others_succe
     assert!(fails(&mut model, 504, 4, false, 65.0) && !model.failures.are_widespread(at(65.0)));
 }
 
-/// For five seconds from `from` on, so many jobs start every quarter of a second after this wait. Returns the limit then.
+/// For five seconds from `from` on, this many jobs start every quarter of a second after this wait. Returns the limit then.
 fn run(model: &mut Model, from: f64, starts: usize, wait: f64) -> usize {
     let news = News { has_update: true, starts: vec![start(0, from, wait, 0.0); starts], ..News::default() };
     (1..=20).for_each(|step| model.hear(&news, seconds(0.005), at(from + f64::from(step) / 4.0)));
@@ -145,7 +145,7 @@ fn start(id: u128, sent: f64, waited: f64, since_finish: f64) -> Start {
     }
 }
 
-/// An endless backlog for judgers that prepare and then judge for about so many seconds. Returns, for the second of two minutes, the
+/// An endless backlog for judgers that prepare and then judge for about this many seconds. Returns, for the second of two minutes, the
 /// judgers' busy share and the longest queue.
 fn simulate(judgers: usize, preparing: f64, judging: f64) -> (f64, usize) {
     let mut random = crate::embedded::fake_controller::Random::new(1);

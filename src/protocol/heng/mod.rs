@@ -1,4 +1,4 @@
-//! The controller's language: how requests are signed, what a job and a result look like. Foreign spellings stop here.
+//! The controller's wire format: signatures, jobs and results. Its spellings do not leave this module.
 
 pub mod json;
 

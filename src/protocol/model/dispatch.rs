@@ -1,4 +1,4 @@
-//! Attempts: begun before their POST, its outcome written down, and what the Reconciler makes of those that nobody ends.
+//! Attempts: starting one before its POST, recording the outcome, and Reconciler's handling of those that never finish.
 
 use uuid::Uuid;
 
@@ -11,7 +11,7 @@ use crate::protocol::{Generation, JudgeId};
 pub struct Refused;
 
 impl Rows {
-    /// What an entry begins. Decided and written under one lock: see [`Rows::begin`].
+    /// Decides what an entry starts. Deciding and writing share one lock; see [`Rows::begin`].
     pub fn decide(&self, entry: Entry, rules: &Rules) -> Begin {
         let live = self.live().next().map(|at| LiveAttempt {
             judge_id: JudgeId(Uuid::from_u128(at as u128)),
@@ -22,7 +22,7 @@ impl Rows {
         (rules.begin)(Some(&self.standing()), live.as_ref(), generation, rules.budget)
     }
 
-    /// Writes down what was decided, and returns the attempt that must be sent.
+    /// Records what was decided, and returns the attempt that must be sent.
     ///
     /// # Errors
     /// Another attempt is live, whatever was decided.
@@ -64,7 +64,7 @@ impl Rows {
         self.write(entry, self.decide(entry, rules), rules)
     }
 
-    /// How a POST ended is written down. An attempt that a callback has moved on stays as it is.
+    /// Records the outcome of a POST, unless a callback has already advanced the attempt.
     pub fn answered(&mut self, attempt: usize, answer: Answer) {
         let (generation, state) = (self.attempts[attempt].generation, self.attempts[attempt].state);
         let is_sending = state == AttemptState::Sending;
@@ -91,14 +91,14 @@ impl Rows {
         }
     }
 
-    /// Progress came: the controller has it.
+    /// An update arrived, so the controller has the job.
     pub fn heard(&mut self, attempt: usize) {
         if self.attempts[attempt].state.is_live() {
             self.attempts[attempt].state = AttemptState::Accepted;
         }
     }
 
-    /// The controller is well and failed on this request: the attempt counts.
+    /// The controller is healthy and failed on this request: the attempt counts.
     pub fn failed(&mut self, attempt: usize, rules: &Rules) -> bool {
         let is_retried = self.attempts_used.unsigned_abs() < rules.budget.attempts_max;
         if is_retried {
@@ -140,7 +140,7 @@ impl Rows {
         true
     }
 
-    /// Its sender died, and the entry that would tell the next one is gone.
+    /// The sender died, and the stream entry that would trigger a rescue is gone.
     pub fn sender_died(&mut self, attempt: usize, rules: &Rules) -> bool {
         let Attempt { generation, state, .. } = self.attempts[attempt];
         let is_stranded = state == AttemptState::Sending
@@ -155,7 +155,7 @@ impl Rows {
         is_stranded
     }
 
-    /// The entry of this row is gone: was it what the submission waits for?
+    /// This row's entry is gone. Requeues the submission if it was waiting for that entry.
     pub fn lost(&mut self, row: usize) -> bool {
         let is_later = |later: &super::OutboxRow| !later.cause.is_event() && later.fate != Fate::Superseded;
         let is_awaited = self.state == State::Pending

@@ -4,12 +4,12 @@ use super::{Attempt, Cause, DeadLetter, Mechanism, Rows, Rules, Says};
 use crate::protocol::submission::{Applied, AttemptState, Finish, State};
 use crate::protocol::{Generation, Verdict};
 
-/// A finish as it comes.
+/// An incoming finish callback.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 pub struct Callback {
     /// The attempt; none when its row was lost.
     pub attempt: Option<usize>,
-    /// The generation that its address names.
+    /// The generation that its URL names.
     pub generation: i32,
     /// What its body says.
     pub says: Says,
@@ -59,7 +59,7 @@ impl Rows {
         applied
     }
 
-    /// The row of an attempt that only a callback's address knows.
+    /// Recreates an attempt's row from a callback's URL.
     fn create(&mut self, generation: i32) -> usize {
         self.attempts.push(Attempt {
             generation,

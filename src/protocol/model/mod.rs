@@ -1,8 +1,9 @@
-//! The protocol as a transition function: what PostgreSQL holds of one submission, and each transaction that may change it.
+//! The protocol as a transition function: one submission's rows in PostgreSQL, and every transaction that can change them.
 //!
-//! Two read it. `tests/model` puts processes, stores and messages around it and walks through everything that can happen; the drills replay
-//! what the tables remember of a run. What is decided is decided by `protocol::submission`, as in the service; how the store carries it out is
-//! told here once more, so that the statements can be held against it. No times: whatever may be late may come at any moment.
+//! `tests/model` adds processes, stores and messages, and explores all interleavings. The drills replay a run's history
+//! against it. Decisions come from `protocol::submission`, as in the service. Their execution is modelled here a second
+//! time, so that the store's statements can be checked against it. The model has no clock: anything that can be late
+//! can happen at any time.
 
 mod dispatch;
 mod effects;
@@ -17,21 +18,21 @@ pub use types::{Answer, Cause, Mechanism, Says};
 use super::submission::{self, Applied, AttemptState, Begin, Budget, Finish, LiveAttempt, Standing, State};
 use super::{Generation, Verdict};
 
-/// The decisions, and what the tables refuse. Production's rules, unless somebody wants to see what happens without one of them.
+/// The decision functions and database constraints. Tests remove single ones to show that each is needed.
 #[derive(Clone, Copy, Debug)]
 pub struct Rules {
-    /// How many tries a generation has.
+    /// The retry budget of a generation.
     pub budget: Budget,
     /// What a stream entry begins.
     pub begin: fn(Option<&Standing>, Option<&LiveAttempt>, Generation, Budget) -> Begin,
     /// What a finish does.
     pub finish: fn(Option<&Standing>, &Finish, Budget) -> Applied,
-    /// Mechanisms that are not there; none in production.
+    /// Disabled mechanisms; none in production.
     pub without: &'static [Mechanism],
 }
 
 impl Rules {
-    /// The service's own.
+    /// The rules of the real service.
     pub const fn production(budget: Budget) -> Rules {
         Rules { budget, begin: submission::begin, finish: submission::finish, without: &[] }
     }
@@ -41,49 +42,49 @@ impl Rules {
     }
 }
 
-/// A stream entry: which row it tells of, and the how manieth append of it.
+/// A stream entry: its outbox row, and which append of that row it is.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, PartialOrd, Ord)]
 pub struct Entry {
-    /// The row's place in the outbox.
+    /// The row's index in the outbox.
     pub row: usize,
     /// 0 for the first append.
     pub copy: u8,
 }
 
-/// Where an outbox row is.
+/// The state of an outbox row.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 pub enum Fate {
-    /// It has not left, or not as far as anybody wrote down.
+    /// Not marked as published, although it may have been appended.
     Waiting,
-    /// It is marked as this entry.
+    /// Marked as published with this entry.
     Published(Entry),
-    /// It became pointless before it left.
+    /// It became obsolete before it was published.
     Superseded,
 }
 
-/// A row of the outbox. Its place is its sequence, counted from 0.
+/// A row of the outbox. Its index is its sequence, counted from 0.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 pub struct OutboxRow {
-    /// Of which work.
+    /// The generation.
     pub generation: i32,
     /// Why it was written, which also says what it is.
     pub cause: Cause,
-    /// Where it is.
+    /// Its state.
     pub fate: Fate,
     /// Grows with every lease.
     pub fence: u8,
-    /// How often it was sent again on purpose.
+    /// How often it was replayed.
     pub replay: u8,
 }
 
 /// A row of the attempts.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 pub struct Attempt {
-    /// Of which work.
+    /// The generation.
     pub generation: i32,
-    /// Where it is.
+    /// Its state.
     pub state: AttemptState,
-    /// What asked for it; none when only a callback's address knew of it.
+    /// The entry that started it; `None` if it was recreated from a callback's URL.
     pub entry: Option<Entry>,
     /// Does it repeat one whose sender died?
     pub is_rescue: bool,
@@ -96,23 +97,23 @@ pub struct Attempt {
 /// Everything that PostgreSQL holds of one submission.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub struct Rows {
-    /// Where it is.
+    /// Its state.
     pub state: State,
-    /// The work in hand.
+    /// The current generation.
     pub generation: i32,
-    /// The highest generation ever minted.
+    /// The highest generation ever created.
     pub last_generation: i32,
     /// What is used of the budget of attempts.
     pub attempts_used: i32,
     /// What is used of the budget of rescues.
     pub rescues_used: i32,
-    /// What stands, and of which generation.
+    /// The current verdict and its generation.
     pub verdict: Option<(i32, Verdict)>,
     /// Its outbox rows in their sequence.
     pub outbox: Vec<OutboxRow>,
     /// Its attempts in the order in which they were written.
     pub attempts: Vec<Attempt>,
-    /// What its open dead letter says.
+    /// The cause of its open dead letter.
     pub letter: Option<DeadLetter>,
 }
 
@@ -121,11 +122,11 @@ pub struct Rows {
 pub enum DeadLetter {
     /// Its attempts are spent.
     Attempts,
-    /// Its rescues are spent: whoever sent it died.
+    /// Its rescues are used up: its senders kept dying.
     Rescues,
     /// The controller refused the request.
     Refused,
-    /// Something else that a person must look at.
+    /// Another cause that needs an operator.
     Other,
 }
 
@@ -147,7 +148,7 @@ impl Rows {
         rows
     }
 
-    /// What a row lock shows.
+    /// The state that is read under the row lock.
     pub fn standing(&self) -> Standing {
         Standing {
             state: self.state,
@@ -163,7 +164,7 @@ impl Rows {
         (0..).zip(&self.attempts).filter(|(_, attempt)| attempt.state.is_live()).map(|(at, _)| at)
     }
 
-    /// Writes an outbox row of the generation in hand.
+    /// Writes an outbox row for the current generation.
     fn tell(&mut self, cause: Cause) {
         self.tell_of(cause, self.generation);
     }
@@ -181,13 +182,13 @@ impl Rows {
         self.attempts.iter_mut().filter(|one| one.state.is_live()).for_each(|one| one.state = AttemptState::Closed);
     }
 
-    /// Intents that have not left are pointless from now on.
+    /// Supersedes all unpublished intents.
     fn supersede(&mut self) {
         let waiting = |row: &&mut OutboxRow| !row.cause.is_event() && row.fate == Fate::Waiting;
         self.outbox.iter_mut().filter(waiting).for_each(|row| row.fate = Fate::Superseded);
     }
 
-    /// Parks an open submission of this generation with its dead letter, and tells consumers.
+    /// Parks an open submission of this generation with its dead letter, and writes the event.
     pub fn park(&mut self, generation: i32, letter: DeadLetter) -> bool {
         let is_open = self.state.is_open() && self.generation == generation;
         if is_open {

@@ -1,4 +1,4 @@
-//! What a person may do: redrive, rejudge, cancel.
+//! Operator commands: redrive, rejudge, cancel.
 
 use super::{Cause, Rows};
 use crate::protocol::Generation;
@@ -14,7 +14,7 @@ impl Rows {
         is_allowed
     }
 
-    /// Has it judged anew: the only thing that mints a generation. `newest_heard` is one that only a finish tells of.
+    /// Starts a rejudge; nothing else creates a generation. `newest_heard` is a generation known only from a finish.
     pub fn rejudge(&mut self, newest_heard: Option<i32>) {
         self.generation = operator::rejudge(&self.standing(), newest_heard.map(Generation)).0;
         self.last_generation = self.generation;
@@ -28,7 +28,7 @@ impl Rows {
         self.due_again(cause);
     }
 
-    /// Withdraws it before its verdict.
+    /// Cancels it before its verdict.
     pub fn cancel(&mut self) -> bool {
         let standing = self.verdict.map(|(generation, _)| Generation(generation));
         let Ok(left) = operator::cancel(&self.standing(), standing) else { return false };

@@ -3,7 +3,7 @@
 use super::{Entry, Fate, Mechanism, OutboxRow, Rows, Rules};
 
 impl Rows {
-    /// May a row be leased, as far as it does not depend on the leases of others?
+    /// Whether a row can be leased, ignoring existing leases.
     pub fn is_due(&self, row: usize, rules: &Rules) -> bool {
         let has_left = |row: &OutboxRow| row.fate != Fate::Waiting;
         let mut earlier = self.outbox[..row].iter().filter(|earlier| earlier.cause.is_event());
@@ -17,7 +17,7 @@ impl Rows {
         self.outbox[row].fence
     }
 
-    /// Marks a row as published, unless it is somebody else's by now.
+    /// Marks a row as published, unless it has been claimed again.
     pub fn mark(&mut self, fence: u8, entry: Entry, rules: &Rules) -> bool {
         let row = &mut self.outbox[entry.row];
         let is_ours = row.fence == fence || !rules.has(Mechanism::Fence);
@@ -28,8 +28,9 @@ impl Rows {
         is_marked
     }
 
-    /// The events' stream is gone. Leases on events end: one may have been appended to what is gone, or come into the new stream before
-    /// earlier ones that are sent again. Under another replay number its deduplication key hides nothing.
+    /// Ends all leases on events after their stream was lost. A leased event may have gone to the lost stream, or could
+    /// overtake earlier events that are being resent. A new replay number keeps its deduplication key from suppressing
+    /// it.
     pub fn end_leases_of_events(&mut self) {
         let is_waiting = |row: &&mut OutboxRow| row.cause.is_event() && row.fate == Fate::Waiting;
         self.outbox
@@ -38,7 +39,7 @@ impl Rows {
             .for_each(|row| (row.fence, row.replay) = (row.fence + 1, row.replay + 1));
     }
 
-    /// Redis lost this event: it and every later one that has left are due again, each as the same event.
+    /// Redis lost this event. It and all later published events become due again, with their ids unchanged.
     pub fn send_again(&mut self, event: usize) {
         let is_sent = |row: &&mut OutboxRow| row.cause.is_event() && matches!(row.fate, Fate::Published(_));
         for row in self.outbox[event..].iter_mut().filter(is_sent) {

@@ -1,11 +1,11 @@
-//! The words in which the protocol's steps are told.
+//! The types that describe the protocol's steps.
 
 use std::str::FromStr;
 
 use crate::protocol::Verdict;
 use crate::protocol::heng::result::Outcome;
 
-/// Why an outbox row was written. The words are the database's.
+/// Why an outbox row was written. `as_str` gives the stored value.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 pub enum Cause {
     /// It was submitted.
@@ -18,17 +18,17 @@ pub enum Cause {
     NotSent,
     /// An attempt was silent beyond its deadline.
     Deadline,
-    /// Redis lost what held it.
+    /// Redis lost its entry.
     Loss,
-    /// A person had it sent again.
+    /// An operator redrove it.
     Redrive,
-    /// A person had it judged anew.
+    /// An operator rejudged it.
     Rejudge,
-    /// Consumers are told the verdict.
+    /// The event for a verdict.
     Verdict,
-    /// Consumers are told that it is parked.
+    /// The event for parking.
     Parked,
-    /// Consumers are told that it was withdrawn.
+    /// The event for a cancellation.
     Cancelled,
 }
 
@@ -47,7 +47,7 @@ impl Cause {
         (Cause::Cancelled, "cancelled"),
     ];
 
-    /// The word in the database.
+    /// The value stored in the database.
     pub fn as_str(self) -> &'static str {
         Cause::ALL.into_iter().find(|(cause, _)| *cause == self).map_or("", |(_, word)| word)
     }
@@ -58,7 +58,7 @@ impl Cause {
     }
 }
 
-/// The word names no cause.
+/// The text is not the name of a cause.
 #[derive(Debug, PartialEq, Eq)]
 pub struct NotACause;
 
@@ -75,7 +75,7 @@ impl FromStr for Cause {
 pub enum Answer {
     /// 201.
     Accepted,
-    /// Nobody knows.
+    /// The outcome is unknown.
     Ambiguous,
     /// The controller was not available.
     NotSent,
@@ -83,10 +83,10 @@ pub enum Answer {
     Refused,
 }
 
-/// What a finish says.
+/// The content of a finish callback.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, PartialOrd, Ord)]
 pub enum Says {
-    /// How the program did.
+    /// A verdict on the program.
     Verdict(Verdict),
     /// The judge failed.
     Failed,
@@ -101,15 +101,15 @@ impl Says {
     }
 }
 
-/// What the tables see to themselves, whoever writes.
+/// Safeguards that the database enforces for every writer.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 pub enum Mechanism {
-    /// A mark names the fence of its lease, and is refused when the row's is another one.
+    /// Marking a row requires the fence of its current lease.
     Fence,
-    /// An effect needs an inbox row that was not there.
+    /// A result takes effect only if it inserts a new inbox row.
     Inbox,
     /// At most one live attempt of a submission: an index.
     AttemptIndex,
-    /// An event is leased only when the earlier ones of its submission have left.
+    /// An event is leased only when the earlier ones of its submission are published.
     EventOrder,
 }

@@ -1,7 +1,7 @@
-//! The state machine of a submission: what stands, what a stream entry or a finish may change, and what it may not.
+//! The state machine of a submission: what a stream entry or a finish may change.
 //!
-//! Only decisions; the store carries them out under the submission's row lock. A decision that changes nothing is still a
-//! decision with a name, because operators count them.
+//! These are only decisions; the store executes them under the submission's row lock. Decisions that change nothing
+//! have names too, because they are counted for operators.
 
 pub mod operator;
 
@@ -14,7 +14,7 @@ use std::str::FromStr;
 use super::heng::result::Outcome;
 use super::{Generation, JudgeId, Verdict};
 
-/// Where a submission is. The words are the database's.
+/// The state of a submission, as stored in the database.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 pub enum State {
     /// Its intent waits in the outbox or in a stream. In: submit, system error, a failed POST, redrive, rejudge. Out: an
@@ -23,11 +23,11 @@ pub enum State {
     /// An attempt is, or may be, at the controller. In: the attempt row. Out: a verdict, a system error, a refusal, cancel. A
     /// crash here is found through the stream entry (not yet acked) or the attempt's deadline.
     Judging,
-    /// The verdict of the current generation stands. In: a usable finish, the cancel of a rejudge. Out: only a rejudge.
+    /// The current generation has its verdict. In: a usable finish, the cancel of a rejudge. Out: only a rejudge.
     Judged,
     /// The budget is spent or the row was refused; a dead letter says why. Out: a usable late verdict, redrive, rejudge, cancel.
     Parked,
-    /// An operator or the judge withdrew it before it had any verdict. Out: only a rejudge.
+    /// An operator or the judge cancelled it before it had any verdict. Out: only a rejudge.
     Cancelled,
 }
 
@@ -35,7 +35,7 @@ impl State {
     /// All states, in the order of their declaration.
     pub const ALL: [State; 5] = [State::Pending, State::Judging, State::Judged, State::Parked, State::Cancelled];
 
-    /// The word used in the database, the API and the metrics.
+    /// The name used in the database, the API and the metrics.
     pub const fn as_str(self) -> &'static str {
         match self {
             State::Pending => "pending",
@@ -46,7 +46,7 @@ impl State {
         }
     }
 
-    /// Is the submission still on its way to a verdict?
+    /// Whether the submission still awaits a verdict.
     pub const fn is_open(self) -> bool {
         matches!(self, State::Pending | State::Judging)
     }
@@ -58,7 +58,7 @@ impl fmt::Display for State {
     }
 }
 
-/// The word names no state.
+/// The text is not the name of a state.
 #[derive(Debug, PartialEq, Eq)]
 pub struct NotAState;
 
@@ -70,10 +70,10 @@ impl FromStr for State {
     }
 }
 
-/// Where an attempt is. The words are the database's.
+/// The state of an attempt, as stored in the database.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 pub enum AttemptState {
-    /// The row is written, the POST may be under way or never happen: after a crash nobody knows.
+    /// The row is written. After a crash it is unknown whether the POST was sent.
     Sending,
     /// The controller answered 201, or a callback came.
     Accepted,
@@ -95,7 +95,7 @@ impl AttemptState {
         AttemptState::Closed,
     ];
 
-    /// The word used in the database, the API and the metrics.
+    /// The name used in the database, the API and the metrics.
     pub const fn as_str(self) -> &'static str {
         match self {
             AttemptState::Sending => "sending",
@@ -106,7 +106,7 @@ impl AttemptState {
         }
     }
 
-    /// May a callback of it still be the first?
+    /// Whether the attempt still awaits its result.
     pub const fn is_live(self) -> bool {
         matches!(self, AttemptState::Sending | AttemptState::Accepted | AttemptState::Ambiguous)
     }
@@ -120,14 +120,14 @@ impl FromStr for AttemptState {
     }
 }
 
-/// What the row lock shows of a submission.
+/// A submission's state as read under its row lock.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Standing {
-    /// Where it is.
+    /// Its state.
     pub state: State,
-    /// The work in hand.
+    /// The current generation.
     pub generation: Generation,
-    /// The highest generation ever minted.
+    /// The highest generation ever created.
     pub last_generation: Generation,
     /// Attempts of this generation that count against the budget.
     pub attempts_used: u32,
@@ -135,18 +135,18 @@ pub struct Standing {
     pub rescues_used: u32,
 }
 
-/// The live attempt of a submission, as the one who wants to begin another sees it.
+/// A submission's live attempt, as seen when starting another.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct LiveAttempt {
-    /// Its name.
+    /// Its id.
     pub judge_id: JudgeId,
-    /// Where it is.
+    /// Its state.
     pub state: AttemptState,
     /// Did this very stream entry begin it?
     pub begun_by_this_entry: bool,
 }
 
-/// How many tries a generation has.
+/// The retry budget of a generation.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Budget {
     /// Attempts that ended in a system error or in silence.
@@ -162,7 +162,7 @@ pub enum Begin {
     Attempt,
     /// The process that wrote this attempt row died before it recorded the POST: close it and POST a new attempt.
     Rescue(JudgeId),
-    /// Like `Rescue`, but the budget of rescues is spent: what kills its sender must not kill the next one.
+    /// Like `Rescue`, but the rescue budget is used up. A submission that crashes its sender must not keep crashing replicas.
     Park(JudgeId),
     /// Nothing to do: ack the entry.
     Ack(NoNeed),
@@ -184,7 +184,7 @@ pub enum NoNeed {
 }
 
 impl NoNeed {
-    /// The word in metrics and logs.
+    /// The name in metrics and logs.
     pub const fn as_str(self) -> &'static str {
         match self {
             NoNeed::Unknown => "unknown",
@@ -213,7 +213,7 @@ pub fn begin(standing: Option<&Standing>, live: Option<&LiveAttempt>, generation
     }
     match live {
         None => Begin::Attempt,
-        // Whoever holds the other entry acks or repeats it: this one would only be a second judging.
+        // The holder of the other entry acknowledges or repeats it. This entry would only cause a second judging.
         Some(live) if !live.begun_by_this_entry || live.state != AttemptState::Sending => {
             Begin::Ack(NoNeed::LiveElsewhere)
         }
@@ -229,7 +229,7 @@ pub struct Finish {
     pub generation: Generation,
     /// What its body says, given the number of cases that the request has.
     pub outcome: Outcome,
-    /// The attempt's row, if it is known and where it is.
+    /// The attempt's state, if its row exists.
     pub attempt: Option<AttemptState>,
     /// Is its body the same as the one that ended this attempt before?
     pub same_body_as_before: bool,
@@ -238,28 +238,28 @@ pub struct Finish {
 /// What a finish does.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Applied {
-    /// The verdict stands from now on; counters move, consumers are told.
+    /// The verdict becomes current, the counters are updated, and an event is written.
     Verdict(Verdict),
-    /// The attempt failed on the judge's side: another one becomes due after a back-off.
+    /// The attempt failed on the judge's side: another one becomes due after a backoff.
     Retry(String),
-    /// The attempt failed on the judge's side and the budget is spent: a person must look.
+    /// The attempt failed on the judge's side and the budget is spent: an operator must act.
     Park(String),
     /// The attempt failed, and the controller or its judgers are at fault: another one follows, and this one does not count.
     Held(String),
     /// The same again: no effect.
     Duplicate,
-    /// Another result for what is decided: kept, counted, no effect.
+    /// A different result for a decided generation: stored and counted, without effect.
     Conflicting,
     /// An older generation, or a cancelled submission: kept, no effect.
     Stale,
-    /// A generation that PostgreSQL does not know: kept and alarmed, the next rejudge mints above it.
+    /// A generation unknown to PostgreSQL: stored and alerted on. The next rejudge uses a higher number.
     Future,
-    /// No such submission: kept and alarmed.
+    /// No such submission: stored and alerted on.
     Unknown,
 }
 
 impl Applied {
-    /// The word in the results table and the metrics.
+    /// The name in the results table and the metrics.
     pub const fn disposition(&self) -> &'static str {
         match self {
             Applied::Verdict(_) => "applied",

@@ -1,18 +1,18 @@
-//! What a person may change about a submission: redrive, rejudge, cancel, exclude. Only decisions, as in the rest of the state machine.
+//! Decisions for operator commands: redrive, rejudge, cancel, exclude.
 //!
-//! Not who may do it: that is the API's business.
+//! The API does the authorisation.
 
 use std::fmt;
 
 use super::super::Generation;
 use super::{Standing, State};
 
-/// Why a submission is left as it is, to be read by whoever asked.
+/// Why a command is refused. The message is shown to the caller.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 pub enum Refusal {
     /// Only what is parked can be redriven; it is in this state.
     NotParked(State),
-    /// Its verdict stands: there is nothing under way that could be cancelled.
+    /// It is judged, so there is nothing to cancel.
     VerdictStands,
     /// It was cancelled before.
     CancelledAlready,
@@ -54,8 +54,8 @@ pub fn redrive(standing: &Standing) -> Result<(), Refusal> {
     }
 }
 
-/// The generation that a rejudge mints: above everything that was ever minted, also by a PostgreSQL that a failover forgot and of
-/// which only a finish (`newest_heard`) still tells. Every state allows it.
+/// The generation of a new rejudge, which every state allows. It exceeds all earlier ones, including one that was lost
+/// in a failover and is known only from a finish (`newest_heard`).
 pub fn rejudge(standing: &Standing, newest_heard: Option<Generation>) -> Generation {
     let newest = standing.last_generation.max(newest_heard.unwrap_or(standing.last_generation));
     Generation(newest.0.saturating_add(1))
@@ -71,17 +71,18 @@ pub fn set_excluded(standing: &Standing, is_excluded: bool, requested: bool) -> 
     }
 }
 
-/// Where a cancel leaves a submission.
+/// The state after a cancellation.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Cancelled {
-    /// `cancelled`, or `judged` when an older verdict stands.
+    /// `cancelled`, or `judged` if it has an earlier verdict.
     pub state: State,
-    /// The work that is left: the one that stands, if any. Entries, attempts and finishes of the cancelled one are stale from now on.
+    /// The generation of the earlier verdict, if there is one. Entries, attempts and finishes of the cancelled one are
+    /// stale from now on.
     pub generation: Generation,
 }
 
-/// May it be cancelled, and what is left then? A rejudge that is cancelled leaves what stood before it, as if it had never been asked
-/// for; only `last_generation` remembers it, so that its late verdict is stale and the next rejudge mints above it.
+/// Decides a cancellation. Cancelling a rejudge restores the previous state. Only `last_generation` keeps its number,
+/// so that its late verdict is stale and the next rejudge uses a higher one.
 pub fn cancel(standing: &Standing, verdict_generation: Option<Generation>) -> Result<Cancelled, Refusal> {
     match (standing.state, verdict_generation) {
         (State::Judged, _) => Err(Refusal::VerdictStands),

@@ -1,4 +1,4 @@
-//! The actors of every living process: what state they are in, what they wait for, what failed last; and their restart.
+//! The actors of every live process: what state they are in, what they wait for, what failed last; and their restart.
 
 use maud::{Markup, html};
 
@@ -10,7 +10,7 @@ use super::super::parts::{Button, badge, empty, maybe_time, number, time};
 use super::super::problems::is_unhealthy;
 use crate::store::actors::{self as store, ToldActor, ToldActors};
 
-/// The page.
+/// Renders the page.
 pub(super) async fn page(context: &PageContext) -> Result<Page, ApiError> {
     let processes = context.caller.view(context.api.store(store::living(&context.api.pool)).await?);
     let body = html! {
@@ -63,7 +63,7 @@ fn row(context: &PageContext, process: &ToldActors, actor: &ToldActor, has_other
     }
 }
 
-/// A rehearsal, in processes that allow it.
+/// The form that injects a failure, in processes that allow drills.
 fn failure(context: &PageContext, actor: &ToldActor, instance: &str, object: &str) -> Markup {
     html! {
         form.act.bar data-url=(context.api(&format!("admin/actors/{}:crash", actor.name)))
@@ -75,7 +75,7 @@ fn failure(context: &PageContext, actor: &ToldActor, instance: &str, object: &st
     }
 }
 
-/// The actors of the process that answers, in short.
+/// A summary of this process's actors.
 pub(super) fn short(context: &PageContext, actors: &[ToldActor]) -> Markup {
     html! {
         div.scroll { table { tbody { @for actor in actors {

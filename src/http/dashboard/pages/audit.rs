@@ -1,4 +1,4 @@
-//! Who did what by hand, also what could not be done, the newest first.
+//! The audit log, including refused actions, newest first.
 
 use maud::{Markup, html};
 
@@ -12,7 +12,7 @@ use super::super::parts::{badge, condition, empty, pager, time};
 use super::json;
 use crate::store::audit::{self as store, RecordedAction};
 
-/// The page.
+/// Renders the page.
 pub(super) async fn page(context: &PageContext) -> Result<Page, ApiError> {
     let (filter, limit) = asked(&context.query).map_err(ApiError::Invalid)?;
     let mut rows =

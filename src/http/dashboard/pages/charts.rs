@@ -1,4 +1,4 @@
-//! What moved in the last hour, day or month: how many passed each stage, what failed there, how long it took. Drawn here, as SVG.
+//! SVG charts of throughput, failures and latency per stage for the last hour, day or month.
 
 use chrono::TimeDelta;
 use maud::{Markup, html};
@@ -12,10 +12,10 @@ use super::super::parts::{choice, number, one_of, span, time};
 use crate::store::lanes;
 use crate::store::statistics::{self, Bin, Figures, Point, Span, Stage, StageStatistics, Statistics};
 
-/// The drawings' own units; the browser stretches them to the width that there is.
+/// In SVG units; the browser scales the charts to the available width.
 const HEIGHT: f64 = 100.0;
 
-/// The page.
+/// Renders the page.
 pub(super) async fn page(context: &PageContext) -> Result<Page, ApiError> {
     let api = &context.api;
     let lanes: Vec<String> = api.store(lanes::list(&api.pool)).await?.into_iter().map(|lane| lane.name).collect();
@@ -67,7 +67,7 @@ fn sheet(context: &PageContext, all: &Statistics, stage: &StageStatistics) -> Ma
     }
 }
 
-/// Longer than a tenth of a second in the unit that people would take.
+/// Formats a duration in a suitable unit.
 pub(super) fn duration(context: &PageContext, ms: f64) -> String {
     match ms {
         ..100.0 => format!("{ms:.1} ms"),
@@ -87,7 +87,7 @@ fn column(class: &str, at: usize, from: f64, height: f64) -> Markup {
     html! { rect.(class) x=(format!("{:.2}", at as f64 + 0.1)) width="0.8" y=(format!("{from:.2}")) height=(format!("{height:.2}")) {} }
 }
 
-/// One column for each point: what passed, and what failed on top of it.
+/// One column per point, with failures stacked on successes.
 fn columns(context: &PageContext, all: &Statistics, points: &[Point]) -> Markup {
     let total = |figures: &Figures| figures.passed + figures.failed;
     let highest = points.iter().map(|point| total(&point.figures)).max().unwrap_or(0);
@@ -108,7 +108,7 @@ fn columns(context: &PageContext, all: &Statistics, points: &[Point]) -> Markup 
     html! { (drawing(points.len(), &label, inner)) p.quiet { (label) } }
 }
 
-/// How long it took: the bins from the shortest to the longest time that was seen.
+/// The latency histogram, from the lowest to the highest non-empty bin.
 fn histogram(context: &PageContext, bins: &[Bin]) -> Markup {
     let highest = bins.iter().map(|bin| bin.count).max().unwrap_or(1).max(1);
     let (first, last) =

@@ -1,4 +1,4 @@
-//! Dead letters by cause, then one by one: what waits for a person, and the ways out.
+//! Dead letters by cause and individually, with their actions.
 
 use maud::{Markup, html};
 
@@ -13,7 +13,7 @@ use super::json;
 use crate::http::admin::dead_letter_reads::Payload;
 use crate::store::letters::{self, Group, Letter};
 
-/// The page.
+/// Renders the page.
 pub(super) async fn page(context: &PageContext) -> Result<Page, ApiError> {
     let (filter, limit) = conditions(&context.query, true).map_err(ApiError::Invalid)?;
     let (api, whose) = (&context.api, whose(&context.caller));
@@ -41,7 +41,7 @@ pub(super) async fn page(context: &PageContext) -> Result<Page, ApiError> {
     Ok(Page::still(context.label(L::DeadLetters), body))
 }
 
-/// Nothing chosen means open ones here, so that there is no "any" beside "all".
+/// The default here is "open", so there is no "any" beside "all".
 fn states(context: &PageContext) -> Markup {
     let given = context.given("state");
     let states = [("open", L::Open), ("resolved", L::Resolved), ("all", L::All)];
@@ -50,7 +50,7 @@ fn states(context: &PageContext) -> Markup {
     } } }
 }
 
-/// A command for a cause is for all of its open letters: beside a list of some of them it would do more than is to be seen.
+/// A group action affects all open dead letters of a cause. Beside a filtered list it would affect more than the page shows.
 fn acts_on_groups(context: &PageContext) -> bool {
     context.may_operate() && context.given("state") != "resolved" && !shows_some(context)
 }
@@ -138,7 +138,7 @@ fn letter_row(context: &PageContext, letter: &Letter) -> Markup {
     }
 }
 
-/// Both ways out for the rows that are ticked.
+/// Redrive and dismiss buttons for the selected rows.
 fn chosen(context: &PageContext) -> Markup {
     html! {
         @if context.may_operate() {
@@ -157,7 +157,7 @@ fn chosen(context: &PageContext) -> Markup {
     }
 }
 
-/// The page of one letter.
+/// The page of one dead letter.
 pub(super) async fn letter(context: &PageContext, id: &str) -> Result<Page, ApiError> {
     let found = whole(&context.api, &context.caller, id).await?;
     let letter = &found.letter;
@@ -189,7 +189,7 @@ pub(super) async fn letter(context: &PageContext, id: &str) -> Result<Page, ApiE
     Ok(Page::still(letter.cause_class.clone(), body))
 }
 
-/// What a submission waits on is redriven; anything else can only be dismissed.
+/// A dead letter that blocks a submission can be redriven; others can only be dismissed.
 fn one_letter(context: &PageContext, letter: &Letter, ids: &[(&str, &str)]) -> Markup {
     let submission = letter.submission_id.unwrap_or_default().to_string();
     let form = |verb: &str| context.api(&format!("admin/dead-letters:{verb}"));

@@ -1,4 +1,4 @@
-//! What a batch of rejudges changes, submission by submission; of one that only compares also the decision, and what came of it.
+//! The verdicts that a rejudge batch changes. For a shadow batch, also the decision and its outcome.
 
 use maud::{Markup, html};
 use uuid::Uuid;
@@ -11,14 +11,14 @@ use super::super::labels::{Label as L, fill};
 use super::super::parts::{number, pager_with_labels, submission_link, verdict};
 use crate::store::rejudge_batches::{self as store, Difference};
 
-/// A page of them, from where the address says.
+/// A page of differences, starting at the cursor in the URL.
 pub(super) struct Differences {
     rows: Vec<Difference>,
     next: Option<String>,
 }
 
 impl Differences {
-    /// Errors: as the API has them.
+    /// Errors: those of the API.
     pub(super) async fn read(context: &PageContext, batch: Uuid) -> Result<Differences, ApiError> {
         let mut parameters = Parameters::of(&context.query, &["limit", "after", "tenant"]);
         let (after, limit) = (parameters.after(), parameters.limit());
@@ -29,7 +29,7 @@ impl Differences {
         Ok(Differences { rows, next })
     }
 
-    /// The table. While a decision is due, whoever may take it can untick rows.
+    /// The table. Until the batch is applied or discarded, operators can deselect rows.
     pub(super) fn shown(&self, context: &PageContext, batch: &BatchAnswer) -> Markup {
         let has_boxes = batch.state == "compared" && context.may_operate();
         html! {
@@ -59,7 +59,7 @@ impl Differences {
     }
 }
 
-/// What became of a shadow's verdict.
+/// The outcome for a shadow's verdict.
 fn outcome(batch: &str, item: &str) -> L {
     match (item, batch) {
         ("applied", _) => L::Applied,
@@ -72,7 +72,7 @@ fn outcome(batch: &str, item: &str) -> L {
     }
 }
 
-/// How a batch that only compares stands, in a sentence.
+/// A sentence that describes the state of a shadow batch.
 pub(super) fn told(batch: &BatchAnswer) -> L {
     match &*batch.state {
         "compared" => L::ShadowWaits,
@@ -83,7 +83,7 @@ pub(super) fn told(batch: &BatchAnswer) -> L {
     }
 }
 
-/// Apply or discard, each with how many verdicts that changes. What is unticked is sent along by the script.
+/// The apply and discard buttons, with the number of verdicts affected. The script sends the deselected rows along.
 pub(super) fn decision(context: &PageContext, batch: &BatchAnswer, name: &str) -> Markup {
     let call = |verb: &str| context.api(&format!("admin/rejudge-batches/{}:{verb}", batch.id));
     let changed: i64 = batch.changes.iter().map(|change| change.count).sum();

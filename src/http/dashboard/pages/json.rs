@@ -1,4 +1,4 @@
-//! JSON for people: folded, and every number as it was written, however many digits it has.
+//! Renders JSON as a collapsible tree. Numbers keep all their digits.
 
 use maud::{Markup, html};
 use uuid::Uuid;
@@ -15,13 +15,13 @@ use crate::protocol::heng::json::{Value, parse, stringify};
 const SMALL: usize = 8;
 const NEAR_THE_TOP: usize = 2;
 
-/// The page of the text that is judged.
+/// The page of the stored request.
 pub(super) async fn request(context: &PageContext, id: &str) -> Result<Page, ApiError> {
     let text = texts::request_text(&context.api, &context.caller, id).await?;
     Ok(page(context, id, L::Request, "request", &text))
 }
 
-/// The page of the report behind the verdict that stands.
+/// The page of the report behind the current verdict.
 pub(super) async fn report(context: &PageContext, id: &str) -> Result<Page, ApiError> {
     let text = texts::report_text(&context.api, &context.caller, id).await?;
     Ok(page(context, id, L::Report, "report", &text))
@@ -38,7 +38,7 @@ fn page(context: &PageContext, id: &str, title: L, name: &str, text: &str) -> Pa
     Page::still(context.label(title), body)
 }
 
-/// A text of any size: of a large one its beginning, and a link to the API's `route` that has all of it.
+/// Renders a text. A large one is truncated, with a link to the API's `route` for the full text.
 pub(super) fn bounded(context: &PageContext, text: &str, route: &str) -> Markup {
     if text.len() <= WHOLE_BYTES_MAX {
         return shown(text.as_bytes());
@@ -51,7 +51,7 @@ pub(super) fn truncation_notice(context: &PageContext, route: &str) -> Markup {
     html! { p { (context.label(L::Truncated)) " " a href=(context.api(route)) download { (context.label(L::DownloadAll)) } } }
 }
 
-/// What bytes say: JSON folded, anything else as it is.
+/// Renders JSON as a tree, and anything else verbatim.
 pub(super) fn shown(bytes: &[u8]) -> Markup {
     match parse(bytes) {
         Ok(value) => html! { div.json { (node(None, &value, 0)) } },
@@ -93,7 +93,7 @@ mod tests {
     }
 
     #[test]
-    fn what_is_no_json_is_shown_as_it_is() {
+    fn other_text_is_shown_verbatim() {
         assert!(super::shown(b"not json <").into_string().contains("not json &lt;"));
     }
 }

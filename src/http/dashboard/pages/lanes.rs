@@ -1,4 +1,4 @@
-//! The lanes: what waits, what is at the controller, and how they are set. Everything on this page holds for all tenants.
+//! The lanes with their backlog, jobs at the controller and settings, across all tenants.
 
 use maud::{Markup, html};
 
@@ -9,7 +9,7 @@ use super::super::layout::Page;
 use super::super::parts::{Button, number, time};
 use crate::store::lanes::{self as store, LaneReport, WEIGHT_MAX};
 
-/// The page.
+/// Renders the page.
 pub(super) async fn page(context: &PageContext) -> Result<Page, ApiError> {
     let lanes = context.api.store(store::report(&context.api.pool)).await?;
     let body = html! {
@@ -21,7 +21,7 @@ pub(super) async fn page(context: &PageContext) -> Result<Page, ApiError> {
     Ok(Page::live(context.label(L::Lanes), body))
 }
 
-/// All lanes, each with its switch.
+/// All lanes, each with its pause or resume button.
 pub(super) fn table(context: &PageContext, lanes: &[LaneReport]) -> Markup {
     html! {
         div.scroll { table {

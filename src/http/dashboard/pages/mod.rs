@@ -25,7 +25,7 @@ use super::super::error::ApiError;
 use super::context::PageContext;
 use super::layout::Page;
 
-/// The page at this address. Errors: as the API has them; the reader gets a page that says so.
+/// Renders the page at this path. Errors: those of the API, which the reader gets as an error page.
 pub(super) async fn page(context: &PageContext) -> Result<Page, ApiError> {
     let parts: Vec<&str> = context.page.split('/').collect();
     match parts[..] {

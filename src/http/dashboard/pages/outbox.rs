@@ -1,4 +1,4 @@
-//! The rows that wait to be published, in the order in which they leave, and one of them whole.
+//! Unpublished outbox rows in publishing order, and the details of one row.
 
 use maud::{Markup, html};
 
@@ -13,7 +13,7 @@ use super::super::parts::{badge, choice, empty, maybe_time, one_of, pager, submi
 use super::json;
 use crate::store::outbox_reads::{OutboxRow, WAITING};
 
-/// The page.
+/// Renders the page.
 pub(super) async fn page(context: &PageContext) -> Result<Page, ApiError> {
     let lanes = context.api.lane_names().await?;
     let destinations: Vec<String> =

@@ -1,4 +1,4 @@
-//! The first page: what is wrong and what to do about it, then the journey of all submissions as it flows, lanes, controller, actors.
+//! The overview: problems with advice, then the processing stages, lanes, controller and actors.
 
 use maud::{Markup, html};
 
@@ -18,7 +18,7 @@ use crate::store::statistics::{self, Span, Statistics};
 use crate::store::{attempts, lanes as lane_store};
 use crate::telemetry::{METRICS, by_label};
 
-/// What this process last read of tables and streams, a few seconds ago at most. None: it could not be read.
+/// This process's latest gauges of tables and streams, a few seconds old at most. `None`: they could not be collected.
 #[derive(Clone, Debug, Default)]
 struct Gauges {
     outbox: Option<Depth>,
@@ -28,7 +28,7 @@ struct Gauges {
     attempts: Vec<(String, f64)>,
 }
 
-/// How many wait, and for how long the oldest has.
+/// The length of a queue and the age of its oldest item.
 #[derive(Clone, Copy, Debug, PartialEq)]
 struct Depth {
     count: f64,
@@ -50,7 +50,7 @@ impl Gauges {
     }
 }
 
-/// For how long the oldest submission has waited in PostgreSQL, by what this process last read. None: it could not read all its numbers.
+/// The age of the oldest submission that waits in PostgreSQL. `None`: the last collection of gauges failed.
 pub(in crate::http) fn oldest_seconds() -> Option<f64> {
     let gauges = Gauges::read();
     gauges.streams.and(gauges.outbox).map(|depth| depth.oldest_seconds)
@@ -65,7 +65,7 @@ fn depth(counts: &[(String, f64)], ages: &[(String, f64)], is_meant: impl Fn(&st
     (!counts.is_empty()).then(|| Depth { count: counts.iter().sum(), oldest_seconds })
 }
 
-/// The page.
+/// Renders the page.
 pub(super) async fn page(context: &PageContext) -> Result<Page, ApiError> {
     let api = &context.api;
     let caller = context.caller.clone();
@@ -98,14 +98,14 @@ pub(super) async fn page(context: &PageContext) -> Result<Page, ApiError> {
     Ok(Page::live(context.label(L::Overview), body))
 }
 
-/// A part of the journey.
+/// A processing stage.
 struct Stage<'a> {
     label: L,
     count: Option<f64>,
     oldest_seconds: Option<f64>,
-    /// What of the statistics tells how fast it goes.
+    /// The statistics series that gives its rate.
     passes: Option<statistics::Stage>,
-    /// More that is known of it.
+    /// Further details.
     more: Vec<(L, String)>,
     /// The actors whose dead letters belong here.
     boundaries: &'a [&'a str],

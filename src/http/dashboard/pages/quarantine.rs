@@ -1,4 +1,4 @@
-//! Outbox rows that can never be published as they are: what each one blocks, and the ways out.
+//! Quarantined outbox rows, what each one blocks, and their actions.
 
 use maud::{Markup, html};
 
@@ -12,7 +12,7 @@ use super::super::parts::{Button, condition, empty, number, pager, submission_li
 use super::json;
 use crate::store::quarantine::{self as store, Quarantined};
 
-/// The page.
+/// Renders the page.
 pub(super) async fn page(context: &PageContext) -> Result<Page, ApiError> {
     let (problem_id, before, limit) = asked(&context.query).map_err(ApiError::Invalid)?;
     let found = store::list(&context.api.pool, &context.caller.tenant, problem_id.as_deref(), before, limit + 1);

@@ -1,4 +1,4 @@
-//! Batches of rejudges: a new one with its preview, how far each is, which verdicts it changed.
+//! Rejudge batches: the form with its preview, progress, and changed verdicts.
 
 use maud::{Markup, html};
 
@@ -16,7 +16,7 @@ use crate::protocol::submission::State;
 use crate::store::rejudge::Priority;
 use crate::store::rejudge_batches as store;
 
-/// The page.
+/// Renders the page.
 pub(super) async fn page(context: &PageContext) -> Result<Page, ApiError> {
     let (before, limit) = place_of(&context.query).map_err(ApiError::Invalid)?;
     let mut rows = context.api.store(store::list(&context.api.pool, &context.caller.tenant, before, limit + 1)).await?;
@@ -41,7 +41,7 @@ const PRIORITIES: [(&str, L); 3] = [
     (Priority::High.lane(), L::PriorityHigh),
 ];
 
-/// What may be otherwise than the first time: the request and the lane; and how many of a batch are under way at once.
+/// The options of a rejudge: patch, lane and, for a batch, concurrency.
 pub(super) fn otherwise(context: &PageContext, lanes: &[String], is_batch: bool, more: &Markup) -> Markup {
     html! {
         details {

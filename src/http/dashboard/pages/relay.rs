@@ -1,4 +1,4 @@
-//! What carries the work: the outbox by destination, the streams with their readers, the processes.
+//! The outbox by destination, the streams with their consumers, and the processes.
 
 use chrono::TimeDelta;
 use maud::{Markup, html};
@@ -18,7 +18,7 @@ use crate::stream::StreamReport;
 pub(super) async fn page(context: &PageContext) -> Result<Page, ApiError> {
     let api = &context.api;
     let lanes = api.lane_names().await?;
-    // Less than the whole page may take, so that a silent Redis costs the streams only.
+    // Shorter than the page's timeout, so that an unresponsive Redis only hides the streams.
     let (streams, waiting, processes) = tokio::join!(
         tokio::time::timeout(api.store_limit / 2, stream_reports(&api.streams, &lanes)),
         panels::load(context, "", outbox_reads::summary),

@@ -11,7 +11,7 @@ use super::super::layout::Page;
 use super::super::parts::{Button, badge, empty, maybe_time, number, pager, time};
 use crate::store::event_replays::{self as store, Replay};
 
-/// The page.
+/// Renders the page.
 pub(super) async fn page(context: &PageContext) -> Result<Page, ApiError> {
     let (before, limit) = place_of(&context.query).map_err(ApiError::Invalid)?;
     let mut rows = context.api.store(store::list(&context.api.pool, &context.caller.tenant, before, limit + 1)).await?;

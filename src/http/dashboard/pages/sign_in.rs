@@ -1,4 +1,4 @@
-//! What is shown instead of a page: the form for the token, and what went wrong.
+//! The sign-in form and the error page.
 
 use maud::{Markup, html};
 
@@ -7,7 +7,7 @@ use super::super::context::root;
 use super::super::labels::Label as L;
 use super::super::preferences::Preferences;
 
-/// Asks for a token; `to` is where it leads, relative to the dashboard.
+/// The sign-in form; `to` is the page to return to, relative to the dashboard.
 pub(in super::super) fn sign_in(preferences: &Preferences, page: &str, to: &str, problem: Option<L>) -> Markup {
     html! {
         form.sheet.stack method="post" action={ (root(page)) "sign-in" } {
@@ -25,7 +25,7 @@ pub(in super::super) fn sign_in(preferences: &Preferences, page: &str, to: &str,
     }
 }
 
-/// Says what went wrong, in the words of the API, and what can be done.
+/// Shows an API error with advice.
 pub(in super::super) fn problem(preferences: &Preferences, page: &str, error: &ApiError) -> Markup {
     let details = error.problem_details();
     let advice = match error {

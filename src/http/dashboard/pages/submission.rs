@@ -1,4 +1,4 @@
-//! One submission: where it is now, who holds it, what happens next and when; then everything that happened.
+//! One submission: its current status and next step, then its history.
 
 use maud::{Markup, html};
 use serde_json::Value;
@@ -14,7 +14,7 @@ use super::super::parts::{Button, badge, maybe_time, number, time, verdict};
 use super::rejudges::otherwise;
 use crate::store::reports::{AttemptRow, IntentRow, ResultRow};
 
-/// The page.
+/// Renders the page.
 pub(super) async fn page(context: &PageContext, id: &str) -> Result<Page, ApiError> {
     let journey = reads::journey(&context.api, &context.caller, id).await?;
     let answer = SubmissionAnswer::of(&context.caller, &journey, report::bounded(&context.api, &journey).await?);
@@ -158,7 +158,7 @@ fn whole_report(context: &PageContext, answer: &SubmissionAnswer) -> String {
     }
 }
 
-/// The way to the texts that only those see who may act.
+/// Links to the request and the report, for operators only.
 fn texts(context: &PageContext, answer: &SubmissionAnswer) -> Markup {
     let to = |text| context.to(&format!("submissions/{}/{text}", answer.summary.id));
     html! {

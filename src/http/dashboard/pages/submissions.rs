@@ -1,4 +1,4 @@
-//! The list of submissions: conditions in the address, page by page, and commands for what is chosen or for all that match.
+//! The paged list of submissions, with filters in the URL and commands for the selected or all matching rows.
 
 use maud::{Markup, html};
 
@@ -14,7 +14,7 @@ use crate::protocol::Verdict;
 use crate::store::reports::SubmissionRow;
 use crate::store::selection;
 
-/// What a command calls the conditions of this list. All of them, or it would be about more than is to be seen.
+/// The names of this list's filters in a command's selection. If one were missing, a command would affect more than the page shows.
 const CONDITIONS: [(&str, &str); 11] = [
     ("problem_id", "selection.problem_id"),
     ("user_id", "selection.user_id"),
@@ -29,7 +29,7 @@ const CONDITIONS: [(&str, &str); 11] = [
     ("stuck_seconds", "selection.stuck_seconds"),
 ];
 
-/// The page.
+/// Renders the page.
 pub(super) async fn page(context: &PageContext) -> Result<Page, ApiError> {
     let asked = listing::asked(&context.api, &context.caller.tenant, &context.query).await?;
     let page = selection::page(&context.api.pool, &context.caller.tenant, &asked.selection, asked.before, asked.limit);
@@ -111,7 +111,7 @@ fn bulk(context: &PageContext, lanes: &[String]) -> Markup {
         .map(|(name, member)| (*member, context.given(name)))
         .filter(|(_, value)| !value.is_empty())
         .collect();
-    // No command knows what is at hand, and without any condition it would be about everything.
+    // Commands do not support the id search, and without a condition they would affect everything.
     let can_match = !given.is_empty() && context.given("q").is_empty();
     let state = context.given("state");
     let both = |verb, [chosen, matching, confirm, asks]: [L; 4], looks| {
@@ -142,7 +142,7 @@ fn bulk(context: &PageContext, lanes: &[String]) -> Markup {
     }
 }
 
-/// The conditions that a command is sent with; none: it is about the rows that are ticked.
+/// The conditions to send with a command; `None`: it applies to the selected rows.
 type Given<'a> = Option<&'a [(&'a str, &'a str)]>;
 
 fn sent(given: Given<'_>) -> Markup {
@@ -170,7 +170,7 @@ fn rejudge(context: &PageContext, lanes: &[String], given: Given<'_>, label: L) 
     }
 }
 
-/// A submission made by hand, as the judge's back end makes them.
+/// The form that creates a submission manually.
 fn submit(context: &PageContext, lanes: &[String]) -> Markup {
     html! {
         details.sheet {

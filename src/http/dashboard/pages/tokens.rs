@@ -1,4 +1,4 @@
-//! Who may get in: the live tokens of the tenant, a new one, a successor, and the end of one.
+//! The tenant's tokens, with actions to create, rotate and revoke them.
 
 use maud::{Markup, html};
 use percent_encoding::{NON_ALPHANUMERIC, utf8_percent_encode};
@@ -11,7 +11,7 @@ use super::super::layout::Page;
 use super::super::parts::{empty, maybe_time, time};
 use crate::store::tokens::{self as store, TokenReport};
 
-/// The page.
+/// Renders the page.
 pub(super) async fn page(context: &PageContext) -> Result<Page, ApiError> {
     context.caller.must(Permission::ManageTokens)?;
     let tokens = context.api.store(store::list(&context.api.pool, &context.caller.tenant)).await?;
@@ -52,7 +52,7 @@ fn table(context: &PageContext, tokens: &[TokenReport]) -> Markup {
     }
 }
 
-/// One that has a successor can only go; one that has none can get one.
+/// A token that has a successor can only be revoked; others can also be rotated.
 fn ways(context: &PageContext, token: &TokenReport, tokens: &[TokenReport]) -> Markup {
     let name = utf8_percent_encode(&token.name, NON_ALPHANUMERIC).to_string();
     let has_two = tokens.iter().filter(|other| other.name == token.name).count() > 1;

@@ -1,6 +1,6 @@
-//! Which texts survive `JSON.stringify(JSON.parse(text))` in every language, and what is wrong with the others.
+//! Checks that a text survives `JSON.stringify(JSON.parse(text))` in every language.
 //!
-//! Not about what the members mean: only about how they are written.
+//! This concerns only the notation of fields, not their meaning.
 
 use std::borrow::Cow;
 use std::fmt::{self, Write as _};
@@ -16,7 +16,7 @@ use super::{Number, Text, Value, print_text, stringify};
 pub struct Problem {
     /// Where: a JSON path such as `$.judge.user.limit.runtime.memory`.
     pub path: String,
-    /// The rule that the value breaks, said of the value.
+    /// The rule that the value breaks.
     pub rule: String,
 }
 
@@ -32,7 +32,7 @@ impl fmt::Display for Problem {
     }
 }
 
-/// So many violations are listed one by one; a body of nothing but violations must not blow up its answer.
+/// Maximum number of violations listed, so that the size of a response stays bounded.
 pub const PROBLEMS_MAX: usize = 500;
 
 /// Longer keys are cut in paths, for the same reason.
@@ -76,7 +76,7 @@ pub fn canonical(bytes: &[u8]) -> Result<(Value, String), Vec<Problem>> {
     }
 }
 
-/// Where in the decoded text the replacement characters stand that the sender did not write.
+/// The offsets of replacement characters that decoding inserted.
 fn replaced_places(bytes: &[u8]) -> Vec<usize> {
     let (mut places, mut at) = (Vec::new(), 0);
     for chunk in bytes.utf8_chunks() {
@@ -197,11 +197,11 @@ pub(crate) fn shortened_path(path: &str) -> String {
 
 /// Appends an item's step to a JSON path: `[3]`.
 pub(crate) fn push_item(path: &mut String, index: usize) {
-    // A string takes whatever is written to it.
+    // Writing to a `String` cannot fail.
     write!(path, "[{index}]").unwrap_or_default();
 }
 
-/// Appends a member's step to a JSON path: `.name`, or `["any text"]` where the name is no plain word.
+/// Appends a field's step to a JSON path: `.name`, or `["any text"]` where the name is not an identifier.
 pub(crate) fn push_field(path: &mut String, key: &str) {
     let is_word = !key.is_empty()
         && !key.starts_with(|first: char| first.is_ascii_digit())

@@ -17,9 +17,9 @@ pub use printer::{print_text, stringify};
 
 pub(crate) use canonical::{push_field, push_item, shortened_path};
 
-/// How many bytes stand as they are in a JSON string, up to the first quote, backslash or control character.
+/// The length of the prefix that needs no escaping: up to the first quote, backslash or control character.
 ///
-/// A piece at a time, without a branch for each byte: the compiler makes vector instructions of it, and sources are long.
+/// Sources are long, so this works on chunks without a branch per byte, which lets the compiler vectorise it.
 fn plain(text: &[u8]) -> usize {
     const PIECE: usize = 16;
     let is_special = |byte: &u8| *byte < b' ' || *byte == b'"' || *byte == b'\\';
@@ -41,7 +41,7 @@ pub enum Value {
     String(Text),
     /// A list.
     Array(Vec<Value>),
-    /// An object in JavaScript's member order.
+    /// An object in JavaScript's field order.
     Object(Object),
 }
 
@@ -95,7 +95,7 @@ impl Value {
         }
     }
 
-    /// A member of the object; none when this is no object.
+    /// A field of the object; none when this is no object.
     pub fn get(&self, key: &str) -> Option<&Value> {
         self.as_object().and_then(|object| object.get(key))
     }
@@ -195,32 +195,32 @@ impl From<&str> for Value {
     }
 }
 
-/// The members of an object: no key twice, array indices first in ascending order, the others as they came.
+/// The fields of an object: no key twice, array indices first in ascending order, the others as they came.
 #[derive(Clone, Debug, Default, PartialEq)]
 pub struct Object(Vec<(Text, Value)>);
 
 impl Object {
-    /// Orders members as JavaScript does: of a repeated key the last value stands at the first place.
+    /// Orders fields as JavaScript does. A repeated key keeps its first position and its last value.
     pub fn from_fields(members: Vec<(Text, Value)>) -> Object {
         Object(parser::in_javascript_order(members))
     }
 
-    /// The value of a member.
+    /// The value of a field.
     pub fn get(&self, key: &str) -> Option<&Value> {
         self.0.iter().find(|(name, _)| name.as_str() == Some(key)).map(|(_, value)| value)
     }
 
-    /// All members in order.
+    /// All fields in order.
     pub fn iter(&self) -> impl Iterator<Item = (&Text, &Value)> {
         self.0.iter().map(|(key, value)| (key, value))
     }
 
-    /// How many members there are.
+    /// How many fields there are.
     pub fn len(&self) -> usize {
         self.0.len()
     }
 
-    /// Is there no member?
+    /// Is there no field?
     pub fn is_empty(&self) -> bool {
         self.0.is_empty()
     }

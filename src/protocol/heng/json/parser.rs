@@ -10,7 +10,7 @@ use std::ops::Range;
 
 use super::{Number, Object, Text, Value, plain};
 
-/// How many lists and objects may stand inside each other.
+/// The maximum nesting depth.
 pub const DEPTH_MAX: usize = 512;
 
 /// Why a text is not JSON.
@@ -35,19 +35,19 @@ pub fn parse(bytes: &[u8]) -> Result<Value, ParseError> {
     parse_observed(&decoded(bytes), &mut Unobserved)
 }
 
-/// The text, with U+FFFD in place of what is no UTF-8. Borrowed if nothing had to be replaced: that is the usual case, and seen many times as
-/// fast as the other is mended.
+/// The text with U+FFFD for invalid UTF-8. Valid text, the usual case, is borrowed; validating is many times faster
+/// than lossy decoding.
 pub(super) fn decoded(bytes: &[u8]) -> Cow<'_, str> {
     str::from_utf8(bytes).map_or_else(|_| String::from_utf8_lossy(bytes), Cow::Borrowed)
 }
 
-/// One step of the way from the root to a value.
+/// One step of the path from the root to a value.
 pub(super) enum Step<'a> {
     Field(&'a Text),
     Item(usize),
 }
 
-/// Is told of everything while the place of each value is still known.
+/// Receives parser events while each value's position is still known.
 pub(super) trait Observer {
     /// Parsing stops after this many values.
     const VALUES_MAX: usize = usize::MAX;
@@ -95,7 +95,7 @@ impl<O: Observer> Parser<'_, O> {
         }
     }
 
-    /// Whitespace, then what comes next without taking it.
+    /// Skips whitespace and peeks at the next byte.
     fn next_token(&mut self) -> Option<u8> {
         self.skip_whitespace();
         self.peek()
@@ -344,7 +344,7 @@ fn repeated_keys(members: &[(Text, Value)]) -> Vec<&Text> {
     repeated
 }
 
-/// Of a repeated key the last value takes the first place; array indices come first, ascending.
+/// A repeated key keeps its first position and its last value. Array indices come first, ascending.
 pub(super) fn in_javascript_order(mut members: Vec<(Text, Value)>) -> Vec<(Text, Value)> {
     if !repeated_keys(&members).is_empty() {
         let mut places = BTreeMap::new();

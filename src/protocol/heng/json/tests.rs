@@ -37,7 +37,7 @@ fn numbers_are_printed_as_javascript_prints_doubles() {
 }
 
 #[test]
-fn members_come_in_javascripts_order() {
+fn fields_come_in_javascripts_order() {
     assert_eq!(reprinted(r#"{"b":1,"10":1,"2":1,"a":{"1":0,"0":0}}"#), r#"{"2":1,"10":1,"b":1,"a":{"0":0,"1":0}}"#);
     assert_eq!(
         reprinted(r#"{"x":1,"4294967295":1,"4294967294":1,"01":1,"-1":1,"1.5":1}"#),
@@ -67,7 +67,7 @@ fn escapes_are_normalised() {
 }
 
 #[test]
-fn what_must_be_escaped_is_found_wherever_it_stands() {
+fn characters_that_need_escaping_are_found_at_any_position() {
     for length in 0..40 {
         let text = "é".repeat(length);
         assert_eq!(plain(text.as_bytes()), text.len());

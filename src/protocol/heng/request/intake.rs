@@ -1,6 +1,6 @@
-//! Requests as we take, keep and send them: canonical text without callback URLs, and what we have to know of it.
+//! Judge requests as they are accepted, stored and sent: canonical text without callback URLs, plus scheduling facts.
 //!
-//! No compilation of a request from parts: whoever submits writes the controller's own format.
+//! Clients write the controller's own format; nothing is translated.
 
 use super::super::json::{Problem, Value, canonical, print_text, stringify};
 use super::super::signing::BODY_BYTES_MAX;
@@ -12,7 +12,7 @@ pub const CALLBACK_URLS_BYTES_MAX: usize = 1_024;
 /// The largest canonical text of a request, without its callback URLs.
 pub const REQUEST_BYTES_MAX: usize = BODY_BYTES_MAX - CALLBACK_URLS_BYTES_MAX;
 
-/// The member that is ours to add.
+/// The field that this service adds.
 const CALLBACK_URLS: &str = "callbackUrls";
 
 /// A request that the controller will accept.
@@ -45,8 +45,8 @@ impl JudgeRequest {
         }
     }
 
-    /// Reads a stored text that nobody has looked into yet, because it was written by SQL, and reports the first problem with its path. What is
-    /// sent is the text of the result: the stored one may have spaces and escapes of its own.
+    /// Validates a stored text that was written through SQL, and reports the first problem with its path. Send the
+    /// returned text: the stored one may have non-canonical spaces and escapes.
     pub fn read(text: &str) -> Result<JudgeRequest, Problem> {
         let first = |problems: Vec<Problem>| {
             problems.into_iter().next().unwrap_or_else(|| Problem::new("$", "must be a judge request"))
@@ -72,7 +72,7 @@ fn too_large(size: usize) -> Problem {
 const A_LIST: &str = "must be a list: the controller accepts anything else here, and the judger fails on it";
 const AN_OBJECT: &str = "must be an object: the controller accepts anything else here, and the judger fails on it";
 
-/// What the controller lets pass although the judger cannot work with it.
+/// Values that the controller accepts but the judger fails on.
 fn broken_for_the_judger(body: &Value) -> Vec<Problem> {
     let mut problems = Vec::new();
     for path in [&["test", "cases"][..], &["dynamicFiles"][..]] {
@@ -117,7 +117,7 @@ fn dotted(path: &[&str]) -> String {
     format!("$.{}", path.join("."))
 }
 
-/// How a judging decides.
+/// How output is judged.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum JudgeType {
     /// The output is compared.
@@ -137,7 +137,7 @@ pub struct RequestFacts {
     pub cpu_time_ms: u32,
     /// CPU limit of the user's compiler, milliseconds.
     pub compile_time_ms: u32,
-    /// How the judging decides.
+    /// How output is judged.
     pub judge_type: JudgeType,
 }
 
@@ -167,9 +167,9 @@ impl RequestFacts {
     }
 }
 
-/// The text to send: the canonical text with the callback URLs as its last member, canonical again.
+/// The text to send: the canonical text with the callback URLs as its last field, canonical again.
 ///
-/// `text` must be the canonical text of an object without that member.
+/// `text` must be the canonical text of an object without that field.
 pub fn with_callback_urls(text: &str, update: &str, finish: &str) -> String {
     let open = text.strip_suffix('}').unwrap_or(text);
     let mut out = String::with_capacity(text.len() + CALLBACK_URLS_BYTES_MAX);

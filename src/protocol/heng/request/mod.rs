@@ -1,6 +1,6 @@
-//! What a judge request is: the controller's rules for it, and our stricter ones at intake.
+//! Judge requests: the controller's validation rules, and our stricter ones at intake.
 //!
-//! Nothing here sends or stores; and what the judger makes of a request that passes is not judged.
+//! This module neither sends nor stores, and does not predict how the judger treats a valid request.
 
 mod intake;
 mod patch;
@@ -20,14 +20,14 @@ pub use urls::{CALLBACK_BASE_BYTES_MAX, callback_host_problem, is_accepted_url};
 
 use super::json::Problem;
 
-/// The rule of a member that the controller does not know.
+/// The rule of a field that the controller does not know.
 const UNKNOWN_FIELD: &str = "should not exist";
-/// The rule of a value that should have had members.
+/// The rule of a value that should have had fields.
 const NOT_NESTED: &str = "must be either object or array";
 /// The rule of a body that is no object at all.
 const UNKNOWN_VALUE: &str = "must be an object";
 
-/// Members that the controller declares as lists, which its message mentions.
+/// Fields that the controller declares as lists, which its message mentions.
 const LISTS: [&str; 2] = ["cases", "dynamicFiles"];
 
 impl Problem {
@@ -53,7 +53,7 @@ impl Problem {
     }
 }
 
-/// The names and indices in a JSON path that [`push_field`](super::json::push_member) built.
+/// The names and indices in a JSON path that [`push_field`](super::json::push_field) built.
 fn steps_of(path: &str) -> Vec<String> {
     let mut rest = path.strip_prefix('$').unwrap_or(path);
     let mut steps = Vec::new();

@@ -1,13 +1,13 @@
 //! What a rejudge may change of a stored request: test data and limits, never the program that is judged.
 //!
-//! Not a general patch language: each member that is given replaces the request's own as a whole.
+//! Not a general patch language: each field that is given replaces the request's own as a whole.
 
 use super::super::json::{Object, Problem, Text, Value, canonical, parse, stringify};
 use super::intake::JudgeRequest;
 
-/// Members that replace the request's member of the same name.
+/// Fields that replace the request's field of the same name.
 const WHOLE: [&str; 3] = ["data", "dynamicFiles", "test"];
-/// The member whose own members replace the limits of the judge's programs.
+/// The field whose own fields replace the limits of the judge's programs.
 const LIMITS: &str = "limits";
 /// The programs that have limits.
 const PROGRAMS: [&str; 3] = ["user", "spj", "interactor"];
@@ -100,7 +100,7 @@ fn patched_judge(judge: Option<&Object>, limits: &Object) -> Result<Object, Vec<
     if problems.is_empty() { Ok(patched) } else { Err(problems) }
 }
 
-/// The object with this value in the member's place, or at the end.
+/// The object with this value in the field's place, or at the end.
 fn with_member(object: &Object, name: &str, value: Value) -> Object {
     let mut members: Vec<(Text, Value)> = object.iter().map(|(key, value)| (key.clone(), value.clone())).collect();
     match members.iter_mut().find(|(key, _)| key.as_str() == Some(name)) {
@@ -161,7 +161,7 @@ mod tests {
     }
 
     #[test]
-    fn a_member_that_was_not_there_is_added() {
+    fn a_missing_field_is_added() {
         let files = r#"[{"type":"remote","name":"in","file":{"type":"direct","content":"1"}}]"#;
         let patched = patch(&format!(r#"{{"dynamicFiles":{files}}}"#)).apply(REQUEST).expect("it fits");
         assert_eq!(patched.text, REQUEST.strip_suffix('}').unwrap().to_owned() + ",\"dynamicFiles\":" + files + "}");

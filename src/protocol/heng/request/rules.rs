@@ -1,7 +1,7 @@
-//! The controller's own rules for a judge request, in its order, as tables and one walk over them.
+//! The controller's own rules for a judge request, in its order, as tables and one validator.
 //!
-//! Faithful, not sensible: what the controller lets pass by mistake passes here too. Intake is stricter.
-//! `enqueue()` has the same rules in SQL: a change here needs a migration.
+//! The rules mirror the controller exactly, including what it accepts by mistake. Intake is stricter. `enqueue()` has
+//! the same rules in SQL: a change here needs a migration.
 
 use super::super::json::{Problem, Value, push_field, push_item};
 use super::urls::is_accepted_url;
@@ -23,12 +23,12 @@ pub(super) struct Field {
     pub(super) nested: Option<&'static [Field]>,
 }
 
-/// When a member's rules count at all. Otherwise any value passes.
+/// When a field's rules count at all. Otherwise any value passes.
 pub(super) enum When {
     Always,
     /// Not when it is missing or null.
     Given,
-    /// Only when the member `type` beside it says so.
+    /// Only when the field `type` beside it says so.
     TypeIs(&'static str),
     Never,
 }
@@ -109,7 +109,7 @@ static TEST: &[Field] = &[nested("cases", When::Always, CASE), member("policy", 
 
 static CALLBACK_URLS: &[Field] = &[member("update", &[Rule::Url]), member("finish", &[Rule::Url])];
 
-/// The callback URLs stand last, so that the rules without them are the start of this table.
+/// The callback URLs come last, so the rules without them are a prefix of this table.
 pub(super) static REQUEST: &[Field] = &[
     Field { name: "data", when: When::Given, rules: &[], nested: Some(FILE) },
     Field { name: "dynamicFiles", when: When::Given, rules: &[], nested: Some(DYNAMIC_FILE) },
@@ -189,7 +189,7 @@ impl Walk {
         }
         let is_top = !self.path[2..].contains(['.', '[']);
         if is_top && self.problems.len() > found_before {
-            // The controller keeps no message of a top member itself when there is one from inside.
+            // The controller drops a top-level field's own message if a nested field has one.
             return;
         }
         for rule in member.rules {

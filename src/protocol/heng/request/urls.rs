@@ -13,7 +13,7 @@ pub const CALLBACK_BASE_BYTES_MAX: usize = 256;
 /// A label of a host name may be this long.
 const LABEL_UNITS_MAX: usize = 63;
 
-/// Does a member that has to be an address pass the controller's validation?
+/// Does a field that has to be an address pass the controller's validation?
 pub fn is_accepted_url(url: &str) -> bool {
     let is_refused_outright = url.is_empty()
         || url.contains(|character| is_javascript_space(character) || character == '<' || character == '>')

@@ -1,10 +1,10 @@
-//! The controller's words for what happened to a case.
+//! The controller's names for the result of a case.
 //!
 //! Some are misspelt on the wire. The correct spelling is taken too, in case a judger or a later version uses it.
 
 use super::super::super::Verdict;
 
-/// What a case's word means.
+/// The meaning of a case's result.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Kind {
     Accepted,
@@ -14,7 +14,7 @@ pub(super) enum Kind {
     System,
 }
 
-/// Case matters: the controller's words are exact.
+/// The names are case-sensitive.
 pub(super) fn kind_of(word: &str) -> Kind {
     let verdict = match word {
         "Accepted" => return Kind::Accepted,
@@ -28,7 +28,7 @@ pub(super) fn kind_of(word: &str) -> Kind {
         "CompileTimeLimitExceeded" => Verdict::CompileTimeLimitExceeded,
         "CompileMemoryLimitExceed" | "CompileMemoryLimitExceeded" => Verdict::CompileMemoryLimitExceeded,
         "CompileFileLimitExceed" | "CompileFileLimitExceeded" => Verdict::CompileFileLimitExceeded,
-        // SystemError and its kin, Unjudged, and whatever a later judger may say.
+        // The SystemError variants, Unjudged, and any future value.
         _ => return Kind::System,
     };
     Kind::User(verdict)

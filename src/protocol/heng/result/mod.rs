@@ -16,10 +16,10 @@ use super::json::{self, Text, Value};
 pub use report::{Decision, Outcome, Report, parse_finish};
 pub use sanitised::{DEPTH_MAX, LITERAL_BYTES_MAX};
 
-/// Texts of a judger are cut to this many characters where they are shown as a word.
+/// The maximum length of a judger's text that is shown as a name.
 pub const WORD_CHARACTERS_MAX: usize = 64;
 
-/// How far a judging is, as the judger says.
+/// The progress that the judger reports.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum UpdateState {
     /// Taken by a judger.
@@ -37,7 +37,7 @@ pub enum UpdateState {
 }
 
 impl UpdateState {
-    /// The word for this state.
+    /// The name of this state.
     pub fn as_str(&self) -> &str {
         match self {
             UpdateState::Confirmed => "confirmed",

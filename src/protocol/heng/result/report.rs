@@ -18,16 +18,16 @@ pub enum Decision {
     AllAccepted,
     /// The first case that was not accepted decides, or a compile message without any case.
     Failed(Verdict),
-    /// The judge failed; the reason is for people.
+    /// The judge failed; the reason is a readable message.
     SystemError(String),
 }
 
 /// What a finish is for its submission.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Outcome {
-    /// Something about the user's program.
+    /// A verdict on the user's program.
     Verdict(Verdict),
-    /// Something about the judge: never a verdict, the attempt is made again.
+    /// A failure of the judge. It is never a verdict; the attempt is retried.
     SystemError(String),
 }
 
@@ -48,7 +48,7 @@ pub struct Report {
     pub memory_max_bytes: Option<i64>,
     /// The whole body as JSON text that PostgreSQL's jsonb takes. `null` when the body is not JSON.
     pub sanitised: String,
-    /// Was anything replaced for that, so that only the raw bytes tell everything?
+    /// Whether sanitising changed anything, so that only the raw bytes are complete.
     pub sanitised_changed: bool,
 }
 
@@ -147,7 +147,7 @@ fn system_reason(at: usize, case: &Value) -> String {
     reason
 }
 
-/// A member of the cases that have it as a number.
+/// The numeric values of one field across the cases.
 fn measured<'a>(cases: &'a [Value], name: &'a str) -> impl Iterator<Item = i64> + Clone + 'a {
     let numbers = cases.iter().filter_map(move |case| case.get(name)?.as_number());
     numbers.map(|number| whole(number.as_f64()))

@@ -1,12 +1,12 @@
 //! A copy of foreign JSON that PostgreSQL's jsonb takes and every JSON library reads.
 //!
-//! Not the record of what came: that is the raw body, kept beside it.
+//! The raw body is stored beside it as the exact record.
 
 use std::borrow::Cow;
 
 use super::super::json::{Number, Text, Value, print_text};
 
-/// What stands deeper becomes a text: libraries refuse deep nesting, the usual limit is 128.
+/// Deeper values are replaced by a string, because libraries usually refuse more than 128 levels.
 pub const DEPTH_MAX: usize = 100;
 
 /// Longer number literals become texts.
@@ -15,7 +15,7 @@ pub const LITERAL_BYTES_MAX: usize = 400;
 /// Larger exponents become texts: jsonb would refuse them, or expand them to thousands of digits.
 const EXPONENT_MAX: u32 = 400;
 
-/// Stands where something was nested too deeply.
+/// The placeholder for a value that is nested too deeply.
 const TOO_DEEP: &str = "\"(nested too deeply)\"";
 
 pub(super) struct Sanitised {

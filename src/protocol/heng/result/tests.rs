@@ -1,4 +1,4 @@
-//! Results as judgers send them, and worse.
+//! Tests with real and malformed results.
 
 use proptest::prelude::*;
 
@@ -26,7 +26,7 @@ fn is_system_error(outcome: &Outcome) -> bool {
 }
 
 #[test]
-fn every_word_of_the_wire_has_its_meaning() {
+fn every_wire_name_is_mapped() {
     for (kind, verdict) in [
         ("Accepted", Verdict::Accepted),
         ("WrongAnswer", Verdict::WrongAnswer),

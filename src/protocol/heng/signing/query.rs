@@ -116,7 +116,7 @@ fn has_sound_escapes(bytes: &[u8]) -> bool {
     percents.all(|(at, _)| bytes.get(at + 1..at + 3).is_some_and(|digits| digits.iter().all(u8::is_ascii_hexdigit)))
 }
 
-/// `a[b][]` with a value becomes the member `a` with an object in it. Without a name before the brackets the outermost
+/// `a[b][]` with a value becomes the field `a` with an object in it. Without a name before the brackets the outermost
 /// list or object is the whole result.
 fn expand(key: &str, value: Parameter, limits: Limits) -> Vec<(String, Parameter)> {
     let (root, steps) = steps_of(key, limits.depth);
@@ -203,7 +203,7 @@ fn merge(target: &mut Parameter, source: Parameter) {
         }
         (Parameter::List(items), Parameter::Map(added)) => merged_maps(indexed(items), added),
         (Parameter::Map(mut members), Parameter::Text(text)) => {
-            // The server notes the bare text as a member that is true; what counts here is that it is an object.
+            // The server notes the bare text as a field that is true; what counts here is that it is an object.
             merge_member(&mut members, text, Parameter::Text("true".to_owned()));
             Parameter::Map(members)
         }

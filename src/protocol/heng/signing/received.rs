@@ -1,6 +1,6 @@
-//! The controller's half: what it computes from a request as it arrived.
+//! The controller's side of signing: what it computes from a received request.
 //!
-//! It computes; comparing signatures, clocks, nonces and roles is for whoever plays the controller.
+//! The fake controller does the comparing of signatures, clocks, nonces and roles.
 
 use std::borrow::Cow;
 use std::fmt;

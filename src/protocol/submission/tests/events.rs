@@ -1,9 +1,9 @@
-//! What may happen to one submission: the words in which sequences are written.
+//! The events from which test sequences are built.
 
 use super::super::Outcome;
 use crate::protocol::Verdict;
 
-/// What a finish says.
+/// The content of a finish callback.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, PartialOrd, Ord)]
 pub(super) enum Says {
     Right,
@@ -32,7 +32,7 @@ pub(super) enum Answer {
     Refused,
 }
 
-/// What may happen next. Attempts and entries are named by their place.
+/// What may happen next. Attempts and entries are identified by index.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, PartialOrd, Ord)]
 pub(super) enum Event {
     /// An entry is handed out: for the first time, or again because nobody acked it.
@@ -45,11 +45,11 @@ pub(super) enum Event {
     SenderDies(usize),
     /// A finish of that attempt comes.
     Finished(usize, Says),
-    /// That attempt fails as one submission after the other does.
+    /// That attempt fails while the judgers are unhealthy.
     FailedAsAll(usize),
     /// A finish of the current generation comes for an attempt whose row was lost.
     FinishedUnknown(Says),
-    /// A finish of a generation that nobody minted yet.
+    /// A finish of a generation that does not exist yet.
     FinishedFuture(Says),
     Rejudge,
     Cancel,

@@ -188,12 +188,12 @@ fn actions() -> String {
 }
 
 #[test]
-fn what_a_person_may_do_in_each_state() {
+fn what_an_operator_may_do_in_each_state() {
     assert_eq!(actions(), ACTIONS, "\n{}", actions());
 }
 
 #[test]
-fn a_rejudge_mints_above_everything_that_was_ever_heard_of() {
+fn a_rejudge_exceeds_every_known_generation() {
     for state in State::ALL {
         let back = Standing { last_generation: Generation(5), ..standing(state, 1, 0) };
         let minted = [None, Some(Generation(2)), Some(Generation(9))].map(|heard| rejudge(&back, heard).0);
@@ -214,7 +214,7 @@ fn a_late_finish_of_a_cancelled_rejudge_is_stale() {
 }
 
 #[test]
-fn a_finish_of_a_generation_that_was_never_minted_is_kept_for_later() {
+fn a_finish_of_a_future_generation_is_kept_for_later() {
     let one = Finish {
         generation: Generation(3),
         outcome: Outcome::Verdict(Verdict::Accepted),
@@ -247,7 +247,7 @@ fn deltas_are_the_difference_to_what_is_counted() {
 }
 
 #[test]
-fn words_are_read_as_they_are_written() {
+fn names_round_trip() {
     for state in State::ALL {
         assert_eq!(state.as_str().parse(), Ok(state));
     }

@@ -1,4 +1,4 @@
-//! The state machine, shown as a table and walked through every sequence of events up to a length.
+//! Tests of the state machine: a transition table, and all event sequences up to a length.
 
 mod events;
 mod matrix;

@@ -1,6 +1,6 @@
-//! Every sequence of events up to a length, each step checked against the promises.
+//! Checks the guarantees after each step of every event sequence up to a length.
 //!
-//! A state of the world that was reached before is not walked from again: what follows depends on nothing else.
+//! A state is expanded only once, because its successors depend on nothing else.
 
 use std::collections::{HashMap, HashSet};
 
@@ -13,7 +13,7 @@ use crate::protocol::{Generation, Verdict};
 
 const LENGTH: usize = 6;
 
-/// What a state breaks by itself.
+/// The guarantee that a state violates.
 fn broken_state(world: &World) -> Option<&'static str> {
     let live = world.live().count();
     let live_is_current = world.live().all(|(_, attempt)| attempt.generation == world.generation);
@@ -45,7 +45,7 @@ fn broken_state(world: &World) -> Option<&'static str> {
     rules.into_iter().find(|(is_broken, _)| *is_broken).map(|(_, rule)| rule)
 }
 
-/// What a step breaks.
+/// The guarantee that a step violates.
 fn broken_step(before: &World, event: Event, after: &World) -> Option<&'static str> {
     let is_verdict = |says: Says| matches!(says.outcome(), Outcome::Verdict(_));
     let is_usable = match event {
@@ -80,7 +80,7 @@ fn broken_step(before: &World, event: Event, after: &World) -> Option<&'static s
     rules.into_iter().find(|(is_broken, _)| *is_broken).map(|(_, rule)| rule)
 }
 
-/// What was walked: how many states there are, or the first sequence that breaks a promise.
+/// Returns the number of states, or the first sequence that violates a guarantee.
 fn walk(rules: &Rules, length: usize) -> Result<usize, (&'static str, Vec<Event>)> {
     let mut frontier: HashMap<World, Vec<Event>> = HashMap::from([(World::submitted(), Vec::new())]);
     let mut seen: HashSet<World> = frontier.keys().cloned().collect();
@@ -204,7 +204,7 @@ fn a_cancel_that_keeps_the_generation_of_the_rejudge_is_noticed() {
 
 /// A system error of an attempt whose row was lost makes the submission pending while another attempt is being sent.
 #[test]
-fn a_door_that_makes_only_judging_submissions_due_again_is_noticed() {
+fn requeueing_only_judging_submissions_after_an_unsent_post_is_noticed() {
     let rule = broken_by(Rules { door_needs_judging: true, ..PRODUCTION });
     assert_eq!(rule, "it is lost: open without a live attempt or an intent");
 }

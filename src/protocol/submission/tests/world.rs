@@ -1,5 +1,5 @@
-//! One submission with its attempts, intents and stream entries: carries decisions out as the store does, under one lock.
-//! Not the store: no leases, no times, no publisher; whatever is written may be delivered at once, twice and again.
+//! One submission with its attempts, intents and stream entries. It executes decisions under one lock, as the store
+//! does. It has no leases, clock or publisher: anything written can be delivered at once and repeatedly.
 
 use uuid::Uuid;
 
@@ -24,7 +24,7 @@ pub(super) struct Rules {
     pub finish: fn(Option<&Standing>, &Finish, Budget) -> Applied,
     pub deltas: fn(Option<Verdict>, Verdict) -> Deltas,
     pub cancel: fn(&Standing, Option<Generation>) -> Result<Cancelled, Refusal>,
-    /// A shut door makes the submission due again only while its state is `judging`.
+    /// An unsent POST makes the submission due again only while its state is `judging`.
     pub door_needs_judging: bool,
 }
 
@@ -36,7 +36,7 @@ pub(super) struct Attempt {
     pub generation: i32,
     pub state: AttemptState,
     pub is_rescue: bool,
-    /// A shut door, or the death of its sender: its place in the budget is free again, or another attempt's.
+    /// The POST was not sent or its sender died, so this attempt does not count against the budget.
     pub is_uncounted: bool,
     sender_lives: bool,
     entry: Option<usize>,
