@@ -9,6 +9,7 @@ use crate::actors::Engine;
 use crate::actors::callback_verifier::{self, CallbackVerifier};
 use crate::actors::controller_monitor::{self, ControllerMonitor};
 use crate::actors::counter_keeper::{self, CounterKeeper};
+use crate::actors::event_log_writer::{self, EventLogWriter};
 use crate::actors::gauge_collector::{self, GaugeCollector};
 use crate::actors::health_reporter::{self, HealthReporter};
 use crate::actors::heartbeat::{self, Heartbeat};
@@ -127,6 +128,10 @@ fn start_side_roads(
     let for_reaper = shared();
     let reaper = move |handle| PelReaper::new(handle, for_reaper, dispatcher, applier);
     drop(supervise(relay, registry, timed(pel_reaper::supervised())?, reaper));
+    let for_log = shared();
+    let writer =
+        supervise(relay, registry, timed(event_log_writer::supervised())?, |h| EventLogWriter::new(h, for_log));
+    engine.signals.event_log.connect(writer.recipient());
     let for_losses = shared();
     drop(supervise(relay, registry, timed(loss_detector::supervised())?, move |h| LossDetector::new(h, for_losses)));
     let for_health = shared();

@@ -20,6 +20,8 @@ pub mod http;
 
 pub mod actors;
 
+pub mod events;
+
 pub mod supervision;
 
 // Configuration, wiring and utilities.

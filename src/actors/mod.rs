@@ -17,6 +17,8 @@ pub mod callback_verifier;
 
 pub mod result_applier;
 
+pub mod event_log_writer;
+
 pub mod reconciler;
 
 pub mod loss_detector;

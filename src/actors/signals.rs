@@ -21,6 +21,8 @@ pub struct Signals {
     pub dispatcher: Waker,
     /// Woken when there is room in the streams.
     pub poller: Waker,
+    /// Woken when events were committed.
+    pub event_log: Waker,
 }
 
 /// What is known and not yet stored or acted on.
@@ -73,6 +75,9 @@ impl Signals {
         }
         drop(pending);
         self.dispatcher.wake();
+        if ended > 0 {
+            self.event_log.wake();
+        }
     }
 }
 

@@ -3,6 +3,7 @@
 //! Relations between limits are checked here, each with its reason; nothing else reads the environment.
 
 mod access;
+mod events;
 mod keep;
 mod read;
 mod stores;
@@ -21,6 +22,7 @@ use crate::protocol::submission::Budget;
 use crate::store::retention::Keep;
 
 pub use access::{AccessConfig, host_of};
+pub use events::EventsConfig;
 pub use read::Environment;
 use read::Reader;
 pub use stores::{DATABASE_URL, REDIS_URL};
@@ -58,6 +60,8 @@ pub struct Config {
     pub pace: Pace,
     /// Retention periods.
     pub keep: Keep,
+    /// The event log and its readers.
+    pub events: EventsConfig,
     /// HTTP worker threads.
     pub http_workers: usize,
     /// Apply pending migrations at start.
@@ -308,6 +312,12 @@ pub const VARIABLES: &[Variable] = &[
         "600000",
         "after data loss in Redis, events up to this age are sent again; at most 90 % of JUDGE_RELAY_EVENTS_AGE_MS",
     ),
+    optional(
+        "JUDGE_RELAY_EVENT_DETAILS_BYTES",
+        "20000",
+        "largest cases and compiler message that an event includes; larger ones become a link",
+    ),
+    optional("JUDGE_RELAY_KEEP_EVENTS_DAYS", "14", "days to keep an event in the event log, read or not; 0: for ever"),
     optional(keep::HISTORY, "90", "days to keep the history of a finished submission; 0: for ever"),
     optional(keep::REPORTS, "0", "days to keep the report of the current verdict; 0: as long as its submission"),
     optional(keep::SUBMISSIONS, "0", "days to keep a finished submission; 0: for ever"),
@@ -353,6 +363,7 @@ impl Config {
             admin_tenant: reader.text("JUDGE_RELAY_ADMIN_TENANT"),
             secure_cookies: reader.boolean("JUDGE_RELAY_SECURE_COOKIES"),
             access: access::read(&mut reader),
+            events: events::read(&mut reader),
             http_workers: reader.number("JUDGE_RELAY_HTTP_WORKERS", 1, 64),
             migrate_at_start: reader.boolean("JUDGE_RELAY_MIGRATE"),
             clock_offset_ms: reader.number("JUDGE_RELAY_CLOCK_OFFSET_MS", -DAY_MS, DAY_MS),

@@ -3,11 +3,11 @@
 use std::collections::VecDeque;
 use std::sync::{Mutex, MutexGuard, PoisonError};
 
-use serde::Serialize;
-use utoipa::ToSchema;
 use uuid::Uuid;
 
 use super::{Api, ApiError};
+use crate::events::Details;
+pub use crate::events::ReportedCase;
 use crate::store::reports::{self, Journey, StoredReport};
 
 /// Reports up to this size are shown whole.
@@ -19,23 +19,6 @@ const KIND_BYTES_MAX: usize = 64;
 /// This many excerpts are cached.
 const CACHED_MAX: usize = 64;
 
-/// A case as the judger reported it. Missing fields and fields of the wrong type are null.
-#[derive(Clone, Debug, PartialEq, Serialize, ToSchema)]
-#[serde(rename_all = "camelCase")]
-pub struct ReportedCase {
-    /// The judger's own name for the result.
-    #[schema(example = "WrongAnswer")]
-    pub kind: Option<String>,
-    /// Milliseconds.
-    #[schema(value_type = Option<f64>)]
-    pub time: Option<serde_json::Number>,
-    /// Bytes.
-    #[schema(value_type = Option<f64>)]
-    pub memory: Option<serde_json::Number>,
-    /// The judger's message.
-    pub extra_message: Option<String>,
-}
-
 /// The parts of a report that are shown.
 #[derive(Clone, Debug, Default)]
 pub(super) struct Excerpt {
@@ -46,12 +29,8 @@ pub(super) struct Excerpt {
 
 impl Excerpt {
     fn of(report: &serde_json::Value) -> Excerpt {
-        let compile_message = report.pointer("/result/extra/user/compileMessage").and_then(|text| text.as_str());
-        Excerpt {
-            cases: reported_cases(&report["result"]),
-            compile_message: compile_message.map(str::to_owned),
-            is_truncated: false,
-        }
+        let Details { cases, compile_message } = Details::of(report);
+        Excerpt { cases, compile_message, is_truncated: false }
     }
 
     fn truncate(&mut self) {
@@ -107,40 +86,4 @@ pub(super) async fn bounded(api: &Api, journey: &Journey) -> Result<Excerpt, Api
     entries.push_front((id, excerpt.clone()));
     entries.truncate(CACHED_MAX);
     Ok(excerpt)
-}
-
-fn reported_cases(result: &serde_json::Value) -> Vec<ReportedCase> {
-    let text = |case: &serde_json::Value, name: &str| Some(case.get(name)?.as_str()?.to_owned());
-    let number = |case: &serde_json::Value, name: &str| case.get(name)?.as_number().cloned();
-    let reported = |case| ReportedCase {
-        kind: text(case, "kind"),
-        time: number(case, "time"),
-        memory: number(case, "memory"),
-        extra_message: text(case, "extraMessage"),
-    };
-    result
-        .get("cases")
-        .and_then(serde_json::Value::as_array)
-        .map(|cases| cases.iter().map(reported).collect())
-        .unwrap_or_default()
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn cases_are_shown_as_reported_and_nonsense_as_null() {
-        let result = serde_json::json!({"cases": [
-            {"kind": "Accepted", "time": 1.5, "memory": 9007199254740993_u64, "extraMessage": "fine", "more": 1},
-            {"kind": 1, "time": "2", "memory": null},
-            "nonsense",
-        ]});
-        let shown = serde_json::to_value(reported_cases(&result)).expect("serialises");
-        let nothing = serde_json::json!({"kind": null, "time": null, "memory": null, "extraMessage": null});
-        let first = serde_json::json!(
-            {"kind": "Accepted", "time": 1.5, "memory": 9007199254740993_u64, "extraMessage": "fine"});
-        assert_eq!(shown, serde_json::json!([first, nothing, nothing]));
-        assert!(reported_cases(&serde_json::json!({"cases": null})).is_empty());
-    }
 }

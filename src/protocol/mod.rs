@@ -19,6 +19,8 @@ pub mod suspects;
 
 pub mod outgoing;
 
+pub mod cursor;
+
 pub mod histogram;
 
 pub mod model;

@@ -80,6 +80,10 @@ pub mod rejudge_batches;
 
 pub mod event_replays;
 
+pub mod event_log;
+
+pub mod consumer_lag;
+
 pub mod retention;
 
 pub mod tokens;

@@ -124,6 +124,58 @@ diesel::table! {
 }
 
 diesel::table! {
+    event_log (position) {
+        position -> Int8,
+        id -> Uuid,
+        tenant -> Text,
+        aggregatetype -> Text,
+        aggregateid -> Text,
+        #[sql_name = "type"]
+        type_ -> Text,
+        payload -> Jsonb,
+        sequence -> Int8,
+        schema_version -> Int4,
+        occurred_at -> Timestamptz,
+        logged_at -> Timestamptz,
+    }
+}
+
+diesel::table! {
+    event_log_held (submission_id, sequence, event_id) {
+        submission_id -> Uuid,
+        sequence -> Int8,
+        event_id -> Uuid,
+    }
+}
+
+diesel::table! {
+    event_log_queue (transaction_id, number) {
+        transaction_id -> Int8,
+        number -> Int8,
+        outbox_ids -> Nullable<Array<Uuid>>,
+        id -> Nullable<Uuid>,
+        tenant -> Nullable<Text>,
+        aggregatetype -> Nullable<Text>,
+        aggregateid -> Nullable<Text>,
+        #[sql_name = "type"]
+        type_ -> Nullable<Text>,
+        payload -> Nullable<Jsonb>,
+        sequence -> Nullable<Int8>,
+        schema_version -> Nullable<Int4>,
+        occurred_at -> Nullable<Timestamptz>,
+    }
+}
+
+diesel::table! {
+    event_log_start (only_row) {
+        only_row -> Bool,
+        position -> Int8,
+        id -> Uuid,
+        logged_at -> Timestamptz,
+    }
+}
+
+diesel::table! {
     event_replay_items (replay_id, submission_id) {
         replay_id -> Uuid,
         submission_id -> Uuid,
@@ -152,6 +204,15 @@ diesel::table! {
         event_count -> Int8,
         updated_at -> Timestamptz,
         finished_at -> Nullable<Timestamptz>,
+    }
+}
+
+diesel::table! {
+    feed_readers (tenant, name) {
+        tenant -> Text,
+        name -> Text,
+        position -> Int8,
+        seen_at -> Timestamptz,
     }
 }
 
@@ -246,6 +307,14 @@ diesel::table! {
         case_count -> Nullable<Int4>,
         cpu_time_ms -> Nullable<Int4>,
         compile_time_ms -> Nullable<Int4>,
+    }
+}
+
+diesel::table! {
+    judging_event_subscriptions (tenant, subscriber) {
+        tenant -> Text,
+        subscriber -> Text,
+        expires_at -> Timestamptz,
     }
 }
 
@@ -567,8 +636,13 @@ diesel::allow_tables_to_appear_in_same_query!(
     data_losses,
     dead_letters,
     enqueue_bindings,
+    event_log,
+    event_log_held,
+    event_log_queue,
+    event_log_start,
     event_replay_items,
     event_replays,
+    feed_readers,
     first_accepts,
     instance_actors,
     instances,
@@ -576,6 +650,7 @@ diesel::allow_tables_to_appear_in_same_query!(
     journey_statistics_mark,
     judge_attempts,
     judge_requests,
+    judging_event_subscriptions,
     lane_clocks,
     lanes,
     ledger,

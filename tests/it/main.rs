@@ -23,6 +23,7 @@ mod corpus;
 mod demo;
 mod drill;
 mod enqueue;
+mod event_log;
 mod failover_drills;
 mod fake_controller;
 mod faults;

@@ -77,6 +77,7 @@ async fn generated(database: &TestDatabase) -> String {
     let mut tables: BTreeMap<String, Vec<String>> = BTreeMap::new();
     for row in database.rows(COLUMNS).await {
         let [relation, column, sql_type, presence] = words(&row)[..] else { panic!("unexpected: {row}") };
+        let column = if column == "type" { "#[sql_name = \"type\"]\n        type_" } else { column };
         let known = diesel_type(sql_type);
         let shown = if presence == "some" { known.to_owned() } else { format!("Nullable<{known}>") };
         tables.entry(relation.to_owned()).or_default().push(format!("{column} -> {shown},"));

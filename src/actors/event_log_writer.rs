@@ -1,0 +1,96 @@
+//! EventLogWriter: appends committed events to the event log. It does not use Redis.
+//!
+//! Boundary: a committed event → its position in the log.
+//! Takes: the rows of `event_log_queue`.
+//! Leaves: their events in `event_log`, in the same durable transaction.
+//! If it dies here: the rows are still queued, and the next pass of any replica takes them.
+//! Poison: an event that needs a repair is held back, with the later events of its submission.
+
+use std::sync::Arc;
+use std::time::Duration;
+
+use actix::{Actor, Context, Handler, Supervised};
+use tokio::time::Instant;
+
+use super::{Engine, Wake, policy};
+use crate::store::event_log::{self, feed};
+use crate::supervision::{ActorHandle, CheckedPolicy, Escalation, PassLoop, PolicyError, Progress};
+use crate::telemetry::METRICS;
+
+/// The actor's name.
+pub const NAME: &str = "EventLogWriter";
+/// Events in one transaction.
+const BATCH: i32 = 2_000;
+/// The pause after an append, during which wake-ups are ignored: a transaction costs as much as dozens of events.
+const GATHER: Duration = Duration::from_millis(100);
+/// The longest wait for events whose writer does not wake this actor.
+const IDLE_MAX: Duration = Duration::from_millis(1_400);
+/// Between two checks of the events that wait for a repair.
+const CHECK_HELD_EVERY: Duration = Duration::from_secs(2);
+/// Expired events in one deletion.
+const SWEEP_BATCH: i64 = 5_000;
+
+/// How it is supervised.
+pub fn supervised() -> Result<CheckedPolicy, PolicyError> {
+    let mut policy = policy(NAME, Escalation::BackOffToAMinute);
+    policy.passes.idle = IDLE_MAX;
+    policy.checked()
+}
+
+/// The actor.
+pub struct EventLogWriter {
+    handle: ActorHandle,
+    engine: Arc<Engine>,
+}
+
+impl EventLogWriter {
+    /// An actor for this replica.
+    pub fn new(handle: ActorHandle, engine: Arc<Engine>) -> EventLogWriter {
+        EventLogWriter { handle, engine }
+    }
+}
+
+/// One pass.
+pub async fn pass(engine: &Engine, release_held: bool) -> anyhow::Result<Progress> {
+    Ok(match event_log::append(&engine.pool, BATCH, release_held).await? {
+        Some(0) => Progress::Idle,
+        Some(taken) if taken >= BATCH.into() => Progress::More,
+        // Another writer's snapshot may be older than the event that woke this one.
+        Some(_) | None => Progress::Little(GATHER),
+    })
+}
+
+/// RetentionSweeper's work on the log: deletes one batch of expired events and returns how many.
+pub async fn sweep(engine: &Engine) -> anyhow::Result<usize> {
+    feed::forget_unused(&engine.pool).await?;
+    let expired = event_log::expired(&engine.pool, engine.config.events.keep_days, SWEEP_BATCH).await?;
+    let Some(positions) = expired else { return Ok(0) };
+    let deleted = event_log::delete_through(&engine.pool, *positions.end()).await?;
+    METRICS.rows_swept_total.with_label_values(&["event_log"]).inc_by(deleted as u64);
+    Ok(deleted)
+}
+
+impl Actor for EventLogWriter {
+    type Context = Context<Self>;
+
+    fn started(&mut self, ctx: &mut Self::Context) {
+        let (engine, mut check_held_at) = (Arc::clone(&self.engine), Instant::now());
+        PassLoop::spawn(&self.handle, ctx, async move || {
+            let release_held = check_held_at <= Instant::now();
+            if release_held {
+                check_held_at = Instant::now() + CHECK_HELD_EVERY;
+            }
+            pass(&engine, release_held).await
+        });
+    }
+}
+
+impl Handler<Wake> for EventLogWriter {
+    type Result = ();
+
+    fn handle(&mut self, _: Wake, _: &mut Self::Context) {
+        self.handle.wake();
+    }
+}
+
+impl Supervised for EventLogWriter {}

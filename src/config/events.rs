@@ -1,0 +1,25 @@
+//! The settings of the event log and its readers.
+
+use super::read::Reader;
+
+/// How events are kept and delivered.
+#[derive(Clone, Copy, Debug)]
+pub struct EventsConfig {
+    /// Days that an event stays in the log; 0: for ever.
+    pub keep_days: i32,
+    /// The largest details of a verdict that an event carries, as JSON.
+    pub details_bytes: usize,
+}
+
+impl Default for EventsConfig {
+    fn default() -> Self {
+        read(&mut Reader::new(&|_: &str| None))
+    }
+}
+
+pub(super) fn read(reader: &mut Reader<'_>) -> EventsConfig {
+    EventsConfig {
+        keep_days: reader.number("JUDGE_RELAY_KEEP_EVENTS_DAYS", 0, 36_500),
+        details_bytes: reader.number("JUDGE_RELAY_EVENT_DETAILS_BYTES", 0, 1_000_000),
+    }
+}

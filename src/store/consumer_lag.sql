@@ -1,0 +1,10 @@
+-- Kind, tenant, name, unread events and the age of the oldest, for each consumer of the event log.
+-- event_log/read.sql explains the form of the range.
+select 'reader', r.tenant, r.name, unread.events,
+       greatest(extract(epoch from clock_timestamp() - (select logged_at from event_log where position = unread.oldest)), 0)::float8
+from feed_readers r cross join lateral (
+    select count(*) as events, min(position) as oldest
+    from (select e.position from event_log e
+          where (e.tenant, e.position) > (r.tenant, r.position) and e.tenant <= r.tenant
+          order by e.tenant, e.position limit 10000) counted
+) unread

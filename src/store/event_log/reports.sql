@@ -1,0 +1,9 @@
+-- One row for each tenant, submission and generation in $1 to $3: its applied report, or null if that is gone or exceeds $4 bytes.
+select (
+    select r.report from results r
+    where r.submission_id = wanted.id and r.generation = wanted.generation and r.disposition = 'applied'
+      and octet_length(r.body) <= $4
+      and (select s.tenant from submissions s where s.id = wanted.id) = wanted.tenant
+    limit 1)
+from unnest($1::text[], $2::uuid[], $3::int[]) with ordinality as wanted (tenant, id, generation, number)
+order by wanted.number
