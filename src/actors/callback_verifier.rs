@@ -25,7 +25,7 @@ use crate::protocol::callback_url::AuthenticCallback;
 use crate::protocol::heng::result::{UpdateState, parse_finish, parse_update};
 use crate::protocol::{CallbackKind, JudgeId};
 use crate::store::attempts;
-use crate::store::lost_results::Confirmed;
+use crate::store::recovery::lost_results::Confirmed;
 use crate::store::results::{Incoming, Via};
 use crate::stream::{SpilledFinish, StreamError};
 use crate::supervision::{ActorHandle, CheckedPolicy, Escalation, PassLoop, PolicyError, Progress, catch_item};

@@ -160,12 +160,12 @@ impl Passes {
         self.model = model;
         let mut signals = engine.signals.lock();
         signals.shared_fault.clone_from(&self.model.requests.fault);
-        self.waiting_since = signals.blocked_by().map(|_| self.waiting_since.unwrap_or_else(Instant::now));
+        self.waiting_since = signals.turned_away().map(|_| self.waiting_since.unwrap_or_else(Instant::now));
         Ok(())
     }
 
     fn log(&mut self) {
-        let fault = self.engine.signals.lock().blocked_by().or(self.model.fault()).cloned();
+        let fault = self.engine.signals.lock().turned_away().or(self.model.fault()).cloned();
         match &fault {
             _ if fault == self.logged => return,
             Some(Fault { state, cause, .. }) => log::error!(

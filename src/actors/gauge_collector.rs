@@ -17,7 +17,7 @@ use crate::protocol::controller::{Availability, elapsed};
 use crate::self_test::SelfTest;
 use crate::store::controller::status::{self, ControllerStatus};
 use crate::store::gauges;
-use crate::store::ledger::{self, Books};
+use crate::store::reconciliation::{self, ReconciliationCounts};
 use crate::supervision::{ActorHandle, CheckedPolicy, Escalation, PassLoop, PolicyError, Progress};
 use crate::telemetry::{METRICS, Metrics};
 
@@ -116,7 +116,7 @@ fn clear_streams(metrics: &Metrics) {
 async fn tables(engine: &Engine, metrics: &Metrics) -> anyhow::Result<()> {
     let mut reading = Reading { metrics, source: "tables", clear: clear_tables, is_shown: false };
     let backlog = gauges::backlog(&engine.pool).await?;
-    let books = ledger::read(&engine.pool).await?;
+    let books = reconciliation::read(&engine.pool).await?;
     let counts = gauges::counts(&engine.pool).await?;
     let controller = status::read(&engine.pool).await?;
     // A lane or a cause that is no more must not keep its last number.
@@ -175,7 +175,7 @@ fn show_controller(metrics: &Metrics, controller: &ControllerStatus) {
 }
 
 /// An equation of which one side was not counted to its end is not shown.
-fn show_ledger(metrics: &Metrics, books: &Books) {
+fn show_ledger(metrics: &Metrics, books: &ReconciliationCounts) {
     if books.is_cut_short {
         return;
     }

@@ -14,7 +14,7 @@ use tokio::time::{Instant, timeout};
 
 use super::{Engine, policy};
 use crate::health::{Cause, Trouble};
-use crate::store::{Pool, troubles};
+use crate::store::{Pool, instances::health_checks};
 use crate::supervision::{ActorHandle, CheckedPolicy, Escalation, PassLoop, PolicyError, Progress};
 use crate::telemetry::{METRICS, by_label};
 
@@ -40,7 +40,7 @@ pub async fn pass(engine: &Engine) -> Progress {
     engine.health.probed(postgres, redis.err().as_ref().map(Trouble::of_redis));
     let report = engine.health.report();
     show(&report.troubles);
-    let written = timeout(LIMIT, troubles::write(&engine.pool, engine.instance, &report.troubles)).await;
+    let written = timeout(LIMIT, health_checks::write(&engine.pool, engine.instance, &report.troubles)).await;
     // Without a heartbeat nobody reads the row, so every refusal goes to Redis too.
     let refuses = report.troubles.iter().any(|trouble| trouble.cause.refuses_submissions());
     let shared = engine.streams.share_report(engine.instance, refuses.then_some(&report)).await;
@@ -60,8 +60,8 @@ pub(crate) async fn report_during_start(engine: &Engine) -> std::convert::Infall
 
 async fn probe_postgres(pool: &Pool) -> Option<Trouble> {
     let probe = async {
-        match troubles::obstacle(pool).await? {
-            None => troubles::try_inserts(pool).await.map(|()| None),
+        match health_checks::write_blocker(pool).await? {
+            None => health_checks::try_inserts(pool).await.map(|()| None),
             cause => Ok(cause),
         }
     };

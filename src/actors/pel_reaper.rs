@@ -111,12 +111,12 @@ impl Passes {
         let living = instances::alive(&self.engine.pool).await?;
         let lanes = lanes::list(&self.engine.pool).await?;
         // Asked after the living: an outage that ended before that answer is seen by this one.
-        if !instances::may_judge_others(&self.engine.pool, self.engine.instance).await? {
+        if !instances::may_declare_others_dead(&self.engine.pool, self.engine.instance).await? {
             return Ok(Progress::Idle);
         }
         let mut destinations = vec![RESULTS.to_owned()];
         // The same for a controller that takes no requests, and for lanes that are paused.
-        if self.engine.signals.lock().blocked_by().is_none() {
+        if self.engine.signals.lock().turned_away().is_none() {
             destinations.extend(lanes.iter().filter(|lane| !lane.paused).map(|lane| format!("judge:{}", lane.name)));
         }
         let alive: HashSet<String> = living.iter().map(ToString::to_string).collect();

@@ -12,7 +12,7 @@ use std::time::Duration;
 use actix::{Actor, Context, Supervised};
 
 use super::{Engine, policy};
-use crate::store::{ledger, retention};
+use crate::store::{reconciliation, retention};
 use crate::supervision::{ActorHandle, CheckedPolicy, Escalation, PassLoop, PolicyError, Progress};
 use crate::telemetry::METRICS;
 
@@ -54,7 +54,7 @@ pub async fn pass(engine: &Engine) -> anyhow::Result<Progress> {
     }
     tables?;
     let events = super::event_log_writer::sweep(engine).await?;
-    ledger::fold(&engine.pool, MOVES).await?;
+    reconciliation::fold(&engine.pool, MOVES).await?;
     engine.streams.trim_events(engine.config.pace.events_age).await?;
     Ok(if swept.is_empty() && events == 0 { Progress::Idle } else { Progress::More })
 }

@@ -46,7 +46,7 @@ pub struct Pending {
 
 impl Pending {
     /// Why this process sends no job.
-    pub fn blocked_by(&self) -> Option<&Fault> {
+    pub fn turned_away(&self) -> Option<&Fault> {
         self.own_fault.as_ref().or(self.shared_fault.as_ref())
     }
 

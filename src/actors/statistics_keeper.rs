@@ -16,7 +16,7 @@ use tokio::time::Instant;
 
 use super::quiet::Rounds;
 use super::{Engine, policy};
-use crate::store::new_tables::{self, Newness};
+use crate::store::new_tables::{self, TableState};
 use crate::store::statistics;
 use crate::supervision::{ActorHandle, CheckedPolicy, Escalation, PassLoop, PolicyError, Progress};
 
@@ -64,15 +64,16 @@ impl Actor for StatisticsKeeper {
         let are_known = Cell::new(false);
         let counted_at: Cell<Option<Instant>> = Cell::new(None);
         let look = async move || {
-            let newness = if are_known.get() { Newness::Over } else { new_tables::analyse(&engine.pool).await? };
-            are_known.set(newness == Newness::Over);
+            let newness =
+                if are_known.get() { TableState::Analysed } else { new_tables::analyse(&engine.pool).await? };
+            are_known.set(newness == TableState::Analysed);
             // Counting as often as new tables are looked at would hold up the first submissions.
-            if newness == Newness::Filling && counted_at.get().is_some_and(|at| at.elapsed() < EVERY) {
+            if newness == TableState::Filling && counted_at.get().is_some_and(|at| at.elapsed() < EVERY) {
                 return Ok(Progress::Little(FILLING));
             }
             let progress = pass(&engine).await?;
             counted_at.set(Some(Instant::now()));
-            Ok(if newness == Newness::Filling { Progress::Little(FILLING) } else { progress })
+            Ok(if newness == TableState::Filling { Progress::Little(FILLING) } else { progress })
         };
         PassLoop::spawn(&self.handle, ctx, async move || rounds.pass(look()).await);
     }

@@ -17,7 +17,9 @@ use tokio::time::Instant;
 use uuid::Uuid;
 
 use super::{Engine, policy};
-use crate::store::actors::{self as store, Deed, OpenOrder, ToldActor, ToldFailure, ToldPass};
+use crate::store::instances::actors::{
+    self as store, ActorAction, ActorSnapshot, PendingCommand, ReportedFailure, ReportedPass,
+};
 use crate::supervision::{
     ActorHandle, ActorStatus, CheckedPolicy, Escalation, Fault, PassLoop, PassOutcome, PolicyError, Progress, Registry,
 };
@@ -74,7 +76,7 @@ impl Passes {
         let pool = &self.engine.pool;
         // An order ends the quiet.
         let is_quiet = self.engine.quiet.lasts(&self.engine).await;
-        let orders = if is_quiet { Vec::new() } else { store::open_orders(pool, self.engine.instance).await? };
+        let orders = if is_quiet { Vec::new() } else { store::pending_commands(pool, self.engine.instance).await? };
         for order in &orders {
             if self.obeyed.borrow_mut().insert(order.id) {
                 self.obey(order);
@@ -82,20 +84,20 @@ impl Passes {
         }
         if !orders.is_empty() {
             let ids: Vec<Uuid> = orders.iter().map(|order| order.id).collect();
-            store::obeyed(pool, &ids).await?;
+            store::acknowledge(pool, &ids).await?;
             self.obeyed.borrow_mut().retain(|id| !ids.contains(id));
         }
         self.tell().await?;
         Ok(Progress::Idle)
     }
 
-    fn obey(&self, order: &OpenOrder) {
-        let OpenOrder { actor, deed, .. } = order;
-        let fault = match deed {
-            Some(Deed::Restart) => None,
-            Some(Deed::Panic) => Some(Fault::Panic),
-            Some(Deed::Stop) => Some(Fault::Stop),
-            Some(Deed::Hang) => Some(Fault::Hang),
+    fn obey(&self, order: &PendingCommand) {
+        let PendingCommand { actor, action, .. } = order;
+        let fault = match action {
+            Some(ActorAction::Restart) => None,
+            Some(ActorAction::Panic) => Some(Fault::Panic),
+            Some(ActorAction::Stop) => Some(Fault::Stop),
+            Some(ActorAction::Hang) => Some(Fault::Hang),
             None => return log::warn!("an order for {actor} is of a newer version and is not obeyed"),
         };
         let is_known = match fault {
@@ -106,21 +108,22 @@ impl Passes {
             None => self.registry.restart(actor),
         };
         if is_known {
-            log::info!("{actor}: {deed:?}, as an operator ordered");
+            log::info!("{actor}: {action:?}, as an operator ordered");
         } else {
             log::warn!("an operator's order names {actor}, which this process does not have");
         }
     }
 
     async fn tell(&self) -> anyhow::Result<()> {
-        let actors: Vec<ToldActor> = self.registry.snapshot().into_iter().map(told).collect();
-        let essence = |actor: &ToldActor| {
+        let actors: Vec<ActorSnapshot> = self.registry.snapshot().into_iter().map(told).collect();
+        let essence = |actor: &ActorSnapshot| {
             (actor.state.clone(), actor.restarts, actor.consecutive_errors > 0, actor.hindrance.is_some())
         };
         let essence: Vec<Essence> = actors.iter().map(essence).collect();
         let is_known =
             self.told.borrow().as_ref().is_some_and(|(at, before)| at.elapsed() < TELL_EVERY && *before == essence);
-        if !is_known && store::tell(&self.engine.pool, self.engine.instance, self.engine.config.drills, &actors).await?
+        if !is_known
+            && store::report(&self.engine.pool, self.engine.instance, self.engine.config.drills, &actors).await?
         {
             self.told.replace(Some((Instant::now(), essence)));
         }
@@ -129,9 +132,9 @@ impl Passes {
 }
 
 /// An actor as it is told of: in words that any version reads, and without secrets.
-pub fn told(status: ActorStatus) -> ToldActor {
+pub fn told(status: ActorStatus) -> ActorSnapshot {
     let word = |value: serde_json::Value| value.as_str().unwrap_or("unknown").to_owned();
-    let failure = |failure: crate::supervision::FailureStatus| ToldFailure {
+    let failure = |failure: crate::supervision::FailureStatus| ReportedFailure {
         kind: word(serde_json::json!(failure.kind)),
         text: shown(&failure.text),
         at: failure.at,
@@ -142,9 +145,9 @@ pub fn told(status: ActorStatus) -> ToldActor {
             PassOutcome::Idle => ("idle", None),
             PassOutcome::Error(error) => ("error", Some(shown(&error))),
         };
-        ToldPass { outcome: outcome.to_owned(), error, at: pass.at }
+        ReportedPass { outcome: outcome.to_owned(), error, at: pass.at }
     };
-    ToldActor {
+    ActorSnapshot {
         name: status.name,
         state: word(serde_json::json!(status.state)),
         waits_for: status.waits_for,

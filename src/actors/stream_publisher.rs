@@ -16,7 +16,7 @@ use super::{Engine, PublishBatch, PublishReport, Wake, policy};
 use crate::kill_point::KillPoint;
 use crate::protocol::outgoing::unpublishable;
 use crate::store::outbox::{self, Leased, Published, Unpublished};
-use crate::store::redis_history;
+use crate::store::recovery::redis_history;
 use crate::stream::{Appended, EventOut};
 use crate::supervision::{ActorHandle, CheckedPolicy, Escalation, PolicyError};
 use crate::telemetry::{METRICS, destination_kind};

@@ -20,8 +20,8 @@ use crate::protocol::retry::Backoff;
 use crate::protocol::submission::{Applied, Budget};
 use crate::store::Pool;
 use crate::store::counters;
-use crate::store::floor::{self, Lives, Stage};
 use crate::store::results::{self, Incoming, Rules, Via};
+use crate::store::tooling::baseline::{self, Stage, SubmissionSet};
 
 /// Results in one transaction: the service's own default.
 pub(super) const BATCH: usize = 200;
@@ -41,18 +41,18 @@ pub(super) async fn measure(options: &Options, progress: Progress<'_>) -> anyhow
         observed(&here, prepare, async |lives| timed(by_service_and_summed(&here.pool, &lives)).await).await
     };
     let floor = async |round| {
-        let prepare = at_controller(&here.pool, floor::TENANT, round * count, count, BATCH);
+        let prepare = at_controller(&here.pool, baseline::TENANT, round * count, count, BATCH);
         observed(&here, prepare, async |lives| timed(by_floor(&here.pool, &lives)).await).await
     };
     let rounds = Rounds::run(("apply", "apply, results", count), options, progress, service, floor).await?;
-    floor::tell_all(&here.pool).await?;
+    baseline::publish_all_events(&here.pool).await?;
     here.verify(TENANT, Stage::Judged, count * options.rounds).await?;
-    here.verify(floor::TENANT, Stage::Judged, count * options.rounds).await?;
+    here.verify(baseline::TENANT, Stage::Judged, count * options.rounds).await?;
     Ok(rounds.figures())
 }
 
 /// Includes CounterKeeper's concurrent sums of the counters, and a final one.
-async fn by_service_and_summed(pool: &Pool, lives: &[Lives]) -> anyhow::Result<()> {
+async fn by_service_and_summed(pool: &Pool, lives: &[SubmissionSet]) -> anyhow::Result<()> {
     let over = Notify::new();
     let apply = async {
         by_service(pool, lives).await?;
@@ -72,7 +72,7 @@ async fn by_service_and_summed(pool: &Pool, lives: &[Lives]) -> anyhow::Result<(
 }
 
 /// Errors: a result was not applied as the first of its submission.
-pub(super) async fn by_service(pool: &Pool, lives: &[Lives]) -> anyhow::Result<()> {
+pub(super) async fn by_service(pool: &Pool, lives: &[SubmissionSet]) -> anyhow::Result<()> {
     for lives in lives {
         let incoming: Vec<Incoming> = lives
             .attempts()
@@ -94,10 +94,10 @@ pub(super) async fn by_service(pool: &Pool, lives: &[Lives]) -> anyhow::Result<(
     Ok(())
 }
 
-async fn by_floor(pool: &Pool, lives: &[Lives]) -> anyhow::Result<()> {
+async fn by_floor(pool: &Pool, lives: &[SubmissionSet]) -> anyhow::Result<()> {
     let mut connection = pool.get().await?;
     for lives in lives {
-        floor::applied(&mut connection, lives, FINISH).await?;
+        baseline::applied(&mut connection, lives, FINISH).await?;
     }
     Ok(())
 }

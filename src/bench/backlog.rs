@@ -13,8 +13,8 @@ use super::installation::{Installation, Plan, pool, wrong_counts};
 use super::report::Figure;
 use super::rounds::{Effort, Rounds, timed};
 use super::{Options, Progress, TENANT};
-use crate::store::floor::{self, ROWS_OF_FINISHED, Stage};
 use crate::store::outbox::{self, Published};
+use crate::store::tooling::baseline::{self, ROWS_OF_FINISHED, Stage};
 use crate::store::{Pool, migrations};
 
 /// The tenant whose submissions fill the tables.
@@ -44,7 +44,7 @@ impl Tables {
     /// Two sets of empty tables.
     pub(super) async fn start() -> anyhow::Result<Tables> {
         let here = Installation::without_service(Plan::default()).await?;
-        floor::create_database(&here.pool, "empty").await?;
+        baseline::create_database(&here.pool, "empty").await?;
         let url = here.postgres.url();
         let url = format!("{}/empty", url.rsplit_once('/').context("PostgreSQL's address has no database")?.0);
         migrations::run(&url).await?;
@@ -56,16 +56,16 @@ impl Tables {
         let past = finished.div_ceil(ROWS_OF_FINISHED);
         self.check_room(3 * pending + finished)?;
         for from in (0..past).step_by(FILL) {
-            floor::finished(&self.full, CROWD, from, FILL.min(past - from)).await?;
+            baseline::finished(&self.full, CROWD, from, FILL.min(past - from)).await?;
             if from > 0 && from % (20 * FILL) == 0 {
                 progress(&format!("backlog: {from} of {past} finished submissions are there"));
             }
         }
         for from in (self.made..pending).step_by(FILL) {
-            floor::pending(&self.full, CROWD, from, FILL.min(pending - from), "{}", Duration::ZERO).await?;
+            baseline::pending(&self.full, CROWD, from, FILL.min(pending - from), "{}", Duration::ZERO).await?;
         }
         self.made = self.made.max(pending);
-        Ok(floor::tidy(&self.full).await?)
+        Ok(baseline::vacuum(&self.full).await?)
     }
 
     fn check_room(&self, rows: usize) -> anyhow::Result<()> {
@@ -84,7 +84,7 @@ impl Tables {
     /// Adds pending submissions to both sets, so that a round of claims leaves the backlog unchanged.
     pub(super) async fn more(&mut self, count: usize) -> anyhow::Result<()> {
         for pool in [&self.full, &self.empty] {
-            floor::pending(pool, CROWD, self.made, count, "{}", Duration::ZERO).await?;
+            baseline::pending(pool, CROWD, self.made, count, "{}", Duration::ZERO).await?;
         }
         self.made += count;
         Ok(())
@@ -124,8 +124,8 @@ pub(super) async fn measure(options: &Options, progress: Progress<'_>) -> anyhow
     );
     let applied = applied.await?.speed();
     for pool in [&tables.full, &tables.empty] {
-        floor::tell_all(pool).await?;
-        wrong_counts(&floor::counts(pool, TENANT, Stage::Judged).await?, count * options.rounds)?;
+        baseline::publish_all_events(pool).await?;
+        wrong_counts(&baseline::counts(pool, TENANT, Stage::Judged).await?, count * options.rounds)?;
     }
     let note = format!(
         "{} submissions waited, {} rows were over; the floor is the same in empty tables",

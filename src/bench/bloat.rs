@@ -11,7 +11,7 @@ use super::installation::{Installation, Plan};
 use super::load::{Clients, Job};
 use super::report::Figure;
 use super::{Options, Progress};
-use crate::store::floor::HeldOpen;
+use crate::store::tooling::baseline::HeldOpen;
 
 /// The number of measuring windows at the end of the long transaction.
 const WINDOWS: usize = 20;

@@ -12,7 +12,7 @@ use super::rounds::{Effort, Rounds, latency, nothing, observed, timed};
 use super::{CONTROLLER_CALLBACKS_PER_SECOND, Options, Progress, TENANT};
 use crate::protocol::{CallbackKind, Generation};
 use crate::store::Pool;
-use crate::store::floor::{self, Lives, Stage};
+use crate::store::tooling::baseline::{self, Stage, SubmissionSet};
 
 /// The baseline's connections: more gain nothing on few cores.
 const FLOOR_CONNECTIONS: usize = 4;
@@ -32,27 +32,27 @@ pub(super) async fn at_controller(
     from: usize,
     count: usize,
     rows: usize,
-) -> anyhow::Result<Vec<Lives>> {
+) -> anyhow::Result<Vec<SubmissionSet>> {
     let request = Job::default().request;
     let mut connection = pool.get().await?;
     let mut all = Vec::new();
     for start in (0..count).step_by(rows) {
-        let lives = Lives::new(tenant, from + start, rows.min(count - start));
-        floor::submitted(&mut connection, &lives, &request).await?;
-        floor::sent(&mut connection, &lives).await?;
+        let lives = SubmissionSet::new(tenant, from + start, rows.min(count - start));
+        baseline::submitted(&mut connection, &lives, &request).await?;
+        baseline::sent(&mut connection, &lives).await?;
         all.push(lives);
     }
     Ok(all)
 }
 
 /// Where the finish of each attempt goes.
-fn addresses(here: &Installation, lives: &[Lives]) -> anyhow::Result<Vec<String>> {
+fn addresses(here: &Installation, lives: &[SubmissionSet]) -> anyhow::Result<Vec<String>> {
     let config = here.config()?;
     let callbacks = &config.callbacks;
     let url = |(submission, judge_id)| {
         callbacks.keys.url(&callbacks.base_url, CallbackKind::Finish, submission, Generation(1), judge_id)
     };
-    Ok(lives.iter().flat_map(Lives::attempts).map(url).collect())
+    Ok(lives.iter().flat_map(SubmissionSet::attempts).map(url).collect())
 }
 
 /// Measures callbacks.
@@ -85,13 +85,13 @@ pub(super) async fn measure(options: &Options, progress: Progress<'_>) -> anyhow
         figures.push(latency(&id, &name, share, &ours, &plain));
     }
     // On a machine that is busy with other things some are answered before they take effect.
-    let late = floor::spilled(&here.pool).await?;
+    let late = baseline::buffered_results(&here.pool).await?;
     if late > 0 {
         figures[0].note =
             Some(format!("{late} callbacks were answered while PostgreSQL was silent, and applied later"));
     }
     here.verify(TENANT, Stage::Judged, done + at_pace).await?;
-    here.verify(floor::TENANT, Stage::Judged, count * options.rounds + at_pace).await?;
+    here.verify(baseline::TENANT, Stage::Judged, count * options.rounds + at_pace).await?;
     Ok(figures)
 }
 
@@ -115,18 +115,18 @@ async fn service_round(
 
 /// The same effects, 100 per statement, from a few connections. The related records are also written, outside the measured time.
 async fn floor_round(here: &Installation, from: usize, count: usize) -> anyhow::Result<Effort> {
-    let prepare = at_controller(&here.pool, floor::TENANT, from, count, FLOOR_ROWS);
+    let prepare = at_controller(&here.pool, baseline::TENANT, from, count, FLOOR_ROWS);
     observed(here, prepare, async |lives| {
         let one_connection = async |part: usize| {
             let mut connection = here.pool.get().await?;
             for lives in lives.iter().skip(part).step_by(FLOOR_CONNECTIONS) {
-                floor::applied(&mut connection, lives, FINISH).await?;
+                baseline::applied(&mut connection, lives, FINISH).await?;
             }
             anyhow::Ok(())
         };
         let seconds = timed(async { try_join_all((0..FLOOR_CONNECTIONS).map(one_connection)).await.map(drop) }).await?;
         for lives in &lives {
-            floor::told(&mut *here.pool.get().await?, lives).await?;
+            baseline::publish_events(&mut *here.pool.get().await?, lives).await?;
         }
         Ok(seconds)
     })
@@ -163,12 +163,12 @@ async fn at_pace(
     let call_back = async |n: usize| clients.call_back(&urls[n], FINISH).await;
     let ours = paced(count, CONTROLLER_CALLBACKS_PER_SECOND, call_back).await?;
     here.until_judged(Uuid::nil(), from + count).await?;
-    let lives = at_controller(&here.pool, floor::TENANT, from, count, PREPARED_ROWS).await?;
-    let single: Vec<Lives> = lives.iter().flat_map(Lives::singles).collect();
-    let apply = async |n: usize| Ok(floor::applied(&mut *here.pool.get().await?, &single[n], FINISH).await?);
+    let lives = at_controller(&here.pool, baseline::TENANT, from, count, PREPARED_ROWS).await?;
+    let single: Vec<SubmissionSet> = lives.iter().flat_map(SubmissionSet::singles).collect();
+    let apply = async |n: usize| Ok(baseline::applied(&mut *here.pool.get().await?, &single[n], FINISH).await?);
     let plain = paced(count, CONTROLLER_CALLBACKS_PER_SECOND, apply).await?;
     for lives in &lives {
-        floor::told(&mut *here.pool.get().await?, lives).await?;
+        baseline::publish_events(&mut *here.pool.get().await?, lives).await?;
     }
     Ok((ours, plain))
 }

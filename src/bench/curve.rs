@@ -9,7 +9,7 @@ use super::installation::{Installation, Plan};
 use super::load::{Clients, Job};
 use super::report::{print, ratio};
 use super::{Options, Progress, median, percentile};
-use crate::store::floor;
+use crate::store::tooling::baseline;
 
 /// Lanes that are there besides the usual ones, used or not.
 const LANES: usize = 16;
@@ -156,7 +156,7 @@ async fn journeys(
     progress: Progress<'_>,
 ) -> anyhow::Result<Vec<Vec<Measured>>> {
     let mut here = Installation::without_service(Plan::default()).await?;
-    floor::add_lanes(&here.pool, i32::try_from(LANES)?).await?;
+    baseline::add_lanes(&here.pool, i32::try_from(LANES)?).await?;
     let (each, mut submitted) = (options.of_a_point(), 0);
     let mut measured = vec![Vec::new(); sizes.len()];
     for round in 1..=options.rounds {

@@ -6,7 +6,7 @@ use super::installation::{Installation, Plan};
 use super::load::{Clients, Job};
 use super::report::{Figure, print};
 use super::{Options, Progress, TENANT, median};
-use crate::store::floor;
+use crate::store::tooling::baseline;
 
 /// Submissions made by one statement.
 const FILL: usize = 50_000;
@@ -37,10 +37,10 @@ pub(super) async fn measure(options: &Options, progress: Progress<'_>) -> anyhow
     let count = options.pending;
     progress("desk: filling the tables");
     for from in (0..count).step_by(FILL) {
-        floor::finished(&here.pool, TENANT, from, FILL.min(count - from)).await?;
+        baseline::finished(&here.pool, TENANT, from, FILL.min(count - from)).await?;
     }
-    floor::settle(&here.pool).await?;
-    floor::tidy(&here.pool).await?;
+    baseline::settle(&here.pool).await?;
+    baseline::vacuum(&here.pool).await?;
     here.serve(1, &[]).await?;
     let reader = Clients::new(&here.urls, 1, Job::default());
     let mut pages = Vec::new();

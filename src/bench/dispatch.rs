@@ -15,7 +15,7 @@ use crate::controller::Controller;
 use crate::embedded::fake_controller::{Switches, When};
 use crate::protocol::controller::answer::Answer;
 use crate::protocol::{Generation, JudgeId, SubmissionId};
-use crate::store::floor::{self, Stage};
+use crate::store::tooling::baseline::{self, Stage};
 
 /// POSTs that the service has in progress at once, and the baseline as well.
 const CONCURRENCY: usize = 64;
@@ -50,7 +50,7 @@ pub(super) async fn measure(options: &Options, progress: Progress<'_>) -> anyhow
 async fn service_round(here: &Installation, count: usize, round: usize) -> anyhow::Result<Effort> {
     let request = Job::default().request;
     let prepare = async {
-        floor::pending(&here.pool, TENANT, round * count, count, &request, Duration::ZERO).await?;
+        baseline::pending(&here.pool, TENANT, round * count, count, &request, Duration::ZERO).await?;
         relay::by_hand(here, "judge:default").await
     };
     let effort = observed(here, prepare, async |()| {
@@ -58,13 +58,13 @@ async fn service_round(here: &Installation, count: usize, round: usize) -> anyho
         let wanted = i64::try_from(created)? + i64::try_from(count)?;
         let posted = async || Ok(here.controller.with_journal(|journal| i64::try_from(journal.counters.created))?);
         here.until("jobs at the controller", wanted, posted).await?;
-        let answered = async || Ok(floor::dispatched(&here.pool, TENANT).await?.0);
+        let answered = async || Ok(baseline::dispatched(&here.pool, TENANT).await?.0);
         here.until("attempts that were answered", i64::try_from(count)?, answered).await?;
-        Ok(floor::dispatched(&here.pool, TENANT).await?.1)
+        Ok(baseline::dispatched(&here.pool, TENANT).await?.1)
     })
     .await?;
     here.verify(TENANT, Stage::Sent, count).await?;
-    floor::forget(&here.pool, TENANT).await?;
+    baseline::delete_submissions(&here.pool, TENANT).await?;
     Ok(effort)
 }
 

@@ -11,7 +11,7 @@ use super::load::{self, Clients, FINISH, Job};
 use super::report::{Figure, count, ratio};
 use super::rounds::{Effort, Rounds, nothing, observed};
 use super::{CONTROLLER_CALLBACKS_PER_SECOND, Options, Progress, TENANT, median};
-use crate::store::floor::{self, Judged, Lives, Stage};
+use crate::store::tooling::baseline::{self, Judged, Stage, SubmissionSet};
 
 /// The baseline's connections: more gain nothing on few cores.
 const FLOOR_CONNECTIONS: usize = 4;
@@ -46,7 +46,7 @@ pub(super) async fn measure(options: &Options, progress: Progress<'_>) -> anyhow
     let floor = async |round| floor_round(&here, round * each, each).await;
     let rounds = Rounds::run(("end_to_end", "end to end, verdicts", each), options, progress, service, floor).await?;
     verify(&here, each * options.rounds).await?;
-    here.verify(floor::TENANT, Stage::Judged, each * options.rounds).await?;
+    here.verify(baseline::TENANT, Stage::Judged, each * options.rounds).await?;
     let mut figures = rounds.figures();
     figures[0].note = Some(format!(
         "one process of the real controller tells about {} jobs/s ({CONTROLLER_CALLBACKS_PER_SECOND:.0} callbacks/s, one at a time, \
@@ -91,7 +91,7 @@ pub(super) async fn journey(
     // The fake's own count costs the stores nothing while they work. A finish whose answer came too late is delivered once more.
     here.until("finishes that were answered", wanted, async || Ok(i64::try_from(delivered())?.min(wanted))).await?;
     here.until_judged(first, count).await?;
-    Ok(floor::judged(&here.pool, TENANT, first).await?)
+    Ok(baseline::judged(&here.pool, TENANT, first).await?)
 }
 
 /// An id that is smaller than any that the service makes from now on: ids of one millisecond have no order between processes.
@@ -118,18 +118,18 @@ async fn floor_round(here: &Installation, first: usize, submissions: usize) -> a
     let one_connection = async |part: usize| {
         let mut connection = here.pool.get().await?;
         for from in (part * FLOOR_ROWS..submissions).step_by(FLOOR_CONNECTIONS * FLOOR_ROWS) {
-            let lives = Lives::new(floor::TENANT, first + from, FLOOR_ROWS.min(submissions - from));
-            floor::submitted(&mut connection, &lives, &request).await?;
-            floor::sent(&mut connection, &lives).await?;
-            floor::applied(&mut connection, &lives, FINISH).await?;
-            floor::told(&mut connection, &lives).await?;
+            let lives = SubmissionSet::new(baseline::TENANT, first + from, FLOOR_ROWS.min(submissions - from));
+            baseline::submitted(&mut connection, &lives, &request).await?;
+            baseline::sent(&mut connection, &lives).await?;
+            baseline::applied(&mut connection, &lives, FINISH).await?;
+            baseline::publish_events(&mut connection, &lives).await?;
         }
         anyhow::Ok(())
     };
     let began = Uuid::now_v7();
     observed(here, nothing(), async |()| {
         try_join_all((0..FLOOR_CONNECTIONS).map(one_connection)).await?;
-        Ok(floor::judged(&here.pool, floor::TENANT, began).await?.seconds)
+        Ok(baseline::judged(&here.pool, baseline::TENANT, began).await?.seconds)
     })
     .await
 }

@@ -13,7 +13,7 @@ use super::rounds::latency;
 use super::{Options, Progress, TENANT};
 use crate::embedded::fake_controller::{CallbackRecord, Journal, JournalDetail};
 use crate::protocol::CallbackKind;
-use crate::store::floor::{self, Lives, Stage};
+use crate::store::tooling::baseline::{self, Stage, SubmissionSet};
 
 /// The timeout for one submission.
 const LIMIT: Duration = Duration::from_secs(90);
@@ -49,7 +49,7 @@ pub(super) async fn measure(options: &Options, progress: Progress<'_>) -> anyhow
         floor.add(bare(&here, numbers).await?);
     }
     here.verify(TENANT, Stage::Judged, all).await?;
-    here.verify(floor::TENANT, Stage::Judged, all).await?;
+    here.verify(baseline::TENANT, Stage::Judged, all).await?;
     let latency = |id: &str, until: &str, share: f64, pick: fn(&Taken) -> &[Vec<f64>]| {
         let name = format!("idle, submit to {until}, p{:.0} ms", share * 100.0);
         latency(&format!("idle_latency/{id}"), &name, share, pick(&service), pick(&floor))
@@ -100,14 +100,14 @@ async fn bare(here: &Installation, numbers: Range<usize>) -> anyhow::Result<Vec<
     let mut taken = Vec::with_capacity(numbers.len());
     for number in numbers {
         rest().await;
-        let lives = Lives::new(floor::TENANT, number, 1);
+        let lives = SubmissionSet::new(baseline::TENANT, number, 1);
         let began = Instant::now();
-        floor::submitted(&mut connection, &lives, &request).await?;
-        floor::sent(&mut connection, &lives).await?;
+        baseline::submitted(&mut connection, &lives, &request).await?;
+        baseline::sent(&mut connection, &lives).await?;
         let post = began.elapsed().as_secs_f64() * 1000.0;
-        floor::applied(&mut connection, &lives, FINISH).await?;
+        baseline::applied(&mut connection, &lives, FINISH).await?;
         taken.push((post, began.elapsed().as_secs_f64() * 1000.0));
-        floor::told(&mut connection, &lives).await?;
+        baseline::publish_events(&mut connection, &lives).await?;
     }
     Ok(taken)
 }

@@ -18,10 +18,10 @@ use crate::embedded::replica::Replica;
 use crate::embedded::spawning::SpawningThread;
 use crate::embedded::stack::variables_for;
 use crate::embedded::stores::{PrivatePostgres, PrivateRedis, StoreOptions};
-use crate::store::floor::{Count, Stage};
 use crate::store::outbox::EVENTS;
 use crate::store::pool::PoolOptions;
-use crate::store::{Pool, floor, lanes, migrations};
+use crate::store::tooling::baseline::{Count, Stage};
+use crate::store::{Pool, lanes, migrations, tooling::baseline};
 use crate::stream::{StreamOptions, Streams};
 
 /// No progress for this long is a stall. It exceeds every pause that the service makes.
@@ -96,7 +96,7 @@ impl Installation {
         let controller = FakeConfig { timing, journal: plan.journal, switches: plan.switches, ..FakeConfig::default() };
         let controller = FakeController::spawn_thread(controller).context("the fake controller cannot start")?;
         let pool = pool(&postgres.url(), plan.connections)?;
-        floor::grow_log(&pool).await?;
+        baseline::grow_log(&pool).await?;
         let streams = streams(&redis.url(), plan.connections)?;
         let (spawner, logs) = (Arc::new(SpawningThread::start("replicas")?), TempDir::new()?);
         let (replicas, urls, variables) = Default::default();
@@ -206,13 +206,13 @@ impl Installation {
 
     /// Waits until nothing is left to be published to a destination.
     pub(super) async fn until_published(&self, destination: &str) -> anyhow::Result<()> {
-        self.until("outbox rows that wait", 0, async || Ok(floor::waiting(&self.pool, destination).await?)).await
+        self.until("outbox rows that wait", 0, async || Ok(baseline::waiting(&self.pool, destination).await?)).await
     }
 
     /// Waits until this many submissions from the id `first` on are judged and their events published. An answered
     /// callback may still be buffered in Redis.
     pub(super) async fn until_judged(&self, first: Uuid, wanted: usize) -> anyhow::Result<()> {
-        let judged = async || Ok(floor::judged(&self.pool, TENANT, first).await?.judged);
+        let judged = async || Ok(baseline::judged(&self.pool, TENANT, first).await?.judged);
         self.until("verdicts", i64::try_from(wanted)?, judged).await?;
         self.until_published(EVENTS).await
     }
@@ -228,7 +228,7 @@ impl Installation {
 
     /// Counts in the tables. Errors: anything is there more or less often than it must be for `submissions` of the tenant.
     pub(super) async fn verify(&self, tenant: &str, stage: Stage, submissions: usize) -> anyhow::Result<()> {
-        wrong_counts(&floor::counts(&self.pool, tenant, stage).await?, submissions)
+        wrong_counts(&baseline::counts(&self.pool, tenant, stage).await?, submissions)
     }
 }
 

@@ -9,7 +9,7 @@ use super::processor_time::resident_bytes;
 use super::report::{Figure, ratio};
 use super::rounds::so_many;
 use super::{Options, Progress, TENANT};
-use crate::store::floor::{self, Stage};
+use crate::store::tooling::baseline::{self, Stage};
 
 const MEBIBYTE: f64 = 1_048_576.0;
 /// Submissions made by one statement.
@@ -24,12 +24,12 @@ pub(super) async fn measure(options: &Options, progress: Progress<'_>) -> anyhow
     let (idle, _) = resident_bytes(service)?;
     let (count, request) = (options.in_flight, Job::default().request);
     for from in (0..count).step_by(MADE) {
-        floor::pending(&here.pool, TENANT, from, MADE.min(count - from), &request, Duration::ZERO).await?;
+        baseline::pending(&here.pool, TENANT, from, MADE.min(count - from), &request, Duration::ZERO).await?;
     }
     progress(&format!("memory: {count} jobs are on their way to the controller"));
     let posted = async || Ok(here.controller.with_journal(|journal| i64::try_from(journal.counters.created))?);
     here.until("jobs at the controller", i64::try_from(count)?, posted).await?;
-    let answered = async || Ok(floor::dispatched(&here.pool, TENANT).await?.0);
+    let answered = async || Ok(baseline::dispatched(&here.pool, TENANT).await?.0);
     here.until("attempts that were answered", i64::try_from(count)?, answered).await?;
     let (loaded, most) = resident_bytes(service)?;
     here.verify(TENANT, Stage::Sent, count).await?;

@@ -7,7 +7,7 @@ use actix_web::{App, HttpResponse, HttpServer, web};
 use anyhow::{Context, bail};
 
 use crate::store::Pool;
-use crate::store::floor::{self, Lives};
+use crate::store::tooling::baseline::{self, SubmissionSet};
 
 /// As many connections as the service's HTTP edge has.
 const CONNECTIONS: u32 = 24;
@@ -52,8 +52,8 @@ pub(super) async fn beside_server<T>(
 }
 
 async fn insert(desk: web::Data<Desk>, _: web::Bytes) -> HttpResponse {
-    let lives = Lives::new(floor::TENANT, desk.next.fetch_add(1, Ordering::Relaxed), 1);
-    let inserted = async { floor::submitted(&mut *desk.pool.get().await?, &lives, &desk.request).await };
+    let lives = SubmissionSet::new(baseline::TENANT, desk.next.fetch_add(1, Ordering::Relaxed), 1);
+    let inserted = async { baseline::submitted(&mut *desk.pool.get().await?, &lives, &desk.request).await };
     match inserted.await {
         Ok(()) => HttpResponse::Ok().finish(),
         Err(error) => HttpResponse::InternalServerError().body(error.to_string()),

@@ -9,8 +9,8 @@ use super::installation::{Installation, Plan};
 use super::report::Figure;
 use super::rounds::{Effort, Rounds, observed};
 use super::{Options, Progress};
-use crate::store::floor;
 use crate::store::outbox::{self, EVENTS, Leased, Published};
+use crate::store::tooling::baseline;
 use crate::stream::{Appended, EventOut};
 
 /// As many rows go together: the service's own default.
@@ -20,7 +20,7 @@ const DEDUP_TTL: Duration = Duration::from_secs(600);
 /// Measures the relay.
 pub(super) async fn measure(options: &Options, progress: Progress<'_>) -> anyhow::Result<Vec<Figure>> {
     let here = Installation::start(Plan::default()).await?;
-    here.streams.create(floor::DESTINATION).await?;
+    here.streams.create(baseline::DESTINATION).await?;
     let service = async |_| service_round(&here, options.events).await;
     let floor = async |_| floor_round(&here, options.events).await;
     let rounds = Rounds::run(("relay", "relay, events", options.events), options, progress, service, floor).await?;
@@ -30,8 +30,8 @@ pub(super) async fn measure(options: &Options, progress: Progress<'_>) -> anyhow
 
 async fn verify(here: &Installation, events: usize) -> anyhow::Result<()> {
     let published = i64::try_from(events)?;
-    for destination in [EVENTS, floor::DESTINATION] {
-        let all = floor::relayed(&here.pool, destination, Uuid::nil()).await?;
+    for destination in [EVENTS, baseline::DESTINATION] {
+        let all = baseline::relayed(&here.pool, destination, Uuid::nil()).await?;
         let found = (all.published, all.entries, all.unpublished);
         ensure!(
             found == (published, published, 0),
@@ -41,7 +41,7 @@ async fn verify(here: &Installation, events: usize) -> anyhow::Result<()> {
             all.unpublished
         );
     }
-    let lengths = here.streams.lengths(&[EVENTS.to_owned(), floor::DESTINATION.to_owned()]).await?;
+    let lengths = here.streams.lengths(&[EVENTS.to_owned(), baseline::DESTINATION.to_owned()]).await?;
     ensure!(
         lengths == [events, events],
         "something was lost or doubled: the streams hold {lengths:?} entries instead of {events} each"
@@ -51,19 +51,19 @@ async fn verify(here: &Installation, events: usize) -> anyhow::Result<()> {
 
 /// The service's own actors drain what is there at once; they find it at their next poll.
 async fn service_round(here: &Installation, events: usize) -> anyhow::Result<Effort> {
-    let prepare = async { Ok(floor::seed_events(&here.pool, EVENTS, events).await?) };
+    let prepare = async { Ok(baseline::seed_events(&here.pool, EVENTS, events).await?) };
     observed(here, prepare, async |first| {
         here.until_published(EVENTS).await?;
-        Ok(floor::relayed(&here.pool, EVENTS, first).await?.seconds)
+        Ok(baseline::relayed(&here.pool, EVENTS, first).await?.seconds)
     })
     .await
 }
 
 async fn floor_round(here: &Installation, events: usize) -> anyhow::Result<Effort> {
-    let prepare = async { Ok(floor::seed_events(&here.pool, floor::DESTINATION, events).await?) };
+    let prepare = async { Ok(baseline::seed_events(&here.pool, baseline::DESTINATION, events).await?) };
     observed(here, prepare, async |first| {
-        by_hand(here, floor::DESTINATION).await?;
-        Ok(floor::relayed(&here.pool, floor::DESTINATION, first).await?.seconds)
+        by_hand(here, baseline::DESTINATION).await?;
+        Ok(baseline::relayed(&here.pool, baseline::DESTINATION, first).await?.seconds)
     })
     .await
 }
@@ -72,7 +72,7 @@ async fn floor_round(here: &Installation, events: usize) -> anyhow::Result<Effor
 pub(super) async fn by_hand(here: &Installation, destination: &str) -> anyhow::Result<()> {
     let owner = Uuid::new_v4();
     loop {
-        let rows = floor::claim(&here.pool, owner, destination, BATCH).await?;
+        let rows = baseline::claim(&here.pool, owner, destination, BATCH).await?;
         if rows.is_empty() {
             return Ok(());
         }

@@ -6,7 +6,7 @@ use super::installation::Installation;
 use super::processor_time::ProcessorTime;
 use super::report::{Figure, count, print, ratio};
 use super::{Options, Progress, median, percentile};
-use crate::store::floor::{self, Written};
+use crate::store::tooling::baseline::{self, Written};
 
 /// What one round of one side took.
 #[derive(Clone, Copy, Debug)]
@@ -32,13 +32,13 @@ pub(super) async fn observed<T>(
 ) -> anyhow::Result<Effort> {
     let prepared = async {
         let prepared = prepare.await?;
-        floor::tidy(&here.pool).await?;
-        anyhow::Ok((prepared, here.processor_time()?, floor::written(&here.pool).await?))
+        baseline::vacuum(&here.pool).await?;
+        anyhow::Ok((prepared, here.processor_time()?, baseline::written(&here.pool).await?))
     };
     let (prepared, processor, written) = here.while_frozen(prepared).await?;
     let seconds = work(prepared).await?;
     let used = here.processor_time()? - processor;
-    let now = floor::written(&here.pool).await?;
+    let now = baseline::written(&here.pool).await?;
     let written =
         Written { wal_bytes: now.wal_bytes - written.wal_bytes, transactions: now.transactions - written.transactions };
     Ok(Effort { seconds, processor: used, written })

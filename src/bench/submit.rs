@@ -8,8 +8,8 @@ use super::plain::beside_server;
 use super::report::{Figure, ratio};
 use super::rounds::{Effort, Rounds, nothing, observed, timed};
 use super::{Options, Progress, TENANT};
-use crate::store::floor::{self, Lives, Stage};
 use crate::store::lanes::{self, Change};
+use crate::store::tooling::baseline::{self, Stage, SubmissionSet};
 
 /// Submissions in a batch, and the baseline's rows per statement.
 const BATCH: usize = 100;
@@ -35,7 +35,7 @@ pub(super) async fn measure(options: &Options, progress: Progress<'_>) -> anyhow
     figures.extend(batches(&here, options, progress).await?);
     let all = 2 * options.submissions * options.rounds;
     here.verify(TENANT, Stage::Submitted, all).await?;
-    here.verify(floor::TENANT, Stage::Submitted, all).await?;
+    here.verify(baseline::TENANT, Stage::Submitted, all).await?;
     Ok(figures)
 }
 
@@ -97,8 +97,8 @@ async fn floor_round(here: &Installation, from: usize, count: usize) -> anyhow::
     let one_connection = async |part: usize| {
         let mut connection = here.pool.get().await?;
         for start in (part * BATCH..count).step_by(BATCH_CLIENTS * BATCH) {
-            let lives = Lives::new(floor::TENANT, from + start, BATCH.min(count - start));
-            floor::submitted(&mut connection, &lives, &request).await?;
+            let lives = SubmissionSet::new(baseline::TENANT, from + start, BATCH.min(count - start));
+            baseline::submitted(&mut connection, &lives, &request).await?;
         }
         anyhow::Ok(())
     };

@@ -8,7 +8,9 @@ use serde::Serialize;
 use uuid::Uuid;
 
 use super::operation::{self, CommandOutput, Operation, actor, refused, table, time};
-use crate::store::actors::{self as store, Deed, Order, Ordered, ToldActor, ToldActors, Wish};
+use crate::store::instances::actors::{
+    self as store, ActorAction, ActorSnapshot, CommandRequest, InstanceActors, IssueOutcome, IssuedCommand,
+};
 use crate::store::{Pool, StoreResult};
 
 /// How long to wait for acknowledgements. A healthy process acknowledges within a second.
@@ -60,12 +62,12 @@ enum How {
     Hang,
 }
 
-impl From<How> for Deed {
-    fn from(how: How) -> Deed {
+impl From<How> for ActorAction {
+    fn from(how: How) -> ActorAction {
         match how {
-            How::Panic => Deed::Panic,
-            How::Stop => Deed::Stop,
-            How::Hang => Deed::Hang,
+            How::Panic => ActorAction::Panic,
+            How::Stop => ActorAction::Stop,
+            How::Hang => ActorAction::Hang,
         }
     }
 }
@@ -74,11 +76,11 @@ impl From<How> for Deed {
 pub(super) fn actors(arguments: &Arguments) -> ExitCode {
     arguments.operation.run(async |pool| match &arguments.verb {
         Verb::List => {
-            let processes = store::living(pool).await?;
+            let processes = store::list(pool).await?;
             let text = actor_table(&processes);
             Ok(CommandOutput::of(&processes, text, true))
         }
-        Verb::Restart { name, instance } => order(pool, name, *instance, Deed::Restart).await,
+        Verb::Restart { name, instance } => order(pool, name, *instance, ActorAction::Restart).await,
         Verb::Crash { name, how, instance } => order(pool, name, *instance, (*how).into()).await,
     })
 }
@@ -91,23 +93,23 @@ struct Line {
     obeyed: bool,
 }
 
-async fn order(pool: &Pool, name: &str, instance: Option<Uuid>, deed: Deed) -> StoreResult<CommandOutput> {
+async fn order(pool: &Pool, name: &str, instance: Option<Uuid>, action: ActorAction) -> StoreResult<CommandOutput> {
     let by = actor();
-    let orders = match store::order(pool, &Wish { actor: name, instance, deed, by: &by }).await? {
-        Ordered::Given(orders) => orders,
-        Ordered::NoSuchActor(names) => {
+    let orders = match store::issue(pool, &CommandRequest { actor: name, instance, action, by: &by }).await? {
+        IssueOutcome::Issued(orders) => orders,
+        IssueOutcome::NoSuchActor(names) => {
             return Ok(refused(format!("there is no actor {name}; the actors are {}", names.join(", "))));
         }
-        Ordered::Refused(why) => return Ok(refused(why)),
+        IssueOutcome::Refused(why) => return Ok(refused(why)),
     };
     let ids: Vec<Uuid> = orders.iter().map(|order| order.id).collect();
     let began = Instant::now();
-    let mut open = store::still_open(pool, &ids).await?;
+    let mut open = store::unacknowledged(pool, &ids).await?;
     while !open.is_empty() && began.elapsed() < PATIENCE {
         tokio::time::sleep(LOOK_EVERY).await;
-        open = store::still_open(pool, &ids).await?;
+        open = store::unacknowledged(pool, &ids).await?;
     }
-    let line = |order: Order| Line {
+    let line = |order: IssuedCommand| Line {
         instance_id: order.instance_id,
         hostname: order.hostname,
         obeyed: !open.contains(&order.id),
@@ -117,12 +119,12 @@ async fn order(pool: &Pool, name: &str, instance: Option<Uuid>, deed: Deed) -> S
         let obeyed = if line.obeyed { "obeyed" } else { "has not obeyed yet" };
         vec![line.instance_id.to_string(), line.hostname.clone(), obeyed.to_owned()]
     };
-    let text = table(&["process", "host", deed.as_str()], &lines.iter().map(row).collect::<Vec<_>>());
+    let text = table(&["process", "host", action.as_str()], &lines.iter().map(row).collect::<Vec<_>>());
     Ok(CommandOutput::of(&lines, text, open.is_empty()))
 }
 
-fn actor_table(processes: &[ToldActors]) -> String {
-    let row = |process: &ToldActors, actor: &ToldActor| {
+fn actor_table(processes: &[InstanceActors]) -> String {
+    let row = |process: &InstanceActors, actor: &ActorSnapshot| {
         let error = actor.last_pass.as_ref().and_then(|pass| pass.error.as_deref());
         let failure = actor.last_failure.as_ref();
         let failure = failure.map(|failure| format!("{} at {}: {}", failure.kind, time(failure.at), failure.text));

@@ -7,7 +7,7 @@ use clap::Args;
 use uuid::Uuid;
 
 use super::operation::{self, CommandOutput, Operation, table, time};
-use crate::store::audit::{self as store, Filter, RecordedAction};
+use crate::store::operator::audit::{self as store, Filter, RecordedAction};
 
 /// Which actions. All given conditions must match.
 #[derive(Args)]

@@ -10,7 +10,7 @@ use super::conditions::{self, Conditions};
 use super::operation::{self, CommandOutput, Operation, actor, refused, table};
 use crate::protocol::SubmissionId;
 use crate::store::cancel::{self as store, Withdrawn};
-use crate::store::operated::Answered;
+use crate::store::operator::Answered;
 
 /// Which submissions.
 #[derive(Args)]

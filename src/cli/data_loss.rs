@@ -8,8 +8,8 @@ use serde_json::json;
 use uuid::Uuid;
 
 use super::operation::{self, CommandOutput, Operation, actor, refused, table, time};
-use crate::store::data_losses::{self as store, DataLoss, MissingSubmission, NOTE};
-use crate::store::letters::Whose;
+use crate::store::dead_letters::TenantScope;
+use crate::store::recovery::data_losses::{self as store, DataLoss, MissingSubmission, NOTE};
 use crate::store::timeline::Timeline;
 use crate::store::{Pool, StoreResult};
 use crate::stream::{Position, StreamResult, Streams};
@@ -53,7 +53,7 @@ enum Verb {
 /// Runs the subcommand.
 pub(super) fn data_loss(arguments: &Arguments) -> ExitCode {
     let operation = &arguments.operation;
-    let whose = Whose { tenant: &operation.tenant, also_nobodys: true };
+    let whose = TenantScope { tenant: &operation.tenant, include_unowned: true };
     match arguments.verb {
         Verb::List => operation.run(async |pool| list(pool, whose).await),
         Verb::Show { id } => operation.run(async |pool| show(pool, whose, id).await),
@@ -80,13 +80,13 @@ fn summary(loss: &DataLoss) -> String {
     )
 }
 
-async fn list(pool: &Pool, whose: Whose<'_>) -> StoreResult<CommandOutput> {
+async fn list(pool: &Pool, whose: TenantScope<'_>) -> StoreResult<CommandOutput> {
     let losses = store::list(pool, whose, false).await?;
     let text = losses.iter().map(summary).collect::<String>() + if losses.is_empty() { NO_LOSS } else { NOTE };
     Ok(CommandOutput::of(&losses, text, true))
 }
 
-async fn show(pool: &Pool, whose: Whose<'_>, id: Option<Uuid>) -> StoreResult<CommandOutput> {
+async fn show(pool: &Pool, whose: TenantScope<'_>, id: Option<Uuid>) -> StoreResult<CommandOutput> {
     let losses = store::list(pool, whose, false).await?;
     let Some(loss) = losses.iter().find(|loss| id.is_none_or(|id| id == loss.id)) else {
         return Ok(id.map_or_else(|| refused(NO_LOSS.to_owned()), unknown));

@@ -8,8 +8,8 @@ use serde::Serialize;
 use uuid::Uuid;
 
 use super::operation::{self, CommandOutput, Operation, actor, refused, table, time};
-use crate::store::letters::{self, Dismissal, Filter, Group, Handled, Letter, TOGETHER_MAX, Whose};
-use crate::store::operated::Answered;
+use crate::store::dead_letters::{self, DeadLetter, Dismissal, Filter, Group, Handled, TOGETHER_MAX, TenantScope};
+use crate::store::operator::Answered;
 use crate::store::{Pool, StoreResult};
 
 /// The arguments of the command.
@@ -107,16 +107,16 @@ impl Conditions {
 
 /// Runs the subcommand. It includes dead letters without a known submission, because the user has database access anyway.
 pub(super) fn dead_letters(arguments: &Arguments) -> ExitCode {
-    let whose = Whose { tenant: &arguments.operation.tenant, also_nobodys: true };
+    let whose = TenantScope { tenant: &arguments.operation.tenant, include_unowned: true };
     arguments.operation.run(async |pool| match &arguments.verb {
         Verb::List { which, limit, after } => {
             let filter = Filter { before: *after, ..which.filter() };
-            let rows = letters::list(pool, whose, &filter, *limit).await?;
+            let rows = dead_letters::list(pool, whose, &filter, *limit).await?;
             let text = letter_table(&rows);
             Ok(CommandOutput::of(&rows, text, true))
         }
         Verb::Groups { which } => {
-            let rows = letters::groups(pool, whose, &which.filter()).await?;
+            let rows = dead_letters::groups(pool, whose, &which.filter()).await?;
             let row = |group: &Group| {
                 let mut cells = vec![group.cause_class.clone(), group.boundary.clone(), group.count.to_string()];
                 cells.extend([time(group.first_seen), time(group.last_seen), group.example.message.clone()]);
@@ -136,7 +136,9 @@ pub(super) fn dead_letters(arguments: &Arguments) -> ExitCode {
                     let mut handled = Vec::new();
                     for ids in ids.chunks(TOGETHER_MAX) {
                         let target = format!("{} dead letters", ids.len());
-                        handled.extend(letters::dismiss(pool, ids, &Dismissal { target: &target, ..dismissal }).await?);
+                        handled.extend(
+                            dead_letters::dismiss(pool, ids, &Dismissal { target: &target, ..dismissal }).await?,
+                        );
                     }
                     Ok(said(&handled, *dry_run))
                 }
@@ -145,8 +147,8 @@ pub(super) fn dead_letters(arguments: &Arguments) -> ExitCode {
     })
 }
 
-async fn show(pool: &Pool, whose: Whose<'_>, id: Uuid) -> StoreResult<CommandOutput> {
-    let Some((letter, payload)) = letters::read(pool, whose, id).await? else {
+async fn show(pool: &Pool, whose: TenantScope<'_>, id: Uuid) -> StoreResult<CommandOutput> {
+    let Some((letter, payload)) = dead_letters::read(pool, whose, id).await? else {
         return Ok(refused(format!("tenant {} has no dead letter {id}", whose.tenant)));
     };
     let payload = payload.map(|bytes| String::from_utf8_lossy(&bytes).into_owned());
@@ -165,8 +167,8 @@ async fn dismiss_cause(pool: &Pool, cause: &str, dismissal: Dismissal<'_>) -> St
     let dismissal = Dismissal { target: &target, ..dismissal };
     let mut all: Vec<Handled> = Vec::new();
     loop {
-        let (ids, _) = letters::dismissable(pool, dismissal.whose, cause, TOGETHER_MAX).await?;
-        let handled = letters::dismiss(pool, &ids, &dismissal).await?;
+        let (ids, _) = dead_letters::dismissable(pool, dismissal.whose, cause, TOGETHER_MAX).await?;
+        let handled = dead_letters::dismiss(pool, &ids, &dismissal).await?;
         let has_moved = handled.iter().any(|one| one.answer == Answered::Done(()));
         all.extend(handled);
         if dismissal.dry_run || !has_moved {
@@ -198,8 +200,8 @@ fn said(handled: &[Handled], dry_run: bool) -> CommandOutput {
     CommandOutput::of(&lines, text, lines.iter().all(|line| !matches!(line.outcome, "refused" | "not found")))
 }
 
-fn letter_table(rows: &[Letter]) -> String {
-    let row = |letter: &Letter| {
+fn letter_table(rows: &[DeadLetter]) -> String {
+    let row = |letter: &DeadLetter| {
         let submission = letter.submission_id.map(|id| id.to_string()).unwrap_or_default();
         let state = match (&letter.resolution, &letter.submission_state) {
             (Some(resolution), _) => resolution.clone(),

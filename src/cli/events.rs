@@ -7,9 +7,9 @@ use clap::{ArgGroup, Args, Subcommand};
 use uuid::Uuid;
 
 use super::operation::{self, CommandOutput, Operation, actor, again, refused, table, time};
-use crate::store::commanded::Made;
 use crate::store::event_replays::{self as store, IDS_MAX, NewReplay, Replay, Selection};
-use crate::store::operated::Answered;
+use crate::store::operator::Answered;
+use crate::store::operator::Creation;
 use crate::store::{Pool, StoreResult};
 
 /// The arguments of the command.
@@ -117,10 +117,10 @@ async fn replay(pool: &Pool, tenant: &str, asked: &ReplayArguments) -> StoreResu
         selection,
         idempotency_key: Some(asked.idempotency_key.clone().unwrap_or_else(|| Uuid::new_v4().to_string())),
     };
-    match again(async || store::make(pool, &new).await).await? {
-        Made::New => show(pool, tenant, new.id).await,
-        Made::Known(id) => show(pool, tenant, id).await,
-        Made::KeyTaken(id) => Ok(refused(format!("replay {id} was made with this key and other conditions"))),
+    match again(async || store::create(pool, &new).await).await? {
+        Creation::New => show(pool, tenant, new.id).await,
+        Creation::Known(id) => show(pool, tenant, id).await,
+        Creation::KeyTaken(id) => Ok(refused(format!("replay {id} was made with this key and other conditions"))),
     }
 }
 

@@ -12,7 +12,7 @@ use crate::protocol::SubmissionId;
 use crate::store::StoreResult;
 pub(super) use crate::store::exclusions::Change;
 use crate::store::exclusions::{self, Command};
-use crate::store::operated::Answered;
+use crate::store::operator::Answered;
 
 /// Which submissions.
 #[derive(Args)]

@@ -6,7 +6,7 @@ use clap::{Args, Subcommand};
 
 use super::operation::{self, CommandOutput, Operation, actor, refused, table};
 use crate::store::lanes::{self, Change, LaneReport};
-use crate::store::operated::Answered;
+use crate::store::operator::Answered;
 use crate::store::{Pool, StoreResult};
 
 /// The arguments of the command.

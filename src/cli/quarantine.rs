@@ -8,7 +8,7 @@ use serde::Serialize;
 use uuid::Uuid;
 
 use super::operation::{self, CommandOutput, Operation, actor, refused, table, time};
-use crate::store::operated::Answered;
+use crate::store::operator::Answered;
 use crate::store::quarantine::{self as store, Quarantined, Repair, Skip, TOGETHER_MAX};
 use crate::store::{Pool, StoreResult};
 

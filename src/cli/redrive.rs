@@ -9,7 +9,7 @@ use uuid::Uuid;
 use super::conditions::{self, Conditions};
 use super::operation::{self, CommandOutput, Operation, actor, refused, table};
 use crate::protocol::SubmissionId;
-use crate::store::operated::Answered;
+use crate::store::operator::Answered;
 use crate::store::redrive::{self, Redriven, TOGETHER_MAX};
 use crate::store::{Pool, StoreResult};
 

@@ -11,8 +11,8 @@ use crate::actors::rejudge_runner;
 use crate::protocol::SubmissionId;
 use crate::protocol::heng::json::Problem;
 use crate::protocol::heng::request::Patch;
-use crate::store::commanded::Made;
-use crate::store::operated::Answered;
+use crate::store::operator::Answered;
+use crate::store::operator::Creation;
 use crate::store::rejudge::{self as single, Anew, Priority};
 use crate::store::rejudge_batches::{self as batches, BatchRow, Control, Difference, NewBatch};
 use crate::store::selection::{Selection, queued};
@@ -194,7 +194,7 @@ async fn one(pool: &Pool, tenant: &str, id: SubmissionId, how: &How, key: Option
     let key = key.map_or_else(|| Uuid::new_v4().to_string(), str::to_owned);
     let (made, answered) =
         again(async || single::rejudge_once(pool, item.clone(), &command, &key, patch.as_ref()).await).await?;
-    if let Made::KeyTaken(other) = made {
+    if let Creation::KeyTaken(other) = made {
         return Ok(refused(format!("this key belongs to another rejudge, of submission {other}; use a new key")));
     }
     match answered {
@@ -236,13 +236,13 @@ async fn make(pool: &Pool, tenant: &str, batch: &BatchArguments) -> StoreResult<
         include_queued: batch.include_queued,
         idempotency_key: Some(batch.idempotency_key.clone().unwrap_or_else(|| Uuid::new_v4().to_string())),
     };
-    match again(async || batches::make(pool, &new).await).await? {
-        Made::New => {
+    match again(async || batches::create(pool, &new).await).await? {
+        Creation::New => {
             rejudge_runner::start_queued(pool, &new).await;
             show(pool, tenant, new.id).await
         }
-        Made::Known(id) => show(pool, tenant, id).await,
-        Made::KeyTaken(id) => Ok(refused(format!("batch {id} was made with this key and other conditions"))),
+        Creation::Known(id) => show(pool, tenant, id).await,
+        Creation::KeyTaken(id) => Ok(refused(format!("batch {id} was made with this key and other conditions"))),
     }
 }
 

@@ -7,9 +7,9 @@ use serde::Serialize;
 
 use super::operation::{CommandOutput, Operation, table};
 use crate::http::{Facts, Problem, StoreFacts};
-use crate::store::ledger::{self, Books};
-use crate::store::letters::Whose;
+use crate::store::dead_letters::TenantScope;
 use crate::store::outbox::EVENTS;
+use crate::store::reconciliation::{self, ReconciliationCounts};
 use crate::store::{Pool, StoreResult, gauges};
 use crate::stream::Streams;
 use crate::visible;
@@ -30,7 +30,7 @@ pub(super) struct Arguments {
 #[derive(Serialize)]
 struct Status {
     problems: Vec<Problem>,
-    submissions: Books,
+    submissions: ReconciliationCounts,
     #[serde(flatten)]
     facts: Facts,
 }
@@ -52,14 +52,14 @@ async fn look(pool: &Pool, streams: Option<&Streams>, operation: &Operation) -> 
     if let Some(refusal) = operation.unknown_tenant(pool).await? {
         return Ok(refusal);
     }
-    let whose = Whose { tenant: &operation.tenant, also_nobodys: true };
+    let whose = TenantScope { tenant: &operation.tenant, include_unowned: true };
     let backlog = gauges::backlog(pool).await?;
     let ages = backlog.iter().filter(|row| row.destination != EVENTS).map(|row| row.oldest_seconds);
     let mut facts = Facts::read(pool, whose, Some(ages.fold(0.0, f64::max))).await?;
     if let Some(streams) = streams {
         facts.stores.add_shared(streams).await;
     }
-    let status = Status { problems: facts.problems(), submissions: ledger::read(pool).await?, facts };
+    let status = Status { problems: facts.problems(), submissions: reconciliation::read(pool).await?, facts };
     let is_well = status.problems.iter().all(|problem| !problem.urgent);
     Ok(CommandOutput::of(&status, text(&status), is_well))
 }
@@ -97,7 +97,7 @@ fn text(status: &Status) -> String {
 }
 
 /// Formats the reconciliation counts, which the metrics also show.
-fn books(books: &Books) -> String {
+fn books(books: &ReconciliationCounts) -> String {
     let open = if books.is_cut_short { "many".to_owned() } else { (books.waiting + books.at_controller).to_string() };
     format!(
         "submissions: {} committed = {} judged + {open} open + {} parked + {} cancelled + {} removed",

@@ -14,7 +14,7 @@ use super::environment::DrillEnvironment;
 use super::oracle::whose;
 use crate::embedded::fake_controller::{Journal, Outcome};
 use crate::protocol::CallbackKind;
-use crate::store::{Pool, tally};
+use crate::store::{Pool, tooling::totals};
 
 /// In progress at once; together with the controller's own.
 const CONCURRENCY: usize = 32;
@@ -83,7 +83,7 @@ pub(super) async fn send(
 
 /// Ids of the submissions that are judged at this moment, as callbacks name them. Only their attempts' finishes can change nothing.
 pub(super) async fn judged(pool: &Pool) -> anyhow::Result<HashSet<String>> {
-    let standings = tally::standings(pool).await?;
+    let standings = totals::standings(pool).await?;
     Ok(standings.into_iter().filter(|(_, state, _)| state == "judged").map(|(id, _, _)| id.to_string()).collect())
 }
 

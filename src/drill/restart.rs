@@ -24,7 +24,7 @@ use super::run::{Course, note, note_deadlocks, note_replay, summary};
 use super::watch::{Seen, Watcher};
 use crate::embedded::fake_controller::Random;
 use crate::store::Pool;
-use crate::store::actors::{self as store, Deed, Ordered, Wish};
+use crate::store::instances::actors::{self as store, ActorAction, CommandRequest, IssueOutcome};
 
 /// Shorter than in production, where a drill would wait for a minute each time; it is part of what is measured.
 const HANG_AFTER: Duration = Duration::from_secs(6);
@@ -33,7 +33,7 @@ const WHOLE_SECONDS: f64 = 20.0;
 /// An actor that does not work again within this is lost.
 const RECOVERY_LIMIT: Duration = Duration::from_secs(60);
 const LOOK_EVERY: Duration = Duration::from_millis(10);
-const DEEDS: [Deed; 3] = [Deed::Panic, Deed::Stop, Deed::Hang];
+const DEEDS: [ActorAction; 3] = [ActorAction::Panic, ActorAction::Stop, ActorAction::Hang];
 
 /// How long an actor took to work again.
 #[derive(Clone, Debug, PartialEq, Serialize)]
@@ -41,7 +41,7 @@ pub struct Recovery {
     /// The actor.
     pub actor: String,
     /// How it failed.
-    pub how: Deed,
+    pub how: ActorAction,
     /// From the failure to the end of the next pass, or to the next heartbeat for an actor without passes. A hang
     /// starts at the last heartbeat.
     pub seconds: f64,
@@ -50,7 +50,7 @@ pub struct Recovery {
 /// One line for each actor: its name, and the seconds for a panic, a stop and a hang.
 pub(super) fn table(recoveries: &[Recovery]) -> Vec<[String; 4]> {
     let actors: BTreeSet<&str> = recoveries.iter().map(|recovery| &*recovery.actor).collect();
-    let seconds = |actor: &str, how: Deed| {
+    let seconds = |actor: &str, how: ActorAction| {
         let found = recoveries.iter().find(|recovery| recovery.actor == actor && recovery.how == how);
         found.map(|recovery| format!("{:.2}", recovery.seconds)).unwrap_or_default()
     };
@@ -130,8 +130,8 @@ impl<'a> Saboteur<'a> {
         let (instances, actors) = self.crew().await?;
         let failures = drawn(&actors, course.size.seconds >= WHOLE_SECONDS, &mut Random::new(course.seed));
         let of_replica = async |number: usize| {
-            for (actor, deed) in failures.iter().skip(number).step_by(instances.len()) {
-                self.fail(number, instances[number], actor, *deed).await?;
+            for (actor, action) in failures.iter().skip(number).step_by(instances.len()) {
+                self.fail(number, instances[number], actor, *action).await?;
             }
             anyhow::Ok(())
         };
@@ -144,7 +144,7 @@ impl<'a> Saboteur<'a> {
     async fn crew(&self) -> anyhow::Result<(Vec<Uuid>, Vec<String>)> {
         let deadline = Instant::now() + RECOVERY_LIMIT;
         loop {
-            let living = store::living(self.pool).await?;
+            let living = store::list(self.pool).await?;
             let of_replica = |number: usize| {
                 let name = DrillEnvironment::hostname(number);
                 living.iter().find(|process| process.hostname == name && !process.actors.is_empty())
@@ -161,23 +161,23 @@ impl<'a> Saboteur<'a> {
         }
     }
 
-    async fn fail(&self, replica: usize, instance: Uuid, actor: &str, deed: Deed) -> anyhow::Result<()> {
-        let what = format!("{} of {actor} in replica {}", deed.as_str(), replica + 1);
+    async fn fail(&self, replica: usize, instance: Uuid, actor: &str, action: ActorAction) -> anyhow::Result<()> {
+        let what = format!("{} of {actor} in replica {}", action.as_str(), replica + 1);
         let (judged, at_seconds) = (self.seen.borrow().judged, self.began.elapsed().as_secs_f64());
-        let seconds = self.recovery(replica, instance, actor, deed).await.with_context(|| what.clone())?;
+        let seconds = self.recovery(replica, instance, actor, action).await.with_context(|| what.clone())?;
         (self.say)(&format!("{what}: works again after {seconds:.2} s ({judged} judged)"));
         self.faults.borrow_mut().push(Injected { at_seconds, judged, what });
-        self.recoveries.borrow_mut().push(Recovery { actor: actor.to_owned(), how: deed, seconds });
+        self.recoveries.borrow_mut().push(Recovery { actor: actor.to_owned(), how: action, seconds });
         self.last.replace(Some(SystemTime::now()));
         Ok(())
     }
 
-    async fn recovery(&self, replica: usize, instance: Uuid, actor: &str, deed: Deed) -> anyhow::Result<f64> {
+    async fn recovery(&self, replica: usize, instance: Uuid, actor: &str, action: ActorAction) -> anyhow::Result<f64> {
         let address = self.environment.addresses.get(replica).context("no such replica")?;
         let before = look(*address, actor).await?.restarts;
-        let wish = Wish { actor, instance: Some(instance), deed, by: "drill" };
-        match store::order(self.pool, &wish).await? {
-            Ordered::Given(_) => {}
+        let wish = CommandRequest { actor, instance: Some(instance), action, by: "drill" };
+        match store::issue(self.pool, &wish).await? {
+            IssueOutcome::Issued(_) => {}
             other => bail!("it was not ordered: {other:?}"),
         }
         let deadline = Instant::now() + RECOVERY_LIMIT;
@@ -187,7 +187,7 @@ impl<'a> Saboteur<'a> {
                 && status.restarts > before
                 && let Some(back) = status.worked_again_after()
             {
-                let unnoticed = if deed == Deed::Hang { HANG_AFTER } else { Duration::ZERO };
+                let unnoticed = if action == ActorAction::Hang { HANG_AFTER } else { Duration::ZERO };
                 return Ok((back + unnoticed).as_secs_f64());
             }
             ensure!(Instant::now() < deadline, "it does not work again");
@@ -197,13 +197,13 @@ impl<'a> Saboteur<'a> {
 }
 
 /// Which actor fails how, in which order.
-fn drawn(actors: &[String], is_whole: bool, random: &mut Random) -> Vec<(String, Deed)> {
-    let mut failures: Vec<(String, Deed)> = if is_whole {
-        actors.iter().flat_map(|actor| DEEDS.map(|deed| (actor.clone(), deed))).collect()
+fn drawn(actors: &[String], is_whole: bool, random: &mut Random) -> Vec<(String, ActorAction)> {
+    let mut failures: Vec<(String, ActorAction)> = if is_whole {
+        actors.iter().flat_map(|actor| DEEDS.map(|action| (actor.clone(), action))).collect()
     } else {
         let hung = random.below(actors.len() as u64) as usize;
-        let deed = |number: usize| if number == hung { Deed::Hang } else { DEEDS[number % 2] };
-        actors.iter().enumerate().map(|(number, actor)| (actor.clone(), deed(number))).collect()
+        let action = |number: usize| if number == hung { ActorAction::Hang } else { DEEDS[number % 2] };
+        actors.iter().enumerate().map(|(number, actor)| (actor.clone(), action(number))).collect()
     };
     random.shuffle(&mut failures);
     failures
@@ -267,7 +267,7 @@ mod tests {
         assert_eq!(failures, drawn(&names(), true, &mut Random::new(7)));
         assert_ne!(failures, drawn(&names(), true, &mut Random::new(8)));
         for actor in names() {
-            assert!(DEEDS.iter().all(|deed| failures.contains(&(actor.clone(), *deed))), "{actor}");
+            assert!(DEEDS.iter().all(|action| failures.contains(&(actor.clone(), *action))), "{actor}");
         }
     }
 
@@ -275,7 +275,7 @@ mod tests {
     fn the_short_form_has_every_actor_fail_once_and_one_of_them_hang() {
         let failures = drawn(&names(), false, &mut Random::new(7));
         assert_eq!(failures.len(), names().len());
-        assert_eq!(failures.iter().filter(|(_, deed)| *deed == Deed::Hang).count(), 1);
+        assert_eq!(failures.iter().filter(|(_, action)| *action == ActorAction::Hang).count(), 1);
     }
 
     #[test]
@@ -294,7 +294,11 @@ mod tests {
     #[test]
     fn the_table_has_a_line_for_each_actor() {
         let recovery = |actor: &str, how, seconds| Recovery { actor: actor.to_owned(), how, seconds };
-        let found = [recovery("B", Deed::Hang, 6.126), recovery("A", Deed::Panic, 0.1), recovery("B", Deed::Stop, 0.2)];
+        let found = [
+            recovery("B", ActorAction::Hang, 6.126),
+            recovery("A", ActorAction::Panic, 0.1),
+            recovery("B", ActorAction::Stop, 0.2),
+        ];
         let lines: Vec<String> = table(&found).iter().map(|line| line.join(" ")).collect();
         assert_eq!(lines, ["A 0.10  ", "B  0.20 6.13"]);
     }

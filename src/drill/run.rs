@@ -20,7 +20,7 @@ use super::trace::Replayed;
 use super::watch::Watcher;
 use crate::embedded::fake_controller::{CreateAnswer, Journal, Outcome};
 use crate::store::Pool;
-use crate::store::tally;
+use crate::store::tooling::totals;
 
 /// Different submissions; a long run sends each again with another key.
 const TEMPLATES_MAX: usize = 10_000;
@@ -137,7 +137,7 @@ async fn note_pace(report: &mut DrillReport, heard: &Heard, pool: &Pool) -> anyh
     let mut waits = heard.waits_ms.clone();
     waits.sort_by(f32::total_cmp);
     let rank = |share: f64| waits.get((share * waits.len() as f64) as usize).copied().map(f64::from);
-    let tally = tally::tally(pool).await?;
+    let tally = totals::read(pool).await?;
     let pace = report.judged as f64 / report.seconds.max(f64::EPSILON);
     report.figures.push(Figure::new("verdicts in a second", pace, ""));
     let waits = [

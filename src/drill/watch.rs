@@ -14,7 +14,7 @@ use crate::embedded::fake_controller::{JobRecord, Journal, Outcome};
 use crate::protocol::CallbackKind;
 use crate::store::Pool;
 use crate::store::pool::PoolOptions;
-use crate::store::tally::{self, Progress};
+use crate::store::tooling::totals::{self, Progress};
 
 /// A drill fails if nothing changes for this long. It exceeds the time after which a job counts as lost in any drill.
 const STANDSTILL: Duration = Duration::from_secs(300);
@@ -149,7 +149,7 @@ impl<'a> Watcher<'a> {
 
     async fn look(&self) -> Option<String> {
         let anomalies = self.environment.anomalies().await;
-        let progress = tally::progress(&self.pool).await;
+        let progress = totals::progress(&self.pool).await;
         let mut state = self.state.borrow_mut();
         anomalies.iter().for_each(|surprise| (self.say)(surprise));
         state.anomalies.extend(anomalies);

@@ -5,9 +5,9 @@
 
 use super::auth::{Caller, Permission};
 use crate::self_test::Arrival;
-use crate::store::actors::{ToldActor, ToldActors};
 use crate::store::controller::status::ControllerStatus;
-use crate::store::letters::{Group, Letter};
+use crate::store::dead_letters::{DeadLetter, Group};
+use crate::store::instances::actors::{ActorSnapshot, InstanceActors};
 use crate::store::outbox_reads::{OutboxPage, WholeOutboxRow};
 use crate::store::quarantine::Quarantined;
 use crate::store::rejudge_batches::BatchRow;
@@ -77,7 +77,7 @@ impl<T: Redact> Redact for Option<T> {
 
 impl Redact for Journey {
     fn redact(&mut self, clearance: Clearance) {
-        clearance.service_text(self.turned_away.as_mut());
+        clearance.service_text(self.blocked_by.as_mut());
         for attempt in &mut self.attempts {
             match attempt.close_reason.as_deref() {
                 // The cause of an outage may be the answer to another tenant's request.
@@ -97,7 +97,7 @@ impl Redact for Journey {
     }
 }
 
-impl Redact for Letter {
+impl Redact for DeadLetter {
     fn redact(&mut self, clearance: Clearance) {
         clearance.replace_below(Clearance::OwnTenant, Some(&mut self.message), &self.summary);
     }
@@ -162,7 +162,7 @@ impl Redact for ActorStatus {
     }
 }
 
-impl Redact for ToldActor {
+impl Redact for ActorSnapshot {
     fn redact(&mut self, clearance: Clearance) {
         clearance.service_text(self.hindrance.as_mut());
         clearance.service_text(self.last_failure.as_mut().map(|failure| &mut failure.text));
@@ -170,7 +170,7 @@ impl Redact for ToldActor {
     }
 }
 
-impl Redact for ToldActors {
+impl Redact for InstanceActors {
     fn redact(&mut self, clearance: Clearance) {
         self.actors.redact(clearance);
     }

@@ -6,8 +6,8 @@ use diesel::sql_types::{Array, Integer, Text, Uuid as SqlUuid};
 use diesel_async::{AsyncConnection, AsyncPgConnection, RunQueryDsl};
 use uuid::Uuid;
 
-use super::operated::{self, Answered, Operated};
-use super::operator_actions::{self, Action, DONE};
+use super::operator::audit::{self, Action, DONE};
+use super::operator::{self, Answered, LockedSubmission};
 use super::statement::command;
 use super::{Pool, StoreError, StoreResult, transitions};
 use crate::protocol::submission::operator::{self, Cancelled};
@@ -62,7 +62,7 @@ pub async fn cancel(pool: &Pool, tenant: &str, id: SubmissionId, by: &str) -> St
                 "count": i32::from(outcome == DONE),
             });
             let action = Action { actor: by, action: "submission.cancel", target: &id.to_string(), outcome, details };
-            operator_actions::record(connection, &action).await?;
+            audit::record(connection, &action).await?;
             Ok(answered)
         })
         .await
@@ -88,7 +88,7 @@ pub async fn cancel_many(
             });
             let outcome = if done.is_empty() { "none of them could be cancelled" } else { DONE };
             let action = Action { actor: by, action: "submissions.cancel", target, outcome, details };
-            operator_actions::record(connection, &action).await?;
+            audit::record(connection, &action).await?;
             let answer = |id| answered.get(id).map_or(Answered::Missing, |(_, answer)| answer.clone());
             Ok(ids.iter().map(answer).collect())
         })
@@ -101,9 +101,9 @@ async fn withdraw(
     tenant: &str,
     ids: &[SubmissionId],
     by: &str,
-) -> StoreResult<HashMap<SubmissionId, (Operated, Answered<Withdrawn>)>> {
-    let found = operated::lock(connection, tenant, ids).await?;
-    let answer = |(id, row): (SubmissionId, Operated)| {
+) -> StoreResult<HashMap<SubmissionId, (LockedSubmission, Answered<Withdrawn>)>> {
+    let found = operator::lock(connection, tenant, ids).await?;
+    let answer = |(id, row): (SubmissionId, LockedSubmission)| {
         let generation = row.standing.generation;
         let answered = match operator::cancel(&row.standing, row.verdict_generation) {
             Err(refusal) => Answered::Refused(refusal.to_string()),

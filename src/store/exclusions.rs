@@ -8,8 +8,8 @@ use diesel::sql_types::{Array, Bool, Integer, Nullable, Text, Uuid as SqlUuid};
 use diesel_async::{AsyncConnection, AsyncPgConnection, RunQueryDsl};
 use uuid::Uuid;
 
-use super::operated::{self, Answered};
-use super::operator_actions::{self, Action, DONE};
+use super::operator::audit::{self, Action, DONE};
+use super::operator::{self, Answered};
 use super::selection::EXCLUDED;
 use super::statement::command;
 use super::{Pool, StoreResult};
@@ -92,7 +92,7 @@ async fn change_in(
     asked: &Command<'_>,
 ) -> StoreResult<Vec<Answered<()>>> {
     let excludes = asked.change == Change::Exclude;
-    let found = operated::lock(connection, asked.tenant, ids).await?;
+    let found = operator::lock(connection, asked.tenant, ids).await?;
     let (mut done, mut generations, mut refused) = (Vec::new(), Vec::new(), HashMap::new());
     for (id, row) in &found {
         if let Err(refusal) = operator::set_excluded(&row.standing, row.is_excluded, excludes) {
@@ -118,7 +118,7 @@ async fn change_in(
         });
         let action = if excludes { "submission.exclude" } else { "submission.include" };
         let action = Action { actor: asked.by, action, target: asked.target, outcome, details };
-        operator_actions::record(connection, &action).await?;
+        audit::record(connection, &action).await?;
     }
     let answer = |id: &SubmissionId| match refused.get(id) {
         Some(reason) => Answered::Refused(reason.clone()),

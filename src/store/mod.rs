@@ -34,35 +34,11 @@ pub mod results;
 
 pub mod dead_letters;
 
-pub mod letters;
-
 pub mod instances;
 
-pub mod actors;
+pub mod recovery;
 
-pub mod stranded;
-
-pub mod losses;
-
-pub mod lost;
-
-pub mod lost_events;
-
-pub mod redis_history;
-
-pub mod watermarks;
-
-pub mod data_losses;
-
-pub mod lost_results;
-
-pub mod troubles;
-
-pub mod operated;
-
-pub mod operator_actions;
-
-pub mod commanded;
+pub mod operator;
 
 pub mod redrive;
 
@@ -88,15 +64,12 @@ pub mod retention;
 
 pub mod tokens;
 
-pub mod histories;
-
 pub mod privileges;
 
 pub mod reports;
 
 pub mod outbox_reads;
 
-pub mod audit;
 pub mod selection;
 
 pub mod gauges;
@@ -107,12 +80,11 @@ pub mod statistics;
 
 pub mod counters;
 
-pub mod ledger;
+pub mod reconciliation;
 
 pub mod open_work;
 
-pub mod floor;
-pub mod tally;
+pub mod tooling;
 
 use diesel::result::DatabaseErrorKind;
 

@@ -23,9 +23,9 @@ const ROWS_SOON: i64 = 50;
 
 /// How new the tables are.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Newness {
+pub enum TableState {
     /// All are known; nobody need ask again.
-    Over,
+    Analysed,
     /// One is being filled just now: it is worth asking again soon.
     Filling,
     /// Some are empty, or nearly.
@@ -38,16 +38,16 @@ const TAKEN_FOR_SMALL: &str = "
     where s.schemaname = current_schema() and c.reltuples < $1";
 
 /// Analyses those that have more rows by now than PostgreSQL takes them to have.
-pub async fn analyse(pool: &Pool) -> StoreResult<Newness> {
+pub async fn analyse(pool: &Pool) -> StoreResult<TableState> {
     let mut connection = pool.get().await?;
     let new: Vec<(String, i64)> =
         statement::<(Text, BigInt)>(TAKEN_FOR_SMALL).bind::<BigInt, _>(ROWS_MIN).load(&mut connection).await?;
-    let mut newness = Newness::Over;
+    let mut newness = TableState::Analysed;
     for (table, analyse) in TABLES {
         match new.iter().find(|(name, _)| name == table) {
             Some((_, ROWS_MIN..)) => drop(command(analyse).execute(&mut connection).await?),
-            Some((_, ROWS_SOON..)) => newness = Newness::Filling,
-            Some(_) if newness == Newness::Over => newness = Newness::Empty,
+            Some((_, ROWS_SOON..)) => newness = TableState::Filling,
+            Some(_) if newness == TableState::Analysed => newness = TableState::Empty,
             _ => {}
         }
     }

@@ -6,8 +6,8 @@ use diesel::sql_types::{Array, BigInt, Integer, Nullable, Text, Uuid as SqlUuid}
 use diesel_async::{AsyncConnection, AsyncPgConnection, RunQueryDsl};
 use uuid::Uuid;
 
-use super::operated::{self, Answered};
-use super::operator_actions::{self, Action, DONE};
+use super::operator::audit::{self, Action, DONE};
+use super::operator::{self, Answered};
 use super::statement::statement;
 use super::transitions::{self, BudgetChange, Requeue};
 use super::{Pool, StoreResult};
@@ -62,7 +62,7 @@ async fn redrive_locked(
     ids: &[SubmissionId],
     command: &Command<'_>,
 ) -> StoreResult<Vec<Answered<Redriven>>> {
-    let found = operated::lock(connection, command.tenant, ids).await?;
+    let found = operator::lock(connection, command.tenant, ids).await?;
     let released = release(connection, found.keys()).await?;
     let mut answered: HashMap<SubmissionId, Answered<Redriven>> = HashMap::new();
     for (id, row) in &found {
@@ -111,7 +111,7 @@ async fn record(
         "submissions": answered.iter().filter(|(_, one)| matches!(one, Answered::Done(_))).map(|(id, _)| id).collect::<Vec<_>>(),
     });
     let action = Action { actor: command.by, action: command.action, target: command.target, outcome, details };
-    operator_actions::record(connection, &action).await
+    audit::record(connection, &action).await
 }
 
 /// An open dead letter and the submission it speaks of.

@@ -6,9 +6,9 @@ use diesel::sql_types::{Array, Binary, Bool, Integer, Nullable, Text, Uuid as Sq
 use diesel_async::{AsyncConnection, AsyncPgConnection, RunQueryDsl};
 use uuid::Uuid;
 
-use super::commanded::{Made, hash_of};
-use super::operated::{self, Answered};
-use super::operator_actions::{self, Action, DONE};
+use super::operator::audit::{self, Action, DONE};
+use super::operator::{self, Answered};
+use super::operator::{Creation, hash_of};
 use super::statement::statement;
 use super::transitions::{self, BudgetChange, Requeue};
 use super::{Pool, StoreResult};
@@ -117,7 +117,7 @@ pub(super) async fn mint(
     batch: Option<Uuid>,
 ) -> StoreResult<HashMap<SubmissionId, Generation>> {
     let ids: Vec<SubmissionId> = items.iter().map(|item| item.submission).collect();
-    let found = operated::lock(connection, command.tenant, &ids).await?;
+    let found = operator::lock(connection, command.tenant, &ids).await?;
     let planned: Vec<(&Anew, Generation)> = items
         .iter()
         .filter_map(|item| {
@@ -166,7 +166,7 @@ pub async fn rejudge_once(
     command: &Command<'_>,
     key: &str,
     patch: Option<&Patch>,
-) -> StoreResult<(Made, Answered<Generation>)> {
+) -> StoreResult<(Creation, Answered<Generation>)> {
     // The update changes nothing; it waits for a concurrent use of the key, and returns its row.
     const TAKE: &str = "
         insert into rejudge_keys as k (tenant, idempotency_key, submission_id, body_hash) values ($1, $2, $3, $4)
@@ -188,7 +188,7 @@ pub async fn rejudge_once(
                     .get_result(connection)
                     .await?;
             if let Some(generation) = earlier {
-                let made = if is_same { Made::Known(id) } else { Made::KeyTaken(id) };
+                let made = if is_same { Creation::Known(id) } else { Creation::KeyTaken(id) };
                 return Ok((made, Answered::Done(Generation(generation))));
             }
             let answered = rejudge_in(connection, item, command).await?;
@@ -196,7 +196,7 @@ pub async fn rejudge_once(
                 Answered::Done(generation) => of_key(KEEP).bind::<Integer, _>(generation.0).execute(connection).await?,
                 _ => of_key(FREE).execute(connection).await?,
             };
-            Ok((Made::New, answered))
+            Ok((Creation::New, answered))
         })
         .await
 }
@@ -218,7 +218,7 @@ async fn rejudge_in(
     });
     let action =
         Action { actor: command.by, action: "submission.rejudge", target: &id.to_string(), outcome: DONE, details };
-    operator_actions::record(connection, &action).await?;
+    audit::record(connection, &action).await?;
     Ok(Answered::Done(generation))
 }
 

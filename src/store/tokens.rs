@@ -10,7 +10,7 @@ use diesel_async::{AsyncConnection, AsyncPgConnection, RunQueryDsl};
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
-use super::operator_actions::{self, Action, DONE};
+use super::operator::audit::{self, Action, DONE};
 use super::reports::decoded;
 use super::statement::{command, statement};
 use super::{Pool, StoreError, StoreResult};
@@ -305,5 +305,5 @@ async fn record(
     target: &str,
     details: serde_json::Value,
 ) -> StoreResult<()> {
-    operator_actions::record(connection, &Action { actor, action, target, outcome: DONE, details }).await
+    audit::record(connection, &Action { actor, action, target, outcome: DONE, details }).await
 }

@@ -8,8 +8,8 @@ use uuid::Uuid;
 use super::error::classify;
 use super::{Entry, StreamResult, Streams, entry_of, scripts};
 use crate::health::Report;
+use crate::store::recovery::watermarks::Watermark;
 use crate::store::timeline::Timeline;
-use crate::store::watermarks::Watermark;
 
 /// A report that its process does not renew expires after this many seconds.
 const REPORT_SECONDS: u64 = 15;

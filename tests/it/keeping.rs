@@ -3,7 +3,7 @@
 
 use judge_relay::protocol::SubmissionId;
 use judge_relay::protocol::submission::Applied;
-use judge_relay::store::ledger;
+use judge_relay::store::reconciliation;
 use judge_relay::store::retention::{Keep, Swept, sweep};
 
 use crate::harness::database::TestDatabase;
@@ -226,7 +226,7 @@ async fn a_submission_goes_as_a_whole_if_that_is_wanted_and_the_counters_stay() 
     assert_eq!(database.row(rest).await, "2 1 0 1", "the parked one's");
     assert_eq!(database.row(counters).await, before);
     assert_eq!(settled(&database.stores.database_url, None).await, Vec::<String>::new());
-    let books = ledger::read(&database.pool).await.unwrap();
+    let books = reconciliation::read(&database.pool).await.unwrap();
     assert_eq!((books.committed, books.removed, books.parked, books.judged), (4, 3, 1, 0));
     database.submit_all(&[new_submission("once")]).await;
 }

@@ -30,7 +30,7 @@ impl Desk {
         let mut places = self.places(&lanes);
         places.total = places.total.min(self.free_permits());
         let wanted = places.total;
-        if wanted == 0 || self.engine.signals.lock().blocked_by().is_some() {
+        if wanted == 0 || self.engine.signals.lock().turned_away().is_some() {
             return Ok(None);
         }
         let Ok(mut permits) = Arc::clone(&self.permits).try_acquire_many_owned(u32::try_from(wanted)?) else {

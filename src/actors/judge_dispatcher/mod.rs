@@ -143,7 +143,7 @@ impl Actor for JudgeDispatcher {
         let desk = Rc::clone(&self.desk);
         let (rounds, handle) = (Rounds::of(&desk.engine), self.handle.clone());
         PassLoop::spawn(&self.handle, ctx, async move || {
-            let fault = desk.engine.signals.lock().blocked_by().cloned();
+            let fault = desk.engine.signals.lock().turned_away().cloned();
             METRICS.breaker_open.set(i64::from(fault.is_some()));
             handle.set_blocked_by(fault.as_ref().map(|fault| &*fault.cause));
             rounds.pass(intake::pass(&desk, &batches)).await

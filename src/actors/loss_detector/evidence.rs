@@ -8,9 +8,9 @@ use tokio::time::Instant;
 use uuid::Uuid;
 
 use crate::protocol::SubmissionId;
-use crate::store::data_losses::MissingSubmission;
-use crate::store::lost_results::Confirmed;
-use crate::store::watermarks::Watermark;
+use crate::store::recovery::data_losses::MissingSubmission;
+use crate::store::recovery::lost_results::Confirmed;
+use crate::store::recovery::watermarks::Watermark;
 
 /// Finishes are remembered this long. Only a later finish expires one, so they last through a long outage.
 const REMEMBERED: Duration = Duration::from_secs(15 * 60);

@@ -21,7 +21,7 @@ pub use self::evidence::Evidence;
 pub use self::position::require_known_timeline;
 use self::repair::Repair;
 use super::{Engine, policy};
-use crate::store::{data_losses, watermarks};
+use crate::store::recovery::{data_losses, watermarks};
 use crate::stream::StoredPosition;
 use crate::supervision::{ActorHandle, CheckedPolicy, Escalation, PassLoop, PolicyError, Progress};
 

@@ -2,10 +2,10 @@
 
 use super::NAME;
 use crate::actors::{Engine, reconciler};
-use crate::store::data_losses::{self, MissingSubmission, Recent};
 use crate::store::lanes;
-use crate::store::lost_results::{self, Confirmed};
 use crate::store::outbox::EVENTS;
+use crate::store::recovery::data_losses::{self, MissingSubmission, Recent};
+use crate::store::recovery::lost_results::{self, Confirmed};
 use crate::stream::Entry;
 
 /// Finishes or entries in one step.
@@ -75,7 +75,7 @@ impl Repair {
 /// Checks the newest page of these finishes and removes it.
 async fn check_newest(engine: &Engine, loss: &Recent, finishes: &mut Vec<Confirmed>) -> anyhow::Result<()> {
     let rest = finishes.len().saturating_sub(PAGE);
-    let due = lost_results::send_again(&engine.pool, loss.id, &finishes[rest..]).await?;
+    let due = lost_results::requeue(&engine.pool, loss.id, &finishes[rest..]).await?;
     if due > 0 {
         engine.quiet.ends();
         log::warn!("{NAME}: the results of {due} submissions were lost; they are judged again");

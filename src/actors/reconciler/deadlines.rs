@@ -14,10 +14,10 @@ use crate::protocol::SubmissionId;
 use crate::protocol::controller::lost::Watch;
 use crate::protocol::controller::{Model, Outage, PROBE_JOBS, Time};
 use crate::protocol::suspects::Suspects;
-use crate::store::controller::lost::{self as jobs, Job};
 use crate::store::controller::{self, held};
 use crate::store::dead_letters::{self, DeadEntry};
-use crate::store::{StoreError, StoreResult, instances, lost};
+use crate::store::recovery::lost_jobs::{self as jobs, Job};
+use crate::store::{StoreError, StoreResult, instances, recovery::orphans};
 use crate::supervision::catch_item;
 
 /// Overdue attempts that one pass ends.
@@ -88,10 +88,10 @@ pub(super) async fn look(engine: &Engine, memory: &Memory, listening_for: Durati
         );
     }
     let released = release_held(engine, &model).await?;
-    let (astray, next) = lost::astray(&engine.pool, memory.walked_to.get(), UNCHANGED, PAGE).await?;
+    let (astray, next) = orphans::scan_submissions(&engine.pool, memory.walked_to.get(), UNCHANGED, PAGE).await?;
     let mut back = 0;
     if !astray.is_empty() {
-        back = lost::back(&engine.pool, &astray).await?;
+        back = orphans::requeue_submissions(&engine.pool, &astray).await?;
         found("astray", back);
         log::warn!("{NAME}: {back} open submissions that nothing held are due again");
     }

@@ -4,10 +4,10 @@ use std::time::Duration;
 
 use super::{Engine, NAME, PAGE, PAGES_MAX, UNDER_WAY, found};
 use crate::store::clock;
-use crate::store::losses::{self, Loss};
-use crate::store::lost_events::{self, Sent};
 use crate::store::outbox::EVENTS;
-use crate::store::redis_history::{self, Seen};
+use crate::store::recovery::lost_events::{self, Sent};
+use crate::store::recovery::redis_history::{self, Seen};
+use crate::store::recovery::stream_losses::{self, Loss};
 
 /// Events that one statement makes due again.
 const AT_ONCE: i32 = 2_000;
@@ -28,8 +28,8 @@ pub(super) async fn is_current_master(engine: &Engine, history: Option<&str>) ->
 
 /// Has all recent events compared with the stream.
 pub(super) async fn suspect_loss(engine: &Engine) -> anyhow::Result<()> {
-    lost_events::look_back(&engine.pool, engine.config.pace.events_resend).await?;
-    losses::record(&engine.pool, EVENTS, "stream").await?;
+    lost_events::rewind_mark(&engine.pool, engine.config.pace.events_resend).await?;
+    stream_losses::record(&engine.pool, EVENTS, "stream").await?;
     Ok(())
 }
 
@@ -49,7 +49,7 @@ pub(super) async fn check_stream(engine: &Engine, history: Option<&str>) -> anyh
 /// The stream is missing: all recent events are due again.
 pub(super) async fn requeue_all(engine: &Engine) -> anyhow::Result<()> {
     let window = engine.config.pace.events_resend;
-    lost_events::look_back(&engine.pool, window).await?;
+    lost_events::rewind_mark(&engine.pool, window).await?;
     // Another replica may do the same and finish first. What is published after that must not be sent once more.
     let is_missing = async || anyhow::Ok(engine.streams.missing(EVENTS).await?.is_some());
     while is_missing().await? && lost_events::end_leases(&engine.pool).await? > 0 {
@@ -61,7 +61,7 @@ pub(super) async fn requeue_all(engine: &Engine) -> anyhow::Result<()> {
     }
     let mut due = 0;
     loop {
-        match lost_events::all_due_again(&engine.pool, window, missing_at, AT_ONCE).await? {
+        match lost_events::requeue_all(&engine.pool, window, missing_at, AT_ONCE).await? {
             0 => break,
             sent_again => due += sent_again,
         }
@@ -90,9 +90,9 @@ pub(super) async fn compare(engine: &Engine, loss: &Loss, history: Option<&str>)
         let absent: Vec<&Sent> =
             sent.iter().zip(present).filter(|(_, present)| !present).map(|(sent, _)| sent).collect();
         if !absent.is_empty() {
-            due += lost_events::due_again(&engine.pool, &absent).await?;
+            due += lost_events::requeue(&engine.pool, &absent).await?;
         }
-        lost_events::looked_until(&engine.pool, newest, UNDER_WAY).await?;
+        lost_events::advance_mark(&engine.pool, newest, UNDER_WAY).await?;
         from = Some(newest);
         if sent.len() < usize::try_from(PAGE).unwrap_or(usize::MAX) {
             is_done = true;
@@ -104,6 +104,6 @@ pub(super) async fn compare(engine: &Engine, loss: &Loss, history: Option<&str>)
         log::warn!("{NAME}: {due} events are not in their stream and are sent again");
     }
     // An unfinished look is not old enough, whenever the loss was found.
-    losses::repaired(&engine.pool, loss, due, if is_done { LATE_MARK } else { Duration::MAX }).await?;
+    stream_losses::repaired(&engine.pool, loss, due, if is_done { LATE_MARK } else { Duration::MAX }).await?;
     Ok(())
 }

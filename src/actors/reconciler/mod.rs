@@ -23,9 +23,9 @@ use tokio::time::Instant;
 use self::deadlines::Memory;
 use super::quiet::Rounds;
 use super::{Engine, Wake, policy};
-use crate::store::losses::{self, Loss};
-use crate::store::lost::{self, Suspect};
 use crate::store::outbox::EVENTS;
+use crate::store::recovery::lost_intents::{self, PublishedIntent};
+use crate::store::recovery::stream_losses::{self, Loss};
 use crate::store::{StoreError, lanes};
 use crate::supervision::{ActorHandle, CheckedPolicy, Escalation, PassLoop, PolicyError, Progress};
 use crate::telemetry::METRICS;
@@ -143,7 +143,7 @@ async fn restore_streams(engine: &Engine) -> anyhow::Result<usize> {
         note(destination, create_if_missing(engine, destination).await);
     }
     note(EVENTS, events::check_stream(engine, history).await);
-    for loss in losses::open(&engine.pool).await? {
+    for loss in stream_losses::open(&engine.pool).await? {
         count += 1;
         note(&loss.stream, repair(engine, &loss, history).await);
     }
@@ -166,7 +166,7 @@ async fn restore_streams(engine: &Engine) -> anyhow::Result<usize> {
 /// stream is there, so that no later one of the same submission enters it before them.
 async fn create_if_missing(engine: &Engine, destination: &str) -> anyhow::Result<()> {
     let Some(what) = engine.streams.missing(destination).await? else { return Ok(()) };
-    if losses::record(&engine.pool, destination, what).await? {
+    if stream_losses::record(&engine.pool, destination, what).await? {
         METRICS.stream_losses_total.with_label_values(&[destination]).inc();
         log::warn!("{NAME}: the {what} of {destination} is missing and is created");
         if (destination, what) == (RESULTS, "stream") {
@@ -188,7 +188,7 @@ async fn repair(engine: &Engine, loss: &Loss, history: Option<&str>) -> anyhow::
     // Whatever was published before the stream was missed is gone with it; no need to wait for what is under way.
     let due = look_up(engine, &loss.stream, Duration::ZERO).await?;
     found("entries", due);
-    losses::repaired(&engine.pool, loss, due, Duration::ZERO).await?;
+    stream_losses::repaired(&engine.pool, loss, due, Duration::ZERO).await?;
     log::warn!("{NAME}: {} is repaired, {due} submissions are due again", loss.stream);
     Ok(())
 }
@@ -198,20 +198,20 @@ async fn repair(engine: &Engine, loss: &Loss, history: Option<&str>) -> anyhow::
 async fn look_up(engine: &Engine, destination: &str, age: Duration) -> anyhow::Result<usize> {
     let (mut due, mut from, mut is_settled) = (0, None, true);
     for _ in 0..PAGES_MAX {
-        let suspects = lost::suspects(&engine.pool, destination, age, from, PAGE).await?;
+        let suspects = lost_intents::unsettled(&engine.pool, destination, age, from, PAGE).await?;
         let Some(newest) = suspects.last().map(|suspect| suspect.published_at) else { break };
-        let waiting: Vec<&Suspect> = suspects.iter().filter(|suspect| suspect.is_waiting).collect();
+        let waiting: Vec<&PublishedIntent> = suspects.iter().filter(|suspect| suspect.is_waiting).collect();
         let ids: Vec<_> = waiting.iter().map(|suspect| (&*suspect.stream_id, suspect.event_id)).collect();
         let present = engine.streams.present(destination, &ids, None).await?;
         let (there, absent): (Vec<_>, Vec<_>) = waiting.into_iter().zip(present).partition(|(_, present)| *present);
-        let absent: Vec<&Suspect> = absent.into_iter().map(|(suspect, _)| suspect).collect();
+        let absent: Vec<&PublishedIntent> = absent.into_iter().map(|(suspect, _)| suspect).collect();
         if !absent.is_empty() {
-            due += lost::due_again(&engine.pool, &absent).await?;
+            due += lost_intents::requeue(&engine.pool, &absent).await?;
         }
         if is_settled && !age.is_zero() {
             // A mark that was on its way may still come from before a younger one, so only what has rested is settled. The mark stops at the first that waits; what lies behind it is looked at from here on, and again next time.
             let until = there.first().map_or(newest, |(suspect, _)| suspect.published_at);
-            lost::settle_until(&engine.pool, destination, until).await?;
+            lost_intents::settle_until(&engine.pool, destination, until).await?;
             is_settled = there.is_empty();
         }
         from = Some(newest);

@@ -5,17 +5,17 @@ use std::collections::BTreeMap;
 use super::{Engine, NAME, PAGE, found};
 use crate::protocol::JudgeId;
 use crate::store::instances;
-use crate::store::stranded::{self, Unrecorded};
+use crate::store::recovery::orphans::{self, UnansweredAttempt};
 
 /// Makes due again what a process that died was sending, if its entry is not in its stream any more: while the entry is there,
 /// PelReaper's taker rescues it. Returns how many.
 pub(super) async fn rescue(engine: &Engine) -> anyhow::Result<usize> {
     let rescues_max = engine.config.pace.budget.rescues_max;
-    let unrecorded = stranded::unrecorded(&engine.pool, rescues_max, PAGE).await?;
-    if unrecorded.is_empty() || !instances::may_judge_others(&engine.pool, engine.instance).await? {
+    let unrecorded = orphans::attempts_of_dead_senders(&engine.pool, rescues_max, PAGE).await?;
+    if unrecorded.is_empty() || !instances::may_declare_others_dead(&engine.pool, engine.instance).await? {
         return Ok(0);
     }
-    let mut by_stream: BTreeMap<&str, Vec<&Unrecorded>> = BTreeMap::new();
+    let mut by_stream: BTreeMap<&str, Vec<&UnansweredAttempt>> = BTreeMap::new();
     for one in &unrecorded {
         by_stream.entry(&one.destination).or_default().push(one);
     }
@@ -28,7 +28,7 @@ pub(super) async fn rescue(engine: &Engine) -> anyhow::Result<usize> {
     if gone.is_empty() {
         return Ok(0);
     }
-    let due = stranded::due_again(&engine.pool, &gone, rescues_max).await?;
+    let due = orphans::requeue_attempts(&engine.pool, &gone, rescues_max).await?;
     found("stranded", due);
     if due > 0 {
         log::warn!(

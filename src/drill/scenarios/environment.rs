@@ -13,7 +13,7 @@ use crate::drill::report::Figure;
 use crate::drill::run::Course;
 use crate::drill::watch::Watcher;
 use crate::embedded::fake_controller::{FakeHandle, Journal};
-use crate::store::tally::{self, Progress};
+use crate::store::tooling::totals::{self, Progress};
 
 /// The most items that the API takes in one batch.
 const BATCH: usize = 500;
@@ -100,7 +100,7 @@ impl<'a> Environment<'a> {
     }
 
     pub(super) async fn progress(&self) -> Option<Progress> {
-        tally::progress(self.watcher.pool()).await.ok()
+        totals::progress(self.watcher.pool()).await.ok()
     }
 
     async fn controller(&self) -> Value {

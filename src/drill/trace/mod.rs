@@ -16,7 +16,7 @@ use super::oracle::Job;
 use crate::config::VARIABLES;
 use crate::protocol::model::Rules;
 use crate::protocol::submission::Budget;
-use crate::store::histories::{self, History};
+use crate::store::tooling::histories::{self, History};
 use crate::store::{Pool, StoreResult};
 
 pub use replay::replay;

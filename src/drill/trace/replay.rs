@@ -7,7 +7,7 @@ use std::hash::{DefaultHasher, Hash, Hasher};
 use super::steps::{Happened, Place};
 use crate::protocol::model::Rules;
 use crate::protocol::submission::State;
-use crate::store::histories::History;
+use crate::store::tooling::histories::History;
 
 /// An answer is recorded without the submission's lock: it may belong before a step that is so much older, microseconds.
 const UNLOCKED: i64 = 100_000;

@@ -3,7 +3,7 @@
 use crate::protocol::Verdict;
 use crate::protocol::model::{Answer, Callback, Cause, DeadLetter, Entry, Fate, Rows, Rules, Says};
 use crate::protocol::submission::{AttemptState, Begin, State};
-use crate::store::histories::{History, Told, Tried};
+use crate::store::tooling::histories::{AttemptRecord, History, OutboxRecord};
 
 /// A row other than one of the outbox. Named by its place in the history.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -140,7 +140,7 @@ impl Place {
         let live = self.live();
         let closed_as = |reason: &str| {
             // A late verdict of the attempt has wiped out why it had been closed before.
-            let was_closed = |attempt: &Tried| {
+            let was_closed = |attempt: &AttemptRecord| {
                 attempt.close_reason.as_deref() == Some(reason) || attempt.state == AttemptState::Finished.as_str()
             };
             live.filter(|(_, attempt)| was_closed(&history.attempts[*attempt])).map(|one| one.0)
@@ -193,7 +193,7 @@ impl Place {
         })
     }
 
-    fn park(&mut self, next: &Told, live: Option<usize>, rules: &Rules) -> bool {
+    fn park(&mut self, next: &OutboxRecord, live: Option<usize>, rules: &Rules) -> bool {
         let letter = next.letter.as_deref().unwrap_or_default();
         match (letter, live) {
             ("attempt_budget_spent", Some(attempt)) => self.rows.overdue(attempt, false, rules),
@@ -245,7 +245,7 @@ impl Place {
                 return Err(format!("attempt {name} was to be {}, not {recorded}", state.as_str()));
             }
         }
-        let is_superseded = |(row, told): (&crate::protocol::model::OutboxRow, &Told)| {
+        let is_superseded = |(row, told): (&crate::protocol::model::OutboxRow, &OutboxRecord)| {
             !told.is_superseded || row.fate == Fate::Superseded
         };
         if !rows.outbox.iter().zip(&history.outbox).all(is_superseded) {

@@ -3,25 +3,25 @@
 use uuid::Uuid;
 
 use super::*;
-use crate::store::histories::{Came, Told, Tried};
+use crate::store::tooling::histories::{AttemptRecord, OutboxRecord, ResultRecord};
 
 const INTENT: Uuid = Uuid::from_u128(1);
 
-fn told(sequence: i64, generation: i32, cause: &str, occurred: i64) -> Told {
+fn told(sequence: i64, generation: i32, cause: &str, occurred: i64) -> OutboxRecord {
     let is_event = matches!(cause, "verdict" | "parked" | "cancelled");
-    Told {
+    OutboxRecord {
         event_id: Uuid::from_u128(sequence.unsigned_abs().into()),
         sequence,
         generation,
         cause: cause.to_owned(),
         occurred,
         published: Some(occurred + if is_event { 5 } else { 1 }),
-        ..Told::default()
+        ..OutboxRecord::default()
     }
 }
 
-fn tried(number: u128, generation: i32, intent: Uuid, started: i64, end: (&str, Option<&str>)) -> Tried {
-    Tried {
+fn tried(number: u128, generation: i32, intent: Uuid, started: i64, end: (&str, Option<&str>)) -> AttemptRecord {
+    AttemptRecord {
         judge_id: Uuid::from_u128(100 + number),
         generation,
         event_id: Some(intent),
@@ -29,12 +29,12 @@ fn tried(number: u128, generation: i32, intent: Uuid, started: i64, end: (&str, 
         state: end.0.to_owned(),
         close_reason: end.1.map(str::to_owned),
         started,
-        ..Tried::default()
+        ..AttemptRecord::default()
     }
 }
 
-fn came(number: u128, generation: i32, disposition: &str, applied: i64) -> Came {
-    Came { judge_id: Uuid::from_u128(100 + number), generation, disposition: disposition.to_owned(), applied }
+fn came(number: u128, generation: i32, disposition: &str, applied: i64) -> ResultRecord {
+    ResultRecord { judge_id: Uuid::from_u128(100 + number), generation, disposition: disposition.to_owned(), applied }
 }
 
 /// Submitted, failed once, judged; rejudged, and judged again after a redrive of what was parked.
@@ -152,8 +152,8 @@ const PLANTED: &[Planted] = &[
     (
         "a rescue of what was answered",
         |history| {
-            let attempt = Tried { answered: Some(12), ..history.attempts[0].clone() };
-            let rescue = Tried {
+            let attempt = AttemptRecord { answered: Some(12), ..history.attempts[0].clone() };
+            let rescue = AttemptRecord {
                 judge_id: Uuid::from_u128(9),
                 is_rescue: true,
                 started: 1_000_000,

@@ -23,7 +23,7 @@ use super::fake_controller::{
 use super::stack::{Stack, StackOptions};
 use super::stores::{Listen, StoreOptions};
 use crate::store::pool::PoolOptions;
-use crate::store::tally::{self, Progress};
+use crate::store::tooling::totals::{self, Progress};
 use crate::store::{Pool, lanes, outbox};
 use crate::stream::{StreamOptions, Streams};
 
@@ -170,7 +170,7 @@ impl<'a> Observer<'a> {
         loop {
             match tokio::time::timeout(LOOK_EVERY, &mut done).await {
                 Ok(done) => return done,
-                Err(_) => display.show(&tally::progress(&self.pool).await?),
+                Err(_) => display.show(&totals::progress(&self.pool).await?),
             }
         }
     }
@@ -180,7 +180,7 @@ impl<'a> Observer<'a> {
         let count = i64::try_from(count).context("so many submissions cannot be counted")?;
         let (mut before, mut moved_at) = (Progress::default(), Instant::now());
         loop {
-            let progress = tally::progress(&self.pool).await?;
+            let progress = totals::progress(&self.pool).await?;
             display.show(&progress);
             let is_settled = progress.submitted == count && progress.judged + progress.parked == count;
             if is_settled
@@ -209,8 +209,8 @@ impl<'a> Observer<'a> {
         Ok(Observed {
             count,
             answers,
-            tally: tally::tally(&self.pool).await?,
-            standings: tally::standings(&self.pool).await?,
+            tally: totals::read(&self.pool).await?,
+            standings: totals::standings(&self.pool).await?,
             events_in_stream: self.streams.depth(outbox::EVENTS).await?.length,
             work_in_streams,
             journal: self.stack.controller.journal(),

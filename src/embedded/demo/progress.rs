@@ -5,7 +5,7 @@ use std::time::{Duration, Instant};
 
 use indicatif::{ProgressBar, ProgressStyle};
 
-use crate::store::tally::Progress;
+use crate::store::tooling::totals::Progress;
 
 /// Between two lines, unless a tenth was done meanwhile.
 const LINE_EVERY: Duration = Duration::from_secs(2);

@@ -9,7 +9,7 @@ use uuid::Uuid;
 use super::client::Answers;
 use super::workload::Expected;
 use crate::embedded::fake_controller::{Counters, CreateAnswer, Journal};
-use crate::store::tally::Tally;
+use crate::store::tooling::totals::Totals;
 
 /// Everything that was counted when all was over.
 pub struct Observed {
@@ -18,7 +18,7 @@ pub struct Observed {
     /// The responses that the client received.
     pub answers: Answers,
     /// What the tables hold.
-    pub tally: Tally,
+    pub tally: Totals,
     /// The outcome for each submission: state and verdict.
     pub standings: Vec<(Uuid, String, Option<String>)>,
     /// Entries of the `events` stream.
@@ -108,7 +108,7 @@ pub struct Report {
     /// All checks.
     pub checks: Vec<Check>,
     /// What the tables hold.
-    pub tables: Tally,
+    pub tables: Totals,
     /// What the controller counted.
     pub controller: ControllerFigures,
     /// What the client counted.

@@ -12,13 +12,15 @@ use super::super::auth::{Permission, caller};
 use super::super::error::{ApiError, InvalidField, ProblemDetails};
 use super::super::fields::Fields;
 use super::{optional_json, typed};
-use crate::store::actors::{self as store, Deed, Order, Ordered, ToldActors, Wish};
+use crate::store::instances::actors::{
+    self as store, ActorAction, CommandRequest, InstanceActors, IssueOutcome, IssuedCommand,
+};
 
 /// The actors of all live processes.
 #[derive(Clone, Debug, Serialize, ToSchema)]
 pub struct ActorList {
     /// The processes, by host.
-    pub items: Vec<ToldActors>,
+    pub items: Vec<InstanceActors>,
 }
 
 /// The processes to restart the actor in. The body is optional.
@@ -46,9 +48,9 @@ pub struct OrderAnswer {
     /// The actor.
     pub actor: String,
     /// The requested action.
-    pub what: Deed,
+    pub what: ActorAction,
     /// One command per target process. Each is executed within about a second.
-    pub orders: Vec<Order>,
+    pub orders: Vec<IssuedCommand>,
 }
 
 /// Lists the actors of every live process: state, what they wait for, restarts, last failure, last pass.
@@ -61,7 +63,7 @@ pub struct OrderAnswer {
 )]
 pub async fn list(api: web::Data<Api>, request: HttpRequest) -> Result<HttpResponse, ApiError> {
     let caller = caller(&api, &request, Permission::ReadStatus).await?;
-    let items = caller.view(api.store(store::living(&api.pool)).await?);
+    let items = caller.view(api.store(store::list(&api.pool)).await?);
     Ok(HttpResponse::Ok().json(ActorList { items }))
 }
 
@@ -72,7 +74,7 @@ pub async fn list(api: web::Data<Api>, request: HttpRequest) -> Result<HttpRespo
     params(("name" = String, Path, description = "The actor's name")),
     request_body(content = Option<RestartBody>),
     responses(
-        (status = 202, description = "Ordered", body = OrderAnswer),
+        (status = 202, description = "The command was issued", body = OrderAnswer),
         (status = 404, description = "There is no such actor; the names that there are", body = ProblemDetails, content_type = "application/problem+json"),
         (status = 409, description = "No such process lives", body = ProblemDetails, content_type = "application/problem+json"),
         (status = 422, description = "Every problem of the body", body = ProblemDetails, content_type = "application/problem+json"),
@@ -91,7 +93,7 @@ pub async fn restart(
         Some(body) => checked(body, &["instance"]).map_err(ApiError::Invalid)?.1,
         None => None,
     };
-    order(&api, &Wish { actor: &name, instance, deed: Deed::Restart, by: &caller.name }).await
+    order(&api, &CommandRequest { actor: &name, instance, action: ActorAction::Restart, by: &caller.name }).await
 }
 
 /// Injects a failure into an actor, in processes with JUDGE_RELAY_DRILLS=true. It counts as a real failure.
@@ -100,7 +102,7 @@ pub async fn restart(
     params(("name" = String, Path, description = "The actor's name")),
     request_body(content = CrashBody),
     responses(
-        (status = 202, description = "Ordered", body = OrderAnswer),
+        (status = 202, description = "The command was issued", body = OrderAnswer),
         (status = 404, description = "There is no such actor; the names that there are", body = ProblemDetails, content_type = "application/problem+json"),
         (status = 409, description = "Drills are not enabled, or no such process lives", body = ProblemDetails, content_type = "application/problem+json"),
         (status = 422, description = "Every problem of the body", body = ProblemDetails, content_type = "application/problem+json"),
@@ -115,30 +117,30 @@ pub async fn crash(
 ) -> Result<HttpResponse, ApiError> {
     let caller = caller(&api, &request, Permission::SharedControls).await?;
     let body = super::super::body::read_json(&request, body, api.body_limits.single).await?;
-    let (deed, instance) = checked(&body, &["how", "instance"]).map_err(ApiError::Invalid)?;
-    order(&api, &Wish { actor: &name, instance, deed, by: &caller.name }).await
+    let (action, instance) = checked(&body, &["how", "instance"]).map_err(ApiError::Invalid)?;
+    order(&api, &CommandRequest { actor: &name, instance, action, by: &caller.name }).await
 }
 
-async fn order(api: &Api, wish: &Wish<'_>) -> Result<HttpResponse, ApiError> {
-    match api.store(store::order(&api.pool, wish)).await? {
-        Ordered::Given(orders) => {
-            let answer = OrderAnswer { actor: wish.actor.to_owned(), what: wish.deed, orders };
+async fn order(api: &Api, wish: &CommandRequest<'_>) -> Result<HttpResponse, ApiError> {
+    match api.store(store::issue(&api.pool, wish)).await? {
+        IssueOutcome::Issued(orders) => {
+            let answer = OrderAnswer { actor: wish.actor.to_owned(), what: wish.action, orders };
             Ok(HttpResponse::Accepted().json(answer))
         }
-        Ordered::NoSuchActor(names) => Err(ApiError::NoSuchName("actor", names)),
-        Ordered::Refused(why) => Err(ApiError::NotNow(why)),
+        IssueOutcome::NoSuchActor(names) => Err(ApiError::NoSuchName("actor", names)),
+        IssueOutcome::Refused(why) => Err(ApiError::NotNow(why)),
     }
 }
 
 /// Parses the command and its target. It is a restart unless `how` is among the known fields.
-fn checked(raw: &RawValue, known: &[&str]) -> Result<(Deed, Option<Uuid>), Vec<InvalidField>> {
+fn checked(raw: &RawValue, known: &[&str]) -> Result<(ActorAction, Option<Uuid>), Vec<InvalidField>> {
     let mut fields = Fields::of(raw, "$", known).map_err(|problem| vec![problem])?;
-    let mut deed = Deed::Restart;
+    let mut action = ActorAction::Restart;
     if known.contains(&"how") {
         let word = fields.required_raw("how").and_then(|_| fields.text("how"));
-        let found = Deed::ALL.into_iter().filter(|deed| *deed != Deed::Restart);
-        match found.clone().find(|deed| word.as_deref() == Some(deed.as_str())) {
-            Some(found) => deed = found,
+        let found = ActorAction::ALL.into_iter().filter(|action| *action != ActorAction::Restart);
+        match found.clone().find(|action| word.as_deref() == Some(action.as_str())) {
+            Some(found) => action = found,
             None if word.is_some() => fields.report("how", "must be one of: panic, stop, hang"),
             None => {}
         }
@@ -149,14 +151,14 @@ fn checked(raw: &RawValue, known: &[&str]) -> Result<(Deed, Option<Uuid>), Vec<I
         typed(&mut fields, "instance", "must be the id of a process, a UUID")
     };
     let problems = fields.into_problems();
-    if problems.is_empty() { Ok((deed, instance)) } else { Err(problems) }
+    if problems.is_empty() { Ok((action, instance)) } else { Err(problems) }
 }
 
 #[cfg(test)]
 mod tests {
     use super::*;
 
-    fn read(text: &str, known: &[&str]) -> Result<(Deed, Option<Uuid>), Vec<String>> {
+    fn read(text: &str, known: &[&str]) -> Result<(ActorAction, Option<Uuid>), Vec<String>> {
         let raw: Box<RawValue> = serde_json::from_str(text).expect("JSON");
         checked(&raw, known).map_err(|problems| problems.into_iter().map(|problem| problem.path).collect())
     }
@@ -164,8 +166,8 @@ mod tests {
     #[test]
     fn a_crash_says_how_and_a_restart_only_where() {
         let id = Uuid::from_u128(7);
-        assert_eq!(read(&format!(r#"{{"instance":"{id}"}}"#), &["instance"]), Ok((Deed::Restart, Some(id))));
-        assert_eq!(read(r#"{"how":"hang","instance":null}"#, &["how", "instance"]), Ok((Deed::Hang, None)));
+        assert_eq!(read(&format!(r#"{{"instance":"{id}"}}"#), &["instance"]), Ok((ActorAction::Restart, Some(id))));
+        assert_eq!(read(r#"{"how":"hang","instance":null}"#, &["how", "instance"]), Ok((ActorAction::Hang, None)));
         for bad in [r#"{"how":"restart"}"#, r#"{"how":"explode"}"#, r#"{"how":1}"#, "{}"] {
             assert_eq!(read(bad, &["how", "instance"]).expect_err(bad), ["$.how"]);
         }

@@ -10,7 +10,7 @@ use super::super::auth::{Permission, caller};
 use super::super::error::{ApiError, InvalidField, ProblemDetails};
 use super::super::paging::{Paged, Parameters};
 use super::super::query::Query;
-use crate::store::audit::{self as store, Filter, RecordedAction};
+use crate::store::operator::audit::{self as store, Filter, RecordedAction};
 
 /// A page of the audit log.
 #[derive(Clone, Debug, Serialize, ToSchema)]

@@ -20,7 +20,7 @@ use super::replays::both;
 use super::selection_body::PreviewAnswer;
 use super::{done, id_in, known_tenant};
 use crate::actors::rejudge_runner;
-use crate::store::commanded::Made;
+use crate::store::operator::Creation;
 use crate::store::rejudge_batches::{self as store, BatchRow, Control, NewBatch};
 use crate::store::selection::queued;
 
@@ -202,20 +202,20 @@ pub async fn make(api: web::Data<Api>, request: HttpRequest, body: web::Payload)
         include_queued: asked.include_queued,
         idempotency_key: key,
     };
-    let made = api.store(store::make(&api.pool, &batch)).await?;
+    let made = api.store(store::create(&api.pool, &batch)).await?;
     let id = match made {
-        Made::New => batch.id,
-        Made::Known(id) => id,
-        Made::KeyTaken(id) => return Err(ApiError::CommandKeyTaken("Batch", id)),
+        Creation::New => batch.id,
+        Creation::Known(id) => id,
+        Creation::KeyTaken(id) => return Err(ApiError::CommandKeyTaken("Batch", id)),
     };
     let row = api.store(store::read(&api.pool, &batch.tenant, id)).await?.ok_or(ApiError::Internal)?;
-    if made == Made::New && row.items.waiting > 0 {
+    if made == Creation::New && row.items.waiting > 0 {
         _ = tokio::time::timeout(api.store_limit, rejudge_runner::start_queued(&api.pool, &batch)).await;
         (api.wake)();
     }
     let mut response = HttpResponse::Created();
     response.insert_header((LOCATION, format!("/v1/admin/rejudge-batches/{id}")));
-    if made != Made::New {
+    if made != Creation::New {
         response.insert_header((REPLAYED, "true"));
     }
     Ok(response.json(BatchAnswer::from(row)))

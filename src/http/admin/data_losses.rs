@@ -12,7 +12,7 @@ use super::super::paging::{Paged, place_of};
 use super::super::query::Query;
 use super::dead_letter_reads::whose;
 use super::id_in;
-use crate::store::data_losses::{self as store, DataLoss, MissingSubmission, NOTE};
+use crate::store::recovery::data_losses::{self as store, DataLoss, MissingSubmission, NOTE};
 
 /// The losses.
 #[derive(Clone, Debug, Serialize, ToSchema)]

@@ -15,14 +15,14 @@ use super::super::error::{ApiError, InvalidField, ProblemDetails};
 use super::super::paging::{Paged, Parameters};
 use super::super::query::Query;
 use super::id_in;
-use crate::store::letters::{self, Filter, Group, Letter, Whose};
+use crate::store::dead_letters::{self, DeadLetter, Filter, Group, TenantScope};
 
 /// A page of dead letters.
 #[derive(Clone, Debug, Serialize, ToSchema)]
 #[schema(as = LetterList)]
 pub struct DeadLetterList {
     /// The dead letters, newest first.
-    pub items: Vec<Letter>,
+    pub items: Vec<DeadLetter>,
     /// The value of `after` for the next page; null on the last one.
     pub next: Option<String>,
     /// The URL of the next page; null on the last one.
@@ -42,7 +42,7 @@ pub struct GroupList {
 pub struct DeadLetterDetails {
     /// The dead letter.
     #[serde(flatten)]
-    pub letter: Letter,
+    pub letter: DeadLetter,
     /// The fields of a stream entry or the body of a finish callback. Null if there is none, and for viewers.
     pub payload: Option<Payload>,
     /// Is there a payload that the role may not see?
@@ -70,8 +70,8 @@ impl Payload {
 
 /// The dead letters that a caller may see. Those without a known tenant could be anyone's, so only the environment's
 /// administrator sees them.
-pub(in super::super) fn whose(caller: &Caller) -> Whose<'_> {
-    Whose { tenant: &caller.tenant, also_nobodys: caller.is_environment_admin }
+pub(in super::super) fn whose(caller: &Caller) -> TenantScope<'_> {
+    TenantScope { tenant: &caller.tenant, include_unowned: caller.is_environment_admin }
 }
 
 /// Reads the conditions; `after` and `limit` are for lists only.
@@ -117,7 +117,7 @@ pub(in super::super) fn conditions(query: &Query, is_list: bool) -> Result<(Filt
 pub async fn list(api: web::Data<Api>, request: HttpRequest) -> Result<HttpResponse, ApiError> {
     let caller = caller(&api, &request, Permission::ReadStatus).await?;
     let (filter, limit) = conditions(&Query::parse(request.query_string()), true).map_err(ApiError::Invalid)?;
-    let rows = caller.view(api.store(letters::list(&api.pool, whose(&caller), &filter, limit + 1)).await?);
+    let rows = caller.view(api.store(dead_letters::list(&api.pool, whose(&caller), &filter, limit + 1)).await?);
     let Paged { rows: items, next, next_url } = Paged::of(&request, rows, limit, |letter| letter.id);
     Ok(HttpResponse::Ok().json(DeadLetterList { items, next, next_url }))
 }
@@ -142,7 +142,7 @@ pub async fn list(api: web::Data<Api>, request: HttpRequest) -> Result<HttpRespo
 pub async fn groups(api: web::Data<Api>, request: HttpRequest) -> Result<HttpResponse, ApiError> {
     let caller = caller(&api, &request, Permission::ReadStatus).await?;
     let (filter, _) = conditions(&Query::parse(request.query_string()), false).map_err(ApiError::Invalid)?;
-    let items = caller.view(api.store(letters::groups(&api.pool, whose(&caller), &filter)).await?);
+    let items = caller.view(api.store(dead_letters::groups(&api.pool, whose(&caller), &filter)).await?);
     Ok(HttpResponse::Ok().json(GroupList { items }))
 }
 
@@ -166,7 +166,7 @@ pub async fn read(api: web::Data<Api>, request: HttpRequest, id: web::Path<Strin
 
 /// A dead letter, with its payload if the caller may see it.
 pub(in super::super) async fn whole(api: &Api, caller: &Caller, id: &str) -> Result<DeadLetterDetails, ApiError> {
-    let found = api.store(letters::read(&api.pool, whose(caller), id_in(id, "dead letter")?)).await?;
+    let found = api.store(dead_letters::read(&api.pool, whose(caller), id_in(id, "dead letter")?)).await?;
     let (letter, payload) = found.ok_or(ApiError::NotFound("dead letter"))?;
     let letter = caller.view(letter);
     let is_shown = caller.may(Permission::Operate);

@@ -17,7 +17,7 @@ use super::super::fields::Fields;
 use super::submissions::outcome_name;
 use super::typed;
 use crate::protocol::SubmissionId;
-use crate::store::operated::Answered;
+use crate::store::operator::Answered;
 use crate::store::redrive::{self, Letter, Redriven, TOGETHER_MAX};
 
 /// Which dead letters. Either `ids` or `cause_class`.

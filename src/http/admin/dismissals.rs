@@ -15,8 +15,8 @@ use super::super::fields::Fields;
 use super::dead_letter_reads::whose;
 use super::dead_letter_redrives::{DeadLetterAnswer, Which, which_of};
 use super::typed;
-use crate::store::letters::{self, Dismissal, Handled, TOGETHER_MAX};
-use crate::store::operated::Answered;
+use crate::store::dead_letters::{self, Dismissal, Handled, TOGETHER_MAX};
+use crate::store::operator::Answered;
 
 /// Which dead letters. Either `ids` or `cause_class`.
 // Used only for the OpenAPI document.
@@ -70,13 +70,13 @@ pub async fn dismiss(api: web::Data<Api>, request: HttpRequest, body: web::Paylo
             (ids, number, format!("{number} dead letters"))
         }
         Which::Cause(cause) => {
-            let (ids, number) = api.store(letters::dismissable(&api.pool, whose, &cause, TOGETHER_MAX)).await?;
+            let (ids, number) = api.store(dead_letters::dismissable(&api.pool, whose, &cause, TOGETHER_MAX)).await?;
             (ids, number, format!("cause {cause}"))
         }
     };
     let (by, reason, dry_run) = (&*caller.name, &*asked.reason, asked.dry_run);
     let dismissal = Dismissal { whose, by, reason, target: &target, dry_run };
-    let handled = api.store(letters::dismiss(&api.pool, &ids, &dismissal)).await?;
+    let handled = api.store(dead_letters::dismiss(&api.pool, &ids, &dismissal)).await?;
     let left = matched - i64::try_from(handled.len()).unwrap_or(i64::MAX);
     let dismissed = handled.iter().filter(|one| one.answer == Answered::Done(())).count();
     let items = handled.into_iter().map(|one| answer(one, dry_run)).collect();

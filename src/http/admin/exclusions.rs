@@ -16,7 +16,7 @@ use super::selection_body::SelectionBody;
 use super::{done, id_in, optional_json};
 use crate::protocol::SubmissionId;
 use crate::store::exclusions::{self, Change, Command};
-use crate::store::operated::Answered;
+use crate::store::operator::Answered;
 
 /// The exclusion or inclusion of one submission.
 #[derive(Debug, Serialize, Deserialize, ToSchema)]

@@ -16,7 +16,7 @@ use super::super::fields::Fields;
 use super::selection_body::{PreviewAnswer, SelectionBody, preview, selection_of};
 use super::{known_tenant, typed};
 use crate::protocol::SubmissionId;
-use crate::store::operated::Answered;
+use crate::store::operator::Answered;
 use crate::store::redrive::{self, TOGETHER_MAX};
 use crate::store::selection::{self as store, Selection};
 use crate::store::{StoreResult, cancel};

@@ -31,7 +31,7 @@ use super::body::optional_json;
 use super::error::ApiError;
 use super::fields::Fields;
 use crate::store::known_tenants;
-use crate::store::operated::Answered;
+use crate::store::operator::Answered;
 
 /// A command over a selection would succeed without any effect on a misspelt tenant.
 async fn known_tenant(api: &super::Api, caller: &super::Caller) -> Result<(), ApiError> {

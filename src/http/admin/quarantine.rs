@@ -15,7 +15,7 @@ use super::super::fields::Fields;
 use super::super::paging::{Paged, Parameters};
 use super::super::query::Query;
 use super::{done, id_in, typed};
-use crate::store::operated::Answered;
+use crate::store::operator::Answered;
 use crate::store::quarantine::{self as store, Quarantined, Repair, Skip, TOGETHER_MAX};
 
 /// A page of rows in quarantine.

@@ -17,8 +17,8 @@ use super::super::idempotency::{REPLAYED, optional_key};
 use super::super::paging::{Paged, place_of};
 use super::super::query::Query;
 use super::{done, id_in, known_tenant, typed};
-use crate::store::commanded::Made;
 use crate::store::event_replays::{self as store, IDS_MAX, NewReplay, Preview, Replay, Selection};
+use crate::store::operator::Creation;
 
 /// A new replay.
 // Used only for the OpenAPI document.
@@ -89,16 +89,16 @@ pub async fn make(api: web::Data<Api>, request: HttpRequest, body: web::Payload)
         selection: asked.selection,
         idempotency_key: key,
     };
-    let made = api.store(store::make(&api.pool, &replay)).await?;
+    let made = api.store(store::create(&api.pool, &replay)).await?;
     let id = match made {
-        Made::New => replay.id,
-        Made::Known(id) => id,
-        Made::KeyTaken(id) => return Err(ApiError::CommandKeyTaken("Replay", id)),
+        Creation::New => replay.id,
+        Creation::Known(id) => id,
+        Creation::KeyTaken(id) => return Err(ApiError::CommandKeyTaken("Replay", id)),
     };
     let row = api.store(store::read(&api.pool, &replay.tenant, id)).await?.ok_or(ApiError::Internal)?;
     let mut response = HttpResponse::Created();
     response.insert_header((LOCATION, format!("/v1/admin/event-replays/{id}")));
-    if made != Made::New {
+    if made != Creation::New {
         response.insert_header((REPLAYED, "true"));
     }
     Ok(response.json(row))

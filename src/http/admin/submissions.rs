@@ -17,10 +17,10 @@ use super::replays::both;
 use super::{done, id_in, optional_json, typed};
 use crate::protocol::heng::request::Patch;
 use crate::protocol::{Generation, SubmissionId};
-use crate::store::commanded::Made;
+use crate::store::operator::Creation;
 use crate::store::redrive::{self, Redriven};
 use crate::store::rejudge::{self, Anew, Priority};
-use crate::store::{cancel as store_cancel, operated::Answered};
+use crate::store::{cancel as store_cancel, operator::Answered};
 
 /// What a redrive did.
 #[derive(Clone, Debug, Serialize, ToSchema)]
@@ -155,13 +155,13 @@ pub async fn rejudge(
     let item = Anew { submission: id, from, request: patched };
     let (made, answered) = match &key {
         Some(key) => api.store(rejudge::rejudge_once(&api.pool, item, &command, key, patch.as_ref())).await?,
-        None => (Made::New, api.store(rejudge::rejudge(&api.pool, item, &command)).await?),
+        None => (Creation::New, api.store(rejudge::rejudge(&api.pool, item, &command)).await?),
     };
     let mut response = HttpResponse::Accepted();
     match made {
-        Made::New => {}
-        Made::Known(_) => _ = response.insert_header((REPLAYED, "true")),
-        Made::KeyTaken(id) => return Err(ApiError::CommandKeyTaken("A rejudge of submission", id)),
+        Creation::New => {}
+        Creation::Known(_) => _ = response.insert_header((REPLAYED, "true")),
+        Creation::KeyTaken(id) => return Err(ApiError::CommandKeyTaken("A rejudge of submission", id)),
     }
     let Generation(generation) = done(answered, "submission")?;
     (api.wake)();

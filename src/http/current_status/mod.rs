@@ -261,7 +261,7 @@ fn waiting(journey: &Journey, intent: &IntentRow) -> CurrentStatus {
 /// Describes what blocks the lane or the controller, or else returns the next step.
 fn stopped_or(journey: &Journey, next: String) -> String {
     let lane = &journey.submission.lane;
-    match &journey.turned_away {
+    match &journey.blocked_by {
         _ if journey.lane_paused => format!("Lane {lane} is paused: nothing, until an operator resumes it."),
         Some(why) => format!(
             "The controller takes nothing now ({why}). It is asked again and again, and this goes on by itself."

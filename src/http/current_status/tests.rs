@@ -16,7 +16,7 @@ fn a_fresh_submission_waits_in_the_outbox() {
     assert!(place.next.contains("lane default"), "{}", place.next);
     journey.lane_paused = true;
     assert!(current_status(&journey).next.contains("paused"));
-    (journey.lane_paused, journey.turned_away) = (false, Some("503 Service Unavailable".to_owned()));
+    (journey.lane_paused, journey.blocked_by) = (false, Some("503 Service Unavailable".to_owned()));
     assert!(current_status(&journey).next.contains("takes nothing now (503 Service Unavailable)"));
 }
 

@@ -17,10 +17,10 @@ use super::store_problems::StoreFacts;
 use crate::http::redaction::{Clearance, Redact};
 use crate::protocol::controller::Availability;
 use crate::self_test;
-use crate::store::actors::{self, ToldActor, ToldActors};
 use crate::store::controller::status::{self, ControllerStatus};
+use crate::store::dead_letters::{self, Filter, Group, TenantScope};
+use crate::store::instances::actors::{self, ActorSnapshot, InstanceActors};
 use crate::store::lanes::{self, LaneReport};
-use crate::store::letters::{self, Filter, Group, Whose};
 use crate::store::{Pool, StoreResult, clock, quarantine};
 
 /// A backlog is reported when its oldest submission has waited this long without being blocked.
@@ -62,7 +62,7 @@ pub struct Facts {
     /// The controller, and the judgers behind it.
     pub controller: ControllerStatus,
     /// Every live process, with its actors.
-    pub processes: Vec<ToldActors>,
+    pub processes: Vec<InstanceActors>,
     /// What is wrong with the stores.
     #[serde(skip)]
     pub stores: StoreFacts,
@@ -75,14 +75,14 @@ pub struct Facts {
 
 impl Facts {
     /// Reads everything except `oldest_seconds`, which needs a scan of the backlog that the collector does anyway.
-    pub async fn read(pool: &Pool, whose: Whose<'_>, oldest_seconds: Option<f64>) -> StoreResult<Facts> {
+    pub async fn read(pool: &Pool, whose: TenantScope<'_>, oldest_seconds: Option<f64>) -> StoreResult<Facts> {
         let open = Filter { is_open: Some(true), ..Filter::default() };
         let quarantined = quarantine::list(pool, whose.tenant, None, None, QUARANTINE_COUNTED).await?.len();
-        let processes = actors::living(pool).await?;
+        let processes = actors::list(pool).await?;
         Ok(Facts {
             now: clock::now(pool).await?,
             lanes: lanes::report(pool).await?,
-            letters: letters::groups(pool, whose, &open).await?,
+            letters: dead_letters::groups(pool, whose, &open).await?,
             quarantined: i64::try_from(quarantined).unwrap_or(i64::MAX),
             controller: status::read(pool).await?,
             stores: StoreFacts::read(pool, whose, !processes.is_empty()).await?,
@@ -261,12 +261,12 @@ impl Found {
 }
 
 /// Whether this actor should be reported.
-pub(super) fn is_unhealthy(actor: &ToldActor) -> bool {
+pub(super) fn is_unhealthy(actor: &ActorSnapshot) -> bool {
     matches!(actor.state.as_str(), "backing_off" | "failing" | "stopped") || actor.consecutive_errors >= ERRORS
 }
 
 /// The actor's last error.
-fn last_error(actor: &ToldActor) -> &str {
+fn last_error(actor: &ActorSnapshot) -> &str {
     let of_pass = actor.last_pass.as_ref().and_then(|pass| pass.error.as_deref());
     of_pass.or_else(|| actor.last_failure.as_ref().map(|failure| failure.text.as_str())).unwrap_or("–")
 }

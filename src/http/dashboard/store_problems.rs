@@ -10,9 +10,9 @@ use super::labels::{Label as L, Language, fill};
 use super::preferences::Preferences;
 use super::problems::Problem;
 use crate::health::{Cause, Report, Trouble};
-use crate::store::data_losses::{self, DataLoss};
-use crate::store::letters::Whose;
-use crate::store::{Pool, StoreError, StoreResult, troubles};
+use crate::store::dead_letters::TenantScope;
+use crate::store::recovery::data_losses::{self, DataLoss};
+use crate::store::{Pool, StoreError, StoreResult, instances::health_checks};
 use crate::stream::Streams;
 
 /// The status does not wait longer for Redis.
@@ -30,12 +30,12 @@ pub struct StoreFacts {
 
 impl StoreFacts {
     /// What PostgreSQL knows. Without any heartbeat it is asked whether it takes writes at all.
-    pub(super) async fn read(pool: &Pool, whose: Whose<'_>, has_heartbeat: bool) -> StoreResult<StoreFacts> {
+    pub(super) async fn read(pool: &Pool, whose: TenantScope<'_>, has_heartbeat: bool) -> StoreResult<StoreFacts> {
         Ok(StoreFacts {
-            reports: troubles::reports(pool).await?,
-            found: if has_heartbeat { None } else { troubles::obstacle(pool).await?.map(Trouble::from) },
+            reports: health_checks::reports(pool).await?,
+            found: if has_heartbeat { None } else { health_checks::write_blocker(pool).await?.map(Trouble::from) },
             losses: data_losses::list(pool, whose, true).await?,
-            hides_details: !whose.also_nobodys,
+            hides_details: !whose.include_unowned,
         })
     }
 

@@ -9,7 +9,7 @@ use uuid::Uuid;
 
 use super::current_status::cause_text;
 use crate::protocol::JudgeId;
-use crate::store::reports::{AttemptRow, IntentRow, Journey, LetterRow, ResultRow};
+use crate::store::reports::{AttemptRow, DeadLetterRow, IntentRow, Journey, ResultRow};
 
 /// One thing that happened.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, ToSchema)]
@@ -186,7 +186,7 @@ impl Events {
         }
     }
 
-    fn of_letter(&mut self, letter: &LetterRow) {
+    fn of_letter(&mut self, letter: &DeadLetterRow) {
         let detail = format!("by {}: {}: {}", letter.boundary, letter.cause_class, letter.message);
         self.add(letter.created_at, Happened::Parked, detail);
         if let (Some(at), Some(who), Some(how)) = (letter.resolved_at, &letter.resolved_by, &letter.resolution) {

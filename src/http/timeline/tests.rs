@@ -37,7 +37,7 @@ pub(in crate::http) fn journey(state: &str) -> Journey {
     Journey {
         now: later(0),
         lane_paused: false,
-        turned_away: None,
+        blocked_by: None,
         submission,
         intents,
         attempts,
@@ -92,8 +92,8 @@ pub(in crate::http) fn attempt(state: &str) -> AttemptRow {
     }
 }
 
-pub(in crate::http) fn letter() -> LetterRow {
-    LetterRow {
+pub(in crate::http) fn letter() -> DeadLetterRow {
+    DeadLetterRow {
         boundary: "JudgeDispatcher".to_owned(),
         cause_class: "refused_400".to_owned(),
         summary: "the controller refused the request".to_owned(),
@@ -170,7 +170,7 @@ fn parking_and_resolution_are_listed_with_cause_and_operator() {
         conflict_count: 1,
         ..attempt("closed")
     });
-    journey.letters.push(LetterRow {
+    journey.letters.push(DeadLetterRow {
         resolved_at: Some(later(-1)),
         resolved_by: Some("operator".to_owned()),
         resolution: Some("redriven".to_owned()),

@@ -20,7 +20,7 @@ macro_rules! jobs {
           select * from judge_attempts where judge_id = any(array(select judge_id from withdrawn_jobs)))"
     };
 }
-pub(super) use jobs;
+pub(in crate::store) use jobs;
 
 /// Jobs in flight whose deadline has not passed.
 #[derive(Clone, Debug, Default, Deserialize)]

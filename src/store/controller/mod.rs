@@ -2,7 +2,6 @@
 
 pub mod held;
 pub mod in_flight;
-pub mod lost;
 pub mod status;
 
 use diesel::sql_types::{Jsonb, Nullable, Text, Timestamptz};

@@ -6,7 +6,7 @@ use diesel_async::{AsyncConnection, RunQueryDsl};
 
 use super::{CursorRow, CursorTypes, LoggedEvent, read_on, start_on};
 use crate::protocol::cursor::{Cursor, Resume};
-use crate::store::operator_actions::{self, Action, DONE};
+use crate::store::operator::audit::{self, Action, DONE};
 use crate::store::schema::feed_readers;
 use crate::store::statement::{command, statement};
 use crate::store::{Pool, StoreResult};
@@ -106,7 +106,7 @@ pub async fn forget_reader(pool: &Pool, tenant: &str, name: &str, by: &str) -> S
             if existed {
                 let details = serde_json::json!({"tenant": tenant});
                 let action = Action { actor: by, action: "reader.forget", target: name, outcome: DONE, details };
-                operator_actions::record(connection, &action).await?;
+                audit::record(connection, &action).await?;
             }
             Ok(existed)
         })

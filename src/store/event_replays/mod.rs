@@ -1,6 +1,6 @@
 //! The `event_replays` table: one command that sends published events again, and how far it is.
 //!
-//! A replay's life: `make` (running) → the submissions of its selection are frozen into items (`work::select`) → the events of a few
+//! A replay's life: `create` (running) → the submissions of its selection are frozen into items (`work::select`) → the events of a few
 //! at a time are due again (`work::begin`) → `work::settle` when they are out, in their order → `work::finish`. Who comes first works
 //! on it: its row's lock is the turn.
 
@@ -13,9 +13,9 @@ use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 use uuid::Uuid;
 
-use super::commanded::{Made, hash_of, made_before};
-use super::operated::Answered;
-use super::operator_actions::{self, Action, DONE};
+use super::operator::Answered;
+use super::operator::audit::{self, Action, DONE};
+use super::operator::{Creation, find_by_key, hash_of};
 use super::reports::decoded;
 use super::statement::{command, statement};
 use super::{Pool, StoreResult};
@@ -144,12 +144,12 @@ const NAMED: &str = "
     update event_replays set selected_at = clock_timestamp() where id = $1";
 
 /// Makes a replay, unless its key is known, and writes down who did.
-pub async fn make(pool: &Pool, replay: &NewReplay) -> StoreResult<Made> {
+pub async fn create(pool: &Pool, replay: &NewReplay) -> StoreResult<Creation> {
     let mut connection = pool.get().await?;
-    connection.transaction(async |connection| make_in(connection, replay).await).await
+    connection.transaction(async |connection| create_in(connection, replay).await).await
 }
 
-async fn make_in(connection: &mut AsyncPgConnection, replay: &NewReplay) -> StoreResult<Made> {
+async fn create_in(connection: &mut AsyncPgConnection, replay: &NewReplay) -> StoreResult<Creation> {
     let selection = replay.selection.to_json();
     let content = serde_json::json!({ "selection": selection, "reason": replay.reason });
     let hash = hash_of(&content);
@@ -168,7 +168,7 @@ async fn make_in(connection: &mut AsyncPgConnection, replay: &NewReplay) -> Stor
         .await?;
     if let (0, Some(key)) = (made, &replay.idempotency_key) {
         let sql = "select id, body_hash from event_replays where tenant = $1 and idempotency_key = $2";
-        return made_before(connection, sql, &replay.tenant, key, &hash).await;
+        return find_by_key(connection, sql, &replay.tenant, key, &hash).await;
     }
     if let Some(ids) = &replay.selection.ids {
         command(NAMED).bind::<SqlUuid, _>(replay.id).bind::<Array<SqlUuid>, _>(ids).execute(connection).await?;
@@ -176,8 +176,8 @@ async fn make_in(connection: &mut AsyncPgConnection, replay: &NewReplay) -> Stor
     let details = serde_json::json!({ "tenant": replay.tenant, "selection": selection, "reason": replay.reason });
     let (actor, target) = (&*replay.created_by, replay.id.to_string());
     let action = Action { actor, action: "event_replay.create", target: &target, outcome: DONE, details };
-    operator_actions::record(connection, &action).await?;
-    Ok(Made::New)
+    audit::record(connection, &action).await?;
+    Ok(Creation::New)
 }
 
 /// Cancels a replay of the tenant: nothing more of it is sent; what is due by now still goes out.
@@ -198,7 +198,7 @@ pub async fn cancel(pool: &Pool, tenant: &str, id: Uuid, by: &str) -> StoreResul
             let outcome = if is_possible { DONE } else { &refusal };
             let details = serde_json::json!({ "tenant": tenant, "state_before": state });
             let action = Action { actor: by, action: "event_replay.cancel", target: &id.to_string(), outcome, details };
-            operator_actions::record(connection, &action).await?;
+            audit::record(connection, &action).await?;
             Ok(if is_possible { Answered::Done(()) } else { Answered::Refused(refusal) })
         })
         .await

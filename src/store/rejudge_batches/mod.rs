@@ -1,6 +1,6 @@
 //! The `rejudge_batches` table: one command that begins many generations, and how far it is.
 //!
-//! A batch's life: `make` (running) → its selection is frozen into items (`work::select`) → items are begun a few at a time
+//! A batch's life: `create` (running) → its selection is frozen into items (`work::select`) → items are begun a few at a time
 //! (`work::begin`) and end by themselves (`work::settle`) → `work::finish`. Who comes first works on it: its row's lock is the turn.
 
 pub mod shadows;
@@ -13,9 +13,9 @@ use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 use uuid::Uuid;
 
-use super::commanded::{Made, hash_of, made_before};
-use super::operated::Answered;
-use super::operator_actions::{self, Action, DONE};
+use super::operator::Answered;
+use super::operator::audit::{self, Action, DONE};
+use super::operator::{Creation, find_by_key, hash_of};
 use super::selection::{Selection, queued};
 use super::statement::{command, statement};
 use super::{Pool, StoreError, StoreResult};
@@ -49,12 +49,12 @@ pub struct NewBatch {
 }
 
 /// Makes a batch, unless its key is known, and writes down who did. Errors: `Refused` when there is no such lane.
-pub async fn make(pool: &Pool, batch: &NewBatch) -> StoreResult<Made> {
+pub async fn create(pool: &Pool, batch: &NewBatch) -> StoreResult<Creation> {
     let mut connection = pool.get().await?;
-    connection.transaction(async |connection| make_in(connection, batch).await).await
+    connection.transaction(async |connection| create_in(connection, batch).await).await
 }
 
-async fn make_in(connection: &mut AsyncPgConnection, batch: &NewBatch) -> StoreResult<Made> {
+async fn create_in(connection: &mut AsyncPgConnection, batch: &NewBatch) -> StoreResult<Creation> {
     let selection = batch.selection.to_json();
     let mut content = serde_json::json!({
         "selection": selection, "patch": batch.patch, "lane": batch.lane, "open_max": batch.open_max, "reason": batch.reason,
@@ -100,7 +100,7 @@ async fn make_in(connection: &mut AsyncPgConnection, batch: &NewBatch) -> StoreR
             content["patch"] = stored.into();
         }
         let sql = "select id, body_hash from rejudge_batches where tenant = $1 and idempotency_key = $2";
-        return made_before(connection, sql, &batch.tenant, key, &hash_of(&content)).await;
+        return find_by_key(connection, sql, &batch.tenant, key, &hash_of(&content)).await;
     }
     if include_queued {
         queued::freeze(connection, batch.id, &batch.tenant, &batch.selection).await?;
@@ -112,8 +112,8 @@ async fn make_in(connection: &mut AsyncPgConnection, batch: &NewBatch) -> StoreR
     let target = batch.id.to_string();
     let action =
         Action { actor: &batch.created_by, action: "rejudge_batch.create", target: &target, outcome: DONE, details };
-    operator_actions::record(connection, &action).await?;
-    Ok(Made::New)
+    audit::record(connection, &action).await?;
+    Ok(Creation::New)
 }
 
 /// What an operator may do with a batch that was made.
@@ -158,7 +158,7 @@ pub async fn control(pool: &Pool, tenant: &str, id: Uuid, control: Control, by: 
             let outcome = if is_possible { DONE } else { &refusal };
             let details = serde_json::json!({ "tenant": tenant, "state_before": state });
             let action = Action { actor: by, action: name, target: &id.to_string(), outcome, details };
-            operator_actions::record(connection, &action).await?;
+            audit::record(connection, &action).await?;
             Ok(if is_possible { Answered::Done(()) } else { Answered::Refused(refusal) })
         })
         .await

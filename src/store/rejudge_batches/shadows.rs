@@ -17,8 +17,8 @@ use crate::protocol::heng::request::JudgeRequest;
 use crate::protocol::heng::result::parse_finish;
 use crate::protocol::submission::Applied;
 use crate::protocol::{Generation, JudgeId, SubmissionId};
-use crate::store::operated::Answered;
-use crate::store::operator_actions::{self, Action, DONE};
+use crate::store::operator::Answered;
+use crate::store::operator::audit::{self, Action, DONE};
 use crate::store::rejudge::{self, Anew, Command};
 use crate::store::results::{self, Incoming, Rules, Via};
 use crate::store::statement::{command, statement};
@@ -153,7 +153,7 @@ pub async fn apply(pool: &Pool, tenant: &str, id: Uuid, but: &[Uuid], by: &str) 
             let details = serde_json::json!({ "tenant": tenant, "state_before": state, "excluded": excluded });
             let (outcome, target) = (refusal.as_deref().unwrap_or(DONE), id.to_string());
             let action = Action { actor: by, action: "rejudge_batch.apply", target: &target, outcome, details };
-            operator_actions::record(connection, &action).await?;
+            audit::record(connection, &action).await?;
             Ok(refusal.map_or(Answered::Done(()), Answered::Refused))
         })
         .await

@@ -1,7 +1,7 @@
 //! Which submissions people mean: conditions that must all hold, the same for lists, counts, previews and everything that is done to many.
 //!
 //! No answer costs a walk over millions of rows. What is open is found through the tables that hold it (`open_ids`), because the state has
-//! no index of its own; every other walk follows the narrowest index there is, and ends after [`WALKED_MAX`] rows.
+//! no index of its own; every other walk follows the narrowest index there is, and ends after [`SCANNED_MAX`] rows.
 
 mod hints;
 mod pages;
@@ -24,7 +24,7 @@ use super::statement::statement;
 use crate::protocol::submission::State;
 
 /// So many rows are looked at for one answer, whatever the conditions are.
-pub const WALKED_MAX: i64 = 50_000;
+pub const SCANNED_MAX: i64 = 50_000;
 
 /// The word for every state of a submission that is not over.
 const OPEN: &str = "open";

@@ -5,7 +5,7 @@ use diesel_async::{AsyncPgConnection, RunQueryDsl};
 use uuid::Uuid;
 
 use super::hints::open_ids;
-use super::{Selection, WALKED_MAX, bound, for_each_index};
+use super::{SCANNED_MAX, Selection, bound, for_each_index};
 use crate::store::reports::{SubmissionRow, decoded};
 use crate::store::statement::statement;
 use crate::store::{Pool, StoreResult};
@@ -19,7 +19,7 @@ pub struct Page {
     /// The submissions, the newest first.
     pub rows: Vec<SubmissionRow>,
     /// What `before` is for the next page; none: there is nothing more. Where few submissions fit, a page may be short, even empty, and
-    /// there may be more all the same: [`WALKED_MAX`] rows were looked at.
+    /// there may be more all the same: [`SCANNED_MAX`] rows were looked at.
     pub next: Option<Uuid>,
 }
 
@@ -61,7 +61,7 @@ pub async fn page(
     let (first, last) = selection.id_range();
     let range = (first, before.map_or(last, |before| before.min(last)));
     let texts: Vec<String> = bound!(statement::<Text>(selection.narrowest(LIST)), tenant, selection, range)
-        .bind::<BigInt, _>(WALKED_MAX)
+        .bind::<BigInt, _>(SCANNED_MAX)
         .bind::<BigInt, _>(limit.saturating_add(1))
         .load(&mut connection)
         .await?;
@@ -105,7 +105,7 @@ pub(super) async fn walked_until(
         .bind::<Text, _>(value)
         .bind::<SqlUuid, _>(range.0)
         .bind::<SqlUuid, _>(range.1)
-        .bind::<BigInt, _>(WALKED_MAX)
+        .bind::<BigInt, _>(SCANNED_MAX)
         .load(connection)
         .await?;
     Ok(found.into_iter().next())

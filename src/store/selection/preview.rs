@@ -6,7 +6,7 @@ use serde::Serialize;
 use utoipa::ToSchema;
 
 use super::pages::{narrowed, page, walked_until};
-use super::{Selection, WALKED_MAX, bound, for_each_index};
+use super::{SCANNED_MAX, Selection, bound, for_each_index};
 use crate::store::reports::SubmissionRow;
 use crate::store::statement::statement;
 use crate::store::{Pool, StoreResult};
@@ -82,7 +82,7 @@ pub(super) async fn counted(
     type Types = (Text, Nullable<Text>, BigInt);
     let rows: Vec<(String, Option<String>, i64)> =
         bound!(statement::<Types>(selection.narrowest(COUNT)), tenant, selection, range)
-            .bind::<BigInt, _>(WALKED_MAX)
+            .bind::<BigInt, _>(SCANNED_MAX)
             .bind::<Bool, _>(with_cancelled)
             .bind::<BigInt, _>(COUNTED_MAX + 1)
             .load(connection)

@@ -3,7 +3,7 @@
 use judge_relay::actors::gauge_collector::collect;
 use judge_relay::embedded::fake_controller::{Config as Fake, Flush, When};
 use judge_relay::http::Facts;
-use judge_relay::store::letters::Whose;
+use judge_relay::store::dead_letters::TenantScope;
 use judge_relay::telemetry::{Metrics, by_label};
 
 use crate::faults::service::Service;
@@ -26,8 +26,9 @@ async fn poll(relay: &Relay) {
 }
 
 async fn problems(relay: &Relay) -> String {
-    let facts =
-        Facts::read(&relay.database.pool, Whose { tenant: TENANT, also_nobodys: true }, Some(999.0)).await.unwrap();
+    let facts = Facts::read(&relay.database.pool, TenantScope { tenant: TENANT, include_unowned: true }, Some(999.0))
+        .await
+        .unwrap();
     facts.problems().iter().map(|problem| format!("{}. {}\n", problem.text, problem.advice)).collect()
 }
 

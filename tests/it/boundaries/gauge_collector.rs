@@ -1,7 +1,7 @@
 //! GaugeCollector: what is shown is what is so, and what could not be read is not shown.
 
 use judge_relay::actors::gauge_collector::collect;
-use judge_relay::store::ledger;
+use judge_relay::store::reconciliation;
 use judge_relay::telemetry::Metrics;
 use std::time::Duration;
 
@@ -60,7 +60,7 @@ fn a_submission_is_counted_once_wherever_it_waits() {
 
 /// What was committed, and the sum of where everything is.
 async fn books(relay: &Relay) -> [i64; 2] {
-    let books = ledger::read(&relay.engine().pool).await.unwrap();
+    let books = reconciliation::read(&relay.engine().pool).await.unwrap();
     let ended = books.judged + books.parked + books.cancelled + books.removed;
     [books.committed, ended + books.waiting + books.at_controller]
 }
@@ -86,7 +86,7 @@ fn the_ledger_is_even_wherever_submissions_are_and_shows_each_hole() {
         assert_eq!(books(relay).await, [4, 3], "nothing asks for its judging any more");
         relay.database.execute(&format!("delete from judge_attempts where submission_id = '{other}'")).await;
         assert_eq!(books(relay).await, [4, 2], "nobody waits for its result any more");
-        ledger::fold(&relay.engine().pool, 100).await.unwrap();
+        reconciliation::fold(&relay.engine().pool, 100).await.unwrap();
         assert_eq!(relay.database.row("select count(*) from ledger_moves").await, "0");
         assert_eq!(books(relay).await, [4, 2], "the same, folded");
         relay.database.execute(&format!("delete from submissions where id = '{}'", parked.0)).await;

@@ -12,7 +12,7 @@ use judge_relay::protocol::submission::{Applied, Budget};
 use judge_relay::protocol::{Generation, JudgeId, SubmissionId};
 use judge_relay::store::attempts::{self, Begun, Request, SendOutcome, Sent, ToSend};
 use judge_relay::store::cancel::{self, Withdrawn};
-use judge_relay::store::operated::Answered;
+use judge_relay::store::operator::Answered;
 use judge_relay::store::redrive::{self, Redriven};
 use judge_relay::store::rejudge;
 use judge_relay::store::results::{self, Incoming, Via};

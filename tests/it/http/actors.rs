@@ -2,7 +2,7 @@
 //!
 //! What an order does is shown by `operate::actors`.
 
-use judge_relay::store::actors::{ToldActor, tell};
+use judge_relay::store::instances::actors::{ActorSnapshot, report};
 use judge_relay::store::instances::heartbeat;
 use serde_json::{Value, json};
 use uuid::Uuid;
@@ -15,7 +15,7 @@ const RESTART: &str = "/v1/admin/actors/OutboxPoller:restart";
 /// A process that lives, with one actor.
 async fn living(scene: &Scene) -> Uuid {
     let instance = Uuid::new_v4();
-    let actor = ToldActor {
+    let actor = ActorSnapshot {
         name: "OutboxPoller".to_owned(),
         state: "running".to_owned(),
         waits_for: "work".to_owned(),
@@ -25,9 +25,9 @@ async fn living(scene: &Scene) -> Uuid {
         last_pass: None,
         consecutive_errors: 0,
     };
-    assert!(!tell(&scene.pool, instance, false, &[]).await.expect("asked"), "it has not beaten yet");
+    assert!(!report(&scene.pool, instance, false, &[]).await.expect("asked"), "it has not beaten yet");
     heartbeat(&scene.pool, instance, "pod-1").await.expect("beaten");
-    assert!(tell(&scene.pool, instance, false, &[actor]).await.expect("told"));
+    assert!(report(&scene.pool, instance, false, &[actor]).await.expect("told"));
     instance
 }
 

@@ -4,7 +4,7 @@
 use std::time::Instant;
 
 use futures_util::StreamExt;
-use judge_relay::store::{floor, instances};
+use judge_relay::store::{instances, tooling::baseline};
 use serde_json::{Value, json};
 use uuid::Uuid;
 
@@ -183,8 +183,8 @@ async fn no_page_reads_a_history_that_it_does_not_show() {
     let scene = scene().await;
     let session = scene.session(OPERATOR).await;
     let pages = pages(&scene).await;
-    floor::finished(&scene.pool, "judge", 1, HISTORY).await.expect("rows");
-    floor::tidy(&scene.pool).await.expect("statistics");
+    baseline::finished(&scene.pool, "judge", 1, HISTORY).await.expect("rows");
+    baseline::vacuum(&scene.pool).await.expect("statistics");
     instances::heartbeat(&scene.pool, Uuid::new_v4(), "test").await.expect("a row");
     assert_eq!(scene.one(HISTORY_IS_SETTLED).await, "2");
     for page in pages {

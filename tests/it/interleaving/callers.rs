@@ -285,7 +285,7 @@ async fn operate(pool: &Pool, command: u64, id: SubmissionId) -> StoreResult<()>
                 include_queued: None,
                 idempotency_key: None,
             };
-            rejudge_batches::make(pool, &batch).await?;
+            rejudge_batches::create(pool, &batch).await?;
         }
         4 => {
             let selection = event_replays::Selection { problem_id: Some("problem 1".to_owned()), ..Default::default() };
@@ -297,7 +297,7 @@ async fn operate(pool: &Pool, command: u64, id: SubmissionId) -> StoreResult<()>
                 selection,
                 idempotency_key: None,
             };
-            event_replays::make(pool, &replay).await?;
+            event_replays::create(pool, &replay).await?;
         }
         _ => drop(lanes::change(pool, "default", lanes::Change::paused(command == 5), "ann").await?),
     }

@@ -2,8 +2,8 @@
 
 use judge_relay::protocol::Generation;
 use judge_relay::store::dead_letters::{DeadEntry, keep};
-use judge_relay::store::letters::{Dismissal, Whose, dismiss, dismissable};
-use judge_relay::store::operated::Answered;
+use judge_relay::store::dead_letters::{Dismissal, TenantScope, dismiss, dismissable};
+use judge_relay::store::operator::Answered;
 use serde_json::json;
 use uuid::Uuid;
 
@@ -12,7 +12,7 @@ use crate::harness::database::TestDatabase;
 use crate::harness::seed::{TENANT, finish, new_submission};
 use crate::harness::settled::violations;
 
-const WHOSE: Whose<'_> = Whose { tenant: TENANT, also_nobodys: true };
+const WHOSE: TenantScope<'_> = TenantScope { tenant: TENANT, include_unowned: true };
 const DISMISSAL: Dismissal<'_> = Dismissal { whose: WHOSE, by: "ann", reason: "seen", target: "it", dry_run: false };
 
 async fn of_nobody(database: &TestDatabase, number: u32) {
@@ -94,7 +94,7 @@ async fn a_cause_offers_only_what_can_be_dismissed() {
     assert_eq!(dismissable(&database.pool, WHOSE, "refused_400", 10).await.unwrap(), (Vec::new(), 0));
     let (page, number) = dismissable(&database.pool, WHOSE, "undecodable_entry", 2).await.unwrap();
     assert_eq!((page.len(), number), (2, 3));
-    let own = Whose { also_nobodys: false, ..WHOSE };
+    let own = TenantScope { include_unowned: false, ..WHOSE };
     assert_eq!(dismissable(&database.pool, own, "undecodable_entry", 2).await.unwrap(), (Vec::new(), 0));
     let strangers = Dismissal { whose: own, ..DISMISSAL };
     let handled = dismiss(&database.pool, &page, &strangers).await.unwrap();

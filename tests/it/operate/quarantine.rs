@@ -1,7 +1,7 @@
 //! Quarantine: what it blocks is shown, and after a repair, a skip or a redrive the events of a submission flow in their order.
 
 use judge_relay::protocol::SubmissionId;
-use judge_relay::store::operated::Answered;
+use judge_relay::store::operator::Answered;
 use judge_relay::store::outbox::{self, Leased, Published, Unpublished};
 use judge_relay::store::quarantine::{self, Repair, Skip};
 use serde_json::{Value, json};

@@ -6,9 +6,9 @@ use std::time::Duration;
 use judge_relay::actors::Engine;
 use judge_relay::actors::loss_detector::{Evidence, Passes};
 use judge_relay::protocol::{CallbackKind, Generation, JudgeId, SubmissionId};
-use judge_relay::store::data_losses::{self, MissingSubmission};
-use judge_relay::store::lost_results::Confirmed;
-use judge_relay::store::watermarks;
+use judge_relay::store::recovery::data_losses::{self, MissingSubmission};
+use judge_relay::store::recovery::lost_results::Confirmed;
+use judge_relay::store::recovery::watermarks;
 use judge_relay::supervision::Progress;
 use uuid::Uuid;
 

@@ -5,7 +5,7 @@ mod dead_letters;
 use judge_relay::protocol::Verdict;
 use judge_relay::protocol::submission::Applied;
 use judge_relay::store::attempts::SendOutcome;
-use judge_relay::store::operated::Answered;
+use judge_relay::store::operator::Answered;
 use judge_relay::store::outbox::{self, Published};
 use judge_relay::store::redrive::{self, Redriven};
 use uuid::Uuid;

@@ -4,7 +4,7 @@ use std::time::{Duration, Instant};
 
 use judge_relay::actors::rejudge_runner::pass;
 use judge_relay::protocol::heng::request::Patch;
-use judge_relay::store::operated::Answered;
+use judge_relay::store::operator::Answered;
 use judge_relay::store::rejudge_batches::{self as batches, BatchRow, Control, NewBatch};
 use judge_relay::store::selection::{Count, Group, Selection, preview};
 use judge_relay::store::submissions::NewSubmission;
@@ -35,7 +35,7 @@ async fn make(relay: &Relay, selection: Selection, patch: Option<&str>, open_max
         include_queued: None,
         idempotency_key: None,
     };
-    batches::make(&relay.engine().pool, &batch).await.unwrap();
+    batches::create(&relay.engine().pool, &batch).await.unwrap();
     batch.id
 }
 

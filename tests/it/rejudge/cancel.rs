@@ -5,7 +5,7 @@ use judge_relay::protocol::submission::operator::Cancelled;
 use judge_relay::protocol::submission::{Applied, NoNeed, State};
 use judge_relay::store::attempts::{self, Begun};
 use judge_relay::store::cancel::Withdrawn;
-use judge_relay::store::operated::Answered;
+use judge_relay::store::operator::Answered;
 
 use super::{STANDING, scoped};
 use crate::harness::database::TestDatabase;

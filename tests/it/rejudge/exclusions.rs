@@ -3,7 +3,7 @@
 use judge_relay::protocol::SubmissionId;
 use judge_relay::store::counters;
 use judge_relay::store::exclusions::{self, Change, Command};
-use judge_relay::store::operated::Answered;
+use judge_relay::store::operator::Answered;
 use serde_json::{Value, json};
 
 use super::first_solves::by;

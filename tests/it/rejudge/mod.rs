@@ -10,7 +10,7 @@ mod shadows;
 use judge_relay::protocol::submission::Applied;
 use judge_relay::protocol::{Generation, SubmissionId, Verdict};
 use judge_relay::store::attempts;
-use judge_relay::store::operated::Answered;
+use judge_relay::store::operator::Answered;
 use judge_relay::store::rejudge::{self, Anew};
 use judge_relay::store::submissions::NewSubmission;
 

@@ -4,7 +4,7 @@ use std::time::{Duration, Instant};
 
 use judge_relay::actors::rejudge_runner::pass;
 use judge_relay::protocol::SubmissionId;
-use judge_relay::store::operated::Answered;
+use judge_relay::store::operator::Answered;
 use judge_relay::store::rejudge_batches::{self as batches, BatchRow, Control, Difference, NewBatch, shadows};
 use judge_relay::store::selection::Selection;
 use judge_relay::supervision::Progress;
@@ -49,7 +49,7 @@ async fn make(relay: &Relay, problem: &str) -> Uuid {
         include_queued: None,
         idempotency_key: None,
     };
-    batches::make(&relay.engine().pool, &batch).await.unwrap();
+    batches::create(&relay.engine().pool, &batch).await.unwrap();
     batch.id
 }
 

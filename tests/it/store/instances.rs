@@ -2,10 +2,10 @@
 
 use std::time::Duration;
 
-use judge_relay::store::instances::{alive, heartbeat, leave, may_judge_others};
-use judge_relay::store::losses;
-use judge_relay::store::lost::{due_again, settle_until, suspects};
+use judge_relay::store::instances::{alive, heartbeat, leave, may_declare_others_dead};
 use judge_relay::store::outbox::claim_lanes;
+use judge_relay::store::recovery::lost_intents::{requeue, settle_until, unsettled};
+use judge_relay::store::recovery::stream_losses;
 use uuid::Uuid;
 
 use crate::harness::database::TestDatabase;
@@ -15,14 +15,14 @@ const LANE: &str = "judge:default";
 
 /// Recovers as if nothing were in the destination's stream any more.
 async fn recovered(database: &TestDatabase, destination: Option<&str>) -> usize {
-    losses::record(&database.pool, LANE, "stream").await.unwrap();
-    let open = losses::open(&database.pool).await.unwrap();
+    stream_losses::record(&database.pool, LANE, "stream").await.unwrap();
+    let open = stream_losses::open(&database.pool).await.unwrap();
     assert_eq!(open.iter().map(|loss| &*loss.stream).collect::<Vec<_>>(), [LANE]);
-    let found = suspects(&database.pool, destination.unwrap_or("results"), Duration::ZERO, None, 100).await.unwrap();
+    let found = unsettled(&database.pool, destination.unwrap_or("results"), Duration::ZERO, None, 100).await.unwrap();
     let waiting: Vec<_> = found.iter().filter(|suspect| suspect.is_waiting).collect();
-    let due = due_again(&database.pool, &waiting).await.unwrap();
-    assert_eq!(due_again(&database.pool, &waiting).await.unwrap(), 0, "what another process found, too, is moved once");
-    losses::repaired(&database.pool, &open[0], due, Duration::ZERO).await.unwrap();
+    let due = requeue(&database.pool, &waiting).await.unwrap();
+    assert_eq!(requeue(&database.pool, &waiting).await.unwrap(), 0, "what another process found, too, is moved once");
+    stream_losses::repaired(&database.pool, &open[0], due, Duration::ZERO).await.unwrap();
     let row = format!(
         "select stream, what, recovered_at is not null, due_again from stream_losses where id = '{}'",
         open[0].id
@@ -35,7 +35,7 @@ async fn recovered(database: &TestDatabase, destination: Option<&str>) -> usize 
 async fn what_is_settled_or_too_young_is_not_looked_at_and_the_mark_never_goes_back() {
     let database = TestDatabase::fresh().await;
     database.entry(database.submit(1).await[0]).await;
-    let look = async |age| suspects(&database.pool, LANE, age, None, 100).await.unwrap();
+    let look = async |age| unsettled(&database.pool, LANE, age, None, 100).await.unwrap();
     assert!(look(Duration::from_secs(3600)).await.is_empty());
     let found = look(Duration::ZERO).await;
     assert_eq!(found.len(), 1);
@@ -116,7 +116,7 @@ async fn a_process_is_alive_until_it_leaves_or_falls_silent() {
 async fn only_who_has_beaten_without_a_gap_may_take_others_for_dead() {
     let database = TestDatabase::fresh().await;
     let one = Uuid::from_u128(1);
-    let may = async || may_judge_others(&database.pool, one).await.unwrap();
+    let may = async || may_declare_others_dead(&database.pool, one).await.unwrap();
     assert!(!may().await, "nobody knows it");
     heartbeat(&database.pool, one, "host").await.unwrap();
     assert!(!may().await, "it has just begun");

@@ -2,7 +2,7 @@
 
 use std::time::Instant;
 
-use judge_relay::store::new_tables::{Newness, analyse};
+use judge_relay::store::new_tables::{TableState, analyse};
 
 use crate::harness::database::TestDatabase;
 use crate::harness::engine::PATIENCE;
@@ -17,19 +17,19 @@ async fn a_new_table_is_analysed_once_it_has_rows() {
     // Nothing was in it then, so it says nothing.
     database.execute("analyze").await;
     database.submit(20).await;
-    assert_eq!(analyse(&database.pool).await.unwrap(), Newness::Empty);
+    assert_eq!(analyse(&database.pool).await.unwrap(), TableState::Empty);
     assert_eq!(database.row(KNOWN_ROWS).await, "0", "a few rows say nothing");
     database.submit(600).await;
     // PostgreSQL tells how many rows there are when it comes to it.
     let begun = Instant::now();
     while database.row(KNOWN_ROWS).await == "0" {
-        assert_ne!(analyse(&database.pool).await.unwrap(), Newness::Over, "no attempt has been made yet");
+        assert_ne!(analyse(&database.pool).await.unwrap(), TableState::Analysed, "no attempt has been made yet");
         assert!(begun.elapsed() < PATIENCE, "PostgreSQL does not know of the rows");
     }
     assert_eq!(database.row(KNOWN_ROWS).await, "620");
-    assert_eq!(analyse(&database.pool).await.unwrap(), Newness::Empty, "there are no attempts");
+    assert_eq!(analyse(&database.pool).await.unwrap(), TableState::Empty, "there are no attempts");
     database.execute("update pg_class set reltuples = 500 where relname in ('judge_attempts', 'results')").await;
-    while analyse(&database.pool).await.unwrap() != Newness::Over {
+    while analyse(&database.pool).await.unwrap() != TableState::Analysed {
         assert!(begun.elapsed() < 2 * PATIENCE, "something is still new");
     }
 }

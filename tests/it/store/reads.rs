@@ -1,6 +1,6 @@
 //! What people look through is read through indexes, however long the tables are.
 
-use judge_relay::store::{audit, outbox_reads};
+use judge_relay::store::{operator::audit, outbox_reads};
 
 use crate::harness::database::TestDatabase;
 

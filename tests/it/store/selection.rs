@@ -1,6 +1,6 @@
 //! Selections: what people look for is found, by every condition, and no answer looks at more rows than it may.
 
-use judge_relay::store::selection::{Count, Selection, WALKED_MAX, count, look_up, page, preview};
+use judge_relay::store::selection::{Count, SCANNED_MAX, Selection, count, look_up, page, preview};
 use uuid::Uuid;
 
 use crate::harness::database::TestDatabase;
@@ -80,7 +80,7 @@ async fn a_rare_condition_costs_no_walk_over_everything_and_says_so() {
             "insert into submissions (id, tenant, idempotency_key, body_hash, user_id, problem_id, lane, state)
              select ('ffffffff' || substr(md5(n::text), 9))::uuid, '{TENANT}', n, decode(repeat('00', 32), 'hex'), 'u', 'p', 'default',
                     'cancelled'
-             from generate_series(1, {WALKED_MAX}) n;
+             from generate_series(1, {SCANNED_MAX}) n;
              analyze submissions"
         ))
         .await;
@@ -92,7 +92,7 @@ async fn a_rare_condition_costs_no_walk_over_everything_and_says_so() {
     assert!(!count(&database.pool, TENANT, &selection).await.unwrap().is_exact);
     let many = Selection { user_id: word("u"), ..Selection::default() };
     let estimate = count(&database.pool, TENANT, &many).await.unwrap();
-    let about = (WALKED_MAX * 9 / 10)..(WALKED_MAX * 11 / 10);
+    let about = (SCANNED_MAX * 9 / 10)..(SCANNED_MAX * 11 / 10);
     assert!(!estimate.is_exact && about.contains(&estimate.count), "{estimate:?}");
     let cancelled = Selection { state: word("cancelled"), ..many.clone() };
     assert_eq!(preview(&database.pool, TENANT, &cancelled).await.unwrap().examples.len(), 5);

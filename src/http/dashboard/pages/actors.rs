@@ -8,11 +8,11 @@ use super::super::labels::Label as L;
 use super::super::layout::Page;
 use super::super::parts::{Button, badge, empty, maybe_time, number, time};
 use super::super::problems::is_unhealthy;
-use crate::store::actors::{self as store, ToldActor, ToldActors};
+use crate::store::instances::actors::{self as store, ActorSnapshot, InstanceActors};
 
 /// Renders the page.
 pub(super) async fn page(context: &PageContext) -> Result<Page, ApiError> {
-    let processes = context.caller.view(context.api.store(store::living(&context.api.pool)).await?);
+    let processes = context.caller.view(context.api.store(store::list(&context.api.pool)).await?);
     let body = html! {
         div.lead { div { h1 { (context.label(L::Actors)) } p.quiet { (context.label(L::ActorsHelp)) } } }
         @if context.may_operate() && !context.may_control() { p.quiet { (context.label(L::NeedsSharedControls)) } }
@@ -22,7 +22,7 @@ pub(super) async fn page(context: &PageContext) -> Result<Page, ApiError> {
     Ok(Page::live(context.label(L::Actors), body))
 }
 
-fn of_process(context: &PageContext, process: &ToldActors, has_others: bool) -> Markup {
+fn of_process(context: &PageContext, process: &InstanceActors, has_others: bool) -> Markup {
     html! {
         section.sheet.bare data-key=(process.instance_id) {
             h2.panel { (process.hostname) " " small { (process.instance_id) " · " (context.label(L::Reported)) " " (maybe_time(context, process.reported_at)) } }
@@ -38,7 +38,7 @@ fn of_process(context: &PageContext, process: &ToldActors, has_others: bool) -> 
     }
 }
 
-fn row(context: &PageContext, process: &ToldActors, actor: &ToldActor, has_others: bool) -> Markup {
+fn row(context: &PageContext, process: &InstanceActors, actor: &ActorSnapshot, has_others: bool) -> Markup {
     let instance = process.instance_id.to_string();
     let sends = [("instance", instance.as_str())];
     let call = format!("admin/actors/{}:restart", actor.name);
@@ -64,7 +64,7 @@ fn row(context: &PageContext, process: &ToldActors, actor: &ToldActor, has_other
 }
 
 /// The form that injects a failure, in processes that allow drills.
-fn failure(context: &PageContext, actor: &ToldActor, instance: &str, object: &str) -> Markup {
+fn failure(context: &PageContext, actor: &ActorSnapshot, instance: &str, object: &str) -> Markup {
     html! {
         form.act.bar data-url=(context.api(&format!("admin/actors/{}:crash", actor.name)))
             data-confirm=(context.named(L::CrashActor, object)) data-ask=(context.label(L::MakeItFailAsks)) {
@@ -76,7 +76,7 @@ fn failure(context: &PageContext, actor: &ToldActor, instance: &str, object: &st
 }
 
 /// A summary of this process's actors.
-pub(super) fn short(context: &PageContext, actors: &[ToldActor]) -> Markup {
+pub(super) fn short(context: &PageContext, actors: &[ActorSnapshot]) -> Markup {
     html! {
         div.scroll { table { tbody { @for actor in actors {
             tr data-key=(actor.name) {
@@ -89,7 +89,7 @@ pub(super) fn short(context: &PageContext, actors: &[ToldActor]) -> Markup {
     }
 }
 
-fn state(context: &PageContext, actor: &ToldActor) -> Markup {
+fn state(context: &PageContext, actor: &ActorSnapshot) -> Markup {
     let is_unhealthy = actor.state == "running" && is_unhealthy(actor);
     badge(context, if is_unhealthy { "failing" } else { &actor.state })
 }

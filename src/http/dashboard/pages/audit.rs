@@ -10,7 +10,7 @@ use super::super::labels::Label as L;
 use super::super::layout::Page;
 use super::super::parts::{badge, condition, empty, pager, time};
 use super::json;
-use crate::store::audit::{self as store, RecordedAction};
+use crate::store::operator::audit::{self as store, RecordedAction};
 
 /// Renders the page.
 pub(super) async fn page(context: &PageContext) -> Result<Page, ApiError> {

@@ -11,15 +11,15 @@ use super::super::layout::Page;
 use super::super::parts::{Button, badge, condition, empty, maybe_time, number, pager, submission_link, time};
 use super::json;
 use crate::http::admin::dead_letter_reads::Payload;
-use crate::store::letters::{self, Group, Letter};
+use crate::store::dead_letters::{self, DeadLetter, Group};
 
 /// Renders the page.
 pub(super) async fn page(context: &PageContext) -> Result<Page, ApiError> {
     let (filter, limit) = conditions(&context.query, true).map_err(ApiError::Invalid)?;
     let (api, whose) = (&context.api, whose(&context.caller));
-    let all_pages = letters::Filter { before: None, ..filter.clone() };
-    let groups = context.caller.view(api.store(letters::groups(&api.pool, whose, &all_pages)).await?);
-    let mut rows = context.caller.view(api.store(letters::list(&api.pool, whose, &filter, limit + 1)).await?);
+    let all_pages = dead_letters::Filter { before: None, ..filter.clone() };
+    let groups = context.caller.view(api.store(dead_letters::groups(&api.pool, whose, &all_pages)).await?);
+    let mut rows = context.caller.view(api.store(dead_letters::list(&api.pool, whose, &filter, limit + 1)).await?);
     let next = next_cursor(&mut rows, limit, |letter| letter.id);
     let body = html! {
         div.lead { div { h1 { (context.label(L::DeadLetters)) } p.quiet { (context.label(L::DeadLettersHelp)) } } }
@@ -109,7 +109,7 @@ fn dismissal(context: &PageContext, id: Option<&str>, sends: &[(&str, &str)]) ->
     }
 }
 
-fn one_by_one(context: &PageContext, rows: &[Letter]) -> Markup {
+fn one_by_one(context: &PageContext, rows: &[DeadLetter]) -> Markup {
     html! {
         div.scroll { table {
             thead { tr {
@@ -122,7 +122,7 @@ fn one_by_one(context: &PageContext, rows: &[Letter]) -> Markup {
     }
 }
 
-fn letter_row(context: &PageContext, letter: &Letter) -> Markup {
+fn letter_row(context: &PageContext, letter: &DeadLetter) -> Markup {
     html! {
         tr data-key=(letter.id) {
             @if context.may_operate() {
@@ -190,7 +190,7 @@ pub(super) async fn letter(context: &PageContext, id: &str) -> Result<Page, ApiE
 }
 
 /// A dead letter that blocks a submission can be redriven; others can only be dismissed.
-fn one_letter(context: &PageContext, letter: &Letter, ids: &[(&str, &str)]) -> Markup {
+fn one_letter(context: &PageContext, letter: &DeadLetter, ids: &[(&str, &str)]) -> Markup {
     let submission = letter.submission_id.unwrap_or_default().to_string();
     let form = |verb: &str| context.api(&format!("admin/dead-letters:{verb}"));
     html! {

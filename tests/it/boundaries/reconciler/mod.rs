@@ -135,8 +135,16 @@ fn a_loss_that_is_met_again_before_its_repair_is_one_loss() {
         // Somebody has recorded it and died, before or after it was created.
         for is_created in [false, true] {
             delete_stream(relay, "judge:default").await;
-            assert!(judge_relay::store::losses::record(&relay.engine().pool, "judge:default", "stream").await.unwrap());
-            assert!(judge_relay::store::losses::record(&relay.engine().pool, "judge:default", "stream").await.unwrap());
+            assert!(
+                judge_relay::store::recovery::stream_losses::record(&relay.engine().pool, "judge:default", "stream")
+                    .await
+                    .unwrap()
+            );
+            assert!(
+                judge_relay::store::recovery::stream_losses::record(&relay.engine().pool, "judge:default", "stream")
+                    .await
+                    .unwrap()
+            );
             if is_created {
                 relay.engine().streams.create("judge:default").await.unwrap();
             }
@@ -244,14 +252,20 @@ fn a_walk_over_more_submissions_than_a_look_takes_comes_by_all_of_them() {
         let age = std::time::Duration::from_secs(60);
         let (mut found, mut after) = (Vec::new(), uuid::Uuid::nil());
         for _ in 0..3 {
-            let (astray, next) = judge_relay::store::lost::astray(&relay.engine().pool, after, age, 2).await.unwrap();
+            let (astray, next) =
+                judge_relay::store::recovery::orphans::scan_submissions(&relay.engine().pool, after, age, 2)
+                    .await
+                    .unwrap();
             found.extend(astray);
             after = next;
         }
         assert_eq!((found.len(), after), (5, uuid::Uuid::nil()));
-        assert_eq!(judge_relay::store::lost::back(&relay.engine().pool, &found).await.unwrap(), 5);
         assert_eq!(
-            judge_relay::store::lost::back(&relay.engine().pool, &found).await.unwrap(),
+            judge_relay::store::recovery::orphans::requeue_submissions(&relay.engine().pool, &found).await.unwrap(),
+            5
+        );
+        assert_eq!(
+            judge_relay::store::recovery::orphans::requeue_submissions(&relay.engine().pool, &found).await.unwrap(),
             0,
             "another process was first"
         );

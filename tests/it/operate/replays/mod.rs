@@ -7,9 +7,9 @@ use std::time::Instant;
 
 use judge_relay::actors::rejudge_runner::pass;
 use judge_relay::protocol::SubmissionId;
-use judge_relay::store::commanded::Made;
 use judge_relay::store::event_replays::{self as replays, NewReplay, Preview, Replay, Selection};
-use judge_relay::store::operated::Answered;
+use judge_relay::store::operator::Answered;
+use judge_relay::store::operator::Creation;
 use judge_relay::store::{Pool, quarantine};
 use serde_json::json;
 use uuid::Uuid;
@@ -33,7 +33,7 @@ fn new_replay(selection: Selection) -> NewReplay {
 
 async fn make(pool: &Pool, selection: Selection) -> Uuid {
     let replay = new_replay(selection);
-    assert_eq!(replays::make(pool, &replay).await.unwrap(), Made::New);
+    assert_eq!(replays::create(pool, &replay).await.unwrap(), Creation::New);
     replay.id
 }
 
@@ -259,13 +259,13 @@ async fn the_same_key_with_the_same_conditions_is_the_same_replay() {
     let database = TestDatabase::fresh().await;
     let keyed = |problem: &str| NewReplay { idempotency_key: Some("k".to_owned()), ..new_replay(for_problem(problem)) };
     let (one, other) = (keyed("p"), keyed("p"));
-    let (first, second) = tokio::join!(replays::make(&database.pool, &one), replays::make(&database.pool, &other));
+    let (first, second) = tokio::join!(replays::create(&database.pool, &one), replays::create(&database.pool, &other));
     let (first, second) = (first.unwrap(), second.unwrap());
-    let known = if first == Made::New { (second, one.id) } else { (first, other.id) };
-    assert_eq!(known.0, Made::Known(known.1), "{first:?} {second:?}");
-    assert_eq!(replays::make(&database.pool, &keyed("q")).await.unwrap(), Made::KeyTaken(known.1));
+    let known = if first == Creation::New { (second, one.id) } else { (first, other.id) };
+    assert_eq!(known.0, Creation::Known(known.1), "{first:?} {second:?}");
+    assert_eq!(replays::create(&database.pool, &keyed("q")).await.unwrap(), Creation::KeyTaken(known.1));
     let elsewhere = NewReplay { tenant: "other".to_owned(), ..keyed("q") };
-    assert_eq!(replays::make(&database.pool, &elsewhere).await.unwrap(), Made::New);
+    assert_eq!(replays::create(&database.pool, &elsewhere).await.unwrap(), Creation::New);
     for _ in 0..2 {
         make(&database.pool, for_problem("p")).await;
     }

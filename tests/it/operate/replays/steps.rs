@@ -4,7 +4,7 @@ use std::time::Duration;
 
 use judge_relay::store::event_replays::work::{begin, finish, open, select, settle};
 use judge_relay::store::event_replays::{Selection, cancel};
-use judge_relay::store::operated::Answered;
+use judge_relay::store::operator::Answered;
 use judge_relay::store::outbox::{Leased, Published, claim_events, mark_published};
 use uuid::Uuid;
 

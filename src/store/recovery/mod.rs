@@ -1,0 +1,20 @@
+//! Recovery of work that disappeared without an error. The actors query Redis and the controller; these modules only hold the SQL.
+//!
+//! | lost by | what | module |
+//! |---|---|---|
+//! | Redis | a stream or its consumer group | [`stream_losses`] |
+//! | Redis | recent writes, in a restart or failover | [`redis_history`] |
+//! | Redis | published intents and events | [`lost_intents`], [`lost_events`] |
+//! | the controller | jobs | [`lost_jobs`] |
+//! | a dead replica, or a manual change | the last reference to an open submission | [`orphans`] |
+//! | PostgreSQL | commits, in a failover or restore | [`watermarks`] detects, [`data_losses`] records, [`lost_results`] repairs |
+
+pub mod data_losses;
+pub mod lost_events;
+pub mod lost_intents;
+pub mod lost_jobs;
+pub mod lost_results;
+pub mod orphans;
+pub mod redis_history;
+pub mod stream_losses;
+pub mod watermarks;
