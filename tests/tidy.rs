@@ -14,6 +14,8 @@ mod manual;
 mod packaging;
 #[path = "tidy/pages.rs"]
 mod pages;
+#[path = "tidy/sql.rs"]
+mod sql;
 
 use std::fs;
 use std::path::Path;
@@ -56,6 +58,11 @@ const HEADER: [&str; 5] = ["//! Boundary: ", "//! Takes: ", "//! Leaves: ", "//!
 
 /// Path from the root of the repository, and text, of every Rust file under `directory`.
 fn sources(directory: &str) -> Vec<(String, String)> {
+    files(directory, "rs")
+}
+
+/// The same for the files with this extension.
+fn files(directory: &str, extension: &str) -> Vec<(String, String)> {
     let root = Path::new(env!("CARGO_MANIFEST_DIR"));
     let mut found = Vec::new();
     let mut directories = vec![root.join(directory)];
@@ -64,7 +71,7 @@ fn sources(directory: &str) -> Vec<(String, String)> {
             let path = entry.path();
             if path.is_dir() {
                 directories.push(path);
-            } else if path.extension().is_some_and(|extension| extension == "rs") {
+            } else if path.extension().is_some_and(|found| found == extension) {
                 let name = path.strip_prefix(root).expect("under the root").to_string_lossy().into_owned();
                 found.push((name, fs::read_to_string(&path).expect("a readable file")));
             }
@@ -76,7 +83,7 @@ fn sources(directory: &str) -> Vec<(String, String)> {
 
 /// The lines that are code: no comments.
 fn code(text: &str) -> impl Iterator<Item = (usize, &str)> {
-    (1..).zip(text.lines()).filter(|(_, line)| !line.trim_start().starts_with("//"))
+    (1..).zip(text.lines()).filter(|(_, line)| !["//", "-- "].iter().any(|start| line.trim_start().starts_with(start)))
 }
 
 /// Is `name` used in the line as a whole word, not as the end of a longer one or of another path?
@@ -178,7 +185,7 @@ fn text_of(path: &str) -> String {
 /// Texts of this code that a line must not have, under `directory`, comments left out.
 fn absent(directory: &str, texts: &[&str], why: &str) -> Vec<String> {
     let mut problems = Vec::new();
-    for (path, text) in sources(directory) {
+    for (path, text) in sources(directory).into_iter().chain(files(directory, "sql")) {
         for (number, line) in code(&text) {
             let line = line.to_lowercase();
             let found = texts.iter().filter(|text| line.contains(**text));
@@ -190,7 +197,8 @@ fn absent(directory: &str, texts: &[&str], why: &str) -> Vec<String> {
 
 #[test]
 fn stored_times_are_the_databases_and_nobody_waits_for_a_notification() {
-    let other_clocks = [" now()", "(now()", "current_timestamp", "statement_timestamp", "localtime", "utc::now"];
+    let other_clocks =
+        [" now()", "(now()", "current_timestamp", "statement_timestamp", "localtime", "utc::now", "dsl::now"];
     let mut problems = absent("src/store", &other_clocks, "stored times are clock_timestamp()");
     problems.extend(absent("src", &["pg_notify", "\"notify", "\"listen "], "the poll needs no notification"));
     for migration in

@@ -107,16 +107,16 @@ impl Conditions {
 
 /// Runs the subcommand. It includes dead letters without a known submission, because the user has database access anyway.
 pub(super) fn dead_letters(arguments: &Arguments) -> ExitCode {
-    let whose = TenantScope { tenant: &arguments.operation.tenant, include_unowned: true };
+    let scope = TenantScope { tenant: &arguments.operation.tenant, include_unowned: true };
     arguments.operation.run(async |pool| match &arguments.verb {
         Verb::List { which, limit, after } => {
             let filter = Filter { before: *after, ..which.filter() };
-            let rows = dead_letters::list(pool, whose, &filter, *limit).await?;
+            let rows = dead_letters::list(pool, scope, &filter, *limit).await?;
             let text = letter_table(&rows);
             Ok(CommandOutput::of(&rows, text, true))
         }
         Verb::Groups { which } => {
-            let rows = dead_letters::groups(pool, whose, &which.filter()).await?;
+            let rows = dead_letters::groups(pool, scope, &which.filter()).await?;
             let row = |group: &Group| {
                 let mut cells = vec![group.cause_class.clone(), group.boundary.clone(), group.count.to_string()];
                 cells.extend([time(group.first_seen), time(group.last_seen), group.example.message.clone()]);
@@ -126,10 +126,10 @@ pub(super) fn dead_letters(arguments: &Arguments) -> ExitCode {
             let text = table(&head, &rows.iter().map(row).collect::<Vec<_>>());
             Ok(CommandOutput::of(&rows, text, true))
         }
-        Verb::Show { id } => show(pool, whose, *id).await,
+        Verb::Show { id } => show(pool, scope, *id).await,
         Verb::Dismiss { ids, cause_class, reason, dry_run } => {
             let by = actor();
-            let dismissal = Dismissal { whose, by: &by, reason, target: "", dry_run: *dry_run };
+            let dismissal = Dismissal { scope, by: &by, reason, target: "", dry_run: *dry_run };
             match cause_class {
                 Some(cause) => dismiss_cause(pool, cause, dismissal).await,
                 None => {
@@ -147,9 +147,9 @@ pub(super) fn dead_letters(arguments: &Arguments) -> ExitCode {
     })
 }
 
-async fn show(pool: &Pool, whose: TenantScope<'_>, id: Uuid) -> StoreResult<CommandOutput> {
-    let Some((letter, payload)) = dead_letters::read(pool, whose, id).await? else {
-        return Ok(refused(format!("tenant {} has no dead letter {id}", whose.tenant)));
+async fn show(pool: &Pool, scope: TenantScope<'_>, id: Uuid) -> StoreResult<CommandOutput> {
+    let Some((letter, payload)) = dead_letters::read(pool, scope, id).await? else {
+        return Ok(refused(format!("tenant {} has no dead letter {id}", scope.tenant)));
     };
     let payload = payload.map(|bytes| String::from_utf8_lossy(&bytes).into_owned());
     let mut text = letter_table(std::slice::from_ref(&letter));
@@ -167,7 +167,7 @@ async fn dismiss_cause(pool: &Pool, cause: &str, dismissal: Dismissal<'_>) -> St
     let dismissal = Dismissal { target: &target, ..dismissal };
     let mut all: Vec<Handled> = Vec::new();
     loop {
-        let (ids, _) = dead_letters::dismissable(pool, dismissal.whose, cause, TOGETHER_MAX).await?;
+        let (ids, _) = dead_letters::dismissable(pool, dismissal.scope, cause, TOGETHER_MAX).await?;
         let handled = dead_letters::dismiss(pool, &ids, &dismissal).await?;
         let has_moved = handled.iter().any(|one| one.answer == Answered::Done(()));
         all.extend(handled);

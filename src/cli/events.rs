@@ -8,8 +8,7 @@ use uuid::Uuid;
 
 use super::operation::{self, CommandOutput, Operation, actor, again, refused, table, time};
 use crate::store::event_replays::{self as store, IDS_MAX, NewReplay, Replay, Selection};
-use crate::store::operator::Answered;
-use crate::store::operator::Creation;
+use crate::store::operator::{Answered, Creation};
 use crate::store::{Pool, StoreResult};
 
 /// The arguments of the command.

@@ -7,7 +7,7 @@ use diesel_async::{AsyncConnection, AsyncPgConnection, RunQueryDsl};
 use uuid::Uuid;
 
 use super::operator::audit::{self, Action, DONE};
-use super::operator::{self, Answered, LockedSubmission};
+use super::operator::{Answered, LockedSubmission};
 use super::statement::command;
 use super::{Pool, StoreError, StoreResult, transitions};
 use crate::protocol::submission::operator::{self, Cancelled};
@@ -102,7 +102,7 @@ async fn withdraw(
     ids: &[SubmissionId],
     by: &str,
 ) -> StoreResult<HashMap<SubmissionId, (LockedSubmission, Answered<Withdrawn>)>> {
-    let found = operator::lock(connection, tenant, ids).await?;
+    let found = super::operator::lock(connection, tenant, ids).await?;
     let answer = |(id, row): (SubmissionId, LockedSubmission)| {
         let generation = row.standing.generation;
         let answered = match operator::cancel(&row.standing, row.verdict_generation) {

@@ -1,21 +1,22 @@
-//! PostgreSQL's clock, by which everything that is stored is dated.
+//! PostgreSQL's clock, which is the source of all stored times.
 
 use std::time::Duration;
 
 use chrono::{DateTime, Utc};
-use diesel::sql_types::{BigInt, Timestamptz};
+use diesel::sql_types::BigInt;
 use diesel_async::RunQueryDsl;
 use tokio::time::Instant;
 
+use super::sql::clock_timestamp;
 use super::statement::statement;
 use super::{Pool, StoreResult};
 
-/// PostgreSQL's time just now.
+/// PostgreSQL's current time.
 pub async fn now(pool: &Pool) -> StoreResult<DateTime<Utc>> {
-    Ok(statement::<Timestamptz>("select clock_timestamp()").get_result(&mut pool.get().await?).await?)
+    Ok(diesel::select(clock_timestamp()).get_result(&mut pool.get().await?).await?)
 }
 
-/// PostgreSQL's time as it was read once, carried on by this process's steady clock: its wall clock has no say.
+/// One reading of PostgreSQL's time, advanced by this process's monotonic clock. The local wall clock is not used.
 #[derive(Clone, Copy, Debug)]
 pub struct DatabaseClock {
     read_at: Instant,
@@ -30,7 +31,7 @@ impl DatabaseClock {
         Ok(DatabaseClock { read_at: Instant::now(), then_ms })
     }
 
-    /// How long ago this was, going by PostgreSQL's clock; nothing for what lies ahead. `then_ms`: milliseconds since 1970.
+    /// The time since `then_ms` (Unix milliseconds) by PostgreSQL's clock; zero for a future time.
     pub fn since(&self, then_ms: i64) -> Duration {
         let ago_ms = self.then_ms.saturating_sub(then_ms);
         let elapsed = self.read_at.elapsed();
@@ -46,7 +47,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn what_lies_ahead_is_now() {
+    fn a_future_time_has_age_zero() {
         let clock = DatabaseClock { read_at: Instant::now(), then_ms: 1_000_000 };
         assert!(clock.since(990_000) >= Duration::from_secs(10));
         assert_eq!(clock.since(i64::MAX), Duration::ZERO);

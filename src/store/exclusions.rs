@@ -8,8 +8,8 @@ use diesel::sql_types::{Array, Bool, Integer, Nullable, Text, Uuid as SqlUuid};
 use diesel_async::{AsyncConnection, AsyncPgConnection, RunQueryDsl};
 use uuid::Uuid;
 
+use super::operator::Answered;
 use super::operator::audit::{self, Action, DONE};
-use super::operator::{self, Answered};
 use super::selection::EXCLUDED;
 use super::statement::command;
 use super::{Pool, StoreResult};
@@ -92,7 +92,7 @@ async fn change_in(
     asked: &Command<'_>,
 ) -> StoreResult<Vec<Answered<()>>> {
     let excludes = asked.change == Change::Exclude;
-    let found = operator::lock(connection, asked.tenant, ids).await?;
+    let found = super::operator::lock(connection, asked.tenant, ids).await?;
     let (mut done, mut generations, mut refused) = (Vec::new(), Vec::new(), HashMap::new());
     for (id, row) in &found {
         if let Err(refusal) = operator::set_excluded(&row.standing, row.is_excluded, excludes) {

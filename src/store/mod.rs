@@ -1,14 +1,19 @@
-//! The only code that speaks SQL: one file per table, its rows' whole life on one screen.
+//! All SQL of the service, with one module per task.
 //!
-//! Each function is one statement or one transaction, says which rows change, and repeats in its WHERE clause what it expects
-//! of them; zero rows is an answer, not an error. No decision is made here that `protocol` could make, but for the beginning of
-//! attempts that need no thought (`attempts/at_once.rs`).
+//! Each function is one statement or one transaction. A write repeats in its WHERE clause the state that it expects, and zero
+//! affected rows is a normal outcome. Decisions belong in `protocol`; the exception is `attempts/begin_fast.sql`.
+//!
+//! * A long statement is a `.sql` file beside its module. Its header describes the result and the parameters.
+//! * A simple statement uses diesel's query builder with [`schema`], so that the compiler checks it.
+//! * A short statement stays a string if it is on the hot path (diesel does not cache its UPDATEs), uses SQL that the builder lacks,
+//!   or needs a literal: the builder binds every value, and a generic plan cannot match a parameter to a partial index.
 
 pub mod connect;
 pub mod pool;
 pub mod timeline;
 mod transaction;
 
+mod sql;
 pub mod statement;
 
 pub mod migrations;

@@ -6,8 +6,8 @@ use diesel::sql_types::{Array, BigInt, Integer, Nullable, Text, Uuid as SqlUuid}
 use diesel_async::{AsyncConnection, AsyncPgConnection, RunQueryDsl};
 use uuid::Uuid;
 
+use super::operator::Answered;
 use super::operator::audit::{self, Action, DONE};
-use super::operator::{self, Answered};
 use super::statement::statement;
 use super::transitions::{self, BudgetChange, Requeue};
 use super::{Pool, StoreResult};
@@ -62,7 +62,7 @@ async fn redrive_locked(
     ids: &[SubmissionId],
     command: &Command<'_>,
 ) -> StoreResult<Vec<Answered<Redriven>>> {
-    let found = operator::lock(connection, command.tenant, ids).await?;
+    let found = super::operator::lock(connection, command.tenant, ids).await?;
     let released = release(connection, found.keys()).await?;
     let mut answered: HashMap<SubmissionId, Answered<Redriven>> = HashMap::new();
     for (id, row) in &found {

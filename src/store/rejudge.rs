@@ -6,8 +6,8 @@ use diesel::sql_types::{Array, Binary, Bool, Integer, Nullable, Text, Uuid as Sq
 use diesel_async::{AsyncConnection, AsyncPgConnection, RunQueryDsl};
 use uuid::Uuid;
 
+use super::operator::Answered;
 use super::operator::audit::{self, Action, DONE};
-use super::operator::{self, Answered};
 use super::operator::{Creation, hash_of};
 use super::statement::statement;
 use super::transitions::{self, BudgetChange, Requeue};
@@ -117,7 +117,7 @@ pub(super) async fn mint(
     batch: Option<Uuid>,
 ) -> StoreResult<HashMap<SubmissionId, Generation>> {
     let ids: Vec<SubmissionId> = items.iter().map(|item| item.submission).collect();
-    let found = operator::lock(connection, command.tenant, &ids).await?;
+    let found = super::operator::lock(connection, command.tenant, &ids).await?;
     let planned: Vec<(&Anew, Generation)> = items
         .iter()
         .filter_map(|item| {

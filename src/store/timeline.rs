@@ -1,4 +1,4 @@
-//! Tells a server that a failover has replaced from its successor: every promotion begins a higher timeline of the same system.
+//! Distinguishes a server that a failover has replaced from its successor: every promotion starts a higher timeline.
 
 use diesel::QueryResult;
 use diesel::sql_types::BigInt;

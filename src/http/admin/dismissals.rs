@@ -75,7 +75,7 @@ pub async fn dismiss(api: web::Data<Api>, request: HttpRequest, body: web::Paylo
         }
     };
     let (by, reason, dry_run) = (&*caller.name, &*asked.reason, asked.dry_run);
-    let dismissal = Dismissal { whose, by, reason, target: &target, dry_run };
+    let dismissal = Dismissal { scope: whose, by, reason, target: &target, dry_run };
     let handled = api.store(dead_letters::dismiss(&api.pool, &ids, &dismissal)).await?;
     let left = matched - i64::try_from(handled.len()).unwrap_or(i64::MAX);
     let dismissed = handled.iter().filter(|one| one.answer == Answered::Done(())).count();

@@ -1,18 +1,18 @@
-//! How attempts begin: decided under the submissions' row locks, committed before anything is sent.
+//! Starts attempts. They are decided under the submissions' row locks and committed before anything is sent.
 
 use std::collections::{HashMap, HashSet};
 
-use diesel::sql_types::{Array, BigInt, Bool, Integer, Nullable, Text, Uuid as SqlUuid};
+use diesel::sql_types::{Array, BigInt, Bool, Double, Integer, Nullable, Text, Uuid as SqlUuid};
 use diesel_async::{AsyncPgConnection, RunQueryDsl};
 use uuid::Uuid;
 
-use super::at_once;
 use crate::protocol::deadline::{DeadlinePolicy, Deadlines};
 use crate::protocol::heng::request::JudgeRequest;
 use crate::protocol::retry::Backoff;
 use crate::protocol::submission::{AttemptState, Begin, Budget, LiveAttempt, NoNeed, Standing, State, begin as decide};
 use crate::protocol::{Generation, JudgeId, SubmissionId};
 use crate::store::outbox::milliseconds;
+use crate::store::sql::template;
 use crate::store::statement::{command, statement};
 use crate::store::transaction::Transaction;
 use crate::store::transitions::{self, Park};
@@ -23,15 +23,15 @@ use crate::store::{Pool, StoreError, StoreResult};
 pub struct Request {
     /// The outbox row behind the entry.
     pub event_id: Uuid,
-    /// What is to be judged.
+    /// The submission.
     pub submission: SubmissionId,
-    /// Which work.
+    /// The generation.
     pub generation: Generation,
     /// The entry's id in its stream.
     pub stream_id: String,
 }
 
-/// What became of a request.
+/// The outcome for one request.
 #[derive(Clone, Debug, PartialEq)]
 pub enum Begun {
     /// The attempt row is committed: POST this text.
@@ -45,19 +45,19 @@ pub enum Begun {
 /// An attempt that must be sent now.
 #[derive(Clone, Debug, PartialEq)]
 pub struct ToSend {
-    /// Its name in the callback URLs.
+    /// Its id in the callback URLs.
     pub judge_id: JudgeId,
-    /// What is judged.
+    /// The submission.
     pub submission: SubmissionId,
-    /// Which work.
+    /// The generation.
     pub generation: Generation,
     /// The canonical request text, without callback URLs.
     pub body: String,
-    /// A crash is repeated; it is not counted against the budget.
+    /// Whether it repeats an attempt whose sender died. That does not count against the attempt budget.
     pub is_rescue: bool,
 }
 
-/// Who begins attempts, and under which rules.
+/// The replica that starts attempts, and its settings.
 #[derive(Clone, Copy, Debug)]
 pub struct Rules {
     /// This process.
@@ -70,21 +70,9 @@ pub struct Rules {
     pub deadlines: DeadlinePolicy,
 }
 
-/// Its text is nobody else's: a connection that knows one of two statements but not the other would send the known one first, and the
-/// rows must not be read before they are locked.
+/// No other statement may have this text. A connection sends a statement that it has prepared before one that it has
+/// not, and the rows must not be read before they are locked.
 pub(super) const LOCK: &str = "select s.id from submissions s where s.id = any($1) order by s.id for update";
-
-/// A subquery for each row keeps PostgreSQL from reading all that is at the controller when it believes that to be little.
-const READ: &str = "
-    select s.id, s.state, s.generation, s.last_generation, s.attempts_used, s.rescues_used,
-           r.body, r.case_count, r.cpu_time_ms, r.compile_time_ms, a.judge_id, a.state, a.stream_id
-    from submissions s
-    left join judge_requests r on r.submission_id = s.id and r.generation = s.generation
-    left join lateral (
-        select live.judge_id, live.state, live.stream_id from judge_attempts live
-        where live.submission_id = s.id and live.purpose = 'live' and live.finished_at is null offset 0
-    ) a on true
-    where s.id = any($1)";
 
 type ReadTypes = (
     SqlUuid,
@@ -117,7 +105,7 @@ type ReadRow = (
     Option<String>,
 );
 
-/// A submission as the row lock shows it, with its request and live attempt.
+/// A locked submission with its request and live attempt.
 struct Locked {
     standing: Standing,
     body: Option<String>,
@@ -158,7 +146,7 @@ struct Planned {
     deadlines: Deadlines,
 }
 
-/// What becomes of a batch of requests, before anything is written.
+/// The decisions for a batch of requests, before anything is written.
 struct Plan {
     /// In the order of the requests; none yet for those that are planned.
     begun: Vec<Option<Begun>>,
@@ -168,15 +156,15 @@ struct Plan {
     rescued: Vec<Uuid>,
 }
 
-/// Begins an attempt for every request that needs one, in one transaction under the submissions' row locks.
+/// Starts an attempt for every request that needs one, in one transaction under the submissions' row locks.
 ///
-/// The attempt rows are committed before anything is sent: if this process dies after that they say `sending`, and whoever has the entry next
-/// knows that the controller may have the job.
+/// The attempts are committed as `sending` before the POST. If this process then dies, the entry's next reader knows
+/// that the controller may have the job.
 pub async fn begin(pool: &Pool, requests: &[Request], rules: &Rules) -> StoreResult<Vec<Begun>> {
     let mut connection = pool.get().await?;
-    match at_once::begin(&mut connection, requests, rules).await {
+    match begin_fast(&mut connection, requests, rules).await {
         Ok(Some(begun)) => return Ok(begun.into_iter().map(Begun::Send).collect()),
-        // What PostgreSQL refuses may be no fault of any row: it is looked at closely, too.
+        // A refusal need not be the fault of any row, so the slow path tries too.
         Ok(None) | Err(StoreError::Refused(_)) => {}
         Err(unavailable) => return Err(unavailable),
     }
@@ -185,9 +173,10 @@ pub async fn begin(pool: &Pool, requests: &[Request], rules: &Rules) -> StoreRes
     opened?;
     let plan = decide_all(requests, found?, rules);
     if plan.parked.is_empty() && plan.rescued.is_empty() && !plan.planned.is_empty() {
+        let sql = template!("begin_insert.sql", commit_setting = ASYNC_COMMIT);
         let (inserted, committed) = tokio::join!(
             biased;
-            insert(transaction.shared(), INSERT_ONLY, &plan.planned, rules.instance),
+            insert(transaction.shared(), sql, &plan.planned, rules.instance),
             transaction.commit("commit -- attempts"),
         );
         inserted.and(committed)?;
@@ -203,10 +192,41 @@ pub async fn begin(pool: &Pool, requests: &[Request], rules: &Rules) -> StoreRes
     Ok(begun.into_iter().flatten().collect())
 }
 
+/// Starts all attempts with one statement, which works for nearly every batch. Returns them in the order of the
+/// requests, or `None` if the batch needs the slow path. Two requests for one submission fail with `Refused`.
+async fn begin_fast(
+    connection: &mut AsyncPgConnection,
+    requests: &[Request],
+    rules: &Rules,
+) -> StoreResult<Option<Vec<ToSend>>> {
+    let judge_ids: Vec<Uuid> = requests.iter().map(|_| Uuid::now_v7()).collect();
+    let DeadlinePolicy { factor, queue_allowance, floor, ceiling } = rules.deadlines;
+    let bodies: Vec<(Uuid, String)> = statement::<(SqlUuid, Text)>(include_str!("begin_fast.sql"))
+        .bind::<Array<SqlUuid>, _>(&judge_ids)
+        .bind::<Array<SqlUuid>, _>(requests.iter().map(|request| request.submission.0).collect::<Vec<_>>())
+        .bind::<Array<Integer>, _>(requests.iter().map(|request| request.generation.0).collect::<Vec<_>>())
+        .bind::<Array<SqlUuid>, _>(requests.iter().map(|request| request.event_id).collect::<Vec<_>>())
+        .bind::<Array<Text>, _>(requests.iter().map(|request| &*request.stream_id).collect::<Vec<_>>())
+        .bind::<SqlUuid, _>(rules.instance)
+        .bind::<Double, _>(factor)
+        .bind::<Integer, _>(milliseconds(queue_allowance))
+        .bind::<Integer, _>(milliseconds(floor))
+        .bind::<Integer, _>(milliseconds(ceiling))
+        .load(connection)
+        .await?;
+    let mut bodies: HashMap<Uuid, String> = bodies.into_iter().collect();
+    let to_send = |(request, judge_id): (&Request, Uuid)| {
+        let body = bodies.remove(&judge_id)?;
+        let (submission, generation) = (request.submission, request.generation);
+        Some(ToSend { judge_id: JudgeId(judge_id), submission, generation, body, is_rescue: false })
+    };
+    Ok(requests.iter().zip(judge_ids).map(to_send).collect())
+}
+
 async fn write_step_by_step(connection: &mut AsyncPgConnection, plan: &Plan, instance: Uuid) -> StoreResult<()> {
     transitions::close_attempts(connection, &plan.rescued, "sender_died").await?;
     if !plan.planned.is_empty() {
-        insert(connection, INSERT, &plan.planned, instance).await?;
+        insert(connection, template!("begin_insert.sql", commit_setting = "true"), &plan.planned, instance).await?;
     }
     transitions::park(connection, &plan.parked).await
 }
@@ -224,7 +244,7 @@ fn decide_all(requests: &[Request], mut found: HashMap<Uuid, Locked>, rules: &Ru
                 begun_by_this_entry: stream_id.as_deref() == Some(&request.stream_id),
             });
         let standing = submission.as_ref().map(|row| &row.standing);
-        // A second entry of the same submission in one batch: the first one's attempt is as good as live.
+        // For a second entry of the same submission in this batch, the first entry's attempt counts as live.
         let decision = if taken.contains(&request.submission) {
             Begin::Ack(NoNeed::LiveElsewhere)
         } else {
@@ -264,14 +284,14 @@ fn decide_all(requests: &[Request], mut found: HashMap<Uuid, Locked>, rules: &Ru
     all
 }
 
-/// Locks first, reads with a newer snapshot: a row joined to a locked one would still be the old version of itself.
+/// Locks, and then reads with a newer snapshot. A single statement would see old versions of the joined rows.
 async fn lock_and_read(shared: &AsyncPgConnection, requests: &[Request]) -> StoreResult<HashMap<Uuid, Locked>> {
     let ids: Vec<Uuid> = requests.iter().map(|request| request.submission.0).collect();
-    // The lock is sent first whatever the runtime does: `join!` would otherwise begin each poll with another one.
+    // `biased` sends the lock first. Without it, `join!` rotates the order in which it polls.
     let (lock, rows) = tokio::join!(
         biased;
         command(LOCK).bind::<Array<SqlUuid>, _>(&ids).execute(&mut &*shared),
-        statement::<ReadTypes>(READ).bind::<Array<SqlUuid>, _>(&ids).load::<ReadRow>(&mut &*shared),
+        statement::<ReadTypes>(include_str!("begin_read.sql")).bind::<Array<SqlUuid>, _>(&ids).load::<ReadRow>(&mut &*shared),
     );
     lock?;
     rows?.into_iter().map(locked).collect()
@@ -289,7 +309,7 @@ fn plan(
     let mut body = row.body.take().ok_or_else(missing)?;
     let (cases, cpu_time_ms, compile_time_ms) = match row.facts.take() {
         Some(facts) => facts,
-        // A row written by SQL: nobody has looked into it yet.
+        // A request that was written through SQL has not been parsed yet.
         None => {
             let read = JudgeRequest::read(&body).map_err(|problem| format!("{}: {}", problem.path, problem.rule))?;
             body = read.text;
@@ -323,34 +343,9 @@ fn park(request: &Request, cause_class: &'static str, summary: &'static str, mes
     }
 }
 
-macro_rules! insert_sql {
-    ($more:literal) => {
-        concat!(
-            "
-    with attempt as (
-        select * from unnest($1::uuid[], $2::uuid[], $3::int[], $4::uuid[], $5::text[], $6::bool[], $7::bigint[], $8::int[])
-            as attempt (judge_id, submission_id, generation, event_id, stream_id, is_rescue, deadline_ms, running_ms)
-    ), inserted as (
-        insert into judge_attempts (judge_id, submission_id, generation, event_id, stream_id, is_rescue, instance_id,
-                                    deadline_at, running_limit_ms)
-        select judge_id, submission_id, generation, event_id, stream_id, is_rescue, $9,
-               clock_timestamp() + deadline_ms * interval '1 ms', running_ms
-        from attempt
-    )
-    update submissions s
-    set state = 'judging', updated_at = clock_timestamp(),
-        attempts_used = attempts_used + case when attempt.is_rescue then 0 else 1 end,
-        rescues_used = rescues_used + case when attempt.is_rescue then 1 else 0 end
-    from attempt where s.id = any($2) and s.id = attempt.submission_id",
-            $more
-        )
-    };
-}
-
-const INSERT: &str = insert_sql!("");
-/// The same in a transaction that does not wait for the disk. A crash of PostgreSQL may take its last moment back: the finish of an attempt that
-/// it has forgotten brings the row again, and what was forgotten with its stream entry is judged once more.
-const INSERT_ONLY: &str = insert_sql!(" and (select set_config('synchronous_commit', 'off', true)) is not null");
+/// Lets the commit return without waiting for the disk. If a crash of PostgreSQL loses the attempt, its finish
+/// recreates the row; if the stream entry is lost too, the submission is judged again.
+const ASYNC_COMMIT: &str = "(select set_config('synchronous_commit', 'off', true)) is not null";
 
 async fn insert(
     connection: &AsyncPgConnection,

@@ -1,9 +1,8 @@
-//! The `judge_attempts` table: one row for each time a generation was sent to the controller.
+//! Attempts (`judge_attempts`): one row for each POST of a generation to the controller.
 //!
-//! A row's life: `begin` (sending) → `record` (accepted, ambiguous, or closed) → finished or closed in `results`. Nothing here
-//! talks to the controller or to Redis.
+//! [`begin()`] writes the row as `sending`. [`record()`] makes it `accepted`, `ambiguous` or `closed`. The module
+//! `results` ends it when the finish arrives.
 
-mod at_once;
 mod begin;
 mod record;
 
@@ -17,21 +16,14 @@ use super::{Pool, StoreResult};
 pub use crate::protocol::controller::answer::SendOutcome;
 use crate::protocol::{Generation, SubmissionId};
 
-/// Does this entry's generation still need an attempt that nobody else is making?
+/// Whether this entry's generation still needs an attempt.
 pub async fn is_needed(
     pool: &Pool,
     submission: SubmissionId,
     generation: Generation,
     stream_id: &str,
 ) -> StoreResult<bool> {
-    let sql = "select exists (
-                   select 1 from submissions s
-                   where s.id = $1 and s.generation = $2 and s.state in ('pending', 'judging')
-                     and not exists (
-                         select 1 from judge_attempts a
-                         where a.submission_id = s.id and a.purpose = 'live'
-                           and (a.state in ('accepted', 'ambiguous')
-                                or a.state = 'sending' and a.stream_id is distinct from $3)))";
+    let sql = include_str!("is_needed.sql");
     let needed = statement::<Bool>(sql)
         .bind::<SqlUuid, _>(submission.0)
         .bind::<Integer, _>(generation.0)
@@ -41,7 +33,7 @@ pub async fn is_needed(
     Ok(needed)
 }
 
-/// For how long the oldest live attempt has been under way, seconds; none: there is none.
+/// The age of the oldest live attempt in seconds, if there is one.
 pub async fn oldest_live_seconds(pool: &Pool) -> StoreResult<Option<f64>> {
     let sql = "select extract(epoch from clock_timestamp() - min(started_at))::float8 from judge_attempts where finished_at is null";
     Ok(statement::<Nullable<Double>>(sql).get_result(&mut pool.get().await?).await?)

@@ -4,10 +4,12 @@ pub mod held;
 pub mod in_flight;
 pub mod status;
 
+use diesel::QueryDsl;
 use diesel::sql_types::{Jsonb, Nullable, Text, Timestamptz};
 use diesel_async::{AsyncConnection, AsyncPgConnection, RunQueryDsl};
 use serde_json::{Value, json};
 
+use super::schema::controller_reports;
 use super::statement::{command, statement};
 use super::{Pool, StoreResult};
 use crate::protocol::controller::report::Report;
@@ -22,7 +24,8 @@ async fn load(connection: &AsyncPgConnection, sql: &'static str) -> StoreResult<
         statement::<(Jsonb, Nullable<Timestamptz>, Nullable<Timestamptz>, Timestamptz)>(sql)
             .get_result(&mut &*connection)
             .await?;
-    // All of it can be learned again. Neither an unreadable model nor a time from before the clock jumped back may stop verdicts.
+    // The model can be learned again, so an unreadable one is reset and times in the future (after a clock jump) are
+    // dropped. Neither may block verdicts.
     let past = |at: Option<Time>| at.filter(|at| *at <= now);
     let model = serde_json::from_value(model).unwrap_or_default();
     Ok((Model { last_heard_at: past(last_heard_at), started_until: past(started_until), ..model }, now))
@@ -78,13 +81,12 @@ fn report_of(stored: Option<Value>) -> Option<Report> {
 /// The controller's last report, however old.
 pub async fn report(pool: &Pool) -> StoreResult<Option<Report>> {
     Ok(report_of(
-        statement::<Nullable<Jsonb>>("select report from controller_reports")
-            .get_result(&mut pool.get().await?)
-            .await?,
+        controller_reports::table.select(controller_reports::report).get_result(&mut pool.get().await?).await?,
     ))
 }
 
-/// Gives the next poll to this replica, unless one began within a second. Returns the last report and the time.
+/// Claims the next poll for this replica, unless another poll began within the last second. Returns the last report and
+/// the time.
 pub async fn claim_poll(pool: &Pool) -> StoreResult<Option<(Report, Time)>> {
     let sql = "update controller_reports set polled_at = clock_timestamp()
                where (polled_at is null or polled_at not between clock_timestamp() - interval '950 ms' and clock_timestamp())

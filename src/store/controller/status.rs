@@ -1,4 +1,4 @@
-//! The controller as people see it. `/v1/status`, `judge-relay status`, the dashboard and the metrics all show this.
+//! The controller's status, as `/v1/status`, `judge-relay status`, the dashboard and the metrics show it.
 
 use std::time::Duration;
 
@@ -25,7 +25,7 @@ pub struct ControllerStatus {
     pub now: DateTime<Utc>,
     /// Its state.
     pub state: Availability,
-    /// Since when it is not available; null: it is.
+    /// Since when it has been unavailable; null while it is available.
     pub since: Option<DateTime<Utc>>,
     /// Why it is not available, and what to do. Only the environment's administrator sees error texts here.
     pub cause: Option<String>,
@@ -34,7 +34,7 @@ pub struct ControllerStatus {
     pub summary: Option<String>,
     /// When a callback last arrived; null: never.
     pub last_heard_at: Option<DateTime<Utc>>,
-    /// Since when the judgers fail whatever they get; null: they do not.
+    /// Since when the judgers have failed every job; null while they work.
     pub failing_since: Option<DateTime<Utc>>,
     /// Different submissions that ended in a system error since a verdict last came; not counted beyond `JUDGE_RELAY_STREAK_MAX`.
     pub failing: usize,
@@ -60,20 +60,13 @@ pub struct ControllerStatus {
     pub observer_error: Option<String>,
 }
 
-const REST: &str = "
-    select (select count(*) from (
-                select 1 from outbox_events
-                where cause = 'streak' and published_at is null and superseded_at is null and quarantined_at is null
-                  and available_at > clock_timestamp()
-                limit 100000) held),
-           (select error from controller_reports where polled_at > clock_timestamp() - interval '1 minute')";
-
 /// Reads the status.
 pub async fn read(pool: &Pool) -> StoreResult<ControllerStatus> {
     let (model, now) = super::read(pool).await?;
     let jobs = in_flight::count(pool, true, model.started_until).await?;
     let report = super::report(pool).await?.filter(|report| report.is_fresh(now));
-    let (held, observer_error) = statement::<(BigInt, Nullable<Text>)>(REST).get_result(&mut pool.get().await?).await?;
+    let (held, observer_error) =
+        statement::<(BigInt, Nullable<Text>)>(include_str!("status.sql")).get_result(&mut pool.get().await?).await?;
     let since = model.outage().and_then(|outage| outage.changed_at);
     let lasted = elapsed(since.unwrap_or(now), now);
     let is_long_ago = |at| elapsed(at, now) >= NO_JUDGER_AFTER;

@@ -1,9 +1,11 @@
-//! Dead letters as people read them, and their dismissal: the end of a letter that nothing waits for.
+//! Dead letters (`dead_letters`): failures that need an operator. This module writes, lists and dismisses them.
 //!
-//! How letters come to be is in `dead_letters`; a redrive, a rejudge, a cancel and a late verdict resolve theirs by themselves.
+//! A redrive, a rejudge, a cancel and a late verdict resolve the dead letters of their submission themselves.
 
 use chrono::{DateTime, Utc};
-use diesel::sql_types::{Array, BigInt, Binary, Bool, Integer, Nullable, Text, Timestamptz, Uuid as SqlUuid};
+use diesel::sql_types::{Array, BigInt, Binary, Bool, Nullable, Text, Timestamptz, Uuid as SqlUuid};
+use diesel::upsert::DecoratableTarget;
+use diesel::{ExpressionMethods, NullableExpressionMethods, QueryDsl};
 use diesel_async::{AsyncConnection, AsyncPgConnection, RunQueryDsl};
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
@@ -12,32 +14,35 @@ use uuid::Uuid;
 use super::operator::audit::{self, Action, DONE};
 use super::operator::{self, Answered};
 use super::reports::decoded;
-use super::statement::{command, statement};
+use super::schema::dead_letters;
+use super::sql::{clock_timestamp, template};
+use super::statement::statement;
 use super::transitions::{Park, park_with};
 use super::{Pool, StoreResult};
 use crate::protocol::{Generation, SubmissionId};
 
-/// Something that nobody can handle, kept whole.
+/// An item that cannot be processed and is to be dead-lettered.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct DeadEntry {
     /// The actor that gave up.
     pub boundary: &'static str,
-    /// Letters of one cause are shown together.
+    /// The cause by which dead letters are grouped.
     pub cause_class: &'static str,
-    /// What happened, for people.
+    /// The error message for operators.
     pub message: String,
-    /// The stream, or what else it came by.
+    /// The stream or other channel on which it arrived.
     pub stream: String,
-    /// Its id in there: what has the same is the same, and one letter.
+    /// Its id in that channel. Items with the same id share one dead letter.
     pub stream_id: String,
-    /// What it was: an entry's fields as JSON, a finish's body; none when ids are all that it held, which the letter has anyway.
+    /// An entry's fields as JSON, or the body of a finish. `None` if it held only ids, which the dead letter has
+    /// anyway.
     pub payload: Option<Vec<u8>>,
-    /// The submission it speaks of, if that can be read; it is parked in the same transaction.
+    /// Its submission, if that is readable. It is parked in the same transaction.
     pub submission: Option<(SubmissionId, Generation)>,
 }
 
 impl DeadEntry {
-    /// What happened, without the foreign text that `message` may hold.
+    /// What happened, without the third-party error text that `message` may contain.
     fn summary(&self) -> &'static str {
         match self.cause_class {
             "undecodable_entry" => "a stream entry could not be read",
@@ -50,13 +55,7 @@ impl DeadEntry {
     }
 }
 
-const KEEP: &str = "
-    insert into dead_letters (id, boundary, cause_class, message, stream, stream_id, payload, submission_id, generation, summary)
-    values ($1, $2, $3, $4, $5, $6, $7, $8, $9, $10)
-    on conflict (stream, stream_id) where stream is not null do nothing";
-
-/// Keeps something as a dead letter and parks the submission it speaks of; an entry may be acked afterwards. The same twice is
-/// one letter, and so are the parking and what it was for.
+/// Stores a dead letter and parks its submission. The stream entry may be acknowledged afterwards. Idempotent.
 pub async fn keep(pool: &Pool, entry: &DeadEntry) -> StoreResult<()> {
     let mut connection = pool.get().await?;
     connection
@@ -75,43 +74,48 @@ pub async fn keep(pool: &Pool, entry: &DeadEntry) -> StoreResult<()> {
                 message: entry.message.clone(),
                 event_id: None,
             };
-            // A letter of before may be resolved: whatever is parked now needs an open one.
+            // An earlier dead letter may be resolved already, and a parked submission needs an open one.
             park_with(connection, &[park_row], !is_new).await
         })
         .await
 }
 
-/// Is the letter new?
+/// Returns whether the dead letter is new.
 async fn insert(connection: &mut AsyncPgConnection, entry: &DeadEntry, payload: &[u8]) -> StoreResult<bool> {
-    let inserted = command(KEEP)
-        .bind::<SqlUuid, _>(Uuid::now_v7())
-        .bind::<Text, _>(entry.boundary)
-        .bind::<Text, _>(entry.cause_class)
-        .bind::<Text, _>(&entry.message)
-        .bind::<Text, _>(&entry.stream)
-        .bind::<Text, _>(&entry.stream_id)
-        .bind::<Binary, _>(payload)
-        .bind::<Nullable<SqlUuid>, _>(entry.submission.map(|(submission, _)| submission.0))
-        .bind::<Nullable<Integer>, _>(entry.submission.map(|(_, generation)| generation.0))
-        .bind::<Text, _>(entry.summary())
+    let inserted = diesel::insert_into(dead_letters::table)
+        .values((
+            dead_letters::id.eq(Uuid::now_v7()),
+            dead_letters::boundary.eq(entry.boundary),
+            dead_letters::cause_class.eq(entry.cause_class),
+            dead_letters::summary.eq(entry.summary()),
+            dead_letters::message.eq(&entry.message),
+            dead_letters::stream.eq(&entry.stream),
+            dead_letters::stream_id.eq(&entry.stream_id),
+            dead_letters::payload.eq(payload),
+            dead_letters::submission_id.eq(entry.submission.map(|(submission, _)| submission.0)),
+            dead_letters::generation.eq(entry.submission.map(|(_, generation)| generation.0)),
+        ))
+        .on_conflict((dead_letters::stream, dead_letters::stream_id))
+        .filter_target(dead_letters::stream.is_not_null())
+        .do_nothing()
         .execute(connection)
         .await?;
     Ok(inserted > 0)
 }
 
-/// Most letters that are dismissed in one transaction.
+/// The maximum number of dead letters that one transaction dismisses.
 pub const TOGETHER_MAX: usize = 500;
 
-/// Whose letters.
+/// The rows that a caller may see.
 #[derive(Clone, Copy, Debug)]
 pub struct TenantScope<'a> {
     /// Those of this tenant's submissions.
     pub tenant: &'a str,
-    /// And those that speak of no submission that is known: broken entries, finishes of nobody.
+    /// Also those without a known submission, such as malformed entries and finishes of unknown jobs.
     pub include_unowned: bool,
 }
 
-/// Which letters. All that is given must hold.
+/// A filter on dead letters. All given conditions must match.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Filter {
     /// Open ones, or resolved ones; none: both.
@@ -137,7 +141,7 @@ pub struct DeadLetter {
     /// The actor that gave up.
     #[schema(example = "JudgeDispatcher")]
     pub boundary: String,
-    /// Letters of one cause are shown together.
+    /// The cause by which dead letters are grouped.
     #[schema(example = "refused_400")]
     pub cause_class: String,
     /// What happened, without error texts of the controller, a judger or a store.
@@ -146,27 +150,27 @@ pub struct DeadLetter {
     pub message: String,
     /// When it was written.
     pub created_at: DateTime<Utc>,
-    /// The submission that it speaks of, if that is known.
+    /// Its submission, if known.
     pub submission_id: Option<Uuid>,
-    /// Which work of it.
+    /// The submission's generation.
     pub generation: Option<i32>,
     /// The submission's problem.
     pub problem_id: Option<String>,
-    /// Where the submission is now.
+    /// The submission's current state.
     pub submission_state: Option<String>,
-    /// Is the submission parked until somebody redrives, rejudges or cancels it? Then the letter cannot be dismissed.
+    /// Whether its submission is parked until a redrive, rejudge or cancel. If so, the dead letter cannot be dismissed.
     pub is_waited_for: bool,
-    /// Bytes of what is kept with it; null: nothing.
+    /// The size of its payload in bytes; null if it has none.
     pub payload_bytes: Option<i64>,
     /// When it was resolved.
     pub resolved_at: Option<DateTime<Utc>>,
-    /// Who resolved it: a person, or what did it by itself.
+    /// The operator or actor that resolved it.
     pub resolved_by: Option<String>,
-    /// How: `redriven`, `rejudged`, `cancelled`, `dismissed: …`, or what came instead.
+    /// How it was resolved: `redriven`, `rejudged`, `cancelled`, `dismissed: …`, or the event that made it obsolete.
     pub resolution: Option<String>,
 }
 
-/// Letters of one cause.
+/// Dead letters with the same cause and actor.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 pub struct Group {
     /// The cause.
@@ -174,7 +178,7 @@ pub struct Group {
     pub cause_class: String,
     /// The actor that wrote them.
     pub boundary: String,
-    /// How many.
+    /// The count.
     pub count: i64,
     /// When the first of them was written.
     pub first_seen: DateTime<Utc>,
@@ -184,45 +188,19 @@ pub struct Group {
     pub example: DeadLetter,
 }
 
-/// A statement over the letters that `$1` to `$8` let through; `$leading` is the condition whose index leads.
-macro_rules! letters_sql {
-    ($before:literal, $leading:literal, $after:literal) => {
-        concat!(
-            $before,
-            " (select d.id, d.boundary, d.cause_class, d.summary, d.message, d.created_at, d.submission_id, d.generation,
-                      s.problem_id, s.state as submission_state, octet_length(d.payload) as payload_bytes,
-                      coalesce(d.resolved_at is null and s.state = 'parked'
-                               and coalesce(d.generation = s.generation, true), false) as is_waited_for,
-                      d.resolved_at, d.resolved_by, d.resolution
-               from dead_letters d left join submissions s on s.id = d.submission_id
-               where (s.tenant = $1 or $2 and s.id is null) and ",
-            $leading,
-            "
-                 and ($3::bool is null or (d.resolved_at is null) = $3)
-                 and ($4::text is null or d.cause_class = $4) and ($5::text is null or d.boundary = $5)
-                 and ($6::text is null or s.problem_id = $6) and ($7::timestamptz is null or d.created_at >= $7)
-                 and d.id < $8) l ",
-            $after
-        )
-    };
+/// Open dead letters are few among many resolved ones, and have their own indexes.
+const OPEN: &str = "d.resolved_at is null";
+
+fn matching(index_condition: &str) -> String {
+    format!(include_str!("matching.sql"), index_condition = index_condition)
 }
 
-/// Open letters are few among many resolved ones, and have indexes of their own.
-macro_rules! by_openness {
-    ($filter:expr, $before:literal, $after:literal) => {
-        match $filter.is_open {
-            Some(true) => letters_sql!($before, "d.resolved_at is null", $after),
-            _ => letters_sql!($before, "true", $after),
-        }
-    };
-}
-
-/// Binds `$1` to `$8`; a macro, because every bind is another type.
-macro_rules! bound {
-    ($statement:expr, $whose:expr, $filter:expr) => {
+/// Binds the parameters of `matching.sql`. It is a macro because each bind changes the statement's type.
+macro_rules! bind_filter {
+    ($statement:expr, $scope:expr, $filter:expr) => {
         $statement
-            .bind::<Text, _>($whose.tenant)
-            .bind::<Bool, _>($whose.include_unowned)
+            .bind::<Text, _>($scope.tenant)
+            .bind::<Bool, _>($scope.include_unowned)
             .bind::<Nullable<Bool>, _>($filter.is_open)
             .bind::<Nullable<Text>, _>($filter.cause_class.as_deref())
             .bind::<Nullable<Text>, _>($filter.boundary.as_deref())
@@ -232,142 +210,132 @@ macro_rules! bound {
     };
 }
 
-/// Up to `limit` letters, the newest first.
-pub async fn list(pool: &Pool, whose: TenantScope<'_>, filter: &Filter, limit: i64) -> StoreResult<Vec<DeadLetter>> {
-    let sql = by_openness!(filter, "select row_to_json(l)::text from", "order by l.id desc limit $9");
-    let rows: Vec<String> =
-        bound!(statement::<Text>(sql), whose, filter).bind::<BigInt, _>(limit).load(&mut pool.get().await?).await?;
+/// Lists up to `limit` dead letters, newest first.
+pub async fn list(pool: &Pool, scope: TenantScope<'_>, filter: &Filter, limit: i64) -> StoreResult<Vec<DeadLetter>> {
+    let sql = match filter.is_open {
+        Some(true) => template!("list.sql", matching = matching(OPEN)),
+        _ => template!("list.sql", matching = matching("true")),
+    };
+    let rows: Vec<String> = bind_filter!(statement::<Text>(sql), scope, filter)
+        .bind::<BigInt, _>(limit)
+        .load(&mut pool.get().await?)
+        .await?;
     rows.iter().map(|text| decoded(text)).collect()
 }
 
-/// The letters by cause and actor, the most frequent first, at most two hundred groups.
-pub async fn groups(pool: &Pool, whose: TenantScope<'_>, filter: &Filter) -> StoreResult<Vec<Group>> {
-    let sql = by_openness!(
-        filter,
-        "select json_build_object('cause_class', cause_class, 'boundary', boundary, 'count', count(*),
-                                  'first_seen', min(created_at), 'last_seen', max(created_at),
-                                  'example', (array_agg(row_to_json(l) order by l.id desc))[1])::text
-         from",
-        "group by cause_class, boundary order by count(*) desc, cause_class, boundary limit 200"
-    );
-    let rows: Vec<String> = bound!(statement::<Text>(sql), whose, filter).load(&mut pool.get().await?).await?;
+/// Groups the dead letters by cause and actor, and returns the 200 largest groups.
+pub async fn groups(pool: &Pool, scope: TenantScope<'_>, filter: &Filter) -> StoreResult<Vec<Group>> {
+    let sql = match filter.is_open {
+        Some(true) => template!("groups.sql", matching = matching(OPEN)),
+        _ => template!("groups.sql", matching = matching("true")),
+    };
+    let rows: Vec<String> = bind_filter!(statement::<Text>(sql), scope, filter).load(&mut pool.get().await?).await?;
     rows.iter().map(|text| decoded(text)).collect()
 }
 
-/// One letter and what is kept with it.
-pub async fn read(pool: &Pool, whose: TenantScope<'_>, id: Uuid) -> StoreResult<Option<(DeadLetter, Option<Vec<u8>>)>> {
-    let sql = letters_sql!(
-        "select row_to_json(l)::text, (select payload from dead_letters p where p.id = l.id) from",
-        "d.id = $9",
-        ""
-    );
+/// Reads one dead letter and its payload.
+pub async fn read(pool: &Pool, scope: TenantScope<'_>, id: Uuid) -> StoreResult<Option<(DeadLetter, Option<Vec<u8>>)>> {
+    let sql = template!("read.sql", matching = matching("d.id = $9"));
     let rows: Vec<(String, Option<Vec<u8>>)> =
-        bound!(statement::<(Text, Nullable<Binary>)>(sql), whose, Filter::default())
+        bind_filter!(statement::<(Text, Nullable<Binary>)>(sql), scope, Filter::default())
             .bind::<SqlUuid, _>(id)
             .load(&mut pool.get().await?)
             .await?;
     rows.into_iter().next().map(|(text, payload)| Ok((decoded(&text)?, payload))).transpose()
 }
 
-/// The open letters of a cause that can be dismissed, the oldest first: one page of their ids, and how many there are.
+/// Returns the ids of the oldest `limit` dismissable dead letters of a cause, and their total number.
 pub async fn dismissable(
     pool: &Pool,
-    whose: TenantScope<'_>,
+    scope: TenantScope<'_>,
     cause: &str,
     limit: usize,
 ) -> StoreResult<(Vec<Uuid>, i64)> {
     let filter = Filter { is_open: Some(true), cause_class: Some(cause.to_owned()), ..Filter::default() };
-    let page =
-        letters_sql!("select l.id from", "d.resolved_at is null", "where not l.is_waited_for order by l.id limit $9");
-    let number = letters_sql!("select count(*) from", "d.resolved_at is null", "where not l.is_waited_for");
+    let page = template!("list_dismissable.sql", matching = matching(OPEN));
+    let number = template!("count_dismissable.sql", matching = matching(OPEN));
     let limit = i64::try_from(limit).unwrap_or(i64::MAX);
     let mut connection = pool.get().await?;
     let ids: Vec<Uuid> =
-        bound!(statement::<SqlUuid>(page), whose, filter).bind::<BigInt, _>(limit).load(&mut connection).await?;
-    let number: i64 = bound!(statement::<BigInt>(number), whose, filter).get_result(&mut connection).await?;
+        bind_filter!(statement::<SqlUuid>(page), scope, filter).bind::<BigInt, _>(limit).load(&mut connection).await?;
+    let number: i64 = bind_filter!(statement::<BigInt>(number), scope, filter).get_result(&mut connection).await?;
     Ok((ids, number))
 }
 
-/// Who dismisses what, for the record.
+/// A request to dismiss dead letters.
 #[derive(Clone, Copy, Debug)]
 pub struct Dismissal<'a> {
-    /// Whose letters.
-    pub whose: TenantScope<'a>,
-    /// Who.
+    /// The rows that a caller may see.
+    pub scope: TenantScope<'a>,
+    /// The operator, for the audit log.
     pub by: &'a str,
-    /// Why.
+    /// The reason.
     pub reason: &'a str,
-    /// What was named: a letter, a cause class, a number of letters.
+    /// The target for the audit log: an id, a cause class or a number of dead letters.
     pub target: &'a str,
-    /// Only say what would become of each.
+    /// Report the outcomes without changing anything.
     pub dry_run: bool,
 }
 
-/// What became of one letter.
+/// The outcome of a dismissal for one dead letter.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Handled {
-    /// The letter.
+    /// The dead letter.
     pub id: Uuid,
     /// Its submission.
     pub submission_id: Option<Uuid>,
     /// Its cause.
     pub cause_class: Option<String>,
-    /// What became of it.
+    /// The outcome.
     pub answer: Answered<()>,
 }
 
-/// Dismisses up to [`TOGETHER_MAX`] letters in one transaction and says of each, in order, what became of it. What a submission is
-/// parked on stays open: nothing would show any more that it waits for a person.
+/// Dismisses up to [`TOGETHER_MAX`] dead letters in one transaction, and returns the outcomes in the order of `ids`.
+/// The dead letter of a parked submission stays open, because nothing else shows that the submission needs an operator.
 pub async fn dismiss(pool: &Pool, ids: &[Uuid], dismissal: &Dismissal<'_>) -> StoreResult<Vec<Handled>> {
     let mut connection = pool.get().await?;
     connection.transaction(async |connection| dismiss_in(connection, ids, dismissal).await).await
 }
 
-const SUBMISSIONS: &str =
-    "select distinct submission_id from dead_letters where id = any($1) and submission_id is not null";
-
-/// Read under the submissions' locks: whoever parks one, or sends it again, comes before or after.
-const STANDING: &str = "
-    select d.id, d.submission_id, d.cause_class, d.resolved_by,
-           coalesce(s.state = 'parked' and coalesce(d.generation = s.generation, true), false)
-    from dead_letters d left join submissions s on s.id = d.submission_id
-    where d.id = any($1) and (s.tenant = $2 or $3 and s.id is null)
-    order by d.id for update of d";
-
-type StandingTypes = (SqlUuid, Nullable<SqlUuid>, Text, Nullable<Text>, Bool);
-type StandingRow = (Uuid, Option<Uuid>, String, Option<String>, bool);
+type LockedTypes = (SqlUuid, Nullable<SqlUuid>, Text, Nullable<Text>, Bool);
+type LockedRow = (Uuid, Option<Uuid>, String, Option<String>, bool);
 
 async fn dismiss_in(
     connection: &mut AsyncPgConnection,
     ids: &[Uuid],
     dismissal: &Dismissal<'_>,
 ) -> StoreResult<Vec<Handled>> {
-    let whose = dismissal.whose;
-    let submissions: Vec<Uuid> =
-        statement::<SqlUuid>(SUBMISSIONS).bind::<Array<SqlUuid>, _>(ids).load(connection).await?;
-    let submissions: Vec<SubmissionId> = submissions.into_iter().map(SubmissionId).collect();
-    operator::lock(connection, whose.tenant, &submissions).await?;
-    let found: Vec<StandingRow> = statement::<StandingTypes>(STANDING)
-        .bind::<Array<SqlUuid>, _>(ids)
-        .bind::<Text, _>(whose.tenant)
-        .bind::<Bool, _>(whose.include_unowned)
+    let scope = dismissal.scope;
+    let submissions: Vec<Uuid> = dead_letters::table
+        .filter(dead_letters::id.eq_any(ids))
+        .filter(dead_letters::submission_id.is_not_null())
+        .select(dead_letters::submission_id.assume_not_null())
+        .distinct()
         .load(connection)
         .await?;
-    let handled: Vec<Handled> = ids.iter().map(|id| judged(*id, &found)).collect();
+    let submissions: Vec<SubmissionId> = submissions.into_iter().map(SubmissionId).collect();
+    operator::lock(connection, scope.tenant, &submissions).await?;
+    let found: Vec<LockedRow> = statement::<LockedTypes>(include_str!("lock.sql"))
+        .bind::<Array<SqlUuid>, _>(ids)
+        .bind::<Text, _>(scope.tenant)
+        .bind::<Bool, _>(scope.include_unowned)
+        .load(connection)
+        .await?;
+    let handled: Vec<Handled> = ids.iter().map(|id| decide_dismissal(*id, &found)).collect();
     if !dismissal.dry_run {
-        write(connection, &handled, dismissal).await?;
+        write_dismissals(connection, &handled, dismissal).await?;
     }
     Ok(handled)
 }
 
-fn judged(id: Uuid, found: &[StandingRow]) -> Handled {
+fn decide_dismissal(id: Uuid, found: &[LockedRow]) -> Handled {
     let Some((_, submission_id, cause_class, resolved_by, is_waited_for)) = found.iter().find(|row| row.0 == id) else {
         return Handled { id, submission_id: None, cause_class: None, answer: Answered::Missing };
     };
     let answer = match (resolved_by, is_waited_for) {
         (Some(who), _) => Answered::Refused(format!("it was resolved by {who} already")),
         (None, true) => Answered::Refused(
-            "its submission is parked on it; redrive, rejudge or cancel the submission, and the letter is resolved"
+            "its submission is parked on it; redrive, rejudge or cancel the submission, which resolves the dead letter"
                 .to_owned(),
         ),
         (None, false) => Answered::Done(()),
@@ -375,15 +343,20 @@ fn judged(id: Uuid, found: &[StandingRow]) -> Handled {
     Handled { id, submission_id: *submission_id, cause_class: Some(cause_class.clone()), answer }
 }
 
-async fn write(connection: &mut AsyncPgConnection, handled: &[Handled], dismissal: &Dismissal<'_>) -> StoreResult<()> {
+async fn write_dismissals(
+    connection: &mut AsyncPgConnection,
+    handled: &[Handled],
+    dismissal: &Dismissal<'_>,
+) -> StoreResult<()> {
     let done: Vec<Uuid> = handled.iter().filter(|one| one.answer == Answered::Done(())).map(|one| one.id).collect();
-    let sql =
-        "update dead_letters set resolved_at = clock_timestamp(), resolved_by = $2, resolution = 'dismissed: ' || $3
-               where id = any($1) and resolved_at is null";
-    command(sql)
-        .bind::<Array<SqlUuid>, _>(&done)
-        .bind::<Text, _>(dismissal.by)
-        .bind::<Text, _>(dismissal.reason)
+    diesel::update(dead_letters::table)
+        .filter(dead_letters::id.eq_any(&done))
+        .filter(dead_letters::resolved_at.is_null())
+        .set((
+            dead_letters::resolved_at.eq(clock_timestamp().nullable()),
+            dead_letters::resolved_by.eq(dismissal.by),
+            dead_letters::resolution.eq(format!("dismissed: {}", dismissal.reason)),
+        ))
         .execute(connection)
         .await?;
     let refusals: Vec<&str> = handled
@@ -399,7 +372,7 @@ async fn write(connection: &mut AsyncPgConnection, handled: &[Handled], dismissa
         (true, []) => return Ok(()),
     };
     let details = serde_json::json!({
-        "tenant": dismissal.whose.tenant, "count": done.len(), "refused": refusals.len(), "reason": dismissal.reason,
+        "tenant": dismissal.scope.tenant, "count": done.len(), "refused": refusals.len(), "reason": dismissal.reason,
         "dead_letters": done,
     });
     let action =

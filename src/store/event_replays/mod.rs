@@ -1,13 +1,14 @@
-//! The `event_replays` table: one command that sends published events again, and how far it is.
+//! Replays (`event_replays`): operator commands that send published events again.
 //!
-//! A replay's life: `create` (running) → the submissions of its selection are frozen into items (`work::select`) → the events of a few
-//! at a time are due again (`work::begin`) → `work::settle` when they are out, in their order → `work::finish`. Who comes first works
-//! on it: its row's lock is the turn.
+//! After [`create`], [`work::select`] copies the selected submissions into items. [`work::begin`] makes the events of a
+//! few items due, [`work::settle`] checks that they were published in order, and [`work::finish`] ends the replay. The
+//! lock on the replay's row admits one replica at a time.
 
 pub mod work;
 
 use chrono::{DateTime, Utc};
 use diesel::sql_types::{Array, BigInt, Binary, Jsonb, Nullable, Text, Timestamptz, Uuid as SqlUuid};
+use diesel::{ExpressionMethods, OptionalExtension, QueryDsl};
 use diesel_async::{AsyncConnection, AsyncPgConnection, RunQueryDsl};
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
@@ -17,17 +18,19 @@ use super::operator::Answered;
 use super::operator::audit::{self, Action, DONE};
 use super::operator::{Creation, find_by_key, hash_of};
 use super::reports::decoded;
+use super::schema::event_replays;
+use super::sql::{clock_timestamp, template};
 use super::statement::{command, statement};
 use super::{Pool, StoreResult};
 
-/// Most events that can be named one by one.
+/// The maximum number of events that can be listed by id.
 pub const IDS_MAX: usize = 5_000;
 
-/// Which published events: all that is given must hold. None at all would be everything: whoever reads it from outside refuses that.
+/// A filter on published events. All given conditions must match. The API and the CLI require at least one.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 #[serde(default)]
 pub struct Selection {
-    /// These, at most 5000.
+    /// Only these events, at most 5000.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(max_items = 5_000)]
     pub ids: Option<Vec<Uuid>>,
@@ -43,13 +46,13 @@ pub struct Selection {
 }
 
 impl Selection {
-    /// Does it name no condition?
+    /// Whether no condition is set.
     pub fn is_everything(&self) -> bool {
         *self == Selection::default()
     }
 
     fn to_json(&self) -> serde_json::Value {
-        // Texts and times only: this cannot fail.
+        // Serialising strings and timestamps cannot fail.
         serde_json::to_value(self).unwrap_or_default()
     }
 }
@@ -57,7 +60,7 @@ impl Selection {
 /// What a replay would send.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 pub struct Preview {
-    /// Events that are selected; no more than the first 100,000 are looked at.
+    /// Selected events, counted up to 100,000.
     pub selected: i64,
     /// Their submissions.
     pub submissions: i64,
@@ -65,34 +68,12 @@ pub struct Preview {
     pub events: i64,
 }
 
-/// The same text with another leading condition: a plan that is cached cannot know which parameters are null.
-macro_rules! preview_sql {
-    ($leading:literal) => {
-        concat!(
-            "with selected as materialized (
-                 select o.aggregate_id, o.aggregate_sequence
-                 from outbox_events o join submissions s on s.id = o.aggregate_id
-                 where o.destination = 'events' and o.published_at is not null and s.tenant = $1 and ",
-            $leading,
-            "      and ($2::uuid[] is null or o.event_id = any($2)) and ($3::text is null or s.problem_id = $3)
-                   and o.published_at >= coalesce($4, '-infinity') and o.published_at < coalesce($5, 'infinity')
-                 limit 100000
-             ), tail as (
-                 select aggregate_id, min(aggregate_sequence) as first from selected group by 1
-             )
-             select (select count(*) from selected), (select count(*) from tail),
-                    (select count(*) from tail join outbox_events o using (aggregate_id)
-                     where o.destination = 'events' and o.published_at is not null and o.aggregate_sequence >= tail.first)"
-        )
-    };
-}
-
 /// Counts what a replay would send; nothing is changed.
 pub async fn preview(pool: &Pool, tenant: &str, selection: &Selection) -> StoreResult<Preview> {
     let sql = match selection {
-        Selection { ids: Some(_), .. } => preview_sql!("o.event_id = any($2)"),
-        Selection { problem_id: Some(_), .. } => preview_sql!("s.problem_id = $3"),
-        _ => preview_sql!("true"),
+        Selection { ids: Some(_), .. } => template!("preview.sql", index_condition = "o.event_id = any($2)"),
+        Selection { problem_id: Some(_), .. } => template!("preview.sql", index_condition = "s.problem_id = $3"),
+        _ => template!("preview.sql", index_condition = "true"),
     };
     let (selected, submissions, events) = statement::<(BigInt, BigInt, BigInt)>(sql)
         .bind::<Text, _>(tenant)
@@ -105,45 +86,24 @@ pub async fn preview(pool: &Pool, tenant: &str, selection: &Selection) -> StoreR
     Ok(Preview { selected, submissions, events })
 }
 
-/// A replay to be made.
+/// A replay to create.
 #[derive(Clone, Debug)]
 pub struct NewReplay {
-    /// Its id, should it be new.
+    /// Its id, unless the idempotency key exists.
     pub id: Uuid,
-    /// Whose events.
+    /// The tenant.
     pub tenant: String,
-    /// Why, for people.
+    /// The reason that the operator gave.
     pub reason: Option<String>,
-    /// Who.
+    /// The operator, for the audit log.
     pub created_by: String,
     /// Which events.
     pub selection: Selection,
-    /// The caller's name for this command.
+    /// The caller's idempotency key.
     pub idempotency_key: Option<String>,
 }
 
-/// What is published from now on is not in it, whatever `to` says: else it would send its own work again and again.
-const MAKE: &str = "
-    insert into event_replays (id, tenant, reason, created_by, selection, problem_id, from_at, until_at, idempotency_key, body_hash)
-    values ($1, $2, $3, $4, $5, $6, coalesce($7, '-infinity'), least(coalesce($8, 'infinity'), clock_timestamp()), $9, $10)
-    on conflict (tenant, idempotency_key) do nothing";
-
-/// Events that are named are frozen at once.
-const NAMED: &str = "
-    with item as (
-        insert into event_replay_items (replay_id, submission_id, from_sequence)
-        select r.id, o.aggregate_id, min(o.aggregate_sequence)
-        from event_replays r
-        join outbox_events o on o.event_id = any($2)
-        join submissions s on s.id = o.aggregate_id and s.tenant = r.tenant
-        where r.id = $1 and o.destination = 'events' and o.published_at is not null
-          and (r.problem_id is null or s.problem_id = r.problem_id)
-          and o.published_at >= r.from_at and o.published_at < r.until_at
-        group by r.id, o.aggregate_id
-    )
-    update event_replays set selected_at = clock_timestamp() where id = $1";
-
-/// Makes a replay, unless its key is known, and writes down who did.
+/// Creates a replay unless its idempotency key exists, and writes the audit log.
 pub async fn create(pool: &Pool, replay: &NewReplay) -> StoreResult<Creation> {
     let mut connection = pool.get().await?;
     connection.transaction(async |connection| create_in(connection, replay).await).await
@@ -153,7 +113,7 @@ async fn create_in(connection: &mut AsyncPgConnection, replay: &NewReplay) -> St
     let selection = replay.selection.to_json();
     let content = serde_json::json!({ "selection": selection, "reason": replay.reason });
     let hash = hash_of(&content);
-    let made = command(MAKE)
+    let inserted = command(include_str!("create.sql"))
         .bind::<SqlUuid, _>(replay.id)
         .bind::<Text, _>(&replay.tenant)
         .bind::<Nullable<Text>, _>(replay.reason.as_deref())
@@ -166,12 +126,16 @@ async fn create_in(connection: &mut AsyncPgConnection, replay: &NewReplay) -> St
         .bind::<Nullable<Binary>, _>(replay.idempotency_key.as_ref().map(|_| hash.to_vec()))
         .execute(connection)
         .await?;
-    if let (0, Some(key)) = (made, &replay.idempotency_key) {
+    if let (0, Some(key)) = (inserted, &replay.idempotency_key) {
         let sql = "select id, body_hash from event_replays where tenant = $1 and idempotency_key = $2";
         return find_by_key(connection, sql, &replay.tenant, key, &hash).await;
     }
     if let Some(ids) = &replay.selection.ids {
-        command(NAMED).bind::<SqlUuid, _>(replay.id).bind::<Array<SqlUuid>, _>(ids).execute(connection).await?;
+        command(include_str!("select_by_ids.sql"))
+            .bind::<SqlUuid, _>(replay.id)
+            .bind::<Array<SqlUuid>, _>(ids)
+            .execute(connection)
+            .await?;
     }
     let details = serde_json::json!({ "tenant": replay.tenant, "selection": selection, "reason": replay.reason });
     let (actor, target) = (&*replay.created_by, replay.id.to_string());
@@ -180,20 +144,23 @@ async fn create_in(connection: &mut AsyncPgConnection, replay: &NewReplay) -> St
     Ok(Creation::New)
 }
 
-/// Cancels a replay of the tenant: nothing more of it is sent; what is due by now still goes out.
+/// Cancels a replay of the tenant. Events that are already due are still published.
 pub async fn cancel(pool: &Pool, tenant: &str, id: Uuid, by: &str) -> StoreResult<Answered<()>> {
     let mut connection = pool.get().await?;
     connection
         .transaction(async |connection| {
-            let sql = "select state from event_replays where id = $1 and tenant = $2 for update";
-            let found: Vec<String> =
-                statement::<Text>(sql).bind::<SqlUuid, _>(id).bind::<Text, _>(tenant).load(connection).await?;
-            let Some(state) = found.into_iter().next() else { return Ok(Answered::Missing) };
+            let replay = event_replays::table.find(id);
+            let locked = replay.filter(event_replays::tenant.eq(tenant)).select(event_replays::state).for_update();
+            let Some(state) = locked.get_result::<String>(connection).await.optional()? else {
+                return Ok(Answered::Missing);
+            };
             let is_possible = state == "running";
             let refusal = format!("it is {state}; only a replay that is running can be cancelled");
             if is_possible {
-                let sql = "update event_replays set state = 'cancelled', updated_at = clock_timestamp() where id = $1";
-                command(sql).bind::<SqlUuid, _>(id).execute(connection).await?;
+                diesel::update(replay)
+                    .set((event_replays::state.eq("cancelled"), event_replays::updated_at.eq(clock_timestamp())))
+                    .execute(connection)
+                    .await?;
             }
             let outcome = if is_possible { DONE } else { &refusal };
             let details = serde_json::json!({ "tenant": tenant, "state_before": state });
@@ -204,7 +171,7 @@ pub async fn cancel(pool: &Pool, tenant: &str, id: Uuid, by: &str) -> StoreResul
         .await
 }
 
-/// A replay as it is now.
+/// A replay and its progress.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize, ToSchema)]
 pub struct Replay {
     /// Its id.
@@ -212,63 +179,45 @@ pub struct Replay {
     /// running, cancelled or done.
     #[schema(example = "running")]
     pub state: String,
-    /// Why, for people.
+    /// The reason that the operator gave.
     pub reason: Option<String>,
-    /// Who made it.
+    /// The operator who created it.
     pub created_by: String,
-    /// When.
+    /// When it was created.
     pub created_at: DateTime<Utc>,
-    /// Which events, as it was asked for.
+    /// The selection as requested.
     pub selection: Selection,
-    /// Are all its submissions selected?
+    /// Whether the selection is complete.
     pub is_selected: bool,
     /// Submissions that were selected so far.
     pub submissions: i64,
-    /// Of these, how many have nothing sent yet. One with a row in quarantine waits for that.
+    /// Selected submissions that have not started. One with a quarantined row waits until the quarantine ends.
     pub waiting: i64,
-    /// Of these, how many have events on their way.
+    /// Selected submissions whose events are being published.
     pub begun: i64,
     /// Events that were made due again so far.
     pub events: i64,
-    /// When it last moved.
+    /// When it last made progress.
     pub updated_at: DateTime<Utc>,
-    /// When nothing of it was left.
+    /// When it finished.
     pub finished_at: Option<DateTime<Utc>>,
-}
-
-/// A statement over the replays of tenant `$1`.
-macro_rules! replays_sql {
-    ($after:literal) => {
-        concat!(
-            "select json_build_object(
-                 'id', r.id, 'state', r.state, 'reason', r.reason, 'created_by', r.created_by, 'created_at', r.created_at,
-                 'selection', r.selection, 'is_selected', r.selected_at is not null, 'submissions', i.submissions,
-                 'waiting', i.waiting, 'begun', i.begun, 'events', r.event_count, 'updated_at', r.updated_at,
-                 'finished_at', r.finished_at)::text
-             from event_replays r cross join lateral (
-                 select count(*) as submissions, count(*) filter (where state = 'waiting') as waiting,
-                        count(*) filter (where state = 'begun') as begun
-                 from event_replay_items where replay_id = r.id) i
-             where r.tenant = $1 ",
-            $after
-        )
-    };
 }
 
 /// Up to `limit` replays of a tenant, the newest first; only those older than `before`, if it is given.
 pub async fn list(pool: &Pool, tenant: &str, before: Option<Uuid>, limit: i64) -> StoreResult<Vec<Replay>> {
-    let rows: Vec<String> = statement::<Text>(replays_sql!("and r.id < $2 order by r.id desc limit $3"))
-        .bind::<Text, _>(tenant)
-        .bind::<SqlUuid, _>(before.unwrap_or(Uuid::max()))
-        .bind::<BigInt, _>(limit)
-        .load(&mut pool.get().await?)
-        .await?;
+    let rows: Vec<String> =
+        statement::<Text>(template!("read.sql", condition = "and r.id < $2 order by r.id desc limit $3"))
+            .bind::<Text, _>(tenant)
+            .bind::<SqlUuid, _>(before.unwrap_or(Uuid::max()))
+            .bind::<BigInt, _>(limit)
+            .load(&mut pool.get().await?)
+            .await?;
     rows.iter().map(|text| decoded(text)).collect()
 }
 
 /// One replay of the tenant.
 pub async fn read(pool: &Pool, tenant: &str, id: Uuid) -> StoreResult<Option<Replay>> {
-    let rows: Vec<String> = statement::<Text>(replays_sql!("and r.id = $2"))
+    let rows: Vec<String> = statement::<Text>(template!("read.sql", condition = "and r.id = $2"))
         .bind::<Text, _>(tenant)
         .bind::<SqlUuid, _>(id)
         .load(&mut pool.get().await?)

@@ -1,4 +1,4 @@
-//! Would PostgreSQL take a submission now? And the column `instances.troubles`, in which each process reports what it has found.
+//! Checks whether PostgreSQL would accept a submission, and stores each replica's findings in `instances.troubles`.
 
 use diesel::sql_types::{Bool, Integer, Jsonb, Text, Uuid as SqlUuid};
 use diesel_async::{RunQueryDsl, SimpleAsyncConnection};
@@ -10,15 +10,15 @@ use crate::store::reports::decoded;
 use crate::store::statement::{command, statement};
 use crate::store::{Pool, StoreResult};
 
-const OBSTACLES: &str = "
+const WRITE_BLOCKERS: &str = "
     select current_setting('transaction_read_only')::bool,
            exists (select 1 from pg_stat_activity
                    where wait_event = 'SyncRep' and query_start < clock_timestamp() - interval '2 seconds')";
 
-/// Why a server that answers commits nothing, if it says so itself.
+/// Why a reachable server cannot commit, if it reports a reason.
 pub async fn write_blocker(pool: &Pool) -> StoreResult<Option<Cause>> {
     let (is_read_only, waits): (bool, bool) =
-        statement::<(Bool, Bool)>(OBSTACLES).get_result(&mut pool.get().await?).await?;
+        statement::<(Bool, Bool)>(WRITE_BLOCKERS).get_result(&mut pool.get().await?).await?;
     Ok(is_read_only.then_some(Cause::PostgresReadOnly).or(waits.then_some(Cause::PostgresNoStandby)))
 }
 
@@ -29,12 +29,12 @@ const TRY_INSERTS: &str = "
     explain insert into judge_requests default values;
     explain insert into outbox_events default values";
 
-/// Errors: a table that a submission needs is locked, missing or forbidden.
+/// Fails if a table that a submission needs is locked, missing or not writable for this role.
 pub async fn try_inserts(pool: &Pool) -> StoreResult<()> {
     Ok(pool.get().await?.batch_execute(TRY_INSERTS).await?)
 }
 
-/// Stores the troubles of one process.
+/// Stores the problems that one replica has found.
 pub async fn write(pool: &Pool, instance: Uuid, troubles: &[Trouble]) -> StoreResult<()> {
     command("update instances set troubles = $2 where instance_id = $1 and troubles <> $2")
         .bind::<SqlUuid, _>(instance)
@@ -44,7 +44,7 @@ pub async fn write(pool: &Pool, instance: Uuid, troubles: &[Trouble]) -> StoreRe
     Ok(())
 }
 
-/// The reports of the living processes that have troubles.
+/// The reports of the live replicas that have found problems.
 pub async fn reports(pool: &Pool) -> StoreResult<Vec<Report>> {
     let sql = "select json_build_object('hostname', hostname, 'troubles', troubles)::text from instances
                where troubles <> '[]' and abs(extract(epoch from clock_timestamp() - heartbeat_at)) < $1";

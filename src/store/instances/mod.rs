@@ -1,9 +1,10 @@
-//! The `instances` table: which processes run.
+//! The replicas of the service (`instances`): their heartbeats, their [`actors`] and their [`health_checks`].
 
 pub mod actors;
 pub mod health_checks;
 
 use chrono::{DateTime, Utc};
+use diesel::QueryDsl;
 use diesel::sql_types::{Bool, Integer, Text, Uuid as SqlUuid};
 use diesel_async::RunQueryDsl;
 use serde::{Deserialize, Serialize};
@@ -11,25 +12,20 @@ use utoipa::ToSchema;
 use uuid::Uuid;
 
 use super::reports::decoded;
+use super::schema::instances;
 use super::statement::{command, statement};
 use super::{Pool, StoreResult};
 
-/// A heartbeat older than this many seconds is a dead process. They are sent every two seconds.
+/// A replica is dead if its last heartbeat is older than this. Heartbeats are sent every two seconds.
 pub const DEAD_AFTER_SECONDS: i32 = 6;
 
-/// A process whose last beat is older than this many seconds when it beats again had a gap: it begins anew. Less than the above by
-/// more than a beat's period and the wait after a failed one, so that after an outage that was no gap nobody looks dead.
+/// A longer gap between two heartbeats starts a new series. The margin to [`DEAD_AFTER_SECONDS`] exceeds one period
+/// plus one retry delay, so no replica looks dead after an outage that was too short to break a series.
 const GAP_SECONDS: i32 = 3;
 
-/// Says that this process lives. The row's `started_at` is the instant since which it has been heard of without a gap; a clock that
-/// jumped back is a gap, too.
+/// Records a heartbeat of this replica.
 pub async fn heartbeat(pool: &Pool, instance: Uuid, hostname: &str) -> StoreResult<()> {
-    let sql = "insert into instances (instance_id, hostname, version) values ($1, $2, $3)
-               on conflict (instance_id) do update
-               set heartbeat_at = clock_timestamp(),
-                   started_at = case when instances.heartbeat_at >= clock_timestamp() - $4 * interval '1 second'
-                                      and instances.heartbeat_at <= clock_timestamp()
-                                     then instances.started_at else clock_timestamp() end";
+    let sql = include_str!("heartbeat.sql");
     command(sql)
         .bind::<SqlUuid, _>(instance)
         .bind::<Text, _>(hostname)
@@ -40,8 +36,7 @@ pub async fn heartbeat(pool: &Pool, instance: Uuid, hostname: &str) -> StoreResu
     Ok(())
 }
 
-/// The processes whose heartbeat is fresh. One further in the future than a beat is old when it dies was written by a clock
-/// that has jumped back since.
+/// The replicas with a fresh heartbeat. A heartbeat far in the future is not fresh: the clock has jumped back since.
 pub async fn alive(pool: &Pool) -> StoreResult<Vec<Uuid>> {
     let sql = "select instance_id from instances
                where heartbeat_at > clock_timestamp() - $1 * interval '1 second'
@@ -50,51 +45,39 @@ pub async fn alive(pool: &Pool) -> StoreResult<Vec<Uuid>> {
     Ok(alive)
 }
 
-/// A process of the service, for people.
+/// A replica of the service.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 pub struct InstanceReport {
-    /// Its id: the owner of leases, the name of its consumers.
+    /// Its id, which identifies its leases and its stream consumers.
     pub instance_id: Uuid,
     /// Its host; in Kubernetes the pod.
     pub hostname: String,
     /// The version of the software.
     pub version: String,
-    /// Since when it has been heard of without a gap.
+    /// The start of its current unbroken series of heartbeats.
     pub started_at: DateTime<Utc>,
-    /// When it was last heard of.
+    /// Its last heartbeat.
     pub heartbeat_at: DateTime<Utc>,
-    /// Is its heartbeat fresh? Others take over what a dead one held.
+    /// Whether its heartbeat is fresh. Other replicas take over the work of a dead one.
     pub is_alive: bool,
-    /// May its actors be made to fail on purpose? Null: it has not told yet.
+    /// Whether its actors may be crashed for drills; null if it has not reported yet.
     pub drills: Option<bool>,
-    /// Its actors that are not running, by name; a process that works has none.
+    /// The names of its actors that are not running; empty for a healthy replica.
     pub troubled_actors: Vec<String>,
-    /// Attempts whose POST it has under way, or had when it died.
+    /// Attempts that it is sending, or was sending when it died.
     pub sending: i64,
 }
 
-/// Those that live, and those that died within a day without a word. The newest first.
+/// Lists the live replicas, and those that died without a shutdown within the last day, newest first.
 pub async fn list(pool: &Pool) -> StoreResult<Vec<InstanceReport>> {
-    let sql = "select row_to_json(r)::text from (
-                   select i.instance_id, i.hostname, i.version, i.started_at, i.heartbeat_at, a.drills,
-                          i.heartbeat_at > clock_timestamp() - $1 * interval '1 second'
-                              and i.heartbeat_at < clock_timestamp() + $1 * interval '1 second' as is_alive,
-                          array(select actor ->> 'name' from jsonb_array_elements(a.actors) actor
-                                where actor ->> 'state' <> 'running') as troubled_actors,
-                          coalesce(t.sending, 0) as sending
-                   from instances i left join instance_actors a using (instance_id)
-                   left join (select instance_id, count(*) as sending from judge_attempts
-                              where state = 'sending' and finished_at is null group by 1) t
-                        using (instance_id)
-                   order by is_alive desc, i.heartbeat_at desc limit 1000
-               ) r";
+    let sql = include_str!("list.sql");
     let rows: Vec<String> =
         statement::<Text>(sql).bind::<Integer, _>(DEAD_AFTER_SECONDS).load(&mut pool.get().await?).await?;
     rows.iter().map(|text| decoded(text)).collect()
 }
 
-/// May this process take others for dead? Only if it has itself been heard of without a gap for as long as a dead one is silent:
-/// after an outage of PostgreSQL every heartbeat is old, and nobody is dead.
+/// Whether this replica may treat others as dead. Its own heartbeats must have been unbroken for
+/// [`DEAD_AFTER_SECONDS`], because all heartbeats are old after an outage of PostgreSQL.
 pub async fn may_declare_others_dead(pool: &Pool, instance: Uuid) -> StoreResult<bool> {
     let sql = "select exists (
                    select 1 from instances
@@ -110,16 +93,13 @@ pub async fn may_declare_others_dead(pool: &Pool, instance: Uuid) -> StoreResult
     Ok(may)
 }
 
-/// Says that this process has ended: others may take its work at once.
+/// Removes this replica's row, so that others can take over its work immediately.
 pub async fn leave(pool: &Pool, instance: Uuid) -> StoreResult<()> {
-    command("delete from instances where instance_id = $1")
-        .bind::<SqlUuid, _>(instance)
-        .execute(&mut pool.get().await?)
-        .await?;
+    diesel::delete(instances::table.find(instance)).execute(&mut pool.get().await?).await?;
     Ok(())
 }
 
-/// Does PostgreSQL take writes at all just now? Writes something that changes nothing.
+/// Checks that PostgreSQL accepts writes, with an update that changes nothing.
 pub async fn takes_writes(pool: &Pool) -> StoreResult<()> {
     command("update controller_state set only_row = only_row").execute(&mut pool.get().await?).await?;
     Ok(())

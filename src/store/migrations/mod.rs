@@ -15,26 +15,17 @@ use super::{StoreError, StoreResult};
 
 const MIGRATIONS: EmbeddedMigrations = embed_migrations!("migrations");
 
-/// Held while migrating, so that replicas that start together do it one after the other. The number only has to be ours.
+/// Serialises the migrations of replicas that start together. The number is arbitrary.
 const LOCK: &str = "select pg_advisory_lock(7306652951287013153)";
 const UNLOCK: &str = "select pg_advisory_unlock(7306652951287013153)";
 
-/// Whoever is connected has prepared statements for the tables as they were. PostgreSQL refuses these for ever where the type or the collation of
-/// a column has changed; new connections know nothing of it. A connection that migrates has the name without anything behind it.
+/// Open connections have prepared statements for the old tables. PostgreSQL rejects those permanently if a column's
+/// type or collation has changed, so the connections must be replaced. The pattern spares migrating connections, whose
+/// name has no suffix.
 const CLOSE_OTHERS: &str = "
     select pg_terminate_backend(pid) from pg_stat_activity
     where datname = current_database() and application_name like 'judge-relay _%'";
 
-/// The session has no statement limit, so an index takes as long as it needs. The first setting exists from PostgreSQL 17. With the second,
-/// which some systems lack, the server stops a migration whose process is gone.
-const SETTINGS: &str = "
-    do $$ begin
-        perform set_config(name, '0', false) from pg_settings where name = 'transaction_timeout';
-        begin
-            set client_connection_check_interval = '2s';
-        exception when invalid_parameter_value then null;
-        end;
-    end $$";
 /// Set after the advisory lock is held: another replica's migration is waited for without a limit, a table is not.
 const LOCK_LIMIT: &str = "set lock_timeout = '10min'";
 
@@ -45,7 +36,7 @@ const RESTORE_VIEWS: &str = "do $$ begin execute current_setting('judge_relay.re
 
 type Blocking = AsyncConnectionWrapper<AsyncPgConnection>;
 
-/// Has the database every migration of this version? Those of later versions do not matter.
+/// Whether the database has every migration of this version. Those of later versions do not matter.
 pub async fn are_applied(connection: &mut AsyncPgConnection) -> StoreResult<bool> {
     let has_table = statement::<Bool>("select to_regclass('__diesel_schema_migrations') is not null");
     if !has_table.get_result::<bool>(connection).await? {
@@ -66,7 +57,7 @@ pub async fn run(url: &str) -> StoreResult<Vec<String>> {
 /// Applies what is pending and returns the versions. Dropping the future closes the connection, which rolls the running migration back.
 pub async fn apply(session: Session) -> StoreResult<Vec<String>> {
     let connection = session.connection;
-    // The harness blocks its thread, which actix's single-threaded runtimes cannot bear.
+    // The harness blocks its thread, which would stall a single-threaded actix runtime.
     tokio::task::spawn_blocking(move || run_locked(Blocking::from(connection)))
         .await
         .map_err(|error| StoreError::Refused(format!("the migration task failed: {error}")))?
@@ -91,7 +82,7 @@ fn run_pending(connection: &mut Blocking) -> diesel::migration::Result<Vec<Strin
 }
 
 fn run_locked(mut connection: Blocking) -> StoreResult<Vec<String>> {
-    for sql in [SETTINGS, LOCK, LOCK_LIMIT] {
+    for sql in [include_str!("settings.sql"), LOCK, LOCK_LIMIT] {
         connection.batch_execute(sql)?;
     }
     let applied = run_pending(&mut connection).map_err(|error| match connection.batch_execute(UNLOCK) {
@@ -101,7 +92,7 @@ fn run_locked(mut connection: Blocking) -> StoreResult<Vec<String>> {
     if !applied.is_empty()
         && let Err(error) = connection.batch_execute(CLOSE_OTHERS)
     {
-        log::warn!("connections of before the migrations stay open; restart the processes that were running: {error}");
+        log::warn!("could not close the connections opened before the migration; restart the other replicas: {error}");
     }
     connection.batch_execute(UNLOCK)?;
     Ok(applied)

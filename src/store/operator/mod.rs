@@ -1,44 +1,45 @@
-//! Submissions under their row locks, as a person's command sees them. Nothing is changed here.
+//! What all operator commands share: locking submissions, outcomes, idempotency keys and the [`audit`] log.
 
 pub mod audit;
 
 use std::collections::HashMap;
 
 use diesel::sql_types::{Array, Binary, Bool, Integer, Nullable, Text, Uuid as SqlUuid};
+use diesel::{ExpressionMethods, QueryDsl};
 use diesel_async::{AsyncPgConnection, RunQueryDsl};
 use sha2::{Digest, Sha256};
 use uuid::Uuid;
 
-use super::statement::{command, statement};
+use super::statement::statement;
 use super::{StoreError, StoreResult};
 use crate::protocol::submission::Standing;
 use crate::protocol::{Generation, SubmissionId};
+use crate::store::schema::submissions;
 
-/// A submission under its lock.
+/// A submission that was read under its row lock.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct LockedSubmission {
-    /// Where it is.
+    /// Its state, generation and budgets.
     pub standing: Standing,
-    /// The generation of what stands.
+    /// The generation of the current verdict.
     pub verdict_generation: Option<Generation>,
-    /// The newest generation that a finish came for although nobody had minted it: PostgreSQL forgot it in a failover.
+    /// The highest generation that a finish named although the database does not know it. PostgreSQL lost that
+    /// generation in a failover.
     pub newest_heard: Option<Generation>,
     /// Is it left out of the counters?
     pub is_excluded: bool,
 }
 
-/// What became of a command for one submission.
+/// The outcome of a command for one object.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Answered<T> {
     /// It was done.
     Done(T),
-    /// It was left as it is, for this reason.
+    /// Nothing was changed, for this reason.
     Refused(String),
-    /// The tenant has no such submission.
+    /// The tenant has no such object.
     Missing,
 }
-
-const LOCK: &str = "select id from submissions where id = any($1) and tenant = $2 order by id for update";
 
 const READ: &str = "
     select s.id, s.state, s.generation, s.last_generation, s.attempts_used, s.rescues_used, s.verdict_generation,
@@ -48,20 +49,28 @@ const READ: &str = "
 type Types = (SqlUuid, Text, Integer, Integer, Integer, Integer, Nullable<Integer>, Nullable<Integer>, Bool);
 type Row = (Uuid, String, i32, i32, i32, i32, Option<i32>, Option<i32>, bool);
 
-/// Locks the submissions of a tenant in the order of their ids, as everybody does, and reads them with a newer snapshot.
+/// Locks a tenant's submissions in id order, like every other writer. A second statement reads them, so that its
+/// snapshot is newer than the locks.
 pub(super) async fn lock(
     connection: &mut AsyncPgConnection,
     tenant: &str,
     ids: &[SubmissionId],
 ) -> StoreResult<HashMap<SubmissionId, LockedSubmission>> {
     let ids: Vec<Uuid> = ids.iter().map(|id| id.0).collect();
-    command(LOCK).bind::<Array<SqlUuid>, _>(&ids).bind::<Text, _>(tenant).execute(connection).await?;
+    submissions::table
+        .filter(submissions::id.eq_any(&ids))
+        .filter(submissions::tenant.eq(tenant))
+        .select(submissions::id)
+        .order(submissions::id)
+        .for_update()
+        .execute(connection)
+        .await?;
     let rows: Vec<Row> =
         statement::<Types>(READ).bind::<Array<SqlUuid>, _>(&ids).bind::<Text, _>(tenant).load(connection).await?;
-    rows.into_iter().map(operated).collect()
+    rows.into_iter().map(from_row).collect()
 }
 
-fn operated(row: Row) -> StoreResult<(SubmissionId, LockedSubmission)> {
+fn from_row(row: Row) -> StoreResult<(SubmissionId, LockedSubmission)> {
     let (id, state, generation, last_generation, attempts, rescues, verdict_generation, newest_heard, is_excluded) =
         row;
     let unknown = |_| StoreError::Refused(format!("submission {id} has a state this version does not know"));
@@ -76,24 +85,24 @@ fn operated(row: Row) -> StoreResult<(SubmissionId, LockedSubmission)> {
     Ok((SubmissionId(id), LockedSubmission { standing, verdict_generation, newest_heard, is_excluded }))
 }
 
-/// What became of a command that was to be made.
+/// The outcome of creating a command with an idempotency key.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Creation {
-    /// It is on record and is carried out from now on.
+    /// The command is stored and will be executed.
     New,
-    /// The key is known with the same content: this is the command of then.
+    /// The key exists with the same content; this is the id of the earlier command.
     Known(Uuid),
-    /// The key is known with another content.
+    /// The key exists with different content.
     KeyTaken(Uuid),
 }
 
-/// SHA-256 of everything that makes it this command and no other. Members of JSON objects are sorted, so that their order is no
-/// difference.
+/// The SHA-256 of a command's content. JSON fields are sorted, so their order does not matter.
 pub(super) fn hash_of(content: &serde_json::Value) -> [u8; 32] {
     Sha256::digest(content.to_string()).into()
 }
 
-/// The command that has the key. `sql` finds id and hash by tenant and key; it was found to be there by the insert before.
+/// Compares `hash` with that of the command on whose key an insert has just conflicted. `sql` selects its id and hash
+/// by tenant (`$1`) and key (`$2`).
 pub(super) async fn find_by_key(
     connection: &mut AsyncPgConnection,
     sql: &'static str,
@@ -113,7 +122,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn the_order_of_members_makes_no_difference_and_their_values_do() {
+    fn the_hash_depends_on_field_values_but_not_on_their_order() {
         assert_eq!(hash_of(&json!({"a": 1, "b": 2})), hash_of(&json!({"b": 2, "a": 1})));
         assert_ne!(hash_of(&json!({"a": 1})), hash_of(&json!({"a": 2})));
     }

@@ -2,6 +2,7 @@
 
 use chrono::{DateTime, Utc};
 use diesel::sql_types::{Array, BigInt, Bool, Nullable, Text, Uuid as SqlUuid};
+use diesel::{ExpressionMethods, NullableExpressionMethods, QueryDsl};
 use diesel_async::{AsyncConnection, RunQueryDsl};
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
@@ -10,10 +11,12 @@ use uuid::Uuid;
 use crate::store::dead_letters::TenantScope;
 use crate::store::operator::audit::{self, Action, DONE};
 use crate::store::reports::decoded;
+use crate::store::schema::data_losses;
+use crate::store::sql::clock_timestamp;
 use crate::store::statement::{command, statement};
 use crate::store::{Pool, StoreResult};
 
-/// Goes with every list of losses or missing submissions.
+/// The note that accompanies every list of losses or missing submissions.
 pub const NOTE: &str = "The list of missing submissions may be incomplete. Clients must repeat all requests of the lost time range \
                         with the same idempotency keys.";
 
@@ -52,7 +55,7 @@ pub struct MissingSubmission {
 }
 
 impl MissingSubmission {
-    /// One of which only the id is known.
+    /// A missing submission of which only the id is known.
     pub fn bare(submission_id: Uuid, found_in: &str) -> MissingSubmission {
         MissingSubmission { submission_id, found_in: found_in.to_owned(), tenant: None, external_id: None }
     }
@@ -82,26 +85,12 @@ pub async fn recent(pool: &Pool) -> StoreResult<Vec<Recent>> {
     rows.iter().map(|text| decoded(text)).collect()
 }
 
-const NOTE_MISSING: &str = "
-    with noted as (
-        insert into missing_submissions as m (submission_id, loss_id, found_in, tenant, external_id)
-        select distinct on (id) id, $1, found_in, tenant, external_id
-        from unnest($2::uuid[], $3::text[], $4::text[], $5::text[]) as named (id, found_in, tenant, external_id)
-        where not exists (select 1 from submissions s where s.id = named.id offset 0)
-        order by id
-        on conflict (submission_id) do update
-        set found_in = excluded.found_in, tenant = excluded.tenant, external_id = excluded.external_id
-        where m.tenant is null and excluded.tenant is not null
-        returning loss_id
-    )
-    update data_losses set is_confirmed = true where id in (select loss_id from noted) and not is_confirmed";
-
-/// Lists those of the `named` submissions under this loss that the database does not have. Any of them confirms the loss.
+/// Records those of the `named` submissions that the database lacks. Any such submission confirms the loss.
 pub async fn note_missing(pool: &Pool, loss: Uuid, named: &[MissingSubmission]) -> StoreResult<()> {
     if named.is_empty() {
         return Ok(());
     }
-    command(NOTE_MISSING)
+    command(include_str!("data_losses_note_missing.sql"))
         .bind::<SqlUuid, _>(loss)
         .bind::<Array<SqlUuid>, _>(named.iter().map(|one| one.submission_id).collect::<Vec<_>>())
         .bind::<Array<Text>, _>(named.iter().map(|one| &*one.found_in).collect::<Vec<_>>())
@@ -112,15 +101,18 @@ pub async fn note_missing(pool: &Pool, loss: Uuid, named: &[MissingSubmission]) 
     Ok(())
 }
 
-/// The search of the streams has ended.
+/// Records that the search of the streams has ended.
 pub async fn searched(pool: &Pool, loss: Uuid) -> StoreResult<()> {
-    let sql = "update data_losses set searched_at = clock_timestamp() where id = $1 and searched_at is null";
-    command(sql).bind::<SqlUuid, _>(loss).execute(&mut pool.get().await?).await?;
+    diesel::update(data_losses::table.find(loss))
+        .filter(data_losses::searched_at.is_null())
+        .set(data_losses::searched_at.eq(clock_timestamp().nullable()))
+        .execute(&mut pool.get().await?)
+        .await?;
     Ok(())
 }
 
 /// The newest 100 confirmed losses; with `only_open` those that nobody has acknowledged.
-pub async fn list(pool: &Pool, whose: TenantScope<'_>, only_open: bool) -> StoreResult<Vec<DataLoss>> {
+pub async fn list(pool: &Pool, scope: TenantScope<'_>, only_open: bool) -> StoreResult<Vec<DataLoss>> {
     let sql = "select row_to_json(r)::text from (
                    select l.*, (select count(*) from missing_submissions m
                                 where m.loss_id = l.id and coalesce(m.tenant = $1, $2)) as missing
@@ -128,8 +120,8 @@ pub async fn list(pool: &Pool, whose: TenantScope<'_>, only_open: bool) -> Store
                    order by after_number desc limit 100
                ) r";
     let rows: Vec<String> = statement::<Text>(sql)
-        .bind::<Text, _>(whose.tenant)
-        .bind::<Bool, _>(whose.include_unowned)
+        .bind::<Text, _>(scope.tenant)
+        .bind::<Bool, _>(scope.include_unowned)
         .bind::<Bool, _>(only_open)
         .load(&mut pool.get().await?)
         .await?;
@@ -140,7 +132,7 @@ pub async fn list(pool: &Pool, whose: TenantScope<'_>, only_open: bool) -> Store
 pub async fn missing(
     pool: &Pool,
     loss: Uuid,
-    whose: TenantScope<'_>,
+    scope: TenantScope<'_>,
     after: Option<Uuid>,
     limit: i64,
 ) -> StoreResult<Option<Vec<MissingSubmission>>> {
@@ -151,8 +143,8 @@ pub async fn missing(
                from data_losses where id = $1 and is_confirmed";
     let mut rows: Vec<String> = statement::<Text>(sql)
         .bind::<SqlUuid, _>(loss)
-        .bind::<Text, _>(whose.tenant)
-        .bind::<Bool, _>(whose.include_unowned)
+        .bind::<Text, _>(scope.tenant)
+        .bind::<Bool, _>(scope.include_unowned)
         .bind::<SqlUuid, _>(after.unwrap_or_default())
         .bind::<BigInt, _>(limit)
         .load(&mut pool.get().await?)

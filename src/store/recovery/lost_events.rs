@@ -1,11 +1,10 @@
-//! Events for the judge's own consumers that were published and are not in their stream any more: they are due again, as the same
-//! events under a higher replay number. Nothing here asks Redis.
+//! Published events that Redis has lost. They become due again with the same ids and a higher replay number.
 //!
-//! How far a look has come is the mark of the destination `events`; it moves back when Redis lost something, so a look that was
-//! interrupted goes on where it stopped.
+//! The mark of the destination `events` records how far the outbox has been compared with the stream. A loss moves it
+//! back, and an interrupted comparison continues from it.
 
 use chrono::{DateTime, Utc};
-use diesel::sql_types::{Array, Integer, Text, Timestamptz, Uuid as SqlUuid};
+use diesel::sql_types::{Array, BigInt, Integer, Nullable, Text, Timestamptz, Uuid as SqlUuid};
 use diesel_async::RunQueryDsl;
 use std::time::Duration;
 use uuid::Uuid;
@@ -25,49 +24,22 @@ pub struct Sent {
     pub published_at: DateTime<Utc>,
 }
 
-/// What is being marked just now is passed over and counted.
-const END_LEASES: &str = "
-    with leased as (
-        select event_id from outbox_events
-        where destination = 'events' and published_at is null and superseded_at is null and quarantined_at is null
-          and claim_until is not null
-    ), free as materialized (
-        select o.event_id from outbox_events o join leased using (event_id)
-        where o.published_at is null and o.claim_until is not null
-        for update of o skip locked
-    ), ended as (
-        update outbox_events o set claim_fence = claim_fence + 1, replay = replay + 1, claimed_by = null, claim_until = null
-        from free where o.event_id = free.event_id
-        returning o.event_id
-    )
-    select (select count(*) from leased) - (select count(*) from ended)";
-
-/// The stream is gone: leases on events end. Whoever holds one may have appended to what is gone, and would mark the event as published;
-/// or appends to the new stream before earlier events of the submission have come there again. It goes out once more behind them, under
-/// another replay number, so that no deduplication key swallows it. Returns how many leases somebody is just writing to: ask again.
+/// Ends the leases on events after their stream was lost. Returns the number of leases that were locked; repeat until
+/// it is zero.
+///
+/// A lease holder may have appended to the lost stream and would mark the event as published. Or it may append to the
+/// new stream ahead of the submission's earlier events. So the event is sent again after those, with a new replay
+/// number that no deduplication key suppresses.
 pub async fn end_leases(pool: &Pool) -> StoreResult<i64> {
-    Ok(statement::<diesel::sql_types::BigInt>(END_LEASES).get_result(&mut pool.get().await?).await?)
+    Ok(statement::<BigInt>(include_str!("lost_events_end_leases.sql")).get_result(&mut pool.get().await?).await?)
 }
 
-const SEND_ALL_AGAIN: &str = "
-    update outbox_events o
-    set published_at = null, stream_id = null, claim_fence = claim_fence + 1, replay = replay + 1,
-        fair_tag = greatest(fair_tag, 1), last_error = 'Redis lost its stream'
-    where o.event_id = any(array(
-        select sent.event_id from outbox_events sent
-        where sent.destination = 'events' and sent.published_at is not null
-          and sent.published_at >= clock_timestamp() - $1 * interval '1 ms'
-          and sent.published_at not between $3 and clock_timestamp()
-        order by sent.published_at limit $2
-        for update skip locked
-    )) and o.published_at is not null";
-
-/// The stream is gone, and everything that was in it: up to `limit` events that were published within `window` are due again, behind
-/// those that were never sent. Returns how many. No event can overtake them as long as the stream is not there.
+/// Requeues up to `limit` events that were published within `window`, after their stream was lost. Returns their
+/// number. No event can overtake them while the stream is missing.
 ///
-/// The stream was still missing at `missing_at`. What was published since then is in a new one, which another replica has created.
+/// The stream was still missing at `missing_at`. Later events are in a new stream that another replica has created.
 pub async fn requeue_all(pool: &Pool, window: Duration, missing_at: DateTime<Utc>, limit: i32) -> StoreResult<usize> {
-    let due = command(SEND_ALL_AGAIN)
+    let due = command(include_str!("lost_events_requeue_all.sql"))
         .bind::<Integer, _>(milliseconds(window))
         .bind::<Integer, _>(limit)
         .bind::<Timestamptz, _>(missing_at)
@@ -101,7 +73,7 @@ pub async fn published(
                      $1, (select settled_until from stream_marks where destination = 'events'), '-infinity')
                order by published_at limit $3";
     let rows: Vec<(Uuid, String, DateTime<Utc>)> = statement::<(SqlUuid, Text, Timestamptz)>(sql)
-        .bind::<diesel::sql_types::Nullable<Timestamptz>, _>(from)
+        .bind::<Nullable<Timestamptz>, _>(from)
         .bind::<Timestamptz, _>(until)
         .bind::<Integer, _>(limit)
         .load(&mut pool.get().await?)
@@ -110,30 +82,10 @@ pub async fn published(
     Ok(rows.into_iter().map(sent).collect())
 }
 
-/// The lost events and every later one of their submissions: a consumer that meets the later ones again knows them, and the order
-/// holds.
-const DUE_AGAIN: &str = "
-    with lost as (
-        select o.aggregate_id, min(o.aggregate_sequence) as sequence
-        from unnest($1::uuid[], $2::text[]) as seen (event_id, stream_id)
-        join outbox_events o on o.event_id = seen.event_id and o.stream_id = seen.stream_id
-        where o.published_at is not null and o.destination = 'events'
-        group by o.aggregate_id
-    ), locked as (
-        select o.event_id from outbox_events o join lost using (aggregate_id)
-        where o.destination = 'events' and o.aggregate_sequence >= lost.sequence and o.published_at is not null
-        order by o.event_id
-        for update of o
-    )
-    update outbox_events o
-    set published_at = null, stream_id = null, claim_fence = claim_fence + 1, replay = replay + 1,
-        fair_tag = greatest(fair_tag, 1), last_error = 'Redis lost its entry'
-    from locked where o.event_id = locked.event_id and o.published_at is not null";
-
-/// These entries are not in the stream: their events are due again, behind those that were never sent. Returns how many events. One
-/// that was sent again meanwhile has another entry by now and is left alone.
+/// Requeues events whose entries are missing, behind those that were never published. Returns the number of events. An
+/// event that was sent again meanwhile has a new entry and is skipped.
 pub async fn requeue(pool: &Pool, lost: &[&Sent]) -> StoreResult<usize> {
-    let due = command(DUE_AGAIN)
+    let due = command(include_str!("lost_events_requeue.sql"))
         .bind::<Array<SqlUuid>, _>(lost.iter().map(|sent| sent.event_id).collect::<Vec<_>>())
         .bind::<Array<Text>, _>(lost.iter().map(|sent| &*sent.stream_id).collect::<Vec<_>>())
         .execute(&mut pool.get().await?)
@@ -141,8 +93,8 @@ pub async fn requeue(pool: &Pool, lost: &[&Sent]) -> StoreResult<usize> {
     Ok(due)
 }
 
-/// Everything published before this was looked at. What is younger than `age` stays to be looked at again: a mark that was on its way
-/// then may have come later than a younger one.
+/// Records that all events before `until` were compared. Those younger than `age` will be compared again, because
+/// publications can commit out of order.
 pub async fn advance_mark(pool: &Pool, until: DateTime<Utc>, age: Duration) -> StoreResult<()> {
     let sql = "update stream_marks
                set settled_until = greatest(settled_until, least($1, clock_timestamp() - $2 * interval '1 ms'))
@@ -155,7 +107,7 @@ pub async fn advance_mark(pool: &Pool, until: DateTime<Utc>, age: Duration) -> S
     Ok(())
 }
 
-/// Everything that was published within `window` is to be looked at again.
+/// Moves the mark back, so that all events of the last `window` are compared again.
 pub async fn rewind_mark(pool: &Pool, window: Duration) -> StoreResult<()> {
     let sql = "insert into stream_marks (destination, settled_until)
                values ('events', clock_timestamp() - $1 * interval '1 ms')

@@ -1,4 +1,5 @@
-//! Jobs that the controller has lost: found by the times of `protocol::controller::lost`, then sent again or parked.
+//! Jobs that the controller has lost. `protocol::controller::lost` computes the cutoff times; this module finds the
+//! jobs, and requeues or parks their submissions.
 
 use std::time::Duration;
 
@@ -12,8 +13,9 @@ use crate::protocol::model::Cause;
 use crate::protocol::retry::Backoff;
 use crate::protocol::submission::Budget;
 use crate::protocol::{Generation, JudgeId, SubmissionId};
-use crate::store::controller::in_flight::jobs;
+use crate::store::controller::in_flight::JOBS;
 use crate::store::outbox::milliseconds;
+use crate::store::sql::template;
 use crate::store::statement::{command, statement};
 use crate::store::transitions::{self, BudgetChange, Park, Requeue};
 use crate::store::{Pool, StoreResult};
@@ -23,9 +25,9 @@ use crate::store::{Pool, StoreResult};
 pub struct Job {
     /// Its attempt.
     pub judge_id: JudgeId,
-    /// Of which submission.
+    /// The submission.
     pub submission: SubmissionId,
-    /// Of which generation.
+    /// The generation.
     pub generation: Generation,
     /// Does the attempt count against the submission?
     pub is_counted: bool,
@@ -42,32 +44,9 @@ impl Job {
     }
 }
 
-/// A POST without an answer has ended a minute after it began. Most jobs call back within two seconds, and are spared the write.
-///
-/// After a failover the clock may have jumped back: no deadline stays further off than the longest, and no time in the future.
-const MARK: &str = concat!(
-    "with found as materialized (
-        select * from (
-            select judge_id, started_at > clock_timestamp() + interval '1 minute'
-                       or deadline_at > clock_timestamp() + $2 * interval '1 ms' + interval '1 minute' as is_ahead,
-                   overtaken_at is null and progress_at is null and coalesce(answered_at, started_at + interval '1 minute') < $1
-                       and started_at < clock_timestamp() - interval '2 seconds' as is_overtaken
-            from ", jobs!(), " job) job
-        where is_ahead or is_overtaken
-    )
-    update judge_attempts a
-    set overtaken_at = case when found.is_overtaken then clock_timestamp() end,
-        deadline_at = least(a.deadline_at, clock_timestamp() + $2 * interval '1 ms'),
-        started_at = least(a.started_at, clock_timestamp()),
-        answered_at = case when a.answered_at is not null then least(a.answered_at, clock_timestamp()) end
-    from found
-    where a.judge_id = found.judge_id and a.judge_id = any(array(
-        select judge_id from judge_attempts where judge_id = any(array(select judge_id from found)) for no key update skip locked))"
-);
-
 /// Notes which jobs a later one has overtaken. `ceiling` is the longest deadline.
 pub async fn mark_overtaken(pool: &Pool, model: &Model, ceiling: Duration) -> StoreResult<()> {
-    command(MARK)
+    command(template!("lost_jobs_mark_overtaken.sql", jobs = JOBS))
         .bind::<Nullable<Timestamptz>, _>(model.started_until)
         .bind::<Integer, _>(milliseconds(ceiling))
         .execute(&mut pool.get().await?)
@@ -75,31 +54,21 @@ pub async fn mark_overtaken(pool: &Pool, model: &Model, ceiling: Duration) -> St
     Ok(())
 }
 
-/// Where judgers send no updates (`$4` is false), an overtaken job may be running: it gets the time for that. A withdrawn job is not
-/// sent again, so its deadline is enough.
-const FIND: &str = concat!(
-    "select judge_id, submission_id, generation, started_at, is_proven
-    from (select *, coalesce(state <> 'ambiguous' and answered_at < $3, false) as is_proven from ",
-    jobs!(),
-    " job) job
-    where submission_id <> all($5)
-      and (is_proven
-           or progress_at is not null and deadline_at < $2
-           or progress_at is null and overtaken_at < $1
-              and ($4 or overtaken_at + coalesce(running_limit_ms, 0) * interval '1 ms' < clock_timestamp())
-           or finished_at is not null and deadline_at < clock_timestamp())
-    order by deadline_at limit $6"
-);
-
-/// Up to `limit` lost jobs, without those of the submissions in `aside`.
-pub async fn find(pool: &Pool, model: &Model, lost: Lost, aside: &[SubmissionId], limit: i32) -> StoreResult<Vec<Job>> {
+/// Finds up to `limit` lost jobs, except those of the `skipped` submissions.
+pub async fn find(
+    pool: &Pool,
+    model: &Model,
+    lost: Lost,
+    skipped: &[SubmissionId],
+    limit: i32,
+) -> StoreResult<Vec<Job>> {
     let rows: Vec<((Uuid, Uuid, i32), Time, bool)> =
-        statement::<((SqlUuid, SqlUuid, Integer), Timestamptz, Bool)>(FIND)
+        statement::<((SqlUuid, SqlUuid, Integer), Timestamptz, Bool)>(template!("lost_jobs_find.sql", jobs = JOBS))
             .bind::<Nullable<Timestamptz>, _>(lost.overtaken_before)
             .bind::<Nullable<Timestamptz>, _>(lost.deadline_before)
             .bind::<Nullable<Timestamptz>, _>(lost.accepted_before)
             .bind::<Bool, _>(model.reserve.has_updates())
-            .bind::<Array<SqlUuid>, _>(aside.iter().map(|submission| submission.0).collect::<Vec<_>>())
+            .bind::<Array<SqlUuid>, _>(skipped.iter().map(|submission| submission.0).collect::<Vec<_>>())
             .bind::<Integer, _>(limit)
             .load(&mut pool.get().await?)
             .await?;
@@ -109,20 +78,14 @@ pub async fn find(pool: &Pool, model: &Model, lost: Lost, aside: &[SubmissionId]
         .collect())
 }
 
-/// The live attempt that has been overdue longest. One that is being sent is left to its sender for a minute more. One that has not
-/// started is not overdue while it may wait for a job that is still in time.
+/// The live attempt that has been overdue longest.
 pub async fn most_overdue(pool: &Pool) -> StoreResult<Option<Job>> {
-    let sql = "select judge_id, submission_id, generation from judge_attempts
-               where finished_at is null and deadline_at < clock_timestamp() - (state = 'sending')::int * interval '1 minute'
-                 and (progress_at is not null or not exists (
-                     select 1 from judge_attempts running
-                     where running.finished_at is null and running.progress_at is not null and running.deadline_at > clock_timestamp()))
-               order by deadline_at limit 1";
+    let sql = include_str!("lost_jobs_most_overdue.sql");
     let mut rows = statement::<(SqlUuid, SqlUuid, Integer)>(sql).load(&mut pool.get().await?).await?;
     Ok(rows.pop().map(|ids| Job::new(ids, false)))
 }
 
-/// Is a job that was sent after `since` still in time? Then it serves as the probe.
+/// Whether a job that was sent after `since` is still within its deadline. Such a job serves as the probe.
 pub async fn has_probe(pool: &Pool, since: Option<Time>) -> StoreResult<bool> {
     let sql = "select exists (select 1 from judge_attempts where finished_at is null and started_at > $1 and deadline_at > clock_timestamp())";
     Ok(statement::<Bool>(sql).bind::<Nullable<Timestamptz>, _>(since).get_result(&mut pool.get().await?).await?)
@@ -135,9 +98,9 @@ const LOCK: &str = "
       and s.state in ('pending', 'judging') and s.generation = a.generation
     for update of s, a skip locked";
 
-/// Gives jobs up: their submissions are due again within the budget, and parked beyond it. Returns how many submissions that were.
+/// Gives up jobs: requeues their submissions, or parks those whose budget is spent. Returns the number of submissions.
 ///
-/// Errors: `Refused` when the rows of at least one job break a rule; give them up one by one to find it.
+/// Fails with `Refused` if the rows of a job violate a constraint. Retry one by one to find that job.
 pub async fn give_up(pool: &Pool, jobs: &[Job], budget: Budget, backoff: Backoff, random: f64) -> StoreResult<usize> {
     let judge_ids: Vec<Uuid> = jobs.iter().map(|job| job.judge_id.0).collect();
     let mut connection = pool.get().await?;

@@ -1,5 +1,7 @@
-//! Attempts that were being sent by a process that has died, and whose stream entry is gone with Redis: no reaper will ever find them.
-//! Nothing here asks Redis.
+//! Open work that nothing refers to any more.
+//!
+//! An attempt is orphaned if its sender died and Redis lost its stream entry, so that PelReaper cannot find it. A
+//! submission is orphaned if a manual change removed its intent or attempt.
 
 use std::time::Duration;
 
@@ -17,60 +19,45 @@ use crate::store::statement::statement;
 use crate::store::transitions::{self, BudgetChange, Requeue};
 use crate::store::{Pool, StoreResult};
 
-/// An attempt whose sender has died before it wrote the outcome down.
+/// An attempt whose sender died before it recorded the answer.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct UnansweredAttempt {
-    /// Its name.
+    /// Its id.
     pub judge_id: JudgeId,
     /// The intent that asked for it.
     pub event_id: Uuid,
-    /// Where its entry was.
+    /// The destination of its stream entry.
     pub destination: String,
     /// Its stream entry.
     pub stream_id: String,
 }
 
-/// How long after its last heartbeat a process is looked after here. Deadlines take care of what is left, and the look costs nothing
-/// while nobody has died.
-const LOOKED_AFTER_SECONDS: i32 = 600;
+/// How long after its last heartbeat a replica's attempts are checked here. Deadlines handle the rest. The limit makes
+/// the check free while no replica has died.
+const RECENTLY_DEAD_SECONDS: i32 = 600;
 
-const UNRECORDED: &str = "
-    with dead as materialized (
-        select instance_id from instances
-        where heartbeat_at between clock_timestamp() - $1 * interval '1 second' and clock_timestamp() - $2 * interval '1 second'
-    )
-    select a.judge_id, o.event_id, o.destination, a.stream_id
-    from dead cross join lateral (
-        select * from judge_attempts live
-        where live.finished_at is null and live.instance_id = dead.instance_id and live.state = 'sending' and live.purpose = 'live'
-          and live.stream_id is not null
-        offset 0) a
-    join outbox_events o using (event_id)
-    join submissions s on s.id = a.submission_id
-    where s.state = 'judging' and s.generation = a.generation and s.rescues_used < $3
-    order by a.judge_id limit $4";
-
-/// Attempts in `sending` of processes whose heartbeat has stopped within the last ten minutes, without those of submissions whose
-/// budget of rescues is spent: their deadline ends them, counted.
+/// Attempts in `sending` whose replica died within the last ten minutes. Submissions with a spent rescue budget are
+/// left out: their attempt ends at its deadline and counts.
 pub async fn attempts_of_dead_senders(
     pool: &Pool,
     rescues_max: u32,
     limit: i32,
 ) -> StoreResult<Vec<UnansweredAttempt>> {
-    let rows: Vec<(Uuid, Uuid, String, String)> = statement::<(SqlUuid, SqlUuid, Text, Text)>(UNRECORDED)
-        .bind::<Integer, _>(LOOKED_AFTER_SECONDS)
-        .bind::<Integer, _>(DEAD_AFTER_SECONDS)
-        .bind::<Integer, _>(i32::try_from(rescues_max).unwrap_or(i32::MAX))
-        .bind::<Integer, _>(limit)
-        .load(&mut pool.get().await?)
-        .await?;
-    let unrecorded = |(judge_id, event_id, destination, stream_id)| UnansweredAttempt {
+    let rows: Vec<(Uuid, Uuid, String, String)> =
+        statement::<(SqlUuid, SqlUuid, Text, Text)>(include_str!("orphans_attempts.sql"))
+            .bind::<Integer, _>(RECENTLY_DEAD_SECONDS)
+            .bind::<Integer, _>(DEAD_AFTER_SECONDS)
+            .bind::<Integer, _>(i32::try_from(rescues_max).unwrap_or(i32::MAX))
+            .bind::<Integer, _>(limit)
+            .load(&mut pool.get().await?)
+            .await?;
+    let attempt = |(judge_id, event_id, destination, stream_id)| UnansweredAttempt {
         judge_id: JudgeId(judge_id),
         event_id,
         destination,
         stream_id,
     };
-    Ok(rows.into_iter().map(unrecorded).collect())
+    Ok(rows.into_iter().map(attempt).collect())
 }
 
 /// A row that another transaction has locked is left to the next pass.
@@ -81,11 +68,11 @@ const LOCK: &str = "
       and s.rescues_used < $2
     for update of s, a skip locked";
 
-/// Makes the submissions of stranded attempts due again, unless they have moved on; returns how many it was. A verdict of the closed
-/// attempt still counts if the POST had arrived after all.
-pub async fn requeue_attempts(pool: &Pool, stranded: &[JudgeId], rescues_max: u32) -> StoreResult<usize> {
+/// Closes orphaned attempts and requeues their submissions, unless these have changed. Returns their number. If the
+/// POST did arrive, its verdict still counts.
+pub async fn requeue_attempts(pool: &Pool, orphans: &[JudgeId], rescues_max: u32) -> StoreResult<usize> {
     let locked = statement::<(SqlUuid, SqlUuid)>(LOCK)
-        .bind::<Array<SqlUuid>, _>(stranded.iter().map(|judge_id| judge_id.0).collect::<Vec<_>>())
+        .bind::<Array<SqlUuid>, _>(orphans.iter().map(|judge_id| judge_id.0).collect::<Vec<_>>())
         .bind::<Integer, _>(i32::try_from(rescues_max).unwrap_or(i32::MAX));
     let mut connection = pool.get().await?;
     connection
@@ -98,54 +85,30 @@ pub async fn requeue_attempts(pool: &Pool, stranded: &[JudgeId], rescues_max: u3
         .await
 }
 
-/// An open submission that nothing holds any more.
+/// An open submission without an intent, a stream entry or an attempt.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct OrphanedSubmission {
-    /// Which one.
+    /// Its id.
     pub submission: Uuid,
-    /// The submission's newest event when this was read; whoever writes another one has moved it on.
+    /// The submission's last sequence number when this was read. A higher one means that the submission has changed
+    /// since.
     pub last_sequence: i64,
-    /// When its row was last changed when this was read; an attempt that begins changes it.
+    /// Its `updated_at` when this was read. Starting an attempt changes it.
     pub updated_at: DateTime<Utc>,
 }
 
-/// Of some submissions in the order of their ids, those that no attempt, no waiting intent and no stream holds. Every change that the
-/// service makes leaves one of them behind, in one transaction; whoever repairs rows by hand may not.
-const ASTRAY: &str = "
-    with page as materialized (
-        select id, state, generation, last_sequence, updated_at from submissions where id > $1 order by id limit $2
-    )
-    select (select id from page order by id desc limit 1), (select count(*) from page), s.id, s.last_sequence, s.updated_at
-    from (select 1) one left join (
-        select s.id, s.last_sequence, s.updated_at
-        from page s
-        where s.state in ('pending', 'judging') and s.updated_at < clock_timestamp() - $3 * interval '1 ms'
-          and not exists (
-              select 1 from judge_attempts a
-              where a.submission_id = s.id and a.purpose = 'live' and a.finished_at is null)
-          and not exists (
-              select 1 from outbox_events o left join stream_marks m using (destination)
-              where o.aggregate_id = s.id and o.generation = s.generation and o.destination <> 'events'
-                and o.superseded_at is null
-                and (o.published_at is null
-                     or s.state = 'pending' and o.published_at >= coalesce(m.settled_until, '-infinity')
-                     or exists (select 1 from dead_letters d
-                                where substring(d.stream from 'judge:[a-z0-9_-]+$') = o.destination and d.stream_id = o.stream_id
-                                  and d.resolved_at is null)))
-    ) s on true";
+type ScanTypes = (Nullable<SqlUuid>, BigInt, Nullable<SqlUuid>, Nullable<BigInt>, Nullable<Timestamptz>);
+type ScanRow = (Option<Uuid>, i64, Option<Uuid>, Option<i64>, Option<DateTime<Utc>>);
 
-type AstrayTypes = (Nullable<SqlUuid>, BigInt, Nullable<SqlUuid>, Nullable<BigInt>, Nullable<Timestamptz>);
-type AstrayRow = (Option<Uuid>, i64, Option<Uuid>, Option<i64>, Option<DateTime<Utc>>);
-
-/// Looks at the next `limit` submissions after `after` that have not changed for `age`. Returns those that are astray, and where the
-/// next look begins: from the start again after the last one.
+/// Scans `limit` submissions after `after` for orphans that have not changed for `age`. Returns them and the next
+/// cursor, which wraps around at the end of the table.
 pub async fn scan_submissions(
     pool: &Pool,
     after: Uuid,
     age: Duration,
     limit: i32,
 ) -> StoreResult<(Vec<OrphanedSubmission>, Uuid)> {
-    let rows: Vec<AstrayRow> = statement::<AstrayTypes>(ASTRAY)
+    let rows: Vec<ScanRow> = statement::<ScanTypes>(include_str!("orphans_submissions.sql"))
         .bind::<SqlUuid, _>(after)
         .bind::<Integer, _>(limit)
         .bind::<Integer, _>(milliseconds(age))
@@ -155,27 +118,27 @@ pub async fn scan_submissions(
         [(Some(last), count, ..), ..] if *count >= i64::from(limit) => *last,
         _ => Uuid::nil(),
     };
-    let astray = |row: AstrayRow| match row {
+    let orphan = |row: ScanRow| match row {
         (_, _, Some(submission), Some(last_sequence), Some(updated_at)) => {
             Some(OrphanedSubmission { submission, last_sequence, updated_at })
         }
         _ => None,
     };
-    Ok((rows.into_iter().filter_map(astray).collect(), next))
+    Ok((rows.into_iter().filter_map(orphan).collect(), next))
 }
 
-const UNCHANGED: &str = "
+const LOCK_UNCHANGED: &str = "
     select s.id from submissions s
     join unnest($1::uuid[], $2::bigint[], $3::timestamptz[]) as seen (id, last_sequence, updated_at)
         using (id, last_sequence, updated_at)
     where s.state in ('pending', 'judging') order by s.id for update of s";
 
-/// Makes them due again unless they have changed since; returns how many it was.
-pub async fn requeue_submissions(pool: &Pool, astray: &[OrphanedSubmission]) -> StoreResult<usize> {
-    let locked = statement::<SqlUuid>(UNCHANGED)
-        .bind::<Array<SqlUuid>, _>(astray.iter().map(|one| one.submission).collect::<Vec<_>>())
-        .bind::<Array<BigInt>, _>(astray.iter().map(|one| one.last_sequence).collect::<Vec<_>>())
-        .bind::<Array<Timestamptz>, _>(astray.iter().map(|one| one.updated_at).collect::<Vec<_>>());
+/// Requeues the orphans that have not changed since the scan, and returns their number.
+pub async fn requeue_submissions(pool: &Pool, orphans: &[OrphanedSubmission]) -> StoreResult<usize> {
+    let locked = statement::<SqlUuid>(LOCK_UNCHANGED)
+        .bind::<Array<SqlUuid>, _>(orphans.iter().map(|one| one.submission).collect::<Vec<_>>())
+        .bind::<Array<BigInt>, _>(orphans.iter().map(|one| one.last_sequence).collect::<Vec<_>>())
+        .bind::<Array<Timestamptz>, _>(orphans.iter().map(|one| one.updated_at).collect::<Vec<_>>());
     pool.get()
         .await?
         .transaction(async |connection| requeue_locked(&locked.load(connection).await?, connection).await)

@@ -1,23 +1,26 @@
-//! Which Redis master counts. Each has a history (its replication id), and the replicas of the service agree on one in `stream_marks`.
+//! Tracks the current Redis master. A master's *history* is its replication id, and all replicas agree on one in
+//! `stream_marks`.
 //!
-//! A history that nobody has seen before replaces the current one. A replaced one counts again only when no replica reaches the
-//! current one any more. So two masters do not take turns.
+//! An unknown history replaces the current one. A replaced history becomes current again only when no replica reaches
+//! the current one any more, so two masters cannot alternate.
 
 use std::time::Duration;
 
 use diesel::sql_types::{Bool, Integer, Text};
+use diesel::{OptionalExtension, QueryDsl};
 use diesel_async::{AsyncConnection, RunQueryDsl};
 
 use crate::store::outbox::milliseconds;
+use crate::store::schema::stream_marks;
 use crate::store::statement::{command, statement};
 use crate::store::{Pool, StoreResult};
 
-/// What a history is to the service.
+/// How a history relates to the current one.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Seen {
-    /// It counts, and there is nothing new to compare.
+    /// It is current, and no events need to be compared.
     Current,
-    /// It counts from now on. Events that were published before may be missing in it.
+    /// It has just become current, and may lack events that were published earlier.
     New,
     /// Another one has replaced it. What is published to it will be lost.
     Replaced,
@@ -27,13 +30,14 @@ const STILL_CURRENT: &str = "
     update stream_marks set history_seen_at = clock_timestamp()
     where destination = 'events' and history = $1 and (select set_config('synchronous_commit', 'off', true)) is not null";
 
-/// Locks the row. Is this history the current one, and has one replaced it that is still in use?
+/// Locks the row. Returns whether this history is current, and whether its replacement is still in use.
 const COMPARE: &str = "
     insert into stream_marks as m (destination, settled_until, history) values ('events', clock_timestamp(), $1)
     on conflict (destination) do update set history = coalesce(m.history, $1)
     returning history = $1,
               replaced_histories ? $1 and coalesce(abs(extract(epoch from clock_timestamp() - history_seen_at)) < 10, false)";
 
+/// Makes `$1` the current history, remembers the last eight replaced ones, and moves the mark back by `$2` ms.
 const REPLACE: &str = "
     update stream_marks
     set history = $1, history_seen_at = clock_timestamp(), settled_until = clock_timestamp() - $2 * interval '1 ms',
@@ -80,8 +84,8 @@ pub async fn note(pool: &Pool, history: &str, window: Duration) -> StoreResult<S
         .await
 }
 
-/// The history that counts, if one is known.
+/// The current history, if one is known.
 pub async fn current(pool: &Pool) -> StoreResult<Option<String>> {
-    let sql = "select history from stream_marks where destination = 'events' and history is not null";
-    Ok(statement::<Text>(sql).load::<String>(&mut pool.get().await?).await?.pop())
+    let history = stream_marks::table.find("events").select(stream_marks::history);
+    Ok(history.get_result::<Option<String>>(&mut pool.get().await?).await.optional()?.flatten())
 }

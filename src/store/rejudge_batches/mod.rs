@@ -1,13 +1,15 @@
-//! The `rejudge_batches` table: one command that begins many generations, and how far it is.
+//! Rejudge batches (`rejudge_batches`): operator commands that rejudge many submissions.
 //!
-//! A batch's life: `create` (running) → its selection is frozen into items (`work::select`) → items are begun a few at a time
-//! (`work::begin`) and end by themselves (`work::settle`) → `work::finish`. Who comes first works on it: its row's lock is the turn.
+//! After [`create`], [`work::select`] copies the selected submissions into items. [`work::begin`] starts a few items at
+//! a time, [`work::settle`] records how they ended, and [`work::finish`] ends the batch. The lock on the batch's row
+//! admits one replica at a time.
 
 pub mod shadows;
 pub mod work;
 
 use chrono::{DateTime, Utc};
-use diesel::sql_types::{BigInt, Binary, Bool, Integer, Jsonb, Nullable, Text, Uuid as SqlUuid};
+use diesel::sql_types::{BigInt, Nullable, Text, Uuid as SqlUuid};
+use diesel::{ExpressionMethods, OptionalExtension, QueryDsl};
 use diesel_async::{AsyncConnection, AsyncPgConnection, RunQueryDsl};
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
@@ -16,39 +18,43 @@ use uuid::Uuid;
 use super::operator::Answered;
 use super::operator::audit::{self, Action, DONE};
 use super::operator::{Creation, find_by_key, hash_of};
+use super::reports::decoded;
+use super::schema::rejudge_batches;
 use super::selection::{Selection, queued};
-use super::statement::{command, statement};
-use super::{Pool, StoreError, StoreResult};
+use super::sql::clock_timestamp;
+use super::statement::statement;
+use super::{Pool, StoreResult};
 use crate::protocol::heng::request::Patch;
 
-/// A batch to be made.
+/// A batch to create.
 #[derive(Clone, Debug)]
 pub struct NewBatch {
     /// Its id.
     pub id: Uuid,
-    /// Whose submissions.
+    /// The tenant.
     pub tenant: String,
-    /// Why, for people.
+    /// The reason that the operator gave.
     pub reason: Option<String>,
-    /// Who.
+    /// The operator, for the audit log.
     pub created_by: String,
     /// Which submissions.
     pub selection: Selection,
-    /// The canonical text of what changes in every request.
+    /// The canonical text of the patch for every request.
     pub patch: Option<String>,
     /// The lane to wait in.
     pub lane: String,
     /// At most this many of its generations are open at once.
     pub open_max: i32,
-    /// Judge shadows, and leave what stands alone until a person has the differences applied.
+    /// Judge shadow copies, and keep the current verdicts until an operator applies the differences.
     pub is_shadow: bool,
     /// Also rejudge the queued submissions that a verdict filter misses; none: if there is a patch.
     pub include_queued: Option<bool>,
-    /// The caller's name for this command.
+    /// The caller's idempotency key.
     pub idempotency_key: Option<String>,
 }
 
-/// Makes a batch, unless its key is known, and writes down who did. Errors: `Refused` when there is no such lane.
+/// Creates a batch unless its idempotency key exists, and writes the audit log. Fails with `Refused` if the lane does
+/// not exist.
 pub async fn create(pool: &Pool, batch: &NewBatch) -> StoreResult<Creation> {
     let mut connection = pool.get().await?;
     connection.transaction(async |connection| create_in(connection, batch).await).await
@@ -59,7 +65,7 @@ async fn create_in(connection: &mut AsyncPgConnection, batch: &NewBatch) -> Stor
     let mut content = serde_json::json!({
         "selection": selection, "patch": batch.patch, "lane": batch.lane, "open_max": batch.open_max, "reason": batch.reason,
     });
-    // Only where it is so: a key of before there were shadows must still mean the same.
+    // Added only when set, so that the hashes that older versions stored still match.
     if batch.is_shadow {
         content["is_shadow"] = true.into();
     }
@@ -68,30 +74,30 @@ async fn create_in(connection: &mut AsyncPgConnection, batch: &NewBatch) -> Stor
         content["include_queued"] = include_queued.into();
     }
     let hash = hash_of(&content);
-    let sql = "insert into rejudge_batches (id, tenant, reason, created_by, selection, patch, lane, open_max,
-                                            idempotency_key, body_hash, is_shadow)
-               values ($1, $2, $3, $4, $5, $6, $7, $8, $9, $10, $11)
-               on conflict (tenant, idempotency_key) do nothing";
-    let made = command(sql)
-        .bind::<SqlUuid, _>(batch.id)
-        .bind::<Text, _>(&batch.tenant)
-        .bind::<Nullable<Text>, _>(batch.reason.as_deref())
-        .bind::<Text, _>(&batch.created_by)
-        .bind::<Jsonb, _>(&selection)
-        .bind::<Nullable<Text>, _>(batch.patch.as_deref())
-        .bind::<Text, _>(&batch.lane)
-        .bind::<Integer, _>(batch.open_max)
-        .bind::<Nullable<Text>, _>(batch.idempotency_key.as_deref())
-        .bind::<Nullable<Binary>, _>(batch.idempotency_key.as_ref().map(|_| hash.to_vec()))
-        .bind::<Bool, _>(batch.is_shadow)
+    let inserted = diesel::insert_into(rejudge_batches::table)
+        .values((
+            rejudge_batches::id.eq(batch.id),
+            rejudge_batches::tenant.eq(&batch.tenant),
+            rejudge_batches::reason.eq(&batch.reason),
+            rejudge_batches::created_by.eq(&batch.created_by),
+            rejudge_batches::selection.eq(&selection),
+            rejudge_batches::patch.eq(&batch.patch),
+            rejudge_batches::lane.eq(&batch.lane),
+            rejudge_batches::open_max.eq(batch.open_max),
+            rejudge_batches::idempotency_key.eq(&batch.idempotency_key),
+            rejudge_batches::body_hash.eq(batch.idempotency_key.as_ref().map(|_| hash.to_vec())),
+            rejudge_batches::is_shadow.eq(batch.is_shadow),
+        ))
+        .on_conflict((rejudge_batches::tenant, rejudge_batches::idempotency_key))
+        .do_nothing()
         .execute(connection)
         .await?;
-    if let (0, Some(key)) = (made, &batch.idempotency_key) {
-        // The stored hash covers the patch as it was written then; the order of its fields is no difference.
-        let sql = "select patch from rejudge_batches where tenant = $1 and idempotency_key = $2";
-        let stored: Option<String> = statement::<Nullable<Text>>(sql)
-            .bind::<Text, _>(&batch.tenant)
-            .bind::<Text, _>(key)
+    if let (0, Some(key)) = (inserted, &batch.idempotency_key) {
+        // The stored hash covers the patch in its original field order. A different order is still the same patch.
+        let stored: Option<String> = rejudge_batches::table
+            .filter(rejudge_batches::tenant.eq(&batch.tenant))
+            .filter(rejudge_batches::idempotency_key.eq(key))
+            .select(rejudge_batches::patch)
             .get_result(connection)
             .await?;
         let sorted = |text: Option<&str>| text.map(|text| Patch::parse(text.as_bytes()).map(|patch| patch.sorted()));
@@ -103,7 +109,7 @@ async fn create_in(connection: &mut AsyncPgConnection, batch: &NewBatch) -> Stor
         return find_by_key(connection, sql, &batch.tenant, key, &hash_of(&content)).await;
     }
     if include_queued {
-        queued::freeze(connection, batch.id, &batch.tenant, &batch.selection).await?;
+        queued::add_batch_items(connection, batch.id, &batch.tenant, &batch.selection).await?;
     }
     let details = serde_json::json!({
         "tenant": batch.tenant, "selection": selection, "patched": batch.patch.is_some(), "lane": batch.lane,
@@ -116,19 +122,19 @@ async fn create_in(connection: &mut AsyncPgConnection, batch: &NewBatch) -> Stor
     Ok(Creation::New)
 }
 
-/// What an operator may do with a batch that was made.
+/// An operator command for an existing batch.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Control {
-    /// Begin nothing new for now.
+    /// Start no more items until it is resumed.
     Pause,
-    /// Go on.
+    /// Continue after a pause.
     Resume,
-    /// Begin nothing new ever; what was begun goes on, but for shadows: they are withdrawn, and their verdicts discarded.
+    /// Start no more items. Started rejudges continue, but shadows are cancelled and their verdicts discarded.
     Cancel,
 }
 
 impl Control {
-    /// The states that it is possible in, the state after it, and its name in the record.
+    /// The states that allow the command, the resulting state, and the action's name in the audit log.
     const fn rule(self) -> (&'static [&'static str], &'static str, &'static str) {
         match self {
             Control::Pause => (&["running"], "paused", "rejudge_batch.pause"),
@@ -138,22 +144,25 @@ impl Control {
     }
 }
 
-/// Pauses, resumes or cancels a batch of the tenant, and writes down who did.
+/// Pauses, resumes or cancels a batch of the tenant, and writes the audit log.
 pub async fn control(pool: &Pool, tenant: &str, id: Uuid, control: Control, by: &str) -> StoreResult<Answered<()>> {
     let mut connection = pool.get().await?;
     connection
         .transaction(async |connection| {
             let (possible_in, after, name) = control.rule();
-            let sql = "select state from rejudge_batches where id = $1 and tenant = $2 for update";
-            let found: Vec<String> =
-                statement::<Text>(sql).bind::<SqlUuid, _>(id).bind::<Text, _>(tenant).load(connection).await?;
-            let Some(state) = found.into_iter().next() else { return Ok(Answered::Missing) };
+            let batch = rejudge_batches::table.find(id);
+            let locked = batch.filter(rejudge_batches::tenant.eq(tenant)).select(rejudge_batches::state).for_update();
+            let Some(state) = locked.get_result::<String>(connection).await.optional()? else {
+                return Ok(Answered::Missing);
+            };
             let is_possible = possible_in.contains(&&*state);
             let refusal =
                 format!("it is {state}; only a batch that is {} can become {after}", possible_in.join(" or "));
             if is_possible {
-                let sql = "update rejudge_batches set state = $2, updated_at = clock_timestamp() where id = $1";
-                command(sql).bind::<SqlUuid, _>(id).bind::<Text, _>(after).execute(connection).await?;
+                diesel::update(batch)
+                    .set((rejudge_batches::state.eq(after), rejudge_batches::updated_at.eq(clock_timestamp())))
+                    .execute(connection)
+                    .await?;
             }
             let outcome = if is_possible { DONE } else { &refusal };
             let details = serde_json::json!({ "tenant": tenant, "state_before": state });
@@ -172,28 +181,28 @@ pub struct ItemCounts {
     pub waiting: i64,
     /// Their generation is open.
     pub begun: i64,
-    /// Their generation's verdict stands, or stood.
+    /// Their generation got a verdict.
     pub judged: i64,
     /// Their generation was parked.
     pub parked: i64,
-    /// Their generation was cancelled by itself.
+    /// Their generation was cancelled individually.
     pub cancelled: i64,
     /// A newer rejudge came before their verdict.
     pub overtaken: i64,
     /// They could not be begun, or not applied.
     pub failed: i64,
-    /// The verdict of their shadow stands, or stood.
+    /// The verdict of their shadow was applied.
     pub applied: i64,
-    /// A person left them out when the batch was applied.
+    /// An operator left them out when applying the batch.
     pub excluded: i64,
 }
 
 /// A verdict that a batch changed, and how often.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Change {
-    /// What stood before; none: nothing.
+    /// The previous verdict, if any.
     pub before: Option<String>,
-    /// What stands since.
+    /// The new verdict.
     pub after: String,
     /// How many submissions.
     pub count: i64,
@@ -204,22 +213,22 @@ pub struct Change {
 pub struct Failure {
     /// The submission.
     pub submission_id: Uuid,
-    /// Why.
+    /// The reason.
     pub message: String,
 }
 
-/// A batch as it is now.
+/// A batch and its progress.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub struct BatchRow {
     /// Its id.
     pub id: Uuid,
-    /// Why, for people.
+    /// The reason that the operator gave.
     pub reason: Option<String>,
-    /// Who made it.
+    /// The operator who created it.
     pub created_by: String,
-    /// When.
+    /// When it was created.
     pub created_at: DateTime<Utc>,
-    /// Which submissions, as it was asked for.
+    /// The selection as requested.
     pub selection: serde_json::Value,
     /// Is every request patched?
     pub is_patched: bool,
@@ -235,30 +244,21 @@ pub struct BatchRow {
     pub selected_at: Option<DateTime<Utc>>,
     /// How many submissions were selected so far.
     pub item_count: i32,
-    /// When it last moved.
+    /// When it last made progress.
     pub updated_at: DateTime<Utc>,
-    /// When nothing of it was open any more.
+    /// When it finished.
     pub finished_at: Option<DateTime<Utc>>,
     /// Its items by state.
     pub items: ItemCounts,
-    /// Verdicts that it changed, the most frequent first; only where one batch is read.
+    /// The changed verdicts, most frequent first. Empty in lists.
     pub changes: Vec<Change>,
-    /// The first items that failed; only where one batch is read.
+    /// The first failed items. Empty in lists.
     pub failures: Vec<Failure>,
 }
 
 /// Up to `limit` batches of a tenant, the newest first; only those older than `before`, if it is given.
 pub async fn list(pool: &Pool, tenant: &str, before: Option<Uuid>, limit: i64) -> StoreResult<Vec<BatchRow>> {
-    let sql = "
-        select json_build_object(
-            'id', b.id, 'reason', b.reason, 'created_by', b.created_by, 'created_at', b.created_at,
-            'selection', b.selection, 'is_patched', b.patch is not null, 'lane', b.lane, 'open_max', b.open_max,
-            'state', b.state, 'is_shadow', b.is_shadow, 'selected_at', b.selected_at, 'item_count', b.item_count, 'updated_at', b.updated_at,
-            'finished_at', b.finished_at,
-            'items', (select coalesce(json_object_agg(state, number), '{}') from (
-                select state, count(*) as number from rejudge_items i where i.batch_id = b.id group by state) n),
-            'changes', '[]'::json, 'failures', '[]'::json)::text
-        from rejudge_batches b where b.tenant = $1 and b.id < $2 order by b.id desc limit $3";
+    let sql = include_str!("list.sql");
     let rows: Vec<String> = statement::<Text>(sql)
         .bind::<Text, _>(tenant)
         .bind::<SqlUuid, _>(before.unwrap_or(Uuid::max()))
@@ -270,23 +270,7 @@ pub async fn list(pool: &Pool, tenant: &str, before: Option<Uuid>, limit: i64) -
 
 /// One batch of the tenant, with what it changed.
 pub async fn read(pool: &Pool, tenant: &str, id: Uuid) -> StoreResult<Option<BatchRow>> {
-    let sql = "
-        select json_build_object(
-            'id', b.id, 'reason', b.reason, 'created_by', b.created_by, 'created_at', b.created_at,
-            'selection', b.selection, 'is_patched', b.patch is not null, 'lane', b.lane, 'open_max', b.open_max,
-            'state', b.state, 'is_shadow', b.is_shadow, 'selected_at', b.selected_at, 'item_count', b.item_count, 'updated_at', b.updated_at,
-            'finished_at', b.finished_at,
-            'items', (select coalesce(json_object_agg(state, number), '{}') from (
-                select state, count(*) as number from rejudge_items i where i.batch_id = b.id group by state) n),
-            'changes', (select coalesce(json_agg(c), '[]') from (
-                select verdict_before as before, verdict_after as after, count(*) as count from rejudge_items i
-                where i.batch_id = b.id and i.verdict_after is not null
-                  and i.verdict_before is distinct from i.verdict_after
-                group by 1, 2 order by 3 desc, 1, 2) c),
-            'failures', (select coalesce(json_agg(f), '[]') from (
-                select submission_id, message from rejudge_items i
-                where i.batch_id = b.id and i.state = 'failed' order by submission_id limit 100) f))::text
-        from rejudge_batches b where b.tenant = $1 and b.id = $2";
+    let sql = include_str!("read.sql");
     let rows: Vec<String> =
         statement::<Text>(sql).bind::<Text, _>(tenant).bind::<SqlUuid, _>(id).load(&mut pool.get().await?).await?;
     rows.into_iter().next().map(|text| decoded(&text)).transpose()
@@ -297,16 +281,17 @@ pub async fn read(pool: &Pool, tenant: &str, id: Uuid) -> StoreResult<Option<Bat
 pub struct Difference {
     /// The submission.
     pub submission_id: Uuid,
-    /// What stood when it was begun.
+    /// The verdict when the item started.
     pub before: Option<String>,
-    /// What it came to.
+    /// The new verdict.
     pub after: String,
-    /// `judged`: of a shadow batch, not applied yet; else it stands since. `applied`, `excluded`, `overtaken`: what became of it.
+    /// `judged`: the new verdict is in effect or, in a shadow batch, not applied yet. After a shadow batch is applied:
+    /// `applied`, `excluded` or `overtaken`.
     #[schema(example = "judged")]
     pub state: String,
 }
 
-/// The submissions whose verdict a batch of the tenant changed, or would change, by their ids, from behind `after` on.
+/// Lists the submissions whose verdict a batch changed or would change, in id order, starting after `after`.
 pub async fn differences(
     pool: &Pool,
     tenant: &str,
@@ -328,8 +313,4 @@ pub async fn differences(
         .await?;
     let difference = |(submission_id, before, after, state)| Difference { submission_id, before, after, state };
     Ok(rows.into_iter().map(difference).collect())
-}
-
-fn decoded(text: &str) -> StoreResult<BatchRow> {
-    serde_json::from_str(text).map_err(|error| StoreError::Refused(format!("a batch cannot be read: {error}")))
 }

@@ -1,15 +1,17 @@
-//! What moves a batch on, a bounded transaction at a time, each under the lock of the batch's row: whoever finds it locked leaves
-//! it to the one who has it. After a crash the tables say where to go on.
+//! The bounded steps of a rejudge batch. Each is one transaction under the batch's row lock; a replica skips a batch
+//! that is locked. All progress is in the tables, so any replica can continue after a crash.
 
 use std::collections::HashMap;
 
-use diesel::sql_types::{Array, BigInt, Bool, Integer, Jsonb, Nullable, Text, Uuid as SqlUuid};
+use diesel::sql_types::{Array, BigInt, Bool, Integer, Nullable, Text, Uuid as SqlUuid};
+use diesel::{ExpressionMethods, QueryDsl};
 use diesel_async::{AsyncConnection, AsyncPgConnection, RunQueryDsl};
 use uuid::Uuid;
 
 use super::shadows;
 use crate::protocol::{Generation, SubmissionId};
 use crate::store::rejudge::{self, Anew, Command};
+use crate::store::schema::rejudge_batches;
 use crate::store::selection::{self, Selection};
 use crate::store::statement::{command, statement};
 use crate::store::{Pool, StoreError, StoreResult};
@@ -17,23 +19,24 @@ use crate::store::{Pool, StoreError, StoreResult};
 /// A batch that is not finished.
 #[derive(Clone, Debug, PartialEq)]
 pub struct Open {
-    /// Which one.
+    /// Its id.
     pub id: Uuid,
-    /// Whose submissions.
+    /// The tenant.
     pub tenant: String,
-    /// May it begin anything now?
+    /// Whether it may start more items.
     pub is_running: bool,
-    /// Does it judge shadows, and leave what stands alone?
+    /// Whether it judges shadow copies and keeps the current verdicts.
     pub is_shadow: bool,
     /// Are the verdicts of its shadows being applied?
     pub is_applying: bool,
-    /// Are all its submissions selected?
+    /// Whether the selection is complete.
     pub is_selected: bool,
-    /// What changes in every request.
+    /// The patch for every request.
     pub patch: Option<String>,
 }
 
-/// Batches that are not finished: those that move first, so that paused ones never keep them back, and the oldest first.
+/// Lists unfinished batches, oldest first. Active ones come before the others, so that paused batches cannot starve
+/// them.
 pub async fn open(pool: &Pool, limit: i32) -> StoreResult<Vec<Open>> {
     let sql = "select id, tenant, state, is_shadow, selected_at is not null, patch
                from rejudge_batches where finished_at is null order by state not in ('running', 'applying'), id limit $1";
@@ -52,20 +55,25 @@ pub async fn open(pool: &Pool, limit: i32) -> StoreResult<Vec<Open>> {
     Ok(rows.into_iter().map(open).collect())
 }
 
-/// Selects the next submissions of a running batch; returns how many, none when another process has the batch or it does not run.
+/// Adds the next submissions to a running batch and returns their number. `None` if the batch is locked or not running.
 pub async fn select(pool: &Pool, batch: Uuid, limit: i32) -> StoreResult<Option<usize>> {
     let mut connection = pool.get().await?;
     connection
         .transaction(async |connection| {
-            let lock = "select tenant, selection from rejudge_batches
-                        where id = $1 and state = 'running' and selected_at is null for update skip locked";
-            let found: Vec<(String, serde_json::Value)> =
-                statement::<(Text, Jsonb)>(lock).bind::<SqlUuid, _>(batch).load(connection).await?;
+            let found: Vec<(String, serde_json::Value)> = rejudge_batches::table
+                .find(batch)
+                .filter(rejudge_batches::state.eq("running"))
+                .filter(rejudge_batches::selected_at.is_null())
+                .select((rejudge_batches::tenant, rejudge_batches::selection))
+                .for_update()
+                .skip_locked()
+                .load(connection)
+                .await?;
             let Some((tenant, selection)) = found.into_iter().next() else { return Ok(None) };
             let selection: Selection = serde_json::from_value(selection).map_err(|error| {
                 StoreError::Refused(format!("the selection of batch {batch} cannot be read: {error}"))
             })?;
-            let found = selection::freeze(connection, batch, &tenant, &selection, limit).await?;
+            let found = selection::add_batch_items(connection, batch, &tenant, &selection, limit).await?;
             let is_complete = found.len() < usize::try_from(limit).unwrap_or(usize::MAX);
             let moved = "update rejudge_batches
                          set selected_until = coalesce($2, selected_until), item_count = item_count + $3,
@@ -88,34 +96,17 @@ pub async fn select(pool: &Pool, batch: Uuid, limit: i32) -> StoreResult<Option<
 pub struct Next {
     /// Its submission.
     pub submission: SubmissionId,
-    /// The submission's generation; none: it is not there.
+    /// The submission's generation; `None` if the submission no longer exists.
     pub from: Option<Generation>,
-    /// Is there a text to judge?
+    /// Whether its request is stored.
     pub has_request: bool,
-    /// That text, if the batch has a patch.
+    /// The request, if the batch has a patch.
     pub body: Option<String>,
 }
 
-/// The next waiting items of a batch: as many as its open generations leave room for, at most `limit`.
-/// Submissions without a verdict go first, so that they are not judged twice.
+/// Returns up to `limit` waiting items that the batch may start now.
 pub async fn next(pool: &Pool, batch: Uuid, limit: i32) -> StoreResult<Vec<Next>> {
-    let sql = "
-        select i.submission_id, s.generation, r.submission_id is not null, case when b.patch is not null then r.body end
-        from rejudge_batches b
-        cross join lateral (
-            (select submission_id, verdict_before is null as is_unjudged from rejudge_items
-             where batch_id = b.id and state = 'waiting' and verdict_before is null order by submission_id limit $2)
-            union
-            (select submission_id, verdict_before is null as is_unjudged from rejudge_items
-             where batch_id = b.id and state = 'waiting' order by submission_id limit $2)
-            order by is_unjudged desc, submission_id
-            limit least($2, greatest(b.open_max - (
-                select count(*) from rejudge_items begun where begun.batch_id = b.id and begun.state = 'begun'), 0))
-        ) i
-        left join submissions s on s.id = i.submission_id and s.tenant = b.tenant
-        left join judge_requests r on r.submission_id = s.id and r.generation = s.generation
-        where b.id = $1 and b.state = 'running'
-        order by i.submission_id";
+    let sql = include_str!("next_items.sql");
     type Types = (SqlUuid, Nullable<Integer>, Bool, Nullable<Text>);
     let rows: Vec<(Uuid, Option<i32>, bool, Option<String>)> = statement::<Types>(sql)
         .bind::<SqlUuid, _>(batch)
@@ -131,16 +122,26 @@ pub async fn next(pool: &Pool, batch: Uuid, limit: i32) -> StoreResult<Vec<Next>
     Ok(rows.into_iter().map(next).collect())
 }
 
-/// Begins these items and marks them in one transaction; returns how many were begun. What is not waiting any more, has moved on
-/// meanwhile or is beyond the room is left out. None: another process has the batch, or it does not run.
+/// Starts and marks these items in one transaction, and returns their number. It skips items that no longer wait, whose
+/// submission has changed, or that exceed `open_max`. `None` if the batch is locked or not running.
 pub async fn begin(pool: &Pool, batch: Uuid, items: &[Anew]) -> StoreResult<Option<usize>> {
     let mut connection = pool.get().await?;
     connection
         .transaction(async |connection| {
-            let lock = "select tenant, lane, created_by, open_max, is_shadow from rejudge_batches
-                        where id = $1 and state = 'running' for update skip locked";
-            let found: Vec<(String, String, String, i32, bool)> =
-                statement::<(Text, Text, Text, Integer, Bool)>(lock).bind::<SqlUuid, _>(batch).load(connection).await?;
+            let found: Vec<(String, String, String, i32, bool)> = rejudge_batches::table
+                .find(batch)
+                .filter(rejudge_batches::state.eq("running"))
+                .select((
+                    rejudge_batches::tenant,
+                    rejudge_batches::lane,
+                    rejudge_batches::created_by,
+                    rejudge_batches::open_max,
+                    rejudge_batches::is_shadow,
+                ))
+                .for_update()
+                .skip_locked()
+                .load(connection)
+                .await?;
             let Some((tenant, lane, by, open_max, is_shadow)) = found.into_iter().next() else { return Ok(None) };
             let items = still_waiting(connection, batch, items, open_max).await?;
             let command = Command { tenant: &tenant, lane: &lane, by: &by };
@@ -154,7 +155,8 @@ pub async fn begin(pool: &Pool, batch: Uuid, items: &[Anew]) -> StoreResult<Opti
         .await
 }
 
-/// Read with a snapshot that is newer than the lock: what another process began before us is not begun again.
+/// Reads with a snapshot that is newer than the lock, so that items that another replica has started are not started
+/// again.
 async fn still_waiting(
     connection: &mut AsyncPgConnection,
     batch: Uuid,
@@ -190,7 +192,7 @@ async fn mark_begun(
     Ok(())
 }
 
-/// Reports items that cannot be begun, or not applied, each with its reason; the others go on.
+/// Marks items that cannot be started or applied as failed, each with its reason. The other items continue.
 pub async fn fail(pool: &Pool, batch: Uuid, failed: &[(SubmissionId, String)]) -> StoreResult<usize> {
     let sql = "update rejudge_items i set state = 'failed', message = f.message, updated_at = clock_timestamp()
                from unnest($2::uuid[], $3::text[]) as f (id, message)
@@ -206,45 +208,15 @@ pub async fn fail(pool: &Pool, batch: Uuid, failed: &[(SubmissionId, String)]) -
     Ok(marked)
 }
 
-/// Writes down how the generations of begun items ended; returns each state that was written. A generation that went back was
-/// cancelled; one that a newer rejudge overtook may have been judged before, and then its verdict still stands. Of a shadow its own end
-/// is written down, whatever has become of its submission.
+/// Records how started items ended, and returns the new state of each.
 pub async fn settle(pool: &Pool, batch: Uuid) -> StoreResult<Vec<String>> {
-    let sql = "
-        with turn as (
-            select id from rejudge_batches where id = $1 for update skip locked
-        ), ended as (
-            select i.submission_id, s.verdict,
-                   case when i.shadow_id is not null then coalesce(s.state, 'cancelled')
-                        when s.id is null or s.generation < i.generation then 'cancelled'
-                        when s.verdict_generation = i.generation then 'judged'
-                        when s.generation > i.generation then 'overtaken'
-                        else s.state end as state
-            from turn join rejudge_items i on i.batch_id = turn.id and i.state = 'begun'
-            left join submissions s on s.id = coalesce(i.shadow_id, i.submission_id)
-        )
-        update rejudge_items i
-        set state = e.state, verdict_after = case when e.state = 'judged' then e.verdict end, updated_at = clock_timestamp()
-        from ended e
-        where i.batch_id = $1 and i.submission_id = e.submission_id and i.state = 'begun'
-          and e.state not in ('pending', 'judging')
-        returning i.state";
+    let sql = include_str!("settle.sql");
     Ok(statement::<Text>(sql).bind::<SqlUuid, _>(batch).load(&mut pool.get().await?).await?)
 }
 
-/// Finishes a batch of which nothing is open and nothing will be; true if it was this call that did. A shadow batch waits for a person then.
+/// Finishes a batch that has no work left, and returns whether this call did. A shadow batch then waits for an
+/// operator.
 pub async fn finish(pool: &Pool, batch: Uuid) -> StoreResult<bool> {
-    let sql = "
-        update rejudge_batches b
-        set state = case when b.state = 'running' and b.is_shadow then 'compared'
-                         when b.state in ('running', 'applying') then 'done' else b.state end,
-            finished_at = clock_timestamp(), updated_at = clock_timestamp()
-        where b.id = $1 and b.finished_at is null
-          and (b.state = 'cancelled'
-               or b.state = 'applying' and not exists (
-                   select 1 from rejudge_items i where i.batch_id = b.id and i.state = 'judged' and i.shadow_id is not null)
-               or b.state = 'running' and b.selected_at is not null and not exists (
-                   select 1 from rejudge_items i where i.batch_id = b.id and i.state = 'waiting'))
-          and not exists (select 1 from rejudge_items i where i.batch_id = b.id and i.state = 'begun')";
+    let sql = include_str!("finish.sql");
     Ok(command(sql).bind::<SqlUuid, _>(batch).execute(&mut pool.get().await?).await? > 0)
 }

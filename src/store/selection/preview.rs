@@ -1,98 +1,91 @@
-//! How many submissions are selected: exactly as far as that is cheap, an estimate that says so beyond.
+//! Counts the selected submissions: exactly while that is cheap, and otherwise as a flagged estimate.
 
-use diesel::sql_types::{Array, BigInt, Bool, Integer, Nullable, Text, Timestamptz, Uuid as SqlUuid};
+use diesel::sql_types::{BigInt, Bool, Nullable, Text};
 use diesel_async::{AsyncPgConnection, RunQueryDsl};
 use serde::Serialize;
 use utoipa::ToSchema;
 
-use super::pages::{narrowed, page, walked_until};
-use super::{SCANNED_MAX, Selection, bound, for_each_index};
+use super::pages::{page, scan_end, with_open_ids};
+use super::{SCAN_ALL, SCAN_NEWEST, SCANNED_MAX, Selection, bind_selection, for_each_index};
 use crate::store::reports::SubmissionRow;
+use crate::store::sql::template;
 use crate::store::statement::statement;
 use crate::store::{Pool, StoreResult};
 
 /// No count is exact beyond this.
 pub const COUNTED_MAX: i64 = 10_000;
-/// So many submissions are shown of those that are meant.
+/// The number of examples in a preview.
 const EXAMPLES: i64 = 5;
 
-/// How many.
+/// A number of submissions.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, ToSchema)]
 pub struct Count {
     /// How many submissions.
     pub count: i64,
-    /// False: an estimate from the database's statistics, as they are too many to be counted.
+    /// False if there are too many to count, so that `count` is an estimate from the database's statistics.
     pub is_exact: bool,
 }
 
-/// Submissions of one state and standing verdict.
+/// Submissions with the same state and current verdict.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, ToSchema)]
 #[schema(as = PreviewGroup)]
 pub struct Group {
     /// The state.
     pub state: String,
-    /// What stands.
+    /// The current verdict.
     pub verdict: Option<String>,
     /// How many submissions.
     pub count: i64,
 }
 
-/// What a command over a selection would meet.
+/// The submissions that a command would affect.
 #[derive(Clone, Debug, PartialEq)]
 pub struct Preview {
-    /// How many.
+    /// A number of submissions.
     pub total: Count,
-    /// By state and verdict, the most frequent first; of those that were counted.
+    /// The counted submissions by state and verdict, largest group first.
     pub by: Vec<Group>,
     /// The newest few.
     pub examples: Vec<SubmissionRow>,
 }
 
-const COUNT: [&str; 6] = for_each_index!(
-    "select state, verdict, count(*) from (select s.state, s.verdict",
-    "order by id desc limit $16",
-    "and ($17 or s.state <> 'cancelled' or $8 = 'cancelled') limit $18) counted group by 1, 2 order by 3 desc, 1, 2"
-);
-
-const ESTIMATE: [&str; 6] =
-    for_each_index!("explain select 1", "", "and ($16 or s.state <> 'cancelled' or $8 = 'cancelled')");
-
-/// Counts the submissions of a tenant that a list with these conditions has.
+/// Counts a tenant's submissions that match the selection.
 pub async fn count(pool: &Pool, tenant: &str, selection: &Selection) -> StoreResult<Count> {
-    Ok(counted(&mut *pool.get().await?, tenant, selection, true).await?.0)
+    Ok(count_groups(&mut *pool.get().await?, tenant, selection, true).await?.0)
 }
 
-/// Says how many and which submissions a command would meet. Cancelled ones are left out unless the selection names them.
+/// Previews the submissions that a command would affect. Cancelled ones are left out unless the selection names them.
 pub async fn preview(pool: &Pool, tenant: &str, selection: &Selection) -> StoreResult<Preview> {
-    let (total, by) = counted(&mut *pool.get().await?, tenant, selection, false).await?;
+    let (total, by) = count_groups(&mut *pool.get().await?, tenant, selection, false).await?;
     let mut examples = page(pool, tenant, selection, None, EXAMPLES * 4).await?.rows;
     examples.retain(|row| selection.commands(&row.state));
     examples.truncate(usize::try_from(EXAMPLES).unwrap_or(usize::MAX));
     Ok(Preview { total, by, examples })
 }
 
-pub(super) async fn counted(
+pub(super) async fn count_groups(
     connection: &mut AsyncPgConnection,
     tenant: &str,
     selection: &Selection,
     with_cancelled: bool,
 ) -> StoreResult<(Count, Vec<Group>)> {
-    let selection = narrowed(connection, selection).await?;
+    let selection = with_open_ids(connection, selection).await?;
     let range = selection.id_range();
     type Types = (Text, Nullable<Text>, BigInt);
-    let rows: Vec<(String, Option<String>, i64)> =
-        bound!(statement::<Types>(selection.narrowest(COUNT)), tenant, selection, range)
-            .bind::<BigInt, _>(SCANNED_MAX)
-            .bind::<Bool, _>(with_cancelled)
-            .bind::<BigInt, _>(COUNTED_MAX + 1)
-            .load(connection)
-            .await?;
+    let sql = selection.narrowest(for_each_index!("count.sql", SCAN_NEWEST));
+    let rows: Vec<(String, Option<String>, i64)> = bind_selection!(statement::<Types>(sql), tenant, selection, range)
+        .bind::<BigInt, _>(SCANNED_MAX)
+        .bind::<Bool, _>(with_cancelled)
+        .bind::<BigInt, _>(COUNTED_MAX + 1)
+        .load(connection)
+        .await?;
     let by: Vec<Group> = rows.into_iter().map(|(state, verdict, count)| Group { state, verdict, count }).collect();
     let count: i64 = by.iter().map(|group| group.count).sum();
-    if count <= COUNTED_MAX && walked_until(connection, tenant, &selection, range).await?.is_none() {
+    if count <= COUNTED_MAX && scan_end(connection, tenant, &selection, range).await?.is_none() {
         return Ok((Count { count, is_exact: true }, by));
     }
-    let plan: Vec<String> = bound!(statement::<Text>(selection.narrowest(ESTIMATE)), tenant, selection, range)
+    let sql = selection.narrowest(for_each_index!("estimate.sql", SCAN_ALL));
+    let plan: Vec<String> = bind_selection!(statement::<Text>(sql), tenant, selection, range)
         .bind::<Bool, _>(with_cancelled)
         .load(connection)
         .await?;

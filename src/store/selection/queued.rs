@@ -1,24 +1,25 @@
 //! Queued submissions that the verdict filter of a rejudge batch misses: they match all other conditions, and will be judged with the
 //! request that they have now.
 
-use diesel::sql_types::{Array, Integer, Nullable, Text, Timestamptz, Uuid as SqlUuid};
+use diesel::sql_types::Uuid as SqlUuid;
 use diesel_async::{AsyncPgConnection, RunQueryDsl};
 use uuid::Uuid;
 
-use super::pages::{narrowed, page};
-use super::preview::counted;
-use super::{Count, OPEN, Preview, Selection, bound, for_each_index};
+use super::pages::{page, with_open_ids};
+use super::preview::count_groups;
+use super::{Count, OPEN, Preview, SCAN_ALL, Selection, bind_selection, for_each_index};
 use crate::store::reports::SubmissionRow;
+use crate::store::sql::template;
 use crate::store::statement::command;
 use crate::store::{Pool, StoreResult};
 
-/// A preview lists at most so many.
+/// The maximum number of examples in a preview.
 const LISTED_MAX: i64 = 100;
 
 /// The queued submissions in a preview.
 #[derive(Clone, Debug, PartialEq)]
 pub struct Queued {
-    /// How many.
+    /// The count.
     pub total: Count,
     /// The newest of them.
     pub examples: Vec<SubmissionRow>,
@@ -47,7 +48,7 @@ pub async fn preview_batch(
 ) -> StoreResult<(Preview, Option<Queued>)> {
     let mut all = super::preview(pool, tenant, selection).await?;
     let Some(unfinished) = unfinished(selection) else { return Ok((all, None)) };
-    let (mut total, groups) = counted(&mut *pool.get().await?, tenant, &unfinished, false).await?;
+    let (mut total, groups) = count_groups(&mut *pool.get().await?, tenant, &unfinished, false).await?;
     // A submission that is being rejudged has a verdict, so the filter may match it already.
     let (matched, missed): (Vec<_>, Vec<_>) = groups.into_iter().partition(|group| group.verdict == selection.verdict);
     total.count -= matched.iter().map(|group| group.count).sum::<i64>();
@@ -61,22 +62,18 @@ pub async fn preview_batch(
     Ok((all, Some(Queued { total, examples, included })))
 }
 
-const FREEZE: [&str; 6] = for_each_index!(
-    "with added as (insert into rejudge_items (batch_id, submission_id, verdict_before) select $16, s.id, s.verdict",
-    "",
-    "returning 1) update rejudge_batches set item_count = (select count(*) from added) where id = $16"
-);
-
-/// Makes them items, in the transaction that creates the batch. A moment later they might have a verdict that the filter misses.
-pub(in crate::store) async fn freeze(
+/// Adds the queued submissions as items, in the transaction that creates the batch. Later they might have a verdict
+/// that the filter misses.
+pub(in crate::store) async fn add_batch_items(
     connection: &mut AsyncPgConnection,
     batch: Uuid,
     tenant: &str,
     selection: &Selection,
 ) -> StoreResult<()> {
     let Some(unfinished) = unfinished(selection) else { return Ok(()) };
-    let unfinished = narrowed(connection, &unfinished).await?;
-    bound!(command(unfinished.narrowest(FREEZE)), tenant, unfinished, unfinished.id_range())
+    let unfinished = with_open_ids(connection, &unfinished).await?;
+    let sql = unfinished.narrowest(for_each_index!("add_queued_items.sql", SCAN_ALL));
+    bind_selection!(command(sql), tenant, unfinished, unfinished.id_range())
         .bind::<SqlUuid, _>(batch)
         .execute(connection)
         .await?;

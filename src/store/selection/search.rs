@@ -16,7 +16,7 @@ const FOUND_MAX: u16 = 200;
 const SCANNED_MAX: u16 = 2_000;
 /// From this many matches in one index, the search scans.
 const PROBED_MAX: u16 = 16;
-/// Fewer digits of an id say nothing: ids of the same day begin with the same ones.
+/// A shorter prefix is useless, because ids of the same day share their first digits.
 const DIGITS_MIN: usize = 6;
 /// Ids begin with 48 bits of milliseconds. A submission is older than its attempts and events, give or take a minute of clock skew.
 const SKEW: u128 = 60_000 << 80;
@@ -29,27 +29,6 @@ pub struct Found {
     /// The search stopped at its limit, and continues before this submission of the tenant.
     pub next: Option<Uuid>,
 }
-
-const PROBE: &str = "
-    select array(select id from submissions where tenant = $1 and external_id = $4 limit $5),
-           array(select submission_id from judge_attempts where judge_id between $2 and $3 order by judge_id limit $5),
-           array(select aggregate_id from outbox_events where event_id between $2 and $3 order by event_id limit $5)";
-
-/// With `tenant = $1`, PostgreSQL may scan the primary key and filter. The array keeps it on the index by tenant.
-const RESOLVE: &str = "
-    (select id from submissions where tenant = any(array[$1]) and id between $2 and $3 and id < $5
-     order by tenant, id desc limit $6 + 1)
-    union
-    select s.id from unnest($4::uuid[]) as probed (id)
-    cross join lateral (select id from submissions where id = probed.id and tenant = $1 offset 0) s where s.id < $5
-    order by id desc limit $6 + 1";
-
-const SCAN: &str = "
-    select id, (id between $2 and $3 or external_id = $4
-                or (select bool_or(judge_id between $2 and $3) from judge_attempts where submission_id = s.id)
-                or (select bool_or(event_id between $2 and $3) from outbox_events where aggregate_id = s.id)) is true
-    from submissions s where tenant = any(array[$1]) and id < $5
-    order by tenant, id desc limit $6";
 
 /// The tenant's submissions older than `before` that match `text`: their whole external id, or six or more of the first digits of an id,
 /// with or without dashes.
@@ -83,7 +62,7 @@ struct Search<'a> {
 }
 
 /// Binds `$1` to `$3`.
-macro_rules! bound {
+macro_rules! bind_search {
     ($statement:expr, $search:expr) => {
         $statement
             .bind::<Text, _>($search.tenant)
@@ -95,16 +74,17 @@ macro_rules! bound {
 impl Search<'_> {
     async fn probe(&self, connection: &mut AsyncPgConnection) -> StoreResult<[Vec<Uuid>; 3]> {
         type Ids = Array<SqlUuid>;
-        let probed: (Vec<Uuid>, Vec<Uuid>, Vec<Uuid>) = bound!(statement::<(Ids, Ids, Ids)>(PROBE), self)
-            .bind::<Text, _>(self.text)
-            .bind::<BigInt, _>(i64::from(PROBED_MAX))
-            .get_result(connection)
-            .await?;
+        let probed: (Vec<Uuid>, Vec<Uuid>, Vec<Uuid>) =
+            bind_search!(statement::<(Ids, Ids, Ids)>(include_str!("search_probe.sql")), self)
+                .bind::<Text, _>(self.text)
+                .bind::<BigInt, _>(i64::from(PROBED_MAX))
+                .get_result(connection)
+                .await?;
         Ok(probed.into())
     }
 
     async fn resolve(&self, connection: &mut AsyncPgConnection, probed: &[Uuid]) -> StoreResult<Found> {
-        let ids = bound!(statement::<SqlUuid>(RESOLVE), self)
+        let ids = bind_search!(statement::<SqlUuid>(include_str!("search_resolve.sql")), self)
             .bind::<Array<SqlUuid>, _>(probed)
             .bind::<SqlUuid, _>(self.before)
             .bind::<BigInt, _>(i64::from(FOUND_MAX))
@@ -114,7 +94,7 @@ impl Search<'_> {
     }
 
     async fn scan(&self, connection: &mut AsyncPgConnection) -> StoreResult<Found> {
-        let rows: Vec<(Uuid, bool)> = bound!(statement::<(SqlUuid, Bool)>(SCAN), self)
+        let rows: Vec<(Uuid, bool)> = bind_search!(statement::<(SqlUuid, Bool)>(include_str!("search_scan.sql")), self)
             .bind::<Text, _>(self.text)
             .bind::<SqlUuid, _>(self.before)
             .bind::<BigInt, _>(i64::from(SCANNED_MAX))
@@ -125,7 +105,7 @@ impl Search<'_> {
     }
 }
 
-/// The first and the last id that begin so; none if it is no beginning of an id.
+/// The lowest and the highest id with this prefix, or `None` if the text is not a prefix of an id.
 fn ids_beginning_with(text: &str) -> Option<(Uuid, Uuid)> {
     let digits: String = text.trim().chars().filter(|character| *character != '-').collect();
     if !(DIGITS_MIN..=32).contains(&digits.len()) || !digits.chars().all(|digit| digit.is_ascii_hexdigit()) {

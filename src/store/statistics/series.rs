@@ -1,4 +1,4 @@
-//! Rows of the statistics as people read them: one series of points for each stage, without gaps, and its sums by lane.
+//! Turns statistics rows into one gapless time series per stage, with totals by lane.
 
 use std::collections::BTreeMap;
 
@@ -14,13 +14,15 @@ use crate::protocol::histogram::{self, Percentile};
 #[serde(rename_all = "snake_case")]
 #[schema(as = MeasuredStage)]
 pub enum Stage {
-    /// Submissions taken; takes no time.
+    /// Accepted submissions; this stage has no duration.
     Submit,
-    /// From the submit, or whatever else asked for a judging, to its POST. Failed: refused, the door shut, the sender died.
+    /// From the submit, retry or rejudge to the POST. Failed: the controller rejected it or was unavailable, or the
+    /// sender died.
     Post,
     /// From the POST to the callback with a verdict. Failed: system errors and deadlines.
     Judge,
-    /// From the callback to its being applied. Failed: finishes that contradict what was applied or speak of an unknown generation.
+    /// From the callback until it is applied. Failed: finishes that conflict with the verdict or name an unknown
+    /// generation.
     Apply,
     /// From the submit, or the rejudge, to the verdict. Failed: dead letters of submissions.
     Verdict,
@@ -30,7 +32,7 @@ impl Stage {
     /// All of them, in the order of the journey.
     pub const ALL: [Stage; 5] = [Stage::Submit, Stage::Post, Stage::Judge, Stage::Apply, Stage::Verdict];
 
-    /// The database's word.
+    /// The stored name.
     pub const fn as_str(self) -> &'static str {
         match self {
             Stage::Submit => "submit",
@@ -41,8 +43,8 @@ impl Stage {
         }
     }
 
-    pub(super) fn of(word: &str) -> Option<Stage> {
-        Stage::ALL.into_iter().find(|stage| stage.as_str() == word)
+    pub(super) fn of(name: &str) -> Option<Stage> {
+        Stage::ALL.into_iter().find(|stage| stage.as_str() == name)
     }
 }
 
@@ -63,11 +65,11 @@ pub struct Figures {
     pub passed: i64,
     /// How many failed; some of them pass later.
     pub failed: i64,
-    /// Half of those that passed took no longer.
+    /// The median duration of those that passed.
     pub p50: Option<Percentile>,
-    /// 95 of a hundred took no longer.
+    /// The 95th percentile of the duration.
     pub p95: Option<Percentile>,
-    /// 99 of a hundred took no longer.
+    /// The 99th percentile of the duration.
     pub p99: Option<Percentile>,
 }
 
@@ -95,31 +97,31 @@ pub struct LaneFigures {
 /// A bin of a histogram that is not empty.
 #[derive(Clone, Copy, Debug, PartialEq, Serialize, ToSchema)]
 pub struct Bin {
-    /// It took this long or longer, milliseconds.
+    /// The lower bound in milliseconds, inclusive.
     pub from_ms: f64,
-    /// And less than this; null: any longer.
+    /// The upper bound in milliseconds, exclusive; null for the last bin.
     pub to_ms: Option<f64>,
-    /// How many.
+    /// The count.
     pub count: i64,
 }
 
 /// A stage over the whole span.
 #[derive(Clone, Debug, PartialEq, Serialize, ToSchema)]
 pub struct StageStatistics {
-    /// Which.
+    /// The stage.
     pub stage: Stage,
     /// Its figures over the whole span.
     #[serde(flatten)]
     pub figures: Figures,
     /// How long those that passed took; empty for `submit`.
     pub histogram: Vec<Bin>,
-    /// One point after the other, without gaps.
+    /// The time series, without gaps.
     pub points: Vec<Point>,
-    /// The same whole span by lane, whichever lane was asked for.
+    /// The totals of the span for every lane, regardless of the lane filter.
     pub lanes: Vec<LaneFigures>,
 }
 
-/// What moved in the last hour, day or month.
+/// The statistics of the last hour, day or month.
 #[derive(Clone, Debug, PartialEq, Serialize, ToSchema)]
 pub struct Statistics {
     /// hour, day or month.
@@ -129,7 +131,7 @@ pub struct Statistics {
     pub lane: Option<String>,
     /// Seconds from one point to the next.
     pub step_seconds: i32,
-    /// Everything until then is counted; a few seconds ago while all is well.
+    /// The time up to which everything is counted; normally a few seconds ago.
     pub counted_until: DateTime<Utc>,
     /// The stages in the order of the journey.
     pub stages: Vec<StageStatistics>,
@@ -149,7 +151,7 @@ impl Sum {
         histogram::add(&mut self.histogram, &cell.histogram);
     }
 
-    /// What takes no time has no percentiles.
+    /// The `submit` stage has no duration, and therefore no percentiles.
     fn figures(&self, stage: Stage) -> Figures {
         let percentile =
             |share| (stage != Stage::Submit).then(|| histogram::percentile(&self.histogram, share)).flatten();
@@ -168,7 +170,7 @@ impl Sum {
 }
 
 /// Arranges cells; `newest` is the beginning of the point that is still growing.
-pub(super) fn arranged(
+pub(super) fn arrange(
     span: Span,
     lane: Option<&str>,
     newest: DateTime<Utc>,

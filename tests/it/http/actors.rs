@@ -35,7 +35,7 @@ async fn living(scene: &Scene) -> Uuid {
 async fn an_order_names_an_actor_and_a_process_that_are_there() {
     let scene = scene().await;
     let nobody = scene.act(OPERATOR, RESTART, &Value::Null).await.problem(409);
-    assert!(nobody["detail"].as_str().expect("text").contains("no process has told of its actors yet"), "{nobody}");
+    assert!(nobody["detail"].as_str().expect("text").contains("none has reported its actors yet"), "{nobody}");
     let instance = living(&scene).await;
     let unknown = scene.act(OPERATOR, "/v1/admin/actors/Nobody:restart", &Value::Null).await.problem(404);
     assert_eq!(unknown["detail"], "There is no such actor; there are: OutboxPoller.");
@@ -48,7 +48,7 @@ async fn an_order_names_an_actor_and_a_process_that_are_there() {
     let answer = scene.act(OPERATOR, RESTART, &json!({"instance": instance})).await;
     assert_eq!((answer.status, &answer.json()["orders"][0]["hostname"]), (202, &json!("pod-1")), "{answer:?}");
     let crash = scene.act(OPERATOR, "/v1/admin/actors/OutboxPoller:crash", &json!({"how": "hang"})).await.problem(409);
-    assert!(crash["detail"].as_str().expect("text").contains("it is not on pod-1"), "{crash}");
+    assert!(crash["detail"].as_str().expect("text").contains("is not set on pod-1"), "{crash}");
     let record = scene.one(RECORD).await;
     assert!(record.contains("operator of judge: actor.restart: done: 1; operator of judge: actor.crash: "), "{record}");
 }

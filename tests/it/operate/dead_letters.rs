@@ -13,7 +13,7 @@ use crate::harness::seed::{TENANT, finish, new_submission};
 use crate::harness::settled::violations;
 
 const WHOSE: TenantScope<'_> = TenantScope { tenant: TENANT, include_unowned: true };
-const DISMISSAL: Dismissal<'_> = Dismissal { whose: WHOSE, by: "ann", reason: "seen", target: "it", dry_run: false };
+const DISMISSAL: Dismissal<'_> = Dismissal { scope: WHOSE, by: "ann", reason: "seen", target: "it", dry_run: false };
 
 async fn of_nobody(database: &TestDatabase, number: u32) {
     let letter = DeadEntry {
@@ -96,7 +96,7 @@ async fn a_cause_offers_only_what_can_be_dismissed() {
     assert_eq!((page.len(), number), (2, 3));
     let own = TenantScope { include_unowned: false, ..WHOSE };
     assert_eq!(dismissable(&database.pool, own, "undecodable_entry", 2).await.unwrap(), (Vec::new(), 0));
-    let strangers = Dismissal { whose: own, ..DISMISSAL };
+    let strangers = Dismissal { scope: own, ..DISMISSAL };
     let handled = dismiss(&database.pool, &page, &strangers).await.unwrap();
     assert!(handled.iter().all(|one| one.answer == Answered::Missing), "{handled:?}");
 }

@@ -150,7 +150,10 @@ async fn an_intent_that_its_submission_waits_for_cannot_be_skipped_only_repaired
     assert!(row.blocks_judging && row.blocked_events == 0, "{row:?}");
     assert_eq!(quarantine::list(&database.pool, TENANT, Some("other"), None, 10).await.unwrap(), []);
     let skipped = quarantine::skip(&database.pool, &[leased.event_id], &SKIP).await.unwrap();
-    assert!(matches!(&skipped[0], Answered::Refused(why) if why.contains("waits for it")), "{skipped:?}");
+    assert!(
+        matches!(&skipped[0], Answered::Refused(why) if why.contains("cannot be judged without it")),
+        "{skipped:?}"
+    );
     let record = "select outcome, details ->> 'count' from operator_actions";
     assert!(database.row(record).await.ends_with("cancel the submission 0"));
 

@@ -35,12 +35,24 @@ async fn no_list_reads_a_whole_table() {
     let (nil, max) = ("'00000000-0000-0000-0000-000000000000'", "'ffffffff-ffff-ffff-ffff-ffffffffffff'");
     let record = |conditions: &str| format!("'tenant 1', {max}, {conditions}, null, null, 51");
     for (sql, values, index) in [
-        (outbox_reads::SUMMARY, String::new(), "outbox_events_due"),
-        (outbox_reads::WAITING_ROWS, format!("'t', 'judge:default', {nil}, null, 51"), "outbox_events_due"),
-        (audit::ALL, record("null, null, null"), "operator_actions_by_tenant"),
-        (audit::BY_THING, record("null, null, 'lane'"), "operator_actions_by_thing"),
-        (audit::BY_ACTOR, record("null, 'person 7', null"), "operator_actions_by_actor"),
-        (audit::BY_TARGET, record("'thing 7', null, null"), "operator_actions_by_target"),
+        (outbox_reads::summary_sql(), String::new(), "outbox_events_due"),
+        (outbox_reads::waiting_sql(), format!("'t', 'judge:default', {nil}, null, 51"), "outbox_events_due"),
+        (audit::Filter::default().sql(), record("null, null, null"), "operator_actions_by_tenant"),
+        (
+            audit::Filter { action: Some(String::new()), ..Default::default() }.sql(),
+            record("null, null, 'lane'"),
+            "operator_actions_by_thing",
+        ),
+        (
+            audit::Filter { actor: Some(String::new()), ..Default::default() }.sql(),
+            record("null, 'person 7', null"),
+            "operator_actions_by_actor",
+        ),
+        (
+            audit::Filter { target: Some(String::new()), ..Default::default() }.sql(),
+            record("'thing 7', null, null"),
+            "operator_actions_by_target",
+        ),
     ] {
         let plan = database.plan(sql, &values).await;
         let is_scanned = |table: &str| plan.contains(&format!("Seq Scan on {table}"));

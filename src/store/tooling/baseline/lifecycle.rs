@@ -1,15 +1,18 @@
-//! The SQL of submissions' lives, set by set: what the service's own statements are measured against, and what prepares work for it.
+//! A submission's lifecycle as plain set-based statements. They are the baseline for the service's statements, and
+//! prepare work for it.
 
 use diesel::sql_types::{Array, BigInt, Binary, Double, Text, Uuid as SqlUuid};
+use diesel::{ExpressionMethods, QueryDsl};
 use diesel_async::{AsyncPgConnection, RunQueryDsl};
 use uuid::Uuid;
 
 use super::DESTINATION;
 use crate::protocol::{JudgeId, SubmissionId};
+use crate::store::schema::results;
 use crate::store::statement::{command, statement};
 use crate::store::{Pool, StoreResult};
 
-/// The names of some submissions and of everything that will belong to them.
+/// The ids of some submissions and of the rows that they will get.
 #[derive(Clone, Debug)]
 pub struct SubmissionSet {
     tenant: String,
@@ -22,7 +25,7 @@ pub struct SubmissionSet {
 }
 
 impl SubmissionSet {
-    /// `count` of them, with users and problems that repeat as they do in a contest.
+    /// Creates `count` submissions, whose users and problems repeat as in a contest.
     pub fn new(tenant: &str, from: usize, count: usize) -> SubmissionSet {
         let ids = || (0..count).map(|_| Uuid::now_v7()).collect::<Vec<_>>();
         let numbers = from..from + count;
@@ -37,7 +40,7 @@ impl SubmissionSet {
         }
     }
 
-    /// Each of them alone.
+    /// Splits the set into sets of one submission.
     pub fn singles(&self) -> Vec<SubmissionSet> {
         let one = |index: usize| SubmissionSet {
             tenant: self.tenant.clone(),
@@ -60,27 +63,14 @@ impl SubmissionSet {
     }
 }
 
-const SUBMITTED: &str = "
-    with item as (
-        select * from unnest($2::uuid[], $3::uuid[], $4::text[], $5::text[]) as item (id, event_id, user_id, problem_id)
-    ), added as (
-        insert into submissions (id, tenant, idempotency_key, body_hash, user_id, problem_id, lane)
-        select id, $1, id::text, sha256(convert_to(id::text, 'UTF8')), user_id, problem_id, 'default' from item
-    ), requests as (
-        insert into judge_requests (submission_id, generation, body, case_count, cpu_time_ms, compile_time_ms)
-        select id, 1, $6, 2, 1000, 10000 from item
-    )
-    insert into outbox_events (event_id, aggregate_id, aggregate_sequence, generation, destination, event_type, cause)
-    select event_id, id, 1, 1, $7, 'JudgeRequested', 'submit' from item";
-
 /// Commits the submissions, each with its request's text and its intent.
-pub async fn submitted(connection: &mut AsyncPgConnection, lives: &SubmissionSet, request: &str) -> StoreResult<()> {
-    command(SUBMITTED)
-        .bind::<Text, _>(&lives.tenant)
-        .bind::<Array<SqlUuid>, _>(&lives.submissions)
-        .bind::<Array<SqlUuid>, _>(&lives.intents)
-        .bind::<Array<Text>, _>(&lives.users)
-        .bind::<Array<Text>, _>(&lives.problems)
+pub async fn submitted(connection: &mut AsyncPgConnection, set: &SubmissionSet, request: &str) -> StoreResult<()> {
+    command(include_str!("submit.sql"))
+        .bind::<Text, _>(&set.tenant)
+        .bind::<Array<SqlUuid>, _>(&set.submissions)
+        .bind::<Array<SqlUuid>, _>(&set.intents)
+        .bind::<Array<Text>, _>(&set.users)
+        .bind::<Array<Text>, _>(&set.problems)
         .bind::<Text, _>(request)
         .bind::<Text, _>(DESTINATION)
         .execute(connection)
@@ -88,83 +78,26 @@ pub async fn submitted(connection: &mut AsyncPgConnection, lives: &SubmissionSet
     Ok(())
 }
 
-const SENT: &str = "
-    with item as (
-        select * from unnest($1::uuid[], $2::uuid[], $3::uuid[]) as item (id, event_id, judge_id)
-    ), published as (
-        update outbox_events set published_at = clock_timestamp(), stream_id = event_id::text where event_id = any($2)
-    ), attempts as (
-        insert into judge_attempts (judge_id, submission_id, generation, event_id, state, answered_at, http_status, deadline_at)
-        select judge_id, id, 1, event_id, 'accepted', clock_timestamp(), 201, clock_timestamp() + interval '1 hour' from item
-    )
-    update submissions set state = 'judging', attempts_used = 1, updated_at = clock_timestamp() where id = any($1)";
-
-/// Commits that the intents were published, and an attempt of each.
-pub async fn sent(connection: &mut AsyncPgConnection, lives: &SubmissionSet) -> StoreResult<()> {
-    command(SENT)
-        .bind::<Array<SqlUuid>, _>(&lives.submissions)
-        .bind::<Array<SqlUuid>, _>(&lives.intents)
-        .bind::<Array<SqlUuid>, _>(&lives.attempts)
+/// Marks the intents as published and inserts an attempt for each.
+pub async fn sent(connection: &mut AsyncPgConnection, set: &SubmissionSet) -> StoreResult<()> {
+    command(include_str!("send.sql"))
+        .bind::<Array<SqlUuid>, _>(&set.submissions)
+        .bind::<Array<SqlUuid>, _>(&set.intents)
+        .bind::<Array<SqlUuid>, _>(&set.attempts)
         .execute(connection)
         .await?;
     Ok(())
 }
 
-const APPLIED: &str = "
-    with item as (
-        select * from unnest($2::uuid[], $3::uuid[], $4::uuid[], $5::text[], $6::text[])
-            as item (id, judge_id, event_id, user_id, problem_id)
-    ), inbox as (
-        insert into processed_events (consumer_name, event_id) select 'judge-relay', judge_id from item
-    ), ended as (
-        update judge_attempts set state = 'finished', finished_at = clock_timestamp(), finish_hash = sha256($7)
-        where judge_id = any($3)
-    ), kept as (
-        insert into results (id, judge_id, submission_id, generation, disposition, body, body_hash, report, via, received_at)
-        select gen_random_uuid(), judge_id, id, 1, 'applied', $7, sha256($7), convert_from($7, 'UTF8')::jsonb, 'callback',
-               clock_timestamp()
-        from item
-    ), judged as (
-        update submissions s
-        set state = 'judged', verdict = 'accepted', counted_verdict = 'accepted', verdict_generation = 1,
-            verdict_judge_id = item.judge_id, time_max_ms = 15, time_total_ms = 30, memory_max_bytes = 3518464,
-            judged_at = clock_timestamp(), updated_at = clock_timestamp(), last_sequence = 2
-        from item where s.id = item.id
-    ), events as (
-        insert into outbox_events (event_id, aggregate_id, aggregate_sequence, generation, destination, event_type, cause,
-                                   payload)
-        select event_id, id, 2, 1, $8, 'SubmissionJudged', 'verdict',
-               jsonb_build_object('tenant', $1, 'submission_id', id, 'user_id', user_id, 'problem_id', problem_id,
-                                  'generation', 1, 'sequence', 2, 'verdict', 'accepted', 'time_max_ms', 15)
-        from item
-    ), firsts as (
-        insert into first_accepts as f (tenant, scope_kind, scope_id, user_id, problem_id, accepted_count)
-        select $1, 'all', '', user_id, problem_id, count(*) from item group by 4, 5 order by 4, 5
-        on conflict (tenant, scope_kind, scope_id, user_id, problem_id) do update
-        set accepted_count = f.accepted_count + excluded.accepted_count
-        returning f.user_id, (f.xmax = 0)::int as is_new
-    ), solved as (
-        select user_id, sum(is_new) as accepts from firsts group by 1
-    ), users as (
-        insert into user_stats as u (tenant, user_id, submits, accepts)
-        select $1, item.user_id, count(*), max(solved.accepts) from item join solved using (user_id) group by 2 order by 2
-        on conflict (tenant, user_id) do update
-        set submits = u.submits + excluded.submits, accepts = u.accepts + excluded.accepts
-    )
-    insert into problem_stats as p (tenant, problem_id, submits, accepts)
-    select $1, problem_id, count(*), count(*) from item group by 2 order by 2
-    on conflict (tenant, problem_id) do update
-    set submits = p.submits + excluded.submits, accepts = p.accepts + excluded.accepts";
-
 /// Commits a verdict for each: inbox, attempt, result, submission, event, counters.
-pub async fn applied(connection: &mut AsyncPgConnection, lives: &SubmissionSet, finish: &[u8]) -> StoreResult<()> {
-    command(APPLIED)
-        .bind::<Text, _>(&lives.tenant)
-        .bind::<Array<SqlUuid>, _>(&lives.submissions)
-        .bind::<Array<SqlUuid>, _>(&lives.attempts)
-        .bind::<Array<SqlUuid>, _>(&lives.events)
-        .bind::<Array<Text>, _>(&lives.users)
-        .bind::<Array<Text>, _>(&lives.problems)
+pub async fn applied(connection: &mut AsyncPgConnection, set: &SubmissionSet, finish: &[u8]) -> StoreResult<()> {
+    command(include_str!("apply.sql"))
+        .bind::<Text, _>(&set.tenant)
+        .bind::<Array<SqlUuid>, _>(&set.submissions)
+        .bind::<Array<SqlUuid>, _>(&set.attempts)
+        .bind::<Array<SqlUuid>, _>(&set.events)
+        .bind::<Array<Text>, _>(&set.users)
+        .bind::<Array<Text>, _>(&set.problems)
         .bind::<Binary, _>(finish)
         .bind::<Text, _>(DESTINATION)
         .execute(connection)
@@ -172,14 +105,14 @@ pub async fn applied(connection: &mut AsyncPgConnection, lives: &SubmissionSet, 
     Ok(())
 }
 
-/// Commits that the events were published.
-pub async fn publish_events(connection: &mut AsyncPgConnection, lives: &SubmissionSet) -> StoreResult<()> {
+/// Marks the events as published.
+pub async fn publish_events(connection: &mut AsyncPgConnection, set: &SubmissionSet) -> StoreResult<()> {
     let sql = "update outbox_events set published_at = clock_timestamp(), stream_id = event_id::text where event_id = any($1)";
-    command(sql).bind::<Array<SqlUuid>, _>(&lives.events).execute(connection).await?;
+    command(sql).bind::<Array<SqlUuid>, _>(&set.events).execute(connection).await?;
     Ok(())
 }
 
-/// Commits that every event was published, where no service does that.
+/// Marks all verdict events as published, for benchmarks that run no publisher.
 pub async fn publish_all_events(pool: &Pool) -> StoreResult<()> {
     let sql = "update outbox_events set published_at = clock_timestamp(), stream_id = event_id::text
                where published_at is null and event_type = 'SubmissionJudged'";
@@ -189,9 +122,7 @@ pub async fn publish_all_events(pool: &Pool) -> StoreResult<()> {
 
 /// Results that waited in Redis before they took effect.
 pub async fn buffered_results(pool: &Pool) -> StoreResult<i64> {
-    Ok(statement::<BigInt>("select count(*) from results where via = 'stream'")
-        .get_result(&mut pool.get().await?)
-        .await?)
+    Ok(results::table.filter(results::via.eq("stream")).count().get_result(&mut pool.get().await?).await?)
 }
 
 /// How many attempts of a tenant were answered, and the seconds from the beginning of the first to the answer of the last.
@@ -213,20 +144,13 @@ pub struct Judged {
     pub intake_seconds: f64,
     /// Submission to verdict, milliseconds.
     pub p50_ms: f64,
-    /// The same, the slowest of a hundred.
+    /// The 99th percentile of the same.
     pub p99_ms: f64,
 }
 
 /// The submissions of a tenant from the id `first` on, by PostgreSQL's clock.
 pub async fn judged(pool: &Pool, tenant: &str, first: Uuid) -> StoreResult<Judged> {
-    let sql = "
-        select count(judged_at),
-               coalesce(extract(epoch from max(judged_at) - min(created_at))::float8, 0),
-               coalesce(extract(epoch from max(created_at) - min(created_at))::float8, 0),
-               coalesce(percentile_cont(0.5) within group (order by ms), 0)::float8,
-               coalesce(percentile_cont(0.99) within group (order by ms), 0)::float8
-        from (select created_at, judged_at, extract(epoch from judged_at - created_at)::float8 * 1000 as ms
-              from submissions where tenant = $1 and id >= $2) s";
+    let sql = include_str!("timings.sql");
     let (judged, seconds, intake_seconds, p50_ms, p99_ms) = statement::<(BigInt, Double, Double, Double, Double)>(sql)
         .bind::<Text, _>(tenant)
         .bind::<SqlUuid, _>(first)

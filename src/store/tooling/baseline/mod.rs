@@ -1,8 +1,7 @@
-//! What the benches need of SQL: rows to relay, the same work by plain set-based statements, and the counts that show whether
-//! anything was lost or doubled.
+//! SQL for the benchmarks: seed data, baselines that do the service's work with plain set-based statements, and counts
+//! that reveal lost or duplicated work.
 //!
-//! Not part of the service: its floors leave out what the service is for (order, fairness, fences against a second holder), so
-//! that the distance between the two is the price of that.
+//! The baselines have no ordering, fairness or fencing. Their distance to the service is the cost of those guarantees.
 
 mod lifecycle;
 mod relay;
@@ -21,9 +20,10 @@ pub use seeds::{ROWS_OF_FINISHED, add_lanes, delete_submissions, finished, pendi
 use crate::store::statement::{command, statement};
 use crate::store::{Pool, StoreResult};
 
-/// The tenant of the floor's own submissions.
+/// The tenant of the baseline's submissions.
 pub const TENANT: &str = "floor";
-/// Where the floor's own outbox rows go: the service claims for its lanes and for `events` only.
+/// The destination of the baseline's outbox rows. The service does not claim them, because it is neither a lane nor
+/// `events`.
 pub const DESTINATION: &str = "floor";
 
 /// Gives both sides of a comparison the same start: no dead index entries of earlier rounds, fresh statistics.
@@ -36,8 +36,9 @@ pub async fn vacuum(pool: &Pool) -> StoreResult<()> {
     Ok(())
 }
 
-/// Gives a new server the files of write-ahead log that one has that ran for a while. Whoever commits when a file is full makes the next one,
-/// 16 MiB of zeros, and everybody else waits for 15 to 140 ms; later on old files are used again. Forty are more than one checkpoint's distance.
+/// Preallocates WAL segments, as a server has them after running for a while. Otherwise the commit that fills a segment
+/// creates the next one (16 MiB of zeros), and all others wait 15 to 140 ms. Later, segments are recycled. Forty cover
+/// more than one checkpoint interval.
 pub async fn grow_log(pool: &Pool) -> StoreResult<()> {
     let mut connection = pool.get().await?;
     let sql = "do $$ begin
@@ -51,7 +52,7 @@ pub async fn grow_log(pool: &Pool) -> StoreResult<()> {
     Ok(())
 }
 
-/// Rows of a destination that wait; cheap enough to be asked while they are relayed.
+/// Counts a destination's unpublished rows. It is cheap enough to call during a measurement.
 pub async fn waiting(pool: &Pool, destination: &str) -> StoreResult<i64> {
     let sql = "select count(*) from outbox_events
                where destination = $1 and published_at is null and superseded_at is null and quarantined_at is null";
@@ -86,64 +87,30 @@ pub struct Count {
     pub each: i64,
 }
 
-/// How far submissions must have come.
+/// The stage that the submissions must have reached.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Stage {
     /// Committed with their intents.
     Submitted,
-    /// At the controller, which has said so.
+    /// Accepted by the controller.
     Sent,
-    /// Judged, counted and told of.
+    /// Judged and counted, with the event published.
     Judged,
 }
 
-const SUBMITTED: &str = "
-    with s as (select id, state from submissions where tenant = $1)
-    select 'submissions', count(*), 1::bigint from s
-    union all select 'pending submissions', count(*), 1 from s where state = 'pending'
-    union all select 'requests', count(*), 1 from judge_requests r join s on s.id = r.submission_id
-    union all select 'intents', count(*), 1 from outbox_events o join s on s.id = o.aggregate_id";
-
-const SENT: &str = "
-    with s as (select id, state from submissions where tenant = $1),
-         a as (select a.state from judge_attempts a join s on s.id = a.submission_id)
-    select 'submissions', count(*), 1::bigint from s
-    union all select 'submissions in judging', count(*), 1 from s where state = 'judging'
-    union all select 'attempts', count(*), 1 from a
-    union all select 'accepted attempts', count(*), 1 from a where state = 'accepted'
-    union all select 'intents', count(*), 1 from outbox_events o join s on s.id = o.aggregate_id";
-
-const JUDGED: &str = "
-    with s as (select id, state from submissions where tenant = $1),
-         a as (select a.state from judge_attempts a join s on s.id = a.submission_id),
-         r as (select r.disposition from results r join s on s.id = r.submission_id),
-         o as (select o.cause, o.published_at from outbox_events o join s on s.id = o.aggregate_id)
-    select 'submissions', count(*), 1::bigint from s
-    union all select 'verdicts', count(*), 1 from s where state = 'judged'
-    union all select 'attempts', count(*), 1 from a
-    union all select 'finished attempts', count(*), 1 from a where state = 'finished'
-    union all select 'results', count(*), 1 from r
-    union all select 'applied results', count(*), 1 from r where disposition = 'applied'
-    union all select 'outbox rows', count(*), 2 from o
-    union all select 'published intents', count(published_at), 1 from o where cause <> 'verdict'
-    union all select 'published events', count(published_at), 1 from o where cause = 'verdict'
-    union all select 'submissions counted for users', coalesce(sum(submits), 0)::bigint, 1 from user_stats_now where tenant = $1
-    union all select 'submissions counted for problems', coalesce(sum(submits), 0)::bigint, 1
-        from problem_stats_now where tenant = $1";
-
-/// Everything that a submission of this stage must have so many times and no more.
+/// Counts the rows of which each submission in this stage must have an exact number.
 pub async fn counts(pool: &Pool, tenant: &str, stage: Stage) -> StoreResult<Vec<Count>> {
     let sql = match stage {
-        Stage::Submitted => SUBMITTED,
-        Stage::Sent => SENT,
-        Stage::Judged => JUDGED,
+        Stage::Submitted => include_str!("count_submitted.sql"),
+        Stage::Sent => include_str!("count_sent.sql"),
+        Stage::Judged => include_str!("count_judged.sql"),
     };
     let rows: Vec<(String, i64, i64)> =
         statement::<(Text, BigInt, BigInt)>(sql).bind::<Text, _>(tenant).load(&mut pool.get().await?).await?;
     Ok(rows.into_iter().map(|(what, found, each)| Count { what, found, each }).collect())
 }
 
-/// A transaction that does nothing and keeps every dead row of the server from being removed, until it is dropped.
+/// An idle transaction that prevents the removal of dead rows until it is dropped.
 pub struct HeldOpen(crate::store::connect::Session);
 
 impl HeldOpen {
@@ -159,14 +126,14 @@ impl HeldOpen {
         Ok(HeldOpen(connection))
     }
 
-    /// Ends it. Errors: it had ended before, so it has not held anything.
+    /// Commits it. Fails if it ended earlier, in which case it did not hold its snapshot.
     pub async fn end(mut self) -> StoreResult<()> {
         command("select count(*) from lanes").execute(&mut self.0).await?;
         Ok(self.0.batch_execute("commit").await?)
     }
 }
 
-/// Makes a second, empty database on the same server; the caller gives it tables.
+/// Creates an empty database on the same server. The caller migrates it.
 pub async fn create_database(pool: &Pool, name: &str) -> StoreResult<()> {
     Ok(pool.get().await?.batch_execute(&format!("create database {name}")).await?)
 }

@@ -1,26 +1,29 @@
-//! The `api_tokens` table. A token itself is never stored, only its SHA-256.
+//! API tokens (`api_tokens`). Only the SHA-256 of a token is stored.
 //!
-//! While callers change from one token to the next, two live ones may have one name: the older in place 1, the newer in place 2.
+//! During a rotation two live tokens share a name: the older has `place` 1, the newer `place` 2.
 
 use std::collections::HashMap;
 
 use chrono::{DateTime, Utc};
 use diesel::sql_types::{Array, Binary, Bool, Nullable, Text, Timestamptz};
+use diesel::{ExpressionMethods, NullableExpressionMethods, QueryDsl};
 use diesel_async::{AsyncConnection, AsyncPgConnection, RunQueryDsl};
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
 use super::operator::audit::{self, Action, DONE};
 use super::reports::decoded;
+use super::schema::api_tokens;
+use super::sql::clock_timestamp;
 use super::statement::{command, statement};
 use super::{Pool, StoreError, StoreResult};
 
-/// Who a token speaks for.
+/// The identity of a token.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct TokenRow {
-    /// Its name, for people and the audit.
+    /// Its name, as shown in lists and in the audit log.
     pub name: String,
-    /// Whose submissions it may see and make.
+    /// The tenant whose submissions it can read and create.
     pub tenant: String,
     /// client, viewer, operator or admin.
     pub role: String,
@@ -53,25 +56,9 @@ pub struct Token {
     pub seconds_left: Option<f64>,
 }
 
-/// A statement that returns rows of `api_tokens` as [`Token`]s.
-macro_rules! token_sql {
-    ($before:literal, $after:literal) => {
-        concat!(
-            $before,
-            " json_build_object('name', name, 'tenant', tenant, 'role', role, 'shared_controls', shared_controls,
-                  'expires_at', expires_at, 'seconds_left', extract(epoch from expires_at - clock_timestamp()))::text ",
-            $after
-        )
-    };
-}
-
 /// The tokens with these hashes that are neither revoked nor expired.
 pub async fn find(pool: &Pool, hashes: &[[u8; 32]]) -> StoreResult<HashMap<Vec<u8>, Token>> {
-    let sql = token_sql!(
-        "select token_hash,",
-        "from api_tokens
-         where token_hash = any($1) and revoked_at is null and (expires_at is null or expires_at > clock_timestamp())"
-    );
+    let sql = include_str!("find.sql");
     let rows: Vec<(Vec<u8>, String)> = statement::<(Binary, Text)>(sql)
         .bind::<Array<Binary>, _>(hashes.iter().map(|hash| &hash[..]).collect::<Vec<_>>())
         .load(&mut pool.get().await?)
@@ -87,21 +74,21 @@ pub async fn note_use(pool: &Pool, token_hash: &[u8; 32]) -> StoreResult<()> {
     Ok(())
 }
 
-/// A live token, as people see it.
+/// A token that has not been revoked.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 pub struct TokenReport {
     /// Its name; two may have the same while one replaces the other.
     pub name: String,
-    /// Whose submissions it sees and makes.
+    /// The tenant whose submissions it can read and create.
     pub tenant: String,
     /// client, viewer, operator or admin.
     #[schema(example = "client")]
     pub role: String,
-    /// When it was made.
+    /// When it was created.
     pub created_at: DateTime<Utc>,
     /// When it was last used, to the minute; null: never.
     pub last_used_at: Option<DateTime<Utc>>,
-    /// Is there a newer one of its name? Then it is the one that goes.
+    /// Whether a newer token has the same name, so that this one is due to be revoked.
     pub is_replaced: bool,
     /// May it control the lanes and actors that all tenants share?
     pub shared_controls: bool,
@@ -120,13 +107,9 @@ pub async fn list(pool: &Pool, tenant: &str) -> StoreResult<Vec<TokenReport>> {
     rows.iter().map(|text| decoded(text)).collect()
 }
 
-/// Stores a new token and the record of who made it. Errors: `Refused` when the name is taken.
+/// Stores a new token and writes the audit log. Fails with `Refused` if the name is taken.
 pub async fn create(pool: &Pool, by: &str, row: &TokenRow, settings: Settings, hash: &[u8; 32]) -> StoreResult<Token> {
-    let sql = token_sql!(
-        "insert into api_tokens (token_hash, name, tenant, role, shared_controls, expires_at)
-         values ($1, $2, $3, $4, $5, $6) returning",
-        ""
-    );
+    let sql = include_str!("create.sql");
     let mut connection = pool.get().await?;
     connection
         .transaction(async |connection| {
@@ -140,7 +123,7 @@ pub async fn create(pool: &Pool, by: &str, row: &TokenRow, settings: Settings, h
                 .get_result(connection)
                 .await?;
             let token: Token = decoded(&text)?;
-            record(connection, by, "token.create", &token.name, described(&token)).await?;
+            record(connection, by, "token.create", &token.name, audit_details(&token)).await?;
             Ok::<_, StoreError>(token)
         })
         .await
@@ -195,11 +178,7 @@ pub async fn change(
     if name.contains('\0') {
         return Ok(Err(Refusal::Missing));
     }
-    let sql = token_sql!(
-        "select",
-        "from api_tokens where name = $1 and ($2::text is null or tenant = $2) and revoked_at is null
-         order by place for update"
-    );
+    let sql = include_str!("lock.sql");
     let mut connection = pool.get().await?;
     connection
         .transaction(async |connection| {
@@ -251,49 +230,54 @@ async fn apply(
     token: &mut Token,
     change: Change<'_>,
 ) -> StoreResult<(&'static str, serde_json::Value)> {
-    let named = |sql| command(sql).bind::<Text, _>(&token.name).bind::<Text, _>(&token.tenant);
+    let live = api_tokens::table
+        .filter(api_tokens::name.eq(&token.name))
+        .filter(api_tokens::tenant.eq(&token.tenant))
+        .filter(api_tokens::revoked_at.is_null());
+    let revoked = api_tokens::revoked_at.eq(clock_timestamp().nullable());
     match change {
         Change::Rotate(hash) => {
             // The trigger api_tokens_defaults copies the settings.
-            named("insert into api_tokens (name, tenant, role, token_hash, place) values ($1, $2, $3, $4, 2)")
-                .bind::<Text, _>(&token.role)
-                .bind::<Binary, _>(&hash[..])
+            diesel::insert_into(api_tokens::table)
+                .values((
+                    api_tokens::name.eq(&token.name),
+                    api_tokens::tenant.eq(&token.tenant),
+                    api_tokens::role.eq(&token.role),
+                    api_tokens::token_hash.eq(&hash[..]),
+                    api_tokens::place.eq(2),
+                ))
                 .execute(connection)
                 .await?;
-            Ok(("token.rotate", described(token)))
+            Ok(("token.rotate", audit_details(token)))
         }
         Change::Set(settings) => {
             token.shared_controls = settings.shared_controls.unwrap_or(token.shared_controls);
             token.expires_at = settings.expires_at.unwrap_or(token.expires_at);
-            let sql = "update api_tokens set shared_controls = $3, expires_at = $4
-                       where name = $1 and tenant = $2 and revoked_at is null";
-            named(sql)
-                .bind::<Bool, _>(token.shared_controls)
-                .bind::<Nullable<Timestamptz>, _>(token.expires_at)
+            diesel::update(live)
+                .set((
+                    api_tokens::shared_controls.eq(token.shared_controls),
+                    api_tokens::expires_at.eq(token.expires_at),
+                ))
                 .execute(connection)
                 .await?;
-            Ok(("token.set", described(token)))
+            Ok(("token.set", audit_details(token)))
         }
         Change::Revoke => {
-            let sql = "update api_tokens set revoked_at = clock_timestamp()
-                       where name = $1 and tenant = $2 and revoked_at is null";
-            let count = named(sql).execute(connection).await?;
+            let count = diesel::update(live).set(revoked).execute(connection).await?;
             Ok(("token.revoke", serde_json::json!({ "tenant": token.tenant, "count": count })))
         }
         Change::RevokeOlder => {
-            for sql in [
-                "update api_tokens set revoked_at = clock_timestamp()
-                 where name = $1 and tenant = $2 and place = 1 and revoked_at is null",
-                "update api_tokens set place = 1 where name = $1 and tenant = $2 and place = 2 and revoked_at is null",
-            ] {
-                named(sql).execute(connection).await?;
-            }
+            diesel::update(live.filter(api_tokens::place.eq(1))).set(revoked).execute(connection).await?;
+            diesel::update(live.filter(api_tokens::place.eq(2)))
+                .set(api_tokens::place.eq(1))
+                .execute(connection)
+                .await?;
             Ok(("token.revoke", serde_json::json!({ "tenant": token.tenant, "count": 1, "which": "the older" })))
         }
     }
 }
 
-fn described(token: &Token) -> serde_json::Value {
+fn audit_details(token: &Token) -> serde_json::Value {
     let Token { tenant, role, shared_controls, expires_at, .. } = token;
     serde_json::json!({ "tenant": tenant, "role": role, "shared_controls": shared_controls, "expires_at": expires_at })
 }

@@ -1,0 +1,91 @@
+-- The fast path: starts an attempt for every submission of a batch, or for none. Returns each judge id with its
+-- request.
+--
+-- It starts none if any submission is not pending, has a live attempt, has an unparsed request or is locked. The caller
+-- then takes the slow path. The decision equals `protocol::submission::begin` and the deadlines equal
+-- `DeadlinePolicy::deadlines`; tests compare them.
+--
+-- $1: judge ids
+-- $2: submission ids
+-- $3: generations
+-- $4: event ids of the intents
+-- $5: stream entry ids
+-- $6: this replica
+-- $7: deadline factor
+-- $8: queue allowance in ms
+-- $9: shortest deadline in ms
+-- $10: longest deadline in ms
+
+with requested as materialized (
+    select *
+    from unnest($1::uuid[], $2::uuid[], $3::int[], $4::uuid[], $5::text[])
+        as requested (judge_id, submission_id, generation, event_id, stream_id)
+),
+
+pending as materialized (
+    select s.id, s.generation
+    from submissions s
+    where s.id = any($2)
+        and s.state = 'pending'
+        and (
+            select a.judge_id
+            from judge_attempts a
+            where a.submission_id = s.id
+                and a.purpose = 'live'
+                and a.finished_at is null
+            limit 1
+        ) is null
+        -- The commit does not wait for the disk. If a crash of PostgreSQL loses the attempt, its finish recreates the
+        -- row; if the stream entry is lost too, the submission is judged again.
+        and (select set_config('synchronous_commit', 'off', true)) is not null
+    order by s.id
+    -- A statement that waited for a lock would still run after its process died, and leave attempts that nobody sends.
+    for no key update of s skip locked
+),
+
+ready as materialized (
+    select
+        requested.*, r.body,
+        greatest(r.case_count, 1)::float8 * r.cpu_time_ms * $7 + r.compile_time_ms as running_ms
+    from requested
+    join pending on pending.id = requested.submission_id and pending.generation = requested.generation
+    cross join lateral (
+        select *
+        from judge_requests stored
+        where stored.submission_id = requested.submission_id
+            and stored.generation = requested.generation
+        offset 0
+    ) r
+    where r.case_count is not null
+        and r.cpu_time_ms is not null
+        and r.compile_time_ms is not null
+),
+
+begun as materialized (
+    select *
+    from ready
+    where (select count(*) from ready) = cardinality($2)
+),
+
+inserted as (
+    insert into judge_attempts (
+        judge_id, submission_id, generation, event_id, stream_id, instance_id, deadline_at, running_limit_ms
+    )
+    select
+        judge_id, submission_id, generation, event_id, stream_id, $6,
+        clock_timestamp() + least(greatest(running_ms + $8, $9), $10) * interval '1 ms',
+        trunc(least(greatest(running_ms, $9), $10))
+    from begun
+),
+
+judging as (
+    update submissions s
+    set
+        state = 'judging',
+        updated_at = clock_timestamp(),
+        attempts_used = s.attempts_used + 1
+    where s.id = any(array(select submission_id from begun))
+)
+
+select judge_id, body
+from begun

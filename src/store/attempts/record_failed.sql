@@ -1,0 +1,28 @@
+-- Closes attempts whose POST failed. Returns those whose generation is still open, with the number of attempts used.
+--
+-- $1: judge ids
+-- $2: close reasons
+-- $3: HTTP statuses
+-- $4: answer texts
+
+with closed as (
+    update judge_attempts a
+    set
+        state = 'closed',
+        close_reason = r.reason,
+        answered_at = clock_timestamp(),
+        finished_at = clock_timestamp(),
+        http_status = r.status,
+        answer = r.message
+    from unnest($1::uuid[], $2::text[], $3::int[], $4::text[]) as r (judge_id, reason, status, message)
+    where a.judge_id = any($1)
+        and a.judge_id = r.judge_id
+        and a.state = 'sending'
+    returning a.judge_id, a.submission_id, a.generation
+)
+
+select closed.judge_id, s.attempts_used
+from closed
+cross join lateral (select * from submissions where id = closed.submission_id offset 0) s
+where s.generation = closed.generation
+    and s.state in ('pending', 'judging')

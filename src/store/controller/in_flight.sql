@@ -1,0 +1,39 @@
+-- Counts the jobs in flight by lane and lists those that have not started, as JSON for `InFlight`.
+--
+-- $1: whether to list unstarted jobs
+-- $2: leave out unstarted jobs that were answered before this time, or null
+
+with job as materialized (
+    select judge_id, submission_id, started_at as sent_at, answered_at, progress_at
+    from (
+        {jobs}
+    ) a
+    where deadline_at > clock_timestamp()
+)
+
+select json_build_object(
+    'at', clock_timestamp(),
+    'lanes', (
+        select coalesce(json_object_agg(lane, jobs), json_build_object())
+        from (
+            select s.lane, count(*) as jobs
+            from job
+            -- `offset 0` forces a lookup per job instead of a scan of all submissions.
+            cross join lateral (select lane from submissions where id = job.submission_id offset 0) s
+            group by 1
+        ) l
+    ),
+    'unstarted', (
+        select coalesce(json_agg(u order by sent_at), '[]')
+        from (
+            select judge_id, sent_at, answered_at
+            from job
+            where $1
+                and progress_at is null
+                and sent_at <= clock_timestamp()
+                -- A POST that hangs, or whose sender died, must not block the others. It counts as answered after a
+                -- second.
+                and least(answered_at, sent_at + interval '1 second') >= coalesce($2, '-infinity')
+        ) u
+    )
+)::text

@@ -1,0 +1,18 @@
+-- Groups dead letters by cause and actor, largest group first, as JSON for `Group`.
+--
+-- matching.sql describes $1 to $8.
+
+select json_build_object(
+    'cause_class', cause_class,
+    'boundary', boundary,
+    'count', count(*),
+    'first_seen', min(created_at),
+    'last_seen', max(created_at),
+    'example', (array_agg(row_to_json(l) order by l.id desc))[1]
+)::text
+from (
+    {matching}
+) l
+group by cause_class, boundary
+order by count(*) desc, cause_class, boundary
+limit 200

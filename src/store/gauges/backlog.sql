@@ -1,0 +1,17 @@
+-- Returns for each destination the number of unpublished rows (up to `COUNT_MAX`) and the age of the oldest in seconds.
+-- It scans the partial index of due rows.
+
+select d.destination, coalesce(b.rows, 0), coalesce(b.oldest, 0)
+from (select 'judge:' || name as destination from lanes union all select 'events') d
+cross join lateral (
+    select count(*) as rows, extract(epoch from clock_timestamp() - min(due.occurred_at))::float8 as oldest
+    from (
+        select o.occurred_at
+        from outbox_events o
+        where o.destination = d.destination
+            and o.published_at is null
+            and o.superseded_at is null
+            and o.quarantined_at is null
+        limit 100000
+    ) due
+) b

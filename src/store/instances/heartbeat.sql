@@ -1,0 +1,19 @@
+-- Records a heartbeat. `started_at` is the start of the current unbroken series; a clock that jumped back also breaks
+-- it.
+--
+-- $1: instance id
+-- $2: host name
+-- $3: version
+-- $4: longest gap in seconds that does not break the series
+
+insert into instances (instance_id, hostname, version)
+values ($1, $2, $3)
+on conflict (instance_id) do update
+set
+    heartbeat_at = clock_timestamp(),
+    started_at = case
+        when instances.heartbeat_at >= clock_timestamp() - $4 * interval '1 second'
+            and instances.heartbeat_at <= clock_timestamp()
+            then instances.started_at
+        else clock_timestamp()
+    end

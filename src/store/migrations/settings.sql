@@ -1,0 +1,11 @@
+-- Prepares the session that migrates. It has no statement timeout, so building an index can take as long as it needs.
+
+do $$ begin
+    -- This setting exists from PostgreSQL 17.
+    perform set_config(name, '0', false) from pg_settings where name = 'transaction_timeout';
+    -- Lets the server stop a migration whose process has died. Some operating systems do not support it.
+    begin
+        set client_connection_check_interval = '2s';
+    exception when invalid_parameter_value then null;
+    end;
+end $$

@@ -1,0 +1,48 @@
+-- Lists audit log entries as JSON, newest first. The tenant's entries and the shared ones are two scans of one index,
+-- so the entries of other tenants are never read.
+--
+-- Placeholder `index_condition` repeats the filter whose index the plan should use.
+--
+-- $1: tenant
+-- $2: only entries with a lower id
+-- $3: target, or null
+-- $4: actor, or null
+-- $5: action or its prefix, such as `lane`, or null
+-- $6: earliest time, or null
+-- $7: end of the time range (exclusive), or null
+-- $8: page size
+
+select row_to_json(a)::text
+from (
+    (
+        select id, at, actor, action, target, outcome, tenant, details
+        from operator_actions
+        where tenant = $1
+            and id < $2
+            and {index_condition}
+            and ($3::text is null or target = $3)
+            and ($4::text is null or actor = $4)
+            and ($5::text is null or action = $5 or starts_with(action, $5 || '.'))
+            and ($6::timestamptz is null or at >= $6)
+            and ($7::timestamptz is null or at < $7)
+        order by id desc
+        limit $8
+    )
+    union all
+    (
+        select id, at, actor, action, target, outcome, tenant, details
+        from operator_actions
+        where tenant is null
+            and id < $2
+            and {index_condition}
+            and ($3::text is null or target = $3)
+            and ($4::text is null or actor = $4)
+            and ($5::text is null or action = $5 or starts_with(action, $5 || '.'))
+            and ($6::timestamptz is null or at >= $6)
+            and ($7::timestamptz is null or at < $7)
+        order by id desc
+        limit $8
+    )
+) a
+order by a.id desc
+limit $8

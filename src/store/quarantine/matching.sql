@@ -1,0 +1,35 @@
+-- Subquery of list.sql and read.sql: a tenant's quarantined outbox rows, with the fields of `Quarantined`.
+--
+-- $1: tenant
+-- $2: problem id, or null
+-- $3: only rows with a lower event id
+
+select
+    o.event_id,
+    o.aggregate_id as submission_id,
+    s.problem_id,
+    s.state as submission_state,
+    o.destination, o.event_type, o.generation,
+    o.aggregate_sequence as sequence,
+    o.occurred_at, o.quarantined_at,
+    o.last_error as reason,
+    octet_length(o.payload::text) as payload_bytes,
+    (
+        select count(*)
+        from outbox_events later
+        where o.destination = 'events'
+            and later.aggregate_id = o.aggregate_id
+            and later.destination = 'events'
+            and later.aggregate_sequence > o.aggregate_sequence
+            and later.published_at is null
+            and later.superseded_at is null
+    ) as blocked_events,
+    o.destination <> 'events' and s.state = 'pending' and s.generation = o.generation as blocks_judging
+from outbox_events o
+join submissions s on s.id = o.aggregate_id
+where o.quarantined_at is not null
+    and o.published_at is null
+    and o.superseded_at is null
+    and s.tenant = $1
+    and ($2::text is null or s.problem_id = $2)
+    and o.event_id < $3

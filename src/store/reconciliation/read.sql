@@ -1,0 +1,62 @@
+-- Counts the submissions in each stage from one snapshot, in the field order of `ReconciliationCounts`.
+
+with lane as (
+    select 'judge:' || name as destination, coalesce(m.settled_until, '-infinity') as settled_until
+    from lanes
+    left join stream_marks m on m.destination = 'judge:' || name
+),
+
+-- A submission waits if its intent is unpublished, quarantined or in its lane's stream. Intents published before the
+-- lane's mark have started their attempt. The union counts each submission once.
+intent as (
+    select o.aggregate_id, o.generation
+    from lane
+    join outbox_events o using (destination)
+    where o.published_at is null
+        and o.superseded_at is null
+        and o.quarantined_at is null
+    union
+    select aggregate_id, generation
+    from outbox_events
+    where quarantined_at is not null
+        and superseded_at is null
+        and destination <> 'events'
+    union
+    select o.aggregate_id, o.generation
+    from lane
+    join outbox_events o using (destination)
+    where o.published_at is not null
+        and o.published_at >= lane.settled_until
+    limit 100000
+),
+
+-- The deltas that fold.sql has not yet added to the totals.
+moves as (
+    select
+        coalesce(sum(committed), 0)::bigint as committed,
+        coalesce(sum(judged), 0)::bigint as judged,
+        coalesce(sum(parked), 0)::bigint as parked,
+        coalesce(sum(cancelled), 0)::bigint as cancelled
+    from ledger_moves
+)
+
+select
+    (
+        select count(*)
+        from intent
+        join submissions s on s.id = aggregate_id and s.generation = intent.generation
+        where s.state = 'pending'
+    ),
+    (
+        select count(distinct s.id)
+        from judge_attempts a
+        join submissions s on s.id = a.submission_id
+        where a.finished_at is null
+            and a.purpose = 'live'
+            and s.state = 'judging'
+    ),
+    (select count(*) from intent) >= 100000,
+    l.committed + m.committed, l.judged + m.judged, l.parked + m.parked, l.cancelled + m.cancelled,
+    (select removed from sweeps where kind = 'submissions')
+from ledger l
+cross join moves m

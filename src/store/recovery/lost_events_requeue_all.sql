@@ -1,0 +1,27 @@
+-- Makes recently published events due again after their stream was lost. They queue behind events that were never
+-- published.
+--
+-- $1: time window in ms
+-- $2: maximum number of events
+-- $3: when the stream was last seen missing; later events are in the new stream
+
+update outbox_events o
+set
+    published_at = null,
+    stream_id = null,
+    claim_fence = claim_fence + 1,
+    replay = replay + 1,
+    fair_tag = greatest(fair_tag, 1),
+    last_error = 'Redis lost its stream'
+where o.event_id = any(array(
+    select sent.event_id
+    from outbox_events sent
+    where sent.destination = 'events'
+        and sent.published_at is not null
+        and sent.published_at >= clock_timestamp() - $1 * interval '1 ms'
+        and sent.published_at not between $3 and clock_timestamp()
+    order by sent.published_at
+    limit $2
+    for update skip locked
+))
+    and o.published_at is not null

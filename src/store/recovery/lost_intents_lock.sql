@@ -1,0 +1,22 @@
+-- Locks and returns the submissions that still depend on these intents. One that started an attempt meanwhile is no
+-- longer `pending`.
+--
+-- $1: event ids of the intents
+-- $2: `last_sequence` of each submission as the caller read it
+
+select s.id
+from unnest($1::uuid[], $2::bigint[]) as seen (event_id, last_sequence)
+join outbox_events o using (event_id)
+join submissions s on s.id = o.aggregate_id
+where s.generation = o.generation
+    and s.state = 'pending'
+    and s.last_sequence = seen.last_sequence
+    and not exists (
+        select 1
+        from judge_attempts a
+        where a.submission_id = s.id
+            and a.purpose = 'live'
+            and a.finished_at is null
+    )
+order by s.id
+for update of s

@@ -1,0 +1,54 @@
+-- Returns one rejudge batch as JSON for `BatchRow`, with its changed verdicts and first failures.
+--
+-- $1: tenant
+-- $2: batch id
+
+select json_build_object(
+    'id', b.id,
+    'reason', b.reason,
+    'created_by', b.created_by,
+    'created_at', b.created_at,
+    'selection', b.selection,
+    'is_patched', b.patch is not null,
+    'lane', b.lane,
+    'open_max', b.open_max,
+    'state', b.state,
+    'is_shadow', b.is_shadow,
+    'selected_at', b.selected_at,
+    'item_count', b.item_count,
+    'updated_at', b.updated_at,
+    'finished_at', b.finished_at,
+    'items', (
+        select coalesce(json_object_agg(state, number), '{}')
+        from (
+            select state, count(*) as number
+            from rejudge_items i
+            where i.batch_id = b.id
+            group by state
+        ) n
+    ),
+    'changes', (
+        select coalesce(json_agg(c), '[]')
+        from (
+            select verdict_before as before, verdict_after as after, count(*) as count
+            from rejudge_items i
+            where i.batch_id = b.id
+                and i.verdict_after is not null
+                and i.verdict_before is distinct from i.verdict_after
+            group by 1, 2
+            order by 3 desc, 1, 2
+        ) c
+    ),
+    'failures', (
+        select coalesce(json_agg(f), '[]')
+        from (
+            select submission_id, message
+            from rejudge_items i
+            where i.batch_id = b.id and i.state = 'failed'
+            order by submission_id
+            limit 100
+        ) f
+    )
+)::text
+from rejudge_batches b
+where b.tenant = $1 and b.id = $2

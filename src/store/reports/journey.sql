@@ -1,0 +1,103 @@
+-- Returns a submission with its outbox rows, attempts, results, dead letters and report, as JSON for `Journey`.
+--
+-- One statement reads all parts from one snapshot, so a submission that changes state cannot seem to be in no stage.
+-- Each list uses an index and has a limit.
+--
+-- $1: submission id
+-- $2: tenant
+
+select json_build_object(
+    'now', clock_timestamp(),
+    'lane_paused', (select paused from lanes where name = s.lane),
+    -- Why a live replica cannot send to the controller. `hindrance` is the stored name of that field.
+    'blocked_by', (
+        select actor ->> 'hindrance'
+        from instances i
+        join instance_actors t using (instance_id), jsonb_array_elements(t.actors) actor
+        where i.heartbeat_at > clock_timestamp() - interval '6 seconds'
+            and actor ->> 'hindrance' is not null
+        limit 1
+    ),
+    'submission', row_to_json(s),
+    'intents', coalesce(
+        (
+            select json_agg(o order by o.aggregate_sequence, o.replay)
+            from (
+                select
+                    e.aggregate_sequence, e.replay, e.generation, e.destination, e.event_type, e.cause,
+                    e.occurred_at,
+                    e.payload ->> 'change' as change,
+                    e.available_at,
+                    i.hostname as claimed_host,
+                    e.claimed_by, e.claimed_at, e.claim_until, e.published_at, e.stream_id, e.superseded_at,
+                    e.quarantined_at, e.attempt_count, e.last_error
+                from outbox_events e
+                left join instances i on i.instance_id = e.claimed_by
+                where e.aggregate_id = $1
+                order by e.aggregate_sequence desc, e.replay desc
+                limit 100
+            ) o
+        ),
+        '[]'
+    ),
+    'attempts', coalesce(
+        (
+            select json_agg(a order by a.started_at)
+            from (
+                select
+                    t.judge_id, t.generation, t.purpose, t.state, t.close_reason, t.is_rescue,
+                    i.hostname as host,
+                    t.http_status, t.answer, t.started_at, t.answered_at, t.answer_ms, t.progress, t.progress_at,
+                    t.finished_at, t.deadline_at, t.duplicate_count, t.conflict_count
+                from judge_attempts t
+                left join instances i on i.instance_id = t.instance_id
+                where t.submission_id = $1
+                order by t.started_at desc
+                limit 100
+            ) a
+        ),
+        '[]'
+    ),
+    'results', coalesce(
+        (
+            select json_agg(r order by r.received_at)
+            from (
+                select judge_id, generation, disposition, reason, via, received_at, applied_at
+                from results
+                where submission_id = $1
+                order by received_at desc
+                limit 100
+            ) r
+        ),
+        '[]'
+    ),
+    'letters', coalesce(
+        (
+            select json_agg(d order by d.created_at)
+            from (
+                select boundary, cause_class, summary, message, created_at, resolved_at, resolved_by, resolution
+                from dead_letters
+                where submission_id = $1
+                order by created_at desc
+                limit 100
+            ) d
+        ),
+        '[]'
+    ),
+    -- A large report is read separately.
+    'report', (
+        select json_build_object(
+            'id', id,
+            'bytes', octet_length(body),
+            'content', case when octet_length(body) <= 32768 then report end
+        )
+        from results
+        where judge_id = s.verdict_judge_id
+            and submission_id = $1
+            and disposition = 'applied'
+        order by applied_at desc
+        limit 1
+    )
+)::text
+from submissions s
+where s.id = $1 and s.tenant = $2

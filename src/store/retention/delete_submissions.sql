@@ -1,0 +1,79 @@
+-- Deletes one page of finished submissions. Attempts and requests follow by cascade. The counters do not change: a
+-- solved problem stays solved.
+--
+-- Returns the name of each table and the number of rows deleted from it.
+--
+-- $1: retention in days
+-- $2: page size
+
+-- The row lock admits one replica. Nothing is deleted while a rejudge batch is still selecting its submissions.
+with sweep as materialized (
+    select w.cursor_at, w.cursor_id, clock_timestamp() - $1 * interval '1 day' as cutoff
+    from sweeps w
+    where w.kind = 'submissions'
+        and not exists (select 1 from rejudge_batches where state = 'running' and selected_at is null)
+    for update of w skip locked
+),
+
+-- Ids sort by time, so the oldest come first.
+page as materialized (
+    select s.id, s.created_at
+    from sweep
+    cross join lateral (
+        select s.id, s.created_at
+        from submissions s
+        where s.id > coalesce(sweep.cursor_id, '00000000-0000-0000-0000-000000000000')
+        order by s.id
+        limit $2
+    ) s
+),
+
+deletable as materialized (
+    {deletable}
+),
+
+events as (
+    delete from outbox_events
+    where aggregate_id = any(array(select id from deletable))
+    returning 1
+),
+
+results as (
+    delete from results
+    where submission_id = any(array(select id from deletable))
+    returning disposition
+),
+
+deleted as (
+    delete from submissions
+    where id = any(array(select id from deletable))
+    returning 1
+),
+
+-- Update the totals of deleted rows, and advance the cursor. It returns to the start after the last page.
+counted as (
+    update sweeps w
+    set
+        removed = removed + case w.kind
+            when 'submissions' then (select count(*) from deletable)
+            when 'verdicts' then (select count(counted_verdict) from deletable where excluded_at is null)
+            else (select count(*) from results where disposition in ('applied', 'system_error'))
+        end,
+        cursor_id = case
+            when w.kind = 'submissions'
+                and (select count(*) from page) >= $2
+                and (select min(created_at) from page) < sweep.cutoff
+                then (select id from page order by id desc limit 1)
+        end
+    from sweep
+    where w.kind in ('submissions', 'verdicts', 'effects')
+)
+
+select 'submissions', count(*)
+from deleted
+union all
+select 'outbox_events', count(*)
+from events
+union all
+select 'results', count(*)
+from results

@@ -1,0 +1,18 @@
+-- Adds all matches as the first items of a new rejudge batch.
+--
+-- matching.sql describes $1 to $15.
+--
+-- $16: batch id
+
+with added as (
+    insert into rejudge_items (batch_id, submission_id, verdict_before)
+    select $16, s.id, s.verdict
+    from (
+        {matching}
+    ) s
+    returning 1
+)
+
+update rejudge_batches
+set item_count = (select count(*) from added)
+where id = $16

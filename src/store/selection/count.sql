@@ -1,0 +1,19 @@
+-- Counts matching submissions by state and verdict, largest group first.
+--
+-- matching.sql describes $1 to $15.
+--
+-- $16: maximum number of rows to scan
+-- $17: whether to include cancelled submissions even if the state filter ($8) does not name them
+-- $18: maximum number of matches to count
+
+select state, verdict, count(*)
+from (
+    select s.state, s.verdict
+    from (
+        {matching}
+    ) s
+    where ($17 or s.state <> 'cancelled' or $8 = 'cancelled')
+    limit $18
+) counted
+group by 1, 2
+order by 3 desc, 1, 2

@@ -1,0 +1,19 @@
+-- Lists matching submissions as JSON for `SubmissionRow`, newest first.
+--
+-- matching.sql describes $1 to $15.
+--
+-- $16: maximum number of rows to scan
+-- $17: page size
+
+select row_to_json(l)::text
+from (
+    select
+        s.id, s.external_id, s.user_id, s.problem_id, s.contest_id, s.course_id, s.lane, s.state, s.generation,
+        s.verdict, s.verdict_generation, s.verdict_judge_id, s.time_max_ms, s.time_total_ms, s.memory_max_bytes,
+        s.attempts_used, s.created_at, s.updated_at, s.judged_at, s.excluded_at, s.exclusion_reason
+    from (
+        {matching}
+    ) s
+    order by s.id desc
+    limit $17
+) l

@@ -1,0 +1,45 @@
+-- Inserts judged submissions, each with an unpublished event.
+--
+-- $1: tenant
+-- $2: destination
+-- $3: submission ids
+-- $4: event ids
+
+with item as (
+    select *, $1 || '-user-' || n % 500 as user_id, 'problem-' || n % 100 as problem_id
+    from unnest($3::uuid[], $4::uuid[]) with ordinality as item (id, event_id, n)
+),
+
+added as (
+    insert into submissions (
+        id, tenant, idempotency_key, body_hash, user_id, problem_id, lane, state, verdict_generation, verdict,
+        counted_verdict, judged_at, last_sequence
+    )
+    select
+        id, $1, id::text,
+        sha256(convert_to(id::text, 'UTF8')),
+        user_id, problem_id, 'default', 'judged', 1, 'accepted', 'accepted', clock_timestamp(), 2
+    from item
+)
+
+insert into outbox_events (
+    event_id, aggregate_id, aggregate_sequence, generation, destination, event_type, cause, payload
+)
+select
+    event_id, id, 2, 1, $2, 'SubmissionJudged', 'verdict',
+    jsonb_build_object(
+        'tenant', $1,
+        'submission_id', id,
+        'external_id', null,
+        'user_id', user_id,
+        'problem_id', problem_id,
+        'contest_id', null,
+        'course_id', null,
+        'generation', 1,
+        'sequence', 2,
+        'verdict', 'accepted',
+        'time_max_ms', 15,
+        'time_total_ms', 30,
+        'memory_max_bytes', 3518464
+    )
+from item

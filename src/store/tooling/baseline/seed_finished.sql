@@ -1,0 +1,59 @@
+-- Inserts judged submissions with their whole history.
+--
+-- $1: tenant
+-- $2: first number
+-- $3: number of submissions
+
+with item as (
+    select
+        n,
+        ('01800000-0000-7000-8000-' || lpad(to_hex(n), 12, '0'))::uuid as id,
+        ('01800000-0000-7001-8000-' || lpad(to_hex(n), 12, '0'))::uuid as intent_id,
+        ('01800000-0000-7002-8000-' || lpad(to_hex(n), 12, '0'))::uuid as event_id,
+        ('01800000-0000-7003-8000-' || lpad(to_hex(n), 12, '0'))::uuid as judge_id
+    from generate_series($2::bigint, $2 + $3 - 1) as n
+),
+
+added as (
+    insert into submissions (
+        id, tenant, idempotency_key, body_hash, user_id, problem_id, lane, fair_tag, state, verdict_generation,
+        verdict_judge_id, verdict, counted_verdict, judged_at, last_sequence
+    )
+    select
+        id, $1, 'over-' || n, sha256(''), 'user-' || n % 500, 'problem-' || n / 7 % 100, 'default', 0, 'judged', 1,
+        judge_id, 'accepted', 'accepted', clock_timestamp(), 2
+    from item
+),
+
+requests as (
+    insert into judge_requests (submission_id, generation, body, case_count, cpu_time_ms, compile_time_ms)
+    select id, 1, '{}', 2, 1000, 10000
+    from item
+),
+
+attempts as (
+    insert into judge_attempts (judge_id, submission_id, generation, event_id, state, deadline_at, finished_at)
+    select judge_id, id, 1, intent_id, 'finished', clock_timestamp(), clock_timestamp()
+    from item
+),
+
+inbox as (
+    insert into processed_events (consumer_name, event_id)
+    select 'judge-relay', judge_id
+    from item
+),
+
+kept as (
+    insert into results (id, judge_id, submission_id, generation, disposition, body, body_hash, via, received_at)
+    select event_id, judge_id, id, 1, 'applied', '{}', sha256('{}'), 'callback', clock_timestamp()
+    from item
+)
+
+insert into outbox_events (
+    event_id, aggregate_id, aggregate_sequence, generation, destination, event_type, cause, published_at, stream_id
+)
+select intent_id, id, 1, 1, 'judge:default', 'JudgeRequested', 'submit', clock_timestamp(), '0-' || n
+from item
+union all
+select event_id, id, 2, 1, 'events', 'SubmissionJudged', 'verdict', clock_timestamp() - interval '1 hour', '0-' || n
+from item

@@ -1,0 +1,35 @@
+-- Inserts pending submissions with their requests and intents. The fair tags alternate between users, like real ones.
+--
+-- $1: tenant
+-- $2: first number
+-- $3: number of submissions
+-- $4: request text
+-- $5: ms until the intents are due
+
+with item as (
+    select
+        n,
+        ('01900000-0000-7000-8000-' || lpad(to_hex(n), 12, '0'))::uuid as id,
+        ('01900000-0000-7001-8000-' || lpad(to_hex(n), 12, '0'))::uuid as event_id
+    from generate_series($2::bigint, $2 + $3 - 1) as n
+),
+
+added as (
+    insert into submissions (id, tenant, idempotency_key, body_hash, user_id, problem_id, lane, fair_tag)
+    select id, $1, 'made-' || n, sha256(''), 'user-' || n % 500, 'problem-' || n / 7 % 100, 'default', n / 500 + 1
+    from item
+),
+
+requests as (
+    insert into judge_requests (submission_id, generation, body, case_count, cpu_time_ms, compile_time_ms)
+    select id, 1, $4, 2, 1000, 10000
+    from item
+)
+
+insert into outbox_events (
+    event_id, aggregate_id, aggregate_sequence, generation, destination, event_type, cause, fair_tag, available_at
+)
+select
+    event_id, id, 1, 1, 'judge:default', 'JudgeRequested', 'submit', n / 500 + 1,
+    clock_timestamp() + $5 * interval '1 ms'
+from item
