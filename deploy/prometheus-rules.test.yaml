@@ -145,6 +145,16 @@ tests:
         eval_time: 35m
         exp_samples:
           - { labels: '{alertname="JudgeRelayQuarantine"}', value: 1 }
+  - name: JudgeRelayLongTransaction
+    interval: 1m
+    input_series:
+      - { series: 'judge_relay_actor_up{actor="OutboxPoller", instance="a"}', values: '1x40' }
+      - { series: 'judge_relay_long_transaction_seconds{pid="7", user="backup", application="pg_dump"}', values: '60+60x40' }
+    promql_expr_test:
+      - expr: count by (alertname, pid, user) (ALERTS{alertstate="firing"})
+        eval_time: 35m
+        exp_samples:
+          - { labels: '{alertname="JudgeRelayLongTransaction", pid="7", user="backup"}', value: 1 }
   - name: JudgeRelayBreakerOpen
     interval: 1m
     input_series:

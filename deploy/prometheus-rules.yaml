@@ -101,6 +101,13 @@ groups:
           summary: '{{ $value }} outbox rows cannot be published as they are; later events of their submissions wait'
           action: judge-relay quarantine list shows why and what each blocks. Repair, redrive or skip them.
 
+      - alert: JudgeRelayLongTransaction
+        expr: max by (pid, user, application) (judge_relay_long_transaction_seconds) > 900
+        labels: { severity: ticket }
+        annotations:
+          summary: 'A transaction of role {{ $labels.user }} ({{ $labels.application }}, pid {{ $labels.pid }}) has been open for {{ $value | humanizeDuration }}'
+          action: It blocks vacuum, so tables grow and judging slows down. Unless it is a backup, have its owner end it, or use pg_terminate_backend(pid); if the pid is "prepared", use ROLLBACK PREPARED.
+
       - alert: JudgeRelayBreakerOpen
         expr: max(judge_relay_breaker_open) == 1
         for: 2m

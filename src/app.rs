@@ -10,9 +10,9 @@ use actix_web::{App as WebApp, HttpServer, web};
 use anyhow::Context as _;
 use uuid::Uuid;
 
-use crate::actors::{Engine, Wake};
+use crate::actors::Engine;
+use crate::actors::callback_verifier::CallbackVerifier;
 use crate::config::Config;
-use crate::crew::{self, Crew};
 use crate::http::callbacks::{self, CallbackEndpoint};
 use crate::http::{self, Api, ApiOptions};
 use crate::pools::Pools;
@@ -36,7 +36,7 @@ pub struct App {
     pools: Pools,
     edge_streams: Streams,
     listener: TcpListener,
-    crew: Crew,
+    verifier: actix::Addr<CallbackVerifier>,
     _watchdog: Watchdog,
 }
 
@@ -52,8 +52,8 @@ impl App {
         let engine = Arc::new(engine(&config, pools.engine.clone())?);
         let edge_streams = streams(&config, 2)?;
         startup::hold(&engine, &registry);
-        let crew = crew::start(&engine, pools.heartbeat.clone(), &registry, &watchdog)?;
-        Ok(App { config, engine, registry, pools, edge_streams, listener, crew, _watchdog: watchdog })
+        let verifier = crate::actors::start::all(&engine, pools.heartbeat.clone(), &registry, &watchdog)?;
+        Ok(App { config, engine, registry, pools, edge_streams, listener, verifier, _watchdog: watchdog })
     }
 
     /// The address that the server listens on.
@@ -89,7 +89,6 @@ impl App {
     }
 
     async fn drain_and_leave(&self, server: ServerHandle) {
-        self.engine.shortcut.close();
         finish_what_is_in_hand(&self.config, &self.engine, &self.pools.heartbeat, &self.registry).await;
         // A statement on an unresponsive store never ends by itself, so one timeout covers all of this.
         let last = last_quarter(&self.config);
@@ -105,23 +104,22 @@ impl App {
     }
 
     fn server(&self) -> anyhow::Result<actix_web::dev::Server> {
-        let poller = self.crew.poller.clone();
+        let engine = Arc::clone(&self.engine);
         let api = web::Data::new(Api::new(ApiOptions {
             pool: self.pools.edge.clone(),
             streams: self.edge_streams.clone(),
             registry: self.registry.clone(),
             admin_token_hashes: self.config.admin_token_hashes.clone(),
             admin_tenant: self.config.admin_tenant.clone(),
-            // A full mailbox holds a wake-up already.
-            wake: Arc::new(move || drop(poller.try_send(Wake))),
-            onward: Some(self.crew.onward.clone()),
+            wake: Arc::new(move || engine.signals.poller.wake()),
+            health: Arc::clone(&self.engine.health),
             metrics: metrics(self.registry.clone()),
             body_limits: http::BodyLimits::default(),
             store_limit: http::STORE_LIMIT,
             secure_cookies: self.config.secure_cookies,
             access: self.config.access.clone(),
         }));
-        let door = web::Data::new(CallbackEndpoint::new(Arc::clone(&self.config), self.crew.verifier.clone()));
+        let door = web::Data::new(CallbackEndpoint::new(Arc::clone(&self.config), self.verifier.clone()));
         let server = HttpServer::new(move || {
             let (api, door) = (api.clone(), door.clone());
             WebApp::new()
@@ -154,8 +152,6 @@ fn engine(config: &Arc<Config>, pool: Pool) -> anyhow::Result<Engine> {
         instance: Uuid::new_v4(),
         dispatching: AtomicUsize::new(0),
         signals: Default::default(),
-        quiet: Default::default(),
-        shortcut: Default::default(),
         evidence: Default::default(),
         health: Default::default(),
     })

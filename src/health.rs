@@ -62,15 +62,23 @@ impl Cause {
     }
 }
 
-/// diesel hides PostgreSQL's error codes, so causes are told by these phrases; the first match counts. They only choose the advice.
-const POSTGRES_PHRASES: [(Cause, &[&str]); 7] = [
+/// Causes by the beginning of PostgreSQL's error code.
+const POSTGRES_CODES: [(Cause, &[&str]); 6] = [
+    (Cause::PostgresReadOnly, &["25006"]),
+    (Cause::PostgresDiskFull, &["53100"]),
+    (Cause::PostgresConnections, &["53300"]),
+    (Cause::PostgresDenied, &["28", "42501"]),
+    (Cause::PostgresSlow, &["40P01", "55P03", "57014"]),
+    (Cause::PostgresUnreachable, &["57P"]),
+];
+
+/// Causes by our own messages about a missing connection, which do not depend on the server's language. The first match counts.
+const CONNECTION_PHRASES: [(Cause, &[&str]); 5] = [
     (Cause::PostgresReadOnly, &["read-only", "not allow writes"]),
-    (Cause::PostgresDiskFull, &["no space left", "could not extend"]),
-    (Cause::PostgresConnections, &["too many c", "connection slots"]),
-    (Cause::PostgresDenied, &["permission denied", "check database_url", "password", "certificate"]),
+    (Cause::PostgresConnections, &["sqlstate 53300"]),
+    (Cause::PostgresDenied, &["check database_url", "password", "certificate"]),
     (Cause::PostgresSlow, &["no answer", "timeout", "stayed busy"]),
     (Cause::PostgresError, &["migrated"]),
-    (Cause::PostgresUnreachable, &["connect", "communicating", "standby", "lookup"]),
 ];
 
 const REDIS_PHRASES: [(Cause, &[&str]); 2] =
@@ -94,11 +102,19 @@ impl From<Cause> for Trouble {
 impl Trouble {
     /// The trouble behind an error of this pool.
     pub fn of_postgres(pool: &Pool, error: &StoreError) -> Trouble {
-        let (StoreError::Unavailable(text) | StoreError::Refused(text)) = error;
-        match pool.outdated_server() {
-            Some(_) => Trouble::matching(text, &[], Cause::OutdatedServer),
-            None => Trouble::matching(text, &POSTGRES_PHRASES, Cause::PostgresError),
-        }
+        let cause = match error {
+            _ if pool.outdated_server().is_some() => Cause::OutdatedServer,
+            StoreError::Unavailable(text) => {
+                return Trouble::matching(text, &CONNECTION_PHRASES, Cause::PostgresUnreachable);
+            }
+            StoreError::Temporary { sqlstate, .. } => {
+                let known =
+                    POSTGRES_CODES.iter().find(|(_, codes)| codes.iter().any(|code| sqlstate.starts_with(code)));
+                known.map_or(Cause::PostgresError, |(cause, _)| *cause)
+            }
+            StoreError::Refused(_) => Cause::PostgresError,
+        };
+        Trouble::matching(error.message(), &[], cause)
     }
 
     /// The trouble behind an error of Redis.

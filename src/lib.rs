@@ -30,8 +30,6 @@ pub mod config;
 
 pub mod app;
 
-mod crew;
-
 pub mod pools;
 
 mod startup;

@@ -52,7 +52,7 @@ const IMPURE: &[&str] =
     &["async ", "await", "tokio::", "actix::", "actix_rt::", "rand::", "Utc::now", "Instant::now", "SystemTime::now"];
 
 /// Modules directly under `src/actors` that are not actors.
-const NO_ACTORS: &[&str] = &["mod", "quiet", "shortcut", "signals"];
+const NO_ACTORS: &[&str] = &["mod", "isolation", "periodic", "signals", "start"];
 
 const HEADER: [&str; 5] = ["//! Boundary: ", "//! Takes: ", "//! Leaves: ", "//! If it dies here: ", "//! Poison: "];
 

@@ -9,19 +9,19 @@
 use std::sync::Arc;
 use std::time::Duration;
 
-use actix::{Actor, Context, Supervised};
 use futures_util::FutureExt;
 use futures_util::future::LocalBoxFuture;
 use tokio::time::{Instant, timeout};
 
-use super::{Engine, policy};
+use super::Engine;
+use super::periodic::{Periodic, Schedule};
 use crate::controller::Controller;
 use crate::protocol::controller::answer::Fault;
 use crate::protocol::controller::report::Report;
 use crate::protocol::controller::{CHECKS, Model};
 use crate::protocol::retry::Backoff;
 use crate::store::{StoreResult, controller as stored};
-use crate::supervision::{ActorHandle, CheckedPolicy, Escalation, PassLoop, PolicyError, Progress};
+use crate::supervision::Progress;
 
 /// The actor's name.
 pub const NAME: &str = "ControllerMonitor";
@@ -34,42 +34,8 @@ const IDLE_CHECK: Duration = Duration::from_secs(15);
 /// A report that takes longer is too old to use.
 const POLL_LIMIT: Duration = Duration::from_secs(3);
 
-/// How it is supervised.
-pub fn supervised() -> Result<CheckedPolicy, PolicyError> {
-    let mut policy = policy(NAME, Escalation::EndProcess);
-    policy.passes.idle = EVERY;
-    policy.checked()
-}
-
 /// The actor.
 pub struct ControllerMonitor {
-    handle: ActorHandle,
-    engine: Arc<Engine>,
-    controller: Controller,
-}
-
-impl ControllerMonitor {
-    /// An actor that asks this controller.
-    pub fn new(handle: ActorHandle, engine: Arc<Engine>, controller: Controller) -> ControllerMonitor {
-        ControllerMonitor { handle, engine, controller }
-    }
-}
-
-impl Actor for ControllerMonitor {
-    type Context = Context<Self>;
-
-    fn started(&mut self, ctx: &mut Self::Context) {
-        self.engine.signals.lock().needs_check = true;
-        let mut passes =
-            Passes::new(Arc::clone(&self.engine), self.controller.clone()).checking_when_idle_for(IDLE_CHECK);
-        PassLoop::spawn(&self.handle, ctx, async move || passes.pass().await);
-    }
-}
-
-impl Supervised for ControllerMonitor {}
-
-/// What one pass leaves to the next.
-pub struct Passes {
     engine: Arc<Engine>,
     controller: Controller,
     /// As last read.
@@ -87,10 +53,33 @@ pub struct Passes {
     logged_poll: Option<String>,
 }
 
-impl Passes {
-    /// Passes without an actor around them.
-    pub fn new(engine: Arc<Engine>, controller: Controller) -> Passes {
-        Passes {
+impl Periodic for ControllerMonitor {
+    const SCHEDULE: Schedule = Schedule::new(NAME, EVERY).essential();
+
+    async fn pass(&mut self) -> anyhow::Result<Progress> {
+        // The check and its log line do not need PostgreSQL.
+        self.check().await;
+        let synced = self.sync().await;
+        // The stored cause may be that of a predecessor with other settings: the own check has the last word.
+        if self.checking.is_none() {
+            self.log();
+        }
+        synced?;
+        self.poll().await?;
+        Ok(if self.checking.is_some() { Progress::More } else { Progress::Rest(EVERY) })
+    }
+}
+
+impl ControllerMonitor {
+    /// A monitor that begins with a check request, and repeats it while the service is idle.
+    pub fn starting(engine: Arc<Engine>, controller: Controller) -> ControllerMonitor {
+        engine.signals.lock().needs_check = true;
+        ControllerMonitor::new(engine, controller).checking_when_idle_for(IDLE_CHECK)
+    }
+
+    /// A monitor that checks only after a timeout and during an outage.
+    pub fn new(engine: Arc<Engine>, controller: Controller) -> ControllerMonitor {
+        ControllerMonitor {
             engine,
             controller,
             model: Model::default(),
@@ -105,21 +94,8 @@ impl Passes {
     }
 
     /// The same, with a check request whenever nothing has come from an available controller for so long.
-    pub fn checking_when_idle_for(self, idle_check: Duration) -> Passes {
-        Passes { idle_check, ..self }
-    }
-
-    /// One pass. The check and its log line do not need PostgreSQL.
-    pub async fn pass(&mut self) -> anyhow::Result<Progress> {
-        self.check().await;
-        let synced = self.sync().await;
-        // The stored cause may be that of a predecessor with other settings: the own check has the last word.
-        if self.checking.is_none() {
-            self.log();
-        }
-        synced?;
-        self.poll().await?;
-        Ok(if self.checking.is_some() { Progress::More } else { Progress::Rest(EVERY) })
+    pub fn checking_when_idle_for(self, idle_check: Duration) -> ControllerMonitor {
+        ControllerMonitor { idle_check, ..self }
     }
 
     fn backoff(&self) -> Backoff {
@@ -150,8 +126,6 @@ impl Passes {
         if let Some((fault, was_well)) = self.checked.clone() {
             stored::change(&engine.pool, |model, now| model.checked(fault, was_well, backoff, now)).await?;
             self.checked = None;
-        } else if self.logged.is_none() && engine.quiet.lasts(engine).await {
-            return Ok(());
         }
         let model = stored::read(&engine.pool).await?.0;
         if model.last_heard_at != self.model.last_heard_at {

@@ -9,13 +9,10 @@
 use std::sync::Arc;
 use std::time::Duration;
 
-use actix::{Actor, Context, Supervised};
-use tokio::time::Instant;
-
-use super::quiet::Rounds;
-use super::{Engine, policy};
+use super::Engine;
+use super::periodic::{Periodic, Schedule};
 use crate::store::counters;
-use crate::supervision::{ActorHandle, CheckedPolicy, Escalation, PassLoop, PolicyError, Progress};
+use crate::supervision::Progress;
 
 /// The actor's name.
 pub const NAME: &str = "CounterKeeper";
@@ -26,41 +23,23 @@ const REST_MAX: Duration = Duration::from_secs(10);
 /// Verdicts whose moves are summed at once.
 pub const VERDICTS: i64 = 30_000;
 
-/// How it is supervised.
-pub fn supervised() -> Result<CheckedPolicy, PolicyError> {
-    let mut policy = policy(NAME, Escalation::BackOffToAMinute);
-    policy.passes.idle = EVERY;
-    policy.checked()
-}
-
 /// The actor.
-pub struct CounterKeeper {
-    handle: ActorHandle,
-    engine: Arc<Engine>,
-}
+pub struct CounterKeeper(pub Arc<Engine>);
 
-impl CounterKeeper {
-    /// An actor for this process's tables.
-    pub fn new(handle: ActorHandle, engine: Arc<Engine>) -> CounterKeeper {
-        CounterKeeper { handle, engine }
+impl Periodic for CounterKeeper {
+    const SCHEDULE: Schedule = Schedule::new(NAME, EVERY).idle_up_to(Duration::from_secs(2)).rest_up_to(REST_MAX);
+
+    async fn pass(&mut self) -> anyhow::Result<Progress> {
+        pass(&self.0).await
     }
 }
 
 /// One pass.
 pub async fn pass(engine: &Engine) -> anyhow::Result<Progress> {
-    let began = Instant::now();
-    let summed = counters::sum(&engine.pool, VERDICTS).await?;
-    // After a rest each row is changed once for all that came meanwhile.
-    Ok(if summed >= VERDICTS { Progress::More } else { Progress::idle_after(began.elapsed(), REST_MAX) })
+    Ok(match counters::sum(&engine.pool, VERDICTS).await? {
+        0 => Progress::Idle,
+        VERDICTS.. => Progress::More,
+        // The pause lets one update of a counter cover many verdicts.
+        _ => Progress::Done,
+    })
 }
-
-impl Actor for CounterKeeper {
-    type Context = Context<Self>;
-
-    fn started(&mut self, ctx: &mut Self::Context) {
-        let (engine, rounds) = (Arc::clone(&self.engine), Rounds::of(&self.engine));
-        PassLoop::spawn(&self.handle, ctx, async move || rounds.pass(pass(&engine)).await);
-    }
-}
-
-impl Supervised for CounterKeeper {}

@@ -9,12 +9,12 @@
 use std::sync::Arc;
 use std::time::Duration;
 
-use actix::{Actor, Context, Handler, Supervised};
 use tokio::time::Instant;
 
-use super::{Engine, Wake, policy};
+use super::Engine;
+use super::periodic::{Periodic, Schedule};
 use crate::store::event_log::{self, feed};
-use crate::supervision::{ActorHandle, CheckedPolicy, Escalation, PassLoop, PolicyError, Progress};
+use crate::supervision::Progress;
 use crate::telemetry::METRICS;
 
 /// The actor's name.
@@ -30,23 +30,28 @@ const CHECK_HELD_EVERY: Duration = Duration::from_secs(2);
 /// Expired events in one deletion.
 const SWEEP_BATCH: i64 = 5_000;
 
-/// How it is supervised.
-pub fn supervised() -> Result<CheckedPolicy, PolicyError> {
-    let mut policy = policy(NAME, Escalation::BackOffToAMinute);
-    policy.passes.idle = IDLE_MAX;
-    policy.checked()
-}
-
 /// The actor.
 pub struct EventLogWriter {
-    handle: ActorHandle,
     engine: Arc<Engine>,
+    check_held_at: Instant,
 }
 
 impl EventLogWriter {
     /// An actor for this replica.
-    pub fn new(handle: ActorHandle, engine: Arc<Engine>) -> EventLogWriter {
-        EventLogWriter { handle, engine }
+    pub fn new(engine: Arc<Engine>) -> EventLogWriter {
+        EventLogWriter { engine, check_held_at: Instant::now() }
+    }
+}
+
+impl Periodic for EventLogWriter {
+    const SCHEDULE: Schedule = Schedule::new(NAME, IDLE_MAX);
+
+    async fn pass(&mut self) -> anyhow::Result<Progress> {
+        let release_held = self.check_held_at <= Instant::now();
+        if release_held {
+            self.check_held_at = Instant::now() + CHECK_HELD_EVERY;
+        }
+        pass(&self.engine, release_held).await
     }
 }
 
@@ -69,28 +74,3 @@ pub async fn sweep(engine: &Engine) -> anyhow::Result<usize> {
     METRICS.rows_swept_total.with_label_values(&["event_log"]).inc_by(deleted as u64);
     Ok(deleted)
 }
-
-impl Actor for EventLogWriter {
-    type Context = Context<Self>;
-
-    fn started(&mut self, ctx: &mut Self::Context) {
-        let (engine, mut check_held_at) = (Arc::clone(&self.engine), Instant::now());
-        PassLoop::spawn(&self.handle, ctx, async move || {
-            let release_held = check_held_at <= Instant::now();
-            if release_held {
-                check_held_at = Instant::now() + CHECK_HELD_EVERY;
-            }
-            pass(&engine, release_held).await
-        });
-    }
-}
-
-impl Handler<Wake> for EventLogWriter {
-    type Result = ();
-
-    fn handle(&mut self, _: Wake, _: &mut Self::Context) {
-        self.handle.wake();
-    }
-}
-
-impl Supervised for EventLogWriter {}

@@ -9,16 +9,18 @@
 use std::sync::Arc;
 use std::time::Duration;
 
-use actix::{Actor, Context, Supervised};
 use tokio::time::Instant;
 
-use super::{Engine, policy};
+use super::Engine;
+use super::periodic::{Periodic, Schedule};
 use crate::protocol::controller::{Availability, elapsed};
 use crate::self_test::SelfTest;
+use crate::store::Pool;
 use crate::store::controller::status::{self, ControllerStatus};
 use crate::store::gauges;
+use crate::store::open_transactions::OpenTransactions;
 use crate::store::reconciliation::{self, ReconciliationCounts};
-use crate::supervision::{ActorHandle, CheckedPolicy, Escalation, PassLoop, PolicyError, Progress};
+use crate::supervision::{Progress, rest_after};
 use crate::telemetry::{METRICS, Metrics};
 
 /// The actor's name.
@@ -27,33 +29,34 @@ pub const NAME: &str = "GaugeCollector";
 const EVERY: Duration = Duration::from_secs(10);
 /// No rest after a slow one is longer.
 const REST_MAX: Duration = Duration::from_secs(60);
-
-/// How it is supervised.
-pub fn supervised() -> Result<CheckedPolicy, PolicyError> {
-    let mut policy = policy(NAME, Escalation::BackOffToAMinute);
-    policy.passes.idle = EVERY;
-    policy.checked()
-}
+/// Younger transactions get no series, because each would have labels of its own.
+const LONG_TRANSACTION: Duration = Duration::from_secs(60);
 
 /// The actor.
 pub struct GaugeCollector {
-    handle: ActorHandle,
     engine: Arc<Engine>,
+    self_test: SelfTest,
+    transactions: OpenTransactions,
 }
 
 impl GaugeCollector {
-    /// An actor for this process's view.
-    pub fn new(handle: ActorHandle, engine: Arc<Engine>) -> GaugeCollector {
-        GaugeCollector { handle, engine }
+    /// An actor for this process's metrics.
+    pub fn new(engine: Arc<Engine>) -> GaugeCollector {
+        GaugeCollector { self_test: SelfTest::new(&engine.config), engine, transactions: OpenTransactions::default() }
     }
 }
 
-/// One pass. Both stores are asked even if one of them fails.
-pub async fn pass(engine: &Engine) -> anyhow::Result<Progress> {
-    collect(engine, &METRICS).await
+impl Periodic for GaugeCollector {
+    const SCHEDULE: Schedule = Schedule::new(NAME, EVERY);
+
+    async fn pass(&mut self) -> anyhow::Result<Progress> {
+        let (collected, ()) = tokio::join!(collect(&self.engine, &METRICS), self.self_test.pass());
+        let shown = show_long_transaction(&self.engine.pool, &mut self.transactions, &METRICS).await;
+        collected.and_then(|progress| shown.map(|()| progress))
+    }
 }
 
-/// One pass that shows what it finds in these metrics.
+/// Reads both stores into these metrics, even if one of them fails.
 pub async fn collect(engine: &Engine, metrics: &Metrics) -> anyhow::Result<Progress> {
     metrics.collector_up.set(0);
     let began = Instant::now();
@@ -61,7 +64,21 @@ pub async fn collect(engine: &Engine, metrics: &Metrics) -> anyhow::Result<Progr
     tables?;
     streams?;
     metrics.collector_up.set(1);
-    Ok(Progress::idle_after(began.elapsed(), REST_MAX))
+    // Not in the schedule, where the time of a hanging self-test would count too.
+    Ok(Progress::Rest(rest_after(began.elapsed()).min(REST_MAX)))
+}
+
+/// Shows the oldest open transaction and its owner, if it is a long one.
+pub async fn show_long_transaction(pool: &Pool, seen: &mut OpenTransactions, metrics: &Metrics) -> anyhow::Result<()> {
+    let oldest = seen.oldest(pool).await;
+    metrics.long_transaction_seconds.reset();
+    if let Some((open, age)) = oldest?.filter(|(_, age)| *age >= LONG_TRANSACTION) {
+        metrics
+            .long_transaction_seconds
+            .with_label_values(&[&open.pid, &open.user, &open.application])
+            .set(age.as_secs_f64());
+    }
+    Ok(())
 }
 
 /// Gauges that are being read anew. Whatever keeps them from being shown, an error, a limit or a panic, they are cleared: no value is
@@ -213,18 +230,3 @@ async fn streams(engine: &Engine, metrics: &Metrics) -> anyhow::Result<()> {
     reading.is_shown = true;
     Ok(())
 }
-
-impl Actor for GaugeCollector {
-    type Context = Context<Self>;
-
-    fn started(&mut self, ctx: &mut Self::Context) {
-        let engine = Arc::clone(&self.engine);
-        let self_test = SelfTest::new(&engine.config);
-        PassLoop::spawn(&self.handle, ctx, async move || {
-            let (collected, ()) = tokio::join!(pass(&engine), self_test.pass());
-            collected
-        });
-    }
-}
-
-impl Supervised for GaugeCollector {}

@@ -9,29 +9,33 @@
 use std::sync::Arc;
 use std::time::Duration;
 
-use actix::{Actor, Context, Supervised};
-use tokio::time::{Instant, timeout};
+use tokio::time::timeout;
 
-use super::{Engine, policy};
+use super::Engine;
+use super::periodic::{Periodic, Schedule};
 use crate::health::{Cause, Trouble};
 use crate::store::{Pool, instances::health_checks};
-use crate::supervision::{ActorHandle, CheckedPolicy, Escalation, PassLoop, PolicyError, Progress};
+use crate::supervision::Progress;
 use crate::telemetry::{METRICS, by_label};
 
 /// The actor's name.
 pub const NAME: &str = "HealthReporter";
 /// Between two probes.
 const EVERY: Duration = Duration::from_secs(2);
-/// The same in idle mode, while all is well.
-const EVERY_IDLE: Duration = Duration::from_secs(10);
+/// The same while all is well.
+const EVERY_IDLE: Duration = Duration::from_secs(5);
 /// The limit of a probe of PostgreSQL, and of writing the report to it.
 const LIMIT: Duration = Duration::from_secs(3);
 
-/// How it is supervised.
-pub fn supervised() -> Result<CheckedPolicy, PolicyError> {
-    let mut policy = policy(NAME, Escalation::BackOffToAMinute);
-    policy.passes.idle = EVERY;
-    policy.checked()
+/// The actor.
+pub struct HealthReporter(pub Arc<Engine>);
+
+impl Periodic for HealthReporter {
+    const SCHEDULE: Schedule = Schedule::new(NAME, EVERY).idle_up_to(EVERY_IDLE);
+
+    async fn pass(&mut self) -> anyhow::Result<Progress> {
+        Ok(pass(&self.0).await)
+    }
 }
 
 /// One pass. It logs no outage: the actors that need the store do.
@@ -47,7 +51,7 @@ pub async fn pass(engine: &Engine) -> Progress {
     if !matches!((&written, &shared), (Ok(Ok(())), Ok(()))) {
         log::debug!("{NAME}: a store has not taken the report: {written:?}, {shared:?}");
     }
-    Progress::Rest(EVERY)
+    if engine.health.is_well() { Progress::Idle } else { Progress::Rest(EVERY) }
 }
 
 /// Takes the actor's place while the process waits for PostgreSQL and no actor takes a pass.
@@ -81,38 +85,3 @@ fn show(troubles: &[Trouble]) {
         }
     }
 }
-
-/// The actor.
-pub struct HealthReporter {
-    handle: ActorHandle,
-    engine: Arc<Engine>,
-}
-
-impl HealthReporter {
-    /// An actor for this process.
-    pub fn new(handle: ActorHandle, engine: Arc<Engine>) -> HealthReporter {
-        HealthReporter { handle, engine }
-    }
-}
-
-impl Actor for HealthReporter {
-    type Context = Context<Self>;
-
-    fn started(&mut self, ctx: &mut Self::Context) {
-        let engine = Arc::clone(&self.engine);
-        let mut well_at: Option<Instant> = None;
-        PassLoop::spawn(&self.handle, ctx, async move || {
-            if well_at.is_some_and(|at| at.elapsed() < EVERY_IDLE)
-                && engine.health.is_well()
-                && engine.quiet.lasts(&engine).await
-            {
-                return Ok(Progress::Rest(EVERY));
-            }
-            let progress = pass(&engine).await;
-            well_at = engine.health.is_well().then(Instant::now);
-            Ok(progress)
-        });
-    }
-}
-
-impl Supervised for HealthReporter {}

@@ -7,58 +7,42 @@
 //! If it dies here: after six seconds others take this process's entries over; fences and the attempt index keep that harmless.
 //! Poison: none.
 
-use std::sync::Arc;
 use std::time::Duration;
 
-use actix::{Actor, Context, Supervised};
+use uuid::Uuid;
 
-use super::{Engine, policy};
+use super::periodic::{Periodic, Schedule};
 use crate::store::{Pool, instances};
-use crate::supervision::{ActorHandle, CheckedPolicy, Escalation, PassLoop, PolicyError, Progress};
+use crate::supervision::Progress;
 
 /// The actor's name.
 pub const NAME: &str = "Heartbeat";
 /// Between two beats.
 const EVERY: Duration = Duration::from_secs(2);
 
-/// How it is supervised.
-pub fn supervised() -> Result<CheckedPolicy, PolicyError> {
-    let mut policy = policy(NAME, Escalation::EndProcess);
-    policy.passes.idle = EVERY;
-    policy.passes.back_off_max = Duration::from_secs(1);
-    policy.checked()
-}
-
 /// The actor.
 pub struct Heartbeat {
-    handle: ActorHandle,
-    engine: Arc<Engine>,
+    instance: Uuid,
     /// One connection that nobody else uses.
     pool: Pool,
-    hostname: Arc<str>,
+    hostname: String,
 }
 
 impl Heartbeat {
-    /// An actor for this process, with a connection of its own.
-    pub fn new(handle: ActorHandle, engine: Arc<Engine>, pool: Pool) -> Heartbeat {
-        // Kubernetes sets it to the pod's name.
-        Heartbeat { handle, engine, pool, hostname: hostname().into() }
+    /// The heartbeat of this instance.
+    pub fn new(instance: Uuid, pool: Pool) -> Heartbeat {
+        Heartbeat { instance, pool, hostname: hostname() }
     }
 }
 
-impl Actor for Heartbeat {
-    type Context = Context<Self>;
+impl Periodic for Heartbeat {
+    const SCHEDULE: Schedule = Schedule::new(NAME, EVERY).essential().back_off_up_to(Duration::from_secs(1));
 
-    fn started(&mut self, ctx: &mut Self::Context) {
-        let (instance, pool, hostname) = (self.engine.instance, self.pool.clone(), Arc::clone(&self.hostname));
-        PassLoop::spawn(&self.handle, ctx, async move || {
-            instances::heartbeat(&pool, instance, &hostname).await?;
-            Ok(Progress::Idle)
-        });
+    async fn pass(&mut self) -> anyhow::Result<Progress> {
+        instances::heartbeat(&self.pool, self.instance, &self.hostname).await?;
+        Ok(Progress::Done)
     }
 }
-
-impl Supervised for Heartbeat {}
 
 /// `HOSTNAME`, which containers export, or else the kernel's name of the machine.
 pub(crate) fn hostname() -> String {

@@ -39,9 +39,11 @@ pub mod counter_keeper;
 
 pub mod statistics_keeper;
 
-pub mod quiet;
+mod isolation;
 
-pub mod shortcut;
+pub mod periodic;
+
+pub(crate) mod start;
 
 pub mod signals;
 
@@ -49,14 +51,12 @@ use std::sync::Arc;
 use std::sync::atomic::AtomicUsize;
 use std::time::Duration;
 
-use actix::{Message, Recipient};
+use actix::Message;
 use actix_web::web::Bytes;
 // The runtime's clock, not std's, in all actors: a test can stop it and put it forward.
 use tokio::time::Instant;
 use uuid::Uuid;
 
-use self::quiet::Quiet;
-use self::shortcut::Shortcut;
 use self::signals::Signals;
 use crate::config::Config;
 use crate::protocol::callback_url::AuthenticCallback;
@@ -81,10 +81,6 @@ pub struct Engine {
     pub dispatching: AtomicUsize,
     /// What this process knows of the controller beyond the shared model.
     pub signals: Signals,
-    /// Is nothing under way?
-    pub quiet: Quiet,
-    /// May rows be published that nobody has claimed?
-    pub shortcut: Shortcut,
     /// What this process remembers in case PostgreSQL loses data.
     pub evidence: loss_detector::Evidence,
     /// Why it refuses submissions or cannot use Redis; shared with the HTTP edge.
@@ -108,8 +104,6 @@ pub struct PublishBatch {
     pub claimed_at: Instant,
     /// For how long they were.
     pub lease: Duration,
-    /// Told as soon as judgings are in their streams, before their rows are marked: the two have nothing to wait for in each other.
-    pub told: Option<Recipient<Wake>>,
 }
 
 /// What became of a batch.

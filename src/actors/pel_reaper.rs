@@ -10,26 +10,28 @@ use std::collections::HashSet;
 use std::sync::Arc;
 use std::time::Duration;
 
-use actix::{Actor, Addr, Context, MailboxError, Supervised};
+use actix::{Addr, MailboxError};
 use futures_util::StreamExt;
 use futures_util::future::join_all;
 use futures_util::stream::iter;
 use tokio::time::Instant;
 
 use super::judge_dispatcher::JudgeDispatcher;
-use super::quiet::Rounds;
+use super::periodic::{Periodic, Schedule};
 use super::result_applier::ResultApplier;
-use super::{ApplyResults, Dispatch, Engine, policy};
+use super::{ApplyResults, Dispatch, Engine};
 use crate::store::dead_letters::{self, DeadEntry};
 use crate::store::{attempts, instances, lanes};
 use crate::stream::{Entry, JudgeRequested, Pending, SpilledFinish, Undecodable};
-use crate::supervision::{ActorHandle, CheckedPolicy, Escalation, PassLoop, PolicyError, Progress};
+use crate::supervision::Progress;
 use crate::telemetry::METRICS;
 
 /// The actor's name.
 pub const NAME: &str = "PelReaper";
 /// Between two looks at the pending lists.
 const EVERY: Duration = Duration::from_secs(2);
+/// The same while nothing is pending. A replica counts as dead only after a longer time, so this delays no takeover.
+const EVERY_IDLE: Duration = Duration::from_secs(5);
 /// Pending entries looked at in one call.
 const PAGE: usize = 100;
 /// Entries without a consumer that one pass takes from a stream.
@@ -47,21 +49,8 @@ const CONSUMER_IDLE: Duration = Duration::from_secs(60);
 /// Where finishes wait while PostgreSQL is silent.
 const RESULTS: &str = "results";
 
-/// How it is supervised.
-pub fn supervised() -> Result<CheckedPolicy, PolicyError> {
-    let mut policy = policy(NAME, Escalation::BackOffToAMinute);
-    policy.passes.idle = EVERY;
-    policy.checked()
-}
-
 /// The actor.
 pub struct PelReaper {
-    handle: ActorHandle,
-    passes: Arc<Passes>,
-}
-
-/// What a pass needs; it holds no state between passes.
-pub struct Passes {
     engine: Arc<Engine>,
     dispatcher: Addr<JudgeDispatcher>,
     applier: Addr<ResultApplier>,
@@ -81,38 +70,34 @@ fn is_abandoned(pending: &Pending, alive: &HashSet<String>, handling_max: Durati
     !alive.contains(&pending.consumer) || pending.idle >= handling_max
 }
 
-impl PelReaper {
-    /// An actor that hands entries over to the two that handle them.
-    pub fn new(
-        handle: ActorHandle,
-        engine: Arc<Engine>,
-        dispatcher: Addr<JudgeDispatcher>,
-        applier: Addr<ResultApplier>,
-    ) -> PelReaper {
-        PelReaper { handle, passes: Arc::new(Passes::new(engine, dispatcher, applier)) }
+impl Periodic for PelReaper {
+    const SCHEDULE: Schedule = Schedule::new(NAME, EVERY).idle_up_to(EVERY_IDLE);
+
+    async fn pass(&mut self) -> anyhow::Result<Progress> {
+        self.reap_all().await
     }
 }
 
-impl Passes {
-    /// Passes without an actor around them, for whoever repeats them by hand.
-    pub fn new(engine: Arc<Engine>, dispatcher: Addr<JudgeDispatcher>, applier: Addr<ResultApplier>) -> Passes {
-        Passes { engine, dispatcher, applier, consumer_idle: CONSUMER_IDLE }
+impl PelReaper {
+    /// An actor that hands entries over to the two that handle them.
+    pub fn new(engine: Arc<Engine>, dispatcher: Addr<JudgeDispatcher>, applier: Addr<ResultApplier>) -> PelReaper {
+        PelReaper { engine, dispatcher, applier, consumer_idle: CONSUMER_IDLE }
     }
 
     /// The same, but an empty consumer is deleted when it has idled for so long.
-    pub fn deleting_consumers_after(self, consumer_idle: Duration) -> Passes {
-        Passes { consumer_idle, ..self }
+    pub fn deleting_consumers_after(self, consumer_idle: Duration) -> PelReaper {
+        PelReaper { consumer_idle, ..self }
     }
 
     /// One pass over every work stream, side by side. One bad stream does not stop the others; the first error is the pass's.
-    pub async fn pass(&self) -> anyhow::Result<Progress> {
+    pub async fn reap_all(&self) -> anyhow::Result<Progress> {
         let until = Instant::now() + BEGIN_WITHIN;
         // Without PostgreSQL nothing that is taken over could be handled: the entries stay where they are, uncounted.
         let living = instances::alive(&self.engine.pool).await?;
         let lanes = lanes::list(&self.engine.pool).await?;
         // Asked after the living: an outage that ended before that answer is seen by this one.
         if !instances::may_declare_others_dead(&self.engine.pool, self.engine.instance).await? {
-            return Ok(Progress::Idle);
+            return Ok(Progress::Done);
         }
         let mut destinations = vec![RESULTS.to_owned()];
         // The same for a controller that takes no requests, and for lanes that are paused.
@@ -122,16 +107,16 @@ impl Passes {
         let alive: HashSet<String> = living.iter().map(ToString::to_string).collect();
         let streams = destinations.iter().map(async |destination| {
             let reaped = self.reap(&Walk { destination, alive: &alive, until }).await;
-            reaped.map_err(|error| error.context(format!("stream {destination}")))?;
+            let has_pending = reaped.map_err(|error| error.context(format!("stream {destination}")))?;
             self.engine.streams.delete_consumers(destination, self.consumer_idle, &living).await?;
-            anyhow::Ok(())
+            anyhow::Ok(has_pending)
         });
-        let failure = join_all(streams).await.into_iter().find_map(Result::err);
-        failure.map_or(Ok(Progress::Idle), Err)
+        let have_pending: Vec<bool> = join_all(streams).await.into_iter().collect::<Result<_, _>>()?;
+        Ok(if have_pending.contains(&true) { Progress::Done } else { Progress::Idle })
     }
 
-    /// Walks a pending list from its start to its end: a failing head does not stop what is behind it.
-    async fn reap(&self, walk: &Walk<'_>) -> anyhow::Result<()> {
+    /// Walks a pending list from its start to its end: a failing head does not stop what is behind it. False: it is empty.
+    async fn reap(&self, walk: &Walk<'_>) -> anyhow::Result<bool> {
         let handling_max = self.engine.config.controller.timeout * 2 + MARGIN;
         let orphans = self.engine.streams.adopt_orphans(walk.destination, ORPHANS_MAX).await?;
         if orphans > 0 {
@@ -149,7 +134,7 @@ impl Passes {
                 failure = handled.err().or(failure);
             }
         }
-        failure.map_or(Ok(()), Err)
+        failure.map_or(Ok(after != "-"), Err)
     }
 
     /// Handles one abandoned entry, within its limit.
@@ -263,18 +248,6 @@ impl Passes {
         Ok(())
     }
 }
-
-impl Actor for PelReaper {
-    type Context = Context<Self>;
-
-    fn started(&mut self, ctx: &mut Self::Context) {
-        let passes = Arc::clone(&self.passes);
-        let rounds = Rounds::of(&passes.engine);
-        PassLoop::spawn(&self.handle, ctx, async move || rounds.pass(passes.pass()).await);
-    }
-}
-
-impl Supervised for PelReaper {}
 
 #[cfg(test)]
 mod tests {

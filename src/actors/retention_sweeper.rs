@@ -9,11 +9,10 @@
 use std::sync::Arc;
 use std::time::Duration;
 
-use actix::{Actor, Context, Supervised};
-
-use super::{Engine, policy};
+use super::Engine;
+use super::periodic::{Periodic, Schedule};
 use crate::store::{reconciliation, retention};
-use crate::supervision::{ActorHandle, CheckedPolicy, Escalation, PassLoop, PolicyError, Progress};
+use crate::supervision::Progress;
 use crate::telemetry::METRICS;
 
 /// The actor's name.
@@ -25,24 +24,14 @@ const BATCH: i32 = 1_000;
 /// Moves of the ledger that are folded in one pass: more than are written between two.
 const MOVES: i32 = 200_000;
 
-/// How it is supervised.
-pub fn supervised() -> Result<CheckedPolicy, PolicyError> {
-    let mut policy = policy(NAME, Escalation::BackOffToAMinute);
-    policy.passes.idle = EVERY;
-    policy.passes.back_off_max = EVERY;
-    policy.checked()
-}
-
 /// The actor.
-pub struct RetentionSweeper {
-    handle: ActorHandle,
-    engine: Arc<Engine>,
-}
+pub struct RetentionSweeper(pub Arc<Engine>);
 
-impl RetentionSweeper {
-    /// An actor for this process's tables and streams.
-    pub fn new(handle: ActorHandle, engine: Arc<Engine>) -> RetentionSweeper {
-        RetentionSweeper { handle, engine }
+impl Periodic for RetentionSweeper {
+    const SCHEDULE: Schedule = Schedule::new(NAME, EVERY).back_off_up_to(EVERY);
+
+    async fn pass(&mut self) -> anyhow::Result<Progress> {
+        pass(&self.0).await
     }
 }
 
@@ -58,14 +47,3 @@ pub async fn pass(engine: &Engine) -> anyhow::Result<Progress> {
     engine.streams.trim_events(engine.config.pace.events_age).await?;
     Ok(if swept.is_empty() && events == 0 { Progress::Idle } else { Progress::More })
 }
-
-impl Actor for RetentionSweeper {
-    type Context = Context<Self>;
-
-    fn started(&mut self, ctx: &mut Self::Context) {
-        let engine = Arc::clone(&self.engine);
-        PassLoop::spawn(&self.handle, ctx, async move || pass(&engine).await);
-    }
-}
-
-impl Supervised for RetentionSweeper {}

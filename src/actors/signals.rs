@@ -1,4 +1,4 @@
-//! What the actors of one process tell each other about the controller between two readings of the shared model.
+//! Hints between the actors of one process: wake-ups, and news of the controller between two readings of the shared model.
 //!
 //! Not an actor. Any of it may be lost: PostgreSQL's next count corrects the numbers, and the next request finds a fault again.
 
@@ -9,6 +9,7 @@ use actix::Recipient;
 use super::Wake;
 use crate::protocol::controller::answer::Fault;
 use crate::protocol::controller::limit::{News, Start};
+use crate::store::outbox::Heads;
 
 /// Starts beyond this are dropped while the dispatcher takes none.
 const STARTS_MAX: usize = 20_000;
@@ -17,10 +18,12 @@ const STARTS_MAX: usize = 20_000;
 #[derive(Default)]
 pub struct Signals {
     pending: Mutex<Pending>,
-    /// Woken when there may be room at the controller.
+    /// Woken when intents were published, or there may be room at the controller.
     pub dispatcher: Waker,
-    /// Woken when there is room in the streams.
+    /// Woken when outbox rows were written, or there is room in the streams.
     pub poller: Waker,
+    /// Woken when a stream is missing, or there are jobs to watch again.
+    pub reconciler: Waker,
     /// Woken when events were committed.
     pub event_log: Waker,
 }
@@ -42,6 +45,10 @@ pub struct Pending {
     pub shared_fault: Option<Fault>,
     /// A POST timed out: the ControllerMonitor is to send the check request.
     pub needs_check: bool,
+    /// Were jobs in flight, of any replica, when PostgreSQL last counted?
+    pub has_jobs: bool,
+    /// The result of the Reconciler's last full scan of the outbox, for the OutboxPoller.
+    pub rescanned: Option<Heads>,
 }
 
 impl Pending {

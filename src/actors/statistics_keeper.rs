@@ -7,18 +7,16 @@
 //! If it dies here: the next pass of any process goes on where the last one that committed ended.
 //! Poison: none; what cannot be counted for a day is left out.
 
-use std::cell::Cell;
 use std::sync::Arc;
 use std::time::Duration;
 
-use actix::{Actor, Context, Supervised};
 use tokio::time::Instant;
 
-use super::quiet::Rounds;
-use super::{Engine, policy};
+use super::Engine;
+use super::periodic::{Periodic, Schedule};
 use crate::store::new_tables::{self, TableState};
 use crate::store::statistics;
-use crate::supervision::{ActorHandle, CheckedPolicy, Escalation, PassLoop, PolicyError, Progress};
+use crate::supervision::Progress;
 
 /// The actor's name.
 pub const NAME: &str = "StatisticsKeeper";
@@ -29,54 +27,38 @@ const REST_MAX: Duration = Duration::from_secs(60);
 /// While new tables are being filled they are looked at this often.
 const FILLING: Duration = Duration::from_millis(500);
 
-/// How it is supervised.
-pub fn supervised() -> Result<CheckedPolicy, PolicyError> {
-    let mut policy = policy(NAME, Escalation::BackOffToAMinute);
-    policy.passes.idle = EVERY;
-    policy.checked()
-}
-
 /// The actor.
 pub struct StatisticsKeeper {
-    handle: ActorHandle,
     engine: Arc<Engine>,
+    /// PostgreSQL has statistics of the tables.
+    is_analysed: bool,
+    counted_at: Option<Instant>,
 }
 
 impl StatisticsKeeper {
-    /// An actor for this process's tables.
-    pub fn new(handle: ActorHandle, engine: Arc<Engine>) -> StatisticsKeeper {
-        StatisticsKeeper { handle, engine }
+    /// An actor that has not counted yet.
+    pub fn new(engine: Arc<Engine>) -> StatisticsKeeper {
+        StatisticsKeeper { engine, is_analysed: false, counted_at: None }
     }
 }
 
-/// One pass.
-pub async fn pass(engine: &Engine) -> anyhow::Result<Progress> {
-    let began = Instant::now();
-    let has_more = statistics::count(&engine.pool).await?;
-    Ok(if has_more { Progress::More } else { Progress::idle_after(began.elapsed(), REST_MAX) })
-}
+impl Periodic for StatisticsKeeper {
+    const SCHEDULE: Schedule = Schedule::new(NAME, EVERY).rest_up_to(REST_MAX);
 
-impl Actor for StatisticsKeeper {
-    type Context = Context<Self>;
-
-    fn started(&mut self, ctx: &mut Self::Context) {
-        let (engine, rounds) = (Arc::clone(&self.engine), Rounds::of(&self.engine));
-        let are_known = Cell::new(false);
-        let counted_at: Cell<Option<Instant>> = Cell::new(None);
-        let look = async move || {
-            let newness =
-                if are_known.get() { TableState::Analysed } else { new_tables::analyse(&engine.pool).await? };
-            are_known.set(newness == TableState::Analysed);
-            // Counting as often as new tables are looked at would hold up the first submissions.
-            if newness == TableState::Filling && counted_at.get().is_some_and(|at| at.elapsed() < EVERY) {
-                return Ok(Progress::Little(FILLING));
-            }
-            let progress = pass(&engine).await?;
-            counted_at.set(Some(Instant::now()));
-            Ok(if newness == TableState::Filling { Progress::Little(FILLING) } else { progress })
-        };
-        PassLoop::spawn(&self.handle, ctx, async move || rounds.pass(look()).await);
+    async fn pass(&mut self) -> anyhow::Result<Progress> {
+        let pool = &self.engine.pool;
+        let tables = if self.is_analysed { TableState::Analysed } else { new_tables::analyse(pool).await? };
+        self.is_analysed = tables == TableState::Analysed;
+        // Counting as often as new tables are checked would delay the first submissions.
+        if tables == TableState::Filling && self.counted_at.is_some_and(|at| at.elapsed() < EVERY) {
+            return Ok(Progress::Little(FILLING));
+        }
+        let has_more = statistics::count(pool).await?;
+        self.counted_at = Some(Instant::now());
+        Ok(match tables {
+            TableState::Filling => Progress::Little(FILLING),
+            _ if has_more => Progress::More,
+            _ => Progress::Done,
+        })
     }
 }
-
-impl Supervised for StatisticsKeeper {}

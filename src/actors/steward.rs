@@ -6,23 +6,19 @@
 //! If it dies here: the next pass marks what was obeyed, and obeys the rest.
 //! Poison: an order that this version or configuration does not know is marked and not obeyed.
 
-use std::cell::RefCell;
 use std::collections::HashSet;
-use std::rc::Rc;
-use std::sync::Arc;
+use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
-use actix::{Actor, Context, Supervised};
 use tokio::time::Instant;
 use uuid::Uuid;
 
-use super::{Engine, policy};
+use super::Engine;
+use super::periodic::{Periodic, Schedule};
 use crate::store::instances::actors::{
     self as store, ActorAction, ActorSnapshot, PendingCommand, ReportedFailure, ReportedPass,
 };
-use crate::supervision::{
-    ActorHandle, ActorStatus, CheckedPolicy, Escalation, Fault, PassLoop, PassOutcome, PolicyError, Progress, Registry,
-};
+use crate::supervision::{ActorStatus, Fault, PassOutcome, Progress, Registry};
 
 /// The actor's name.
 pub const NAME: &str = "Steward";
@@ -33,62 +29,49 @@ const TELL_EVERY: Duration = Duration::from_secs(5);
 /// What an error or a failure says is cut after so many characters.
 const TEXT_MAX: usize = 500;
 
-/// How it is supervised.
-pub fn supervised() -> Result<CheckedPolicy, PolicyError> {
-    let mut policy = policy(NAME, Escalation::BackOffToAMinute);
-    policy.passes.idle = EVERY;
-    policy.checked()
-}
-
 /// The actor.
 pub struct Steward {
-    handle: ActorHandle,
-    passes: Rc<Passes>,
-}
-
-impl Steward {
-    /// An actor for the actors of this registry, its own included.
-    pub fn new(handle: ActorHandle, engine: Arc<Engine>, registry: Registry) -> Steward {
-        Steward { handle, passes: Rc::new(Passes::new(engine, registry)) }
-    }
-}
-
-/// What a pass works with. It outlives a restart of the actor: an order to restart the Steward itself is obeyed once, too.
-pub struct Passes {
     engine: Arc<Engine>,
     registry: Registry,
     /// Obeyed, and not marked as far as is known.
-    obeyed: RefCell<HashSet<Uuid>>,
-    told: RefCell<Option<(Instant, Vec<Essence>)>>,
+    executed: Arc<Mutex<HashSet<Uuid>>>,
+    told: Option<(Instant, Vec<Essence>)>,
 }
 
 /// What of an actor is told at once when it changes: state, restarts, whether its passes err or something hinders it.
 type Essence = (String, u64, bool, bool);
 
-impl Passes {
-    /// A Steward's work, without its loop.
-    pub fn new(engine: Arc<Engine>, registry: Registry) -> Passes {
-        Passes { engine, registry, obeyed: RefCell::default(), told: RefCell::default() }
-    }
+impl Periodic for Steward {
+    const SCHEDULE: Schedule = Schedule::new(NAME, EVERY).idle_up_to(Duration::from_secs(1));
 
-    /// One pass.
-    pub async fn pass(&self) -> anyhow::Result<Progress> {
+    async fn pass(&mut self) -> anyhow::Result<Progress> {
         let pool = &self.engine.pool;
-        // An order ends the quiet.
-        let is_quiet = self.engine.quiet.lasts(&self.engine).await;
-        let orders = if is_quiet { Vec::new() } else { store::pending_commands(pool, self.engine.instance).await? };
+        let orders = store::pending_commands(pool, self.engine.instance).await?;
         for order in &orders {
-            if self.obeyed.borrow_mut().insert(order.id) {
+            if self.executed().insert(order.id) {
                 self.obey(order);
             }
         }
         if !orders.is_empty() {
             let ids: Vec<Uuid> = orders.iter().map(|order| order.id).collect();
             store::acknowledge(pool, &ids).await?;
-            self.obeyed.borrow_mut().retain(|id| !ids.contains(id));
+            self.executed().retain(|id| !ids.contains(id));
         }
         self.tell().await?;
-        Ok(Progress::Idle)
+        Ok(if orders.is_empty() { Progress::Idle } else { Progress::Done })
+    }
+}
+
+impl Steward {
+    /// Makes the Stewards for the actors of this registry. They share the executed commands, so that a command to restart the Steward
+    /// itself is executed only once, too.
+    pub fn factory(registry: Registry) -> impl Fn(Arc<Engine>) -> Steward {
+        let executed = Arc::default();
+        move |engine| Steward { engine, registry: registry.clone(), executed: Arc::clone(&executed), told: None }
+    }
+
+    fn executed(&self) -> MutexGuard<'_, HashSet<Uuid>> {
+        self.executed.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
     fn obey(&self, order: &PendingCommand) {
@@ -114,18 +97,17 @@ impl Passes {
         }
     }
 
-    async fn tell(&self) -> anyhow::Result<()> {
+    async fn tell(&mut self) -> anyhow::Result<()> {
         let actors: Vec<ActorSnapshot> = self.registry.snapshot().into_iter().map(told).collect();
         let essence = |actor: &ActorSnapshot| {
             (actor.state.clone(), actor.restarts, actor.consecutive_errors > 0, actor.hindrance.is_some())
         };
         let essence: Vec<Essence> = actors.iter().map(essence).collect();
-        let is_known =
-            self.told.borrow().as_ref().is_some_and(|(at, before)| at.elapsed() < TELL_EVERY && *before == essence);
+        let is_known = self.told.as_ref().is_some_and(|(at, before)| at.elapsed() < TELL_EVERY && *before == essence);
         if !is_known
             && store::report(&self.engine.pool, self.engine.instance, self.engine.config.drills, &actors).await?
         {
-            self.told.replace(Some((Instant::now(), essence)));
+            self.told = Some((Instant::now(), essence));
         }
         Ok(())
     }
@@ -172,17 +154,6 @@ pub(crate) fn shown(text: &str) -> String {
     }
     shown.chars().map(|character| if character.is_control() { ' ' } else { character }).take(TEXT_MAX).collect()
 }
-
-impl Actor for Steward {
-    type Context = Context<Self>;
-
-    fn started(&mut self, ctx: &mut Self::Context) {
-        let passes = Rc::clone(&self.passes);
-        PassLoop::spawn(&self.handle, ctx, async move || passes.pass().await);
-    }
-}
-
-impl Supervised for Steward {}
 
 #[cfg(test)]
 mod tests {

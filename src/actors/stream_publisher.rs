@@ -9,30 +9,22 @@
 use std::sync::Arc;
 use std::time::Duration;
 
-use actix::{Actor, Context, Handler, Recipient, ResponseActFuture, Supervised, WrapFuture};
+use actix::{Actor, Context, Handler, ResponseActFuture, Supervised, WrapFuture};
 use tokio::time::Instant;
 
-use super::{Engine, PublishBatch, PublishReport, Wake, policy};
+use super::{Engine, PublishBatch, PublishReport, policy};
 use crate::kill_point::KillPoint;
 use crate::protocol::outgoing::unpublishable;
 use crate::store::outbox::{self, Leased, Published, Unpublished};
 use crate::store::recovery::redis_history;
 use crate::stream::{Appended, EventOut};
-use crate::supervision::{ActorHandle, CheckedPolicy, Escalation, PolicyError};
+use crate::supervision::{CheckedPolicy, Escalation, PolicyError};
 use crate::telemetry::{METRICS, destination_kind};
 
 /// The actor's name.
 pub const NAME: &str = "StreamPublisher";
 /// A row whose stream was missing is due again after this: recovery takes about as long.
 const RETRY_AFTER: Duration = Duration::from_millis(500);
-
-/// So many rows are marked at once.
-const MANY: usize = 16;
-/// Fewer are marked after this.
-const MARK_AFTER: Duration = Duration::from_millis(2);
-
-/// Batches that may wait to be taken. Work on each begins at once, so they wait only while the thread is busy.
-const MAILBOX: usize = 1_024;
 
 /// How it is supervised.
 pub fn supervised() -> Result<CheckedPolicy, PolicyError> {
@@ -41,25 +33,18 @@ pub fn supervised() -> Result<CheckedPolicy, PolicyError> {
 
 /// The actor.
 pub struct StreamPublisher {
-    _handle: ActorHandle,
     engine: Arc<Engine>,
-    /// Told when a stream is missing.
-    reconciler: Option<Recipient<Wake>>,
 }
 
 impl StreamPublisher {
-    /// An actor that tells `reconciler` of missing streams.
-    pub fn new(handle: ActorHandle, engine: Arc<Engine>, reconciler: Option<Recipient<Wake>>) -> StreamPublisher {
-        StreamPublisher { _handle: handle, engine, reconciler }
+    /// An actor for this process's streams.
+    pub fn new(engine: Arc<Engine>) -> StreamPublisher {
+        StreamPublisher { engine }
     }
 }
 
 impl Actor for StreamPublisher {
     type Context = Context<Self>;
-
-    fn started(&mut self, ctx: &mut Self::Context) {
-        ctx.set_mailbox_capacity(MAILBOX);
-    }
 }
 
 impl Supervised for StreamPublisher {}
@@ -68,18 +53,14 @@ impl Handler<PublishBatch> for StreamPublisher {
     type Result = ResponseActFuture<Self, PublishReport>;
 
     fn handle(&mut self, batch: PublishBatch, _: &mut Self::Context) -> Self::Result {
-        let (engine, reconciler) = (Arc::clone(&self.engine), self.reconciler.clone());
-        let work = async move {
-            let report = publish(&engine, reconciler.as_ref(), batch).await;
-            engine.shortcut.has_published(report.outage.is_none());
-            report
-        };
+        let engine = Arc::clone(&self.engine);
+        let work = async move { publish(&engine, batch).await };
         Box::pin(work.into_actor(self))
     }
 }
 
 /// Publishes one batch: append, mark, give back what did not go.
-pub async fn publish(engine: &Engine, reconciler: Option<&Recipient<Wake>>, batch: PublishBatch) -> PublishReport {
+pub async fn publish(engine: &Engine, batch: PublishBatch) -> PublishReport {
     let pace = &engine.config.pace;
     for row in &batch.rows {
         METRICS.outbox_claimed_total.with_label_values(&[destination_kind(&row.destination)]).inc();
@@ -103,13 +84,9 @@ pub async fn publish(engine: &Engine, reconciler: Option<&Recipient<Wake>>, batc
         }
     };
     KillPoint::Appended.pass();
-    if let (true, Some(dispatcher)) = (rows.iter().any(|row| row.destination != outbox::EVENTS), &batch.told) {
-        // A full mailbox holds a wake-up already.
-        drop(dispatcher.try_send(Wake));
-        if rows.len() < MANY {
-            // The marks have time, and would take PostgreSQL's from the attempts that begin now.
-            tokio::time::sleep(MARK_AFTER).await;
-        }
+    if rows.iter().any(|row| row.destination != outbox::EVENTS) {
+        // An attempt can begin before its intent is marked.
+        engine.signals.dispatcher.wake();
     }
     let (mut published, mut missing, mut outage) = (Vec::new(), false, None);
     for (row, outcome) in rows.iter().zip(appended) {
@@ -133,8 +110,8 @@ pub async fn publish(engine: &Engine, reconciler: Option<&Recipient<Wake>>, batc
             }
         }
     }
-    if let (true, Some(reconciler)) = (missing, reconciler) {
-        drop(reconciler.try_send(Wake));
+    if missing {
+        engine.signals.reconciler.wake();
     }
     settle(engine, &published, &unpublished, batch.claimed_at, outage).await
 }

@@ -87,7 +87,7 @@ pub(super) async fn by_service(pool: &Pool, lives: &[SubmissionSet]) -> anyhow::
                 via: Via::Callback,
             })
             .collect();
-        let done = results::apply(pool, &incoming, &RULES, 0.5, None).await?;
+        let done = results::apply(pool, &incoming, &RULES, 0.5).await?;
         let verdicts = done.applied.iter().filter(|applied| matches!(applied, Applied::Verdict(_))).count();
         ensure!(verdicts == incoming.len(), "{verdicts} verdicts came of {} results", incoming.len());
     }

@@ -9,6 +9,7 @@ use super::serve::refuse;
 use super::{asked_to_stop, fail};
 use crate::config::{DATABASE_URL, from_process};
 use crate::startup::Retries;
+use crate::store::StoreError;
 use crate::store::connect::{Cause, ConnectError, Connector};
 use crate::store::migrations;
 use crate::telemetry::logging;
@@ -51,7 +52,9 @@ async fn run(connector: &Connector, wait: Duration) -> ExitCode {
             Ok(session) => match migrations::apply(session).await {
                 Ok(applied) if applied.is_empty() => break out!("nothing to apply: the database is up to date"),
                 Ok(applied) => break applied.iter().for_each(|name| out!("applied {name}")),
-                Err(crate::store::StoreError::Unavailable(text)) => ConnectError { cause: Cause::Unreachable, text },
+                Err(StoreError::Unavailable(text) | StoreError::Temporary { message: text, .. }) => {
+                    ConnectError { cause: Cause::Unreachable, text }
+                }
                 Err(error) => return fail(&error.to_string()),
             },
             Err(error) => error,

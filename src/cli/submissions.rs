@@ -111,7 +111,7 @@ async fn submit(pool: &Pool, tenant: &str, file: &Path, key: &str) -> StoreResul
         CommandOutput { json: json!({ "id": id, "replayed": !is_new }), text, is_done: true }
     };
     Ok(match became.first() {
-        Some(Submitted::New | Submitted::OnItsWay) => made(items[0].id, true),
+        Some(Submitted::New) => made(items[0].id, true),
         Some(Submitted::Known(id)) => made(*id, *id == items[0].id),
         Some(Submitted::KeyTaken(id)) => {
             refused(format!("key {key} belongs to submission {id}, which has another content"))

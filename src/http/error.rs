@@ -295,7 +295,7 @@ impl From<StoreError> for ApiError {
     fn from(error: StoreError) -> Self {
         super::refusals::note_cause(&error);
         match error {
-            StoreError::Unavailable(cause) => {
+            StoreError::Unavailable(cause) | StoreError::Temporary { message: cause, .. } => {
                 log::warn!("a request was answered 503: {cause}");
                 ApiError::StoreUnavailable
             }

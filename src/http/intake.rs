@@ -14,8 +14,7 @@ use futures_util::{StreamExt, stream};
 use tokio::sync::{Semaphore, SemaphorePermit, oneshot};
 use tokio::time::Instant;
 
-use crate::actors::shortcut::Onward;
-use crate::store::submissions::{NewSubmission, Submitted, submit_all, submit_leased};
+use crate::store::submissions::{NewSubmission, Submitted, submit_all};
 use crate::store::{Pool, StoreError, StoreResult};
 use crate::telemetry::METRICS;
 
@@ -44,7 +43,6 @@ pub struct Intake {
     waiting: Mutex<VecDeque<Waiting>>,
     /// The next statement waits until then for more.
     gathers_until: Mutex<Option<Instant>>,
-    onward: Option<Onward>,
 }
 
 struct Waiting {
@@ -71,15 +69,13 @@ impl Drop for Counted {
 
 impl Intake {
     /// An intake over connections of its own or shared ones; it holds two at a time, a few more while it looks for what PostgreSQL refuses.
-    /// One that is written alone is published `onward`, if nothing waits before it.
-    pub fn new(pool: Pool, onward: Option<Onward>) -> Intake {
+    pub fn new(pool: Pool) -> Intake {
         Intake {
             pool,
             pen: Semaphore::new(1),
             second_pen: Semaphore::new(1),
             waiting: Mutex::default(),
             gathers_until: Mutex::default(),
-            onward,
         }
     }
 
@@ -173,7 +169,7 @@ impl Intake {
                     drop(one.answer.send(Ok(became)));
                 }
             }
-            Err(error) if together.len() > 1 && self.is_of_the_rows(&error).await => {
+            Err(error) if together.len() > 1 && !error.is_outage() => {
                 let alone = async |one: Waiting| {
                     if !one.answer.is_closed() {
                         let became = self.store(std::slice::from_ref(&one)).await;
@@ -191,21 +187,7 @@ impl Intake {
         }
     }
 
-    /// May one of them alone be the reason? PostgreSQL's own code of an error is not known here; while it answers, it may.
-    async fn is_of_the_rows(&self, error: &StoreError) -> bool {
-        matches!(error, StoreError::Refused(_)) || self.pool.answers().await
-    }
-
     async fn store(&self, together: &[Waiting]) -> StoreResult<Vec<Submitted>> {
-        if let ([only], Some(onward)) = (together, &self.onward)
-            && let Some(lease) = onward.lease_for_submission()
-        {
-            let written_at = Instant::now();
-            let (became, leased) = submit_leased(&self.pool, &only.tenant, &only.item, lease).await?;
-            let Some(row) = leased else { return Ok(vec![became]) };
-            onward.publish(vec![row], written_at);
-            return Ok(vec![Submitted::OnItsWay]);
-        }
         let items: Vec<(&str, &NewSubmission)> = together.iter().map(|one| (&*one.tenant, &*one.item)).collect();
         submit_all(&self.pool, &items).await
     }

@@ -54,7 +54,6 @@ pub use timeline::{TimelineEvent, timeline};
 pub use token_rules::{name_problem, parse_expiry, token_tenant_problem};
 pub use tokens::fresh_token;
 
-use crate::actors::shortcut::Onward;
 use crate::config::AccessConfig;
 use crate::store::{Pool, StoreError, StoreResult, lanes};
 use crate::stream::Streams;
@@ -80,8 +79,8 @@ pub struct ApiOptions {
     pub admin_tenant: String,
     /// Called after new submissions were committed.
     pub wake: Arc<dyn Fn() + Send + Sync>,
-    /// How a submission that comes alone gets to its stream without a claim.
-    pub onward: Option<Onward>,
+    /// Where accepted and refused submissions are reported.
+    pub health: Arc<crate::health::Health>,
     /// The text of `/metrics`.
     pub metrics: Arc<dyn Fn() -> String + Send + Sync>,
     /// How large bodies may be.
@@ -146,8 +145,8 @@ impl Api {
     /// Creates the API, which connects on first use.
     pub fn new(options: ApiOptions) -> Api {
         Api {
-            health: options.onward.as_ref().map(|onward| Arc::clone(&onward.engine.health)).unwrap_or_default(),
-            intake: Intake::new(options.pool.reserved().clone(), options.onward),
+            health: options.health,
+            intake: Intake::new(options.pool.reserved().clone()),
             pool: options.pool,
             streams: options.streams,
             registry: options.registry,

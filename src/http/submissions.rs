@@ -256,7 +256,7 @@ struct Planned {
 
 fn outcome_of(plan: &Planned, stored: &NewSubmission, became: &Submitted) -> Outcome {
     let owner = match became {
-        Submitted::New | Submitted::OnItsWay => stored.id,
+        Submitted::New => stored.id,
         Submitted::Known(owner) | Submitted::KeyTaken(owner) => *owner,
         // The lane was deleted between the check and the insert.
         Submitted::NoLane => {
@@ -265,7 +265,7 @@ fn outcome_of(plan: &Planned, stored: &NewSubmission, became: &Submitted) -> Out
         }
     };
     match became {
-        Submitted::New | Submitted::OnItsWay if plan.has_same_body => {
+        Submitted::New if plan.has_same_body => {
             Outcome::Committed { submission: AcceptedSubmission::of(owner), is_replay: !plan.is_first }
         }
         Submitted::Known(_) if plan.has_same_body => {

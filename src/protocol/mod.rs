@@ -15,8 +15,6 @@ pub mod controller;
 
 pub mod shares;
 
-pub mod suspects;
-
 pub mod outgoing;
 
 pub mod cursor;

@@ -2,14 +2,11 @@
 
 use std::collections::HashMap;
 
-use diesel::sql_types::{Array, Integer, Text, Uuid as SqlUuid};
-use diesel_async::{AsyncConnection, AsyncPgConnection, RunQueryDsl};
-use uuid::Uuid;
+use diesel_async::{AsyncConnection, AsyncPgConnection};
 
 use super::operator::audit::{self, Action, DONE};
 use super::operator::{Answered, LockedSubmission};
-use super::statement::command;
-use super::{Pool, StoreError, StoreResult, transitions};
+use super::{Pool, StoreResult, transitions};
 use crate::protocol::submission::operator::{self, Cancelled};
 use crate::protocol::{Generation, SubmissionId};
 
@@ -21,26 +18,6 @@ pub struct Withdrawn {
     /// What is left.
     pub left: Cancelled,
 }
-
-/// The state changes, and the judge's consumers get the event.
-const CANCEL: &str = "
-    with asked as (
-        select * from unnest($1::uuid[], $2::text[], $3::int[], $4::int[], $5::uuid[])
-            as asked (id, state, generation, withdrawn, event_id)
-    ), cancelled as (
-        update submissions s
-        set state = a.state, generation = a.generation, updated_at = clock_timestamp(), last_sequence = s.last_sequence + 1
-        from asked a where s.id = a.id and s.generation = a.withdrawn and s.state in ('pending', 'judging', 'parked')
-        returning s.id, s.last_sequence, s.tenant, s.external_id, s.state, s.verdict, s.verdict_generation, a.withdrawn, a.event_id
-    )
-    insert into outbox_events (event_id, aggregate_id, aggregate_sequence, generation, destination, event_type, cause, superseded_at,
-                               payload)
-    select event_id, id, last_sequence, withdrawn, 'events', 'SubmissionCancelled', 'cancelled',
-           case when tenant like '~shadow:%' then clock_timestamp() end,
-           jsonb_build_object('tenant', tenant, 'submission_id', id, 'external_id', external_id, 'generation', withdrawn,
-                              'sequence', last_sequence, 'state', state, 'standing_verdict', verdict,
-                              'standing_verdict_generation', verdict_generation)
-    from cancelled";
 
 /// So many submissions are cancelled in one transaction.
 pub const TOGETHER_MAX: usize = 500;
@@ -119,28 +96,6 @@ async fn withdraw(
             _ => None,
         })
         .collect();
-    write(connection, &done, by).await?;
+    transitions::cancel(connection, &done, by).await?;
     Ok(answered)
-}
-
-async fn write(connection: &mut AsyncPgConnection, done: &[(SubmissionId, Withdrawn)], by: &str) -> StoreResult<()> {
-    if done.is_empty() {
-        return Ok(());
-    }
-    let ids: Vec<Uuid> = done.iter().map(|one| one.0.0).collect();
-    transitions::end_open_work(connection, &ids, "cancelled", by).await?;
-    let written = command(CANCEL)
-        .bind::<Array<SqlUuid>, _>(&ids)
-        .bind::<Array<Text>, _>(done.iter().map(|one| one.1.left.state.as_str()).collect::<Vec<_>>())
-        .bind::<Array<Integer>, _>(done.iter().map(|one| one.1.left.generation.0).collect::<Vec<_>>())
-        .bind::<Array<Integer>, _>(done.iter().map(|one| one.1.generation.0).collect::<Vec<_>>())
-        .bind::<Array<SqlUuid>, _>(done.iter().map(|_| Uuid::now_v7()).collect::<Vec<_>>())
-        .execute(connection)
-        .await?;
-    // Decided under the locks that are still held, so a row that does not fit is a mistake of this file.
-    if written == done.len() {
-        Ok(())
-    } else {
-        Err(StoreError::Refused(format!("only {written} of {} submissions were cancelled", done.len())))
-    }
 }

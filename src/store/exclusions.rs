@@ -4,15 +4,12 @@
 
 use std::collections::HashMap;
 
-use diesel::sql_types::{Array, Bool, Integer, Nullable, Text, Uuid as SqlUuid};
-use diesel_async::{AsyncConnection, AsyncPgConnection, RunQueryDsl};
-use uuid::Uuid;
+use diesel_async::{AsyncConnection, AsyncPgConnection};
 
 use super::operator::Answered;
 use super::operator::audit::{self, Action, DONE};
 use super::selection::EXCLUDED;
-use super::statement::command;
-use super::{Pool, StoreResult};
+use super::{Pool, StoreResult, transitions};
 use crate::protocol::SubmissionId;
 use crate::protocol::submission::operator;
 
@@ -59,27 +56,6 @@ pub struct Command<'a> {
     pub target: &'a str,
 }
 
-/// The event has the form of a cancelled rejudge, with a generation number of its own that is never judged. A consumer that does not
-/// know `change` therefore keeps the verdict and counts nothing twice.
-const CHANGE: &str = "
-    with changed as (
-        update submissions s
-        set excluded_at = case when $4 then clock_timestamp() end, exclusion_reason = case when $4 then $5 end,
-            last_generation = item.generation, last_sequence = s.last_sequence + 1, updated_at = clock_timestamp()
-        from unnest($1::uuid[], $2::int[], $3::uuid[]) as item (id, generation, event_id)
-        where s.id = any($1) and s.id = item.id
-        returning s.*, item.event_id
-    )
-    insert into outbox_events (event_id, aggregate_id, aggregate_sequence, generation, destination, event_type, cause, superseded_at,
-                               payload)
-    select event_id, id, last_sequence, last_generation, 'events', 'SubmissionCancelled', 'cancelled',
-           case when tenant like '~shadow:%' then clock_timestamp() end,
-           jsonb_build_object('tenant', tenant, 'submission_id', id, 'external_id', external_id, 'generation', last_generation,
-                              'sequence', last_sequence, 'state', state, 'standing_verdict', verdict,
-                              'standing_verdict_generation', verdict_generation, 'change', $6, 'excluded', $4,
-                              'user_id', user_id, 'problem_id', problem_id, 'contest_id', contest_id, 'course_id', course_id)
-    from changed";
-
 /// Excludes or includes submissions in one transaction, with the audit log. The answers are in the order of `ids`.
 pub async fn change(pool: &Pool, ids: &[SubmissionId], asked: &Command<'_>) -> StoreResult<Vec<Answered<()>>> {
     let mut connection = pool.get().await?;
@@ -102,15 +78,7 @@ async fn change_in(
             generations.push(operator::rejudge(&row.standing, row.newest_heard).0);
         }
     }
-    command(CHANGE)
-        .bind::<Array<SqlUuid>, _>(&done)
-        .bind::<Array<Integer>, _>(generations)
-        .bind::<Array<SqlUuid>, _>(done.iter().map(|_| Uuid::now_v7()).collect::<Vec<_>>())
-        .bind::<Bool, _>(excludes)
-        .bind::<Nullable<Text>, _>(asked.reason)
-        .bind::<Text, _>(asked.change.outcome())
-        .execute(connection)
-        .await?;
+    transitions::set_excluded(connection, &done, &generations, asked).await?;
     let outcome = if done.is_empty() { refused.values().next().map(String::as_str) } else { Some(DONE) };
     if let Some(outcome) = outcome {
         let details = serde_json::json!({

@@ -29,6 +29,8 @@ pub mod transitions;
 
 pub mod outbox;
 
+pub mod open_transactions;
+
 pub mod clock;
 
 pub mod attempts;
@@ -87,53 +89,9 @@ pub mod counters;
 
 pub mod reconciliation;
 
-pub mod open_work;
-
 pub mod tooling;
 
-use diesel::result::DatabaseErrorKind;
+mod error;
 
+pub use error::{StoreError, StoreResult};
 pub use pool::{Connection, Pool};
-
-/// Why the store did not do it, by what follows from it.
-#[derive(Clone, Debug, thiserror::Error)]
-pub enum StoreError {
-    /// PostgreSQL did not answer, or refused for a reason of its own. Nothing is known to have happened; try again later.
-    #[error("PostgreSQL is unavailable: {0}")]
-    Unavailable(String),
-    /// The rows break a rule of the schema: the same again will fail again.
-    #[error("PostgreSQL refused the rows: {0}")]
-    Refused(String),
-}
-
-impl From<diesel::result::Error> for StoreError {
-    fn from(error: diesel::result::Error) -> Self {
-        use diesel::result::Error;
-        if matches!(error, Error::DatabaseError(DatabaseErrorKind::ReadOnlyTransaction, _)) {
-            pool::NO_WRITES.note();
-        }
-        match &error {
-            Error::DatabaseError(
-                DatabaseErrorKind::UniqueViolation
-                | DatabaseErrorKind::ForeignKeyViolation
-                | DatabaseErrorKind::NotNullViolation
-                | DatabaseErrorKind::CheckViolation
-                | DatabaseErrorKind::RestrictViolation
-                | DatabaseErrorKind::ExclusionViolation,
-                information,
-            ) => {
-                let constraint = information.constraint_name().unwrap_or("a constraint");
-                StoreError::Refused(format!("{} ({constraint})", information.message()))
-            }
-            Error::SerializationError(_) | Error::DeserializationError(_) | Error::QueryBuilderError(_) => {
-                StoreError::Refused(error.to_string())
-            }
-            // Lost connections, timeouts, deadlocks, read-only primaries, a server that shuts down: whatever the text says,
-            // the transaction did not happen as far as anyone can know, and a later try may succeed.
-            _ => StoreError::Unavailable(error.to_string()),
-        }
-    }
-}
-
-/// What a store function gives back.
-pub type StoreResult<T> = Result<T, StoreError>;

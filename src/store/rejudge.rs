@@ -2,7 +2,7 @@
 
 use std::collections::HashMap;
 
-use diesel::sql_types::{Array, Binary, Bool, Integer, Nullable, Text, Uuid as SqlUuid};
+use diesel::sql_types::{Binary, Bool, Integer, Nullable, Text, Uuid as SqlUuid};
 use diesel_async::{AsyncConnection, AsyncPgConnection, RunQueryDsl};
 use uuid::Uuid;
 
@@ -10,10 +10,8 @@ use super::operator::Answered;
 use super::operator::audit::{self, Action, DONE};
 use super::operator::{Creation, hash_of};
 use super::statement::statement;
-use super::transitions::{self, BudgetChange, Requeue};
-use super::{Pool, StoreResult};
+use super::{Pool, StoreResult, transitions};
 use crate::protocol::heng::request::{JudgeRequest, Patch};
-use crate::protocol::model::Cause;
 use crate::protocol::submission::operator;
 use crate::protocol::{Generation, SubmissionId};
 
@@ -67,47 +65,6 @@ pub struct Command<'a> {
     pub by: &'a str,
 }
 
-/// Mints the generation with its text; a submission without a text of the generation before is left out.
-///
-/// The submission moves to the lane and gets a fair tag there, like a new one. One that still waits for its first verdict keeps lane
-/// and tag, unless the named lane goes before its own. A batch takes time to reach a submission, so there it is enough to have
-/// waited when the batch was created.
-const MINT: &str = "
-    with item as (
-        select *
-        from unnest($1::uuid[], $2::int[], $3::int[], $4::text[], $5::int[], $6::int[], $7::int[])
-            with ordinality as item (id, from_generation, generation, body, case_count, cpu_time_ms, compile_time_ms, place)
-    ), tagged as (
-        select item.*,
-               (s.verdict is null and s.state in ('pending', 'judging')
-                or s.verdict_generation = 1 and s.judged_at > (select created_at from rejudge_batches where id = $9))
-                   and (select position from lanes where name = s.lane) <= (select position from lanes where name = $8) as keeps_place,
-               greatest(clock.virtual_tag, coalesce(last.fair_tag, 0))
-                   + row_number() over (partition by s.user_id order by item.place) as fair_tag
-        from item join submissions s on s.id = item.id and s.generation = item.from_generation
-        join lane_clocks clock on clock.lane = $8
-        left join lateral (
-            select newest.fair_tag from submissions newest
-            where newest.tenant = s.tenant and newest.user_id = s.user_id and newest.lane = $8
-            order by newest.id desc limit 1
-        ) last on true
-    ), request as (
-        insert into judge_requests (submission_id, generation, body, case_count, cpu_time_ms, compile_time_ms)
-        select t.id, t.generation, coalesce(t.body, old.body),
-               case when t.body is null then old.case_count else t.case_count end,
-               case when t.body is null then old.cpu_time_ms else t.cpu_time_ms end,
-               case when t.body is null then old.compile_time_ms else t.compile_time_ms end
-        from tagged t join judge_requests old on old.submission_id = t.id and old.generation = t.from_generation
-        returning submission_id
-    )
-    update submissions s
-    set state = 'pending', generation = t.generation, last_generation = t.generation,
-        lane = case when t.keeps_place then s.lane else $8 end,
-        fair_tag = case when t.keeps_place then s.fair_tag else t.fair_tag end
-    from tagged t join request r on r.submission_id = t.id
-    where s.id = t.id and s.generation = t.from_generation
-    returning s.id, s.generation";
-
 /// Begins the new generations inside the caller's transaction and says which were begun. Not in the answer: submissions that are not
 /// the tenant's, have moved on, or have no request text.
 pub(super) async fn mint(
@@ -125,32 +82,7 @@ pub(super) async fn mint(
             Some((item, operator::rejudge(&row.standing, row.newest_heard)))
         })
         .collect();
-    if planned.is_empty() {
-        return Ok(HashMap::new());
-    }
-    let fact = |pick: fn(&JudgeRequest) -> u32| {
-        let number = |item: &(&Anew, Generation)| {
-            item.0.request.as_ref().map(|request| i32::try_from(pick(request)).unwrap_or(i32::MAX))
-        };
-        planned.iter().map(number).collect::<Vec<_>>()
-    };
-    let text = |item: &(&Anew, Generation)| item.0.request.as_ref().map(|request| request.text.clone());
-    let minted: Vec<(Uuid, i32)> = statement::<(SqlUuid, Integer)>(MINT)
-        .bind::<Array<SqlUuid>, _>(planned.iter().map(|item| item.0.submission.0).collect::<Vec<_>>())
-        .bind::<Array<Integer>, _>(planned.iter().map(|item| item.0.from.0).collect::<Vec<_>>())
-        .bind::<Array<Integer>, _>(planned.iter().map(|item| item.1.0).collect::<Vec<_>>())
-        .bind::<Array<Nullable<Text>>, _>(planned.iter().map(text).collect::<Vec<_>>())
-        .bind::<Array<Nullable<Integer>>, _>(fact(|request| request.facts.cases))
-        .bind::<Array<Nullable<Integer>>, _>(fact(|request| request.facts.cpu_time_ms))
-        .bind::<Array<Nullable<Integer>>, _>(fact(|request| request.facts.compile_time_ms))
-        .bind::<Text, _>(command.lane)
-        .bind::<Nullable<SqlUuid>, _>(batch)
-        .load(connection)
-        .await?;
-    let ids: Vec<Uuid> = minted.iter().map(|(id, _)| *id).collect();
-    transitions::end_open_work(connection, &ids, "rejudged", command.by).await?;
-    transitions::requeue(connection, &Requeue::at_once(&ids, Cause::Rejudge, BudgetChange::Reset)).await?;
-    Ok(minted.into_iter().map(|(id, generation)| (SubmissionId(id), Generation(generation))).collect())
+    transitions::rejudge(connection, &planned, command, batch).await
 }
 
 /// Rejudges one submission and writes down who did it.

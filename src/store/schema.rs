@@ -407,7 +407,7 @@ diesel::table! {
         attempt_count -> Int4,
         last_error -> Nullable<Text>,
         replay -> Int4,
-    }
+        written_by -> Nullable<Int8>,    }
 }
 
 diesel::table! {

@@ -78,15 +78,4 @@ impl Streams {
         let mut set = redis::cmd("SET");
         set.arg(&key).arg(1).arg("EX").arg(1).exec_async(&mut **connection).await.map_err(|error| classify(error, &key))
     }
-
-    /// Does any of these streams hold an entry, read or not? One that is missing holds none.
-    pub async fn hold_anything(&self, destinations: &[String]) -> StreamResult<bool> {
-        let mut connection = self.connection().await?;
-        let keys: Vec<String> = destinations.iter().map(|destination| self.key(destination)).collect();
-        let mut first = redis::cmd("XREAD");
-        first.arg("COUNT").arg(1).arg("STREAMS").arg(&keys).arg(vec!["0"; keys.len()]);
-        let found: redis::Value =
-            first.query_async(&mut **connection).await.map_err(|error| classify(error, "of the lanes"))?;
-        Ok(found != redis::Value::Nil)
-    }
 }

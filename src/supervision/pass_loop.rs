@@ -7,6 +7,7 @@ use std::time::Duration;
 use actix::fut::wrap_future;
 use actix::{Actor, AsyncContext, Context, SpawnHandle};
 use tokio::sync::futures::Notified;
+use tokio::time::Instant;
 
 use super::back_off::{BackOff, full_jitter, half_jitter};
 use super::cell::ActorHandle;
@@ -16,32 +17,19 @@ use super::status::PassOutcome;
 /// An error that asks for a longer wait than this is mistaken.
 const LONGEST_HINT: Duration = Duration::from_secs(60 * 60);
 
-/// A look for work that takes this long is dear.
-const LONG: Duration = Duration::from_millis(20);
-/// Then it takes at most one part of this of the time.
-const RESTS: u32 = 20;
-
-/// What a pass that went well says it did.
+/// What a successful pass did. It decides when the next one follows.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Progress {
-    /// Something was done and more may be waiting: the next pass follows at once.
+    /// More work may be waiting: at once.
     More,
-    /// A little was done. The next pass follows after this pause, so that more comes together for it.
+    /// A small batch was handled: after this pause, so that the next batch is larger.
     Little(Duration),
-    /// There is nothing to do for now: the next pass follows a wake-up or the idle delay.
-    Idle,
-    /// The same, but the next pass without a wake-up follows only after this.
+    /// Work was done or is under way: after the actor's interval, or a wake-up.
+    Done,
+    /// The same, but not before this time unless the actor is woken.
     Rest(Duration),
-}
-
-impl Progress {
-    /// `Idle`, or a rest of twenty times as long as the look for work took, if that is long; at most `longest`.
-    ///
-    /// While somebody's transaction stays open, PostgreSQL keeps everything that is over since, and such looks walk over it.
-    pub fn idle_after(took: Duration, longest: Duration) -> Progress {
-        let rest = took.saturating_mul(RESTS).min(longest);
-        if took < LONG { Progress::Idle } else { Progress::Rest(rest) }
-    }
+    /// Nothing was found: as with `Done`, but the wait grows while that lasts.
+    Idle,
 }
 
 /// An error that knows how long it is useless to try again. Return it from a pass, bare or under a context.
@@ -59,6 +47,8 @@ pub struct Unavailable {
 pub struct PassLoop {
     handle: ActorHandle,
     back_off: BackOff,
+    /// Since when passes have found nothing and nobody has woken the actor.
+    idle_since: Option<Instant>,
 }
 
 /// What comes between this pass and the next.
@@ -117,7 +107,7 @@ impl PassLoop {
     {
         let pace = &handle.policy().passes;
         let back_off = BackOff::new(pace.back_off_base, pace.back_off_max);
-        let pass_loop = Self { handle: handle.clone(), back_off };
+        let pass_loop = Self { handle: handle.clone(), back_off, idle_since: None };
         // Due from here on: a loop that is never polled is as dead as one that ended.
         handle.cell.loop_begins();
         ctx.spawn(wrap_future(pass_loop.run(pass)))
@@ -139,8 +129,9 @@ impl PassLoop {
                 woken.set(handle.cell.wake().notified());
                 woken.as_mut().enable();
             }
+            let began = Instant::now();
             let result = self.limited(&mut pass).await;
-            let pause = self.settle(result);
+            let pause = self.settle(result, began);
             drop(running);
             self.pause(pause, woken).await;
         }
@@ -160,17 +151,20 @@ impl PassLoop {
     }
 
     /// Records how the pass ended and says what comes before the next.
-    fn settle(&mut self, result: Result<Progress, anyhow::Error>) -> Pause {
+    fn settle(&mut self, result: Result<Progress, anyhow::Error>, began: Instant) -> Pause {
+        let pace = &self.handle.policy().passes;
+        self.idle_since = matches!(result, Ok(Progress::Idle)).then(|| self.idle_since.unwrap_or(began));
         let (outcome, pause) = match result {
             Ok(progress) => {
                 self.back_off.reset();
                 match progress {
                     Progress::More => (PassOutcome::Progress, Pause::None),
                     Progress::Little(pause) => (PassOutcome::Progress, Pause::Gathering(pause)),
-                    Progress::Idle => (PassOutcome::Idle, Pause::Idle(half_jitter(self.handle.policy().passes.idle))),
-                    Progress::Rest(pause) => {
-                        let idle = half_jitter(self.handle.policy().passes.idle);
-                        (PassOutcome::Idle, Pause::Idle(pause.max(idle)))
+                    Progress::Rest(pause) => (PassOutcome::Idle, Pause::Idle(pause.max(half_jitter(pace.idle)))),
+                    Progress::Done | Progress::Idle => {
+                        let idle_for = self.idle_since.map_or(Duration::ZERO, |since| since.elapsed());
+                        let wait = half_jitter(pace.idle).max(pace.longer_wait(idle_for, began.elapsed()));
+                        (PassOutcome::Idle, Pause::Idle(wait))
                     }
                 }
             }
@@ -198,13 +192,13 @@ impl PassLoop {
     }
 
     /// Waits, but never longer than until a drain begins.
-    async fn pause(&self, pause: Pause, woken: std::pin::Pin<&mut Notified<'_>>) {
+    async fn pause(&mut self, pause: Pause, woken: std::pin::Pin<&mut Notified<'_>>) {
         let waited = async {
             match pause {
                 Pause::None => tokio::task::yield_now().await,
                 Pause::Gathering(delay) | Pause::Error(delay) => sleep(delay).await,
                 Pause::Idle(delay) => tokio::select! {
-                    () = woken => {}
+                    () = woken => self.idle_since = None,
                     () = sleep(delay) => {}
                 },
             }

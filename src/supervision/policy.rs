@@ -36,10 +36,27 @@ pub struct PassPolicy {
     pub limit: Duration,
     /// The longest wait for a wake-up after a pass that found nothing to do.
     pub idle: Duration,
+    /// While passes keep finding nothing, the wait grows up to this.
+    pub idle_max: Duration,
+    /// After a slow pass, the wait grows up to this.
+    pub rest_max: Duration,
     /// The first wait after an error is at most this; each further one doubles.
     pub back_off_base: Duration,
     /// No wait after an error is longer, unless the error itself asks for it.
     pub back_off_max: Duration,
+}
+
+/// The rest that limits a scan to a twentieth of the time. Scans become slow while another transaction stays open, because they then
+/// read all rows that have ended since.
+pub fn rest_after(scan: Duration) -> Duration {
+    scan.saturating_mul(20)
+}
+
+impl PassPolicy {
+    /// The wait of an idle or slow actor: half the time that it has been idle, or the rest after its pass.
+    pub fn longer_wait(&self, idle_for: Duration, pass_took: Duration) -> Duration {
+        (idle_for / 2).min(self.idle_max).max(rest_after(pass_took).min(self.rest_max))
+    }
 }
 
 impl Default for PassPolicy {
@@ -47,6 +64,8 @@ impl Default for PassPolicy {
         Self {
             limit: Duration::from_secs(15),
             idle: Duration::from_millis(200),
+            idle_max: Duration::ZERO,
+            rest_max: Duration::ZERO,
             back_off_base: Duration::from_millis(100),
             back_off_max: Duration::from_secs(5),
         }

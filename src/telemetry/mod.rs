@@ -43,6 +43,8 @@ metrics! {
     submissions_total: IntCounterVec ["answer"],
     /// Single submissions that wait for their commit.
     intake_uncommitted: IntGauge,
+    /// Age of the oldest open transaction of PostgreSQL, if it is over a minute.
+    long_transaction_seconds: GaugeVec ["pid", "user", "application"],
     /// Requests refused and connections closed by a resource limit.
     http_limited_total: IntCounterVec ["limit"],
     /// Bytes reserved for API request bodies.

@@ -106,8 +106,7 @@ async fn five_steps_of_deliveries_rejudges_and_a_rollback_count_exactly_once() {
     let fourth = database.submit_all(&[scoped("fourth")]).await[0];
     let fourth_attempt = database.accepted(fourth).await;
     database.execute("alter table counter_moves add constraint broken check (false) not valid").await;
-    let refused =
-        results::apply(&database.pool, &[finish(&fourth_attempt, "Accepted")], &result_rules(), 0.5, None).await;
+    let refused = results::apply(&database.pool, &[finish(&fourth_attempt, "Accepted")], &result_rules(), 0.5).await;
     assert!(matches!(refused, Err(StoreError::Refused(_))), "{refused:?}");
     assert_eq!(database.state(fourth).await, "judging", "not judged");
     assert_eq!(database.vector().await, "[3,1,3,1,3,1,3,1]");
@@ -131,7 +130,7 @@ async fn one_row_that_breaks_a_rule_takes_its_whole_batch_back() {
         .await;
 
     let batch = [finish(&good, "Accepted"), finish(&bad, "Accepted")];
-    let refused = results::apply(&database.pool, &batch, &result_rules(), 0.5, None).await;
+    let refused = results::apply(&database.pool, &batch, &result_rules(), 0.5).await;
     assert!(matches!(refused, Err(StoreError::Refused(_))), "{refused:?}");
     assert_eq!(database.vector().await, "[0,0,0,0,0,0,0,0]");
     assert_eq!(database.row("select count(*) from results").await, "0");

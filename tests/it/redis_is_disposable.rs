@@ -358,7 +358,7 @@ fn entries_that_were_acked_and_are_there_again_are_acked_as_needless() {
             restore(&mut redis, &key, copy).await;
             redis_is_another_one(relay).await;
             relay.reconcile().await;
-            relay.process.reaper.pass().await.unwrap();
+            relay.process.reaper.reap_all().await.unwrap();
             relay.dispatch().await;
             let depth = relay.engine().streams.depth("judge:default").await.unwrap();
             assert_eq!((depth.length, depth.pending), (0, 0));

@@ -241,7 +241,7 @@ fn rules() -> results::Rules {
 }
 
 async fn apply(database: &TestDatabase, incoming: &[Incoming]) -> Vec<Applied> {
-    results::apply(&database.pool, incoming, &rules(), 0.5, None).await.unwrap().applied
+    results::apply(&database.pool, incoming, &rules(), 0.5).await.unwrap().applied
 }
 
 async fn at_controller(database: &TestDatabase, count: usize) -> Vec<ToSend> {
@@ -317,11 +317,7 @@ async fn another_limit_is_believed_from_the_next_finish_on() {
     let all = at_controller(&database, 6).await;
     let with = async |at: usize, streak_max: usize| {
         let rules = results::Rules { streak_max, ..result_rules() };
-        results::apply(&database.pool, &[finish(&all[at], "SystemError")], &rules, 0.5, None)
-            .await
-            .unwrap()
-            .applied
-            .remove(0)
+        results::apply(&database.pool, &[finish(&all[at], "SystemError")], &rules, 0.5).await.unwrap().applied.remove(0)
     };
     for at in 0..3 {
         assert!(matches!(with(at, 10).await, Applied::Retry(_)));
@@ -339,7 +335,7 @@ async fn processes_that_apply_side_by_side_count_together() {
     let rules = results::Rules { streak_max: 5, ..result_rules() };
     let batches: Vec<Vec<Incoming>> =
         all.chunks(3).map(|some| some.iter().map(|attempt| finish(attempt, "SystemError")).collect()).collect();
-    let applied = batches.iter().map(|batch| results::apply(&database.pool, batch, &rules, 0.5, None));
+    let applied = batches.iter().map(|batch| results::apply(&database.pool, batch, &rules, 0.5));
     for applied in futures_util::future::join_all(applied).await {
         applied.unwrap();
     }
@@ -394,7 +390,7 @@ fn a_crash_at_any_await_of_the_pass_counts_no_failure_twice_and_leaves_none_out(
                 // Nothing is sent: what is counted may be due again soon.
                 instances::heartbeat(&relay.engine().pool, relay.engine().instance, "test").await.unwrap();
                 relay.database.execute("update instances set started_at = started_at - interval '1 minute'").await;
-                relay.process.reaper.pass().await.unwrap();
+                relay.process.reaper.reap_all().await.unwrap();
                 relay.process.bench.pass().await.unwrap();
                 if relay.database.row(JUDGING).await == "0" {
                     break;

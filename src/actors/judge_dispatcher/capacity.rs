@@ -13,13 +13,11 @@ use crate::store::clock::DatabaseClock;
 use crate::store::controller::{self, in_flight};
 use crate::store::lanes::{self, Lane};
 use crate::store::{StoreResult, instances};
+use crate::supervision::rest_after;
 use crate::telemetry::METRICS;
 
 /// Lanes, model and counts are read this often; half as often while only the cap applies, which does not adapt.
 const REFRESH: Duration = Duration::from_millis(250);
-/// Counting takes at most one part of this of the time: while another transaction stays open, PostgreSQL keeps all attempts that
-/// ended since in the index of live ones.
-const COUNTING_SHARE: u32 = 20;
 /// No count is older: it is the only news of what other replicas send and end.
 const COUNT_AGE_MAX: Duration = Duration::from_secs(10);
 
@@ -168,8 +166,13 @@ impl Desk {
             capacity.taken.entry(stream).or_default().begun -= taken.begun;
         }
         capacity.room = is_limited.then(|| Room::new(model, limit, jobs.unstarted, report.as_ref(), replicas, jobs.at));
+        let has_jobs = jobs.lanes.values().any(|count| *count > 0);
+        let had_jobs = std::mem::replace(&mut engine.signals.lock().has_jobs, has_jobs);
+        if has_jobs && !had_jobs {
+            engine.signals.reconciler.wake();
+        }
         capacity.counted = jobs.lanes;
-        capacity.count_at = Some(Instant::now() + (began.elapsed() * COUNTING_SHARE).min(COUNT_AGE_MAX));
+        capacity.count_at = Some(Instant::now() + rest_after(began.elapsed()).min(COUNT_AGE_MAX));
         Ok(())
     }
 

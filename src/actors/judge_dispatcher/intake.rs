@@ -17,7 +17,9 @@ const BATCH_MAX: usize = 64;
 
 /// One pass of the loop: reads a batch and hands it over to be handled beside the next pass.
 pub(super) async fn pass(desk: &Desk, batches: &mpsc::Sender<Batch>) -> anyhow::Result<Progress> {
-    let Some(batch) = desk.take().await? else { return Ok(Progress::Idle) };
+    let Some(batch) = desk.take().await? else {
+        return Ok(if desk.engine.signals.lock().has_jobs { Progress::Done } else { Progress::Idle });
+    };
     batches.send(batch).await.map_err(|_| anyhow::anyhow!("the batches are handled no more"))?;
     Ok(Progress::More)
 }

@@ -11,7 +11,7 @@ mod intake;
 mod sending;
 
 use std::cell::{Cell, RefCell};
-use std::collections::{HashMap, HashSet};
+use std::collections::HashSet;
 use std::rc::Rc;
 use std::sync::Arc;
 use std::time::Duration;
@@ -20,10 +20,8 @@ use actix::{Actor, AsyncContext, Context, Handler, ResponseActFuture, Supervised
 use futures_util::stream::FuturesUnordered;
 use futures_util::{FutureExt, StreamExt};
 use tokio::sync::{OwnedSemaphorePermit, Semaphore, mpsc};
-use tokio::time::Instant;
 
 use self::capacity::Capacity;
-use super::quiet::Rounds;
 use super::{Dispatch, Engine, Wake, policy};
 use crate::controller::Controller;
 use crate::protocol::shares::Turns;
@@ -40,6 +38,8 @@ pub const NAME: &str = "JudgeDispatcher";
 pub fn supervised(poll: Duration) -> Result<CheckedPolicy, PolicyError> {
     let mut policy = policy(NAME, Escalation::EndProcess);
     policy.passes.idle = poll;
+    // The StreamPublisher of this replica wakes it. Polling finds what another replica published and left.
+    policy.passes.idle_max = Duration::from_secs(3);
     policy.checked()
 }
 
@@ -64,10 +64,6 @@ pub struct Desk {
     /// One for each POST that may be under way.
     permits: Arc<Semaphore>,
     database_clock: Cell<Option<DatabaseClock>>,
-    /// Entries whose attempts PostgreSQL does not take although it answers, and since when.
-    failing: RefCell<HashMap<(String, String), Instant>>,
-    /// When attempts were begun last.
-    begun_at: Cell<Option<Instant>>,
     /// Entries being handled now: what is re-read from the own pending list must not be handled twice at once.
     in_hand: RefCell<HashSet<(String, String)>>,
     /// The own pending list must be read again: at the start and after anything that left entries there.
@@ -90,8 +86,6 @@ impl Desk {
             controller,
             rules,
             database_clock: Cell::new(None),
-            failing: RefCell::default(),
-            begun_at: Cell::new(None),
             in_hand: RefCell::new(HashSet::new()),
             reread: Cell::new(true),
             left: Cell::new(0),
@@ -141,12 +135,12 @@ impl Actor for JudgeDispatcher {
         let (desk, handle) = (Rc::clone(&self.desk), self.handle.clone());
         ctx.spawn(handle_batches(desk, handle, waiting).into_actor(self));
         let desk = Rc::clone(&self.desk);
-        let (rounds, handle) = (Rounds::of(&desk.engine), self.handle.clone());
+        let handle = self.handle.clone();
         PassLoop::spawn(&self.handle, ctx, async move || {
             let fault = desk.engine.signals.lock().turned_away().cloned();
             METRICS.breaker_open.set(i64::from(fault.is_some()));
             handle.set_blocked_by(fault.as_ref().map(|fault| &*fault.cause));
-            rounds.pass(intake::pass(&desk, &batches)).await
+            intake::pass(&desk, &batches).await
         });
     }
 }
@@ -181,7 +175,6 @@ impl Handler<Wake> for JudgeDispatcher {
     type Result = ();
 
     fn handle(&mut self, _: Wake, _: &mut Self::Context) {
-        self.desk.engine.quiet.ends();
         self.handle.wake();
     }
 }

@@ -9,7 +9,7 @@ use futures_util::stream::FuturesUnordered;
 use tokio::time::Instant;
 
 use super::{Batch, Desk, NAME};
-use crate::actors::Engine;
+use crate::actors::{Engine, isolation};
 use crate::jitter;
 use crate::kill_point::KillPoint;
 use crate::protocol::controller::answer::{Answer, Fault};
@@ -26,10 +26,6 @@ use crate::telemetry::METRICS;
 const AGAIN: Backoff = Backoff { base: Duration::from_millis(100), max: Duration::from_secs(2) };
 /// As many failures' pause before entries whose attempts could not begin may be read again; each reading counts as a delivery.
 const BEGIN_PAUSE: u32 = 4;
-/// One attempt that PostgreSQL does not take so often, while it answers, is refused.
-const ALONE_TRIES: u32 = 5;
-/// The same for outcomes. More: an outcome that is not written down is a second judging.
-const RECORD_TRIES: u32 = 6;
 /// Outcomes written down by one statement.
 const RECORD_MAX: usize = 64;
 /// Others that are still awaited are waited for so long. Nobody needs them sooner: the jobs are at the controller.
@@ -59,6 +55,7 @@ impl Desk {
             }
         }
         let begun = self.begin(&requests).await;
+        let is_to_be_retried = begun.iter().any(Option::is_none) && self.left.get() != left_before;
         for entry in &entries {
             let attempt = requests.iter().zip(&begun).find_map(|((asking, _), begun)| match begun {
                 Some(Begun::Send(to_send)) if std::ptr::eq(*asking, entry) => Some(to_send.judge_id),
@@ -99,6 +96,9 @@ impl Desk {
                 posted.into_iter().zip(recorded).filter(|(_, is)| *is).map(|(entry, _)| entry).collect();
             self.ack(&done).await;
         }
+        if is_to_be_retried {
+            tokio::time::sleep(AGAIN.ceiling(BEGIN_PAUSE)).await;
+        }
         // What is left for a newer process stays in this one's hand: met again and again, it would keep it from everything else.
         for entry in entries.iter().filter(|entry| !left.contains(entry)) {
             self.put_down(entry);
@@ -122,62 +122,31 @@ impl Desk {
         if batch.is_empty() {
             return Vec::new();
         }
-        let tried_at = Instant::now();
         match self.begin_caught(&batch).await {
-            Ok(begun) => {
-                self.begun_at.set(Some(Instant::now()));
-                return begun.into_iter().map(Some).collect();
-            }
-            Err(StoreError::Unavailable(why)) if !self.engine.pool.answers().await => {
-                log::warn!("{NAME}: {} entries stay pending: {why}", batch.len());
+            Ok(begun) => return begun.into_iter().map(Some).collect(),
+            Err(error) if error.is_outage() => {
+                log::warn!("{NAME}: {} entries stay pending: {error}", batch.len());
                 self.leaves();
-                tokio::time::sleep(AGAIN.ceiling(BEGIN_PAUSE)).await;
                 return vec![None; batch.len()];
             }
             Err(error) => log::warn!("{NAME}: {} attempts are begun one by one: {error}", batch.len()),
         }
         let mut all = Vec::with_capacity(batch.len());
         for (entry, request) in requests {
-            all.push(self.begin_alone(entry, request, tried_at).await);
+            all.push(match self.begin_caught(std::slice::from_ref(request)).await {
+                Ok(begun) => begun.into_iter().next(),
+                Err(StoreError::Refused(why)) => self.bury(entry, "attempt_refused", why, Some(request)).await,
+                Err(_) => {
+                    self.leaves();
+                    None
+                }
+            });
         }
         all
     }
 
-    /// Begins one attempt. PostgreSQL's own code of an error is not known here, so an error that repeats itself while attempts of
-    /// others are begun is taken for a refusal of this row; while none is, it is PostgreSQL's.
-    async fn begin_alone(&self, entry: &Entry, request: &Request, tried_at: Instant) -> Option<Begun> {
-        let name = (entry.key.clone(), entry.id.clone());
-        for failures in 1..=ALONE_TRIES {
-            let why = match self.begin_caught(std::slice::from_ref(request)).await {
-                Ok(begun) => {
-                    self.begun_at.set(Some(Instant::now()));
-                    self.failing.borrow_mut().remove(&name);
-                    return begun.into_iter().next();
-                }
-                Err(StoreError::Refused(why)) => return self.bury(entry, "attempt_refused", why, Some(request)).await,
-                Err(StoreError::Unavailable(why)) => why,
-            };
-            if !self.engine.pool.answers().await {
-                break;
-            }
-            if failures == ALONE_TRIES {
-                let since = *self.failing.borrow_mut().entry(name.clone()).or_insert(tried_at);
-                if self.begun_at.get().is_some_and(|begun_at| begun_at > since) {
-                    self.failing.borrow_mut().remove(&name);
-                    return self.bury(entry, "attempt_refused", why, Some(request)).await;
-                }
-            }
-            tokio::time::sleep(AGAIN.ceiling(failures)).await;
-        }
-        self.leaves();
-        None
-    }
-
-    /// A panic over these rows is a refusal of these rows.
     async fn begin_caught(&self, requests: &[Request]) -> StoreResult<Vec<Begun>> {
-        catch_item(attempts::begin(&self.engine.pool, requests, &self.rules))
-            .await
-            .unwrap_or_else(|panic| Err(StoreError::Refused(panic.to_string())))
+        isolation::caught(attempts::begin(&self.engine.pool, requests, &self.rules)).await
     }
 
     /// Sends one attempt, and the check request if the answer leaves open whose fault it is. A panic is an unknown outcome.
@@ -228,12 +197,15 @@ impl Desk {
                 log::error!("{NAME}: the outcomes of {} POSTs cannot be written down together: {why}", sent.len())
             }
         }
-        let mut recorded = Vec::with_capacity(sent.len());
-        for one in sent {
+        let alone = async |one| {
             let written = self.record_together(std::slice::from_ref(one)).await;
-            recorded.push(written.map_or_else(|why| self.leave(one, &why), |()| true));
-        }
-        recorded
+            written.map_or_else(|why| self.leave(one, &why), |()| true)
+        };
+        // Two at a time, so that one locked row does not keep the others from being recorded.
+        let numbered = sent.iter().enumerate().map(async |(index, one)| (index, alone(one).await));
+        let mut recorded: Vec<_> = futures_util::stream::iter(numbered).buffer_unordered(2).collect().await;
+        recorded.sort_unstable();
+        recorded.into_iter().map(|(_, is_recorded)| is_recorded).collect()
     }
 
     fn leave(&self, sent: &Sent, why: &str) -> bool {
@@ -242,25 +214,21 @@ impl Desk {
         false
     }
 
-    /// Writes outcomes down, however long PostgreSQL is away: forgetting one would mean a second judging.
-    /// Errors: PostgreSQL answers, and takes everything but these.
+    /// Records outcomes, however long an outage lasts: a forgotten outcome means a second judging.
+    /// Errors: the data is refused, or there are several outcomes and one of them may be the cause.
     async fn record_together(&self, sent: &[Sent]) -> Result<(), String> {
         let mut failures = 0;
-        loop {
-            let why = match attempts::record(&self.engine.pool, sent, &self.rules, jitter::fraction()).await {
-                Ok(()) => return Ok(()),
-                Err(StoreError::Refused(why)) => return Err(why),
-                Err(StoreError::Unavailable(why)) => why,
-            };
+        while let Err(error) = attempts::record(&self.engine.pool, sent, &self.rules, jitter::fraction()).await {
+            if matches!(error, StoreError::Refused(_)) || sent.len() > 1 && !error.is_outage() {
+                return Err(error.to_string());
+            }
             if failures == 0 {
-                log::warn!("{NAME}: outcomes of {} POSTs wait for PostgreSQL: {why}", sent.len());
+                log::warn!("{NAME}: the outcomes of {} POSTs wait for PostgreSQL: {error}", sent.len());
             }
             failures += 1;
-            if failures >= RECORD_TRIES && self.engine.pool.answers().await {
-                return Err(why);
-            }
             tokio::time::sleep(AGAIN.ceiling(failures)).await;
         }
+        Ok(())
     }
 
     /// Acks what is settled. A failure leaves it pending: it is met again, and found to need nothing.
@@ -271,7 +239,7 @@ impl Desk {
         if let Err(error) = self.engine.streams.ack_entries(entries.iter().copied()).await {
             log::warn!("{NAME}: {} settled entries stay pending: {error}", entries.len());
             self.leaves();
-        } else if self.engine.shortcut.may_lanes_wait() {
+        } else {
             self.engine.signals.poller.wake();
         }
     }

@@ -46,6 +46,10 @@ impl Evidence {
         finishes.push_back((now, finish));
     }
 
+    pub(super) fn has_finish_within(&self, time: Duration) -> bool {
+        self.lock().finishes.back().is_some_and(|(at, _)| at.elapsed() < time)
+    }
+
     /// The remembered finishes, the oldest first.
     pub fn finishes(&self) -> Vec<Confirmed> {
         self.lock().finishes.iter().map(|(_, finish)| *finish).collect()

@@ -14,46 +14,34 @@ use std::collections::HashMap;
 use std::sync::Arc;
 use std::time::Duration;
 
-use actix::{Actor, Context, Supervised};
 use uuid::Uuid;
 
 pub use self::evidence::Evidence;
 pub use self::position::require_known_timeline;
 use self::repair::Repair;
-use super::{Engine, policy};
+use super::Engine;
+use super::periodic::{Periodic, Schedule};
 use crate::store::recovery::{data_losses, watermarks};
 use crate::stream::StoredPosition;
-use crate::supervision::{ActorHandle, CheckedPolicy, Escalation, PassLoop, PolicyError, Progress};
+use crate::supervision::Progress;
 
 /// The actor's name.
 pub const NAME: &str = "LossDetector";
 /// Between two watermarks.
 const EVERY: Duration = Duration::from_secs(1);
-/// The same in idle mode.
+/// The same while no finishes arrive.
 const EVERY_IDLE: Duration = Duration::from_secs(3);
 
-/// How it is supervised.
-pub fn supervised() -> Result<CheckedPolicy, PolicyError> {
-    let mut policy = policy(NAME, Escalation::BackOffToAMinute);
-    policy.passes.idle = EVERY;
-    policy.passes.back_off_max = EVERY;
-    policy.checked()
-}
-
-/// The actor's work, without its loop.
-pub struct Passes {
+/// The actor.
+pub struct LossDetector {
     engine: Arc<Engine>,
     repairs: HashMap<Uuid, Repair>,
 }
 
-impl Passes {
-    /// Passes that have repaired nothing yet.
-    pub fn new(engine: Arc<Engine>) -> Passes {
-        Passes { engine, repairs: HashMap::new() }
-    }
+impl Periodic for LossDetector {
+    const SCHEDULE: Schedule = Schedule::new(NAME, EVERY).idle_up_to(EVERY_IDLE).back_off_up_to(EVERY);
 
-    /// One pass.
-    pub async fn pass(&mut self) -> anyhow::Result<Progress> {
+    async fn pass(&mut self) -> anyhow::Result<Progress> {
         let engine = &*self.engine;
         // Taken before the check, which then records the loss that explains them.
         let unknown = engine.evidence.lock().unknown.clone();
@@ -69,7 +57,14 @@ impl Passes {
                 return Ok(Progress::More);
             }
         }
-        Ok(Progress::Rest(if engine.quiet.lasts(engine).await { EVERY_IDLE } else { EVERY }))
+        Ok(if engine.evidence.has_finish_within(EVERY_IDLE) { Progress::Rest(EVERY) } else { Progress::Idle })
+    }
+}
+
+impl LossDetector {
+    /// An actor that has repaired nothing yet.
+    pub fn new(engine: Arc<Engine>) -> LossDetector {
+        LossDetector { engine, repairs: HashMap::new() }
     }
 }
 
@@ -79,7 +74,7 @@ async fn check(engine: &Engine) -> anyhow::Result<()> {
     let shared = stored.as_ref().and_then(StoredPosition::position).and_then(|position| position.watermark);
     if shared.is_none() {
         // Redis may have been flushed: the Reconciler should look.
-        engine.quiet.ends();
+        engine.signals.reconciler.wake();
     }
     let own = engine.evidence.lock().watermark;
     let copies: Vec<_> = shared.into_iter().chain(own).collect();
@@ -96,27 +91,3 @@ async fn check(engine: &Engine) -> anyhow::Result<()> {
     }
     Ok(checked.map(drop)?)
 }
-
-/// The actor.
-pub struct LossDetector {
-    handle: ActorHandle,
-    engine: Arc<Engine>,
-}
-
-impl LossDetector {
-    /// An actor for this process.
-    pub fn new(handle: ActorHandle, engine: Arc<Engine>) -> LossDetector {
-        LossDetector { handle, engine }
-    }
-}
-
-impl Actor for LossDetector {
-    type Context = Context<Self>;
-
-    fn started(&mut self, ctx: &mut Self::Context) {
-        let mut passes = Passes::new(Arc::clone(&self.engine));
-        PassLoop::spawn(&self.handle, ctx, async move || passes.pass().await);
-    }
-}
-
-impl Supervised for LossDetector {}

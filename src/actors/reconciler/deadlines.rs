@@ -1,5 +1,5 @@
 //! How the Reconciler gives up lost jobs, probes a silent or failing controller, and finds orphaned submissions. Jobs are given up
-//! together, or one by one if that fails although PostgreSQL takes writes.
+//! together, or one by one if that fails.
 
 use std::cell::{Cell, RefCell};
 use std::collections::HashMap;
@@ -9,16 +9,15 @@ use tokio::time::Instant;
 use uuid::Uuid;
 
 use super::{Engine, NAME, PAGE, found};
+use crate::actors::isolation;
 use crate::jitter;
 use crate::protocol::SubmissionId;
 use crate::protocol::controller::lost::Watch;
 use crate::protocol::controller::{Model, Outage, PROBE_JOBS, Time};
-use crate::protocol::suspects::Suspects;
 use crate::store::controller::{self, held};
-use crate::store::dead_letters::{self, DeadEntry};
+use crate::store::dead_letters::DeadEntry;
 use crate::store::recovery::lost_jobs::{self as jobs, Job};
-use crate::store::{StoreError, StoreResult, instances, recovery::orphans};
-use crate::supervision::catch_item;
+use crate::store::{StoreError, StoreResult, recovery::orphans};
 
 /// Overdue attempts that one pass ends.
 const OVERDUE_MAX: i32 = 100;
@@ -38,20 +37,20 @@ const ASIDE: Duration = Duration::from_secs(60);
 pub(super) struct Memory {
     /// How far the walk over all submissions is.
     walked_to: Cell<Uuid>,
-    /// Attempts whose end fails for no reason that PostgreSQL names.
-    suspects: RefCell<Suspects<SubmissionId>>,
     /// Submissions whose attempt could not be ended, and until when they are left alone.
     aside: RefCell<HashMap<SubmissionId, Instant>>,
     aside_for: Duration,
+    /// Callbacks or judgers were failing at the last pass, so probe jobs become due.
+    pub(super) has_outage: Cell<bool>,
 }
 
 impl Default for Memory {
     fn default() -> Memory {
         Memory {
             walked_to: Cell::new(Uuid::nil()),
-            suspects: RefCell::default(),
             aside: RefCell::default(),
             aside_for: ASIDE,
+            has_outage: Cell::new(false),
         }
     }
 }
@@ -74,6 +73,7 @@ pub(super) async fn look(engine: &Engine, memory: &Memory, listening_for: Durati
     let (pool, pace) = (&engine.pool, &engine.config.pace);
     let report = controller::report(pool).await?;
     let (model, now) = controller::read(pool).await?;
+    memory.has_outage.set(model.callbacks.is_active() || model.judging.is_active());
     let watch = Watch { lost_after: pace.lost_after, listening_for, report: report.as_ref(), now };
     jobs::mark_overtaken(pool, &model, pace.deadlines.ceiling).await?;
     let mut lost = jobs::find(pool, &model, model.lost(&watch), &memory.aside(), OVERDUE_MAX).await?;
@@ -133,25 +133,14 @@ async fn takes_probe(engine: &Engine, since: Option<Time>, outage: fn(&mut Model
     Ok(controller::change(&engine.pool, take).await? && !jobs::has_probe(&engine.pool, since).await?)
 }
 
-/// Why a transaction did not commit.
-enum Failure {
-    /// The same rows will fail again.
-    Refused(String),
-    /// An outage, or these rows: PostgreSQL may know, we do not.
-    Unexplained(String),
-    /// It waits, most likely for a lock; that is never the rows' fault.
-    Slow,
-}
-
 /// Errors: PostgreSQL is unavailable.
 async fn end(engine: &Engine, memory: &Memory, lost: &[Job]) -> StoreResult<usize> {
     if lost.is_empty() {
         return Ok(0);
     }
     match transaction(engine, lost).await {
-        Ok(ended) => return Ok(ended),
-        Err(Failure::Refused(_)) => {}
-        Err(Failure::Unexplained(_) | Failure::Slow) => instances::takes_writes(&engine.pool).await?,
+        Err(error) if !error.is_outage() => {}
+        result => return result,
     }
     let mut all = 0;
     let began = Instant::now();
@@ -165,53 +154,28 @@ async fn end(engine: &Engine, memory: &Memory, lost: &[Job]) -> StoreResult<usiz
 }
 
 async fn end_alone(engine: &Engine, memory: &Memory, one: &Job) -> StoreResult<usize> {
-    let why = match transaction(engine, &[*one]).await {
-        Ok(ended) => {
-            if ended > 0 {
-                memory.suspects.borrow_mut().got_through(&one.submission);
-            }
-            return Ok(ended);
-        }
-        Err(Failure::Refused(why)) => Some(why),
-        Err(Failure::Unexplained(why)) => {
-            instances::takes_writes(&engine.pool).await?;
-            let is_its_fault = memory.suspects.borrow_mut().failed_alone(one.submission);
-            if !is_its_fault {
-                log::warn!("{NAME}: the end of attempt {} is tried again: {why}", one.judge_id);
-            }
-            is_its_fault.then_some(why)
-        }
-        Err(Failure::Slow) => {
-            instances::takes_writes(&engine.pool).await?;
-            log::warn!("{NAME}: the end of attempt {} waits for a lock", one.judge_id);
-            None
-        }
+    let error = match transaction(engine, &[*one]).await {
+        Err(error) if !error.is_outage() => error,
+        result => return result,
     };
     memory.aside.borrow_mut().insert(one.submission, Instant::now() + memory.aside_for);
-    if let Some(why) = why {
-        bury(engine, one, why).await?;
-        memory.suspects.borrow_mut().given_up(&one.submission);
+    match error {
+        StoreError::Refused(why) => bury(engine, one, why).await?,
+        error => log::warn!("{NAME}: attempt {} will be closed later: {}", one.judge_id, error.message()),
     }
     Ok(0)
 }
 
-/// A panic over these rows is a refusal of these rows.
-async fn transaction(engine: &Engine, lost: &[Job]) -> Result<usize, Failure> {
+async fn transaction(engine: &Engine, lost: &[Job]) -> StoreResult<usize> {
     let pace = &engine.config.pace;
-    let work = catch_item(jobs::give_up(&engine.pool, lost, pace.budget, pace.retry, jitter::fraction()));
-    match tokio::time::timeout(TRANSACTION_LIMIT, work).await {
-        Ok(Ok(Ok(ended))) => Ok(ended),
-        Ok(Ok(Err(StoreError::Refused(why)))) => Err(Failure::Refused(why)),
-        Ok(Ok(Err(StoreError::Unavailable(why)))) => Err(Failure::Unexplained(why)),
-        Ok(Err(panic)) => Err(Failure::Refused(panic.to_string())),
-        Err(_) => Err(Failure::Slow),
-    }
+    let work = jobs::give_up(&engine.pool, lost, pace.budget, pace.retry, jitter::fraction());
+    isolation::limited(&engine.pool, TRANSACTION_LIMIT, work).await
 }
 
-/// One letter for each attempt. What keeps its submission from being parked, too, must not keep the letter from being written.
+/// Writes one dead letter for each attempt, however often it is called.
 async fn bury(engine: &Engine, one: &Job, why: String) -> StoreResult<()> {
     log::error!("{NAME}: the end of attempt {} is a dead letter: {why}", one.judge_id);
-    let mut letter = DeadEntry {
+    let letter = DeadEntry {
         boundary: NAME,
         cause_class: "deadline_refused",
         message: format!("its attempt {} has passed its deadline and cannot be ended: {why}", one.judge_id),
@@ -220,11 +184,5 @@ async fn bury(engine: &Engine, one: &Job, why: String) -> StoreResult<()> {
         payload: Some(Vec::new()),
         submission: Some((one.submission, one.generation)),
     };
-    let Err(error) = dead_letters::keep(&engine.pool, &letter).await else { return Ok(()) };
-    if matches!(error, StoreError::Unavailable(_)) {
-        instances::takes_writes(&engine.pool).await?;
-    }
-    letter.message = format!("{}; submission {} cannot be parked: {error}", letter.message, one.submission);
-    letter.submission = None;
-    dead_letters::keep(&engine.pool, &letter).await
+    isolation::dead_letter(&engine.pool, letter).await
 }

@@ -9,31 +9,32 @@
 //! Poison: an attempt whose end PostgreSQL does not take is ended alone, or is a dead letter; a budget that is spent parks the submission.
 
 mod deadlines;
-mod destinations;
 mod events;
+mod outbox;
 mod stranded;
 
 use std::cell::Cell;
 use std::sync::Arc;
 use std::time::Duration;
 
-use actix::{Actor, Context, Handler, Supervised};
 use tokio::time::Instant;
 
 use self::deadlines::Memory;
-use super::quiet::Rounds;
-use super::{Engine, Wake, policy};
+use super::Engine;
+use super::periodic::{Periodic, Schedule};
 use crate::store::outbox::EVENTS;
 use crate::store::recovery::lost_intents::{self, PublishedIntent};
 use crate::store::recovery::stream_losses::{self, Loss};
 use crate::store::{StoreError, lanes};
-use crate::supervision::{ActorHandle, CheckedPolicy, Escalation, PassLoop, PolicyError, Progress};
+use crate::supervision::Progress;
 use crate::telemetry::METRICS;
 
 /// The actor's name.
 pub const NAME: &str = "Reconciler";
 /// Between two passes without a call.
 const EVERY: Duration = Duration::from_secs(1);
+/// The same while no job is in flight and nothing is found.
+const EVERY_IDLE: Duration = Duration::from_secs(10);
 /// A published row may still be on its way to its mark, its reading or its attempt for this long.
 const UNDER_WAY: Duration = Duration::from_secs(10);
 /// Published rows looked at together, and how many such pages in one pass.
@@ -44,65 +45,60 @@ const RESULTS: &str = "results";
 /// No rest after a slow pass that found nothing is longer.
 const REST_MAX: Duration = Duration::from_secs(30);
 
-/// How it is supervised.
-pub fn supervised() -> Result<CheckedPolicy, PolicyError> {
-    let mut policy = policy(NAME, Escalation::BackOffToAMinute);
-    policy.passes.idle = EVERY;
-    policy.checked()
-}
-
 /// The actor.
 pub struct Reconciler {
-    handle: ActorHandle,
-    engine: Arc<Engine>,
-}
-
-impl Reconciler {
-    /// An actor for this process's streams and tables.
-    pub fn new(handle: ActorHandle, engine: Arc<Engine>) -> Reconciler {
-        Reconciler { handle, engine }
-    }
-}
-
-/// Passes that know of each other: since when callbacks can be stored, and what the look at deadlines remembers.
-pub struct Passes {
     engine: Arc<Engine>,
     listening_since: Cell<Option<Instant>>,
     memory: Memory,
 }
 
-impl Passes {
-    /// The passes of a process that has just started.
-    pub fn new(engine: Arc<Engine>) -> Passes {
-        Passes { engine, listening_since: Cell::new(None), memory: Memory::default() }
+impl Periodic for Reconciler {
+    const SCHEDULE: Schedule = Schedule::new(NAME, EVERY).idle_up_to(EVERY_IDLE).rest_up_to(REST_MAX);
+
+    async fn pass(&mut self) -> anyhow::Result<Progress> {
+        self.reconcile().await
+    }
+}
+
+impl Reconciler {
+    /// The actor of a process that has just started.
+    pub fn new(engine: Arc<Engine>) -> Reconciler {
+        Reconciler { engine, listening_since: Cell::new(None), memory: Memory::default() }
     }
 
     /// The same for a process that has stored callbacks since then.
-    pub fn listening_since(self, since: Instant) -> Passes {
-        Passes { listening_since: Cell::new(Some(since)), ..self }
+    pub fn listening_since(self, since: Instant) -> Reconciler {
+        Reconciler { listening_since: Cell::new(Some(since)), ..self }
     }
 
     /// The same, but what cannot be ended is tried again after so long.
-    pub fn setting_aside_for(self, time: Duration) -> Passes {
-        Passes { memory: self.memory.setting_aside_for(time), ..self }
+    pub fn setting_aside_for(self, time: Duration) -> Reconciler {
+        Reconciler { memory: self.memory.setting_aside_for(time), ..self }
     }
 
     /// One pass. While this process was not there, or PostgreSQL was away, callbacks may have failed: the controller gets the time to
     /// repeat them before a job counts as lost.
-    pub async fn pass(&self) -> anyhow::Result<Progress> {
+    pub async fn reconcile(&self) -> anyhow::Result<Progress> {
         let began = Instant::now();
         // Taken out, so that a pass that fails or is dropped starts this time anew.
         let listening_since = self.listening_since.take().unwrap_or(began);
         let deadlines = deadlines::look(&self.engine, &self.memory, listening_since.elapsed()).await;
         self.listening_since.set(deadlines.is_ok().then_some(listening_since));
         let streams = restore_streams(&self.engine).await;
-        let is_away = |error: &anyhow::Error| matches!(error.downcast_ref(), Some(StoreError::Unavailable(_)));
+        let is_away = |error: &anyhow::Error| {
+            matches!(error.downcast_ref(), Some(StoreError::Unavailable(_) | StoreError::Temporary { .. }))
+        };
         if streams.as_ref().is_err_and(is_away) {
             self.listening_since.set(None);
         }
-        // There may be more of what was found, and it has waited long enough.
-        let findings = deadlines? + streams?;
-        Ok(if findings > 0 { Progress::Idle } else { Progress::idle_after(began.elapsed(), REST_MAX) })
+        Ok(if deadlines? + streams? > 0 {
+            // There may be more, so even a slow pass is repeated soon.
+            Progress::Rest(EVERY / 2)
+        } else if self.memory.has_outage.get() || self.engine.signals.lock().has_jobs {
+            Progress::Done
+        } else {
+            Progress::Idle
+        })
     }
 }
 
@@ -122,7 +118,8 @@ fn found(kind: &str, count: usize) {
 /// Creates what is missing, repairs what was lost, then looks for single entries that are gone. One broken stream does not stop the
 /// others. Returns how much was found.
 async fn restore_streams(engine: &Engine) -> anyhow::Result<usize> {
-    destinations::quarantine_unknown(engine).await?;
+    outbox::quarantine_unknown(engine).await?;
+    outbox::rescan(engine).await?;
     let (mut count, mut failure) = (0, None);
     let mut note = |destination: &str, result: anyhow::Result<()>| {
         if let Err(error) = result {
@@ -237,24 +234,4 @@ pub(crate) async fn create_streams(engine: &Engine) -> anyhow::Result<()> {
         create_if_missing(engine, &destination).await?;
     }
     Ok(())
-}
-
-impl Actor for Reconciler {
-    type Context = Context<Self>;
-
-    fn started(&mut self, ctx: &mut Self::Context) {
-        let (passes, rounds) = (Passes::new(Arc::clone(&self.engine)), Rounds::of(&self.engine));
-        PassLoop::spawn(&self.handle, ctx, async move || rounds.pass(passes.pass()).await);
-    }
-}
-
-impl Supervised for Reconciler {}
-
-impl Handler<Wake> for Reconciler {
-    type Result = ();
-
-    fn handle(&mut self, _: Wake, _: &mut Self::Context) {
-        self.engine.quiet.ends();
-        self.handle.wake();
-    }
 }

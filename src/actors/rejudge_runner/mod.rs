@@ -11,11 +11,10 @@ mod replays;
 use std::sync::Arc;
 use std::time::Duration;
 
-use actix::{Actor, Context, Supervised};
 use uuid::Uuid;
 
-use super::quiet::Rounds;
-use super::{Engine, policy};
+use super::Engine;
+use super::periodic::{Periodic, Schedule};
 use crate::protocol::SubmissionId;
 use crate::protocol::heng::json::Problem;
 use crate::protocol::heng::request::Patch;
@@ -24,7 +23,7 @@ use crate::store::rejudge_batches::work::{self, Next, Open};
 use crate::store::rejudge_batches::{NewBatch, shadows};
 use crate::store::results::Rules;
 use crate::store::{Pool, StoreError};
-use crate::supervision::{ActorHandle, CheckedPolicy, Escalation, PassLoop, PolicyError, Progress, catch_item};
+use crate::supervision::{Progress, catch_item};
 use crate::telemetry::METRICS;
 
 /// The actor's name.
@@ -42,23 +41,14 @@ const APPLIED_TOGETHER: i32 = 20;
 /// Shadows withdrawn in one transaction.
 const WITHDRAWN_TOGETHER: i32 = 500;
 
-/// How it is supervised.
-pub fn supervised() -> Result<CheckedPolicy, PolicyError> {
-    let mut policy = policy(NAME, Escalation::BackOffToAMinute);
-    policy.passes.idle = EVERY;
-    policy.checked()
-}
-
 /// The actor.
-pub struct RejudgeRunner {
-    handle: ActorHandle,
-    engine: Arc<Engine>,
-}
+pub struct RejudgeRunner(pub Arc<Engine>);
 
-impl RejudgeRunner {
-    /// An actor for this process's tables.
-    pub fn new(handle: ActorHandle, engine: Arc<Engine>) -> RejudgeRunner {
-        RejudgeRunner { handle, engine }
+impl Periodic for RejudgeRunner {
+    const SCHEDULE: Schedule = Schedule::new(NAME, EVERY);
+
+    async fn pass(&mut self) -> anyhow::Result<Progress> {
+        pass(&self.0).await
     }
 }
 
@@ -207,15 +197,3 @@ fn in_words(problems: &[Problem]) -> String {
     let rest = if more > 0 { format!("; and {more} more problems") } else { String::new() };
     format!("the patched request breaks rules: {}{rest}", shown.join("; "))
 }
-
-impl Actor for RejudgeRunner {
-    type Context = Context<Self>;
-
-    fn started(&mut self, ctx: &mut Self::Context) {
-        let engine = Arc::clone(&self.engine);
-        let rounds = Rounds::of(&engine);
-        PassLoop::spawn(&self.handle, ctx, async move || rounds.pass(pass(&engine)).await);
-    }
-}
-
-impl Supervised for RejudgeRunner {}

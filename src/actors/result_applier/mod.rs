@@ -4,7 +4,7 @@
 //! Takes: `ApplyResults` of verified finishes, and entries of the `results` stream that waited for PostgreSQL.
 //! Leaves: one transaction per batch: inbox row, verdict, counters, the outbox event; then the answer, or the ack.
 //! If it dies here: the finish is sent or delivered again, and finds its inbox row and the submission's state.
-//! Poison: a batch that fails while PostgreSQL takes writes is applied one by one; the bad one alone becomes a dead letter.
+//! Poison: a batch that fails is applied one by one; a finish that PostgreSQL refuses because of its data becomes a dead letter.
 
 mod spilled;
 mod transaction;
@@ -23,11 +23,8 @@ use tokio::sync::{Notify, oneshot};
 use tokio::time::Instant;
 
 pub(super) use self::spilled::from_stream;
-use self::transaction::Same;
-use super::shortcut::Onward;
 use super::{ApplyResults, Effect, Engine, NotApplied, policy};
 use crate::kill_point::KillPoint;
-use crate::protocol::suspects::Suspects;
 use crate::store::results::Incoming;
 use crate::supervision::{ActorHandle, CheckedPolicy, Escalation, PassLoop, PolicyError, Progress};
 
@@ -49,6 +46,7 @@ const START: &str = "0";
 pub fn supervised() -> Result<CheckedPolicy, PolicyError> {
     let mut policy = policy(NAME, Escalation::EndProcess);
     policy.passes.idle = SPILL_POLL;
+    policy.passes.idle_max = Duration::from_secs(1);
     // A single body of ten mebibytes: read in 5 s, applied in 15, and PostgreSQL asked whether that was its own fault.
     policy.passes.limit = Duration::from_secs(30);
     policy.passes.back_off_max = Duration::from_secs(1);
@@ -66,8 +64,6 @@ type Answer = oneshot::Sender<Result<Vec<Effect>, NotApplied>>;
 /// What waits for the next transaction. Whoever sent it still has it, or the stream does.
 pub struct Bench {
     engine: Arc<Engine>,
-    /// Where the events go.
-    onward: Option<Onward>,
     queue: RefCell<VecDeque<(Vec<Incoming>, Answer)>>,
     /// Something was added to it.
     came: Notify,
@@ -79,23 +75,19 @@ pub struct Bench {
     /// So many entries are read at once. Half as many after each look that did not end well, down to a single one: two hundred bodies of
     /// ten mebibytes are more than Redis answers in time, and would be asked for in vain for ever.
     spill_count: Cell<usize>,
-    /// Finishes that fail although PostgreSQL takes writes. Its error codes do not reach us, so their number must tell.
-    suspects: RefCell<Suspects<Same>>,
 }
 
 impl Bench {
     /// A bench with nothing on it.
-    pub fn new(engine: Arc<Engine>, onward: Option<Onward>) -> Bench {
+    pub fn new(engine: Arc<Engine>) -> Bench {
         Bench {
             spill_count: Cell::new(engine.config.pace.batch),
             engine,
-            onward,
             queue: RefCell::default(),
             came: Notify::new(),
             spill_seen_at: RefCell::default(),
             reread_after: RefCell::new(Some(START.to_owned())),
             left_over: Cell::default(),
-            suspects: RefCell::default(),
         }
     }
 
@@ -112,7 +104,7 @@ impl Bench {
         }
         let has_looked = Notify::new();
         let look = async {
-            let progress = self.look_into_redis().await;
+            let progress = self.apply_spilled().await;
             has_looked.notify_one();
             progress
         };
@@ -126,13 +118,6 @@ impl Bench {
         };
         let (progress, served) = tokio::join!(look, serve);
         served.and(progress)
-    }
-
-    async fn look_into_redis(&self) -> anyhow::Result<Progress> {
-        if self.engine.quiet.lasts(&self.engine).await {
-            return Ok(Progress::Idle);
-        }
-        self.apply_spilled().await
     }
 
     /// Transactions for what waits, and for what comes meanwhile. While one of them waits for the disk, the next may work; but only for
@@ -208,9 +193,9 @@ impl Bench {
 }
 
 impl ResultApplier {
-    /// An actor that sends events `onward`.
-    pub fn new(handle: ActorHandle, engine: Arc<Engine>, onward: Option<Onward>) -> ResultApplier {
-        ResultApplier { handle, bench: Rc::new(Bench::new(engine, onward)) }
+    /// An actor with an empty queue.
+    pub fn new(handle: ActorHandle, engine: Arc<Engine>) -> ResultApplier {
+        ResultApplier { handle, bench: Rc::new(Bench::new(engine)) }
     }
 }
 
@@ -226,7 +211,7 @@ impl Actor for ResultApplier {
 impl Supervised for ResultApplier {
     fn restarting(&mut self, _: &mut Self::Context) {
         // Whoever waits gets no answer and sends or spills again.
-        self.bench = Rc::new(Bench::new(Arc::clone(&self.bench.engine), self.bench.onward.clone()));
+        self.bench = Rc::new(Bench::new(Arc::clone(&self.bench.engine)));
     }
 }
 

@@ -75,7 +75,6 @@ impl From<tokio_postgres::Error> for ConnectError {
             ),
             _ if text.contains("does not support TLS") => (Cause::Rejected, "; turn it on there, or change sslmode"),
             _ if text.contains("password missing") => (Cause::Rejected, "; add it to DATABASE_URL"),
-            _ if text.contains("does not allow writes") => (Cause::ReadOnly, ""),
             _ => (Cause::Unreachable, ""),
         };
         ConnectError::new(cause, text + advice)

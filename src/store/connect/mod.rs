@@ -8,6 +8,8 @@ mod liveness;
 mod requirements;
 mod scarcity;
 mod session;
+mod socket;
+pub mod sqlstate;
 mod target;
 
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError, Weak};

@@ -7,15 +7,13 @@ use std::time::Duration;
 use diesel::connection::InstrumentationEvent;
 use diesel_async::pooled_connection::PoolableConnection;
 use diesel_async::{AsyncConnection, AsyncPgConnection};
-use futures_util::FutureExt;
 use tokio::task::JoinSet;
-use tokio_postgres::config::{Host, SslMode};
-use tokio_postgres::{Client, NoTls, SimpleQueryMessage};
-use tokio_postgres_rustls::MakeRustlsConnect;
+use tokio_postgres::config::TargetSessionAttrs;
+use tokio_postgres::{Client, SimpleQueryMessage};
 
 use super::link::{Link, Owner, Server};
 use super::target::Target;
-use super::{Cause, ConnectError, Connector, liveness};
+use super::{Cause, ConnectError, Connector, liveness, socket};
 use crate::stale_connections::monotonic_ms;
 use crate::store::timeline::{self, Timeline};
 
@@ -45,25 +43,7 @@ pub(super) struct Login {
 impl Login {
     /// The caller limits the time.
     pub(super) async fn to(target: &Target, server: Server, purpose: Purpose) -> Result<Login, ConnectError> {
-        let endpoint = &target.endpoints[server.endpoint];
-        let mut config = target.common.clone();
-        config.application_name(purpose.application_name).port(endpoint.port);
-        match &endpoint.host {
-            Host::Tcp(name) => config.host(name),
-            Host::Unix(directory) => config.host_path(directory).ssl_mode(SslMode::Disable),
-        };
-        if let Some(address) = server.address {
-            config.hostaddr(address);
-        }
-        let (client, socket) = if config.get_ssl_mode() == SslMode::Disable {
-            let (client, socket) = config.connect(NoTls).await?;
-            (client, socket.boxed())
-        } else {
-            let tls =
-                target.tls.client_config().map_err(|error| ConnectError::new(Cause::Rejected, format!("{error:#}")))?;
-            let (client, socket) = config.connect(MakeRustlsConnect::new(tls)).await?;
-            (client, socket.boxed())
-        };
+        let (client, socket) = socket::open(target, server, purpose.application_name).await?;
         let (link, mut tasks) = (Arc::new(Link::new(server, purpose.owner)), JoinSet::new());
         let driven = Arc::clone(&link);
         tasks.spawn(async move {
@@ -75,7 +55,15 @@ impl Login {
         });
         let mut login = Login { client, link, tasks, is_read_only: false, is_standby: false };
         login.identify().await?;
-        Ok(login)
+        match (target.common.get_target_session_attrs(), login.is_read_only) {
+            (TargetSessionAttrs::ReadWrite, true) => {
+                Err(ConnectError::new(Cause::ReadOnly, "the database does not allow writes"))
+            }
+            (TargetSessionAttrs::ReadOnly, false) => {
+                Err(ConnectError::new(Cause::Unreachable, "it takes writes, which target_session_attrs rules out"))
+            }
+            _ => Ok(login),
+        }
     }
 
     async fn identify(&mut self) -> Result<(), ConnectError> {

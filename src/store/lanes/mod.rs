@@ -38,12 +38,6 @@ pub async fn list(pool: &Pool) -> StoreResult<Vec<Lane>> {
     Ok(query.load(&mut pool.get().await?).await?)
 }
 
-/// Each lane's fair-queueing clock: the tag of the last row claimed. New submissions get at least this tag.
-pub async fn clocks(pool: &Pool) -> StoreResult<Vec<(String, i64)>> {
-    let sql = "select 'judge:' || lane, virtual_tag from lane_clocks";
-    Ok(statement::<(Text, BigInt)>(sql).load(&mut pool.get().await?).await?)
-}
-
 /// Counts, by lane, the live attempts that are within their deadline. `offset 0` forces a lookup per attempt instead of
 /// a scan of all submissions.
 pub async fn in_flight(pool: &Pool) -> StoreResult<Vec<(String, i64)>> {

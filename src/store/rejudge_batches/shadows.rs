@@ -29,45 +29,6 @@ pub fn tenant_of_shadows(tenant: &str) -> String {
     format!("~shadow:{tenant}")
 }
 
-/// Makes shadows with their intents, and marks their items, in one statement. A submission that has moved on since its text was read, or has
-/// none, is left out. The key is the batch's and the submission's: no submission has two shadows in a batch.
-const BEGIN: &str = "
-    with item as (
-        select * from unnest($3::uuid[], $4::int[], $5::text[], $6::int[], $7::int[], $8::int[], $9::uuid[], $10::uuid[])
-            with ordinality as item (id, from_generation, body, case_count, cpu_time_ms, compile_time_ms, shadow_id, event_id, place)
-    ), tagged as (
-        select item.*, s.user_id, s.problem_id, s.external_id, s.verdict, old.body as old_body, old.case_count as old_case_count,
-               old.cpu_time_ms as old_cpu_time_ms, old.compile_time_ms as old_compile_time_ms,
-               greatest(clock.virtual_tag, coalesce(last.fair_tag, 0))
-                   + row_number() over (partition by s.user_id order by item.place) as fair_tag
-        from item join submissions s on s.id = item.id and s.generation = item.from_generation
-        join judge_requests old on old.submission_id = s.id and old.generation = s.generation
-        join lane_clocks clock on clock.lane = $11
-        left join lateral (
-            select newest.fair_tag from submissions newest
-            where newest.tenant = $2 and newest.user_id = s.user_id and newest.lane = $11
-            order by newest.id desc limit 1
-        ) last on true
-    ), shadow as (
-        insert into submissions (id, tenant, idempotency_key, body_hash, external_id, user_id, problem_id, lane, fair_tag)
-        select shadow_id, $2, $1::text || ':' || id::text, sha256(convert_to(id::text, 'UTF8')), external_id, user_id, problem_id, $11,
-               fair_tag
-        from tagged order by id
-    ), request as (
-        insert into judge_requests (submission_id, generation, body, case_count, cpu_time_ms, compile_time_ms)
-        select shadow_id, 1, coalesce(body, old_body), case when body is null then old_case_count else case_count end,
-               case when body is null then old_cpu_time_ms else cpu_time_ms end,
-               case when body is null then old_compile_time_ms else compile_time_ms end
-        from tagged
-    ), intent as (
-        insert into outbox_events (event_id, aggregate_id, aggregate_sequence, generation, destination, event_type, cause, fair_tag)
-        select event_id, shadow_id, 1, 1, 'judge:' || $11, 'JudgeRequested', 'rejudge', fair_tag from tagged
-    )
-    update rejudge_items i
-    set state = 'begun', generation = t.from_generation, verdict_before = t.verdict, shadow_id = t.shadow_id,
-        updated_at = clock_timestamp()
-    from tagged t where i.batch_id = $1 and i.submission_id = t.id and i.state = 'waiting'";
-
 /// Begins the shadows of these items inside the caller's transaction; returns how many.
 pub(super) async fn begin(
     connection: &mut AsyncPgConnection,
@@ -80,7 +41,7 @@ pub(super) async fn begin(
         items.iter().map(number).collect::<Vec<_>>()
     };
     let fresh = || items.iter().map(|_| Uuid::now_v7()).collect::<Vec<_>>();
-    let begun = command(BEGIN)
+    let begun = command(include_str!("begin_shadows.sql"))
         .bind::<SqlUuid, _>(batch)
         .bind::<Text, _>(tenant_of_shadows(command_of.tenant))
         .bind::<Array<SqlUuid>, _>(items.iter().map(|item| item.submission.0).collect::<Vec<_>>())

@@ -6,28 +6,30 @@ use diesel::sql_types::{Array, Binary, Bool, Integer, Nullable, Text, Uuid as Sq
 use diesel_async::{AsyncPgConnection, RunQueryDsl};
 use uuid::Uuid;
 
-use super::verdicts::{PLAIN_VERDICTS, VERDICTS, number_events, write_verdicts};
 use super::{Blame, Decided, Row, Rules, counters};
 use crate::protocol::Verdict;
 use crate::protocol::model::Cause;
 use crate::protocol::submission::{Applied, State};
-use crate::store::StoreResult;
-use crate::store::outbox::{Lease, Leased, milliseconds};
+use crate::store::outbox::milliseconds;
 use crate::store::statement::command;
-use crate::store::transitions::{self, BudgetChange, Park, Requeue};
+use crate::store::transitions::{self, BudgetChange, Judge, Park, Requeue};
+use crate::store::{StoreError, StoreResult};
 
 /// Writes everything.
 pub(super) async fn write(
     connection: &mut AsyncPgConnection,
     decided: &[Decided<'_>],
-    rows: &mut HashMap<Uuid, Row>,
+    rows: &HashMap<Uuid, Row>,
     before: &HashMap<Uuid, Option<Verdict>>,
     blame: Option<&Blame>,
     rules: &Rules,
     random: f64,
 ) -> StoreResult<()> {
     lock_attempts(connection, decided).await?;
-    write_verdicts_with(VERDICTS, connection, decided, rows, before, None).await?;
+    write_verdicts(connection, decided, rows, before).await?;
+    let judged = decided.iter().filter(|one| matches!(one.applied, Applied::Verdict(_)));
+    let judged: Vec<Uuid> = judged.map(|one| one.incoming.submission.0).collect();
+    transitions::end_overtaken_work(connection, &judged).await?;
     write_retries(connection, decided, rows, blame, rules, random).await?;
     let finished: Vec<Uuid> = decided.iter().map(|one| one.incoming.judge_id.0).collect();
     transitions::forget_withdrawn(connection, &finished).await?;
@@ -50,38 +52,29 @@ async fn lock_attempts(connection: &mut AsyncPgConnection, decided: &[Decided<'_
     Ok(())
 }
 
-/// Writes verdicts of live attempts that nothing else waits for. The same statements each time. Returns the events that were leased.
-pub(super) async fn write_plain(
+/// Writes attempts, results, verdicts and counter deltas in one round trip. Verdicts of live attempts need no more.
+pub(super) async fn write_verdicts(
     shared: &AsyncPgConnection,
     decided: &[Decided<'_>],
-    rows: &mut HashMap<Uuid, Row>,
+    rows: &HashMap<Uuid, Row>,
     before: &HashMap<Uuid, Option<Verdict>>,
-    lease: Option<Lease>,
-) -> StoreResult<Vec<Leased>> {
-    write_verdicts_with(PLAIN_VERDICTS, shared, decided, rows, before, lease).await
-}
-
-/// The statements travel together, in their order.
-async fn write_verdicts_with(
-    sql: &'static str,
-    shared: &AsyncPgConnection,
-    decided: &[Decided<'_>],
-    rows: &mut HashMap<Uuid, Row>,
-    before: &HashMap<Uuid, Option<Verdict>>,
-    lease: Option<Lease>,
-) -> StoreResult<Vec<Leased>> {
-    let payloads = number_events(decided, rows);
-    // All are waited for, whatever fails: the first failure is the reason of those behind it.
+) -> StoreResult<()> {
+    let verdicts: Vec<Judge<'_>> = decided
+        .iter()
+        .filter_map(|one| {
+            let Applied::Verdict(verdict) = one.applied else { return None };
+            Some(Judge { finish: one.incoming, verdict, row: rows.get(&one.incoming.submission.0)? })
+        })
+        .collect();
+    // All are awaited even if one fails.
     let (attempts, results, verdicts, counters) = tokio::join!(
         biased;
         write_attempts(shared, decided),
         write_results(shared, decided),
-        write_verdicts(sql, shared, payloads, lease),
+        transitions::judge(shared, &verdicts),
         counters::note(shared, decided, rows, before),
     );
-    attempts.and(results)?;
-    let leased = verdicts?;
-    counters.map(|()| leased)
+    StoreError::cause_among([attempts, results, verdicts, counters])
 }
 
 /// Ends attempts, counts repetitions, and creates the row of an attempt that only its URL knows (a failover lost it). In the order in which
@@ -186,7 +179,7 @@ async fn write_results(connection: &AsyncPgConnection, decided: &[Decided<'_>]) 
 async fn write_retries(
     connection: &mut AsyncPgConnection,
     decided: &[Decided<'_>],
-    rows: &mut HashMap<Uuid, Row>,
+    rows: &HashMap<Uuid, Row>,
     blame: Option<&Blame>,
     rules: &Rules,
     random: f64,

@@ -7,7 +7,6 @@ mod blame;
 mod counters;
 mod effects;
 mod read;
-mod verdicts;
 
 use std::collections::{HashMap, HashSet};
 
@@ -17,8 +16,8 @@ use std::time::Duration;
 use uuid::Uuid;
 
 use self::blame::Blame;
-use self::read::{AttemptRow, Read, Row, lock_and_read};
-use super::outbox::{Lease, Leased};
+pub(super) use self::read::Row;
+use self::read::{AttemptRow, Read, lock_and_read};
 use super::statement::{command, statement};
 use super::transaction::Transaction;
 use super::{Pool, StoreError, StoreResult, controller};
@@ -103,24 +102,15 @@ pub struct Done {
     pub applied: Vec<Applied>,
     /// Finishes that came to nothing and were not kept either: enough of their attempt are.
     pub not_kept: usize,
-    /// Events that were leased when they were written: the caller publishes them.
-    pub leased: Vec<Leased>,
     /// Jobs whose finish was their first callback.
     pub starts: Vec<Start>,
 }
 
 /// Applies finishes in one transaction and says what they did.
 ///
-/// With a `lease` the events of first verdicts are leased. Errors: `Refused` when the rows of at least one of them break a rule; apply them one
-/// by one to find it.
-pub async fn apply(
-    pool: &Pool,
-    incoming: &[Incoming],
-    rules: &Rules,
-    random: f64,
-    lease: Option<Lease>,
-) -> StoreResult<Done> {
-    match apply_as(pool, incoming, rules, random, Pace::Together(lease)).await {
+/// Errors: `Refused` when the rows of at least one of them break a rule; apply them one by one to find it.
+pub async fn apply(pool: &Pool, incoming: &[Incoming], rules: &Rules, random: f64) -> StoreResult<Done> {
+    match apply_as(pool, incoming, rules, random, Pace::Together).await {
         // Perhaps something of it has happened already, which is no error: it is looked at first then.
         Err(StoreError::Refused(_)) => apply_as(pool, incoming, rules, random, Pace::StepByStep).await,
         done => done,
@@ -130,8 +120,8 @@ pub async fn apply(
 /// How effects are written.
 #[derive(Clone, Copy, PartialEq, Eq)]
 enum Pace {
-    /// All at once if there are only plain verdicts, the inbox rows and the commit among them. Their events are leased with this.
-    Together(Option<Lease>),
+    /// All at once if there are only plain verdicts, the inbox rows and the commit among them.
+    Together,
     /// Each step after the answer to the one before.
     StepByStep,
 }
@@ -142,11 +132,11 @@ async fn apply_as(pool: &Pool, incoming: &[Incoming], rules: &Rules, random: f64
     let (begun, read) = tokio::join!(biased; transaction.begin(), lock_and_read(transaction.shared(), incoming));
     begun?;
     let mut batch = decide_all(transaction.alone(), incoming, read?, rules).await?;
-    if let (Pace::Together(lease), true) = (pace, batch.is_plain()) {
+    if pace == Pace::Together && batch.is_plain() {
         KillPoint::Applying.pass();
-        let leased = write_together(&transaction, &mut batch, lease).await?;
+        write_together(&transaction, &batch).await?;
         transaction.over();
-        return Ok(Done { leased, ..batch.done(0) });
+        return Ok(batch.done(0));
     }
     let not_kept = write_step_by_step(transaction.alone(), &mut batch, rules, random).await?;
     transaction.end().await?;
@@ -186,7 +176,7 @@ impl Batch<'_> {
 
     fn done(self, not_kept: usize) -> Done {
         let applied = self.decided.into_iter().map(|one| one.applied).collect();
-        Done { applied, not_kept, leased: Vec::new(), starts: self.starts }
+        Done { applied, not_kept, starts: self.starts }
     }
 }
 
@@ -208,11 +198,7 @@ async fn decide_all<'a>(
 }
 
 /// Plain verdicts: everything travels at once. Errors: `Refused` also when an inbox row is there already.
-async fn write_together(
-    transaction: &Transaction<'_>,
-    batch: &mut Batch<'_>,
-    lease: Option<Lease>,
-) -> StoreResult<Vec<Leased>> {
+async fn write_together(transaction: &Transaction<'_>, batch: &Batch<'_>) -> StoreResult<()> {
     let shared = transaction.shared();
     let ids: Vec<Uuid> = batch.decided.iter().map(|one| inbox_id(one.incoming.judge_id, &one.applied)).collect();
     let (entered, written, committed) = tokio::join!(
@@ -221,12 +207,10 @@ async fn write_together(
             let sql = "insert into processed_events (consumer_name, event_id) select $1, id from unnest($2::uuid[]) as id";
             command(sql).bind::<Text, _>(CONSUMER).bind::<Array<SqlUuid>, _>(&ids).execute(&mut &*shared).await
         },
-        effects::write_plain(shared, &batch.decided, &mut batch.rows, &batch.before, lease),
+        effects::write_verdicts(shared, &batch.decided, &batch.rows, &batch.before),
         transaction.commit("commit -- verdicts"),
     );
-    entered?;
-    let leased = written?;
-    committed.map(|()| leased)
+    StoreError::cause_among([entered.map(drop).map_err(StoreError::from), written, committed])
 }
 
 async fn write_step_by_step(

@@ -17,20 +17,20 @@ use crate::store::statement::{command, statement};
 use crate::store::{StoreError, StoreResult, controller};
 
 /// What the row lock shows of a submission, as far as its verdict needs it.
-pub(super) struct Row {
-    pub(super) tenant: String,
-    pub(super) external_id: Option<String>,
-    pub(super) user_id: String,
-    pub(super) problem_id: String,
-    pub(super) contest_id: Option<String>,
-    pub(super) course_id: Option<String>,
-    pub(super) standing: Standing,
-    pub(super) counted: Option<Verdict>,
-    pub(super) last_sequence: i64,
-    pub(super) case_count: u32,
-    pub(super) is_excluded: bool,
+pub(in crate::store) struct Row {
+    pub tenant: String,
+    pub external_id: Option<String>,
+    pub user_id: String,
+    pub problem_id: String,
+    pub contest_id: Option<String>,
+    pub course_id: Option<String>,
+    pub standing: Standing,
+    pub counted: Option<Verdict>,
+    pub last_sequence: i64,
+    pub case_count: u32,
+    pub is_excluded: bool,
     /// Does it have an open dead letter or a quarantined row?
-    pub(super) needs_operator: bool,
+    pub needs_operator: bool,
 }
 
 pub(super) struct AttemptRow {

@@ -2,17 +2,30 @@
 //!
 //! The caller opens the transaction, locks the submissions, and has `protocol` decide. Submissions are always locked first, in the
 //! order of their ids; then the controller's row; then attempts.
+//!
+//! Only `submit` and `requeue` write intents. The step from `pending` to `judging` writes nothing to the outbox; it is part of the
+//! statement that begins an attempt.
 
+mod cancel;
+mod exclude;
+mod judge;
 mod park;
+mod rejudge;
 mod requeue;
+mod submit;
 
 use diesel::sql_types::{Array, Text, Uuid as SqlUuid};
 use diesel_async::{AsyncPgConnection, RunQueryDsl};
 use uuid::Uuid;
 
+pub(super) use self::cancel::cancel;
+pub(super) use self::exclude::set_excluded;
+pub(super) use self::judge::{Judge, end_overtaken_work, judge};
 pub(super) use self::park::park_with;
 pub use self::park::{Park, park};
+pub(super) use self::rejudge::rejudge;
 pub(super) use self::requeue::{BudgetChange, Requeue, requeue};
+pub(super) use self::submit::submit;
 use super::StoreResult;
 use super::statement::command;
 
@@ -31,23 +44,6 @@ pub(super) async fn close_attempts(
     Ok(())
 }
 
-/// The higher fence keeps a publisher that still holds an intent from marking it.
-const END_OPEN_WORK: &str = "
-    with superseded as (
-        update outbox_events
-        set superseded_at = clock_timestamp(), claimed_by = null, claim_until = null, claim_fence = claim_fence + 1,
-            quarantined_at = null
-        where aggregate_id = any($1) and destination <> 'events' and published_at is null and superseded_at is null
-    ), closed as (
-        update judge_attempts set state = 'closed', close_reason = $2, finished_at = clock_timestamp()
-        where submission_id = any($1) and purpose = 'live' and finished_at is null
-        returning judge_id
-    ), withdrawn as (
-        insert into withdrawn_jobs select judge_id from closed
-    )
-    update dead_letters set resolved_at = clock_timestamp(), resolved_by = $3, resolution = $2
-    where submission_id = any($1) and resolved_at is null";
-
 /// Ends what is open of these submissions: unpublished intents and their quarantine, the live attempt, dead letters.
 pub(super) async fn end_open_work(
     connection: &mut AsyncPgConnection,
@@ -55,13 +51,24 @@ pub(super) async fn end_open_work(
     reason: &str,
     by: &str,
 ) -> StoreResult<()> {
+    end(connection, ids, reason, by, reason).await
+}
+
+async fn end(
+    connection: &mut AsyncPgConnection,
+    ids: &[Uuid],
+    reason: &str,
+    by: &str,
+    resolution: &str,
+) -> StoreResult<()> {
     if ids.is_empty() {
         return Ok(());
     }
-    command(END_OPEN_WORK)
+    command(include_str!("end_open_work.sql"))
         .bind::<Array<SqlUuid>, _>(ids)
         .bind::<Text, _>(reason)
         .bind::<Text, _>(by)
+        .bind::<Text, _>(resolution)
         .execute(connection)
         .await?;
     Ok(())

@@ -53,27 +53,6 @@ impl Requeue {
     }
 }
 
-const REQUEUE: &str = "
-    with pending as (
-        update submissions s
-        set state = 'pending', updated_at = clock_timestamp(), last_sequence = s.last_sequence + 1,
-            attempts_used = case r.budget when 'keep' then s.attempts_used when 'reset' then 0
-                                          else greatest(s.attempts_used - 1, 0) end,
-            rescues_used = case r.budget when 'rescue' then s.rescues_used + 1 when 'reset' then 0 else s.rescues_used end
-        from unnest($1::uuid[], $2::uuid[], $3::text[], $4::text[], $5::int[], $6::bigint[])
-            as r (id, event_id, cause, budget, delay_ms, behind)
-        where s.id = any($1) and s.id = r.id and s.state in ('pending', 'judging', 'parked')
-        returning s.id, s.generation, s.lane, s.fair_tag, s.last_sequence, r.event_id, r.cause, r.delay_ms, r.behind
-    )
-    insert into outbox_events (event_id, aggregate_id, aggregate_sequence, generation, destination, event_type, cause,
-                               fair_tag, available_at, claim_fence)
-    select p.event_id, p.id, p.last_sequence, p.generation, 'judge:' || p.lane, 'JudgeRequested', p.cause,
-           case when p.behind = 0 then p.fair_tag else p.behind + (select virtual_tag from lane_clocks where lane = p.lane) end,
-           clock_timestamp() + p.delay_ms * interval '1 ms',
-           case when p.cause <> 'redrive' then 0
-                else coalesce((select max(o.claim_fence) from outbox_events o where o.aggregate_id = p.id), 0) + 1 end
-    from pending p";
-
 /// Makes submissions pending with a new intent each, and returns how many. Name a submission once at most.
 pub async fn requeue(connection: &mut AsyncPgConnection, all: &[Requeue]) -> StoreResult<usize> {
     if all.is_empty() {
@@ -86,7 +65,7 @@ pub async fn requeue(connection: &mut AsyncPgConnection, all: &[Requeue]) -> Sto
         BudgetChange::Reset => "reset",
     };
     let behind = |one: &Requeue| if one.retry.place == Place::Behind { BEHIND } else { 0 };
-    let requeued = command(REQUEUE)
+    let requeued = command(include_str!("requeue.sql"))
         .bind::<Array<SqlUuid>, _>(all.iter().map(|one| one.submission).collect::<Vec<_>>())
         .bind::<Array<SqlUuid>, _>(all.iter().map(Requeue::event_id).collect::<Vec<_>>())
         .bind::<Array<Text>, _>(all.iter().map(|one| one.cause.as_str()).collect::<Vec<_>>())

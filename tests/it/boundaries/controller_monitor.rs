@@ -1,6 +1,7 @@
 //! ControllerMonitor: each wrong setting is named, and the controller's report is shown and used.
 
 use judge_relay::actors::gauge_collector::collect;
+use judge_relay::actors::periodic::Periodic;
 use judge_relay::embedded::fake_controller::{Config as Fake, Flush, When};
 use judge_relay::http::Facts;
 use judge_relay::store::dead_letters::TenantScope;
@@ -124,9 +125,10 @@ fn a_controller_that_holds_no_job_has_lost_ours_and_that_costs_no_attempt() {
 
 #[test]
 fn an_idle_service_notices_that_the_controller_refuses_connections() {
-    use judge_relay::actors::controller_monitor::Passes;
+    use judge_relay::actors::controller_monitor::ControllerMonitor;
     on_relay(Options::default(), async |relay| {
-        let passes = Passes::new(relay.engine().clone(), crate::harness::process::controller(relay.engine()));
+        let passes =
+            ControllerMonitor::new(relay.engine().clone(), crate::harness::process::controller(relay.engine()));
         relay.process.monitor = passes.checking_when_idle_for(std::time::Duration::ZERO).into();
         relay.to_controller.cut();
         relay.rounds_until("select state from controller_state", "unreachable").await;

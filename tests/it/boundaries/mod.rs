@@ -8,5 +8,4 @@ mod pel_reaper;
 mod reconciler;
 mod result_applier;
 mod retention_sweeper;
-mod shortcut;
 mod stream_publisher;

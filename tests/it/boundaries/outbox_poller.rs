@@ -112,7 +112,7 @@ fn what_events_leased_is_published_although_redis_keeps_the_lanes_from_being_cla
         relay.until(&format!("select state from submissions where id = '{}'", id.0), "judged").await;
         submit_to(relay, "default", "user").await;
         relay.redis.cut();
-        let failed = relay.process.poller.pass().await;
+        let failed = relay.process.poller.publish_due().await;
         assert!(failed.is_err());
         relay.redis.restore();
         assert_eq!(
@@ -128,7 +128,7 @@ fn with_postgresql_cut_a_pass_is_an_error_and_nothing_is_lost_or_counted() {
     on_relay(Options::default(), async |relay| {
         submit_to(relay, "default", "user").await;
         relay.postgresql.cut();
-        assert!(relay.process.poller.pass().await.is_err());
+        assert!(relay.process.poller.publish_due().await.is_err());
         assert_eq!(relay.database.row(UNPUBLISHED).await, "1 0 0");
         relay.postgresql.restore();
         relay.run_until_settled().await;
@@ -161,7 +161,7 @@ async fn claim_and_publish(engine: &Engine) -> PublishReport {
     let lanes = [("judge:default".to_owned(), 10)];
     let mut rows = outbox::claim_lanes(&engine.pool, engine.instance, lease, &lanes).await.unwrap();
     rows.extend(outbox::claim_events(&engine.pool, engine.instance, lease, 10).await.unwrap());
-    publish(engine, None, PublishBatch { rows, claimed_at, lease, told: None }).await
+    publish(engine, PublishBatch { rows, claimed_at, lease }).await
 }
 
 #[test]
@@ -193,7 +193,7 @@ fn a_crash_at_any_await_of_the_poller_alone_loses_nothing() {
         relay.run_until_settled().await;
         for polls in cut_points() {
             relay.submit("// verdict: wa").await;
-            let done = polled(relay.process.poller.pass(), polls).await;
+            let done = polled(relay.process.poller.publish_due(), polls).await;
             relay.run_until_settled().await;
             if done.is_some() {
                 break;

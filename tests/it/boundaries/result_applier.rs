@@ -13,13 +13,13 @@ use crate::harness::sweep::{cut_points, polled};
 const LETTERS: &str = "select count(*) from dead_letters";
 const REFUSED: &str = "select cause_class, stream, payload is not null, submission_id is not null from dead_letters";
 
-/// Makes PostgreSQL raise an error whose code says nothing when a row of `table` is written for which `condition` holds.
-pub async fn raise(relay: &Relay, table: &str, condition: &str) {
+/// Makes PostgreSQL raise an error with this SQLSTATE when a row of `table` is written for which `condition` holds.
+pub async fn raise(relay: &Relay, table: &str, sqlstate: &str, condition: &str) {
     relay
         .database
         .execute(&format!(
             "create function {table}_fails() returns trigger language plpgsql as
-                 $$ begin if {condition} then raise exception 'for no reason'; end if; return new; end $$;
+                 $$ begin if {condition} then raise exception 'for no reason' using errcode = '{sqlstate}'; end if; return new; end $$;
              create trigger fails before insert or update on {table} for each row execute function {table}_fails()"
         ))
         .await;
@@ -133,19 +133,19 @@ fn a_finish_that_is_refused_is_one_letter_however_it_comes_and_its_neighbours_ar
 }
 
 #[test]
-fn a_finish_that_fails_for_no_reason_holds_up_nobody_and_is_a_letter_in_the_end() {
+fn a_finish_that_a_trigger_refuses_holds_up_nobody_and_is_a_dead_letter_at_once() {
     on_relay(Options::default(), async |relay| {
         let (good, bad) = (at_controller(relay).await, at_controller(relay).await);
-        raise(relay, "results", &format!("new.submission_id = '{}'", bad.submission.0)).await;
+        raise(relay, "results", "P0001", &format!("new.submission_id = '{}'", bad.submission.0)).await;
         spill(relay, &bad, "Accepted").await;
         spill(relay, &good, "Accepted").await;
         passes(relay).await;
         is(relay, good.submission, "judged 1 accepted").await;
-        assert_eq!(waiting(relay).await, (1, 1), "once is no proof");
-        assert_eq!(relay.database.row(LETTERS).await, "0");
+        assert_eq!(waiting(relay).await, (0, 0));
+        assert_eq!(relay.database.row(LETTERS).await, "1");
         let later = at_controller(relay).await;
         spill(relay, &later, "Accepted").await;
-        passes_until(relay, LETTERS, "1").await;
+        passes_until(relay, "select count(verdict) from submissions", "2").await;
         is(relay, later.submission, "judged 1 accepted").await;
         is(relay, bad.submission, "parked 1 ∅").await;
         assert_eq!(waiting(relay).await, (0, 0));
@@ -154,13 +154,14 @@ fn a_finish_that_fails_for_no_reason_holds_up_nobody_and_is_a_letter_in_the_end(
 }
 
 #[test]
-fn what_fails_twice_and_then_no_more_is_applied() {
+fn a_temporary_refusal_is_never_a_dead_letter_however_often_others_get_through() {
     on_relay(Options::default(), async |relay| {
         let attempt = at_controller(relay).await;
-        raise(relay, "results", "true").await;
-        for _ in 0..2 {
-            let applied = relay.process.bench.apply(&[finish(&attempt, "Accepted")]).await.unwrap();
-            assert_eq!(applied, [None]);
+        raise(relay, "results", "40P01", &format!("new.submission_id = '{}'", attempt.submission.0)).await;
+        for _ in 0..6 {
+            let finishes = [finish(&attempt, "Accepted"), finish(&at_controller(relay).await, "Accepted")];
+            let applied = relay.process.bench.apply(&finishes).await.unwrap();
+            assert!(matches!(applied[..], [None, Some(_)]), "{applied:?}");
         }
         relay.database.execute("drop trigger fails on results").await;
         relay.process.bench.apply(&[finish(&attempt, "Accepted")]).await.unwrap();
@@ -173,7 +174,7 @@ fn what_fails_twice_and_then_no_more_is_applied() {
 #[test]
 fn when_every_finish_fails_for_no_reason_none_is_buried() {
     on_relay(Options::default(), async |relay| {
-        raise(relay, "results", "true").await;
+        raise(relay, "results", "XX000", "true").await;
         let mut attempts = Vec::new();
         for _ in 0..5 {
             attempts.push(at_controller(relay).await);
@@ -196,7 +197,7 @@ fn when_every_finish_fails_for_no_reason_none_is_buried() {
 fn a_submission_that_cannot_even_be_parked_does_not_keep_its_finish_from_being_buried() {
     on_relay(Options::default(), async |relay| {
         let (good, bad) = (at_controller(relay).await, at_controller(relay).await);
-        raise(relay, "submissions", &format!("new.id = '{}'", bad.submission.0)).await;
+        raise(relay, "submissions", "P0001", &format!("new.id = '{}'", bad.submission.0)).await;
         spill(relay, &bad, "Accepted").await;
         spill(relay, &good, "Accepted").await;
         passes_until(relay, LETTERS, "1").await;

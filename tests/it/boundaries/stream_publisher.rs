@@ -18,7 +18,7 @@ async fn claim(relay: &Relay) -> Vec<Leased> {
 
 async fn publish_rows(relay: &Relay, rows: Vec<Leased>) -> PublishReport {
     let lease = relay.engine().config.pace.lease;
-    publish(relay.engine(), None, PublishBatch { rows, claimed_at: Instant::now(), lease, told: None }).await
+    publish(relay.engine(), PublishBatch { rows, claimed_at: Instant::now(), lease }).await
 }
 
 async fn length(relay: &Relay) -> usize {
@@ -169,8 +169,7 @@ fn a_batch_that_waited_until_its_lease_was_about_to_end_is_not_sent() {
         let rows = claim(relay).await;
         let pace = &relay.engine().config.pace;
         let claimed_at = Instant::now().checked_sub(pace.lease).unwrap();
-        let report =
-            publish(relay.engine(), None, PublishBatch { rows, claimed_at, lease: pace.lease, told: None }).await;
+        let report = publish(relay.engine(), PublishBatch { rows, claimed_at, lease: pace.lease }).await;
         assert!(report.outage.is_some());
         assert_eq!(length(relay).await, 0);
         relay.run_until_settled().await;

@@ -64,14 +64,21 @@ async fn a_grant_of_before_the_upgrade_covers_the_overloads_and_nobody_else_may_
 async fn functions_and_operators_that_others_put_into_the_schema_are_never_called() {
     let database = TestDatabase::fresh().await;
     // Each matches a call better than the one of pg_catalog.
-    for function in
-        ["int8send(integer) returns bytea", "to_json(text) returns json", "joined(text, bigint) returns text"]
-    {
+    for function in [
+        "int8send(integer) returns bytea",
+        "to_json(text) returns json",
+        "joined(text, bigint) returns text",
+        "cardinality(uuid[]) returns integer",
+        "unnest(uuid[]) returns uuid",
+        "unnest(uuid[], text[], integer[], integer[], integer[]) returns record",
+        "times(bigint, interval) returns interval",
+    ] {
         database
             .execute(&format!("create function public.{function} language plpgsql as $$ begin raise 'called'; end $$"))
             .await;
     }
     database.execute("create operator public.|| (leftarg = text, rightarg = bigint, function = joined)").await;
+    database.execute("create operator public.* (leftarg = bigint, rightarg = interval, function = times)").await;
     assert_eq!(outcome(&database, "t").await, "ok");
     let exposed = "select proname from pg_proc where prosecdef and ('search_path=pg_catalog, pg_temp' = any(proconfig)) is not true";
     assert_eq!(database.rows(exposed).await, [""; 0]);

@@ -77,9 +77,8 @@ fn thousands_of_rows_of_one_transaction_are_published_once_by_three_processes_at
                 assert!(rows.len() <= 200, "a batch is bounded, so that it ends inside its lease");
                 // Redis may be busy with others for longer than anybody waits: the batch is published again under the same lease.
                 loop {
-                    let batch =
-                        PublishBatch { rows: rows.clone(), claimed_at: Instant::now(), lease: LEASE, told: None };
-                    let report = publish(&engine, None, batch).await;
+                    let batch = PublishBatch { rows: rows.clone(), claimed_at: Instant::now(), lease: LEASE };
+                    let report = publish(&engine, batch).await;
                     published += report.published;
                     if report.outage.is_none() {
                         break;

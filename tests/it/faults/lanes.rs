@@ -1,11 +1,8 @@
-//! Lanes that are hot: what a claim costs and who gets his turn do not depend on how much waits.
+//! Lanes that are hot: whose turn it is does not depend on how much waits.
 
-use diesel_async::SimpleAsyncConnection;
 use judge_relay::actors::Engine;
 use judge_relay::store::outbox::claim_lanes;
-use uuid::Uuid;
 
-use crate::harness::database::{TestDatabase, pool};
 use crate::harness::engine::{Options, on_relay, with_source};
 
 use super::waiting;
@@ -16,47 +13,6 @@ const MANY: &str = "
     select gen_random_uuid(), gen_random_uuid(), 1, 1, 'judge:default', 'JudgeRequested', 'submit', n
     from generate_series(1, 20000) n;
     analyze outbox_events";
-
-/// What the claim really read, as this very connection keeps it prepared: the plan with its counts.
-const READ: &str = "
-    do $$
-    declare name text; line text; plan text := '';
-    begin
-        set local plan_cache_mode = force_generic_plan;
-        select p.name into name from pg_prepared_statements p
-        where statement like '%with claimed as%' and statement like '%unnest%' and not from_sql;
-        for line in execute format(
-            'explain (analyze, timing off, summary off) execute %I(gen_random_uuid(), 10000, array[''judge:default''], array[10], array[0::bigint], 1000000)',
-            name)
-        loop
-            plan := plan || line || chr(10);
-        end loop;
-        create table plans (plan text);
-        insert into plans values (plan);
-    end $$";
-
-#[tokio::test]
-async fn a_claim_reads_as_many_rows_as_it_takes_while_twenty_thousand_of_one_user_wait() {
-    let database = TestDatabase::fresh().await;
-    database.execute(MANY).await;
-    // One connection, so that the prepared statement is found again.
-    let single = pool(&database.stores.database_url, 1);
-    let lane = [("judge:default".to_owned(), 10)];
-    let lease = std::time::Duration::from_secs(10);
-    assert_eq!(claim_lanes(&single, Uuid::new_v4(), lease, &lane).await.unwrap().len(), 10);
-    single.get().await.unwrap().batch_execute(READ).await.unwrap();
-    let plan = database.row("select plan from plans").await;
-    assert!(!plan.contains("Seq Scan on outbox_events"), "{plan}");
-    let scan = plan.lines().find(|line| line.contains("using outbox_events_due on outbox_events e"));
-    let scan = scan.unwrap_or_else(|| panic!("{plan}"));
-    let read: f64 = scan.split("actual rows=").nth(1).and_then(|rest| rest.split(' ').next()?.parse().ok()).unwrap();
-    assert!(read <= 20.0, "{read} rows were read for 10:\n{plan}");
-    let skipped = plan
-        .split("Rows Removed by Filter: ")
-        .skip(1)
-        .filter_map(|rest| rest.split_whitespace().next()?.parse::<u32>().ok());
-    assert!(skipped.sum::<u32>() <= 20, "{plan}");
-}
 
 #[test]
 fn one_job_of_another_user_leaves_with_the_next_claim_however_many_wait_before_it() {

@@ -33,7 +33,7 @@ fn one_pass_walks_the_whole_pending_list_page_by_page() {
         let mut redis = relay.raw_redis().await;
         let trim = [&relay.engine().streams.key(LANE), "MAXLEN", "0"];
         let _: usize = redis::cmd("XTRIM").arg(&trim).query_async(&mut redis).await.unwrap();
-        relay.process.reaper.pass().await.unwrap();
+        relay.process.reaper.reap_all().await.unwrap();
         assert_eq!(pending(relay).await, 0);
     });
 }
@@ -48,11 +48,11 @@ fn an_entry_that_was_buried_and_not_acked_stays_one_letter() {
         let key = relay.engine().streams.key(LANE);
         let copy = format!("{key}:copy");
         let _: bool = redis::cmd("COPY").arg(&key).arg(&copy).query_async(&mut redis).await.unwrap();
-        relay.process.reaper.pass().await.unwrap();
+        relay.process.reaper.reap_all().await.unwrap();
         assert_eq!((pending(relay).await, relay.database.row(LETTERS).await), (0, "3 3".to_owned()));
         let _: () = redis::cmd("RENAME").arg(&copy).arg(&key).query_async(&mut redis).await.unwrap();
         assert_eq!(pending(relay).await, 3);
-        relay.process.reaper.pass().await.unwrap();
+        relay.process.reaper.reap_all().await.unwrap();
         assert_eq!((pending(relay).await, relay.database.row(LETTERS).await), (0, "3 3".to_owned()));
     });
 }

@@ -49,7 +49,7 @@ async fn claim(engine: &Engine) -> PublishBatch {
     let lane = [("judge:default".to_owned(), 100)];
     let lease = engine.config.pace.lease;
     let rows = outbox::claim_lanes(&engine.pool, engine.instance, lease, &lane).await.unwrap();
-    PublishBatch { rows, claimed_at, lease, told: None }
+    PublishBatch { rows, claimed_at, lease }
 }
 
 #[test]
@@ -62,11 +62,11 @@ fn a_process_that_was_paused_beyond_its_lease_overwrites_nothing_of_its_successo
         relay.time_passes().await;
         let successor = reborn(relay.engine(), Uuid::new_v4());
         let batch = claim(&successor).await;
-        assert_eq!(publish(&successor, None, batch).await.published, 5);
+        assert_eq!(publish(&successor, batch).await.published, 5);
         let rows = "select event_id, claim_fence, published_at, stream_id, available_at from outbox_events order by 1";
         let before = relay.database.rows(rows).await;
         // It goes on as if nothing had happened: its clock was stopped, too, so that it believes in its lease.
-        let report = publish(relay.engine(), None, paused).await;
+        let report = publish(relay.engine(), paused).await;
         assert_eq!(report.published, 0, "{report:?}");
         assert_eq!(relay.database.rows(rows).await, before);
         assert_eq!(super::entries(relay, "judge:default").await.len(), 5, "recognised, not appended again");

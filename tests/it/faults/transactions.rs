@@ -43,7 +43,7 @@ fn while_redis_is_silent_no_transaction_is_open_and_submissions_are_taken() {
         }
         let has_ended = Cell::new(false);
         let publishing = async {
-            publish(engine, None, PublishBatch { rows, claimed_at, lease, told: None }).await;
+            publish(engine, PublishBatch { rows, claimed_at, lease }).await;
             has_ended.set(true);
         };
         let looking = async {

@@ -7,6 +7,7 @@ use std::time::{Duration, Instant};
 
 use actix_web::dev::ServerHandle;
 use judge_relay::actors::judge_dispatcher::Desk;
+use judge_relay::actors::periodic::Periodic;
 use judge_relay::actors::{Engine, counter_keeper, reconciler};
 use judge_relay::embedded::fake_controller::{Config as FakeConfig, FakeController};
 use judge_relay::embedded::stack::variables_for;
@@ -127,7 +128,7 @@ impl Relay {
 
     /// One pass of the OutboxPoller, which must go well.
     pub async fn publish(&self) {
-        self.process.poller.pass().await.expect("the rows are published");
+        self.process.poller.publish_due().await.expect("the rows are published");
     }
 
     /// A desk that takes another address for the controller's.
@@ -172,11 +173,11 @@ impl Relay {
         let beat = instances::heartbeat(&process.engine.pool, process.engine.instance, "test").await;
         note("heartbeat", beat.map_err(|error| error.to_string()));
         note("reconciler", reconciler::pass(&process.engine).await.map(drop).map_err(text));
-        note("poller", process.poller.pass().await.map(drop).map_err(text));
+        note("poller", process.poller.publish_due().await.map(drop).map_err(text));
         note("monitor", process.monitor.lock().await.pass().await.map(drop).map_err(text));
         note("dispatcher", process.desk.pass().await.map(drop).map_err(text));
         note("applier", process.bench.pass().await.map(drop).map_err(text));
-        note("reaper", process.reaper.pass().await.map(drop).map_err(text));
+        note("reaper", process.reaper.reap_all().await.map(drop).map_err(text));
         errors
     }
 

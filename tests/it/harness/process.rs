@@ -28,18 +28,16 @@ use super::database::TestDatabase;
 pub struct Process {
     /// What its actors share.
     pub engine: Arc<Engine>,
-    /// Publishes what was claimed, or leased otherwise.
-    pub publisher: Addr<StreamPublisher>,
     /// Claims and publishes.
-    pub poller: outbox_poller::Passes,
+    pub poller: outbox_poller::OutboxPoller,
     /// Reads entries and POSTs.
     pub desk: Desk,
     /// Sends the check request and polls the status.
-    pub monitor: tokio::sync::Mutex<controller_monitor::Passes>,
+    pub monitor: tokio::sync::Mutex<controller_monitor::ControllerMonitor>,
     /// Applies what waits in Redis.
     pub bench: Bench,
     /// Takes over from the dead.
-    pub reaper: pel_reaper::Passes,
+    pub reaper: pel_reaper::PelReaper,
     /// Handles what the reaper took from a lane.
     pub dispatcher: Addr<JudgeDispatcher>,
     /// Applies what the reaper took from the results.
@@ -52,10 +50,9 @@ impl Process {
         let shared = || Arc::clone(&engine);
         let arbiter = Arbiter::current();
         let for_publisher = shared();
-        let publisher =
-            supervise(&arbiter, registry, stream_publisher::supervised().expect("limits fit"), move |handle| {
-                StreamPublisher::new(handle, for_publisher, None)
-            });
+        let publisher = supervise(&arbiter, registry, stream_publisher::supervised().expect("limits fit"), move |_| {
+            StreamPublisher::new(for_publisher)
+        });
         let for_dispatcher = shared();
         let poll = engine.config.pace.poll;
         let policy = judge_dispatcher::supervised(poll).expect("limits fit");
@@ -65,15 +62,13 @@ impl Process {
         });
         let for_applier = shared();
         let policy = result_applier::supervised().expect("limits fit");
-        let applier =
-            supervise(&arbiter, registry, policy, move |handle| ResultApplier::new(handle, for_applier, None));
+        let applier = supervise(&arbiter, registry, policy, move |handle| ResultApplier::new(handle, for_applier));
         Process {
-            poller: outbox_poller::Passes::new(shared(), publisher.clone(), None),
-            publisher,
+            poller: outbox_poller::OutboxPoller::new(shared(), publisher),
             desk: Desk::new(shared(), controller(&engine)),
-            monitor: controller_monitor::Passes::new(shared(), controller(&engine)).into(),
-            bench: Bench::new(shared(), None),
-            reaper: pel_reaper::Passes::new(shared(), dispatcher.clone(), applier.clone()),
+            monitor: controller_monitor::ControllerMonitor::new(shared(), controller(&engine)).into(),
+            bench: Bench::new(shared()),
+            reaper: pel_reaper::PelReaper::new(shared(), dispatcher.clone(), applier.clone()),
             dispatcher,
             applier,
             engine,
@@ -130,8 +125,6 @@ pub fn engine(config: &Arc<Config>) -> Arc<Engine> {
         instance: Uuid::new_v4(),
         dispatching: AtomicUsize::new(0),
         signals: Default::default(),
-        quiet: Default::default(),
-        shortcut: Default::default(),
         evidence: Default::default(),
         health: Default::default(),
     })
@@ -146,8 +139,6 @@ pub fn reborn(engine: &Engine, instance: Uuid) -> Arc<Engine> {
         instance,
         dispatching: AtomicUsize::new(0),
         signals: Default::default(),
-        quiet: Default::default(),
-        shortcut: Default::default(),
         evidence: Default::default(),
         health: Default::default(),
     })
@@ -158,7 +149,7 @@ pub(super) fn front(engine: &Arc<Engine>, registry: &Registry) -> Addr<CallbackV
     let arbiter = Arbiter::current();
     let for_applier = Arc::clone(engine);
     let policy = result_applier::supervised().expect("limits fit");
-    let applier = supervise(&arbiter, registry, policy, move |handle| ResultApplier::new(handle, for_applier, None));
+    let applier = supervise(&arbiter, registry, policy, move |handle| ResultApplier::new(handle, for_applier));
     let for_verifier = Arc::clone(engine);
     let policy = callback_verifier::supervised().expect("limits fit");
     supervise(&arbiter, registry, policy, move |handle| CallbackVerifier::new(handle, for_verifier, applier))

@@ -176,7 +176,7 @@ impl TestDatabase {
 
     /// Applies finishes together.
     pub async fn apply(&self, incoming: &[Incoming]) -> Vec<Applied> {
-        results::apply(&self.pool, incoming, &result_rules(), 0.5, None).await.unwrap().applied
+        results::apply(&self.pool, incoming, &result_rules(), 0.5).await.unwrap().applied
     }
 
     /// Submits one, has it judged with this word for every case, and returns its attempt.

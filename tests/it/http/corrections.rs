@@ -12,7 +12,7 @@ use crate::harness::seed::{finish_body, incoming, result_rules, unknown_attempt}
 async fn accepted(scene: &Scene, key: &str) -> String {
     let id = scene.made(key).await;
     let finish = incoming(&unknown_attempt(SubmissionId(id.parse().unwrap()), 1), &finish_body(&["Accepted"]));
-    results::apply(&scene.pool, &[finish], &result_rules(), 0.5, None).await.unwrap();
+    results::apply(&scene.pool, &[finish], &result_rules(), 0.5).await.unwrap();
     id
 }
 

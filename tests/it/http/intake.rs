@@ -324,7 +324,7 @@ async fn submissions_that_come_while_others_are_written_are_committed_together()
 #[actix::test]
 async fn a_caller_who_hangs_up_while_he_writes_for_others_costs_them_nothing() {
     let database = TestDatabase::fresh().await;
-    let intake = Intake::new(database.pool.clone(), None);
+    let intake = Intake::new(database.pool.clone());
     let keys = ["first", "second", "writer", "other"];
     let [first, second, writer, other] = keys.map(|key| Arc::new(new_submission(key)));
     let submit = |item| Box::pin(intake.submit("judge", item));
@@ -361,7 +361,7 @@ async fn a_key_that_an_open_transaction_holds_does_not_hold_up_the_others() {
     // Nothing but the statement's own limit ends its wait for the lock.
     let patient =
         PoolOptions { application_name: "patient", size: 8, connect_limit: PATIENCE, statement_limit: PATIENCE * 10 };
-    let intake = Intake::new(Pool::new(&database.stores.database_url, &patient).expect("a pool"), None);
+    let intake = Intake::new(Pool::new(&database.stores.database_url, &patient).expect("a pool"));
     let items = ["held", "held too", "free", "held", "free too"].map(|key| Arc::new(new_submission(key)));
     let mut calls: Vec<_> = items.iter().map(|item| Box::pin(intake.submit("judge", item))).collect();
     // The first two have the pens, the others are written together.
@@ -381,7 +381,7 @@ async fn what_postgresql_does_not_take_fails_alone() {
                   $$ begin if new.user_id = 'refused' then raise 'not this one'; end if; return new; end $$;
                   create trigger refuse before insert on submissions for each row execute function refuse()";
     TestDatabase::execute(&database, refuse).await;
-    let intake = Intake::new(database.pool.clone(), None);
+    let intake = Intake::new(database.pool.clone());
     let items = ["first", "second", "good", "refused", "better"];
     let items = items.map(|key| Arc::new(NewSubmission { user_id: key.to_owned(), ..new_submission(key) }));
     // Two have the pens before the others come, so that those are written together.

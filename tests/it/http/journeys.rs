@@ -111,7 +111,7 @@ impl Walk {
             retry: Backoff { base: 60 * SECOND, max: 60 * SECOND },
             streak_max: 1_000,
         };
-        results::apply(&self.scene.pool, &[incoming], &rules, 0.5, None).await.expect("applied");
+        results::apply(&self.scene.pool, &[incoming], &rules, 0.5).await.expect("applied");
     }
 
     pub async fn run(&self, sql: &'static str) {

@@ -161,7 +161,7 @@ impl Scene {
             wake: Arc::new(move || {
                 counted.fetch_add(1, Ordering::SeqCst);
             }),
-            onward: None,
+            health: Default::default(),
             metrics: Arc::new(|| "judge_relay_up 1\n".to_owned()),
             body_limits: BodyLimits { single: 200 * 1024, batch: 300 * 1024 },
             store_limit,

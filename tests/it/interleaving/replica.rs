@@ -16,19 +16,19 @@ use futures_util::FutureExt;
 use futures_util::future::LocalBoxFuture;
 use judge_relay::actors::Engine;
 use judge_relay::actors::callback_verifier::{self, CallbackVerifier};
-use judge_relay::actors::controller_monitor::{self, ControllerMonitor};
-use judge_relay::actors::counter_keeper::{self, CounterKeeper};
-use judge_relay::actors::gauge_collector::{self, GaugeCollector};
-use judge_relay::actors::heartbeat::{self, Heartbeat};
+use judge_relay::actors::controller_monitor::ControllerMonitor;
+use judge_relay::actors::counter_keeper::CounterKeeper;
+use judge_relay::actors::gauge_collector::GaugeCollector;
+use judge_relay::actors::heartbeat::Heartbeat;
 use judge_relay::actors::judge_dispatcher::{self, JudgeDispatcher};
-use judge_relay::actors::outbox_poller::{self, OutboxPoller};
-use judge_relay::actors::pel_reaper::{self, PelReaper};
-use judge_relay::actors::reconciler::{self, Reconciler};
-use judge_relay::actors::rejudge_runner::{self, RejudgeRunner};
+use judge_relay::actors::outbox_poller::OutboxPoller;
+use judge_relay::actors::pel_reaper::PelReaper;
+use judge_relay::actors::periodic::{Periodic, PeriodicActor};
+use judge_relay::actors::reconciler::Reconciler;
+use judge_relay::actors::rejudge_runner::RejudgeRunner;
 use judge_relay::actors::result_applier::{self, ResultApplier};
-use judge_relay::actors::retention_sweeper::{self, RetentionSweeper};
-use judge_relay::actors::shortcut::Onward;
-use judge_relay::actors::steward::{self, Steward};
+use judge_relay::actors::retention_sweeper::RetentionSweeper;
+use judge_relay::actors::steward::Steward;
 use judge_relay::actors::stream_publisher::{self, StreamPublisher};
 use judge_relay::controller::Controller;
 use judge_relay::http::callbacks::{self, CallbackEndpoint};
@@ -97,6 +97,11 @@ struct Nursery<'a> {
 }
 
 impl Nursery<'_> {
+    fn periodic<P: Periodic>(&mut self, engine: &Arc<Engine>, make: impl Fn(Arc<Engine>) -> P + 'static) {
+        let engine = Arc::clone(engine);
+        self.start(P::SCHEDULE.name, || false, |handle| PeriodicActor::new(handle, move || make(Arc::clone(&engine))));
+    }
+
     /// An actor whose loop rests until it is woken. `is_busy` says what is under way beside its passes.
     fn start<A>(
         &mut self,
@@ -110,7 +115,8 @@ impl Nursery<'_> {
         let mut policy = Policy::new(name, Escalation::BackOffToAMinute);
         policy.hang_after = 2 * NEVER;
         // After an error the next pass may follow as soon as any time has passed: when, is the story's to say.
-        policy.passes = PassPolicy { limit: NEVER, idle: NEVER, back_off_base: MOMENT, back_off_max: MOMENT };
+        policy.passes =
+            PassPolicy { limit: NEVER, idle: NEVER, back_off_base: MOMENT, back_off_max: MOMENT, ..policy.passes };
         let handle = self.registry.enroll(policy.checked().expect("limits fit"));
         self.actors.push((name, handle.clone()));
         let context = Context::new();
@@ -141,20 +147,15 @@ impl Replica {
         let own = reborn(&engine, engine.instance);
         let held = Arc::clone(&own);
         let is_publishing = move || Arc::strong_count(&held) > 2;
-        let publisher =
-            nursery.start(stream_publisher::NAME, is_publishing, |handle| StreamPublisher::new(handle, own, None));
+        let publisher = nursery.start(stream_publisher::NAME, is_publishing, |_| StreamPublisher::new(own));
         let sending = shared();
         let dispatcher = nursery.start(
             judge_dispatcher::NAME,
             move || sending.dispatching.load(Ordering::Relaxed) > 0,
             |handle| JudgeDispatcher::new(handle, shared(), controller.clone()),
         );
-        nursery.start(outbox_poller::NAME, loop_only, |handle| {
-            OutboxPoller::new(handle, shared(), publisher.clone(), None)
-        });
-        let onward = Onward { engine: shared(), poller: None, publisher: publisher.recipient(), dispatcher: None };
-        let applier =
-            nursery.start(result_applier::NAME, loop_only, |handle| ResultApplier::new(handle, shared(), Some(onward)));
+        nursery.periodic(&engine, move |engine| OutboxPoller::new(engine, publisher.clone()));
+        let applier = nursery.start(result_applier::NAME, loop_only, |handle| ResultApplier::new(handle, shared()));
         let calls = Rc::new(());
         let called = Rc::clone(&calls);
         let verifier = nursery.start(
@@ -162,19 +163,16 @@ impl Replica {
             move || Rc::strong_count(&called) > 2,
             |handle| CallbackVerifier::new(handle, shared(), applier.clone()),
         );
-        nursery
-            .start(pel_reaper::NAME, loop_only, |handle| PelReaper::new(handle, shared(), dispatcher, applier.clone()));
-        nursery.start(controller_monitor::NAME, loop_only, |handle| {
-            ControllerMonitor::new(handle, shared(), controller.clone())
-        });
-        nursery.start(reconciler::NAME, loop_only, |handle| Reconciler::new(handle, shared()));
-        nursery.start(rejudge_runner::NAME, loop_only, |handle| RejudgeRunner::new(handle, shared()));
-        nursery.start(counter_keeper::NAME, loop_only, |handle| CounterKeeper::new(handle, shared()));
-        nursery.start(retention_sweeper::NAME, loop_only, |handle| RetentionSweeper::new(handle, shared()));
-        nursery.start(heartbeat::NAME, loop_only, |handle| Heartbeat::new(handle, shared(), engine.pool.clone()));
-        nursery.start(gauge_collector::NAME, loop_only, |handle| GaugeCollector::new(handle, shared()));
-        let all = nursery.registry.clone();
-        nursery.start(steward::NAME, loop_only, |handle| Steward::new(handle, shared(), all));
+        nursery.periodic(&engine, move |engine| PelReaper::new(engine, dispatcher.clone(), applier.clone()));
+        let controller = controller.clone();
+        nursery.periodic(&engine, move |engine| ControllerMonitor::starting(engine, controller.clone()));
+        nursery.periodic(&engine, Reconciler::new);
+        nursery.periodic(&engine, RejudgeRunner);
+        nursery.periodic(&engine, CounterKeeper);
+        nursery.periodic(&engine, RetentionSweeper);
+        nursery.periodic(&engine, |engine| Heartbeat::new(engine.instance, engine.pool.clone()));
+        nursery.periodic(&engine, GaugeCollector::new);
+        nursery.periodic(&engine, Steward::factory(nursery.registry.clone()));
         let door = Data::new(CallbackEndpoint::new(Arc::clone(&engine.config), verifier));
         let app = Rc::new(init_service(App::new().configure(|service| callbacks::configure(service, door))).await);
         let door: Door = Rc::new(move |request: TestRequest| {

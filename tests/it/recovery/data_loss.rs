@@ -4,7 +4,8 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use judge_relay::actors::Engine;
-use judge_relay::actors::loss_detector::{Evidence, Passes};
+use judge_relay::actors::loss_detector::{Evidence, LossDetector};
+use judge_relay::actors::periodic::Periodic;
 use judge_relay::protocol::{CallbackKind, Generation, JudgeId, SubmissionId};
 use judge_relay::store::recovery::data_losses::{self, MissingSubmission};
 use judge_relay::store::recovery::lost_results::Confirmed;
@@ -46,7 +47,7 @@ async fn restore(relay: &Relay) {
 
 /// Passes of a LossDetector that has just started, until nothing is left to do.
 async fn detect(engine: &Arc<Engine>) {
-    let mut passes = Passes::new(Arc::clone(engine));
+    let mut passes = LossDetector::new(Arc::clone(engine));
     while passes.pass().await.unwrap() == Progress::More {}
 }
 
@@ -93,7 +94,7 @@ fn a_restore_is_reported_with_its_range_and_every_submission_that_left_a_trace()
         restore(relay).await;
         database.execute("update lanes set paused = true where name = 'contest'").await;
         assert_eq!(relay.process.fresh_desk().pass().await.unwrap(), 1);
-        let mut passes = Passes::new(Arc::clone(engine));
+        let mut passes = LossDetector::new(Arc::clone(engine));
         while passes.pass().await.unwrap() == Progress::More {}
         finish(late_url).await;
         passes.pass().await.unwrap();

@@ -48,8 +48,8 @@ async fn events_in_table(database: &TestDatabase) -> Vec<String> {
 async fn publish_events(database: &TestDatabase, engine: &Engine) -> usize {
     database.execute("update outbox_events set available_at = clock_timestamp() where published_at is null").await;
     let rows = outbox::claim_events(&engine.pool, engine.instance, PATIENCE, 500).await.unwrap();
-    let batch = PublishBatch { rows, claimed_at: tokio::time::Instant::now(), lease: PATIENCE, told: None };
-    stream_publisher::publish(engine, None, batch).await.published
+    let batch = PublishBatch { rows, claimed_at: tokio::time::Instant::now(), lease: PATIENCE };
+    stream_publisher::publish(engine, batch).await.published
 }
 
 /// Repeats a look until its text contains `expected`, and returns that text.

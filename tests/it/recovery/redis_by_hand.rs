@@ -63,7 +63,7 @@ fn entries_that_lost_their_consumer_are_taken_over_by_the_next_pass_and_no_other
             }
             by_hand::<()>(engine, &command.replace("KEY", &engine.streams.key("judge:default"))).await;
             relay.database.execute("update instances set heartbeat_at = clock_timestamp()").await;
-            relay.process.reaper.pass().await.unwrap();
+            relay.process.reaper.reap_all().await.unwrap();
             assert_eq!(relay.jobs(), orphans, "{command}");
             relay.run_until_settled().await;
             assert_eq!(relay.jobs(), 4, "{command}");
@@ -79,7 +79,7 @@ fn nothing_is_claimed_while_redis_is_full_and_the_outage_is_one_run_of_errors() 
         relay.database.submit(3).await;
         redis.tell("CONFIG SET maxmemory 1").unwrap();
         for round in 0..6 {
-            let error = relay.process.poller.pass().await.unwrap_err().to_string();
+            let error = relay.process.poller.publish_due().await.unwrap_err().to_string();
             assert!(error.contains("maxmemory"), "{error}");
             if round % 2 == 1 {
                 relay.time_passes().await;

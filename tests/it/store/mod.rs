@@ -3,10 +3,11 @@
 
 mod attempts;
 mod counters;
+mod errors;
+mod heads;
 mod instances;
-mod leased;
 mod new_tables;
-mod open_work;
+mod open_transactions;
 mod outbox;
 mod pool;
 mod reads;

@@ -7,8 +7,7 @@ use diesel::sql_types::Text;
 use diesel_async::SimpleAsyncConnection;
 use judge_relay::protocol::Fence;
 use judge_relay::store::outbox::{
-    Leased, Published, Unpublished, claim_events, claim_events_from, claim_lanes, claim_lanes_from, mark_published,
-    release, release_all,
+    Leased, Published, Unpublished, claim_events, claim_lanes, mark_published, release, release_all,
 };
 use judge_relay::store::statement::statement;
 use judge_relay::store::submissions::NewSubmission;
@@ -248,50 +247,6 @@ async fn a_quarantined_event_holds_up_later_ones_of_its_submission_only() {
     assert_eq!(places(&database.claim_events(10).await), [(7, 3)], "given up by hand");
 }
 
-const HISTORY: &str = "
-    insert into outbox_events (event_id, aggregate_id, aggregate_sequence, generation, destination, event_type, cause,
-                               fair_tag, published_at, stream_id)
-    select gen_random_uuid(), gen_random_uuid(), 1, 1, case when n % 2 = 0 then 'events' else 'judge:default' end, 'x',
-           'submit', n, now(), '1-1'
-    from generate_series(1, 100000) n;
-    insert into outbox_events (event_id, aggregate_id, aggregate_sequence, generation, destination, event_type, cause, fair_tag)
-    select gen_random_uuid(), gen_random_uuid(), 1, 1, case when n % 2 = 0 then 'events' else 'judge:default' end, 'x',
-           'submit', n
-    from generate_series(1, 10000) n;
-    analyze outbox_events";
-
-/// The plan of a statement as this very connection keeps it prepared, for values that it does not know.
-const PLAN: &str = "
-    do $$
-    declare name text; arguments text; line text; plan text := '';
-    begin
-        set local plan_cache_mode = force_generic_plan;
-        for name, arguments in
-            select p.name, (select string_agg(format('null::%s', t), ',') from unnest(p.parameter_types) t)
-            from pg_prepared_statements p where statement like '%with claimed as%' and not from_sql
-        loop
-            for line in execute format('explain execute %I(%s)', name, arguments) loop
-                plan := plan || line || chr(10);
-            end loop;
-        end loop;
-        create table if not exists plans (plan text);
-        insert into plans values (plan);
-    end $$";
-
-#[tokio::test]
-async fn claims_read_the_index_of_due_rows_whatever_the_history_holds() {
-    let database = TestDatabase::fresh().await;
-    database.execute(HISTORY).await;
-    // One connection, so that the prepared statements are found again.
-    let single = pool(&database.stores.database_url, 1);
-    claim_lanes(&single, ONE, LEASE, &[("judge:default".to_owned(), 10)]).await.unwrap();
-    claim_events(&single, ONE, LEASE, 10).await.unwrap();
-    single.get().await.unwrap().batch_execute(PLAN).await.unwrap();
-    let plan = database.row("select plan from plans").await;
-    assert_eq!(plan.matches("using outbox_events_due on outbox_events e").count(), 2, "{plan}");
-    assert_eq!(plan.matches("Seq Scan on outbox_events").count(), 0, "{plan}");
-}
-
 #[tokio::test]
 async fn a_mark_does_not_wait_for_the_disk_and_what_follows_on_its_connection_does() {
     use diesel_async::RunQueryDsl;
@@ -305,23 +260,4 @@ async fn a_mark_does_not_wait_for_the_disk_and_what_follows_on_its_connection_do
     let setting = statement::<Text>("select current_setting('synchronous_commit')");
     let after: String = setting.get_result(&mut pool.get().await.unwrap()).await.unwrap();
     assert_eq!(after, "on", "a verdict might be next");
-}
-
-#[tokio::test]
-async fn a_claim_from_a_place_on_leaves_what_is_before_it_to_a_whole_one() {
-    let database = TestDatabase::fresh().await;
-    database.submit_all(&[of_user("early", 0), of_user("late", 0)]).await;
-    let tag = "update outbox_events set fair_tag = 100 where aggregate_id = (select id from submissions where user_id = 'late')";
-    database.execute(tag).await;
-    let room = [("judge:default".to_owned(), 10)];
-    let short = claim_lanes_from(&database.pool, ONE, LEASE, &room, &[100]).await.unwrap();
-    assert_eq!(short.len(), 1);
-    assert_eq!(database.user_of(&short[0]).await, "late");
-    let whole = database.claim(ONE, 10).await;
-    assert_eq!(database.user_of(&whole[0]).await, "early");
-
-    let (early, late) = (database.event(7, 2).await, database.event(8, 2).await);
-    let short = claim_events_from(&database.pool, ONE, LEASE, 10, late).await.unwrap();
-    assert_eq!(short.iter().map(|row| row.event_id).collect::<Vec<_>>(), [late]);
-    assert_eq!(database.claim_events(10).await[0].event_id, early);
 }

@@ -44,14 +44,14 @@ async fn attempts_and_verdicts_are_one_transaction_each_on_a_new_connection_and_
             // Its effects are written step by step, by some of the statements that verdicts have, too.
             let attempt = begun(&database, &connection).await;
             let incoming = [finish(&attempt, "SystemError")];
-            let done = results::apply(&connection, &incoming, &result_rules(), 0.5, None).await.unwrap();
+            let done = results::apply(&connection, &incoming, &result_rules(), 0.5).await.unwrap();
             assert!(matches!(done.applied[..], [Applied::Retry(_)]), "{done:?}");
         }
         for _ in 0..3 {
             let attempt = begun(&database, &connection).await;
             is_one_transaction(&database, attempt.submission.0, &written[..2]).await;
             let incoming = [finish(&attempt, "Accepted")];
-            let done = results::apply(&connection, &incoming, &result_rules(), 0.5, None).await.unwrap();
+            let done = results::apply(&connection, &incoming, &result_rules(), 0.5).await.unwrap();
             assert!(matches!(done.applied[..], [Applied::Verdict(_)]), "{done:?}");
             is_one_transaction(&database, attempt.submission.0, &written).await;
         }

@@ -21,11 +21,12 @@ async fn a_pass_that_panics_is_the_actors_failure_and_the_loop_begins_anew() {
 }
 
 #[test]
-fn whoever_looked_for_long_and_found_nothing_rests_in_proportion() {
+fn an_idle_or_slow_actor_waits_longer_up_to_its_limits() {
     let seconds = Duration::from_secs;
-    assert_eq!(Progress::idle_after(Duration::from_millis(19), seconds(30)), Progress::Idle);
-    assert_eq!(Progress::idle_after(seconds(1), seconds(30)), Progress::Rest(seconds(20)));
-    assert_eq!(Progress::idle_after(seconds(10), seconds(30)), Progress::Rest(seconds(30)));
+    let policy =
+        judge_relay::supervision::PassPolicy { idle_max: seconds(5), rest_max: seconds(30), ..Default::default() };
+    let wait = |(idle_for, took)| policy.longer_wait(seconds(idle_for), seconds(took)).as_secs();
+    assert_eq!([(0, 0), (4, 0), (60, 0), (0, 1), (60, 10)].map(wait), [0, 2, 5, 20, 30]);
 }
 
 /// The first pass asks for an hour, and somebody has news.

@@ -24,15 +24,15 @@ fn after_an_outage_nobody_is_taken_for_dead_before_everybody_had_the_time_to_say
         published(relay).await;
         held_by(relay, LANE, &other.to_string()).await;
         relay.database.execute(OUTAGE).await;
-        relay.process.reaper.pass().await.unwrap();
+        relay.process.reaper.reap_all().await.unwrap();
         assert_eq!(pending(relay, LANE).await[0].consumer, other.to_string(), "its own beat is old as well");
         beat(relay.engine().instance).await;
-        relay.process.reaper.pass().await.unwrap();
+        relay.process.reaper.reap_all().await.unwrap();
         assert_eq!(pending(relay, LANE).await[0].consumer, other.to_string(), "it has just begun to beat again");
         // The other one beats again, a little later.
         beat(other).await;
         relay.time_passes().await;
-        relay.process.reaper.pass().await.unwrap();
+        relay.process.reaper.reap_all().await.unwrap();
         assert_eq!(pending(relay, LANE).await[0].consumer, other.to_string(), "it is alive");
         relay.database.execute(&format!("delete from instances where instance_id = '{other}'")).await;
         relay.run_until_settled().await;
@@ -45,10 +45,10 @@ fn a_process_that_has_just_started_takes_nobody_for_dead() {
         published(relay).await;
         held_by(relay, LANE, DEAD).await;
         relay.database.execute("update instances set started_at = clock_timestamp()").await;
-        relay.process.reaper.pass().await.unwrap();
+        relay.process.reaper.reap_all().await.unwrap();
         assert_eq!(pending(relay, LANE).await[0].consumer, DEAD);
         relay.database.execute("delete from instances").await;
-        relay.process.reaper.pass().await.unwrap();
+        relay.process.reaper.reap_all().await.unwrap();
         assert_eq!(pending(relay, LANE).await[0].consumer, DEAD, "nor one that PostgreSQL does not know");
         relay.run_until_settled().await;
     });
@@ -69,7 +69,7 @@ fn with_postgresql_or_redis_away_nothing_changes_hands_and_nothing_is_lost() {
                 tcp_proxy.cut()
             }
             // A pass on a silent connection is given up by its loop.
-            let pass = tokio::time::timeout(Duration::from_secs(3), relay.process.reaper.pass()).await;
+            let pass = tokio::time::timeout(Duration::from_secs(3), relay.process.reaper.reap_all()).await;
             assert!(!matches!(pass, Ok(Ok(_))), "{pass:?}");
             let mut redis = relay.raw_redis().await;
             for key in before {
@@ -98,12 +98,12 @@ fn with_the_door_shut_or_the_lane_paused_requests_wait_and_finishes_do_not() {
         held_by(relay, "results", DEAD).await;
         held_by(relay, LANE, DEAD).await;
         relay.engine().signals.lock().shared_fault = Some(Fault::new(Availability::Unreachable, "down"));
-        relay.process.reaper.pass().await.unwrap();
+        relay.process.reaper.reap_all().await.unwrap();
         assert_eq!(relay.standing(finished).await, "judged 1 accepted");
         assert_eq!(pending(relay, LANE).await[0].consumer, DEAD);
         relay.engine().signals.lock().shared_fault = None;
         relay.database.execute("update lanes set paused = true").await;
-        relay.process.reaper.pass().await.unwrap();
+        relay.process.reaper.reap_all().await.unwrap();
         assert_eq!(pending(relay, LANE).await[0].consumer, DEAD);
         relay.database.execute("update lanes set paused = false").await;
         relay.run_until_settled().await;

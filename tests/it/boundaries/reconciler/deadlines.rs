@@ -138,25 +138,22 @@ fn an_attempt_whose_end_is_refused_is_parked_with_a_letter_and_keeps_no_other_fr
 }
 
 #[test]
-fn an_attempt_whose_end_fails_for_no_reason_keeps_no_other_from_ending_and_is_a_letter_in_the_end() {
+fn an_attempt_whose_end_a_trigger_refuses_keeps_no_other_from_ending_and_is_a_dead_letter() {
     on_relay(Options::default(), async |relay| {
         let [bad, one, other] = one_bad_of_three(relay).await;
-        raise(relay, "submissions", &format!("new.id = '{}'", bad.0)).await;
+        raise(relay, "submissions", "P0001", &format!("new.id = '{}'", bad.0)).await;
         let passes = long_running(relay);
         let passes = passes.setting_aside_for(std::time::Duration::ZERO);
-        for nth in 1..=3 {
-            assert_eq!(relay.database.rows(LETTERS).await, Vec::<String>::new(), "{nth}");
-            passes.pass().await.unwrap();
-            for good in [one, other] {
-                assert_eq!(relay.standing(good).await, "pending 1 ∅");
-            }
+        passes.reconcile().await.unwrap();
+        for good in [one, other] {
+            assert_eq!(relay.standing(good).await, "pending 1 ∅");
         }
         assert_eq!(relay.database.row(LETTERS).await, "Reconciler deadline_refused f");
         assert_eq!(relay.standing(bad).await, "judging 1 ∅", "it cannot even be parked");
-        passes.pass().await.unwrap();
+        passes.reconcile().await.unwrap();
         assert_eq!(relay.database.rows(LETTERS).await.len(), 1);
         relay.database.execute("drop trigger fails on submissions").await;
-        passes.pass().await.unwrap();
+        passes.reconcile().await.unwrap();
         assert_eq!(relay.standing(bad).await, "pending 1 ∅");
     });
 }
@@ -175,18 +172,22 @@ fn more_bad_ones_than_a_pass_looks_at_hide_nothing_behind_them() {
                 relay.publish().await;
                 relay.dispatch().await;
             }
-            raise(relay, "submissions", &format!("new.id <> '{}'", good.0)).await;
+            raise(relay, "submissions", "XX000", &format!("new.id <> '{}'", good.0)).await;
             let passes = long_running(relay);
-            passes.pass().await.unwrap();
+            passes.reconcile().await.unwrap();
             relay.deadlines_pass(true).await;
             let last =
                 "update judge_attempts set deadline_at = deadline_at + interval '1 minute' where submission_id = ";
             relay.database.execute(&format!("{last}'{}'", good.0)).await;
-            passes.pass().await.unwrap();
+            passes.reconcile().await.unwrap();
             assert_eq!(relay.standing(good).await, "judging 1 ∅", "a hundred were before it");
-            passes.pass().await.unwrap();
+            passes.reconcile().await.unwrap();
             assert_eq!(relay.standing(good).await, "pending 1 ∅");
-            assert_eq!(relay.database.rows(LETTERS).await, Vec::<String>::new(), "when all fail it is nobody's fault");
+            assert_eq!(
+                relay.database.rows(LETTERS).await,
+                Vec::<String>::new(),
+                "an internal error is not about the data"
+            );
         },
     );
 }
@@ -310,23 +311,23 @@ fn a_process_that_starts_and_one_that_finds_postgresql_again_give_the_controller
         hold_judging(relay);
         relay.send("// verdict: ac, never").await;
         relay.deadlines_pass(true).await;
-        reconciler::Passes::new(Arc::clone(relay.engine())).pass().await.unwrap();
+        reconciler::Reconciler::new(Arc::clone(relay.engine())).reconcile().await.unwrap();
         assert_eq!(relay.database.rows(ATTEMPTS).await, ["accepted ∅ f"], "nobody listened before the start");
         let passes = long_running(relay);
         relay.postgresql.cut();
-        passes.pass().await.unwrap_err();
+        passes.reconcile().await.unwrap_err();
         relay.postgresql.restore();
-        passes_again(async || passes.pass().await).await;
+        passes_again(async || passes.reconcile().await).await;
         assert_eq!(relay.database.rows(ATTEMPTS).await, ["accepted ∅ f"], "finishes could not be applied meanwhile");
         relay.redis.cut();
-        long_running(relay).pass().await.unwrap_err();
+        long_running(relay).reconcile().await.unwrap_err();
         assert_eq!(relay.database.rows(ATTEMPTS).await, ["closed deadline f"], "without Redis they could");
         relay.redis.restore();
     });
 }
 
 /// The passes of a process that has listened for callbacks long enough.
-fn long_running(relay: &Relay) -> reconciler::Passes {
+fn long_running(relay: &Relay) -> reconciler::Reconciler {
     let since = tokio::time::Instant::now() - relay.engine().config.pace.lost_after;
-    reconciler::Passes::new(Arc::clone(relay.engine())).listening_since(since)
+    reconciler::Reconciler::new(Arc::clone(relay.engine())).listening_since(since)
 }

@@ -1,0 +1,24 @@
+//! The search for outbox rows that no claim would find.
+
+use super::Engine;
+use crate::store::outbox::Heads;
+use crate::store::{StoreResult, quarantine};
+use crate::telemetry::METRICS;
+
+/// Quarantines and reports the rows whose destination does not exist.
+pub(super) async fn quarantine_unknown(engine: &Engine) -> StoreResult<()> {
+    for (event_id, reason) in quarantine::sweep(&engine.pool).await? {
+        METRICS.outbox_quarantined_total.inc();
+        log::error!("outbox event {event_id} is quarantined: {reason}");
+    }
+    Ok(())
+}
+
+/// Scans the outbox from its start for the OutboxPoller, which reads only changes. A crash or failover of PostgreSQL can undo a mark
+/// or repeat transaction ids, and neither shows as a change. The scan can be slow, so the poller does not do it itself.
+pub(super) async fn rescan(engine: &Engine) -> StoreResult<()> {
+    let mut heads = Heads::default();
+    heads.refresh(&engine.pool, engine.config.pace.batch).await?;
+    engine.signals.lock().rescanned = Some(heads);
+    Ok(())
+}

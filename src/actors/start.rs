@@ -1,0 +1,111 @@
+//! Starts the actors of one process: each on its thread, and after the actors whose addresses it needs.
+
+use std::sync::Arc;
+
+use actix::{Actor, Addr, Context, Recipient, Supervised};
+use actix_rt::{Arbiter, ArbiterHandle};
+
+use super::callback_verifier::{self, CallbackVerifier};
+use super::controller_monitor::ControllerMonitor;
+use super::counter_keeper::CounterKeeper;
+use super::event_log_writer::EventLogWriter;
+use super::gauge_collector::GaugeCollector;
+use super::health_reporter::HealthReporter;
+use super::heartbeat::Heartbeat;
+use super::judge_dispatcher::{self, JudgeDispatcher};
+use super::loss_detector::LossDetector;
+use super::outbox_poller::OutboxPoller;
+use super::pel_reaper::PelReaper;
+use super::periodic::{self, Periodic, PeriodicActor};
+use super::reconciler::Reconciler;
+use super::rejudge_runner::RejudgeRunner;
+use super::result_applier::{self, ResultApplier};
+use super::retention_sweeper::RetentionSweeper;
+use super::statistics_keeper::StatisticsKeeper;
+use super::steward::Steward;
+use super::stream_publisher::{self, StreamPublisher};
+use super::{Engine, Wake};
+use crate::controller::Controller;
+use crate::pools::ACTOR_THREADS;
+use crate::store::Pool;
+use crate::supervision::{ActorHandle, CheckedPolicy, PolicyError, Registry, Watchdog, supervise};
+
+/// Starts all actors, and returns the one that the callback endpoint needs.
+pub(crate) fn all(
+    engine: &Arc<Engine>,
+    heartbeat_pool: Pool,
+    registry: &Registry,
+    watchdog: &Watchdog,
+) -> anyhow::Result<Addr<CallbackVerifier>> {
+    let thread = |name: &'static str| {
+        let arbiter = Arbiter::new().handle();
+        watchdog.watch(name, &arbiter);
+        arbiter
+    };
+    let [relay, dispatch, results] = std::array::from_fn(|part| {
+        let (arbiter, pool) = (thread(ACTOR_THREADS[part]), engine.pool.clone());
+        arbiter.spawn_fn(move || pool.assign_thread(part));
+        arbiter
+    });
+    let starter = Starter { engine, registry };
+    let tls = Arc::new(crate::tls::client_config(engine.config.controller.ca_file.as_deref())?);
+    let config = Arc::clone(&engine.config);
+    // An HTTP client belongs to the thread that makes it.
+    let controller = move || Controller::new(Arc::clone(&config), Arc::clone(&tls));
+
+    engine.signals.reconciler.connect(starter.periodic(&relay, Reconciler::new)?);
+    let publisher = starter.actor(&relay, stream_publisher::supervised()?, |_, engine| StreamPublisher::new(engine))?;
+    let dispatcher = starter.actor(&dispatch, judge_dispatcher::supervised(engine.config.pace.poll)?, {
+        let controller = controller.clone();
+        move |handle, engine| JudgeDispatcher::new(handle, engine, controller())
+    })?;
+    engine.signals.dispatcher.connect(dispatcher.clone().recipient());
+    let poller = starter.periodic(&relay, move |engine| OutboxPoller::new(engine, publisher.clone()))?;
+    engine.signals.poller.connect(poller);
+    starter.periodic(&dispatch, move |engine| ControllerMonitor::starting(engine, controller()))?;
+    let applier = starter.actor(&results, result_applier::supervised()?, ResultApplier::new)?;
+    let verifier = starter.actor(&results, callback_verifier::supervised()?, {
+        let applier = applier.clone();
+        move |handle, engine| CallbackVerifier::new(handle, engine, applier)
+    })?;
+    starter.periodic(&thread("pulse"), move |engine| Heartbeat::new(engine.instance, heartbeat_pool.clone()))?;
+    starter.periodic(&relay, move |engine| PelReaper::new(engine, dispatcher.clone(), applier.clone()))?;
+    engine.signals.event_log.connect(starter.periodic(&relay, EventLogWriter::new)?);
+    starter.periodic(&relay, LossDetector::new)?;
+    starter.periodic(&relay, HealthReporter)?;
+    starter.periodic(&relay, GaugeCollector::new)?;
+    starter.periodic(&relay, CounterKeeper)?;
+    starter.periodic(&relay, StatisticsKeeper::new)?;
+    starter.periodic(&relay, RejudgeRunner)?;
+    starter.periodic(&relay, RetentionSweeper)?;
+    starter.periodic(&relay, Steward::factory(registry.clone()))?;
+    Ok(verifier)
+}
+
+/// Puts actors under supervision.
+struct Starter<'a> {
+    engine: &'a Arc<Engine>,
+    registry: &'a Registry,
+}
+
+impl Starter<'_> {
+    fn actor<A: Supervised + Actor<Context = Context<A>>>(
+        &self,
+        thread: &ArbiterHandle,
+        policy: CheckedPolicy,
+        make: impl FnOnce(ActorHandle, Arc<Engine>) -> A + Send + 'static,
+    ) -> Result<Addr<A>, PolicyError> {
+        let engine = Arc::clone(self.engine);
+        let policy = policy.hung_after(engine.config.hang_after)?;
+        Ok(supervise(thread, self.registry, policy, move |handle| make(handle, engine)))
+    }
+
+    fn periodic<P: Periodic>(
+        &self,
+        thread: &ArbiterHandle,
+        make: impl Fn(Arc<Engine>) -> P + Send + 'static,
+    ) -> Result<Recipient<Wake>, PolicyError> {
+        let make = |handle, engine| PeriodicActor::new(handle, move || make(Arc::clone(&engine)));
+        Ok(self.actor(thread, periodic::supervised::<P>(&self.engine.config)?, make)?.recipient())
+    }
+}

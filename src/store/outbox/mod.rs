@@ -1,0 +1,198 @@
+//! The `outbox_events` table: intents that must leave PostgreSQL, and who may publish them until when.
+//!
+//! A row's life: inserted beside the change that it tells of → leased (`claim`) → published (`mark_published`), or back
+//! (`release`), superseded, or quarantined. Nothing here talks to Redis.
+
+mod heads;
+
+use diesel::sql_types::{Array, BigInt, Bool, Integer, Jsonb, SmallInt, Text, Uuid as SqlUuid};
+use diesel_async::RunQueryDsl;
+use std::time::Duration;
+use uuid::Uuid;
+
+use super::statement::command;
+use super::{Pool, StoreResult};
+use crate::protocol::{Fence, Generation};
+
+pub use self::heads::{Head, Heads};
+pub use crate::protocol::outgoing::EVENTS;
+
+/// An intent whose fair tag is this far above its lane's clock waits behind all others. Its claim does not move the clock.
+pub(super) const BEHIND: i64 = 1 << 40;
+
+/// A row that this process may publish until its lease ends.
+#[derive(Clone, Debug, PartialEq)]
+pub struct Leased {
+    /// The row.
+    pub event_id: Uuid,
+    /// Names the lease in every write-back.
+    pub fence: Fence,
+    /// What it tells of.
+    pub aggregate_id: Uuid,
+    /// Its place among the aggregate's events.
+    pub aggregate_sequence: i64,
+    /// Which work of the aggregate.
+    pub generation: Generation,
+    /// `judge:<lane>` or `events`.
+    pub destination: String,
+    /// What happened or is wanted.
+    pub event_type: String,
+    /// Version of the payload's form.
+    pub schema_version: i16,
+    /// Why it was written.
+    pub cause: String,
+    /// Ids and verdicts.
+    pub payload: serde_json::Value,
+    /// When it happened, milliseconds since 1970.
+    pub occurred_ms: i64,
+    /// Which sending of it: 0 for the first, one more each time that it is sent again on purpose.
+    pub replay: i32,
+}
+
+pub(super) type LeasedTypes =
+    (SqlUuid, BigInt, SqlUuid, BigInt, Integer, Text, Text, SmallInt, Text, Jsonb, BigInt, Integer);
+
+#[derive(diesel::Queryable)]
+pub(super) struct LeasedRow {
+    event_id: Uuid,
+    fence: i64,
+    aggregate_id: Uuid,
+    aggregate_sequence: i64,
+    generation: i32,
+    destination: String,
+    event_type: String,
+    schema_version: i16,
+    cause: String,
+    payload: serde_json::Value,
+    occurred_ms: i64,
+    replay: i32,
+}
+
+impl From<LeasedRow> for Leased {
+    fn from(row: LeasedRow) -> Leased {
+        Leased {
+            event_id: row.event_id,
+            fence: Fence(row.fence),
+            aggregate_id: row.aggregate_id,
+            aggregate_sequence: row.aggregate_sequence,
+            generation: Generation(row.generation),
+            destination: row.destination,
+            event_type: row.event_type,
+            schema_version: row.schema_version,
+            cause: row.cause,
+            payload: row.payload,
+            occurred_ms: row.occurred_ms,
+            replay: row.replay,
+        }
+    }
+}
+
+/// Leases up to `room` due rows of each destination, after a scan from the start. Repeated claims should keep their [`Heads`].
+pub async fn claim_lanes(
+    pool: &Pool,
+    owner: Uuid,
+    lease: Duration,
+    rooms: &[(String, i32)],
+) -> StoreResult<Vec<Leased>> {
+    let mut limits: Vec<_> =
+        rooms.iter().map(|(destination, room)| (&**destination, room.unsigned_abs() as usize)).collect();
+    let (mut heads, mut claimed) = (Heads::default(), Vec::new());
+    loop {
+        heads.refresh(pool, limits.iter().map(|(_, limit)| *limit).max().unwrap_or_default()).await?;
+        let rows = heads.claim(pool, owner, lease, &limits).await?;
+        for (destination, limit) in &mut limits {
+            *limit -= rows.iter().filter(|row| row.destination == *destination).count();
+        }
+        claimed.extend(rows);
+        if !heads.may_hide_due_rows() {
+            return Ok(claimed);
+        }
+    }
+}
+
+/// The same for the events.
+pub async fn claim_events(pool: &Pool, owner: Uuid, lease: Duration, limit: i32) -> StoreResult<Vec<Leased>> {
+    claim_lanes(pool, owner, lease, &[(EVENTS.to_owned(), limit)]).await
+}
+
+/// A row that entered its stream.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Published {
+    /// The row.
+    pub event_id: Uuid,
+    /// The lease under which it was published.
+    pub fence: Fence,
+    /// The id of its stream entry.
+    pub stream_id: String,
+}
+
+/// What belongs to a row is looked up by its place in the list. Joined with the list, each row would be compared with all of it: PostgreSQL
+/// expects ten. Nobody waits for the disk: a mark that a crash of PostgreSQL takes back is one that was never made, and its event is then
+/// found in its stream.
+const MARK_PUBLISHED: &str = "
+    update outbox_events o
+    set published_at = clock_timestamp(), stream_id = ($3::text[])[array_position($1::uuid[], o.event_id)],
+        claimed_by = null, claim_until = null, last_error = null
+    where o.event_id = any($1) and o.claim_fence = ($2::bigint[])[array_position($1::uuid[], o.event_id)]
+      and o.published_at is null and o.superseded_at is null
+      and (select set_config('synchronous_commit', 'off', true)) is not null";
+
+/// Marks rows as published and returns how many it marked: a row whose fence has moved on belongs to somebody else.
+pub async fn mark_published(pool: &Pool, published: &[Published]) -> StoreResult<usize> {
+    let marked = command(MARK_PUBLISHED)
+        .bind::<Array<SqlUuid>, _>(published.iter().map(|row| row.event_id).collect::<Vec<_>>())
+        .bind::<Array<BigInt>, _>(published.iter().map(|row| row.fence.0).collect::<Vec<_>>())
+        .bind::<Array<Text>, _>(published.iter().map(|row| &*row.stream_id).collect::<Vec<_>>())
+        .execute(&mut pool.get().await?)
+        .await?;
+    Ok(marked)
+}
+
+/// A row that did not enter its stream.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Unpublished {
+    /// The row.
+    pub event_id: Uuid,
+    /// The lease under which it was tried.
+    pub fence: Fence,
+    /// What went wrong.
+    pub error: String,
+    /// It can never be published as it is.
+    pub is_poison: bool,
+}
+
+/// The rows are named twice, here and wherever rows are changed by a list: a plan made while the table was small would otherwise read
+/// all of it to join it with the list, and be kept.
+const RELEASE: &str = "
+    update outbox_events o
+    set claimed_by = null, claim_until = null, last_error = r.error,
+        available_at = case when r.poison then o.available_at else clock_timestamp() + $5 * interval '1 ms' end,
+        quarantined_at = case when r.poison then clock_timestamp() end
+    from unnest($1::uuid[], $2::bigint[], $3::text[], $4::bool[]) as r (event_id, fence, error, poison)
+    where o.event_id = any($1) and o.event_id = r.event_id and o.claim_fence = r.fence and o.published_at is null
+      and o.superseded_at is null";
+
+/// Gives leases up: rows are due again after `delay`, or quarantined when they are poison.
+pub async fn release(pool: &Pool, rows: &[Unpublished], delay: Duration) -> StoreResult<usize> {
+    let released = command(RELEASE)
+        .bind::<Array<SqlUuid>, _>(rows.iter().map(|row| row.event_id).collect::<Vec<_>>())
+        .bind::<Array<BigInt>, _>(rows.iter().map(|row| row.fence.0).collect::<Vec<_>>())
+        .bind::<Array<Text>, _>(rows.iter().map(|row| &*row.error).collect::<Vec<_>>())
+        .bind::<Array<Bool>, _>(rows.iter().map(|row| row.is_poison).collect::<Vec<_>>())
+        .bind::<Integer, _>(milliseconds(delay))
+        .execute(&mut pool.get().await?)
+        .await?;
+    Ok(released)
+}
+
+/// Gives up every lease of one process: its rows are due at once.
+pub async fn release_all(pool: &Pool, owner: Uuid) -> StoreResult<usize> {
+    let sql = "update outbox_events set claimed_by = null, claim_until = null
+               where claimed_by = $1 and published_at is null and superseded_at is null and quarantined_at is null";
+    Ok(command(sql).bind::<SqlUuid, _>(owner).execute(&mut pool.get().await?).await?)
+}
+
+/// Milliseconds as SQL's integer; longer than 24 days saturates.
+pub(super) fn milliseconds(duration: Duration) -> i32 {
+    i32::try_from(duration.as_millis()).unwrap_or(i32::MAX)
+}

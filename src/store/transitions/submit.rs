@@ -1,0 +1,39 @@
+//! Submit: a new submission is pending, with its request and its first intent.
+//!
+//! The statement is the PostgreSQL function `add_submissions`, so that `enqueue()` and shadow rejudges can call it too.
+
+use diesel::sql_types::{Array, Binary, Integer, Nullable, Text, Uuid as SqlUuid};
+use diesel_async::{AsyncPgConnection, RunQueryDsl};
+use uuid::Uuid;
+
+use crate::store::StoreResult;
+use crate::store::statement::statement;
+use crate::store::submissions::NewSubmission;
+
+/// Writes submissions, each of its tenant, in one statement. Returns the ids of those whose key was free and whose lane exists.
+pub async fn submit(connection: &mut AsyncPgConnection, all: &[(&str, &NewSubmission)]) -> StoreResult<Vec<Uuid>> {
+    let items = || all.iter().map(|(_, item)| *item);
+    let texts = |pick: fn(&NewSubmission) -> &str| items().map(pick).collect::<Vec<_>>();
+    let optional = |pick: fn(&NewSubmission) -> Option<&str>| items().map(pick).collect::<Vec<_>>();
+    let numbers = |pick: fn(&NewSubmission) -> i32| items().map(pick).collect::<Vec<_>>();
+    let added = statement::<SqlUuid>(include_str!("submit.sql"))
+        .bind::<Array<SqlUuid>, _>(items().map(|item| item.id.0).collect::<Vec<_>>())
+        .bind::<Array<SqlUuid>, _>(items().map(|_| Uuid::now_v7()).collect::<Vec<_>>())
+        .bind::<Array<Text>, _>(all.iter().map(|(tenant, _)| *tenant).collect::<Vec<_>>())
+        .bind::<Array<Text>, _>(texts(|item| &item.idempotency_key))
+        .bind::<Array<Binary>, _>(items().map(|item| &item.body_hash[..]).collect::<Vec<_>>())
+        .bind::<Array<Binary>, _>(items().map(|item| &item.content_hash[..]).collect::<Vec<_>>())
+        .bind::<Array<Nullable<Text>>, _>(optional(|item| item.external_id.as_deref()))
+        .bind::<Array<Text>, _>(texts(|item| &item.user_id))
+        .bind::<Array<Text>, _>(texts(|item| &item.problem_id))
+        .bind::<Array<Nullable<Text>>, _>(optional(|item| item.contest_id.as_deref()))
+        .bind::<Array<Nullable<Text>>, _>(optional(|item| item.course_id.as_deref()))
+        .bind::<Array<Text>, _>(texts(|item| &item.lane))
+        .bind::<Array<Text>, _>(texts(|item| &item.request))
+        .bind::<Array<Integer>, _>(numbers(|item| item.case_count))
+        .bind::<Array<Integer>, _>(numbers(|item| item.cpu_time_ms))
+        .bind::<Array<Integer>, _>(numbers(|item| item.compile_time_ms))
+        .load(connection)
+        .await?;
+    Ok(added)
+}
