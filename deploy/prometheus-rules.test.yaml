@@ -125,6 +125,28 @@ tests:
         eval_time: 35m
         exp_samples:
           - { labels: '{alertname="JudgeRelayEventsWait"}', value: 1 }
+  - name: JudgeRelayConsumerLag
+    interval: 1m
+    input_series:
+      - { series: 'judge_relay_actor_up{actor="OutboxPoller", instance="a"}', values: '1x40' }
+      - { series: 'judge_relay_event_consumer_lag_seconds{kind="reader", tenant="t", name="stopped"}', values: '0+60x40' }
+      - { series: 'judge_relay_event_consumer_lag_seconds{kind="reader", tenant="t", name="slow"}', values: '200x40' }
+    promql_expr_test:
+      - expr: count by (alertname) (ALERTS{alertstate="firing"})
+        eval_time: 35m
+        exp_samples:
+          - { labels: '{alertname="JudgeRelayConsumerLag"}', value: 1 }
+  - name: JudgeRelayUnreadEventsExpire
+    interval: 1m
+    input_series:
+      - { series: 'judge_relay_actor_up{actor="OutboxPoller", instance="a"}', values: '1x40' }
+      - { series: 'judge_relay_event_consumer_retention_ratio{kind="reader", tenant="t", name="stopped"}', values: '0.6x40' }
+      - { series: 'judge_relay_event_consumer_retention_ratio{kind="reader", tenant="t", name="slow"}', values: '0.4x40' }
+    promql_expr_test:
+      - expr: count by (alertname) (ALERTS{alertstate="firing"})
+        eval_time: 35m
+        exp_samples:
+          - { labels: '{alertname="JudgeRelayUnreadEventsExpire"}', value: 1 }
   - name: JudgeRelayDeadLetters
     interval: 1m
     input_series:

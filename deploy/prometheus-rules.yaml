@@ -84,6 +84,24 @@ groups:
           summary: Verdicts are not told to the judge's consumers
           action: Redis is away or refuses writes (memory, read-only), or a row is in quarantine. The log of StreamPublisher says which.
 
+      - alert: JudgeRelayConsumerLag
+        expr: max by (kind, tenant, name) (judge_relay_event_consumer_lag_seconds) > 300
+        for: 5m
+        labels: { severity: ticket }
+        annotations:
+          summary: 'The {{ $labels.kind }} {{ $labels.name }} is {{ $value | humanizeDuration }} behind'
+          action: Check that this consumer of events runs, or remove it if it is no longer used. "judge-relay status" says how.
+
+      - alert: JudgeRelayUnreadEventsExpire
+        expr: max by (kind, tenant, name) (judge_relay_event_consumer_retention_ratio) > 0.5
+        for: 1m
+        labels: { severity: page }
+        annotations:
+          summary: 'Unread events of the {{ $labels.kind }} {{ $labels.name }} have used {{ $value | humanizePercentage }} of their retention'
+          action: >-
+            At 100 % they are deleted. Repair or remove the consumer. To gain time, raise JUDGE_RELAY_KEEP_EVENTS_DAYS, or
+            JUDGE_RELAY_EVENTS_AGE_MS for a group.
+
       - alert: JudgeRelayDeadLetters
         expr: max by (cause) (judge_relay_dead_letters_open) > 0
         for: 1m

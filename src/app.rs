@@ -118,6 +118,11 @@ impl App {
             store_limit: http::STORE_LIMIT,
             secure_cookies: self.config.secure_cookies,
             access: self.config.access.clone(),
+            events: http::EventOptions {
+                config: self.config.events,
+                keys: self.config.callbacks.keys.clone(),
+                logged: Arc::clone(&self.engine.signals.logged),
+            },
         }));
         let door = web::Data::new(CallbackEndpoint::new(Arc::clone(&self.config), self.verifier.clone()));
         let server = HttpServer::new(move || {

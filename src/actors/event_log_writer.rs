@@ -57,7 +57,11 @@ impl Periodic for EventLogWriter {
 
 /// One pass.
 pub async fn pass(engine: &Engine, release_held: bool) -> anyhow::Result<Progress> {
-    Ok(match event_log::append(&engine.pool, BATCH, release_held).await? {
+    let taken = event_log::append(&engine.pool, BATCH, release_held).await?;
+    if taken.is_some_and(|taken| taken > 0) {
+        engine.signals.logged.notify_one();
+    }
+    Ok(match taken {
         Some(0) => Progress::Idle,
         Some(taken) if taken >= BATCH.into() => Progress::More,
         // Another writer's snapshot may be older than the event that woke this one.

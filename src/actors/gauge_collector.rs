@@ -60,9 +60,11 @@ impl Periodic for GaugeCollector {
 pub async fn collect(engine: &Engine, metrics: &Metrics) -> anyhow::Result<Progress> {
     metrics.collector_up.set(0);
     let began = Instant::now();
-    let (tables, streams) = tokio::join!(tables(engine, metrics), streams(engine, metrics));
+    let (tables, streams, lags) =
+        tokio::join!(tables(engine, metrics), streams(engine, metrics), consumer_lags(engine, metrics));
     tables?;
     streams?;
+    lags?;
     metrics.collector_up.set(1);
     // Not in the schedule, where the time of a hanging self-test would count too.
     Ok(Progress::Rest(rest_after(began.elapsed()).min(REST_MAX)))
@@ -208,6 +210,36 @@ fn show_ledger(metrics: &Metrics, books: &ReconciliationCounts) {
     for (entry, count) in entries {
         metrics.ledger.with_label_values(&[entry]).set(count);
     }
+}
+
+fn clear_lags(metrics: &Metrics) {
+    metrics.event_consumer_lag_events.reset();
+    metrics.event_consumer_lag_seconds.reset();
+    metrics.event_consumer_retention_ratio.reset();
+}
+
+/// The consumers of the event log stay visible while Redis is down, and the groups while PostgreSQL is.
+async fn consumer_lags(engine: &Engine, metrics: &Metrics) -> anyhow::Result<()> {
+    let mut reading = Reading { metrics, source: "consumers", clear: clear_lags, is_shown: false };
+    let (of_log, of_groups) =
+        tokio::join!(crate::store::consumer_lag::of_log(&engine.pool), engine.streams.group_lags());
+    clear_lags(metrics);
+    for (lags, retention_seconds) in [
+        (of_log.as_deref().unwrap_or_default(), f64::from(engine.config.events.keep_days) * 86_400.0),
+        (of_groups.as_deref().unwrap_or_default(), engine.config.pace.events_age.as_secs_f64()),
+    ] {
+        for lag in lags {
+            let labels = [&lag.kind, &lag.tenant, &lag.name];
+            let ratio = if retention_seconds > 0.0 { lag.seconds / retention_seconds } else { 0.0 };
+            metrics.event_consumer_lag_events.with_label_values(&labels).set(lag.events);
+            metrics.event_consumer_lag_seconds.with_label_values(&labels).set(lag.seconds);
+            metrics.event_consumer_retention_ratio.with_label_values(&labels).set(ratio);
+        }
+    }
+    reading.is_shown = true;
+    of_log?;
+    of_groups?;
+    Ok(())
 }
 
 async fn streams(engine: &Engine, metrics: &Metrics) -> anyhow::Result<()> {

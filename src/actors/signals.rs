@@ -26,6 +26,8 @@ pub struct Signals {
     pub reconciler: Waker,
     /// Woken when events were committed.
     pub event_log: Waker,
+    /// Tells the open waits of the HTTP server that events were logged.
+    pub logged: std::sync::Arc<tokio::sync::Notify>,
 }
 
 /// What is known and not yet stored or acted on.

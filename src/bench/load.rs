@@ -67,6 +67,15 @@ impl Clients {
         Clients { client, urls: urls.to_vec(), job }
     }
 
+    /// Reads a path of the API, which may be a long poll. Errors: it was not answered 200.
+    pub(super) async fn get(&self, path: &str) -> anyhow::Result<String> {
+        let request = self.client.get(format!("{}{path}", self.urls[0])).bearer_auth(ADMIN_TOKEN).timeout(2 * TIMEOUT);
+        let mut answer = request.send().await.map_err(|error| anyhow!("{path} did not answer: {error}"))?;
+        let body = String::from_utf8_lossy(&answer.body().await?).into_owned();
+        ensure!(answer.status() == StatusCode::OK, "{path} was answered {}: {body}", answer.status());
+        Ok(body)
+    }
+
     /// Submits one, whose key is its number. Errors: it was not accepted.
     pub(super) async fn submit(&self, number: usize) -> anyhow::Result<()> {
         let url = format!("{}/v1/submissions", self.urls[number % self.urls.len()]);

@@ -28,6 +28,7 @@ mod report;
 mod rounds;
 mod submit;
 mod targets;
+mod waits;
 
 use clap::ValueEnum;
 use serde::{Deserialize, Serialize};
@@ -59,6 +60,8 @@ pub enum Part {
     Apply,
     /// How fast submissions are accepted, one by one and in batches.
     Submit,
+    /// How fast submissions are taken while 2,000 long polls are open.
+    Waits,
     /// How fast submissions get their verdict, under load.
     EndToEnd,
     /// The latency of one submission on an idle system.
@@ -189,6 +192,7 @@ async fn measure(part: Part, options: &Options, progress: Progress<'_>) -> anyho
         Part::Callbacks => callbacks::measure(options, progress).await,
         Part::Apply => apply::measure(options, progress).await,
         Part::Submit => submit::measure(options, progress).await,
+        Part::Waits => waits::measure(options, progress).await,
         Part::EndToEnd => end_to_end::measure(options, progress).await,
         Part::IdleLatency => idle_latency::measure(options, progress).await,
         Part::Idle => idle::measure(options, progress).await,

@@ -54,6 +54,7 @@ const TARGETS: &[Target] = &[
     most("callbacks/paced_p99_ms", 5.0, 0),
     ratio("submit/per_second", 0.7, 0),
     ratio("submit_batch/per_second", 0.7, 0),
+    ratio("waits/per_second", 0.9, 2_000),
     least("end_to_end/per_second", 4_000.0),
     most("end_to_end/processor_ms", 0.5, 0),
     most("idle_latency/post_p50_ms", 2.0, 0),

@@ -26,6 +26,7 @@ Each figure stands beside its floor, the same work by the plainest fast means, m
                 pace one row a statement
   apply         the same effects by plain SQL, 200 rows a statement, 1 connection
   submit        an HTTP server that inserts a row a request and checks nothing; batches: 100 rows a statement, 4 connections
+  waits         the service itself without open waits
   end-to-end    the SQL of a submission's life alone, 100 rows a statement, 4 connections
   idle-latency  the same SQL, a row a statement
   backlog       the service's own statements in empty tables

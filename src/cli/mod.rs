@@ -21,6 +21,7 @@ mod migrate;
 mod operation;
 mod outbox;
 mod quarantine;
+mod readers;
 mod redrive;
 mod rejudge;
 mod serve;
@@ -69,6 +70,8 @@ enum Command {
     Quarantine(quarantine::Arguments),
     /// Count and list the rows that wait to be published.
     Outbox(outbox::Arguments),
+    /// List the named readers of the event feed with their lag, or forget one.
+    Readers(readers::Arguments),
     /// Show the Redis streams with their length, consumers and lag.
     Streams(streams::StreamArguments),
     /// Send published events to consumers again.
@@ -135,6 +138,7 @@ fn execute(command: Command) -> ExitCode {
         Command::Audit(arguments) => audit::audit(&arguments),
         Command::Tokens(arguments) => tokens::tokens(&arguments),
         Command::Outbox(arguments) => outbox::outbox(&arguments),
+        Command::Readers(arguments) => readers::readers(&arguments),
         Command::Streams(arguments) => streams::streams(&arguments),
         Command::Statistics(arguments) => statistics::statistics(&arguments),
         Command::Openapi => print(&crate::http::document()),

@@ -9,6 +9,8 @@ pub struct EventsConfig {
     pub keep_days: i32,
     /// The largest details of a verdict that an event carries, as JSON.
     pub details_bytes: usize,
+    /// Open long polls and live status streams of one replica.
+    pub waits_max: usize,
 }
 
 impl Default for EventsConfig {
@@ -21,5 +23,6 @@ pub(super) fn read(reader: &mut Reader<'_>) -> EventsConfig {
     EventsConfig {
         keep_days: reader.number("JUDGE_RELAY_KEEP_EVENTS_DAYS", 0, 36_500),
         details_bytes: reader.number("JUDGE_RELAY_EVENT_DETAILS_BYTES", 0, 1_000_000),
+        waits_max: reader.number("JUDGE_RELAY_WAITS_MAX", 4, 20_000),
     }
 }

@@ -256,6 +256,7 @@ pub const VARIABLES: &[Variable] = &[
         "10000",
         "longest wait for the headers of a new connection, and for a body without a token",
     ),
+    optional("JUDGE_RELAY_WAITS_MAX", "10000", "open long polls and live status streams; one tenant gets at most half"),
     optional("JUDGE_RELAY_LISTEN", "0.0.0.0:8080", "address of the HTTP server"),
     optional("JUDGE_RELAY_HTTP_WORKERS", "2", "threads of the HTTP server"),
     optional("JUDGE_RELAY_REDIS_PREFIX", "{judge-relay}", "prefix of every Redis key"),

@@ -11,6 +11,7 @@ mod environment;
 mod failover;
 mod fairness;
 mod fault;
+mod feed_reader;
 mod html;
 mod inject;
 mod load_balancer;

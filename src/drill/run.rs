@@ -12,6 +12,7 @@ use super::catalogue::Size;
 use super::client::{self, Client, Heard};
 use super::environment::DrillEnvironment;
 use super::fault::{Measured, Plan};
+use super::feed_reader::FeedReader;
 use super::inject::Injector;
 use super::meter::Meter;
 use super::oracle::Findings;
@@ -65,6 +66,7 @@ async fn once(plan: &Plan, course: &Course<'_>) -> anyhow::Result<DrillReport> {
     let templates = client::submissions(size.count.min(TEMPLATES_MAX), seed);
     let environment = DrillEnvironment::start(plan, size.replicas, seed, logs).await?;
     let client = Client::new(environment.urls());
+    let feed = FeedReader::new(&environment.urls());
     let watcher = Watcher::new(&environment, say)?;
     let injector = Injector::new((&environment, plan), (&client, watcher.pool()), watcher.subscribe(), say);
     let (began, is_over) = (SystemTime::now(), Cell::new(false));
@@ -81,13 +83,14 @@ async fn once(plan: &Plan, course: &Course<'_>) -> anyhow::Result<DrillReport> {
         Measured::Growth | Measured::Backlog => Box::pin(meter.beside(try_join(load, faults))),
     };
     let mut violations = Vec::new();
-    let standstill = match watcher.during(work).await {
+    let standstill = match watcher.during(feed.during(work)).await {
         Ok(Ok((count, ()))) => watcher.until_settled(count as u64).await,
         Ok(Err(standstill)) => Some(standstill),
         Err(error) => Some(format!("the drill broke off: {error:#}")),
     };
     violations.extend(standstill);
     let findings = watcher.verdict(&client, plan.forgets_events()).await?;
+    violations.extend(feed.violations(&environment.database_url).await?);
     violations.extend(watcher.anomalies());
     let heard = client.heard();
     violations.extend(heard.anomalies.iter().cloned());

@@ -27,6 +27,11 @@ macro_rules! shared {
 }
 
 shared! {
+    /// Of routes with the parameter `wait`.
+    WithWait {
+        "401" "No valid token"
+        "503" "PostgreSQL does not answer, too many waits are open, or the replica shuts down; repeat after Retry-After"
+    }
     /// For routes that need a token.
     WithToken {
         "401" "No valid token"

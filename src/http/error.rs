@@ -13,6 +13,7 @@ use utoipa::ToSchema;
 use uuid::Uuid;
 
 use crate::protocol::SubmissionId;
+use crate::protocol::cursor::Cursor;
 use crate::protocol::heng::json;
 use crate::store::StoreError;
 use crate::stream::StreamError;
@@ -54,6 +55,12 @@ pub enum ApiError {
     NotNow(String),
     /// 409: a live token has this name already.
     TokenNameTaken,
+    /// 404: the signature of a live status URL is wrong, or its submission is gone.
+    UrlInvalid,
+    /// 410: a live status URL has expired.
+    UrlExpired,
+    /// 410: retention has deleted events after the feed's cursor; this is the oldest valid one.
+    CursorExpired(Cursor),
     /// 413: the body is larger than the limit, in bytes.
     BodyTooLarge(usize),
     /// 415: the body is not declared as JSON.
@@ -66,6 +73,10 @@ pub enum ApiError {
     StoreUnavailable,
     /// 503: the budget for request bodies is used up.
     Busy,
+    /// 503: this limit on open waits is reached.
+    TooManyWaits(usize, &'static str),
+    /// 503: the replica shuts down before it could answer a wait.
+    ShuttingDown,
     /// 503: Redis did not answer in time.
     StreamsUnavailable,
     /// 500: a database constraint was violated, which validation should have prevented.
@@ -120,6 +131,9 @@ pub struct ProblemDetails {
     /// Seconds after which the same request may be sent again.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub retry_after: Option<u32>,
+    /// The oldest cursor that the feed accepts.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub oldest_cursor: Option<String>,
 }
 
 impl ApiError {
@@ -131,6 +145,8 @@ impl ApiError {
             ApiError::Forbidden(_) | ApiError::NeedsSharedControls | ApiError::NotFromOurPages => StatusCode::FORBIDDEN,
             ApiError::NoSuchRoute | ApiError::NotFound(_) | ApiError::NoSuchName(..) => StatusCode::NOT_FOUND,
             ApiError::MethodNotAllowed(_) => StatusCode::METHOD_NOT_ALLOWED,
+            ApiError::UrlInvalid => StatusCode::NOT_FOUND,
+            ApiError::UrlExpired | ApiError::CursorExpired(_) => StatusCode::GONE,
             ApiError::BodyTooSlow => StatusCode::REQUEST_TIMEOUT,
             ApiError::KeyTaken(_) | ApiError::CommandKeyTaken(..) | ApiError::NotNow(_) | ApiError::TokenNameTaken => {
                 StatusCode::CONFLICT
@@ -138,9 +154,11 @@ impl ApiError {
             ApiError::BodyTooLarge(_) => StatusCode::PAYLOAD_TOO_LARGE,
             ApiError::NotJson | ApiError::Compressed => StatusCode::UNSUPPORTED_MEDIA_TYPE,
             ApiError::Invalid(_) => StatusCode::UNPROCESSABLE_ENTITY,
-            ApiError::StoreUnavailable | ApiError::StreamsUnavailable | ApiError::Busy => {
-                StatusCode::SERVICE_UNAVAILABLE
-            }
+            ApiError::StoreUnavailable
+            | ApiError::StreamsUnavailable
+            | ApiError::Busy
+            | ApiError::TooManyWaits(..)
+            | ApiError::ShuttingDown => StatusCode::SERVICE_UNAVAILABLE,
             ApiError::Internal => StatusCode::INTERNAL_SERVER_ERROR,
         }
     }
@@ -157,6 +175,11 @@ impl ApiError {
             ApiError::NoSuchRoute => ("no-such-route", "There is nothing at this address"),
             ApiError::NotFound(_) | ApiError::NoSuchName(..) => ("not-found", "It does not exist"),
             ApiError::MethodNotAllowed(_) => ("method-not-allowed", "The address does not take this method"),
+            ApiError::UrlInvalid => ("url-invalid", "The signed URL is not valid"),
+            ApiError::UrlExpired => ("url-expired", "The signed URL has expired"),
+            ApiError::CursorExpired(_) => ("cursor-expired", "The cursor is older than the event log"),
+            ApiError::TooManyWaits(..) => ("too-many-waits", "Too many requests are waiting"),
+            ApiError::ShuttingDown => ("shutting-down", "This replica is shutting down"),
             ApiError::BodyTooSlow => ("body-too-slow", "The body did not arrive in time"),
             ApiError::KeyTaken(_) | ApiError::CommandKeyTaken(..) => {
                 ("idempotency-key-taken", "The idempotency key belongs to another request")
@@ -175,6 +198,18 @@ impl ApiError {
 
     fn detail(&self) -> String {
         match self {
+            ApiError::UrlInvalid | ApiError::UrlExpired => {
+                "Get a new URL from GET /v1/submissions/{id}/live-url, and use it unchanged.".to_owned()
+            }
+            ApiError::CursorExpired(oldest) => format!(
+                "Retention has deleted events after this cursor. Read the verdicts that you lack from GET /v1/submissions, then \
+                 continue with after={oldest}."
+            ),
+            ApiError::TooManyWaits(limit, what) => format!(
+                "This replica allows {limit} {what}. Try again in {RETRY_AFTER_SECONDS} seconds, or read without waiting. \
+                 JUDGE_RELAY_WAITS_MAX sets the limits of the replica and its tenants."
+            ),
+            ApiError::ShuttingDown => "Send the request again on a new connection.".to_owned(),
             ApiError::BadBody(what) => format!("{what}. Send one JSON document in UTF-8."),
             ApiError::Unauthenticated => {
                 "Send the header Authorization: Bearer <token> with a token that is neither revoked nor expired.".to_owned()
@@ -235,9 +270,11 @@ impl ApiError {
         match self {
             ApiError::Invalid(found) => problems.clone_from(found),
             ApiError::KeyTaken(id) => submission_id = Some(id.to_string()),
-            ApiError::StoreUnavailable | ApiError::StreamsUnavailable | ApiError::Busy => {
-                retry_after = Some(RETRY_AFTER_SECONDS)
-            }
+            ApiError::StoreUnavailable
+            | ApiError::StreamsUnavailable
+            | ApiError::Busy
+            | ApiError::TooManyWaits(..)
+            | ApiError::ShuttingDown => retry_after = Some(RETRY_AFTER_SECONDS),
             _ => {}
         }
         ProblemDetails {
@@ -248,6 +285,7 @@ impl ApiError {
             problems,
             submission_id,
             retry_after,
+            oldest_cursor: if let ApiError::CursorExpired(oldest) = self { Some(oldest.to_string()) } else { None },
         }
     }
 
@@ -259,7 +297,11 @@ impl ApiError {
             ApiError::MethodNotAllowed(methods) => {
                 response.insert_header((ALLOW, listed(methods)));
             }
-            ApiError::StoreUnavailable | ApiError::StreamsUnavailable | ApiError::Busy => {
+            ApiError::StoreUnavailable
+            | ApiError::StreamsUnavailable
+            | ApiError::Busy
+            | ApiError::TooManyWaits(..)
+            | ApiError::ShuttingDown => {
                 response.insert_header((RETRY_AFTER, RETRY_AFTER_SECONDS));
             }
             _ => {}

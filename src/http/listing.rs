@@ -10,10 +10,13 @@ use super::answers::WithToken;
 use super::auth::{Permission, caller};
 use super::error::{ApiError, InvalidField, ProblemDetails};
 use super::paging::{Paged, Parameters};
-use super::query::Query;
+use super::query::{Query, problem};
 use super::reads::SubmissionSummary;
 use crate::protocol::Verdict;
+use crate::store::live_status;
 use crate::store::selection::{self, Count, Selection};
+
+const EXTERNAL_IDS_MAX: usize = 100;
 
 const PARAMETERS: &[&str] = &[
     "user_id",
@@ -61,7 +64,8 @@ struct Conditions {
     contest_id: Option<String>,
     /// In this course.
     course_id: Option<String>,
-    /// With this external id.
+    /// With this id of the judge's own. Repeat the parameter, up to 100 times, to match any of several.
+    #[param(schema_with = one_or_many_ids)]
     external_id: Option<String>,
     /// In this lane.
     lane: Option<String>,
@@ -118,7 +122,7 @@ pub(super) struct Asked {
 )]
 pub async fn list(api: web::Data<Api>, request: HttpRequest) -> Result<HttpResponse, ApiError> {
     let caller = caller(&api, &request, Permission::Read).await?;
-    let asked = asked(&api, &caller.tenant, &Query::parse(request.query_string())).await?;
+    let asked = with_external_ids(&api, &caller.tenant, &request).await?;
     let found = selection::page(&api.pool, &caller.tenant, &asked.selection, asked.before, asked.limit);
     let found = api.store(found).await?;
     let Paged { rows, next, next_url } = Paged::until(&request, found.rows, found.next.or(asked.search_next));
@@ -144,7 +148,7 @@ pub async fn list(api: web::Data<Api>, request: HttpRequest) -> Result<HttpRespo
 )]
 pub async fn count(api: web::Data<Api>, request: HttpRequest) -> Result<HttpResponse, ApiError> {
     let caller = caller(&api, &request, Permission::Read).await?;
-    let asked = asked(&api, &caller.tenant, &Query::parse(request.query_string())).await?;
+    let asked = with_external_ids(&api, &caller.tenant, &request).await?;
     let mut count = api.store(selection::count(&api.pool, &caller.tenant, &asked.selection)).await?;
     count.is_exact &= asked.search_next.is_none();
     Ok(HttpResponse::Ok().json(count))
@@ -159,6 +163,34 @@ pub(super) async fn asked(api: &Api, tenant: &str, query: &Query) -> Result<Aske
         (asked.selection.ids, asked.search_next) = (Some(found.ids), found.next);
     }
     Ok(asked)
+}
+
+/// The same, and `external_id` may be repeated. Not for the dashboard, whose bulk actions can pass on only one.
+async fn with_external_ids(api: &Api, tenant: &str, request: &HttpRequest) -> Result<Asked, ApiError> {
+    let mut query = Query::parse(request.query_string());
+    let external_ids = query.take_repeated("external_id");
+    let invalid = |rule: String| ApiError::Invalid(vec![problem("external_id", rule)]);
+    if external_ids.len() > EXTERNAL_IDS_MAX {
+        return Err(invalid(format!("must be given at most {EXTERNAL_IDS_MAX} times; split the request")));
+    }
+    if let Some(rule) = external_ids.iter().find_map(|id| super::id_problem(id)) {
+        return Err(invalid(rule.to_owned()));
+    }
+    let mut list = asked(api, tenant, &query).await?;
+    if !external_ids.is_empty() {
+        let mut ids = api.store(live_status::with_external_ids(&api.pool, tenant, &external_ids)).await?;
+        ids.retain(|id| list.selection.ids.as_ref().is_none_or(|searched| searched.contains(id)));
+        list.selection.ids = Some(ids);
+    }
+    Ok(list)
+}
+
+/// Not only an array: code that passes one string to a generated client must keep working.
+fn one_or_many_ids() -> utoipa::openapi::Schema {
+    use utoipa::PartialSchema;
+    use utoipa::openapi::schema::{ArrayBuilder, OneOfBuilder};
+    let many = ArrayBuilder::new().items(String::schema()).max_items(Some(EXTERNAL_IDS_MAX));
+    utoipa::openapi::Schema::OneOf(OneOfBuilder::new().item(String::schema()).item(many).build())
 }
 
 impl Asked {

@@ -12,11 +12,13 @@ mod body;
 mod current_status;
 mod dashboard;
 mod error;
+mod feed;
 mod fields;
 mod idempotency;
 mod intake;
 mod limits;
 mod listing;
+mod live_status;
 mod openapi;
 mod openapi_clients;
 mod ops;
@@ -32,6 +34,7 @@ mod submissions;
 mod timeline;
 mod token_rules;
 mod tokens;
+mod waits;
 
 use std::fmt;
 use std::future::Future;
@@ -53,6 +56,7 @@ pub use submission_body::{BATCH_ITEMS_MAX, read_submission};
 pub use timeline::{TimelineEvent, timeline};
 pub use token_rules::{name_problem, parse_expiry, token_tenant_problem};
 pub use tokens::fresh_token;
+pub use waits::EventOptions;
 
 use crate::config::AccessConfig;
 use crate::store::{Pool, StoreError, StoreResult, lanes};
@@ -91,6 +95,8 @@ pub struct ApiOptions {
     pub secure_cookies: bool,
     /// What one caller can use.
     pub access: AccessConfig,
+    /// The feed and the live status.
+    pub events: EventOptions,
 }
 
 /// The largest bodies, in bytes.
@@ -130,6 +136,8 @@ pub struct Api {
     panels: dashboard::Panels,
     health: Arc<crate::health::Health>,
     excerpts: report::Cache,
+    events: EventOptions,
+    waits: waits::Waits,
 }
 
 /// The names of the lanes, and when they were read.
@@ -164,6 +172,8 @@ impl Api {
             lanes: Mutex::default(),
             panels: dashboard::Panels::default(),
             excerpts: report::Cache::default(),
+            events: options.events,
+            waits: waits::Waits::default(),
         }
     }
 

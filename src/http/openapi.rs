@@ -6,7 +6,7 @@ use utoipa::openapi::security::{HttpAuthScheme, HttpBuilder, SecurityScheme};
 use utoipa::{Modify, OpenApi};
 
 use super::error::ProblemDetails;
-use super::{admin, listing, ops, reads, submissions, tokens};
+use super::{admin, feed, listing, live_status, ops, reads, submissions, tokens};
 
 /// The paths of the callback endpoint in the document.
 pub const CALLBACK_PATHS: [&str; 3] = [
@@ -41,6 +41,13 @@ pub(super) struct RequestPatch {}
         reads::read,
         listing::list,
         listing::count,
+        feed::list_events,
+        feed::read_result,
+        live_status::sign_url,
+        live_status::follow,
+        live_status::preflight,
+        admin::readers::list,
+        admin::readers::forget,
         admin::submissions::cancel_own,
         admin::many::redrive,
         admin::many::cancel,
@@ -108,6 +115,7 @@ pub(super) struct RequestPatch {}
     modifiers(&Bearer),
     tags(
         (name = "submissions", description = "Making and reading submissions"),
+        (name = "events", description = "Events for the judge's back end"),
         (name = "operators", description = "What people do by hand; each action is on record"),
         (name = "tokens", description = "Who may do what"),
         (name = "operation", description = "For probes, metrics and people on call"),

@@ -85,6 +85,28 @@ impl<'a> Parameters<'a> {
         })
     }
 
+    /// For a route that ignores unknown parameters.
+    pub(super) fn lenient(query: &'a Query) -> Parameters<'a> {
+        Parameters { query, problems: Vec::new() }
+    }
+
+    /// A value that `parse` accepts; any other breaks `rule`.
+    pub(super) fn parsed<T>(&mut self, name: &str, rule: &str, parse: impl FnOnce(&str) -> Option<T>) -> Option<T> {
+        let value = self.query.single(name);
+        self.kept(value.and_then(|value| value.map(|text| parse(text).ok_or_else(|| problem(name, rule))).transpose()))
+    }
+
+    /// A whole number within these bounds.
+    pub(super) fn number(&mut self, name: &str, least: u16, most: u16) -> Option<u16> {
+        let rule = format!("must be a whole number between {least} and {most}");
+        self.parsed(name, &rule, |text| text.parse().ok().filter(|number| (least..=most).contains(number)))
+    }
+
+    /// `true` or `false`, which is the default.
+    pub(super) fn flag(&mut self, name: &str) -> bool {
+        self.parsed(name, "must be true or false", |text| text.parse().ok()).unwrap_or(false)
+    }
+
     /// One that follows the rules of an id.
     pub(super) fn id(&mut self, name: &str) -> Option<String> {
         self.kept(super::query::single_id(self.query, name))

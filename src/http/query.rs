@@ -16,6 +16,12 @@ pub(super) struct Query {
 }
 
 impl Query {
+    /// Removes a parameter that is given more than once, and returns its values.
+    pub(super) fn take_repeated(&mut self, name: &str) -> Vec<String> {
+        let is_repeated = self.single(name).is_err();
+        self.pairs.extract_if(.., |(key, _)| is_repeated && key == name).map(|(_, value)| value).collect()
+    }
+
     pub(super) fn parse(text: &str) -> Query {
         let pairs = url::form_urlencoded::parse(text.as_bytes()).into_owned().collect();
         Query { pairs }

@@ -9,15 +9,19 @@ use utoipa::ToSchema;
 use uuid::Uuid;
 
 use super::Api;
-use super::answers::WithToken;
+use super::answers::WithWait;
 use super::auth::{Caller, Permission, caller};
 use super::current_status::{CurrentStatus, current_status};
 use super::error::{ApiError, ProblemDetails};
-use super::query::{Query, problem};
+use super::live_status::wait_for_change;
+use super::paging::Parameters;
+use super::query::Query;
 use super::report::{self, Excerpt, ReportedCase};
 use super::submission_body::Scope;
 use super::timeline::{TimelineEvent, timeline};
+use super::waits::SECONDS_MAX;
 use crate::protocol::SubmissionId;
+use crate::store::live_status::LiveStatus;
 use crate::store::reports::{self, Journey, SubmissionRow};
 
 /// The URL of a submission.
@@ -99,6 +103,8 @@ pub struct SubmissionAnswer {
     /// The submission.
     #[serde(flatten)]
     pub summary: SubmissionSummary,
+    /// Opaque. Pass it as `version` together with `wait`, so that a change between two requests is not missed.
+    pub version: String,
     /// Attempts of the current generation that count against its budget.
     pub attempts_used: i32,
     /// The cases of the current verdict; without the judger's messages for viewers.
@@ -117,7 +123,16 @@ pub struct SubmissionAnswer {
 impl SubmissionAnswer {
     /// Builds the response for a caller. Callers who may neither submit nor operate see no part of a program.
     pub(super) fn of(caller: &Caller, journey: &Journey, report: Excerpt) -> Self {
+        let row = &journey.submission;
+        let status = LiveStatus {
+            id: row.id,
+            state: row.state.clone(),
+            generation: row.generation,
+            verdict: row.verdict.clone(),
+            excluded: row.excluded_at.is_some(),
+        };
         let mut answer = SubmissionAnswer {
+            version: status.version(),
             cases: report.cases,
             compile_message: report.compile_message,
             report_truncated: report.is_truncated,
@@ -140,6 +155,8 @@ impl SubmissionAnswer {
     params(
         ("id" = Uuid, Path, description = "The submission's id"),
         ("report" = Option<String>, Query, description = "`full`: do not truncate the cases and messages of a large report"),
+        ("wait" = Option<u16>, Query, maximum = 60, description = "Seconds to wait for the next change. Without `version`, a judged or cancelled submission is returned at once"),
+        ("version" = Option<String>, Query, description = "`version` of the previous answer: wait only while the submission still has it"),
         ("tenant" = Option<String>, Query, description = "Another tenant; only for the environment's administrator token"),
     ),
     responses(
@@ -147,18 +164,28 @@ impl SubmissionAnswer {
         (status = 403, description = "Another tenant was named", body = ProblemDetails, content_type = "application/problem+json"),
         (status = 404, description = "The tenant has no such submission", body = ProblemDetails, content_type = "application/problem+json"),
         (status = 422, description = "A bad parameter", body = ProblemDetails, content_type = "application/problem+json"),
-        WithToken,
+        WithWait,
     )
 )]
 pub async fn read(api: web::Data<Api>, request: HttpRequest, id: web::Path<String>) -> Result<HttpResponse, ApiError> {
-    let caller = caller(&api, &request, Permission::Read).await?;
-    let journey = journey(&api, &caller, &id).await?;
-    let report = match Query::parse(request.query_string()).single("report") {
-        Ok(None) => report::bounded(&api, &journey).await?,
-        Ok(Some("full")) => report::whole(&api, &journey).await?,
-        _ => return Err(ApiError::Invalid(vec![problem("report", "must be full, or be left out")])),
-    };
-    Ok(HttpResponse::Ok().json(SubmissionAnswer::of(&caller, &journey, report)))
+    let reader = caller(&api, &request, Permission::Read).await?;
+    let query = Query::parse(request.query_string());
+    let mut parameters = Parameters::lenient(&query);
+    let is_full =
+        parameters.parsed("report", "must be full, or be left out", |text| (text == "full").then_some(())).is_some();
+    let (wait, version) = (parameters.number("wait", 0, SECONDS_MAX), parameters.text("version"));
+    parameters.checked(()).map_err(ApiError::Invalid)?;
+    let Some(seconds @ 1..) = wait else { return respond(&api, &reader, &id, is_full).await };
+    wait_for_change(&api, &reader, &id, version.as_deref(), seconds).await?;
+    // The token may have been revoked meanwhile.
+    let reader = caller(&api, &request, Permission::Read).await?;
+    api.waits.status_reads.run(&api, Box::pin(respond(&api, &reader, &id, is_full))).await
+}
+
+async fn respond(api: &Api, caller: &Caller, id: &str, is_full: bool) -> Result<HttpResponse, ApiError> {
+    let journey = journey(api, caller, id).await?;
+    let report = if is_full { report::whole(api, &journey).await? } else { report::bounded(api, &journey).await? };
+    Ok(HttpResponse::Ok().json(SubmissionAnswer::of(caller, &journey, report)))
 }
 
 /// The submission of the caller's tenant with this id.

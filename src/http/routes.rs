@@ -10,7 +10,7 @@ use actix_web::middleware::{Next, from_fn};
 use actix_web::{HttpRequest, HttpResponse, ResponseError, Route, web};
 
 use super::error::ApiError;
-use super::{Api, admin, dashboard, listing, ops, reads, submissions, tokens};
+use super::{Api, admin, dashboard, feed, listing, live_status, ops, reads, submissions, tokens};
 
 /// One method on one path.
 #[derive(Clone, Debug)]
@@ -34,6 +34,21 @@ pub fn endpoints() -> Vec<Endpoint> {
         // Must precede the route without a verb, which would parse the verb as part of the id.
         post("/v1/submissions/{id}:cancel", |route| route.to(admin::submissions::cancel_own)),
         get("/v1/submissions/{id}", |route| route.to(reads::read)),
+        get("/v1/submissions/{id}/results/{generation}", |route| route.to(feed::read_result)),
+        get("/v1/submissions/{id}/live-url", |route| route.to(live_status::sign_url)),
+        get("/v1/submissions/{id}/live", |route| route.to(live_status::follow)),
+        Endpoint {
+            method: Method::OPTIONS,
+            path: "/v1/submissions/{id}/live",
+            mount: |route| route.to(live_status::preflight),
+        },
+        get("/v1/events", |route| route.to(feed::list_events)),
+        get("/v1/admin/readers", |route| route.to(admin::readers::list)),
+        Endpoint {
+            method: Method::DELETE,
+            path: "/v1/admin/readers/{name}",
+            mount: |route| route.to(admin::readers::forget),
+        },
         post("/v1/admin/submissions:redrive", |route| route.to(admin::many::redrive)),
         post("/v1/admin/submissions:cancel", |route| route.to(admin::many::cancel)),
         post("/v1/admin/submissions:exclude", |route| route.to(admin::exclusions::exclude_submissions)),

@@ -115,6 +115,19 @@ impl CallbackKeys {
         Some(hex::encode(mac.finalize().into_bytes()))
     }
 
+    /// Lets its holder follow one submission's status until `expires`, in Unix seconds.
+    pub fn ticket(&self, submission: SubmissionId, expires: i64) -> String {
+        self.signing.ticket(submission, expires)
+    }
+
+    /// The expiry of an authentic ticket for this submission.
+    pub fn verify_ticket(&self, submission: SubmissionId, ticket: &str) -> Option<i64> {
+        let expires = ticket.split_once('.')?.0.parse().ok()?;
+        self.all()
+            .any(|key| key.ticket(submission, expires).as_bytes().ct_eq(ticket.as_bytes()).into())
+            .then_some(expires)
+    }
+
     fn all(&self) -> impl Iterator<Item = &Key> {
         std::iter::once(&self.signing).chain(&self.retired)
     }
@@ -127,6 +140,13 @@ impl fmt::Debug for CallbackKeys {
 }
 
 impl Key {
+    /// The word `live` keeps a ticket from being the tag of any callback.
+    fn ticket(&self, submission: SubmissionId, expires: i64) -> String {
+        let mut mac = self.mac.clone();
+        mac.update(format!("v1|live|{submission}|{expires}").as_bytes());
+        format!("{expires}.{}", hex::encode(mac.finalize().into_bytes()))
+    }
+
     fn tag(&self, kind: CallbackKind, submission: SubmissionId, generation: Generation, judge_id: JudgeId) -> String {
         let mut mac = self.mac.clone();
         mac.update(format!("v1|{kind}|{submission}|{generation}|{judge_id}").as_bytes());

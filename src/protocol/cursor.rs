@@ -42,7 +42,7 @@ impl Cursor {
     pub fn resume(self, found: Option<Cursor>, start: Cursor) -> Resume {
         if found == Some(self) || start == self {
             Resume::After(self.position)
-        } else if start.position > 0 && self.logged_at <= start.logged_at {
+        } else if self.position < start.position || start.position > 0 && self.logged_at - OVERLAP <= start.logged_at {
             Resume::Expired
         } else {
             Resume::Since(self.logged_at - OVERLAP)

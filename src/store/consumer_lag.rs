@@ -29,3 +29,11 @@ pub async fn of_log(pool: &Pool) -> StoreResult<Vec<ConsumerLag>> {
     let lags = statement::<(Text, Text, Text, BigInt, Double)>(include_str!("consumer_lag.sql"));
     Ok(lags.load(&mut pool.get().await?).await?)
 }
+
+/// The named readers of one tenant's feed, by name.
+pub async fn of_readers(pool: &Pool, tenant: &str) -> StoreResult<Vec<ConsumerLag>> {
+    let mut lags = of_log(pool).await?;
+    lags.retain(|lag| lag.kind == "reader" && lag.tenant == tenant);
+    lags.sort_by(|one, other| one.name.cmp(&other.name));
+    Ok(lags)
+}

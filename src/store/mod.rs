@@ -67,6 +67,8 @@ pub mod event_log;
 
 pub mod consumer_lag;
 
+pub mod live_status;
+
 pub mod retention;
 
 pub mod tokens;

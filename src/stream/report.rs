@@ -1,12 +1,18 @@
 //! Read-only reports on the streams: length, consumers and lag.
 
 use redis::AsyncCommands;
-use redis::streams::{StreamInfoConsumersReply, StreamInfoGroup, StreamInfoGroupsReply, StreamRangeReply};
+use redis::streams::{
+    StreamInfoConsumersReply, StreamInfoGroup, StreamInfoGroupsReply, StreamPendingReply, StreamRangeReply,
+};
 use serde::Serialize;
 use utoipa::ToSchema;
 
 use super::error::classify;
 use super::{Connection, StreamResult, Streams};
+use crate::store::consumer_lag::ConsumerLag;
+
+/// The streams that users read.
+const EVENT_STREAMS: &[&str] = &["events"];
 
 /// One stream.
 #[derive(Clone, Debug, PartialEq, Serialize, ToSchema)]
@@ -57,6 +63,38 @@ pub struct ConsumerReport {
 }
 
 impl Streams {
+    /// The lag of the users' consumer groups. An entry counts until it is acknowledged.
+    pub async fn group_lags(&self) -> StreamResult<Vec<ConsumerLag>> {
+        let mut lags = Vec::new();
+        for destination in EVENT_STREAMS {
+            let key = self.key(destination);
+            let failed = |error| classify(error, &key);
+            let now_ms = self.now_ms().await?;
+            let mut connection = self.connection().await?;
+            if !connection.exists::<_, bool>(&key).await.map_err(failed)? {
+                continue;
+            }
+            let reply: StreamInfoGroupsReply = connection.xinfo_groups(&key).await.map_err(failed)?;
+            for group in reply.groups.into_iter().filter(|group| group.name != super::GROUP) {
+                let oldest = match connection.xpending(&key, &group.name).await.map_err(failed)? {
+                    StreamPendingReply::Data(pending) => pending.start_id,
+                    _ => format!("({}", group.last_delivered_id),
+                };
+                let seconds = age_of_first(&mut connection, &key, &oldest, now_ms).await?;
+                // Redis cannot count for a group that was placed in the middle of the stream.
+                let events = (group.pending + group.lag.unwrap_or(0)).max(seconds.is_some().into());
+                lags.push(ConsumerLag {
+                    kind: "group".to_owned(),
+                    tenant: String::new(),
+                    name: format!("{destination}/{}", group.name),
+                    events: events.try_into().unwrap_or(i64::MAX),
+                    seconds: seconds.unwrap_or_default(),
+                });
+            }
+        }
+        Ok(lags)
+    }
+
     /// Reports on a stream and its consumers.
     pub async fn report(&self, destination: &str) -> StreamResult<StreamReport> {
         let key = self.key(destination);

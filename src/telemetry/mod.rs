@@ -47,6 +47,10 @@ metrics! {
     long_transaction_seconds: GaugeVec ["pid", "user", "application"],
     /// Requests refused and connections closed by a resource limit.
     http_limited_total: IntCounterVec ["limit"],
+    /// Open long polls and live status streams.
+    http_waits_open: IntGauge,
+    /// Database queries that all open waits have shared.
+    http_wait_polls_total: IntCounter,
     /// Bytes reserved for API request bodies.
     http_body_bytes: IntGauge,
     /// 1 while this process refuses submissions for this cause.
@@ -85,6 +89,12 @@ metrics! {
     stream_pending: IntGaugeVec ["stream"],
     /// Age of a stream's oldest entry since it was appended.
     stream_oldest_seconds: GaugeVec ["stream"],
+    /// Events that a consumer has not processed.
+    event_consumer_lag_events: IntGaugeVec ["kind", "tenant", "name"],
+    /// Age of the oldest event that a consumer has not processed.
+    event_consumer_lag_seconds: GaugeVec ["kind", "tenant", "name"],
+    /// That age as a share of the retention period; at 1 the consumer loses events.
+    event_consumer_retention_ratio: GaugeVec ["kind", "tenant", "name"],
     /// Seconds from writing an intent to reading it from the stream, including its backoff.
     stream_delay_seconds: Histogram,
     /// Streams or groups found missing and created again.
@@ -216,7 +226,7 @@ impl Metrics {
         {
             self.callbacks_total.with_label_values(&[*kind, outcome]);
         }
-        for limit in ["body_bytes", "body_time", "anonymous_connections", "anonymous_time", "live_pages"] {
+        for limit in ["body_bytes", "body_time", "anonymous_connections", "anonymous_time", "live_pages", "waits"] {
             self.http_limited_total.with_label_values(&[limit]);
         }
         for disposition in ["future", "unknown"] {

@@ -38,6 +38,8 @@ class GeneratedClient(unittest.TestCase):
         self.assertEqual((again.id, again.state), (made.id, "judged"))
         body.user_id = "another"
         self.assertEqual(create_submission.sync(client=CLIENT, body=body, idempotency_key="python").status, 409)
+        for external_id in ("none", ["none", "neither"]):
+            self.assertEqual(list_submissions.sync(client=CLIENT, external_id=external_id).items, [])
 
 
 class Psycopg(unittest.TestCase):

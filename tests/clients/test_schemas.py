@@ -57,4 +57,4 @@ class Schemas(unittest.TestCase):
             item = {"event_id": judged, "name": "nobody"}
             if "{" in path:
                 item |= next(iter(HTTP.get(path.split("/{")[0]).json().get("items", [])), {})
-            self.call(method, path, id=item.get("id") or item["event_id"], name=item["name"])
+            self.call(method, path, id=item.get("id") or item["event_id"], name=item["name"], generation="1")

@@ -60,7 +60,7 @@ fn measured(parts: &[&str]) -> BTreeMap<String, Value> {
 
 /// Every target speaks of something that is measured; the parts are shared out among the tests so that these run side by side.
 const SHARES: [&[&str]; 3] = [
-    &["relay", "dispatch", "callbacks", "idle"],
+    &["relay", "dispatch", "callbacks", "idle", "waits"],
     &["apply", "submit", "end-to-end", "memory"],
     &["idle-latency", "backlog", "bloat", "desk"],
 ];

@@ -233,3 +233,29 @@ fn a_damaged_cursor_is_refused_or_is_another_cursor() {
         }
     }
 }
+
+#[tokio::test]
+async fn the_oracle_finds_what_is_wrong_with_the_log_or_the_feed() {
+    use judge_relay::drill::oracle::event_log::{RULES, feed_violations};
+    let database = TestDatabase::fresh().await;
+    database.execute(&(event("default", 1, 2) + &event("default", 1, 3))).await;
+    let rules = RULES.join(";");
+    assert_eq!(database.rows(&rules).await, [""; 0]);
+    append_all(&database).await;
+    assert_eq!(database.rows(&rules).await, [""; 0]);
+    for (damage, expected) in [
+        ("delete from event_log", "queued 0 times"),
+        ("insert into event_log_queue (outbox_ids) select array_agg(id) from event_log", "queued 2 times"),
+        ("update event_log set tenant = 'another'", "differs from its outbox row"),
+        ("update event_log set position = 4 where position = 2", "follows a gap"),
+        ("update event_log set position = 3 where position = 1", "was logged after event 3"),
+    ] {
+        let found = database.rows(&format!("begin; {damage}; {rules}; rollback")).await.concat();
+        assert!(found.contains(expected), "{damage}: {found}");
+    }
+    let ids = database.rows("select id from event_log order by position").await;
+    for (order, violations) in [([0, 1, 0], 0), ([0, 0, 0], 1), ([1, 0, 1], 1)] {
+        let found = feed_violations(&database.stores.database_url, &order.map(|at| ids[at].clone())).await.unwrap();
+        assert_eq!(found.len(), violations, "{order:?}: {found:?}");
+    }
+}

@@ -27,6 +27,7 @@ mod event_log;
 mod failover_drills;
 mod fake_controller;
 mod faults;
+mod feed;
 mod http;
 mod idle;
 mod interleaving;

@@ -10,6 +10,7 @@
 )]
 
 mod actions;
+mod event_log;
 mod processes;
 mod promises;
 mod protocol;

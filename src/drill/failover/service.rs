@@ -14,6 +14,7 @@ use serde_json::Value;
 use crate::drill::client::{Client, Submission};
 use crate::drill::environment::{self, PREFIX};
 use crate::drill::fault::Plan;
+use crate::drill::feed_reader::FeedReader;
 use crate::drill::load_balancer::LoadBalancer;
 use crate::drill::oracle::{self, Evidence};
 use crate::drill::report::{DrillReport, Figure};
@@ -63,6 +64,7 @@ pub(super) struct Service<'a> {
     client: Client,
     /// One for each replica.
     direct: Vec<Client>,
+    feed: FeedReader,
     accepted: RefCell<Vec<Accepted>>,
     began: SystemTime,
     figures: RefCell<Vec<Figure>>,
@@ -101,6 +103,7 @@ impl<'a> Service<'a> {
             _front: load_balancer,
             controller,
             direct: urls.iter().map(|url| Client::new(vec![url.clone()])).collect(),
+            feed: FeedReader::new(&urls),
             client: Client::new(urls),
             accepted,
             began: SystemTime::now(),
@@ -146,7 +149,7 @@ impl<'a> Service<'a> {
             is_over.set(true);
             Ok(outcome)
         };
-        Ok(tokio::try_join!(story, try_join_all((0..SUBMITTERS).map(submitter)))?.0)
+        Ok(tokio::try_join!(self.feed.during(story), try_join_all((0..SUBMITTERS).map(submitter)))?.0)
     }
 
     async fn submit(&self, client: &Client) -> anyhow::Result<String> {
@@ -273,6 +276,7 @@ impl<'a> Service<'a> {
         let ended = self.replicas.borrow_mut().iter_mut().filter_map(Replica::unexpected_exit).collect();
         report.violations =
             [self.violations.take(), ended, self.client.heard().anomalies, findings.violations].concat();
+        report.violations.extend(self.feed.violations(database_url).await?);
         Ok(report)
     }
 }

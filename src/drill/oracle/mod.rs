@@ -4,6 +4,7 @@
 //! no code of the store, the actors or the protocol, so it cannot repeat their bugs.
 
 mod controller;
+pub mod event_log;
 mod measures;
 mod streams;
 mod tables;
@@ -112,6 +113,9 @@ pub async fn examine(database_url: &str, redis: (&str, &str), evidence: &Evidenc
     let client = &database.client;
     let mut findings = counts(client).await?;
     let mut found = violations(client).await?;
+    for rule in event_log::RULES {
+        found.extend(sentences(client, rule).await?);
+    }
     found.extend(sentences(client, tables::AS_ASKED).await?);
     found.extend(sentences(client, &strangers(&evidence.running_since)).await?);
     let rows = table(client, controller::ROWS).await?;

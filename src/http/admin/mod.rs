@@ -14,6 +14,7 @@ pub(super) mod lanes;
 pub(super) mod many;
 pub(super) mod outbox;
 pub(super) mod quarantine;
+pub(super) mod readers;
 pub(super) mod replays;
 pub(super) mod shadows;
 pub(super) mod statistics;

@@ -10,6 +10,7 @@ use super::labels::{Label as L, Language, fill};
 use super::preferences::Preferences;
 use super::problems::Problem;
 use crate::health::{Cause, Report, Trouble};
+use crate::store::consumer_lag::{self, ConsumerLag};
 use crate::store::dead_letters::TenantScope;
 use crate::store::recovery::data_losses::{self, DataLoss};
 use crate::store::{Pool, StoreError, StoreResult, instances::health_checks};
@@ -17,6 +18,8 @@ use crate::stream::Streams;
 
 /// The status does not wait longer for Redis.
 const REDIS_LIMIT: Duration = Duration::from_millis(500);
+/// A consumer that is further behind is a problem; the alert has the same threshold.
+const LAG_SECONDS_MAX: f64 = 300.0;
 
 /// What is known about the stores. Each source can be unavailable, so each is added separately.
 #[derive(Clone, Debug, Default)]
@@ -25,13 +28,17 @@ pub struct StoreFacts {
     /// What the reader has found itself. The reports of the processes are more exact, so it counts only without one.
     found: Option<Trouble>,
     losses: Vec<DataLoss>,
+    consumers: Vec<ConsumerLag>,
     hides_details: bool,
 }
 
 impl StoreFacts {
     /// What PostgreSQL knows. Without any heartbeat it is asked whether it takes writes at all.
     pub(super) async fn read(pool: &Pool, whose: TenantScope<'_>, has_heartbeat: bool) -> StoreResult<StoreFacts> {
+        let mut consumers = consumer_lag::of_log(pool).await?;
+        consumers.retain(|lag| whose.include_unowned || lag.tenant == whose.tenant);
         Ok(StoreFacts {
+            consumers,
             reports: health_checks::reports(pool).await?,
             found: if has_heartbeat { None } else { health_checks::write_blocker(pool).await?.map(Trouble::from) },
             losses: data_losses::list(pool, whose, true).await?,
@@ -46,8 +53,17 @@ impl StoreFacts {
 
     /// Adds what a process has left in Redis.
     pub async fn add_shared(&mut self, streams: &Streams) {
-        if let Ok(Ok(Some((_, report)))) = tokio::time::timeout(REDIS_LIMIT, streams.shared_report()).await {
+        let (shared, ()) =
+            tokio::join!(tokio::time::timeout(REDIS_LIMIT, streams.shared_report()), self.add_groups(streams));
+        if let Ok(Ok(Some((_, report)))) = shared {
             self.reports.push(report);
+        }
+    }
+
+    /// Adds the lag of the consumer groups, if Redis answers.
+    pub(super) async fn add_groups(&mut self, streams: &Streams) {
+        if let Ok(Ok(lags)) = tokio::time::timeout(REDIS_LIMIT / 2, streams.group_lags()).await {
+            self.consumers.extend(lags);
         }
     }
 
@@ -90,7 +106,9 @@ impl StoreFacts {
             let detail = trouble.detail.clone().filter(|_| !self.hides_details);
             Problem { detail, ..urgent(trouble.cause.code(), text, preferences.label(advice)) }
         });
-        troubles.chain(self.losses.iter().map(|loss| lost(preferences, loss))).collect()
+        let behind =
+            self.consumers.iter().filter(|lag| lag.seconds > LAG_SECONDS_MAX).map(|lag| lagging(preferences, lag));
+        troubles.chain(behind).chain(self.losses.iter().map(|loss| lost(preferences, loss))).collect()
     }
 }
 
@@ -103,6 +121,18 @@ fn lost(preferences: Preferences, loss: &DataLoss) -> Problem {
     let from = loss.lost_from.map_or_else(|| preferences.label(L::UnknownTime).to_owned(), time);
     let text = fill(preferences.label(L::DataWasLost), &[&from, &time(loss.lost_until), &loss.missing.to_string()]);
     urgent("data_loss".to_owned(), text, preferences.label(L::DataLossAdvice))
+}
+
+fn lagging(preferences: Preferences, lag: &ConsumerLag) -> Problem {
+    let (text, advice) = match &*lag.kind {
+        "group" => (L::GroupLags, L::GroupLagAdvice),
+        "reader" => (L::ReaderLags, L::ReaderLagAdvice),
+        _ => (L::EndpointLags, L::EndpointLagAdvice),
+    };
+    let name = if lag.tenant.is_empty() { lag.name.clone() } else { format!("{} ({})", lag.name, lag.tenant) };
+    let behind = super::parts::span(preferences, chrono::TimeDelta::seconds(lag.seconds as i64));
+    let text = fill(preferences.label(text), &[&name, &behind]);
+    Problem { urgent: false, ..urgent("consumer_lag".to_owned(), text, preferences.label(advice)) }
 }
 
 const fn labels(cause: Cause) -> (L, L) {

@@ -1,4 +1,4 @@
--- One row for each tenant, submission and generation in $1 to $3: its applied report, or null if that is gone or exceeds $4 bytes.
+-- One row for each tenant in $1, submission in $2 and generation in $3: its applied report, or null if that is gone or exceeds $4 bytes.
 select (
     select r.report from results r
     where r.submission_id = wanted.id and r.generation = wanted.generation and r.disposition = 'applied'

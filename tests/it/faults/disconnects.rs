@@ -37,6 +37,7 @@ pub(super) fn api(pool: &Pool, store_limit: Duration) -> web::Data<Api> {
         store_limit,
         secure_cookies: false,
         access: Default::default(),
+        events: crate::http::event_options(),
     }))
 }
 

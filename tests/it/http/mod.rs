@@ -167,6 +167,7 @@ impl Scene {
             store_limit,
             secure_cookies: false,
             access: Default::default(),
+            events: event_options(),
         }));
         let (address, server) = serve(api);
         Scene { pool, registry, wakes, address, server, _stores: stores }
@@ -226,6 +227,11 @@ impl Scene {
         let body = response.body().limit(16 << 20).await.expect("a body");
         Answer { status, headers, text: String::from_utf8(body.to_vec()).expect("UTF-8") }
     }
+}
+
+pub fn event_options() -> judge_relay::http::EventOptions {
+    let keys = judge_relay::protocol::callback_url::CallbackKeys::parse(crate::feed::KEYS).unwrap();
+    judge_relay::http::EventOptions { config: Default::default(), keys, logged: Arc::default() }
 }
 
 pub async fn token_row(pool: &Pool, token: &str, tenant: &str, role: &str) -> StoreResult<()> {

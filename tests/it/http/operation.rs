@@ -54,7 +54,7 @@ async fn every_documented_address_is_served() {
             answer.status != 405 && kind != Some(json!("urn:judge-relay:no-such-route")),
             "{method} {path}: {answer:?}"
         );
-        let needs_token = path.starts_with("/v1/");
+        let needs_token = path.starts_with("/v1/") && !path.ends_with("/live");
         assert_eq!(answer.status == 401, needs_token, "{method} {path}: {answer:?}");
     }
 }
@@ -74,7 +74,7 @@ async fn the_document_is_whole() {
             let is_described = operation["summary"].as_str().is_some_and(|summary| !summary.is_empty());
             assert!(is_described, "{method} {path}");
             let has_security = operation.get("security").is_some();
-            assert_eq!(has_security, path.starts_with("/v1/"), "{method} {path}");
+            assert_eq!(has_security, path.starts_with("/v1/") && !path.ends_with("/live"), "{method} {path}");
         }
     }
 }

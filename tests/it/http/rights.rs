@@ -172,13 +172,16 @@ impl Route {
     /// Is it tested with tokens alone? Callbacks and the session's own routes have their own tests below.
     fn is_plain(self) -> bool {
         let is_session = self.path.starts_with("/dashboard") && (self.needs == "nothing" || self.method == "POST");
-        !is_session && !self.path.starts_with("/heng/")
+        !is_session && !self.path.ends_with("/live") && !self.path.starts_with("/heng/")
     }
 
     /// Where it is served for these objects.
     fn addresses(self, id: Uuid) -> Vec<String> {
         let path = self.path.replace("lanes/{name}", "lanes/rejudge").replace("actors/{name}", "actors/OutboxPoller");
-        let mut path = path.replace("{name}", &format!("{DATA}-{id}")).replace("{id}", &id.to_string());
+        let mut path = path
+            .replace("{name}", &format!("{DATA}-{id}"))
+            .replace("{id}", &id.to_string())
+            .replace("{generation}", "1");
         if path.ends_with("outbox/rows") || path.ends_with("relay/outbox") {
             path.push_str(&format!("?submission_id={id}"));
         }
@@ -254,7 +257,8 @@ async fn every_read_shows_each_caller_only_what_the_manual_allows() {
         }
     }
     let expected = [
-        ("our-client", DATA, "/v1/submissions /v1/submissions/{id}"),
+        ("our-client", DATA, "/v1/submissions /v1/submissions/{id} /v1/events"),
+        ("our-viewer", DATA, "/v1/admin/readers /v1/status"),
         ("our-operator", SOURCE, "/v1/admin/submissions/{id}/request /v1/admin/dead-letters/{id}"),
         ("our-operator", TENANT_ERROR, "/v1/submissions/{id} /v1/admin/dead-letters /v1/admin/quarantine"),
         (
@@ -320,7 +324,8 @@ async fn every_write_is_done_only_for_the_callers_that_the_manual_allows() {
 async fn callbacks_and_sessions_follow_the_manual_whatever_token_is_sent() {
     let service = Service::start(&[], "warn").await;
     store_tokens(&crate::harness::database::connect(&service.stores.database_url).await).await;
-    service.submit("key", "// verdict: ac").await;
+    let id = service.submit("key", "// verdict: ac").await;
+    let live = crate::feed::live_url(&service, &id).await;
     service.controller.wait_until(PATIENCE, |journal| journal.jobs().next().is_some()).await.unwrap();
     let [update, finish] = service.controller.with_journal(|journal| {
         let job = journal.jobs().next().unwrap();
@@ -331,6 +336,8 @@ async fn callbacks_and_sessions_follow_the_manual_whatever_token_is_sent() {
     {
         let (method, token, path) = (route.method, caller.token, route.path.to_owned());
         let cases = match (route.needs, route.path) {
+            ("ticket", _) => vec![(live.clone(), 200), (path.replace("{id}", &id), 404)],
+            ("nothing", "/v1/submissions/{id}/live") => vec![(live.clone(), 204)],
             ("signature", path) => {
                 let signed = if path.contains("update") { &update } else { &finish };
                 vec![(signed.clone(), 200), (signed.replace("g=1", "g=2"), 404)]

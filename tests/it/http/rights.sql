@@ -20,6 +20,10 @@ values ('$id', 'judge', 'private-data', 'private-data', '{}', 'rejudge', 1, 'run
 insert into rejudge_items (batch_id, submission_id, state, message) values ('$id', '$id', 'failed', 'tenant-error');
 insert into event_replays (id, tenant, reason, created_by, selection, from_at, until_at)
 values ('$id', 'judge', 'private-data', 'private-data', '{}', '2020-01-01', clock_timestamp());
+insert into event_log
+select position + 1, '$id', 'judge', 'submission', '$id', 'SubmissionJudged', '{"external_id": "private-data"}', 1, 1, '2020-01-01', '2020-01-01'
+from event_log_head;
+insert into feed_readers (tenant, name, position) values ('judge', 'private-data-$id', 0);
 insert into api_tokens (token_hash, name, tenant, role) values (sha256('$id'), 'private-data-$id', 'judge', 'client');
 insert into operator_actions (id, actor, action, target, outcome, details)
 values ('$id', 'private-data', 'submission.rejudge', '$id', 'done', '{"tenant": "judge"}');

@@ -56,6 +56,8 @@ const ADDRESSES: &[(&str, &str, Role, &str)] = &[
     ("GET", "/v1/admin/outbox/rows", Role::Viewer, "outbox list"),
     ("GET", "/v1/admin/outbox/rows/{id}", Role::Viewer, "outbox show"),
     ("GET", "/v1/admin/streams", Role::Viewer, "streams"),
+    ("GET", "/v1/admin/readers", Role::Viewer, "readers list"),
+    ("DELETE", "/v1/admin/readers/{name}", Role::Operator, "readers forget"),
     ("GET", "/v1/admin/instances", Role::Viewer, "instances"),
     ("GET", "/v1/admin/data-losses", Role::Viewer, "data-loss list"),
     ("GET", "/v1/admin/data-losses/{id}/submissions", Role::Viewer, "data-loss show"),

@@ -69,6 +69,7 @@ fn depth(counts: &[(String, f64)], ages: &[(String, f64)], is_meant: impl Fn(&st
 pub(super) async fn page(context: &PageContext) -> Result<Page, ApiError> {
     let api = &context.api;
     let caller = context.caller.clone();
+    let streams = api.streams.clone();
     let reader = format!("{:?}", whose(&caller));
     let (statistics, lanes, controller, facts) = tokio::join!(
         panels::load(context, "", async |pool| statistics::read(pool, Span::Hour, None).await),
@@ -77,7 +78,11 @@ pub(super) async fn page(context: &PageContext) -> Result<Page, ApiError> {
             status::read(pool).await?,
             attempts::oldest_live_seconds(pool).await?
         ))),
-        panels::load(context, &reader, async move |pool| Facts::read(pool, whose(&caller), oldest_seconds()).await),
+        panels::load(context, &reader, async move |pool| {
+            let mut facts = Facts::read(pool, whose(&caller), oldest_seconds()).await?;
+            facts.stores.add_groups(&streams).await;
+            Ok(facts)
+        }),
     );
     let facts = context.caller.view(facts);
     let oldest_attempt = controller.current().and_then(|(_, oldest)| *oldest);

@@ -1,0 +1,122 @@
+"""Client for judge-relay: submit programs and receive verdicts. The types in `schema` come from its OpenAPI document."""
+
+import logging
+import math
+import random
+import time
+from collections.abc import Callable, Iterator, Mapping
+from typing import Any, Self, cast
+from urllib.parse import quote
+
+import httpx
+from standardwebhooks import Webhook, WebhookVerificationError
+
+from .schema import AcceptedSubmission, Event, EventPage, LiveUrl, SubmissionAnswer, SubmissionBody, VerdictDetails
+
+__all__ = ["Event", "Relay", "RelayError", "WebhookVerificationError", "verify_webhook"]
+
+_TEMPORARY_STATUSES = {408, 429, 500, 502, 503, 504}
+_TEMPORARY_ERRORS = (httpx.TimeoutException, httpx.NetworkError, httpx.RemoteProtocolError, httpx.ProxyError)
+_log = logging.getLogger(__name__)
+
+
+class RelayError(Exception):
+    """An error answer. `problem` is its problem document, or empty if a proxy answered."""
+
+    def __init__(self, response: httpx.Response) -> None:
+        super().__init__(f"judge-relay answered {response.status_code}: {response.text[:2000]}")
+        self.status = response.status_code
+        is_problem = response.headers.get("content-type") == "application/problem+json"
+        self.problem: dict[str, Any] = response.json() if is_problem else {}
+
+
+class Relay:
+    """One tenant's access. After temporary failures, a request is repeated for up to `retry_seconds`."""
+
+    def __init__(self, url: str, token: str, *, retry_seconds: float = 60) -> None:
+        self.http = httpx.Client(base_url=url, headers={"Authorization": f"Bearer {token.strip()}"}, timeout=15)
+        self.retry_seconds = retry_seconds
+
+    def __enter__(self) -> Self:
+        return self
+
+    def __exit__(self, *_: object) -> None:
+        self.http.close()
+
+    def submit(self, key: str, submission: SubmissionBody) -> AcceptedSubmission:
+        """Submits once per `key`, however often it is called. Derive the key from a row that you have committed."""
+        request = self.http.build_request("POST", "/v1/submissions", json=submission, headers={"Idempotency-Key": key})
+        return cast(AcceptedSubmission, self._send(request, self.retry_seconds))
+
+    def submission(self, submission_id: str, *, wait: int = 0, version: str | None = None) -> SubmissionAnswer:
+        """Reads a submission; with `wait`, as soon as it changes or no longer has `version`."""
+        request = self._get(f"/v1/submissions/{quote(submission_id, safe='')}", wait=wait, version=version)
+        return cast(SubmissionAnswer, self._send(request, self.retry_seconds))
+
+    def live_url(self, submission_id: str) -> LiveUrl:
+        """A signed path under which a browser can follow the submission."""
+        request = self._get(f"/v1/submissions/{quote(submission_id, safe='')}/live-url")
+        return cast(LiveUrl, self._send(request, self.retry_seconds))
+
+    def details(self, event: Event) -> VerdictDetails:
+        """Cases and compiler message of a SubmissionJudged event; fetched unless the event includes them."""
+        if "details" in event:
+            return event["details"]
+        path = f"/v1/submissions/{quote(event['aggregate_id'], safe='')}/results/{int(event['data']['generation'])}"
+        return cast(VerdictDetails, self._send(self._get(path), self.retry_seconds))
+
+    def events(
+        self,
+        after: str | None,
+        save: Callable[[str], object],
+        *,
+        reader: str | None = None,
+        details: bool = False,
+        judging: bool = False,
+    ) -> Iterator[Event]:
+        """Yields the events after the stored cursor for ever, at least once, and waits out outages.
+
+        `save` gets each new cursor once your loop has processed all events before it. An expired cursor raises a
+        RelayError with status 410.
+        """
+        while True:
+            # "now" must become a cursor at once: repeating it after a failure would skip events.
+            wait = 0 if after == "now" else 30
+            request = self._get("/v1/events", after=after, wait=wait, reader=reader, details=details, judging=judging)
+            page: EventPage = self._send(request, math.inf)
+            yield from page["items"]
+            if page["next"] != after:
+                after = page["next"]
+                save(after)
+
+    def _get(self, path: str, **query: Any) -> httpx.Request:
+        given = {name: value for name, value in query.items() if value is not None}
+        return self.http.build_request("GET", path, params=given, timeout=15 + given.get("wait", 0))
+
+    def _send(self, request: httpx.Request, retry_seconds: float) -> Any:
+        deadline, backoff = time.monotonic() + retry_seconds, 0.2
+        while True:
+            delay = random.uniform(backoff / 2, backoff)
+            failure: Exception
+            try:
+                response = self.http.send(request)
+            except _TEMPORARY_ERRORS as error:
+                failure = error
+            else:
+                if response.is_success:
+                    return response.json()
+                failure = RelayError(response)
+                if response.status_code not in _TEMPORARY_STATUSES:
+                    raise failure
+                if (retry_after := response.headers.get("retry-after", "")).isdecimal():
+                    delay += int(retry_after)
+            if time.monotonic() + delay > deadline:
+                raise failure
+            _log.warning("%s %s is repeated in %.1f s: %r", request.method, request.url.path, delay, failure)
+            time.sleep(delay)
+            backoff = min(2 * backoff, 5)
+
+
+def verify_webhook(secret: str, body: bytes | str, headers: Mapping[str, str]) -> Event:
+    """The event in a webhook's raw body. Raises WebhookVerificationError if it is forged or five minutes old."""
+    return cast(Event, Webhook(secret).verify(body, dict(headers)))

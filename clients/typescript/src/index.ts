@@ -1,0 +1,148 @@
+// Client for judge-relay: submit programs and receive verdicts. The types come from its OpenAPI document.
+import { setTimeout as sleep } from "node:timers/promises";
+import createClient, { type Client } from "openapi-fetch";
+import { Webhook } from "standardwebhooks";
+import type { components, paths } from "./schema.js";
+
+export { WebhookVerificationError } from "standardwebhooks";
+export type Schemas = components["schemas"];
+export type Event = Schemas["Event"];
+
+export interface RelayOptions {
+  /** How long a request is repeated after temporary failures; 60 by default. The feed never gives up. */
+  retrySeconds?: number;
+  /** Called before each repeat; by default it logs a warning. */
+  onRetry?: (failure: unknown) => void;
+}
+
+export interface FeedOptions {
+  reader?: string;
+  details?: boolean;
+  judging?: boolean;
+  /** Ends the loop, which then throws an AbortError. */
+  signal?: AbortSignal;
+}
+
+const TEMPORARY_STATUSES = [408, 429, 500, 502, 503, 504];
+
+/** An error answer. `problem` is its problem document, unless a proxy answered. */
+export class RelayError extends Error {
+  override readonly name = "RelayError";
+  readonly problem?: Schemas["ProblemDetails"];
+
+  constructor(
+    readonly status: number,
+    body: unknown,
+  ) {
+    super(`judge-relay answered ${status}: ${JSON.stringify(body ?? "").slice(0, 2000)}`);
+    if (body instanceof Object) this.problem = body as Schemas["ProblemDetails"];
+  }
+}
+
+/** One tenant's access. */
+export class Relay {
+  /** The typed routes of a back end, without retries. */
+  readonly api: Client<paths>;
+
+  constructor(
+    url: string,
+    token: string,
+    private readonly options: RelayOptions = {},
+  ) {
+    if (!/^https?:$/.test(new URL(url).protocol)) throw new TypeError("the URL must begin with http:// or https://");
+    this.api = createClient<paths>({ baseUrl: url, headers: { Authorization: `Bearer ${token.trim()}` } });
+  }
+
+  /** Submits once per `key`, however often it is called. Derive the key from a row that you have committed. */
+  submit(key: string, body: Schemas["SubmissionBody"]) {
+    const params = { header: { "Idempotency-Key": key } };
+    return this.send((signal) => this.api.POST("/v1/submissions", { params, body, signal }));
+  }
+
+  /** Reads a submission; with `wait`, as soon as it changes or no longer has `version`. */
+  submission(id: string, query: { wait?: number; version?: string } = {}) {
+    const params = { path: { id }, query };
+    return this.send((signal) => this.api.GET("/v1/submissions/{id}", { params, signal }), query.wait);
+  }
+
+  /** A signed path under which a browser can follow the submission. */
+  liveUrl(id: string) {
+    return this.send((signal) => this.api.GET("/v1/submissions/{id}/live-url", { params: { path: { id } }, signal }));
+  }
+
+  /** Cases and compiler message of a SubmissionJudged event; fetched unless the event includes them. */
+  async details(event: Event): Promise<Schemas["VerdictDetails"]> {
+    if (event.details) return event.details;
+    const params = { path: { id: event.aggregate_id, generation: Number(event.data.generation) } };
+    return this.send((signal) => this.api.GET("/v1/submissions/{id}/results/{generation}", { params, signal }));
+  }
+
+  /**
+   * Yields the events after the stored cursor for ever, at least once, and waits out outages. `save` gets each new
+   * cursor once your loop has processed all events before it. An expired cursor throws a RelayError with status 410.
+   */
+  async *events(
+    cursor: string | null | undefined,
+    save: (cursor: string) => unknown,
+    { signal: stop, ...options }: FeedOptions = {},
+  ): AsyncGenerator<Event, never> {
+    for (let after = cursor ?? ""; ; ) {
+      // "now" must become a cursor at once: repeating it after a failure would skip events.
+      const query = { ...options, after, wait: after === "now" ? 0 : 30 };
+      const read = (signal: AbortSignal) => this.api.GET("/v1/events", { params: { query }, signal });
+      const page = await this.send(read, query.wait, Infinity, stop);
+      yield* page.items;
+      if (page.next !== after) await save(page.next);
+      after = page.next;
+    }
+  }
+
+  private async send<T>(
+    call: (signal: AbortSignal) => Promise<{ data?: T; error?: unknown; response: Response }>,
+    waitSeconds = 0,
+    retrySeconds = this.options.retrySeconds ?? 60,
+    stop?: AbortSignal,
+  ): Promise<T> {
+    const deadline = performance.now() + 1000 * retrySeconds;
+    for (let backoff = 200; ; backoff = Math.min(2 * backoff, 5000)) {
+      stop?.throwIfAborted();
+      let delay = (backoff * (1 + Math.random())) / 2;
+      const attempt = new AbortController();
+      const abort = () => attempt.abort();
+      const timer = setTimeout(abort, 1000 * (15 + waitSeconds));
+      stop?.addEventListener("abort", abort);
+      try {
+        const { data, error, response } = await call(attempt.signal);
+        if (data !== undefined) return data;
+        delay += 1000 * (Number(response.headers.get("retry-after")) || 0);
+        throw new RelayError(response.status, error);
+      } catch (failure) {
+        stop?.throwIfAborted();
+        if (!(attempt.signal.aborted || isTemporary(failure)) || performance.now() + delay > deadline) throw failure;
+        if (this.options.onRetry) this.options.onRetry(failure);
+        else console.warn(`judge-relay: a request is repeated after ${failure}`);
+      } finally {
+        clearTimeout(timer);
+        stop?.removeEventListener("abort", abort);
+      }
+      await sleep(delay, undefined, { signal: stop });
+    }
+  }
+}
+
+/** fetch reports a network error as a TypeError with a cause, and a bad argument as one without. */
+function isTemporary(failure: unknown): boolean {
+  if (failure instanceof RelayError) return TEMPORARY_STATUSES.includes(failure.status);
+  return failure instanceof TypeError && failure.cause !== undefined;
+}
+
+/** The event in a webhook's raw body. Throws a WebhookVerificationError if it is forged or five minutes old. */
+export function verifyWebhook(
+  secret: string,
+  body: string | Uint8Array,
+  headers: Headers | Record<string, string | string[] | undefined>,
+): Event {
+  const entries = headers instanceof Headers ? [...headers] : Object.entries(headers);
+  const texts = entries.map(([name, value]) => [name, [value].flat().join(" ")]);
+  return new Webhook(secret).verify(body, Object.fromEntries(texts)) as Event;
+}

@@ -1,0 +1,9 @@
+# The part of the OpenAPI document that the packages in clients/ cover, without prose, so that rewording changes no package.
+def references: [.. | ."$ref"? // empty | split("/")[-1]];
+
+.components.schemas as $all
+| def closure: (. + ([$all[.[]]] | references) | unique) as $more | if $more == . then . else $more | closure end;
+  .paths |= with_entries(select(.key | test("^/v1/(submissions|events)") and (endswith("/live") | not)))
+| .components.schemas = (.paths | references | closure | map({key: ., value: $all[.]}) | from_entries)
+| del(.. | objects | (.description, .summary) | strings)
+| del(.. | objects | .example, .examples)
