@@ -155,7 +155,8 @@ async fn verdicts_have_the_details_of_their_generation_or_a_link() {
 async fn lag_is_reported_before_retention_expires_a_cursor() {
     let (service, database) = start(&[]).await;
     let stale = get(&service, "/v1/events?reader=gone&judging=true").await;
-    rows(&database, &(event("default", 1, 2) + &event("default", 1, 3) + &event("another", 2, 2))).await;
+    // The tenant is read as a range of an index, so the other one must sort after it here, and before it in the test above.
+    rows(&database, &(event("default", 1, 2) + &event("default", 1, 3) + &event("outside", 2, 2))).await;
     until(&database, "select count(*) from event_log", "3").await;
     rows(&database, "update event_log set logged_at = logged_at - interval '8 days'").await;
     let page = get(&service, "/v1/events?reader=crashed").await;
