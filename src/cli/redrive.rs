@@ -86,7 +86,7 @@ async fn of_cause(pool: &Pool, arguments: &Arguments, cause: &str) -> StoreResul
     let target = format!("cause {cause}");
     let mut lines: Vec<Line> = Vec::new();
     loop {
-        let (letters, _) = redrive::letters_of_cause(pool, &arguments.operation.tenant, cause, limit).await?;
+        let (letters, _) = redrive::dead_letters_by_cause(pool, &arguments.operation.tenant, cause, limit).await?;
         let mut ids: Vec<SubmissionId> = letters.into_iter().map(|letter| letter.submission).collect();
         ids.sort_unstable();
         ids.dedup();

@@ -12,7 +12,7 @@ use crate::protocol::SubmissionId;
 use crate::protocol::heng::json::Problem;
 use crate::protocol::heng::request::Patch;
 use crate::store::operator::{Answered, Creation};
-use crate::store::rejudge::{self as single, Anew, Priority};
+use crate::store::rejudge::{self as single, Priority, RejudgeItem};
 use crate::store::rejudge_batches::{self as batches, BatchRow, Control, Difference, NewBatch};
 use crate::store::selection::{Selection, queued};
 use crate::store::{Pool, StoreResult, lanes};
@@ -189,7 +189,7 @@ async fn one(pool: &Pool, tenant: &str, id: SubmissionId, how: &How, key: Option
     };
     let by = actor();
     let command = single::Command { tenant, lane: how.lane(), by: &by };
-    let item = Anew { submission: id, from, request };
+    let item = RejudgeItem { submission: id, from, request };
     let key = key.map_or_else(|| Uuid::new_v4().to_string(), str::to_owned);
     let (made, answered) =
         again(async || single::rejudge_once(pool, item.clone(), &command, &key, patch.as_ref()).await).await?;

@@ -47,17 +47,9 @@ pub mod recovery;
 
 pub mod operator;
 
-pub mod redrive;
-
 pub mod quarantine;
 
-pub mod cancel;
-
-pub mod exclusions;
-
 pub mod known_tenants;
-
-pub mod rejudge;
 
 pub mod rejudge_batches;
 
@@ -96,4 +88,5 @@ pub mod tooling;
 mod error;
 
 pub use error::{StoreError, StoreResult};
+pub use operator::{cancel, exclusions, redrive, rejudge};
 pub use pool::{Connection, Pool};

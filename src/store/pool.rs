@@ -1,7 +1,7 @@
-//! Pools of connections to PostgreSQL: who may have how many, and which are handed out again. Nothing here knows a table.
+//! Connection pools for PostgreSQL.
 //!
-//! A connection is driven by the thread that made it. Used from another, each answer has to wake both, which takes longer than most of our
-//! statements. So a pool is divided into parts, and each thread keeps to one of them.
+//! The thread that opened a connection drives it. If another thread uses it, each answer wakes both threads, which
+//! takes longer than most statements. A pool is therefore divided into parts, and each thread uses only one.
 
 use std::ops::{Deref, DerefMut};
 use std::sync::atomic::{AtomicUsize, Ordering};
@@ -77,7 +77,8 @@ impl Part {
                 .max_size(self.options.size)
                 .connection_timeout(self.options.connect_limit)
                 .idle_timeout(Some(Duration::from_secs(300)))
-                // The one that was used last knows our statements; those that a rush has left are closed after a while.
+                // The most recently used connection has the statements prepared. The extra ones from a burst stay idle
+                // and time out.
                 .queue_strategy(bb8::QueueStrategy::Lifo)
                 .build_unchecked(self.manager.clone())
         })
@@ -144,7 +145,7 @@ impl Pool {
         part.pool().get().await.map(Connection).map_err(|_| none(part.why_none()))
     }
 
-    /// Does PostgreSQL answer the simplest question there is?
+    /// Whether PostgreSQL answers `select 1`.
     pub async fn answers(&self) -> bool {
         let Ok(mut connection) = self.get().await else { return false };
         command("select 1").execute(&mut connection).await.is_ok()

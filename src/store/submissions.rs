@@ -1,14 +1,15 @@
-//! The `submissions` table and its `judge_requests`: how a submission enters and how it is read.
-//!
-//! Its changes of state are in `transitions`.
+//! Stores new submissions with their requests, once per idempotency key. Their later changes of state are in
+//! `transitions`.
 
 use std::collections::{HashMap, HashSet};
 
-use diesel::sql_types::{Array, Binary, Integer, Nullable, Text, Uuid as SqlUuid};
+use diesel::sql_types::{Array, Binary, Nullable, Text, Uuid as SqlUuid};
+use diesel::{ExpressionMethods, QueryDsl};
 use diesel_async::RunQueryDsl;
 use sha2::{Digest, Sha256};
 use uuid::Uuid;
 
+use super::schema::submissions;
 use super::statement::statement;
 use super::{Pool, StoreResult, transitions};
 use crate::protocol::heng::request::JudgeRequest;
@@ -17,7 +18,7 @@ use crate::protocol::{Generation, SubmissionId};
 /// A validated submission, ready to be stored.
 #[derive(Clone, Debug)]
 pub struct NewSubmission {
-    /// Its id, should it be new.
+    /// Its id, unless the idempotency key exists.
     pub id: SubmissionId,
     /// The caller's key.
     pub idempotency_key: String,
@@ -27,15 +28,15 @@ pub struct NewSubmission {
     pub content_hash: [u8; 32],
     /// The caller's own id.
     pub external_id: Option<String>,
-    /// Whose it is.
+    /// The user.
     pub user_id: String,
-    /// For which problem.
+    /// The problem.
     pub problem_id: String,
-    /// In which contest.
+    /// The contest.
     pub contest_id: Option<String>,
-    /// In which course.
+    /// The course.
     pub course_id: Option<String>,
-    /// Where it waits.
+    /// The lane.
     pub lane: String,
     /// The canonical text to be sent.
     pub request: String,
@@ -89,17 +90,17 @@ impl NewSubmission {
     }
 }
 
-/// The rule that a tenant of new submissions breaks.
+/// Why this tenant cannot have new submissions, if it cannot.
 pub fn tenant_problem(tenant: &str) -> Option<&'static str> {
     tenant.starts_with("~shadow:").then_some("must not begin with ~shadow:, which is reserved for shadow rejudges")
 }
 
-/// What became of one submission of a batch.
+/// The outcome for one submission of a batch.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Submitted {
     /// It and its outbox event were committed together.
     New,
-    /// The key is known with the same body: this is the submission of then.
+    /// The key exists with the same body; this is the earlier submission.
     Known(SubmissionId),
     /// The key is known with another body.
     KeyTaken(SubmissionId),
@@ -116,12 +117,12 @@ const KNOWN: &str = "
     from unnest($1::text[], $2::text[]) as item (tenant, key)
     join submissions s on s.tenant = item.tenant and s.idempotency_key = item.key";
 
-/// Stores the new ones among `items` of one tenant and says of each what became of it, in order.
+/// Stores the new submissions of one tenant, and returns the outcomes in the order of `items`.
 pub async fn submit(pool: &Pool, tenant: &str, items: &[NewSubmission]) -> StoreResult<Vec<Submitted>> {
     submit_all(pool, &items.iter().map(|item| (tenant, item)).collect::<Vec<_>>()).await
 }
 
-/// Stores the new ones among `items`, each of its tenant, and says of each what became of it, in order.
+/// Like [`submit`], with a tenant for each item.
 pub async fn submit_all(pool: &Pool, items: &[(&str, &NewSubmission)]) -> StoreResult<Vec<Submitted>> {
     let mut connection = pool.get().await?;
     let added = transitions::submit(&mut connection, items).await?;
@@ -140,7 +141,7 @@ pub async fn submit_all(pool: &Pool, items: &[(&str, &NewSubmission)]) -> StoreR
         .load(&mut connection)
         .await?;
     let known: HashMap<(&str, &str), &Known> = known.iter().map(|row| ((&*row.0, &*row.1), row)).collect();
-    let became = |(tenant, item): (&str, &NewSubmission)| {
+    let outcome = |(tenant, item): (&str, &NewSubmission)| {
         if added.contains(&item.id.0) {
             return Submitted::New;
         }
@@ -150,13 +151,15 @@ pub async fn submit_all(pool: &Pool, items: &[(&str, &NewSubmission)]) -> StoreR
             None => Submitted::NoLane,
         }
     };
-    Ok(all().map(became).collect())
+    Ok(all().map(outcome).collect())
 }
 
 /// The current generation and state of each of these submissions.
 pub async fn states(pool: &Pool, ids: &[Uuid]) -> StoreResult<HashMap<Uuid, (Generation, String)>> {
-    let sql = "select id, generation, state from submissions where id = any($1)";
-    let rows: Vec<(Uuid, i32, String)> =
-        statement::<(SqlUuid, Integer, Text)>(sql).bind::<Array<SqlUuid>, _>(ids).load(&mut pool.get().await?).await?;
+    let rows: Vec<(Uuid, i32, String)> = submissions::table
+        .filter(submissions::id.eq_any(ids))
+        .select((submissions::id, submissions::generation, submissions::state))
+        .load(&mut pool.get().await?)
+        .await?;
     Ok(rows.into_iter().map(|(id, generation, state)| (id, (Generation(generation), state))).collect())
 }

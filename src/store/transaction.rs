@@ -1,6 +1,7 @@
-//! A transaction whose BEGIN travels with its first statements and whose COMMIT with its last.
+//! A transaction whose BEGIN is pipelined with its first statements, and whose COMMIT with its last.
 //!
-//! diesel's own waits for the answer to each. On a busy machine a wait costs more than most statements: everybody else's turn comes between.
+//! diesel's transactions wait for the answer to each. On a busy machine that costs more than most statements, because
+//! other processes are scheduled in between.
 
 use diesel::connection::TransactionManagerStatus;
 use diesel_async::{AnsiTransactionManager, AsyncPgConnection, RunQueryDsl, SimpleAsyncConnection, TransactionManager};
@@ -8,8 +9,7 @@ use diesel_async::{AnsiTransactionManager, AsyncPgConnection, RunQueryDsl, Simpl
 use super::StoreResult;
 use super::statement::command;
 
-/// The transaction of a connection. Dropped before it is over, whatever for, it takes the connection with it: the pool throws it away, and
-/// PostgreSQL rolls back.
+/// An open transaction. If it is dropped before its commit, the pool discards the connection and PostgreSQL rolls back.
 pub(super) struct Transaction<'a> {
     connection: &'a mut AsyncPgConnection,
 }
@@ -21,28 +21,29 @@ impl<'a> Transaction<'a> {
         Transaction { connection }
     }
 
-    /// For statements that travel together.
+    /// The connection, for pipelined statements.
     pub(super) fn shared(&self) -> &AsyncPgConnection {
         self.connection
     }
 
-    /// For statements one after the other. They must not begin transactions of their own.
-    pub(super) fn alone(&mut self) -> &mut AsyncPgConnection {
+    /// The connection, for sequential statements. They must not start transactions of their own.
+    pub(super) fn exclusive(&mut self) -> &mut AsyncPgConnection {
         self.connection
     }
 
-    /// To be polled first, before the first statements.
+    /// Poll this before the first statements.
     pub(super) async fn begin(&self) -> StoreResult<()> {
         Ok((&mut self.shared()).batch_execute("begin").await?)
     }
 
-    /// To be polled last, behind the last statements. `sql` is a COMMIT with a remark that no other set of statements has.
+    /// Poll this after the last statements. `sql` is a COMMIT with a comment that is unique to this set of statements.
     ///
-    /// A connection learns each statement when it first meets it, and sends those first that it knows. It must not know the COMMIT before it
-    /// knows all that belongs before it: so that goes only with these, always with all of them, and takes the connection with it if one fails.
+    /// A connection prepares a statement on first use, and sends prepared statements first. The COMMIT must therefore
+    /// not be prepared before all statements that precede it. So use its text only with this set and always with the
+    /// whole set. A failure discards the connection.
     ///
-    /// What PostgreSQL refuses makes a ROLLBACK of it. What we could not even send would not: only values of more than 2 GiB are such, and no
-    /// batch comes near that.
+    /// If PostgreSQL rejects a statement, the COMMIT becomes a rollback. A statement that cannot even be sent would not
+    /// have that effect, but that takes a value above 2 GiB, which no batch approaches.
     pub(super) async fn commit(&self, sql: &'static str) -> StoreResult<()> {
         command(sql).execute(&mut self.shared()).await?;
         Ok(())
@@ -51,12 +52,12 @@ impl<'a> Transaction<'a> {
     /// Commits after all answers have come.
     pub(super) async fn end(self) -> StoreResult<()> {
         (&mut self.shared()).batch_execute("commit").await?;
-        self.over();
+        self.mark_committed();
         Ok(())
     }
 
-    /// It is committed: the connection may serve others.
-    pub(super) fn over(self) {
+    /// Records that the commit succeeded, so that the pool may reuse the connection.
+    pub(super) fn mark_committed(self) {
         *status_of(self.connection) = TransactionManagerStatus::default();
     }
 }

@@ -11,17 +11,29 @@ fn parameters(text: &str) -> BTreeSet<u32> {
     text.split('$').skip(1).filter_map(number).collect()
 }
 
+/// The parameters that a header names, singly or in a range such as `$1 to $8`.
+fn described(header: &str) -> BTreeSet<u32> {
+    let mut numbers = parameters(header);
+    let words: Vec<&str> = header.split_whitespace().filter(|word| *word != "--").collect();
+    for range in words.windows(3).filter(|words| words[1] == "to") {
+        if let (Some(first), Some(last)) = (parameters(range[0]).pop_first(), parameters(range[2]).pop_first()) {
+            numbers.extend(first..=last);
+        }
+    }
+    numbers
+}
+
 #[test]
 fn every_sql_file_has_a_header_that_names_its_parameters() {
     let files = files("src", "sql");
     assert!(files.len() > 20, "the SQL files were not found");
     let mut problems = Vec::new();
     for (path, text) in files {
-        let header: String = text.lines().take_while(|line| line.starts_with("--")).collect();
+        let header: String = text.lines().take_while(|line| line.starts_with("--")).collect::<Vec<_>>().join(" ");
         if header.is_empty() {
             problems.push(format!("{path} does not begin with a comment that says what it does"));
         }
-        for number in parameters(&text).difference(&parameters(&header)) {
+        for number in parameters(&text).difference(&described(&header)) {
             problems.push(format!("{path}: the header does not describe ${number}"));
         }
     }

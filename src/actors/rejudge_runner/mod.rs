@@ -18,7 +18,7 @@ use super::periodic::{Periodic, Schedule};
 use crate::protocol::SubmissionId;
 use crate::protocol::heng::json::Problem;
 use crate::protocol::heng::request::Patch;
-use crate::store::rejudge::Anew;
+use crate::store::rejudge::RejudgeItem;
 use crate::store::rejudge_batches::work::{self, Next, Open};
 use crate::store::rejudge_batches::{NewBatch, shadows};
 use crate::store::results::Rules;
@@ -145,7 +145,7 @@ async fn begin_next(pool: &Pool, batch: Uuid, patch: Option<&str>) -> Result<usi
 }
 
 /// After a refusal of all together: the bad one is found alone.
-async fn begin_one_by_one(pool: &Pool, batch: Uuid, ready: &[Anew]) -> Result<usize, StoreError> {
+async fn begin_one_by_one(pool: &Pool, batch: Uuid, ready: &[RejudgeItem]) -> Result<usize, StoreError> {
     let mut moved = 0;
     for item in ready {
         match work::begin(pool, batch, std::slice::from_ref(item)).await {
@@ -174,7 +174,7 @@ fn count(outcome: &str, items: usize) {
 }
 
 /// The generation to be begun, or why it cannot be.
-fn prepare(item: Next, patch: Option<&str>) -> Result<Anew, String> {
+fn prepare(item: Next, patch: Option<&str>) -> Result<RejudgeItem, String> {
     let from = item.from.ok_or("the tenant has no such submission any more")?;
     if !item.has_request {
         return Err("there is no request text to judge".to_owned());
@@ -186,7 +186,7 @@ fn prepare(item: Next, patch: Option<&str>) -> Result<Anew, String> {
         }
         _ => None,
     };
-    Ok(Anew { submission: item.submission, from, request })
+    Ok(RejudgeItem { submission: item.submission, from, request })
 }
 
 /// The first few problems; the rest is counted.

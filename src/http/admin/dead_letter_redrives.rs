@@ -18,7 +18,7 @@ use super::submissions::outcome_name;
 use super::typed;
 use crate::protocol::SubmissionId;
 use crate::store::operator::Answered;
-use crate::store::redrive::{self, Letter, Redriven, TOGETHER_MAX};
+use crate::store::redrive::{self, DeadLetterRef, Redriven, TOGETHER_MAX};
 
 /// Which dead letters. Either `ids` or `cause_class`.
 // Used only for the OpenAPI document.
@@ -94,7 +94,7 @@ pub async fn redrive_dead_letters(
     let (which, dry_run) = checked(&body).map_err(ApiError::Invalid)?;
     let (letters, missing, matched, target) = match which {
         Which::Ids(ids) => {
-            let letters = api.store(redrive::letters(&api.pool, &caller.tenant, &ids)).await?;
+            let letters = api.store(redrive::dead_letters_by_id(&api.pool, &caller.tenant, &ids)).await?;
             let known: HashSet<Uuid> = letters.iter().map(|letter| letter.id).collect();
             let missing: Vec<Uuid> = ids.iter().copied().filter(|id| !known.contains(id)).collect();
             let number = i64::try_from(ids.len()).unwrap_or(i64::MAX);
@@ -102,7 +102,7 @@ pub async fn redrive_dead_letters(
         }
         Which::Cause(cause) => {
             let limit = i32::try_from(TOGETHER_MAX).unwrap_or(i32::MAX);
-            let page = redrive::letters_of_cause(&api.pool, &caller.tenant, &cause, limit);
+            let page = redrive::dead_letters_by_cause(&api.pool, &caller.tenant, &cause, limit);
             let (letters, number) = api.store(page).await?;
             (letters, Vec::new(), number, format!("cause {cause}"))
         }
@@ -140,7 +140,12 @@ pub(super) fn which_of(fields: &mut Fields<'_>) -> Option<Which> {
 
 type AnsweredById = HashMap<SubmissionId, Answered<Redriven>>;
 
-async fn execute(api: &Api, caller: &Caller, letters: &[Letter], target: &str) -> Result<AnsweredById, ApiError> {
+async fn execute(
+    api: &Api,
+    caller: &Caller,
+    letters: &[DeadLetterRef],
+    target: &str,
+) -> Result<AnsweredById, ApiError> {
     let open = letters.iter().filter(|letter| letter.resolved_by.is_none());
     let ids: Vec<SubmissionId> = open.map(|letter| letter.submission).collect::<HashSet<_>>().into_iter().collect();
     if ids.is_empty() {
@@ -152,7 +157,7 @@ async fn execute(api: &Api, caller: &Caller, letters: &[Letter], target: &str) -
     Ok(ids.into_iter().zip(answered).collect())
 }
 
-fn answer(letter: Letter, answered: &AnsweredById) -> DeadLetterAnswer {
+fn answer(letter: DeadLetterRef, answered: &AnsweredById) -> DeadLetterAnswer {
     let (outcome, reason) = match (&letter.resolved_by, answered.get(&letter.submission)) {
         (Some(who), _) => ("refused", Some(format!("it was resolved by {who} already"))),
         (None, Some(Answered::Done(redriven))) => (outcome_name(*redriven), None),

@@ -81,7 +81,7 @@ pub async fn differences(
     responses(
         (status = 200, description = "They are applied from now on", body = BatchAnswer),
         (status = 404, description = "The tenant has no such batch", body = ProblemDetails, content_type = "application/problem+json"),
-        (status = 409, description = "It is no shadow batch, or not all of it was judged again yet", body = ProblemDetails, content_type = "application/problem+json"),
+        (status = 409, description = "It is not a shadow batch, or not all of it was judged again yet", body = ProblemDetails, content_type = "application/problem+json"),
         (status = 422, description = "Every problem of the body", body = ProblemDetails, content_type = "application/problem+json"),
         ForOperators, WithBody,
     )

@@ -19,7 +19,7 @@ use crate::protocol::heng::request::Patch;
 use crate::protocol::{Generation, SubmissionId};
 use crate::store::operator::Creation;
 use crate::store::redrive::{self, Redriven};
-use crate::store::rejudge::{self, Anew, Priority};
+use crate::store::rejudge::{self, Priority, RejudgeItem};
 use crate::store::{cancel as store_cancel, operator::Answered};
 
 /// What a redrive did.
@@ -152,7 +152,7 @@ pub async fn rejudge(
     let patched = patch.as_ref().map(|patch| patch.apply(&text)).transpose();
     let patched = patched.map_err(|problems| ApiError::Invalid(below_patch(problems)))?;
     let command = rejudge::Command { tenant: &caller.tenant, lane: &lane, by: &caller.name };
-    let item = Anew { submission: id, from, request: patched };
+    let item = RejudgeItem { submission: id, from, request: patched };
     let (made, answered) = match &key {
         Some(key) => api.store(rejudge::rejudge_once(&api.pool, item, &command, key, patch.as_ref())).await?,
         None => (Creation::New, api.store(rejudge::rejudge(&api.pool, item, &command)).await?),

@@ -180,9 +180,9 @@ pub async fn begin(pool: &Pool, requests: &[Request], rules: &Rules) -> StoreRes
             transaction.commit("commit -- attempts"),
         );
         inserted.and(committed)?;
-        transaction.over();
+        transaction.mark_committed();
     } else {
-        write_step_by_step(transaction.alone(), &plan, rules.instance).await?;
+        write_step_by_step(transaction.exclusive(), &plan, rules.instance).await?;
         transaction.end().await?;
     }
     let Plan { mut begun, planned, .. } = plan;

@@ -1,4 +1,4 @@
-//! Why there is no connection, by what a person must do about it.
+//! Connection failures, classified by what an operator must do about them.
 
 use tokio_postgres::error::SqlState;
 

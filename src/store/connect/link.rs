@@ -39,7 +39,7 @@ pub(super) struct State {
     /// Statements that were started and have no answer.
     pub(super) unanswered: usize,
     pub(super) answered_at: Option<Instant>,
-    /// It lies in its pool.
+    /// It is idle in its pool.
     pub(super) is_idle: bool,
     /// It is closed, or will be when it returns to its pool.
     pub(super) is_retired: bool,

@@ -10,7 +10,7 @@ use super::session::{Login, Purpose};
 use super::{Cause, Connector};
 
 const TICK: Duration = Duration::from_millis(500);
-/// A server that has answered nobody for this long, while a statement waits, is asked on a second connection.
+/// If a statement is waiting and the server has answered on no connection for this long, a second connection probes it.
 const PROBE_AFTER: Duration = Duration::from_secs(2);
 /// Failed probes in a row after which the server counts as silent.
 const PROBES: u32 = 2;

@@ -110,7 +110,7 @@ impl Connector {
             }
         }
         self.known().outdated = outdated;
-        // Without a writable server, reading goes on.
+        // Without a writable server, reads still work.
         read_only.map(|login| (login, self.deadline())).ok_or_else(|| {
             let all = failures.into_iter().reduce(ConnectError::and);
             all.unwrap_or_else(|| ConnectError::new(Cause::Unreachable, "the host has no address"))

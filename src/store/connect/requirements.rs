@@ -7,18 +7,6 @@ use super::{Cause, ConnectError, Connector};
 
 const OLDEST_VERSION: u32 = 14;
 
-/// The lowest connection limit and the fewest free connections, of server, database and role. This connection counts as free.
-const CONNECTIONS: &str = "
-    SELECT min(allowed), greatest(0, min(allowed - used + 1))
-    FROM pg_roles r, pg_database d, LATERAL (VALUES
-        (current_setting('max_connections')::int - current_setting('superuser_reserved_connections')::int
-             - coalesce(current_setting('reserved_connections', true)::int, 0),
-         (SELECT count(*) FROM pg_stat_activity WHERE datid IS NOT NULL AND usesysid IS NOT NULL)),
-        (CASE WHEN NOT r.rolsuper THEN d.datconnlimit END, (SELECT count(*) FROM pg_stat_activity WHERE datid = d.oid)),
-        (CASE WHEN NOT r.rolsuper THEN r.rolconnlimit END, (SELECT count(*) FROM pg_stat_activity WHERE usesysid = r.oid))
-    ) AS limits (allowed, used)
-    WHERE r.rolname = session_user AND d.datname = current_database() AND allowed >= 0";
-
 /// What a supported server says about itself.
 #[derive(Clone, Debug)]
 pub struct ServerFacts {
@@ -56,7 +44,8 @@ impl Connector {
         Err(ConnectError::new(Cause::Unsupported, text))
     }
 
-    /// Asks all hosts at once, so that a new process passes over an old primary even if nobody tells it of the failover.
+    /// Queries all hosts at once, so that a new process skips an old primary even if it has no other record of the
+    /// failover.
     async fn learn_timelines(&self) {
         let ask = |endpoint| {
             self.limited(async move {
@@ -91,7 +80,7 @@ async fn facts(login: &Login) -> Result<ServerFacts, ConnectError> {
         return Err(ConnectError::new(Cause::Unsupported, text));
     }
     let [connections_allowed, connections_free] =
-        login.row(CONNECTIONS).await?.map(|number| number.parse().unwrap_or_default());
+        login.row(include_str!("connection_limits.sql")).await?.map(|number| number.parse().unwrap_or_default());
     Ok(ServerFacts {
         version,
         is_read_only: login.is_read_only,

@@ -9,7 +9,7 @@ use super::{Cause, ConnectError, Connector, Owner};
 
 /// No part grows for this long after a refusal.
 const NO_GROWTH: Duration = Duration::from_secs(10);
-/// The server frees a place a moment after a connection is closed.
+/// The server frees a connection slot shortly after the connection is closed.
 const RETRY_AFTER: Duration = Duration::from_millis(50);
 const RETRIES: u32 = 3;
 
@@ -45,7 +45,7 @@ impl Connector {
         self.links().iter().filter(|link| link.owner == owner && !link.state().is_retired).count()
     }
 
-    /// Takes from the part that has most, an idle connection if there is one. False: nobody can spare any.
+    /// Closes a connection of the largest part, preferably an idle one. Returns false if no part can spare one.
     fn give_one_up(&self) -> bool {
         let spare = self.links().into_iter().filter_map(|link| {
             let (owner, count) = (link.owner?, self.open_count(link.owner));

@@ -97,7 +97,7 @@ fn take_tls(url: &str) -> Result<(String, PostgresTls), String> {
             ("sslcert", _) => certificate = path,
             ("sslkey", _) => key = path,
             ("target_session_attrs", "primary") => kept.push("target_session_attrs=read-write"),
-            // What happens anyway.
+            // This is already the default behaviour.
             ("gssencmode", "disable" | "prefer") | ("sslsni", "1") | ("client_encoding", "utf8" | "UTF8") => {}
             _ => kept.push(pair),
         }

@@ -1,6 +1,11 @@
-//! What all operator commands share: locking submissions, outcomes, idempotency keys and the [`audit`] log.
+//! Operator commands on submissions, and what all commands share: locking, outcomes, idempotency keys and the [`audit`]
+//! log.
 
 pub mod audit;
+pub mod cancel;
+pub mod exclusions;
+pub mod redrive;
+pub mod rejudge;
 
 use std::collections::HashMap;
 

@@ -1,13 +1,16 @@
-//! Shadow batches: every submission is judged again as a submission of its own, its shadow, while what stands is left alone; then a person has
-//! the differences applied, or discards them.
+//! Shadow batches: each submission is judged again as a separate copy, its *shadow*, and keeps its current verdict. An
+//! operator then applies or discards the differences.
 //!
-//! A shadow takes the whole journey, so its system errors, deadlines, lost entries and retries are everybody's. What makes it one is its
-//! tenant (`~shadow:…`): nobody's lists and counters have it, and its events are superseded when they are written.
+//! A shadow is an ordinary submission, so system errors, deadlines, losses and retries need no special rules. Only its
+//! tenant (`~shadow:…`) differs: it is in no real tenant's lists or counters, and its events are superseded when they
+//! are written.
 
 use std::collections::HashMap;
 
 use actix_web::web::Bytes;
-use diesel::sql_types::{Array, Binary, Bool, Integer, Nullable, Text, Uuid as SqlUuid};
+use chrono::{DateTime, Utc};
+use diesel::sql_types::{Array, Binary, Integer, Nullable, Text, Uuid as SqlUuid};
+use diesel::{ExpressionMethods, QueryDsl};
 use diesel_async::{AsyncConnection, AsyncPgConnection, RunQueryDsl};
 use sha2::{Digest, Sha256};
 use std::time::Duration;
@@ -19,12 +22,14 @@ use crate::protocol::submission::Applied;
 use crate::protocol::{Generation, JudgeId, SubmissionId};
 use crate::store::operator::Answered;
 use crate::store::operator::audit::{self, Action, DONE};
-use crate::store::rejudge::{self, Anew, Command};
+use crate::store::rejudge::{self, Command, RejudgeItem};
 use crate::store::results::{self, Incoming, Rules, Via};
+use crate::store::schema::{rejudge_batches, submissions};
+use crate::store::sql::clock_timestamp;
 use crate::store::statement::{command, statement};
 use crate::store::{Pool, StoreError, StoreResult, cancel};
 
-/// Whose shadows are: nobody's. Statements that write events know tenants of this kind by the same beginning.
+/// The hidden tenant of a tenant's shadows. The statements that write events check for the same prefix.
 pub fn tenant_of_shadows(tenant: &str) -> String {
     format!("~shadow:{tenant}")
 }
@@ -33,11 +38,11 @@ pub fn tenant_of_shadows(tenant: &str) -> String {
 pub(super) async fn begin(
     connection: &mut AsyncPgConnection,
     batch: Uuid,
-    items: &[Anew],
+    items: &[RejudgeItem],
     command_of: &Command<'_>,
 ) -> StoreResult<usize> {
     let fact = |pick: fn(&JudgeRequest) -> u32| {
-        let number = |item: &Anew| item.request.as_ref().map(|r| i32::try_from(pick(r)).unwrap_or(i32::MAX));
+        let number = |item: &RejudgeItem| item.request.as_ref().map(|r| i32::try_from(pick(r)).unwrap_or(i32::MAX));
         items.iter().map(number).collect::<Vec<_>>()
     };
     let fresh = || items.iter().map(|_| Uuid::now_v7()).collect::<Vec<_>>();
@@ -60,20 +65,10 @@ pub(super) async fn begin(
     Ok(begun)
 }
 
-/// Withdraws shadows that nobody waits for any more: those of a batch that was cancelled, and parked ones, whose dead letter would tell a person
-/// of a submission that nobody made. Returns how many.
+/// Cancels the shadows of a cancelled batch, and parked shadows, whose dead letters would name submissions that no user
+/// made. Returns their number.
 pub async fn withdraw(pool: &Pool, batch: Uuid, limit: i32) -> StoreResult<usize> {
-    let sql = "
-        select s.id, b.tenant from rejudge_batches b
-        join rejudge_items i on i.batch_id = b.id and i.state = 'parked' and i.shadow_id is not null
-        join submissions s on s.id = i.shadow_id and s.state = 'parked'
-        where b.id = $1
-        union all
-        select s.id, b.tenant from rejudge_batches b
-        join rejudge_items i on i.batch_id = b.id and i.state = 'begun' and i.shadow_id is not null
-        join submissions s on s.id = i.shadow_id and s.state in ('pending', 'judging', 'parked')
-        where b.id = $1 and b.state = 'cancelled'
-        limit $2";
+    let sql = include_str!("obsolete_shadows.sql");
     let found: Vec<(Uuid, String)> = statement::<(SqlUuid, Text)>(sql)
         .bind::<SqlUuid, _>(batch)
         .bind::<Integer, _>(limit)
@@ -86,18 +81,22 @@ pub async fn withdraw(pool: &Pool, batch: Uuid, limit: i32) -> StoreResult<usize
     Ok(answered.iter().filter(|answer| matches!(answer, Answered::Done(_))).count())
 }
 
-/// Has a compared batch applied, but for these submissions, and writes down who did.
-pub async fn apply(pool: &Pool, tenant: &str, id: Uuid, but: &[Uuid], by: &str) -> StoreResult<Answered<()>> {
+/// Starts applying a compared batch, leaving out the submissions in `except`, and writes the audit log.
+pub async fn apply(pool: &Pool, tenant: &str, id: Uuid, except: &[Uuid], by: &str) -> StoreResult<Answered<()>> {
     let mut connection = pool.get().await?;
     connection
         .transaction(async |connection| {
-            let sql = "select state, is_shadow from rejudge_batches where id = $1 and tenant = $2 for update";
-            let found: Vec<(String, bool)> =
-                statement::<(Text, Bool)>(sql).bind::<SqlUuid, _>(id).bind::<Text, _>(tenant).load(connection).await?;
+            let batch = rejudge_batches::table.find(id);
+            let found: Vec<(String, bool)> = batch
+                .filter(rejudge_batches::tenant.eq(tenant))
+                .select((rejudge_batches::state, rejudge_batches::is_shadow))
+                .for_update()
+                .load(connection)
+                .await?;
             let Some((state, is_shadow)) = found.into_iter().next() else { return Ok(Answered::Missing) };
             let refusal = match (is_shadow, &*state) {
                 (true, "compared") => None,
-                (false, _) => Some("it is no shadow batch: its verdicts stand as they come".to_owned()),
+                (false, _) => Some("it is not a shadow batch, so its verdicts take effect as they arrive".to_owned()),
                 (true, _) => Some(format!("it is {state}; only a batch that is compared can be applied")),
             };
             let mut excluded = 0;
@@ -105,11 +104,15 @@ pub async fn apply(pool: &Pool, tenant: &str, id: Uuid, but: &[Uuid], by: &str) 
                 let sql = "update rejudge_items set state = 'excluded', updated_at = clock_timestamp()
                            where batch_id = $1 and submission_id = any($2) and state = 'judged'";
                 excluded =
-                    command(sql).bind::<SqlUuid, _>(id).bind::<Array<SqlUuid>, _>(but).execute(connection).await?;
-                let sql =
-                    "update rejudge_batches set state = 'applying', finished_at = null, updated_at = clock_timestamp()
-                           where id = $1";
-                command(sql).bind::<SqlUuid, _>(id).execute(connection).await?;
+                    command(sql).bind::<SqlUuid, _>(id).bind::<Array<SqlUuid>, _>(except).execute(connection).await?;
+                diesel::update(batch)
+                    .set((
+                        rejudge_batches::state.eq("applying"),
+                        rejudge_batches::finished_at.eq(None::<DateTime<Utc>>),
+                        rejudge_batches::updated_at.eq(clock_timestamp()),
+                    ))
+                    .execute(connection)
+                    .await?;
             }
             let details = serde_json::json!({ "tenant": tenant, "state_before": state, "excluded": excluded });
             let (outcome, target) = (refusal.as_deref().unwrap_or(DONE), id.to_string());
@@ -120,7 +123,7 @@ pub async fn apply(pool: &Pool, tenant: &str, id: Uuid, but: &[Uuid], by: &str) 
         .await
 }
 
-/// What a shadow came to, to be applied to its submission.
+/// A shadow's result, to be applied to the original submission.
 struct Judged {
     submission: SubmissionId,
     from: Generation,
@@ -129,30 +132,29 @@ struct Judged {
     request: String,
 }
 
-const JUDGED: &str = "
-    select i.submission_id, i.generation, shadow.verdict_judge_id, r.body, q.body
-    from rejudge_items i
-    join submissions shadow on shadow.id = i.shadow_id
-    join results r on r.submission_id = shadow.id and r.judge_id = shadow.verdict_judge_id and r.disposition = 'applied'
-    join judge_requests q on q.submission_id = shadow.id and q.generation = shadow.verdict_generation
-    where i.batch_id = $1 and i.state = 'judged' and i.shadow_id is not null
-    order by i.submission_id limit $2";
-
-/// Applies the next verdicts of a batch, each as a new generation of its submission: the same transaction mints the generation, applies the
-/// verdict as any other, and marks the item. A submission that was rejudged or cancelled meanwhile is left out. Returns how many items
-/// it dealt with; none: another process has the batch, or it is not being applied.
+/// Applies the next verdicts of a batch. One transaction starts a new generation of each submission, applies the
+/// verdict as usual and marks the item. A submission that was rejudged or cancelled meanwhile is skipped.
+///
+/// Returns the number of items handled, or `None` if the batch is locked or not being applied.
 pub async fn apply_next(pool: &Pool, batch: Uuid, rules: &Rules, limit: i32) -> StoreResult<Option<usize>> {
     let mut connection = pool.get().await?;
     connection
         .transaction(async |connection| {
-            let lock = "select tenant, lane, created_by from rejudge_batches
-                        where id = $1 and state = 'applying' for update skip locked";
-            let found: Vec<(String, String, String)> =
-                statement::<(Text, Text, Text)>(lock).bind::<SqlUuid, _>(batch).load(connection).await?;
+            let found: Vec<(String, String, String)> = rejudge_batches::table
+                .find(batch)
+                .filter(rejudge_batches::state.eq("applying"))
+                .select((rejudge_batches::tenant, rejudge_batches::lane, rejudge_batches::created_by))
+                .for_update()
+                .skip_locked()
+                .load(connection)
+                .await?;
             let Some((tenant, lane, by)) = found.into_iter().next() else { return Ok(None) };
             type Types = (SqlUuid, Integer, SqlUuid, Binary, Text);
-            let rows: Vec<(Uuid, i32, Uuid, Vec<u8>, String)> =
-                statement::<Types>(JUDGED).bind::<SqlUuid, _>(batch).bind::<Integer, _>(limit).load(connection).await?;
+            let rows: Vec<(Uuid, i32, Uuid, Vec<u8>, String)> = statement::<Types>(include_str!("judged_shadows.sql"))
+                .bind::<SqlUuid, _>(batch)
+                .bind::<Integer, _>(limit)
+                .load(connection)
+                .await?;
             let judged = |(id, from, judge_id, body, request)| Judged {
                 submission: SubmissionId(id),
                 from: Generation(from),
@@ -183,18 +185,18 @@ async fn apply_these(
     by: &Command<'_>,
     rules: &Rules,
 ) -> StoreResult<()> {
-    let anew = |row: &Judged| {
+    let to_item = |row: &Judged| {
         let request = JudgeRequest::parse(row.request.as_bytes())
             .map_err(|_| StoreError::Refused(format!("the request of {}'s shadow cannot be read", row.submission)))?;
-        Ok(Anew { submission: row.submission, from: row.from, request: Some(request) })
+        Ok(RejudgeItem { submission: row.submission, from: row.from, request: Some(request) })
     };
-    let items: Vec<Anew> = rows.iter().map(anew).collect::<StoreResult<_>>()?;
+    let items: Vec<RejudgeItem> = rows.iter().map(to_item).collect::<StoreResult<_>>()?;
     let cancelled = cancelled_among(connection, &items).await?;
-    let items: Vec<Anew> = items.into_iter().filter(|item| !cancelled.contains(&item.submission.0)).collect();
-    let minted = rejudge::mint(connection, &items, by, None).await?;
+    let items: Vec<RejudgeItem> = items.into_iter().filter(|item| !cancelled.contains(&item.submission.0)).collect();
+    let started = rejudge::start_generations(connection, &items, by, None).await?;
     let finish = |row: &Judged| {
-        let generation = *minted.get(&row.submission)?;
-        // A name of its own: the shadow's attempt has had its effect, on the shadow.
+        let generation = *started.get(&row.submission)?;
+        // Derive a new judge id, because the shadow's own id is already in the inbox.
         let judge_id = JudgeId(JudgeId(row.judge_id).derived(row.submission.0.as_bytes()));
         Some(Incoming {
             judge_id,
@@ -212,23 +214,22 @@ async fn apply_these(
     if let Some(other) = done.applied.iter().find(|applied| !matches!(applied, Applied::Verdict(_))) {
         return Err(StoreError::Refused(format!("a shadow's verdict could not be applied: {}", other.disposition())));
     }
-    mark(connection, batch, rows, &minted).await
+    mark(connection, batch, rows, &started).await
 }
 
-/// Under their locks, in the order in which everybody takes them.
-async fn cancelled_among(connection: &mut AsyncPgConnection, items: &[Anew]) -> StoreResult<Vec<Uuid>> {
+/// Locks the submissions in id order, like every other writer, and returns the cancelled ones.
+async fn cancelled_among(connection: &mut AsyncPgConnection, items: &[RejudgeItem]) -> StoreResult<Vec<Uuid>> {
     let ids: Vec<Uuid> = items.iter().map(|item| item.submission.0).collect();
-    let lock = "select id from submissions where id = any($1) order by id for update";
-    command(lock).bind::<Array<SqlUuid>, _>(&ids).execute(connection).await?;
-    let sql = "select id from submissions where id = any($1) and state = 'cancelled'";
-    Ok(statement::<SqlUuid>(sql).bind::<Array<SqlUuid>, _>(&ids).load(connection).await?)
+    let named = submissions::table.filter(submissions::id.eq_any(&ids)).select(submissions::id);
+    named.clone().order(submissions::id).for_update().execute(connection).await?;
+    Ok(named.filter(submissions::state.eq("cancelled")).load(connection).await?)
 }
 
 async fn mark(
     connection: &mut AsyncPgConnection,
     batch: Uuid,
     rows: &[Judged],
-    minted: &HashMap<SubmissionId, Generation>,
+    started: &HashMap<SubmissionId, Generation>,
 ) -> StoreResult<()> {
     let sql = "update rejudge_items i
                set state = case when m.generation is null then 'overtaken' else 'applied' end,
@@ -239,7 +240,7 @@ async fn mark(
         .bind::<SqlUuid, _>(batch)
         .bind::<Array<SqlUuid>, _>(rows.iter().map(|row| row.submission.0).collect::<Vec<_>>())
         .bind::<Array<Nullable<Integer>>, _>(
-            rows.iter().map(|row| minted.get(&row.submission).map(|generation| generation.0)).collect::<Vec<_>>(),
+            rows.iter().map(|row| started.get(&row.submission).map(|generation| generation.0)).collect::<Vec<_>>(),
         )
         .execute(connection)
         .await?;

@@ -10,7 +10,7 @@ use uuid::Uuid;
 
 use super::shadows;
 use crate::protocol::{Generation, SubmissionId};
-use crate::store::rejudge::{self, Anew, Command};
+use crate::store::rejudge::{self, Command, RejudgeItem};
 use crate::store::schema::rejudge_batches;
 use crate::store::selection::{self, Selection};
 use crate::store::statement::{command, statement};
@@ -124,7 +124,7 @@ pub async fn next(pool: &Pool, batch: Uuid, limit: i32) -> StoreResult<Vec<Next>
 
 /// Starts and marks these items in one transaction, and returns their number. It skips items that no longer wait, whose
 /// submission has changed, or that exceed `open_max`. `None` if the batch is locked or not running.
-pub async fn begin(pool: &Pool, batch: Uuid, items: &[Anew]) -> StoreResult<Option<usize>> {
+pub async fn begin(pool: &Pool, batch: Uuid, items: &[RejudgeItem]) -> StoreResult<Option<usize>> {
     let mut connection = pool.get().await?;
     connection
         .transaction(async |connection| {
@@ -148,9 +148,9 @@ pub async fn begin(pool: &Pool, batch: Uuid, items: &[Anew]) -> StoreResult<Opti
             if is_shadow {
                 return shadows::begin(connection, batch, &items, &command).await.map(Some);
             }
-            let minted = rejudge::mint(connection, &items, &command, Some(batch)).await?;
-            mark_begun(connection, batch, &minted).await?;
-            Ok(Some(minted.len()))
+            let started = rejudge::start_generations(connection, &items, &command, Some(batch)).await?;
+            mark_begun(connection, batch, &started).await?;
+            Ok(Some(started.len()))
         })
         .await
 }
@@ -160,9 +160,9 @@ pub async fn begin(pool: &Pool, batch: Uuid, items: &[Anew]) -> StoreResult<Opti
 async fn still_waiting(
     connection: &mut AsyncPgConnection,
     batch: Uuid,
-    items: &[Anew],
+    items: &[RejudgeItem],
     open_max: i32,
-) -> StoreResult<Vec<Anew>> {
+) -> StoreResult<Vec<RejudgeItem>> {
     let waiting = "select submission_id from rejudge_items
                    where batch_id = $1 and state = 'waiting' and submission_id = any($2)";
     let begun = "select count(*) from rejudge_items where batch_id = $1 and state = 'begun'";
@@ -177,7 +177,7 @@ async fn still_waiting(
 async fn mark_begun(
     connection: &mut AsyncPgConnection,
     batch: Uuid,
-    minted: &HashMap<SubmissionId, Generation>,
+    started: &HashMap<SubmissionId, Generation>,
 ) -> StoreResult<()> {
     let sql = "update rejudge_items i
                set state = 'begun', generation = m.generation, verdict_before = s.verdict, updated_at = clock_timestamp()
@@ -185,8 +185,8 @@ async fn mark_begun(
                where i.batch_id = $1 and i.submission_id = m.id and i.state = 'waiting'";
     command(sql)
         .bind::<SqlUuid, _>(batch)
-        .bind::<Array<SqlUuid>, _>(minted.keys().map(|id| id.0).collect::<Vec<_>>())
-        .bind::<Array<Integer>, _>(minted.values().map(|generation| generation.0).collect::<Vec<_>>())
+        .bind::<Array<SqlUuid>, _>(started.keys().map(|id| id.0).collect::<Vec<_>>())
+        .bind::<Array<Integer>, _>(started.values().map(|generation| generation.0).collect::<Vec<_>>())
         .execute(connection)
         .await?;
     Ok(())

@@ -15,14 +15,6 @@ use crate::store::controller::held::HOLD;
 use crate::store::statement::statement;
 use crate::store::{StoreResult, controller};
 
-const EARLIER: &str = "
-    select a.submission_id, count(*)::int, (count(*) filter (where a.finished_at > coalesce($2, '-infinity')))::int,
-           case when count(a.refunded_at) = 0 then array_agg(a.judge_id) else '{}' end
-    from judge_attempts a
-    where a.submission_id = any($1) and a.close_reason = 'system_error'
-      and a.generation = (select generation from submissions where id = a.submission_id)
-    group by 1";
-
 /// The earlier system errors of a submission's generation.
 #[derive(Clone, Default, diesel::Queryable)]
 struct Earlier {
@@ -44,15 +36,16 @@ impl Blame {
     /// Locks the model for a batch in which these submissions have failed.
     pub(super) async fn lock(connection: &mut AsyncPgConnection, failed: &[Uuid]) -> StoreResult<Blame> {
         let (model, now) = controller::lock(connection).await?;
-        let earlier: Vec<(Uuid, Earlier)> = statement::<(SqlUuid, (Integer, Integer, Array<SqlUuid>))>(EARLIER)
-            .bind::<Array<SqlUuid>, _>(failed)
-            .bind::<Nullable<Timestamptz>, _>(model.failures.verdict_at)
-            .load(connection)
-            .await?;
+        let earlier: Vec<(Uuid, Earlier)> =
+            statement::<(SqlUuid, (Integer, Integer, Array<SqlUuid>))>(include_str!("earlier_system_errors.sql"))
+                .bind::<Array<SqlUuid>, _>(failed)
+                .bind::<Nullable<Timestamptz>, _>(model.failures.verdict_at)
+                .load(connection)
+                .await?;
         Ok(Blame { model, now, earlier: earlier.into_iter().collect() })
     }
 
-    /// What a finish does in the light of all others.
+    /// Records a finish in the model, and returns its effect given the recent failures of other jobs.
     pub(super) fn note(&mut self, incoming: &Incoming, row: &Row, applied: Applied, rules: &Rules) -> Applied {
         match applied {
             // An applied shadow was judged long ago.

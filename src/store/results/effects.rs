@@ -1,4 +1,4 @@
-//! What a decided finish writes besides the counters: submission, attempt, result, outbox events, dead letters.
+//! Writes the effects of decided finishes: attempts, results, verdicts, counter deltas, retries and parkings.
 
 use std::collections::HashMap;
 
@@ -6,16 +6,16 @@ use diesel::sql_types::{Array, Binary, Bool, Integer, Nullable, Text, Uuid as Sq
 use diesel_async::{AsyncPgConnection, RunQueryDsl};
 use uuid::Uuid;
 
-use super::{Blame, Decided, Row, Rules, counters};
+use super::{Blame, Decided, Row, Rules};
 use crate::protocol::Verdict;
 use crate::protocol::model::Cause;
-use crate::protocol::submission::{Applied, State};
+use crate::protocol::submission::{Applied, Deltas, State, deltas};
 use crate::store::outbox::milliseconds;
 use crate::store::statement::command;
 use crate::store::transitions::{self, BudgetChange, Judge, Park, Requeue};
 use crate::store::{StoreError, StoreResult};
 
-/// Writes everything.
+/// Writes all effects of a batch.
 pub(super) async fn write(
     connection: &mut AsyncPgConnection,
     decided: &[Decided<'_>],
@@ -36,8 +36,8 @@ pub(super) async fn write(
     write_parks(connection, decided).await
 }
 
-/// The attempts of these finishes and those that they overtake, in the one order in which everybody locks attempts: outcomes of POSTs are written
-/// without the locks of their submissions.
+/// Locks the attempts of these finishes and the live attempts that they overtake, in id order. The submissions' locks
+/// are not enough, because the outcomes of POSTs are written without them.
 async fn lock_attempts(connection: &mut AsyncPgConnection, decided: &[Decided<'_>]) -> StoreResult<()> {
     let sql = "
         select a.judge_id from judge_attempts a
@@ -72,29 +72,10 @@ pub(super) async fn write_verdicts(
         write_attempts(shared, decided),
         write_results(shared, decided),
         transitions::judge(shared, &verdicts),
-        counters::note(shared, decided, rows, before),
+        write_counter_deltas(shared, decided, rows, before),
     );
     StoreError::cause_among([attempts, results, verdicts, counters])
 }
-
-/// Ends attempts, counts repetitions, and creates the row of an attempt that only its URL knows (a failover lost it). In the order in which
-/// the outcomes of POSTs lock the same rows.
-const ATTEMPTS: &str = "
-    insert into judge_attempts (judge_id, submission_id, generation, state, close_reason, deadline_at, finished_at, finish_hash,
-                                duplicate_count, conflict_count)
-    select judge_id, submission_id, generation, state, reason, clock_timestamp(), clock_timestamp(), hash, same, other
-    from unnest($1::uuid[], $2::uuid[], $3::int[], $4::text[], $5::text[], $6::bytea[], $7::int[], $8::int[])
-        as finish (judge_id, submission_id, generation, state, reason, hash, same, other)
-    order by judge_id
-    on conflict (judge_id) do update
-    set state = case when judge_attempts.state = 'finished' or excluded.finish_hash is null then judge_attempts.state
-                     else excluded.state end,
-        close_reason = case when judge_attempts.state = 'finished' or excluded.finish_hash is null
-                            then judge_attempts.close_reason else excluded.close_reason end,
-        finished_at = case when excluded.finish_hash is null then judge_attempts.finished_at else excluded.finished_at end,
-        finish_hash = coalesce(excluded.finish_hash, judge_attempts.finish_hash),
-        duplicate_count = judge_attempts.duplicate_count + excluded.duplicate_count,
-        conflict_count = judge_attempts.conflict_count + excluded.conflict_count";
 
 async fn write_attempts(connection: &AsyncPgConnection, decided: &[Decided<'_>]) -> StoreResult<()> {
     // One row per attempt: the effect if there is one, and the repetitions counted.
@@ -102,7 +83,7 @@ async fn write_attempts(connection: &AsyncPgConnection, decided: &[Decided<'_>])
     let mut place: HashMap<Uuid, usize> = HashMap::new();
     for one in decided.iter().filter(|one| one.attempt_is_known || one.applied.has_effect()) {
         let same = i32::from(one.applied == Applied::Duplicate);
-        // What is not kept is at least counted.
+        // A finish that is not stored still counts as a conflict.
         let other = i32::from(one.applied == Applied::Conflicting || !one.is_kept && one.applied != Applied::Duplicate);
         match place.get(&one.incoming.judge_id.0) {
             Some(&index) => {
@@ -125,7 +106,7 @@ async fn write_attempts(connection: &AsyncPgConnection, decided: &[Decided<'_>])
         _ => ("closed", Some("late")),
     };
     let hash = |row: &(&Decided<'_>, i32, i32)| row.0.applied.has_effect().then(|| row.0.incoming.body_hash.to_vec());
-    command(ATTEMPTS)
+    command(include_str!("end_attempts.sql"))
         .bind::<Array<SqlUuid>, _>(folded.iter().map(|row| row.0.incoming.judge_id.0).collect::<Vec<_>>())
         .bind::<Array<SqlUuid>, _>(folded.iter().map(|row| row.0.incoming.submission.0).collect::<Vec<_>>())
         .bind::<Array<Integer>, _>(folded.iter().map(|row| row.0.incoming.generation.0).collect::<Vec<_>>())
@@ -139,16 +120,7 @@ async fn write_attempts(connection: &AsyncPgConnection, decided: &[Decided<'_>])
     Ok(())
 }
 
-const RESULTS: &str = "
-    insert into results (id, judge_id, submission_id, generation, disposition, reason, body, body_hash, report,
-                         report_sanitised, via, received_at)
-    select id, judge_id, submission_id, generation, disposition, reason, body, hash, report::jsonb, sanitised, via,
-           clock_timestamp() - age_ms * interval '1 ms'
-    from unnest($1::uuid[], $2::uuid[], $3::uuid[], $4::int[], $5::text[], $6::text[], $7::bytea[], $8::bytea[], $9::text[],
-                $10::bool[], $11::text[], $12::int[])
-        as result (id, judge_id, submission_id, generation, disposition, reason, body, hash, report, sanitised, via, age_ms)";
-
-/// Identical repetitions, and what is too much of one attempt, are only counted on it; everything else is kept whole.
+/// Stores the finishes, except duplicates and those beyond an attempt's limit, which are only counted.
 async fn write_results(connection: &AsyncPgConnection, decided: &[Decided<'_>]) -> StoreResult<()> {
     let kept: Vec<&Decided<'_>> = decided.iter().filter(|one| one.is_kept).collect();
     if kept.is_empty() {
@@ -158,7 +130,7 @@ async fn write_results(connection: &AsyncPgConnection, decided: &[Decided<'_>]) 
         Applied::Retry(reason) | Applied::Park(reason) | Applied::Held(reason) => Some(reason.clone()),
         _ => None,
     };
-    command(RESULTS)
+    command(include_str!("insert.sql"))
         .bind::<Array<SqlUuid>, _>(kept.iter().map(|_| Uuid::now_v7()).collect::<Vec<_>>())
         .bind::<Array<SqlUuid>, _>(kept.iter().map(|one| one.incoming.judge_id.0).collect::<Vec<_>>())
         .bind::<Array<SqlUuid>, _>(kept.iter().map(|one| one.incoming.submission.0).collect::<Vec<_>>())
@@ -171,6 +143,44 @@ async fn write_results(connection: &AsyncPgConnection, decided: &[Decided<'_>]) 
         .bind::<Array<Bool>, _>(kept.iter().map(|one| one.incoming.report.sanitised_changed).collect::<Vec<_>>())
         .bind::<Array<Text>, _>(kept.iter().map(|one| one.incoming.via.as_str()).collect::<Vec<_>>())
         .bind::<Array<Integer>, _>(kept.iter().map(|one| milliseconds(one.incoming.age)).collect::<Vec<_>>())
+        .execute(&mut &*connection)
+        .await?;
+    Ok(())
+}
+
+const COUNTER_DELTAS: &str = "
+    insert into counter_moves (id, tenants, user_ids, problem_ids, contest_ids, course_ids, submits, accepts, eligible)
+    values ($1, $2, $3, $4, $5, $6, $7, $8, $9)";
+
+/// Appends the difference between each new verdict and the one that was counted before. `store::counters` sums the
+/// deltas later, so that no verdict waits for the row of a user or a problem.
+async fn write_counter_deltas(
+    connection: &AsyncPgConnection,
+    decided: &[Decided<'_>],
+    rows: &HashMap<Uuid, Row>,
+    before: &HashMap<Uuid, Option<Verdict>>,
+) -> StoreResult<()> {
+    let moved = |one: &Decided<'_>| {
+        let Applied::Verdict(verdict) = one.applied else { return None };
+        let row = rows.get(&one.incoming.submission.0)?;
+        let counted = before.get(&one.incoming.submission.0).copied().flatten();
+        let deltas = deltas(counted, verdict);
+        (deltas != Deltas::default()).then_some((row, deltas))
+    };
+    let moved: Vec<_> = decided.iter().filter_map(moved).collect();
+    if moved.is_empty() {
+        return Ok(());
+    }
+    command(COUNTER_DELTAS)
+        .bind::<SqlUuid, _>(Uuid::now_v7())
+        .bind::<Array<Text>, _>(moved.iter().map(|(row, _)| &*row.tenant).collect::<Vec<_>>())
+        .bind::<Array<Text>, _>(moved.iter().map(|(row, _)| &*row.user_id).collect::<Vec<_>>())
+        .bind::<Array<Text>, _>(moved.iter().map(|(row, _)| &*row.problem_id).collect::<Vec<_>>())
+        .bind::<Array<Nullable<Text>>, _>(moved.iter().map(|(row, _)| row.contest_id.as_deref()).collect::<Vec<_>>())
+        .bind::<Array<Nullable<Text>>, _>(moved.iter().map(|(row, _)| row.course_id.as_deref()).collect::<Vec<_>>())
+        .bind::<Array<Integer>, _>(moved.iter().map(|(_, delta)| delta.submits).collect::<Vec<_>>())
+        .bind::<Array<Integer>, _>(moved.iter().map(|(_, delta)| delta.accepts).collect::<Vec<_>>())
+        .bind::<Array<Integer>, _>(moved.iter().map(|(_, delta)| delta.eligible).collect::<Vec<_>>())
         .execute(&mut &*connection)
         .await?;
     Ok(())

@@ -4,7 +4,6 @@
 //! effects together. Nothing here parses a callback or answers it.
 
 mod blame;
-mod counters;
 mod effects;
 mod read;
 
@@ -36,9 +35,9 @@ pub const CONSUMER: &str = "judge-relay";
 pub enum Via {
     /// The controller waits for the answer.
     Callback,
-    /// It was answered while PostgreSQL was silent and waited in Redis.
+    /// It was buffered in Redis while PostgreSQL did not answer.
     Stream,
-    /// It came for the submission's shadow, and a person had it applied.
+    /// It is the result of the submission's shadow, which an operator applied.
     Shadow,
 }
 
@@ -55,13 +54,13 @@ impl Via {
 /// An authentic finish callback, read but not yet applied.
 #[derive(Clone, Debug)]
 pub struct Incoming {
-    /// Which attempt.
+    /// The attempt.
     pub judge_id: JudgeId,
-    /// Of which submission.
+    /// The submission.
     pub submission: SubmissionId,
-    /// Of which generation.
+    /// The generation.
     pub generation: Generation,
-    /// What its body says.
+    /// The parsed body.
     pub report: Report,
     /// The body as it came.
     pub body: actix_web::web::Bytes,
@@ -89,9 +88,9 @@ struct Decided<'a> {
     incoming: &'a Incoming,
     applied: Applied,
     attempt_is_known: bool,
-    /// Does nothing but its own attempt wait for it? A live one is the only live one of its submission: an index sees to that.
-    is_only: bool,
-    /// Is it kept whole? Otherwise it is only counted.
+    /// Whether its attempt is the submission's only open work. A unique index allows only one live attempt.
+    leaves_nothing_open: bool,
+    /// Whether it is stored. Otherwise it is only counted.
     is_kept: bool,
 }
 
@@ -100,45 +99,51 @@ struct Decided<'a> {
 pub struct Done {
     /// What each finish did, in order.
     pub applied: Vec<Applied>,
-    /// Finishes that came to nothing and were not kept either: enough of their attempt are.
+    /// Finishes without effect that were not stored, because their attempt has reached its limit of results.
     pub not_kept: usize,
     /// Jobs whose finish was their first callback.
     pub starts: Vec<Start>,
 }
 
-/// Applies finishes in one transaction and says what they did.
+/// Applies finishes in one transaction and returns their effects.
 ///
-/// Errors: `Refused` when the rows of at least one of them break a rule; apply them one by one to find it.
+/// Fails with `Refused` if the data of a finish is rejected. Apply them one by one to find it.
 pub async fn apply(pool: &Pool, incoming: &[Incoming], rules: &Rules, random: f64) -> StoreResult<Done> {
-    match apply_as(pool, incoming, rules, random, Pace::Together).await {
-        // Perhaps something of it has happened already, which is no error: it is looked at first then.
-        Err(StoreError::Refused(_)) => apply_as(pool, incoming, rules, random, Pace::StepByStep).await,
+    match apply_as(pool, incoming, rules, random, WriteMode::Pipelined).await {
+        // An inbox row may exist already, which is not an error. The stepwise mode checks the inbox first.
+        Err(StoreError::Refused(_)) => apply_as(pool, incoming, rules, random, WriteMode::StepByStep).await,
         done => done,
     }
 }
 
 /// How effects are written.
 #[derive(Clone, Copy, PartialEq, Eq)]
-enum Pace {
-    /// All at once if there are only plain verdicts, the inbox rows and the commit among them.
-    Together,
+enum WriteMode {
+    /// In one round trip, including the inbox rows and the commit, if the batch has only plain verdicts.
+    Pipelined,
     /// Each step after the answer to the one before.
     StepByStep,
 }
 
-async fn apply_as(pool: &Pool, incoming: &[Incoming], rules: &Rules, random: f64, pace: Pace) -> StoreResult<Done> {
+async fn apply_as(
+    pool: &Pool,
+    incoming: &[Incoming],
+    rules: &Rules,
+    random: f64,
+    mode: WriteMode,
+) -> StoreResult<Done> {
     let mut connection = pool.get().await?;
     let mut transaction = Transaction::on(&mut connection);
     let (begun, read) = tokio::join!(biased; transaction.begin(), lock_and_read(transaction.shared(), incoming));
     begun?;
-    let mut batch = decide_all(transaction.alone(), incoming, read?, rules).await?;
-    if pace == Pace::Together && batch.is_plain() {
+    let mut batch = decide_all(transaction.exclusive(), incoming, read?, rules).await?;
+    if mode == WriteMode::Pipelined && batch.is_plain() {
         KillPoint::Applying.pass();
-        write_together(&transaction, &batch).await?;
-        transaction.over();
+        write_pipelined(&transaction, &batch).await?;
+        transaction.mark_committed();
         return Ok(batch.done(0));
     }
-    let not_kept = write_step_by_step(transaction.alone(), &mut batch, rules, random).await?;
+    let not_kept = write_step_by_step(transaction.exclusive(), &mut batch, rules, random).await?;
     transaction.end().await?;
     Ok(batch.done(not_kept))
 }
@@ -168,9 +173,9 @@ struct Batch<'a> {
 }
 
 impl Batch<'_> {
-    /// Are there only verdicts that nothing else waits for, and nothing to be noted of the judge's health?
+    /// Whether the batch has only verdicts that leave no other work open and do not change the controller's model.
     fn is_plain(&self) -> bool {
-        let is_plain = |one: &Decided<'_>| one.is_only && matches!(one.applied, Applied::Verdict(_));
+        let is_plain = |one: &Decided<'_>| one.leaves_nothing_open && matches!(one.applied, Applied::Verdict(_));
         self.blame.is_none() && self.decided.iter().all(is_plain)
     }
 
@@ -197,8 +202,8 @@ async fn decide_all<'a>(
     Ok(Batch { decided, rows, before, blame, starts })
 }
 
-/// Plain verdicts: everything travels at once. Errors: `Refused` also when an inbox row is there already.
-async fn write_together(transaction: &Transaction<'_>, batch: &Batch<'_>) -> StoreResult<()> {
+/// Writes and commits plain verdicts in one round trip. Also fails with `Refused` if an inbox row exists already.
+async fn write_pipelined(transaction: &Transaction<'_>, batch: &Batch<'_>) -> StoreResult<()> {
     let shared = transaction.shared();
     let ids: Vec<Uuid> = batch.decided.iter().map(|one| inbox_id(one.incoming.judge_id, &one.applied)).collect();
     let (entered, written, committed) = tokio::join!(
@@ -234,7 +239,7 @@ fn case_count(row: Option<&Row>) -> u32 {
     row.map_or(u32::MAX, |row| row.case_count)
 }
 
-/// Decides one finish and moves the in-memory rows on, so that the next one of the same batch sees what this one did.
+/// Decides one finish and updates the in-memory rows, so that later finishes of the batch see its effect.
 fn decide_one<'a>(
     incoming: &'a Incoming,
     rows: &mut HashMap<Uuid, Row>,
@@ -258,9 +263,9 @@ fn decide_one<'a>(
     };
     let attempt_is_known = attempt.is_some();
     let is_live = attempt.is_some_and(|attempt| attempt.state.is_live());
-    let is_only = is_live && row.as_ref().is_some_and(|row| !row.needs_operator);
+    let leaves_nothing_open = is_live && row.as_ref().is_some_and(|row| !row.needs_operator);
     if let (Some(row), true) = (row, applied.has_effect()) {
-        move_on(row, &applied, attempt_is_known);
+        update_row(row, &applied, attempt_is_known);
         let state = match applied {
             Applied::Verdict(_) => AttemptState::Finished,
             _ => AttemptState::Closed,
@@ -268,10 +273,10 @@ fn decide_one<'a>(
         let finish_hash = Some(incoming.body_hash.to_vec());
         attempts.insert(incoming.judge_id.0, AttemptRow { state, finish_hash });
     }
-    Decided { incoming, applied, attempt_is_known, is_only, is_kept: true }
+    Decided { incoming, applied, attempt_is_known, leaves_nothing_open, is_kept: true }
 }
 
-fn move_on(row: &mut Row, applied: &Applied, attempt_is_known: bool) {
+fn update_row(row: &mut Row, applied: &Applied, attempt_is_known: bool) {
     match applied {
         Applied::Verdict(verdict) => {
             row.standing.state = State::Judged;
@@ -280,7 +285,7 @@ fn move_on(row: &mut Row, applied: &Applied, attempt_is_known: bool) {
         Applied::Retry(_) => row.standing.state = State::Pending,
         Applied::Held(_) => {
             row.standing.state = State::Pending;
-            // An attempt whose row was lost took no place of the budget that could be given back.
+            // An attempt whose row was lost was never counted, so there is nothing to refund.
             row.standing.attempts_used = row.standing.attempts_used.saturating_sub(u32::from(attempt_is_known));
         }
         Applied::Park(_) => row.standing.state = State::Parked,
@@ -298,8 +303,8 @@ fn inbox_id(judge_id: JudgeId, applied: &Applied) -> Uuid {
     judge_id.derived(kind)
 }
 
-/// Writes the inbox rows of everything that has an effect. A row that is there already means that the effect has happened,
-/// whatever the submission's row says: then it must not happen again.
+/// Writes an inbox row for each finish with an effect. If the row exists, the effect has happened and is not repeated,
+/// whatever the submission's state.
 async fn enter_inbox(connection: &mut AsyncPgConnection, decided: &mut [Decided<'_>]) -> StoreResult<()> {
     let effective = |one: &&mut Decided<'_>| one.applied.has_effect();
     let ids: Vec<Uuid> =
@@ -320,8 +325,9 @@ async fn enter_inbox(connection: &mut AsyncPgConnection, decided: &mut [Decided<
     Ok(())
 }
 
-/// So many results of one attempt are kept. An attempt has one, two when its verdict came after all; the rest lets a person see how the
-/// controller contradicts itself. One that sends finishes without end must not fill the disk, 10 MiB at a time.
+/// The maximum number of stored results per attempt. An attempt has one, or two with a late verdict; the others show an
+/// operator how the controller contradicts itself. The limit keeps endless finishes of up to 10 MiB from filling the
+/// disk.
 const KEPT_MAX: i64 = 16;
 
 const KEPT: &str = "
@@ -329,16 +335,17 @@ const KEPT: &str = "
            (select count(*) from (select 1 from results r where r.judge_id = attempt.judge_id limit 16) kept)
     from unnest($1::uuid[]) as attempt (judge_id)";
 
-/// Decides which finishes are kept whole: all that have an effect, and of the others the different ones, as long as their attempt has
-/// not had enough. Returns how many were not kept for that. Ordinary traffic asks nothing here.
+/// Decides which finishes to store: all with an effect, and other non-duplicates up to [`KEPT_MAX`]. Returns the number
+/// that the limit excluded. Ordinary traffic needs no query here.
 async fn choose_kept(connection: &mut AsyncPgConnection, decided: &mut [Decided<'_>]) -> StoreResult<usize> {
-    let is_vain = |one: &Decided<'_>| !one.applied.has_effect() && one.applied != Applied::Duplicate;
-    let vain: HashSet<Uuid> = decided.iter().filter(|one| is_vain(one)).map(|one| one.incoming.judge_id.0).collect();
-    let mut kept: HashMap<Uuid, i64> = if vain.is_empty() {
+    let is_ignored = |one: &Decided<'_>| !one.applied.has_effect() && one.applied != Applied::Duplicate;
+    let ignored: HashSet<Uuid> =
+        decided.iter().filter(|one| is_ignored(one)).map(|one| one.incoming.judge_id.0).collect();
+    let mut kept: HashMap<Uuid, i64> = if ignored.is_empty() {
         HashMap::new()
     } else {
         let rows: Vec<(Uuid, i64)> = statement::<(SqlUuid, diesel::sql_types::BigInt)>(KEPT)
-            .bind::<Array<SqlUuid>, _>(vain.into_iter().collect::<Vec<_>>())
+            .bind::<Array<SqlUuid>, _>(ignored.into_iter().collect::<Vec<_>>())
             .load(connection)
             .await?;
         rows.into_iter().collect()
@@ -353,7 +360,7 @@ async fn choose_kept(connection: &mut AsyncPgConnection, decided: &mut [Decided<
     Ok(not_kept)
 }
 
-/// The outcome as a word for metrics, without applying anything.
+/// The outcome's label for metrics.
 pub fn outcome_word(outcome: &Outcome) -> &'static str {
     match outcome {
         Outcome::Verdict(verdict) => verdict.as_str(),

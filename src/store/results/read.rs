@@ -1,4 +1,5 @@
-//! What a batch of finishes is decided by: its submissions, under their row locks, their attempts, and the model of the controller.
+//! Reads what the decisions for a batch of finishes need: the locked submissions, their attempts and the controller's
+//! model.
 
 use std::collections::HashMap;
 use std::time::Duration;
@@ -16,7 +17,7 @@ use crate::protocol::{Generation, Verdict};
 use crate::store::statement::{command, statement};
 use crate::store::{StoreError, StoreResult, controller};
 
-/// What the row lock shows of a submission, as far as its verdict needs it.
+/// The fields of a locked submission that its verdict needs.
 pub(in crate::store) struct Row {
     pub tenant: String,
     pub external_id: Option<String>,
@@ -38,19 +39,9 @@ pub(super) struct AttemptRow {
     pub(super) finish_hash: Option<Vec<u8>>,
 }
 
-/// Its text is nobody else's, so that a connection knows it as soon as it knows the reads: it would send those first that it knows.
+/// No other statement may have this text, so that a connection prepares it together with the reads. Prepared statements
+/// are sent first, and the reads must not overtake the lock.
 const LOCK: &str = "select judged.id from submissions judged where judged.id = any($1) order by judged.id for update";
-
-const READ_SUBMISSIONS: &str = "
-    select s.id, s.tenant, s.external_id, s.user_id, s.problem_id, s.contest_id, s.course_id,
-           s.state, s.generation, s.last_generation, s.attempts_used, s.rescues_used, s.counted_verdict, s.last_sequence,
-           r.case_count, case when r.case_count is null then r.body end,
-           exists (select 1 from dead_letters l where l.submission_id = s.id and l.resolved_by is null)
-               or s.id in (select aggregate_id from outbox_events where quarantined_at is not null),
-           s.excluded_at is not null
-    from submissions s
-    left join judge_requests r on r.submission_id = s.id and r.generation = s.generation
-    where s.id = any($1)";
 
 type SubmissionTypes = (
     (SqlUuid, Text, Nullable<Text>, Text, Text, Nullable<Text>, Nullable<Text>),
@@ -70,16 +61,16 @@ const READ_ATTEMPTS: &str = "
 
 pub(super) type Read = (HashMap<Uuid, Row>, HashMap<Uuid, AttemptRow>, Model, Vec<Start>);
 
-/// Locks first, reads with a newer snapshot; all statements travel together.
+/// Locks, and then reads with a newer snapshot. All statements are pipelined.
 pub(super) async fn lock_and_read(shared: &AsyncPgConnection, incoming: &[Incoming]) -> StoreResult<Read> {
     let ids: Vec<Uuid> = incoming.iter().map(|one| one.submission.0).collect();
     let judge_ids: Vec<Uuid> = incoming.iter().map(|one| one.judge_id.0).collect();
     type AttemptTypes = ((SqlUuid, Text, Nullable<Binary>), Nullable<Timestamptz>, Nullable<Timestamptz>);
-    // The lock is sent first whatever the runtime does: `join!` would otherwise begin each poll with another one.
+    // `biased` sends the lock first. Without it, `join!` rotates the order in which it polls.
     let (lock, rows, attempts, model) = tokio::join!(
         biased;
         command(LOCK).bind::<Array<SqlUuid>, _>(&ids).execute(&mut &*shared),
-        statement::<SubmissionTypes>(READ_SUBMISSIONS)
+        statement::<SubmissionTypes>(include_str!("read_submissions.sql"))
             .bind::<Array<SqlUuid>, _>(&ids)
             .load::<SubmissionRow>(&mut &*shared),
         statement::<AttemptTypes>(READ_ATTEMPTS)
@@ -111,7 +102,8 @@ fn submission_row(row: SubmissionRow) -> StoreResult<(Uuid, Row)> {
         (state, generation, last_generation, attempts_used, rescues_used, counted, last_sequence),
         (case_count, body, needs_operator, is_excluded),
     ) = row;
-    let unknown = || StoreError::Refused(format!("submission {id} has a word this version does not know"));
+    let unknown =
+        || StoreError::Refused(format!("submission {id} has a state or verdict that this version does not know"));
     let standing = Standing {
         state: state.parse().map_err(|_| unknown())?,
         generation: Generation(generation),
@@ -119,8 +111,9 @@ fn submission_row(row: SubmissionRow) -> StoreResult<(Uuid, Row)> {
         attempts_used: attempts_used.unsigned_abs(),
         rescues_used: rescues_used.unsigned_abs(),
     };
-    let counted = counted.map(|word| word.parse().map_err(|_| unknown())).transpose()?;
-    // A row written by SQL has no facts; an unreadable one can never be accepted.
+    let counted = counted.map(|name| name.parse().map_err(|_| unknown())).transpose()?;
+    // A request that was written through SQL may have no case count. If it is unreadable too, it can never be
+    // `accepted`.
     let from_body = || body.and_then(|body| JudgeRequest::read(&body).ok()).map_or(u32::MAX, |read| read.facts.cases);
     let case_count = case_count.map_or_else(from_body, i32::unsigned_abs);
     let row = Row {
@@ -130,7 +123,6 @@ fn submission_row(row: SubmissionRow) -> StoreResult<(Uuid, Row)> {
         problem_id,
         contest_id,
         course_id,
-
         standing,
         counted,
         last_sequence,

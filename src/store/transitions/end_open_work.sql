@@ -1,20 +1,55 @@
--- Ends the unpublished intents, the live attempt and the open dead letters of the submissions $1.
--- $2 why the attempt is closed, $3 who resolves the dead letters, $4 how.
--- Rows are looked up per submission. The planner would otherwise scan a partial index of everything that is open.
+-- Ends the unpublished intents, the live attempt and the open dead letters of the submissions $1. Rows are looked up
+-- per submission. The planner would otherwise scan a partial index of everything that is open.
+--
+-- $1: submission ids
+-- $2: close reason of the attempts
+-- $3: operator or actor that resolves the dead letters
+-- $4: their resolution
+
 with superseded as (
     -- The higher fence keeps a publisher that still holds an intent from marking it.
     update outbox_events
-    set superseded_at = clock_timestamp(), quarantined_at = null, claimed_by = null, claim_until = null, claim_fence = claim_fence + 1
-    where aggregate_id = any($1) and destination <> 'events' and coalesce(published_at, superseded_at) is null
-), closed as (
-    update judge_attempts set state = 'closed', close_reason = $2, finished_at = clock_timestamp()
-    where state in ('sending', 'accepted', 'ambiguous') and judge_id = any(array(
-        select live.judge_id from unnest($1) submission cross join lateral (
-            select judge_id from judge_attempts where submission_id = submission and purpose = 'live' and finished_at is null offset 0) live))
+    set
+        superseded_at = clock_timestamp(),
+        quarantined_at = null,
+        claimed_by = null,
+        claim_until = null,
+        claim_fence = claim_fence + 1
+    where aggregate_id = any($1)
+        and destination <> 'events'
+        and coalesce(published_at, superseded_at) is null
+),
+
+closed as (
+    update judge_attempts
+    set state = 'closed', close_reason = $2, finished_at = clock_timestamp()
+    where state in ('sending', 'accepted', 'ambiguous')
+        and judge_id = any(array(
+            select live.judge_id
+            from unnest($1) submission
+            cross join lateral (
+                select judge_id
+                from judge_attempts
+                where submission_id = submission
+                    and purpose = 'live'
+                    and finished_at is null
+                offset 0
+            ) live
+        ))
     returning judge_id
-), withdrawn as (
-    insert into withdrawn_jobs select judge_id from closed
+),
+
+withdrawn as (
+    insert into withdrawn_jobs
+    select judge_id
+    from closed
 )
-update dead_letters set resolved_at = clock_timestamp(), resolved_by = $3, resolution = $4
-where resolved_by is null and id = any(array(
-    select own.id from unnest($1) submission cross join lateral (select id from dead_letters where submission_id = submission offset 0) own))
+
+update dead_letters
+set resolved_at = clock_timestamp(), resolved_by = $3, resolution = $4
+where resolved_by is null
+    and id = any(array(
+        select own.id
+        from unnest($1) submission
+        cross join lateral (select id from dead_letters where submission_id = submission offset 0) own
+    ))

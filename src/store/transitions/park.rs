@@ -8,18 +8,18 @@ use crate::protocol::{Generation, SubmissionId};
 use crate::store::StoreResult;
 use crate::store::statement::command;
 
-/// A submission that cannot go on by itself.
+/// A submission to park.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Park {
-    /// Which submission.
+    /// The submission.
     pub submission: SubmissionId,
-    /// Which work of it.
+    /// The submission's generation.
     pub generation: Generation,
     /// The actor that gave up.
     pub boundary: &'static str,
-    /// Letters of one cause are shown together.
+    /// The cause by which dead letters are grouped.
     pub cause_class: String,
-    /// What happened, in our own words. It goes into the event, which the consumers of all tenants can read.
+    /// What happened, without third-party text. It goes into the event, which the consumers of all tenants can read.
     pub summary: &'static str,
     /// What happened, for the tenant's operators. It may quote the controller, a judger or a store.
     pub message: String,
@@ -32,8 +32,8 @@ pub async fn park(connection: &mut AsyncPgConnection, parks: &[Park]) -> StoreRe
     park_with(connection, parks, true).await
 }
 
-/// Parks submissions; `with_letters` unless the caller has written theirs.
-pub async fn park_with(connection: &mut AsyncPgConnection, parks: &[Park], with_letters: bool) -> StoreResult<()> {
+/// Parks submissions. `with_dead_letters` is false if the caller has written them already.
+pub async fn park_with(connection: &mut AsyncPgConnection, parks: &[Park], with_dead_letters: bool) -> StoreResult<()> {
     if parks.is_empty() {
         return Ok(());
     }
@@ -47,7 +47,7 @@ pub async fn park_with(connection: &mut AsyncPgConnection, parks: &[Park], with_
         .bind::<Array<Nullable<SqlUuid>>, _>(parks.iter().map(|park| park.event_id).collect::<Vec<_>>())
         .bind::<Array<SqlUuid>, _>(fresh())
         .bind::<Array<SqlUuid>, _>(fresh())
-        .bind::<Bool, _>(with_letters)
+        .bind::<Bool, _>(with_dead_letters)
         .bind::<Array<Text>, _>(parks.iter().map(|park| park.summary).collect::<Vec<_>>())
         .execute(connection)
         .await?;

@@ -1,30 +1,71 @@
--- Parks open submissions, closes their live attempts, and writes a dead letter and an event for each. A submission that is in
--- another generation by now is left alone. An earlier verdict stays readable and counted.
--- $1 submissions, $2 generations, $3 actors, $4 cause classes, $5 messages, $6 intents, $7 dead letter ids, $8 event ids,
--- $9 whether to write the dead letters, $10 summaries.
+-- Parks open submissions, closes their live attempts, and writes a dead letter and an event for each. A submission that
+-- is in another generation by now is left alone. An earlier verdict stays readable and counted.
+--
+-- $1: submission ids
+-- $2: generations
+-- $3: the actors that gave up
+-- $4: cause classes
+-- $5: messages
+-- $6: event ids of the intents, if known
+-- $7: ids for the dead letters
+-- $8: ids for the events
+-- $9: whether to write the dead letters
+-- $10: summaries
+
 with park as (
-    select * from unnest($1::uuid[], $2::int[], $3::text[], $4::text[], $5::text[], $6::uuid[], $7::uuid[], $8::uuid[], $10::text[])
-        as park (id, generation, boundary, cause_class, message, intent_id, letter_id, event_id, summary)
-), parked as (
+    select *
+    from unnest(
+        $1::uuid[], $2::int[], $3::text[], $4::text[], $5::text[], $6::uuid[], $7::uuid[], $8::uuid[], $10::text[]
+    ) as park (id, generation, boundary, cause_class, message, intent_id, letter_id, event_id, summary)
+),
+
+parked as (
     update submissions s
-    set state = 'parked', updated_at = clock_timestamp(), last_sequence = s.last_sequence + 1
-    from park where s.id = park.id and s.generation = park.generation and s.state in ('pending', 'judging')
-    returning s.id, s.generation, s.last_sequence, s.tenant, s.external_id, s.verdict, s.verdict_generation,
-              park.boundary, park.cause_class, park.summary, park.message, park.intent_id, park.letter_id, park.event_id
-), closed as (
+    set
+        state = 'parked',
+        updated_at = clock_timestamp(),
+        last_sequence = s.last_sequence + 1
+    from park
+    where s.id = park.id
+        and s.generation = park.generation
+        and s.state in ('pending', 'judging')
+    returning
+        s.id, s.generation, s.last_sequence, s.tenant, s.external_id, s.verdict, s.verdict_generation,
+        park.boundary, park.cause_class, park.summary, park.message, park.intent_id, park.letter_id, park.event_id
+),
+
+closed as (
     update judge_attempts a
-    set state = 'closed', close_reason = 'parked', finished_at = clock_timestamp()
-    from parked where a.submission_id = parked.id and a.finished_at is null
-), letters as (
+    set
+        state = 'closed',
+        close_reason = 'parked',
+        finished_at = clock_timestamp()
+    from parked
+    where a.submission_id = parked.id and a.finished_at is null
+),
+
+letters as (
     insert into dead_letters (id, boundary, cause_class, summary, message, submission_id, generation, event_id)
-    select letter_id, boundary, cause_class, summary, message, id, generation, intent_id from parked where $9
+    select letter_id, boundary, cause_class, summary, message, id, generation, intent_id
+    from parked
+    where $9
 )
-insert into outbox_events (event_id, aggregate_id, aggregate_sequence, generation, destination, event_type, cause, superseded_at,
-                           payload)
-select event_id, id, last_sequence, generation, 'events', 'SubmissionParked', 'parked',
-       case when tenant like '~shadow:%' then clock_timestamp() end,
-       jsonb_build_object('tenant', tenant, 'submission_id', id, 'external_id', external_id, 'generation', generation,
-                          'sequence', last_sequence, 'standing_verdict', verdict,
-                          'standing_verdict_generation', verdict_generation,
-                          'cause', cause_class, 'message', summary)
+
+insert into outbox_events (
+    event_id, aggregate_id, aggregate_sequence, generation, destination, event_type, cause, superseded_at, payload
+)
+select
+    event_id, id, last_sequence, generation, 'events', 'SubmissionParked', 'parked',
+    case when tenant like '~shadow:%' then clock_timestamp() end,
+    jsonb_build_object(
+        'tenant', tenant,
+        'submission_id', id,
+        'external_id', external_id,
+        'generation', generation,
+        'sequence', last_sequence,
+        'standing_verdict', verdict,
+        'standing_verdict_generation', verdict_generation,
+        'cause', cause_class,
+        'message', summary
+    )
 from parked

@@ -11,13 +11,13 @@ use crate::protocol::heng::request::JudgeRequest;
 use crate::protocol::model::Cause;
 use crate::protocol::{Generation, SubmissionId};
 use crate::store::StoreResult;
-use crate::store::rejudge::{Anew, Command};
+use crate::store::rejudge::{Command, RejudgeItem};
 use crate::store::statement::statement;
 
 /// Starts the planned generations, ends the open work of the previous ones and requeues. Returns the generations that were started.
 pub async fn rejudge(
     connection: &mut AsyncPgConnection,
-    planned: &[(&Anew, Generation)],
+    planned: &[(&RejudgeItem, Generation)],
     command: &Command<'_>,
     batch: Option<Uuid>,
 ) -> StoreResult<HashMap<SubmissionId, Generation>> {
@@ -25,12 +25,12 @@ pub async fn rejudge(
         return Ok(HashMap::new());
     }
     let fact = |pick: fn(&JudgeRequest) -> u32| {
-        let number = |item: &(&Anew, Generation)| {
+        let number = |item: &(&RejudgeItem, Generation)| {
             item.0.request.as_ref().map(|request| i32::try_from(pick(request)).unwrap_or(i32::MAX))
         };
         planned.iter().map(number).collect::<Vec<_>>()
     };
-    let text = |item: &(&Anew, Generation)| item.0.request.as_ref().map(|request| request.text.clone());
+    let text = |item: &(&RejudgeItem, Generation)| item.0.request.as_ref().map(|request| request.text.clone());
     let started: Vec<(Uuid, i32)> = statement::<(SqlUuid, Integer)>(include_str!("rejudge.sql"))
         .bind::<Array<SqlUuid>, _>(planned.iter().map(|item| item.0.submission.0).collect::<Vec<_>>())
         .bind::<Array<Integer>, _>(planned.iter().map(|item| item.0.from.0).collect::<Vec<_>>())

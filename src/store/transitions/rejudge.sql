@@ -1,33 +1,60 @@
--- Starts a new generation with its request. A submission without a request of the previous generation is left out.
--- The submission moves to the lane and gets a fair tag there, like a new one. One that still waits for its first verdict keeps lane
--- and tag, unless the named lane goes before its own. A batch takes time to reach a submission, so there it is enough to have
--- waited when the batch was created.
--- $1 submissions, $2 previous and $3 new generations, $4 new requests (null: unchanged) with their $5 cases, $6 CPU limits and
--- $7 compile limits, $8 the lane, $9 the batch.
+-- Starts a new generation with its request. A submission without a request of the previous generation is left out. The
+-- submission moves to the lane and gets a fair tag there, like a new one. One that still waits for its first verdict
+-- keeps lane and tag, unless the named lane goes before its own. A batch takes time to reach a submission, so there it
+-- is enough to have waited when the batch was created.
+--
+-- $1: submission ids
+-- $2: previous generations
+-- $3: new generations
+-- $4: new requests; null keeps the previous one
+-- $5: their numbers of cases
+-- $6: their CPU limits in ms
+-- $7: their compile limits in ms
+-- $8: lane
+-- $9: batch id, or null
+
 with item as (
-    select item.*, s.tenant, s.user_id, row_number() over (partition by s.user_id order by item.place) as nth,
-           (s.verdict is null and s.state in ('pending', 'judging')
-            or s.verdict_generation = 1 and s.judged_at > (select created_at from rejudge_batches where id = $9))
-               and (select position from lanes where name = s.lane) <= (select position from lanes where name = $8) as keeps_place
-    from unnest($1, $2, $3, $4, $5, $6, $7)
-        with ordinality as item (id, from_generation, generation, body, case_count, cpu_time_ms, compile_time_ms, place)
+    select
+        item.*, s.tenant, s.user_id,
+        row_number() over (partition by s.user_id order by item.place) as nth,
+        (
+            s.verdict is null and s.state in ('pending', 'judging')
+            or s.verdict_generation = 1 and s.judged_at > (select created_at from rejudge_batches where id = $9)
+        )
+            and (select position from lanes where name = s.lane) <= (select position from lanes where name = $8)
+            as keeps_place
+    from unnest($1, $2, $3, $4, $5, $6, $7) with ordinality
+        as item (id, from_generation, generation, body, case_count, cpu_time_ms, compile_time_ms, place)
     join submissions s on s.id = item.id and s.generation = item.from_generation
-), tagged as (
+),
+
+tagged as (
     select item.*, fair_tag
-    from item join lane_clocks on lane = $8 cross join lateral next_fair_tag(virtual_tag, tenant, user_id, lane, nth)
-), request as (
+    from item
+    join lane_clocks on lane = $8
+    cross join lateral next_fair_tag(virtual_tag, tenant, user_id, lane, nth)
+),
+
+request as (
     insert into judge_requests (submission_id, generation, body, case_count, cpu_time_ms, compile_time_ms)
-    select t.id, t.generation, coalesce(t.body, old.body),
-           case when t.body is null then old.case_count else t.case_count end,
-           case when t.body is null then old.cpu_time_ms else t.cpu_time_ms end,
-           case when t.body is null then old.compile_time_ms else t.compile_time_ms end
-    from tagged t join judge_requests old on old.submission_id = t.id and old.generation = t.from_generation
+    select
+        t.id, t.generation, coalesce(t.body, old.body),
+        case when t.body is null then old.case_count else t.case_count end,
+        case when t.body is null then old.cpu_time_ms else t.cpu_time_ms end,
+        case when t.body is null then old.compile_time_ms else t.compile_time_ms end
+    from tagged t
+    join judge_requests old on old.submission_id = t.id and old.generation = t.from_generation
     returning submission_id
 )
+
 update submissions s
-set state = 'pending', generation = t.generation, last_generation = t.generation,
+set
+    state = 'pending',
+    generation = t.generation,
+    last_generation = t.generation,
     lane = case when t.keeps_place then s.lane else $8 end,
     fair_tag = case when t.keeps_place then s.fair_tag else t.fair_tag end
-from tagged t join request r on r.submission_id = t.id
+from tagged t
+join request r on r.submission_id = t.id
 where s.id = t.id and s.generation = t.from_generation
 returning s.id, s.generation

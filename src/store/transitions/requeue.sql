@@ -1,21 +1,49 @@
 -- Makes open submissions pending and writes the next intent of each.
--- $1 submissions, $2 intent ids, $3 causes, $4 budget changes, $5 delays in ms, $6 distances above the lane's clock (0: same place).
+--
+-- $1: submission ids
+-- $2: ids for the intents
+-- $3: causes
+-- $4: budget changes
+-- $5: delays in ms
+-- $6: distances of the fair tags above the lane's clock; 0 keeps the submission's position
+
 with pending as (
     update submissions s
-    set state = 'pending', updated_at = clock_timestamp(), last_sequence = s.last_sequence + 1,
-        attempts_used = case r.budget when 'keep' then s.attempts_used when 'reset' then 0
-                                      else greatest(s.attempts_used - 1, 0) end,
-        rescues_used = case r.budget when 'rescue' then s.rescues_used + 1 when 'reset' then 0 else s.rescues_used end
+    set
+        state = 'pending',
+        updated_at = clock_timestamp(),
+        last_sequence = s.last_sequence + 1,
+        attempts_used = case r.budget
+            when 'keep' then s.attempts_used
+            when 'reset' then 0
+            else greatest(s.attempts_used - 1, 0)
+        end,
+        rescues_used = case r.budget
+            when 'rescue' then s.rescues_used + 1
+            when 'reset' then 0
+            else s.rescues_used
+        end
     from unnest($1::uuid[], $2::uuid[], $3::text[], $4::text[], $5::int[], $6::bigint[])
         as r (id, event_id, cause, budget, delay_ms, behind)
-    where s.id = any($1) and s.id = r.id and s.state in ('pending', 'judging', 'parked')
+    where s.id = any($1)
+        and s.id = r.id
+        and s.state in ('pending', 'judging', 'parked')
     returning s.id, s.generation, s.lane, s.fair_tag, s.last_sequence, r.event_id, r.cause, r.delay_ms, r.behind
 )
-insert into outbox_events (event_id, aggregate_id, aggregate_sequence, generation, destination, event_type, cause,
-                           fair_tag, available_at, claim_fence)
-select p.event_id, p.id, p.last_sequence, p.generation, 'judge:' || p.lane, 'JudgeRequested', p.cause,
-       case when p.behind = 0 then p.fair_tag else p.behind + (select virtual_tag from lane_clocks where lane = p.lane) end,
-       clock_timestamp() + p.delay_ms * interval '1 ms',
-       case when p.cause <> 'redrive' then 0
-            else coalesce((select max(o.claim_fence) from outbox_events o where o.aggregate_id = p.id), 0) + 1 end
+
+insert into outbox_events (
+    event_id, aggregate_id, aggregate_sequence, generation, destination, event_type, cause, fair_tag, available_at,
+    claim_fence
+)
+select
+    p.event_id, p.id, p.last_sequence, p.generation, 'judge:' || p.lane, 'JudgeRequested', p.cause,
+    case
+        when p.behind = 0 then p.fair_tag
+        else p.behind + (select virtual_tag from lane_clocks where lane = p.lane)
+    end,
+    clock_timestamp() + p.delay_ms * interval '1 ms',
+    case
+        when p.cause <> 'redrive' then 0
+        else coalesce((select max(o.claim_fence) from outbox_events o where o.aggregate_id = p.id), 0) + 1
+    end
 from pending p

@@ -1,4 +1,4 @@
--- Submits a batch. $1 $2 $3 $4 $5 $6 $7 $8 $9 $10 $11 $12 $13 $14 $15 $16 are arrays with one element for each submission.
+-- Submits a batch. $1 to $16 are arrays with one element for each submission.
 select id from add_submissions(
     cause => 'submit', ids => $1, event_ids => $2, tenants => $3, keys => $4, body_hashes => $5, content_hashes => $6,
     external_ids => $7, user_ids => $8, problem_ids => $9, contest_ids => $10, course_ids => $11, lanes => $12,

@@ -192,7 +192,7 @@ impl TestDatabase {
     pub async fn rejudge(&self, submission: SubmissionId) -> Generation {
         let from = rejudge::request(&self.pool, TENANT, submission).await.unwrap().expect("it is there").0;
         let command = rejudge::Command { tenant: TENANT, lane: rejudge::LANE, by: "the test" };
-        let item = rejudge::Anew { submission, from, request: None };
+        let item = rejudge::RejudgeItem { submission, from, request: None };
         match rejudge::rejudge(&self.pool, item, &command).await.unwrap() {
             Answered::Done(generation) => generation,
             other => panic!("not rejudged: {other:?}"),

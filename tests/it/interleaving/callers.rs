@@ -268,7 +268,7 @@ async fn operate(pool: &Pool, command: u64, id: SubmissionId) -> StoreResult<()>
         2 => {
             let Some((from, _)) = rejudge::request(pool, TENANT, id).await? else { return Ok(()) };
             let command = rejudge::Command { tenant: TENANT, lane: rejudge::LANE, by: "ann" };
-            drop(rejudge::rejudge(pool, rejudge::Anew { submission: id, from, request: None }, &command).await?);
+            drop(rejudge::rejudge(pool, rejudge::RejudgeItem { submission: id, from, request: None }, &command).await?);
         }
         3 => {
             let selection = selection::Selection { problem_id: Some("problem 0".to_owned()), ..Default::default() };

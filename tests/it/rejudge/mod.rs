@@ -11,7 +11,7 @@ use judge_relay::protocol::submission::Applied;
 use judge_relay::protocol::{Generation, SubmissionId, Verdict};
 use judge_relay::store::attempts;
 use judge_relay::store::operator::Answered;
-use judge_relay::store::rejudge::{self, Anew};
+use judge_relay::store::rejudge::{self, RejudgeItem};
 use judge_relay::store::submissions::NewSubmission;
 
 use crate::harness::database::TestDatabase;
@@ -140,7 +140,7 @@ async fn a_patched_text_is_pinned_to_its_generation_and_its_facts_are_used() {
     let patch = judge_relay::protocol::heng::request::Patch::parse(patch.as_bytes()).unwrap();
     let request = patch.apply(&body.unwrap()).unwrap();
     let command = rejudge::Command { tenant: TENANT, lane: rejudge::LANE, by: "ann" };
-    let item = Anew { submission, from, request: Some(request) };
+    let item = RejudgeItem { submission, from, request: Some(request) };
     assert_eq!(rejudge::rejudge(&database.pool, item, &command).await.unwrap(), Answered::Done(Generation(2)));
     let requests = "select generation, case_count, length(body) from judge_requests order by 1";
     let [old, new] = [request_text(2).len(), request_text(3).len()];
@@ -162,7 +162,7 @@ async fn a_generation_that_moved_on_is_not_rejudged_from_an_old_look() {
     let submission = database.submit(1).await[0];
     database.rejudge(submission).await;
     let command = rejudge::Command { tenant: TENANT, lane: rejudge::LANE, by: "ann" };
-    let item = Anew { submission, from: Generation(1), request: None };
+    let item = RejudgeItem { submission, from: Generation(1), request: None };
     let answer = rejudge::rejudge(&database.pool, item, &command).await.unwrap();
     assert!(matches!(answer, Answered::Refused(_)), "{answer:?}");
     assert_eq!(database.row("select generation, last_sequence from submissions").await, "2 2");

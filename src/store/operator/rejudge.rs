@@ -1,19 +1,20 @@
-//! Rejudge: a new generation of submissions, with the text that is to be judged. What stands stays until the new verdict.
+//! Rejudge: starts a new generation of a submission. The current verdict stays until the new one arrives.
 
 use std::collections::HashMap;
 
 use diesel::sql_types::{Binary, Bool, Integer, Nullable, Text, Uuid as SqlUuid};
+use diesel::{BoolExpressionMethods, ExpressionMethods, JoinOnDsl, NullableExpressionMethods, QueryDsl};
 use diesel_async::{AsyncConnection, AsyncPgConnection, RunQueryDsl};
 use uuid::Uuid;
 
-use super::operator::Answered;
-use super::operator::audit::{self, Action, DONE};
-use super::operator::{Creation, hash_of};
-use super::statement::statement;
-use super::{Pool, StoreResult, transitions};
+use super::audit::{self, Action, DONE};
+use super::{Answered, Creation, hash_of};
 use crate::protocol::heng::request::{JudgeRequest, Patch};
 use crate::protocol::submission::operator;
 use crate::protocol::{Generation, SubmissionId};
+use crate::store::schema::{judge_requests, rejudge_keys, submissions};
+use crate::store::statement::statement;
+use crate::store::{Pool, StoreResult, transitions};
 
 /// The lane of rejudges unless another one is named.
 pub const LANE: &str = "rejudge";
@@ -43,39 +44,39 @@ impl Priority {
     }
 }
 
-/// A submission that is to be judged anew.
+/// A submission to rejudge.
 #[derive(Clone, Debug)]
-pub struct Anew {
-    /// Which one.
+pub struct RejudgeItem {
+    /// Its id.
     pub submission: SubmissionId,
-    /// The generation that was looked at; when it has moved on meanwhile, nothing is done.
+    /// The generation that the caller read. Nothing happens if the submission has left it.
     pub from: Generation,
-    /// The text to be judged; none: that of the generation that was looked at.
+    /// The new request; `None` reuses that of generation `from`.
     pub request: Option<JudgeRequest>,
 }
 
-/// Where and by whom.
+/// The tenant, lane and operator of a rejudge.
 #[derive(Clone, Copy, Debug)]
 pub struct Command<'a> {
-    /// Whose submissions.
+    /// The tenant.
     pub tenant: &'a str,
     /// The lane to wait in.
     pub lane: &'a str,
-    /// Who.
+    /// The operator, for the audit log.
     pub by: &'a str,
 }
 
-/// Begins the new generations inside the caller's transaction and says which were begun. Not in the answer: submissions that are not
-/// the tenant's, have moved on, or have no request text.
-pub(super) async fn mint(
+/// Starts new generations in the caller's transaction and returns them. It skips submissions that belong to another
+/// tenant, have changed generation or have no request.
+pub(in crate::store) async fn start_generations(
     connection: &mut AsyncPgConnection,
-    items: &[Anew],
+    items: &[RejudgeItem],
     command: &Command<'_>,
     batch: Option<Uuid>,
 ) -> StoreResult<HashMap<SubmissionId, Generation>> {
     let ids: Vec<SubmissionId> = items.iter().map(|item| item.submission).collect();
-    let found = super::operator::lock(connection, command.tenant, &ids).await?;
-    let planned: Vec<(&Anew, Generation)> = items
+    let found = super::lock(connection, command.tenant, &ids).await?;
+    let planned: Vec<(&RejudgeItem, Generation)> = items
         .iter()
         .filter_map(|item| {
             let row = found.get(&item.submission).filter(|row| row.standing.generation == item.from)?;
@@ -85,8 +86,8 @@ pub(super) async fn mint(
     transitions::rejudge(connection, &planned, command, batch).await
 }
 
-/// Rejudges one submission and writes down who did it.
-pub async fn rejudge(pool: &Pool, item: Anew, command: &Command<'_>) -> StoreResult<Answered<Generation>> {
+/// Rejudges one submission and writes the audit log.
+pub async fn rejudge(pool: &Pool, item: RejudgeItem, command: &Command<'_>) -> StoreResult<Answered<Generation>> {
     let mut connection = pool.get().await?;
     connection.transaction(async |connection| rejudge_in(connection, item, command).await).await
 }
@@ -94,7 +95,7 @@ pub async fn rejudge(pool: &Pool, item: Anew, command: &Command<'_>) -> StoreRes
 /// The same, once per idempotency key. For a key that is known, the answer has the generation that its first use started.
 pub async fn rejudge_once(
     pool: &Pool,
-    item: Anew,
+    item: RejudgeItem,
     command: &Command<'_>,
     key: &str,
     patch: Option<&Patch>,
@@ -104,10 +105,8 @@ pub async fn rejudge_once(
         insert into rejudge_keys as k (tenant, idempotency_key, submission_id, body_hash) values ($1, $2, $3, $4)
         on conflict (tenant, idempotency_key) do update set generation = k.generation
         returning submission_id, submission_id = $3 and body_hash = $4, generation";
-    const KEEP: &str = "update rejudge_keys set generation = $3 where tenant = $1 and idempotency_key = $2";
-    const FREE: &str = "delete from rejudge_keys where tenant = $1 and idempotency_key = $2";
     let hash = hash_of(&serde_json::json!({ "lane": command.lane, "patch": patch.map(Patch::sorted) }));
-    let of_key = |sql| super::statement::command(sql).bind::<Text, _>(command.tenant).bind::<Text, _>(key);
+    let key_row = rejudge_keys::table.find((command.tenant, key));
     let mut connection = pool.get().await?;
     connection
         .transaction(async |connection| {
@@ -120,13 +119,15 @@ pub async fn rejudge_once(
                     .get_result(connection)
                     .await?;
             if let Some(generation) = earlier {
-                let made = if is_same { Creation::Known(id) } else { Creation::KeyTaken(id) };
-                return Ok((made, Answered::Done(Generation(generation))));
+                let creation = if is_same { Creation::Known(id) } else { Creation::KeyTaken(id) };
+                return Ok((creation, Answered::Done(Generation(generation))));
             }
             let answered = rejudge_in(connection, item, command).await?;
             match &answered {
-                Answered::Done(generation) => of_key(KEEP).bind::<Integer, _>(generation.0).execute(connection).await?,
-                _ => of_key(FREE).execute(connection).await?,
+                Answered::Done(generation) => {
+                    diesel::update(key_row).set(rejudge_keys::generation.eq(generation.0)).execute(connection).await?
+                }
+                _ => diesel::delete(key_row).execute(connection).await?,
             };
             Ok((Creation::New, answered))
         })
@@ -135,13 +136,13 @@ pub async fn rejudge_once(
 
 async fn rejudge_in(
     connection: &mut AsyncPgConnection,
-    item: Anew,
+    item: RejudgeItem,
     command: &Command<'_>,
 ) -> StoreResult<Answered<Generation>> {
     let is_patched = item.request.is_some();
     let (id, from) = (item.submission, item.from);
-    let Some(generation) = mint(connection, &[item], command, None).await?.remove(&id) else {
-        let reason = "it moved on while its request was read, or has no request text; try again".to_owned();
+    let Some(generation) = start_generations(connection, &[item], command, None).await?.remove(&id) else {
+        let reason = "it changed while its request was read, or has no request text; try again".to_owned();
         return Ok(Answered::Refused(reason));
     };
     let details = serde_json::json!({
@@ -154,14 +155,15 @@ async fn rejudge_in(
     Ok(Answered::Done(generation))
 }
 
-/// The generation of a submission of the tenant and its request's text; the inner `None`: there is no text.
+/// A submission's current generation, and its request if that is stored.
 pub async fn request(pool: &Pool, tenant: &str, id: SubmissionId) -> StoreResult<Option<(Generation, Option<String>)>> {
-    let sql = "select s.generation, r.body from submissions s
-               left join judge_requests r on r.submission_id = s.id and r.generation = s.generation
-               where s.id = $1 and s.tenant = $2";
-    let rows: Vec<(i32, Option<String>)> = statement::<(Integer, Nullable<Text>)>(sql)
-        .bind::<SqlUuid, _>(id.0)
-        .bind::<Text, _>(tenant)
+    let is_current =
+        judge_requests::submission_id.eq(submissions::id).and(judge_requests::generation.eq(submissions::generation));
+    let rows: Vec<(i32, Option<String>)> = submissions::table
+        .left_join(judge_requests::table.on(is_current))
+        .filter(submissions::id.eq(id.0))
+        .filter(submissions::tenant.eq(tenant))
+        .select((submissions::generation, judge_requests::body.nullable()))
         .load(&mut pool.get().await?)
         .await?;
     Ok(rows.into_iter().next().map(|(generation, body)| (Generation(generation), body)))

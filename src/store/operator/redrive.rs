@@ -1,21 +1,24 @@
-//! Redrive: what is parked is sent again in the same generation with a fresh budget, and outbox rows leave their quarantine.
+//! Redrive: requeues parked submissions in the same generation with a fresh budget, and releases their quarantined
+//! outbox rows.
 
 use std::collections::{HashMap, HashSet};
 
 use diesel::sql_types::{Array, BigInt, Integer, Nullable, Text, Uuid as SqlUuid};
+use diesel::{ExpressionMethods, JoinOnDsl, NullableExpressionMethods, QueryDsl};
 use diesel_async::{AsyncConnection, AsyncPgConnection, RunQueryDsl};
 use uuid::Uuid;
 
-use super::operator::Answered;
-use super::operator::audit::{self, Action, DONE};
-use super::statement::statement;
-use super::transitions::{self, BudgetChange, Requeue};
-use super::{Pool, StoreResult};
+use super::Answered;
+use super::audit::{self, Action, DONE};
 use crate::protocol::SubmissionId;
 use crate::protocol::model::Cause;
 use crate::protocol::submission::operator;
+use crate::store::schema::{dead_letters, submissions};
+use crate::store::statement::statement;
+use crate::store::transitions::{self, BudgetChange, Requeue};
+use crate::store::{Pool, StoreResult};
 
-/// Most submissions that are redriven in one transaction.
+/// The maximum number of submissions that one transaction redrives.
 pub const TOGETHER_MAX: usize = 500;
 
 /// What a redrive did.
@@ -23,35 +26,24 @@ pub const TOGETHER_MAX: usize = 500;
 pub enum Redriven {
     /// It is pending again, with a new intent.
     Again,
-    /// It was not parked, but rows of its were in quarantine: they are due again.
+    /// It was not parked, but it had quarantined rows, which are due again.
     Released,
 }
 
-/// Who redrives what, for the record.
+/// A redrive request, as the audit log records it.
 #[derive(Clone, Copy, Debug)]
 pub struct Command<'a> {
-    /// Whose submissions.
+    /// The tenant.
     pub tenant: &'a str,
-    /// Who.
+    /// The operator, for the audit log.
     pub by: &'a str,
     /// The action's name.
     pub action: &'static str,
-    /// What was named: a submission, a cause class, a number of letters.
+    /// The target: a submission, a cause class or a number of dead letters.
     pub target: &'a str,
 }
 
-/// In their place: events must keep their sequence. A row with an unknown destination gets the one that its type calls for.
-const RELEASE: &str = "
-    update outbox_events o
-    set quarantined_at = null, claim_fence = claim_fence + 1, claimed_by = null, claim_until = null,
-        available_at = clock_timestamp(),
-        destination = case when event_type <> 'JudgeRequested' then 'events'
-                           when destination in (select 'judge:' || name from lanes) then destination
-                           else (select 'judge:' || lane from submissions where id = o.aggregate_id) end
-    where aggregate_id = any($1) and quarantined_at is not null and published_at is null and superseded_at is null
-    returning aggregate_id";
-
-/// Redrives up to [`TOGETHER_MAX`] submissions in one transaction and says of each, in order, what became of it.
+/// Redrives up to [`TOGETHER_MAX`] submissions in one transaction, and returns the outcomes in the order of `ids`.
 pub async fn redrive(pool: &Pool, ids: &[SubmissionId], command: &Command<'_>) -> StoreResult<Vec<Answered<Redriven>>> {
     let mut connection = pool.get().await?;
     connection.transaction(async |connection| redrive_locked(connection, ids, command).await).await
@@ -62,7 +54,7 @@ async fn redrive_locked(
     ids: &[SubmissionId],
     command: &Command<'_>,
 ) -> StoreResult<Vec<Answered<Redriven>>> {
-    let found = super::operator::lock(connection, command.tenant, ids).await?;
+    let found = super::lock(connection, command.tenant, ids).await?;
     let released = release(connection, found.keys()).await?;
     let mut answered: HashMap<SubmissionId, Answered<Redriven>> = HashMap::new();
     for (id, row) in &found {
@@ -87,7 +79,10 @@ async fn release(
     ids: impl Iterator<Item = &SubmissionId>,
 ) -> StoreResult<HashSet<Uuid>> {
     let ids: Vec<Uuid> = ids.map(|id| id.0).collect();
-    let released: Vec<Uuid> = statement::<SqlUuid>(RELEASE).bind::<Array<SqlUuid>, _>(ids).load(connection).await?;
+    let released: Vec<Uuid> = statement::<SqlUuid>(include_str!("redrive_release.sql"))
+        .bind::<Array<SqlUuid>, _>(ids)
+        .load(connection)
+        .await?;
     Ok(released.into_iter().collect())
 }
 
@@ -114,40 +109,44 @@ async fn record(
     audit::record(connection, &action).await
 }
 
-/// An open dead letter and the submission it speaks of.
+/// A dead letter and its submission.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Letter {
-    /// The letter.
+pub struct DeadLetterRef {
+    /// The dead letter's id.
     pub id: Uuid,
     /// Its submission.
     pub submission: SubmissionId,
     /// Why it was written.
     pub cause_class: String,
-    /// Who resolved it, if somebody did.
+    /// The operator or actor that resolved it, if any.
     pub resolved_by: Option<String>,
 }
 
-fn letter((id, submission, cause_class, resolved_by): (Uuid, Uuid, String, Option<String>)) -> Letter {
-    Letter { id, submission: SubmissionId(submission), cause_class, resolved_by }
+fn from_row((id, submission, cause_class, resolved_by): (Uuid, Uuid, String, Option<String>)) -> DeadLetterRef {
+    DeadLetterRef { id, submission: SubmissionId(submission), cause_class, resolved_by }
 }
 
-type LetterTypes = (SqlUuid, SqlUuid, Text, Nullable<Text>);
+type DeadLetterTypes = (SqlUuid, SqlUuid, Text, Nullable<Text>);
 
-/// The letters of these ids whose submission is the tenant's.
-pub async fn letters(pool: &Pool, tenant: &str, ids: &[Uuid]) -> StoreResult<Vec<Letter>> {
-    let sql = "select d.id, d.submission_id, d.cause_class, d.resolved_by
-               from dead_letters d join submissions s on s.id = d.submission_id
-               where d.id = any($1) and s.tenant = $2";
-    let rows = statement::<LetterTypes>(sql)
-        .bind::<Array<SqlUuid>, _>(ids)
-        .bind::<Text, _>(tenant)
+/// Reads those of the dead letters whose submission belongs to the tenant.
+pub async fn dead_letters_by_id(pool: &Pool, tenant: &str, ids: &[Uuid]) -> StoreResult<Vec<DeadLetterRef>> {
+    let rows = dead_letters::table
+        .inner_join(submissions::table.on(dead_letters::submission_id.eq(submissions::id.nullable())))
+        .filter(dead_letters::id.eq_any(ids))
+        .filter(submissions::tenant.eq(tenant))
+        .select((dead_letters::id, submissions::id, dead_letters::cause_class, dead_letters::resolved_by))
         .load(&mut pool.get().await?)
         .await?;
-    Ok(rows.into_iter().map(letter).collect())
+    Ok(rows.into_iter().map(from_row).collect())
 }
 
-/// The open letters of a cause whose submission of the tenant is parked, the oldest first: one page of them, and how many there are.
-pub async fn letters_of_cause(pool: &Pool, tenant: &str, cause: &str, limit: i32) -> StoreResult<(Vec<Letter>, i64)> {
+/// Returns the oldest `limit` open dead letters of a cause whose submission is parked, and their total number.
+pub async fn dead_letters_by_cause(
+    pool: &Pool,
+    tenant: &str,
+    cause: &str,
+    limit: i32,
+) -> StoreResult<(Vec<DeadLetterRef>, i64)> {
     let page = "select d.id, d.submission_id, d.cause_class, d.resolved_by
                 from dead_letters d join submissions s on s.id = d.submission_id
                 where d.cause_class = $1 and d.resolved_at is null and s.tenant = $2 and s.state = 'parked'
@@ -155,7 +154,7 @@ pub async fn letters_of_cause(pool: &Pool, tenant: &str, cause: &str, limit: i32
     let number = "select count(*) from dead_letters d join submissions s on s.id = d.submission_id
                   where d.cause_class = $1 and d.resolved_at is null and s.tenant = $2 and s.state = 'parked'";
     let mut connection = pool.get().await?;
-    let rows = statement::<LetterTypes>(page)
+    let rows = statement::<DeadLetterTypes>(page)
         .bind::<Text, _>(cause)
         .bind::<Text, _>(tenant)
         .bind::<Integer, _>(limit)
@@ -163,5 +162,5 @@ pub async fn letters_of_cause(pool: &Pool, tenant: &str, cause: &str, limit: i32
         .await?;
     let number: i64 =
         statement::<BigInt>(number).bind::<Text, _>(cause).bind::<Text, _>(tenant).get_result(&mut connection).await?;
-    Ok((rows.into_iter().map(letter).collect(), number))
+    Ok((rows.into_iter().map(from_row).collect(), number))
 }

@@ -6,12 +6,12 @@ use std::collections::HashMap;
 
 use diesel_async::{AsyncConnection, AsyncPgConnection};
 
-use super::operator::Answered;
-use super::operator::audit::{self, Action, DONE};
-use super::selection::EXCLUDED;
-use super::{Pool, StoreResult, transitions};
+use super::Answered;
+use super::audit::{self, Action, DONE};
 use crate::protocol::SubmissionId;
 use crate::protocol::submission::operator;
+use crate::store::selection::EXCLUDED;
+use crate::store::{Pool, StoreResult, transitions};
 
 /// The two directions.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -23,7 +23,7 @@ pub enum Change {
 }
 
 impl Change {
-    /// The word in events and answers.
+    /// The name in events and responses.
     pub const fn outcome(self) -> &'static str {
         match self {
             Change::Exclude => "excluded",
@@ -31,8 +31,8 @@ impl Change {
         }
     }
 
-    /// The state that a selection without one means. An exclusion meets unfinished submissions too, and reports them as refused:
-    /// they will count once they are judged.
+    /// The state filter for a selection that has none. An exclusion also selects unfinished submissions and reports
+    /// them as refused, because they will count once they are judged.
     pub const fn default_state(self) -> Option<&'static str> {
         match self {
             Change::Exclude => None,
@@ -41,18 +41,18 @@ impl Change {
     }
 }
 
-/// Who changes what, and why.
+/// A request to exclude or include submissions.
 #[derive(Clone, Copy, Debug)]
 pub struct Command<'a> {
     /// Which direction.
     pub change: Change,
-    /// Whose submissions.
+    /// The tenant.
     pub tenant: &'a str,
-    /// Who.
+    /// The operator, for the audit log.
     pub by: &'a str,
-    /// Why, for people.
+    /// The reason that the operator gave.
     pub reason: Option<&'a str>,
-    /// What was named, for the audit log: an id or a selection.
+    /// The target for the audit log: an id or a selection.
     pub target: &'a str,
 }
 
@@ -68,7 +68,7 @@ async fn change_in(
     asked: &Command<'_>,
 ) -> StoreResult<Vec<Answered<()>>> {
     let excludes = asked.change == Change::Exclude;
-    let found = super::operator::lock(connection, asked.tenant, ids).await?;
+    let found = super::lock(connection, asked.tenant, ids).await?;
     let (mut done, mut generations, mut refused) = (Vec::new(), Vec::new(), HashMap::new());
     for (id, row) in &found {
         if let Err(refusal) = operator::set_excluded(&row.standing, row.is_excluded, excludes) {

@@ -1,28 +1,29 @@
-//! Cancel: a submission, or a rejudge of one, is withdrawn before its verdict. Nothing is counted, nothing that stands is touched.
+//! Cancel: withdraws a submission, or its rejudge, before the verdict. The counters and an earlier verdict do not
+//! change.
 
 use std::collections::HashMap;
 
 use diesel_async::{AsyncConnection, AsyncPgConnection};
 
-use super::operator::audit::{self, Action, DONE};
-use super::operator::{Answered, LockedSubmission};
-use super::{Pool, StoreResult, transitions};
+use super::audit::{self, Action, DONE};
+use super::{Answered, LockedSubmission};
 use crate::protocol::submission::operator::{self, Cancelled};
 use crate::protocol::{Generation, SubmissionId};
+use crate::store::{Pool, StoreResult, transitions};
 
 /// What a cancel did.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Withdrawn {
     /// The generation that will not be judged.
     pub generation: Generation,
-    /// What is left.
+    /// The submission's resulting state and generation.
     pub left: Cancelled,
 }
 
-/// So many submissions are cancelled in one transaction.
+/// The maximum number of submissions that one transaction cancels.
 pub const TOGETHER_MAX: usize = 500;
 
-/// Cancels a submission of the tenant and writes down who did it.
+/// Cancels a submission of the tenant and writes the audit log.
 pub async fn cancel(pool: &Pool, tenant: &str, id: SubmissionId, by: &str) -> StoreResult<Answered<Withdrawn>> {
     let mut connection = pool.get().await?;
     connection
@@ -45,8 +46,8 @@ pub async fn cancel(pool: &Pool, tenant: &str, id: SubmissionId, by: &str) -> St
         .await
 }
 
-/// Cancels submissions of the tenant together, [`TOGETHER_MAX`] at most, and writes down who did it to what `target` says. The answers
-/// are in the order of `ids`.
+/// Cancels up to [`TOGETHER_MAX`] submissions in one transaction, and returns the outcomes in the order of `ids`.
+/// `target` describes them in the audit log.
 pub async fn cancel_many(
     pool: &Pool,
     tenant: &str,
@@ -72,14 +73,14 @@ pub async fn cancel_many(
         .await
 }
 
-/// Decides and writes under the submissions' locks; what the tenant does not have is not in the answer.
+/// Decides and writes under the submissions' locks. The result omits ids that the tenant does not have.
 async fn withdraw(
     connection: &mut AsyncPgConnection,
     tenant: &str,
     ids: &[SubmissionId],
     by: &str,
 ) -> StoreResult<HashMap<SubmissionId, (LockedSubmission, Answered<Withdrawn>)>> {
-    let found = super::operator::lock(connection, tenant, ids).await?;
+    let found = super::lock(connection, tenant, ids).await?;
     let answer = |(id, row): (SubmissionId, LockedSubmission)| {
         let generation = row.standing.generation;
         let answered = match operator::cancel(&row.standing, row.verdict_generation) {

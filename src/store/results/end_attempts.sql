@@ -1,0 +1,40 @@
+-- Ends attempts and counts their repeated finishes. An attempt that a failover has lost is recreated from its callback
+-- URL.
+--
+-- $1: judge ids
+-- $2: submission ids
+-- $3: generations
+-- $4: new states
+-- $5: close reasons
+-- $6: hashes of the finishes; null if the finish has no effect, so that only the counts change
+-- $7: numbers of duplicates
+-- $8: numbers of conflicts
+
+insert into judge_attempts (
+    judge_id, submission_id, generation, state, close_reason, deadline_at, finished_at, finish_hash,
+    duplicate_count, conflict_count
+)
+select
+    judge_id, submission_id, generation, state, reason, clock_timestamp(), clock_timestamp(), hash, duplicates,
+    conflicts
+from unnest($1::uuid[], $2::uuid[], $3::int[], $4::text[], $5::text[], $6::bytea[], $7::int[], $8::int[])
+    as finish (judge_id, submission_id, generation, state, reason, hash, duplicates, conflicts)
+-- The same lock order as in attempts/record_answered.sql.
+order by judge_id
+on conflict (judge_id) do update
+set
+    state = case
+        when judge_attempts.state = 'finished' or excluded.finish_hash is null then judge_attempts.state
+        else excluded.state
+    end,
+    close_reason = case
+        when judge_attempts.state = 'finished' or excluded.finish_hash is null then judge_attempts.close_reason
+        else excluded.close_reason
+    end,
+    finished_at = case
+        when excluded.finish_hash is null then judge_attempts.finished_at
+        else excluded.finished_at
+    end,
+    finish_hash = coalesce(excluded.finish_hash, judge_attempts.finish_hash),
+    duplicate_count = judge_attempts.duplicate_count + excluded.duplicate_count,
+    conflict_count = judge_attempts.conflict_count + excluded.conflict_count

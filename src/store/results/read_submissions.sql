@@ -1,0 +1,20 @@
+-- Reads the locked submissions of a batch of finishes, for `Row`.
+--
+-- $1: submission ids
+
+select
+    s.id, s.tenant, s.external_id, s.user_id, s.problem_id, s.contest_id, s.course_id, s.state, s.generation,
+    s.last_generation, s.attempts_used, s.rescues_used, s.counted_verdict, s.last_sequence, r.case_count,
+    -- The request is needed only if its cases were not counted when it was stored.
+    case when r.case_count is null then r.body end,
+    -- Whether it has an open dead letter or a quarantined row.
+    exists (
+        select 1
+        from dead_letters l
+        where l.submission_id = s.id and l.resolved_by is null
+    )
+        or s.id in (select aggregate_id from outbox_events where quarantined_at is not null),
+    s.excluded_at is not null
+from submissions s
+left join judge_requests r on r.submission_id = s.id and r.generation = s.generation
+where s.id = any($1)
