@@ -291,6 +291,36 @@ tests:
         eval_time: 35m
         exp_samples:
           - { labels: '{alertname="JudgeRelayCallbacksWouldNotArrive"}', value: 1 }
+  - name: JudgeRelayWebhookFailing
+    interval: 1m
+    input_series:
+      - { series: 'judge_relay_actor_up{actor="OutboxPoller", instance="a"}', values: '1x40' }
+      - { series: 'judge_relay_webhook_endpoint_state{tenant="t", name="n", state="failing"}', values: '1x40' }
+    promql_expr_test:
+      - expr: count by (alertname) (ALERTS{alertstate="firing"})
+        eval_time: 35m
+        exp_samples:
+          - { labels: '{alertname="JudgeRelayWebhookFailing"}', value: 1 }
+  - name: JudgeRelayWebhookDisabled
+    interval: 1m
+    input_series:
+      - { series: 'judge_relay_actor_up{actor="OutboxPoller", instance="a"}', values: '1x40' }
+      - { series: 'judge_relay_webhook_endpoint_state{tenant="t", name="n", state="disabled"}', values: '1x40' }
+    promql_expr_test:
+      - expr: count by (alertname) (ALERTS{alertstate="firing"})
+        eval_time: 35m
+        exp_samples:
+          - { labels: '{alertname="JudgeRelayWebhookDisabled"}', value: 1 }
+  - name: JudgeRelayWebhookParked
+    interval: 1m
+    input_series:
+      - { series: 'judge_relay_actor_up{actor="OutboxPoller", instance="a"}', values: '1x40' }
+      - { series: 'judge_relay_webhook_requests_total{outcome="parked"}', values: '0x25 1x20' }
+    promql_expr_test:
+      - expr: count by (alertname) (ALERTS{alertstate="firing"})
+        eval_time: 35m
+        exp_samples:
+          - { labels: '{alertname="JudgeRelayWebhookParked"}', value: 1 }
   - name: JudgeRelayResultsFromNowhere
     interval: 1m
     input_series:

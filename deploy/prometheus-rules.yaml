@@ -224,6 +224,28 @@ groups:
             GET /v1/status says what answers there instead. If verdicts come all the same, only the way from this pod is shut; else no verdict will
             come until BASE_URL leads to the service.
 
+      - alert: JudgeRelayWebhookFailing
+        expr: max by (tenant, name) (judge_relay_webhook_endpoint_state{state="failing"}) > 0
+        for: 5m
+        labels: { severity: page }
+        annotations:
+          summary: 'Webhook endpoint {{ $labels.name }} of {{ $labels.tenant }} accepts no events'
+          action: Run "judge-relay webhooks show NAME" for the error. Sending continues by itself once the receiver works.
+
+      - alert: JudgeRelayWebhookDisabled
+        expr: max by (tenant, name) (judge_relay_webhook_endpoint_state{state="disabled"}) > 0
+        labels: { severity: page }
+        annotations:
+          summary: 'Webhook endpoint {{ $labels.name }} of {{ $labels.tenant }} was disabled'
+          action: Repair the receiver and run "judge-relay webhooks enable NAME" before its events expire, or delete the endpoint.
+
+      - alert: JudgeRelayWebhookParked
+        expr: sum(increase(judge_relay_webhook_requests_total{outcome="parked"}[1h])) > 0
+        labels: { severity: ticket }
+        annotations:
+          summary: A webhook receiver keeps rejecting some events
+          action: The log names the endpoint. Repair the receiver, then run "judge-relay webhooks repeat NAME --state parked".
+
       - alert: JudgeRelayResultsFromNowhere
         expr: sum by (disposition) (increase(judge_relay_results_total{disposition=~"future|unknown"}[15m])) > 0
         labels: { severity: page }

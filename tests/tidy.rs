@@ -38,12 +38,13 @@ const ONLY_IN: &[(&str, &[&str], &str)] = &[
         "awc::",
         &[
             "src/controller.rs",
+            "src/actors/webhook_sender/client.rs",
             "src/self_test.rs",
             "src/embedded/demo/client.rs",
             "src/bench/load.rs",
             "src/drill/client.rs",
         ],
-        "the controller is called in one place",
+        "the controller and webhook receivers are each called in one place",
     ),
 ];
 

@@ -60,6 +60,7 @@ pub async fn pass(engine: &Engine, release_held: bool) -> anyhow::Result<Progres
     let taken = event_log::append(&engine.pool, BATCH, release_held).await?;
     if taken.is_some_and(|taken| taken > 0) {
         engine.signals.logged.notify_one();
+        engine.signals.webhooks.wake();
     }
     Ok(match taken {
         Some(0) => Progress::Idle,

@@ -105,6 +105,7 @@ fn clear_tables(metrics: &Metrics) {
     for gauges in [
         &metrics.outbox_pending,
         &metrics.attempts_live,
+        &metrics.webhook_endpoint_state,
         &metrics.dead_letters_open,
         &metrics.table_dead_rows,
         &metrics.submissions_open,
@@ -135,6 +136,7 @@ fn clear_streams(metrics: &Metrics) {
 async fn tables(engine: &Engine, metrics: &Metrics) -> anyhow::Result<()> {
     let mut reading = Reading { metrics, source: "tables", clear: clear_tables, is_shown: false };
     let backlog = gauges::backlog(&engine.pool).await?;
+    let webhooks = crate::store::webhooks::endpoints::list(&engine.pool, None).await?;
     let books = reconciliation::read(&engine.pool).await?;
     let counts = gauges::counts(&engine.pool).await?;
     let controller = status::read(&engine.pool).await?;
@@ -143,6 +145,10 @@ async fn tables(engine: &Engine, metrics: &Metrics) -> anyhow::Result<()> {
     for row in &backlog {
         metrics.outbox_pending.with_label_values(&[&row.destination]).set(row.rows);
         metrics.outbox_oldest_seconds.with_label_values(&[&row.destination]).set(row.oldest_seconds);
+    }
+    for endpoint in &webhooks {
+        let state = if endpoint.is_disabled_by_hand() { "manual" } else { &endpoint.state };
+        metrics.webhook_endpoint_state.with_label_values(&[&*endpoint.tenant, &endpoint.name, state]).set(1);
     }
     for (kind, label, value) in &counts {
         match kind.as_str() {

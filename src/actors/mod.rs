@@ -19,6 +19,8 @@ pub mod result_applier;
 
 pub mod event_log_writer;
 
+pub mod webhook_sender;
+
 pub mod reconciler;
 
 pub mod loss_detector;

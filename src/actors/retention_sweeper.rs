@@ -42,7 +42,7 @@ pub async fn pass(engine: &Engine) -> anyhow::Result<Progress> {
         METRICS.rows_swept_total.with_label_values(&[&swept.table]).inc_by(swept.rows as u64);
     }
     tables?;
-    let events = super::event_log_writer::sweep(engine).await?;
+    let events = super::event_log_writer::sweep(engine).await? + super::webhook_sender::sweep(engine).await?;
     reconciliation::fold(&engine.pool, MOVES).await?;
     engine.streams.trim_events(engine.config.pace.events_age).await?;
     Ok(if swept.is_empty() && events == 0 { Progress::Idle } else { Progress::More })

@@ -28,6 +28,8 @@ pub struct Signals {
     pub event_log: Waker,
     /// Tells the open waits of the HTTP server that events were logged.
     pub logged: std::sync::Arc<tokio::sync::Notify>,
+    /// Woken when events were logged, or a webhook request has ended.
+    pub webhooks: Waker,
 }
 
 /// What is known and not yet stored or acted on.

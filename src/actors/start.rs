@@ -24,6 +24,7 @@ use super::retention_sweeper::RetentionSweeper;
 use super::statistics_keeper::StatisticsKeeper;
 use super::steward::Steward;
 use super::stream_publisher::{self, StreamPublisher};
+use super::webhook_sender::WebhookSender;
 use super::{Engine, Wake};
 use crate::controller::Controller;
 use crate::pools::ACTOR_THREADS;
@@ -79,6 +80,13 @@ pub(crate) fn all(
     starter.periodic(&relay, RejudgeRunner)?;
     starter.periodic(&relay, RetentionSweeper)?;
     starter.periodic(&relay, Steward::factory(registry.clone()))?;
+
+    // TLS and JSON for receivers must not delay the outbox. The sender borrows one of the relay thread's connections at a time.
+    let (webhooks, pool) = (thread("webhooks"), engine.pool.clone());
+    webhooks.spawn_fn(move || pool.assign_thread(0));
+    let tls = Arc::new(crate::tls::client_config(engine.config.webhooks.ca_file.as_deref())?);
+    let sender = starter.periodic(&webhooks, move |engine| WebhookSender::new(engine, Arc::clone(&tls)))?;
+    engine.signals.webhooks.connect(sender);
     Ok(verifier)
 }
 

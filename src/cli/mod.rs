@@ -30,6 +30,7 @@ mod status;
 mod streams;
 mod submissions;
 mod tokens;
+mod webhooks;
 
 use std::process::ExitCode;
 
@@ -88,6 +89,8 @@ enum Command {
     Audit(audit::Arguments),
     /// List, create, rotate and revoke bearer tokens.
     Tokens(tokens::Arguments),
+    /// Manage webhook endpoints; inspect and repeat their deliveries.
+    Webhooks(webhooks::Arguments),
     /// Show throughput, latency and failures for each processing stage.
     Statistics(statistics::Arguments),
     /// Print the OpenAPI document of the HTTP API.
@@ -137,6 +140,7 @@ fn execute(command: Command) -> ExitCode {
         Command::DataLoss(arguments) => data_loss::data_loss(&arguments),
         Command::Audit(arguments) => audit::audit(&arguments),
         Command::Tokens(arguments) => tokens::tokens(&arguments),
+        Command::Webhooks(arguments) => webhooks::webhooks(&arguments),
         Command::Outbox(arguments) => outbox::outbox(&arguments),
         Command::Readers(arguments) => readers::readers(&arguments),
         Command::Streams(arguments) => streams::streams(&arguments),

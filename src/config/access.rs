@@ -3,6 +3,7 @@
 use std::time::Duration;
 
 use super::read::Reader;
+use crate::protocol::webhook::address::AddressPolicy;
 
 /// Limits of the HTTP server, for each replica.
 #[derive(Clone, Debug)]
@@ -19,6 +20,8 @@ pub struct AccessConfig {
     pub live_pages_per_token: usize,
     /// Hosts that sign-in accepts in `Origin`, beside the one in `Host`.
     pub dashboard_hosts: Vec<String>,
+    /// Where tenants may have webhooks sent.
+    pub webhook_addresses: AddressPolicy,
 }
 
 impl Default for AccessConfig {
@@ -43,6 +46,7 @@ pub(super) fn read(reader: &mut Reader<'_>) -> AccessConfig {
         anonymous_timeout: reader.duration("JUDGE_RELAY_ANONYMOUS_TIMEOUT_MS", 1_000, 600_000),
         live_pages_per_token: reader.number("JUDGE_RELAY_LIVE_PAGES_PER_TOKEN", 0, 1_000),
         dashboard_hosts: hosts.unwrap_or_default(),
+        webhook_addresses: super::webhooks::read_addresses(reader),
     }
 }
 

@@ -8,6 +8,7 @@ mod keep;
 mod read;
 mod stores;
 mod values;
+mod webhooks;
 
 use std::path::PathBuf;
 use std::time::Duration;
@@ -27,6 +28,7 @@ pub use read::Environment;
 use read::Reader;
 pub use stores::{DATABASE_URL, REDIS_URL};
 pub use values::{clean, from_process, unknown_variable};
+pub use webhooks::{WebhookConfig, webhook_addresses};
 
 /// The exit code of an invalid configuration (`EX_USAGE` of sysexits).
 pub const EXIT_CONFIGURATION: i32 = 64;
@@ -58,6 +60,8 @@ pub struct Config {
     pub access: AccessConfig,
     /// How work is paced.
     pub pace: Pace,
+    /// How webhooks are sent.
+    pub webhooks: WebhookConfig,
     /// Retention periods.
     pub keep: Keep,
     /// The event log and its readers.
@@ -323,6 +327,39 @@ pub const VARIABLES: &[Variable] = &[
     optional(keep::REPORTS, "0", "days to keep the report of the current verdict; 0: as long as its submission"),
     optional(keep::SUBMISSIONS, "0", "days to keep a finished submission; 0: for ever"),
     optional(keep::ACTIONS, "365", "days to keep the audit log; 0: for ever"),
+    optional(
+        "JUDGE_RELAY_WEBHOOK_ALLOW",
+        "",
+        "addresses, ranges or groups that webhooks may go to, comma-separated: loopback,10.1.0.0/16",
+    ),
+    optional(
+        "JUDGE_RELAY_WEBHOOK_DENY",
+        "",
+        "addresses, ranges or groups that webhooks must not go to, such as private",
+    ),
+    optional(
+        "JUDGE_RELAY_WEBHOOK_CA_FILE",
+        "",
+        "PEM file of certificate authorities for webhook receivers, beside the system's",
+    ),
+    optional("JUDGE_RELAY_WEBHOOK_TIMEOUT_MS", "15000", "longest time for one webhook request"),
+    optional("JUDGE_RELAY_WEBHOOK_CONCURRENCY", "16", "requests in flight for each endpoint, all replicas together"),
+    optional(
+        "JUDGE_RELAY_WEBHOOK_ATTEMPTS_MAX",
+        "10",
+        "failures of an event, while others succeed, before its delivery is parked",
+    ),
+    optional(
+        "JUDGE_RELAY_WEBHOOK_RETRY_BASE_MS",
+        "1000",
+        "longest wait before the first retry of a webhook; it doubles",
+    ),
+    optional("JUDGE_RELAY_WEBHOOK_RETRY_MAX_MS", "300000", "longest wait before any retry of a webhook"),
+    optional(
+        "JUDGE_RELAY_WEBHOOK_DISABLE_AFTER_MS",
+        "432000000",
+        "an endpoint that accepts nothing for this long is disabled",
+    ),
     optional("JUDGE_RELAY_DRAIN_MS", "25000", "longest time between SIGTERM and exit"),
     optional("JUDGE_RELAY_CLOCK_OFFSET_MS", "0", "shifts this process's clock, to test clock skew"),
     optional(
@@ -366,6 +403,7 @@ impl Config {
             access: access::read(&mut reader),
             events: events::read(&mut reader),
             http_workers: reader.number("JUDGE_RELAY_HTTP_WORKERS", 1, 64),
+            webhooks: webhooks::read(&mut reader),
             migrate_at_start: reader.boolean("JUDGE_RELAY_MIGRATE"),
             clock_offset_ms: reader.number("JUDGE_RELAY_CLOCK_OFFSET_MS", -DAY_MS, DAY_MS),
             hang_after: reader.duration("JUDGE_RELAY_HANG_AFTER_MS", 1_000, 600_000),

@@ -34,6 +34,8 @@ pub(super) enum Kind {
     Faults(fn(&Size, &mut Random) -> Plan),
     /// Load of one user in front of another's.
     Fairness,
+    /// A judge on MariaDB that receives webhooks.
+    Webhooks,
     /// Load, and actors that fail one after the other.
     Restart,
     /// Scripted scenarios of the controller side.
@@ -206,6 +208,7 @@ pub const DRILLS: &[Drill] = &[
         (5_000, 2, 125.0),
         controller_faults::controller_faults,
     ),
+    super::webhooks::DRILL,
     scenarios::PRIORITY,
     scenarios::BAD_REQUESTS,
     scenarios::BROKEN_CHECKER,

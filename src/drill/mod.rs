@@ -24,6 +24,7 @@ mod run;
 mod scenarios;
 pub mod trace;
 mod watch;
+mod webhooks;
 
 use std::path::{Path, PathBuf};
 
@@ -96,6 +97,7 @@ async fn one(drill: &'static Drill, options: &Options, say: &dyn Fn(&str, &str))
     let ran = match drill.kind {
         Kind::Faults(plan) => run::run(&plan(&size, &mut Random::new(options.seed)), &course).await,
         Kind::Fairness => fairness::run(&course).await,
+        Kind::Webhooks => Box::pin(webhooks::run(&course)).await,
         Kind::Scenarios(variants) => scenarios::run(variants, &course).await,
         Kind::Failover(store) => failover::run(store, &course).await,
         Kind::Restart => restart::run(&course).await,

@@ -79,7 +79,7 @@ pub enum Permission {
     ReadStatus,
     /// Redrive, rejudge, cancel.
     Operate,
-    /// Make and delete tokens.
+    /// Manage tokens and webhook endpoints.
     ManageTokens,
     /// Change, pause and resume lanes; restart and crash actors. The role alone does not give it.
     SharedControls,

@@ -4,6 +4,7 @@
 //! tested by enumeration.
 
 pub mod submission;
+pub mod webhook;
 
 pub mod callback_url;
 

@@ -8,3 +8,5 @@ from feed_readers r cross join lateral (
           where (e.tenant, e.position) > (r.tenant, r.position) and e.tenant <= r.tenant
           order by e.tenant, e.position limit 10000) counted
 ) unread
+union all
+select 'webhook', e.tenant, e.name, lag.events, lag.seconds from webhook_endpoints e, webhook_lag(e) lag where e.deleted_at is null

@@ -64,6 +64,7 @@ pub mod live_status;
 pub mod retention;
 
 pub mod tokens;
+pub mod webhooks;
 
 pub mod privileges;
 

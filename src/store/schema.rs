@@ -407,7 +407,8 @@ diesel::table! {
         attempt_count -> Int4,
         last_error -> Nullable<Text>,
         replay -> Int4,
-        written_by -> Nullable<Int8>,    }
+        written_by -> Nullable<Int8>,
+    }
 }
 
 diesel::table! {
@@ -610,6 +611,45 @@ diesel::table! {
 }
 
 diesel::table! {
+    webhook_deliveries (endpoint_id, position) {
+        endpoint_id -> Uuid,
+        position -> Int8,
+        event_id -> Uuid,
+        aggregate_type -> Text,
+        aggregate_id -> Text,
+        state -> Text,
+        due_at -> Nullable<Timestamptz>,
+        requests -> Int4,
+        attempts_used -> Int4,
+        successes_seen -> Nullable<Int8>,
+        history -> Jsonb,
+    }
+}
+
+diesel::table! {
+    webhook_endpoints (id) {
+        id -> Uuid,
+        tenant -> Text,
+        name -> Text,
+        url -> Text,
+        event_types -> Array<Text>,
+        details -> Bool,
+        secrets -> Jsonb,
+        position -> Int8,
+        health -> Jsonb,
+        leases -> Jsonb,
+        next_step_at -> Nullable<Timestamptz>,
+        disabled_reason -> Nullable<Text>,
+        last_attempt -> Nullable<Jsonb>,
+        test_id -> Nullable<Uuid>,
+        test_result -> Nullable<Jsonb>,
+        expired -> Int8,
+        created_at -> Timestamptz,
+        deleted_at -> Nullable<Timestamptz>,
+    }
+}
+
+diesel::table! {
     withdrawn_jobs (judge_id) {
         judge_id -> Uuid,
     }
@@ -625,6 +665,7 @@ diesel::joinable!(missing_submissions -> data_losses (loss_id));
 diesel::joinable!(rejudge_batches -> lanes (lane));
 diesel::joinable!(rejudge_items -> rejudge_batches (batch_id));
 diesel::joinable!(submissions -> lanes (lane));
+diesel::joinable!(webhook_deliveries -> webhook_endpoints (endpoint_id));
 
 diesel::allow_tables_to_appear_in_same_query!(
     accepted_submissions,
@@ -673,5 +714,7 @@ diesel::allow_tables_to_appear_in_same_query!(
     uncounted_submissions,
     user_stats,
     watermarks,
+    webhook_deliveries,
+    webhook_endpoints,
     withdrawn_jobs,
 );

@@ -73,6 +73,10 @@ metrics! {
     outbox_quarantined_total: IntCounter,
     /// Failures to publish, by cause.
     outbox_errors_total: IntCounterVec ["cause"],
+    /// Webhook requests, by outcome.
+    webhook_requests_total: IntCounterVec ["outcome"],
+    /// 1 for the state of each webhook endpoint.
+    webhook_endpoint_state: IntGaugeVec ["tenant", "name", "state"],
     /// Seconds from claiming a row to marking it as published.
     outbox_publish_seconds: Histogram,
     /// Unpublished rows, by destination.
@@ -229,6 +233,7 @@ impl Metrics {
         for limit in ["body_bytes", "body_time", "anonymous_connections", "anonymous_time", "live_pages", "waits"] {
             self.http_limited_total.with_label_values(&[limit]);
         }
+        self.webhook_requests_total.with_label_values(&["parked"]);
         for disposition in ["future", "unknown"] {
             self.results_total.with_label_values(&[disposition]);
         }

@@ -42,6 +42,9 @@ class Schemas(unittest.TestCase):
         self.call("post", "/v1/submissions", EXAMPLE)
         self.call("post", "/v1/submissions:batch", {"items": [EXAMPLE | {"idempotency_key": "schemas"}]})
         self.call("post", "/v1/admin/tokens", {"name": "schemas", "role": "viewer", "tenant": "default"})
+        hook = {"name": "schemas", "url": os.environ["RELAY"] + "/healthz", "event_types": ["Unused"]}
+        self.call("post", "/v1/admin/webhooks", hook)
+        self.call("post", "/v1/admin/webhooks/{name}:repeat", {"selection": {"state": "parked"}}, name="schemas")
         judged = HTTP.get("/v1/submissions?state=judged").json()["items"][-1]["id"]
         for dry_run in (True, False):
             common = {"selection": {"ids": [judged]}, "dry_run": dry_run}

@@ -50,3 +50,4 @@ mod supervision;
 mod system_errors;
 mod terminal;
 mod upgrade;
+mod webhooks;

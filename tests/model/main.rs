@@ -15,4 +15,5 @@ mod processes;
 mod promises;
 mod protocol;
 mod removals;
+mod webhooks;
 mod world;

@@ -60,6 +60,7 @@ pub async fn start(options: &Options) -> anyhow::Result<Stack> {
     ]);
     // The injected system errors hit several problems, and would be reported as a broken judger. Hopeless submissions would not be parked.
     variables.push(("JUDGE_RELAY_STREAK_MAX", "1000"));
+    variables.push(("JUDGE_RELAY_WEBHOOK_ALLOW", "loopback"));
     let options = StackOptions {
         // Over TCP, because redis-cli takes no URL of a Unix socket.
         stores: StoreOptions::durable().listen(Listen::Loopback),

@@ -6,6 +6,7 @@
 
 mod address;
 mod directory;
+mod mariadb;
 mod postgres;
 mod programs;
 mod redis;
@@ -18,7 +19,7 @@ use std::{
     time::Duration,
 };
 
-pub use self::{postgres::PrivatePostgres, redis::PrivateRedis};
+pub use self::{mariadb::PrivateMariaDb, postgres::PrivatePostgres, redis::PrivateRedis};
 
 /// A command that ends at once when the thread that spawned it does, with an empty environment: what the owner's shell has set must not
 /// reach it.

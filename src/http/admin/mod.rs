@@ -21,6 +21,7 @@ pub(super) mod statistics;
 pub(super) mod streams;
 pub(super) mod submissions;
 pub(super) mod texts;
+pub(super) mod webhooks;
 
 mod batch_body;
 mod selection_body;

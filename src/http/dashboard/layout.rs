@@ -52,6 +52,7 @@ const PLACES: &[(&str, L, Permission)] = &[
     ("actors", L::Actors, Permission::ReadStatus),
     ("relay", L::Relay, Permission::ReadStatus),
     ("audit", L::Audit, Permission::ReadStatus),
+    ("webhooks", L::Webhooks, Permission::ManageTokens),
     ("tokens", L::Tokens, Permission::ManageTokens),
 ];
 

@@ -64,8 +64,8 @@ pub(super) fn number(value: impl TryInto<i64>) -> String {
 /// A state or a verdict, in its colour.
 pub(super) fn badge(context: &PageContext, word: &str) -> Markup {
     let colour = match word {
-        "judged" | "accepted" | "running" | "done" | "applied" => "good",
-        "parked" | "failing" | "stopped" | "system_error" => "bad",
+        "judged" | "accepted" | "running" | "done" | "applied" | "active" | "delivered" => "good",
+        "parked" | "failing" | "stopped" | "system_error" | "disabled" => "bad",
         "paused" | "cancelled" | "backing_off" | "draining" | "ambiguous" | "compared" | "conflicting" | "future"
         | "unknown" | "excluded" => "warn",
         _ => "",

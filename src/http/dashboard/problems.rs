@@ -21,6 +21,7 @@ use crate::store::controller::status::{self, ControllerStatus};
 use crate::store::dead_letters::{self, Filter, Group, TenantScope};
 use crate::store::instances::actors::{self, ActorSnapshot, InstanceActors};
 use crate::store::lanes::{self, LaneReport};
+use crate::store::webhooks::endpoints::{self, WebhookEndpoint};
 use crate::store::{Pool, StoreResult, clock, quarantine};
 
 /// A backlog is reported when its oldest submission has waited this long without being blocked.
@@ -59,6 +60,8 @@ pub struct Facts {
     pub lanes: Vec<LaneReport>,
     pub(super) letters: Vec<Group>,
     pub(super) quarantined: i64,
+    #[serde(skip)]
+    webhooks: Vec<WebhookEndpoint>,
     /// The controller, and the judgers behind it.
     pub controller: ControllerStatus,
     /// Every live process, with its actors.
@@ -81,6 +84,7 @@ impl Facts {
         let processes = actors::list(pool).await?;
         Ok(Facts {
             now: clock::now(pool).await?,
+            webhooks: endpoints::list(pool, Some(whose.tenant)).await?,
             lanes: lanes::report(pool).await?,
             letters: dead_letters::groups(pool, whose, &open).await?,
             quarantined: i64::try_from(quarantined).unwrap_or(i64::MAX),
@@ -112,6 +116,7 @@ impl Facts {
         self.judgers(&mut found);
         self.waiting_for_people(&mut found);
         self.backlog(&mut found);
+        self.webhooks(&mut found);
         self.actors(&mut found);
         found.problems.sort_by_key(|problem| !problem.urgent);
         found.problems
@@ -178,6 +183,27 @@ impl Facts {
             let more = if self.quarantined >= QUARANTINE_COUNTED { "+" } else { "" };
             let count = format!("{}{more}", self.quarantined);
             found.urgent(L::QuarantineWaits, &[&count], L::QuarantineAdvice, Some("quarantine"));
+        }
+    }
+
+    fn webhooks(&self, found: &mut Found) {
+        for endpoint in &self.webhooks {
+            let mut report = |urgent, code: &str, text, count: i64, advice| {
+                let text = fill(found.preferences.label(text), &[&endpoint.name, &number(count)]);
+                let (advice, code) = (found.preferences.label(advice), Some(code.to_owned()));
+                found.problems.push(Problem { urgent, text, advice, code, detail: None, place: Some("webhooks") });
+            };
+            let (urgent, pending) = (!endpoint.is_disabled_by_hand(), endpoint.pending);
+            match endpoint.state.as_str() {
+                "failing" => report(urgent, "webhook_failing", L::WebhookFails, pending, L::WebhookFailsAdvice),
+                "disabled" => {
+                    report(urgent, "webhook_disabled", L::WebhookIsDisabled, pending, L::WebhookIsDisabledAdvice)
+                }
+                _ => {}
+            }
+            if endpoint.parked > 0 {
+                report(false, "webhook_parked", L::WebhookHasParked, endpoint.parked, L::WebhookHasParkedAdvice);
+            }
         }
     }
 

@@ -6,6 +6,7 @@ mod driver;
 mod polling;
 mod proxy;
 mod safety;
+mod webhooks;
 
 use std::path::{Path, PathBuf};
 

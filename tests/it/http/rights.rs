@@ -178,6 +178,8 @@ impl Route {
     /// Where it is served for these objects.
     fn addresses(self, id: Uuid) -> Vec<String> {
         let path = self.path.replace("lanes/{name}", "lanes/rejudge").replace("actors/{name}", "actors/OutboxPoller");
+        // The sign-in page repeats its URL, so this name has no mark.
+        let path = path.replace("webhooks/{name}", "webhooks/{id}");
         let mut path = path
             .replace("{name}", &format!("{DATA}-{id}"))
             .replace("{id}", &id.to_string())
@@ -199,6 +201,9 @@ impl Route {
                 "tenant": "judge", "submission_id": id, "generation": 2, "sequence": 1, "cause": "c", "message": "m",
             }}),
             "lanes/{name}" => json!({"weight": 2}),
+            "webhooks" => json!({"name": Uuid::new_v4(), "url": "https://judge.example/"}),
+            "webhooks/{name}" if self.method == "PATCH" => json!({"details": true}),
+            "webhooks/{name}:repeat" => json!({"selection": {"state": "parked"}}),
             "actors/{name}:crash" => json!({"how": "stop"}),
             "tokens" => json!({"name": Uuid::new_v4(), "tenant": caller.tenant, "role": "client"}),
             "tokens/{name}" if self.method == "PATCH" => json!({"expires_at": "2099-01-01T00:00:00Z"}),
@@ -287,7 +292,7 @@ async fn assert_live(scene: &Scene, route: Route, path: &str, caller: Caller) {
 
 /// Changes with every write to the objects, and with every action on record for their tenant.
 async fn versions(database: &Client, id: Uuid) -> Vec<String> {
-    let by_id = ["submissions", "dead_letters", "rejudge_batches", "event_replays"]
+    let by_id = ["submissions", "dead_letters", "rejudge_batches", "event_replays", "webhook_endpoints"]
         .map(|table| format!("select xmin from {table} where id = '{id}';"));
     let rest = format!(
         "select xmin from outbox_events where aggregate_id = '{id}'; select xmin from api_tokens where name = '{DATA}-{id}';

@@ -25,6 +25,10 @@ select position + 1, '$id', 'judge', 'submission', '$id', 'SubmissionJudged', '{
 from event_log_head;
 insert into feed_readers (tenant, name, position) values ('judge', 'private-data-$id', 0);
 insert into api_tokens (token_hash, name, tenant, role) values (sha256('$id'), 'private-data-$id', 'judge', 'client');
+update webhook_endpoints set deleted_at = clock_timestamp() where deleted_at is null;
+insert into webhook_endpoints (id, tenant, name, url, event_types, details, secrets, position, disabled_reason)
+values ('$id', 'judge', '$id', 'https://judge.example/tenant-error', '{*}', false, '[]', 0, null),
+       (gen_random_uuid(), 'judge', 'private-data', 'https://judge.example/tenant-error', '{*}', false, '[]', 0, 'gone');
 insert into operator_actions (id, actor, action, target, outcome, details)
 values ('$id', 'private-data', 'submission.rejudge', '$id', 'done', '{"tenant": "judge"}');
 insert into data_losses (id, after_number, is_confirmed) select '$id', count(*), true from data_losses;

@@ -122,6 +122,7 @@ const textOf = (field) => {
   const value = field.value.trim();
   if (value === '') return field.dataset.empty;
   if (field.dataset.kind === 'json') return value;
+  if (field.dataset.kind === 'list') return JSON.stringify(value.split(/\s*[,，]\s*/).filter(Boolean));
   if (field.dataset.kind === 'number') return /^-?\d+$/.test(value) ? value : JSON.stringify(value);
   if (field.dataset.kind === 'time') return JSON.stringify(`${value.length === 16 ? `${value}:00` : value}Z`);
   return JSON.stringify(value);

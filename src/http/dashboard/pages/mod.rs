@@ -17,6 +17,7 @@ mod sign_in;
 mod submission;
 mod submissions;
 mod tokens;
+mod webhooks;
 
 pub(in crate::http) use overview::oldest_seconds;
 pub(super) use sign_in::{problem, sign_in};
@@ -50,6 +51,9 @@ pub(super) async fn page(context: &PageContext) -> Result<Page, ApiError> {
         ["relay", "outbox", id] => outbox::row(context, id).await,
         ["audit"] => audit::page(context).await,
         ["tokens"] => tokens::page(context).await,
+        ["webhooks"] => webhooks::page(context).await,
+        ["webhooks", name] => webhooks::endpoint(context, name).await,
+        ["webhooks", name, "deliveries"] => webhooks::deliveries(context, name).await,
         _ => Err(ApiError::NoSuchRoute),
     }
 }

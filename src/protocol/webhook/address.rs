@@ -1,0 +1,105 @@
+//! Which addresses a webhook may be sent to. The caller resolves the host, and connects only to addresses that this returns.
+
+use std::net::{IpAddr, Ipv4Addr};
+
+use ipnet::IpNet;
+use url::{Host, Url};
+
+/// Names for ranges, and whether each is allowed by default. Addresses in none of them are allowed.
+const GROUPS: [(&str, bool, &str); 5] = [
+    ("private", true, "10.0.0.0/8 172.16.0.0/12 192.168.0.0/16 100.64.0.0/10 fc00::/7"),
+    ("loopback", false, "127.0.0.0/8 ::1"),
+    ("link-local", false, "169.254.0.0/16 fe80::/10"),
+    (
+        "metadata",
+        false,
+        "169.254.169.254 169.254.170.2 169.254.170.23 169.254.0.23 100.100.100.200 168.63.129.16 192.0.0.192 \
+         fd00:ec2::/32 fd20:ce::254 fe80::a9fe:a9fe",
+    ),
+    // Linux takes an unspecified address for loopback.
+    ("reserved", false, "0.0.0.0/8 224.0.0.0/3 ::/96 ff00::/8"),
+];
+
+/// Parses group names, addresses and CIDR ranges, separated by commas.
+pub fn parse_ranges(list: &str) -> Result<Vec<IpNet>, String> {
+    let mut ranges = Vec::new();
+    for item in list.split(',').map(str::trim).filter(|item| !item.is_empty()) {
+        match GROUPS.iter().find(|(name, ..)| *name == item) {
+            Some((.., group)) => ranges.extend(group.split(' ').filter_map(range)),
+            None => ranges.push(range(item).ok_or_else(|| {
+                let names = GROUPS.map(|(name, ..)| name).join(", ");
+                format!("must list addresses, ranges such as 10.1.0.0/16, or {names}; {item:?} is none of these")
+            })?),
+        }
+    }
+    Ok(ranges)
+}
+
+fn range(text: &str) -> Option<IpNet> {
+    text.parse().ok().or_else(|| Some(text.parse::<IpAddr>().ok()?.into()))
+}
+
+/// The smallest range that contains an address decides. Among equal ranges, deny beats allow, and both beat the default.
+#[derive(Clone, Debug)]
+pub struct AddressPolicy {
+    /// Each range with whether it is allowed, in rising precedence.
+    rules: Vec<(IpNet, bool)>,
+}
+
+/// No address of a host is allowed.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
+#[error(
+    "must not lead to a loopback, link-local, metadata or denied address; use another host, or add its address to \
+     JUDGE_RELAY_WEBHOOK_ALLOW"
+)]
+pub struct AddressRefused;
+
+impl AddressPolicy {
+    /// The defaults with these exceptions.
+    pub fn new(allow: &[IpNet], deny: &[IpNet]) -> AddressPolicy {
+        let refused = GROUPS.iter().filter(|(_, is_allowed, _)| !is_allowed).flat_map(|(.., group)| group.split(' '));
+        let mut rules: Vec<_> = refused.filter_map(range).map(|range| (range, false)).collect();
+        rules.extend(allow.iter().map(|range| (*range, true)));
+        rules.extend(deny.iter().map(|range| (*range, false)));
+        AddressPolicy { rules }
+    }
+
+    fn allows(&self, address: IpAddr) -> bool {
+        let matching = self.rules.iter().filter(|(range, _)| range.contains(&address));
+        matching.max_by_key(|(range, _)| range.prefix_len()).is_none_or(|(_, is_allowed)| *is_allowed)
+            && translated(address).is_none_or(|inner| self.allows(inner.into()))
+    }
+
+    /// The allowed addresses of a URL, in the resolver's order. `resolve` is called only for a host name.
+    pub fn check(&self, url: &Url, resolve: impl FnOnce(&str) -> Vec<IpAddr>) -> Result<Vec<IpAddr>, AddressRefused> {
+        let found = match url.host().ok_or(AddressRefused)? {
+            Host::Domain(name) => resolve(name),
+            Host::Ipv4(address) => vec![address.into()],
+            Host::Ipv6(address) => vec![address.into()],
+        };
+        let allowed: Vec<_> = found.iter().map(IpAddr::to_canonical).filter(|address| self.allows(*address)).collect();
+        if allowed.is_empty() && !found.is_empty() { Err(AddressRefused) } else { Ok(allowed) }
+    }
+
+    /// Checks a URL when it is saved, as far as that is possible without DNS. Returns it normalised.
+    pub fn parse_url(&self, text: &str) -> Result<String, String> {
+        let url = super::parse_url(text)?;
+        let localhost = |name: &str| match name.trim_end_matches('.').rsplit('.').next() {
+            Some("localhost") => vec![Ipv4Addr::LOCALHOST.into()],
+            _ => Vec::new(),
+        };
+        self.check(&url, localhost).map_err(|refused| refused.to_string())?;
+        Ok(url.into())
+    }
+}
+
+/// The IPv4 address that a NAT64 or 6to4 gateway would forward to.
+fn translated(address: IpAddr) -> Option<Ipv4Addr> {
+    let IpAddr::V6(address) = address else { return None };
+    match address.segments() {
+        [0x64, 0xff9b, .., high, low] | [0x2002, high, low, ..] => {
+            Some((u32::from(high) << 16 | u32::from(low)).into())
+        }
+        _ => None,
+    }
+}

@@ -1,0 +1,15 @@
+-- Makes the first pending delivery due ($3) or not due, in the aggregates of the deliveries $2 of endpoint $1.
+update webhook_deliveries set due_at = case when $3 then clock_timestamp() end
+where ctid = any(array(
+    select head.ctid
+    from unnest($2) as item (position),
+    lateral (select * from webhook_deliveries where endpoint_id = $1 and position = item.position offset 0) changed,
+    lateral (
+        -- 'pending' sorts last. Written like this, only the index by aggregate fits, so no plan walks through the whole backlog.
+        select ctid, due_at from webhook_deliveries
+        where aggregate_id = changed.aggregate_id and endpoint_id = $1 and aggregate_type = changed.aggregate_type
+          and state >= (select 'pending')
+        order by state, position limit 1
+    ) head
+    where (head.due_at is null) = $3
+))

@@ -1,0 +1,78 @@
+//! Validation, limits and lists, on an API without a sender.
+
+use serde_json::{Value, json};
+
+use crate::harness::database::rows;
+use crate::http::{ADMIN, Answer, Scene};
+
+const URL: &str = "https://judge.example/hook";
+
+async fn post(scene: &Scene, path: &str, body: Value) -> Answer {
+    scene.post(&format!("/v1/admin/webhooks{path}"), ADMIN, "", &body).await
+}
+
+#[actix::test]
+async fn bad_input_is_refused_with_its_field() {
+    let scene = Scene::set().await;
+    assert_eq!(post(&scene, "", json!({})).await.paths(), ["$.name", "$.url"]);
+    let bad = json!({"name": "a b", "url": 1, "event_types": ["Submission*"], "details": "yes", "more": 1});
+    assert_eq!(post(&scene, "", bad).await.paths(), ["$.more", "$.name", "$.url", "$.event_types", "$.details"]);
+    for number in 0..20 {
+        assert_eq!(post(&scene, "", json!({"name": format!("h{number}"), "url": URL})).await.status, 201);
+    }
+    for (name, reason) in [("h0", "exists"), ("h20", "20 endpoints")] {
+        assert!(post(&scene, "", json!({"name": name, "url": URL})).await.problem(409).to_string().contains(reason));
+    }
+    for url in [
+        "judge.example",
+        "ftp://judge.example",
+        "http://u:password1@judge.example",
+        "http://judge.example/\0",
+        "http://[::1]/",
+        "http://LOCALHOST./",
+    ] {
+        let answer = scene.send("PATCH", "/v1/admin/webhooks/h0", ADMIN, &[], json!({"url": url}).to_string()).await;
+        assert!(answer.paths() == ["$.url"] && !answer.text.contains("password1"), "{answer:?}");
+    }
+    assert_eq!(post(&scene, "/h0:rotate", json!({"overlap_seconds": 99_999_999})).await.paths(), ["$.overlap_seconds"]);
+    for status in [200, 200, 200, 200, 409] {
+        assert_eq!(post(&scene, "/h0:rotate", json!({})).await.status, status);
+    }
+    assert_eq!(post(&scene, "/h0:repeat", json!({"selection": {}})).await.paths(), ["$.selection"]);
+    assert_eq!(scene.get("/v1/admin/webhooks/h0/deliveries?state=x", ADMIN).await.paths(), ["query state"]);
+    scene.get("/v1/admin/webhooks/%00", ADMIN).await.problem(404);
+    assert_eq!(scene.send("DELETE", "/v1/admin/webhooks/h0", ADMIN, &[], "").await.status, 204);
+    assert_eq!(post(&scene, "", json!({"name": "h0", "url": URL})).await.status, 201);
+}
+
+#[actix::test]
+async fn a_time_range_is_listed_and_repeated_in_pages() {
+    let scene = Scene::set().await;
+    let database = scene.database().await;
+    post(&scene, "", json!({"name": "h", "url": URL})).await;
+    for names in ["a1", &["b1"; 1_200].join(" "), "c1"] {
+        super::log_events(&database, "judge", names).await;
+    }
+    let delivered = "insert into webhook_deliveries (endpoint_id, position, event_id, aggregate_type, aggregate_id, state)
+                     select e.id, l.position, l.id, aggregatetype, aggregateid, 'delivered' from webhook_endpoints e, event_log l";
+    rows(&database, delivered).await;
+    let times =
+        rows(&database, "select to_json(min(logged_at)) #>> '{}' from event_log group by type order by type").await;
+    let repeat = async |after: &Value, dry_run: bool| {
+        let body = json!({"selection": {"from": times[1], "to": times[2]}, "after": after, "dry_run": dry_run});
+        post(&scene, "/h:repeat", body).await.json()
+    };
+    let pending = "select count(*), count(due_at) from webhook_deliveries where state = 'pending'";
+    assert_eq!(repeat(&Value::Null, true).await["count"], 1_200);
+    assert_eq!(rows(&database, pending).await, ["0 0"]);
+    let first = repeat(&Value::Null, false).await;
+    assert_eq!(repeat(&first["next"], false).await, json!({"count": 200, "next": null}));
+    assert_eq!(rows(&database, pending).await, ["1200 1"]);
+
+    let first = scene.get("/v1/admin/webhooks/h/deliveries?state=delivered&limit=1", ADMIN).await.json();
+    let second = scene.get(first["next_url"].as_str().unwrap(), ADMIN).await.json();
+    assert_eq!(
+        json!([first["items"][0]["event_type"], second["items"][0]["event_type"], second["next"]]),
+        json!(["c1", "a1", null])
+    );
+}

@@ -1,0 +1,224 @@
+//! The delivery of four events of three aggregates to one webhook endpoint, in every order, with outages and lost leases.
+//! The decisions are those of `protocol::webhook::delivery`. Every wait is zero, so anything that may happen later may happen now.
+
+use std::time::Duration;
+
+use chrono::{DateTime, Utc};
+use judge_relay::protocol::retry::Backoff;
+use judge_relay::protocol::webhook::delivery::{Decision, Health, Outcome, Rules, Selection, Start, Tries};
+use stateright::{Checker, Model, Property};
+
+/// The aggregate of each event, in the order of the log.
+const AGGREGATES: [char; 4] = ['a', 'a', 'b', 'c'];
+const NOW: DateTime<Utc> = DateTime::UNIX_EPOCH;
+const RULES: Rules = Rules {
+    concurrency: 2,
+    attempts_max: 3,
+    backoff: Backoff { base: Duration::ZERO, max: Duration::ZERO },
+    disable_after: Duration::from_secs(1),
+};
+
+const ORDER: &str = "an event is applied after the earlier ones of its aggregate, unless they are parked";
+const NO_LOSS: &str = "a delivered event was applied";
+const OUTAGE_IS_FREE: &str = "no attempt is used before the first success, or while the endpoint is down";
+const PROGRESS: &str = "without more faults, everything ends that does not wait for a rejected event";
+
+/// A mechanism that is removed to show that the model needs it.
+#[derive(Clone, Copy, PartialEq)]
+enum Without {
+    HeadsOnly,
+    ProbesOfOthers,
+}
+
+struct Webhooks {
+    /// The event that the receiver always rejects.
+    rejected: Option<usize>,
+    without: Option<Without>,
+}
+
+#[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
+struct Event {
+    tries: Tries,
+    is_delivered: bool,
+    is_parked: bool,
+    /// The request under lease, and its outcome once it has one.
+    lease: Option<(Start, Option<Outcome>)>,
+    /// A request whose lease has ended is still on its way.
+    has_late_request: bool,
+    is_applied: bool,
+}
+
+impl Event {
+    fn is_pending(&self) -> bool {
+        !self.is_delivered && !self.is_parked
+    }
+}
+
+#[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
+struct State {
+    events: [Event; 4],
+    health: Health,
+    outage: Option<Outcome>,
+    is_disabled: bool,
+    faults: u8,
+    was_charged_in_outage: bool,
+}
+
+#[derive(Clone, Copy, Debug, PartialEq)]
+enum Action {
+    Lease,
+    Arrive(usize),
+    Record(usize),
+    /// Its replica dies or stalls.
+    LoseLease(usize),
+    ArriveLate(usize),
+    Outage(Outcome),
+    /// The outage ends, and an administrator enables the endpoint.
+    Repair,
+}
+
+fn earlier(event: usize) -> impl Iterator<Item = usize> {
+    (0..event).filter(move |other| AGGREGATES[*other] == AGGREGATES[event])
+}
+
+impl Webhooks {
+    /// What `src/store/webhooks/sending.rs` selects.
+    fn next_head(&self, state: &State) -> Option<usize> {
+        let events = &state.events;
+        let is_head = |n| self.without == Some(Without::HeadsOnly) || earlier(n).all(|n| !events[n].is_pending());
+        let heads = (0..events.len()).filter(|n| events[*n].is_pending() && events[*n].lease.is_none() && is_head(*n));
+        let oldest = heads.clone().next();
+        match state.health.select(&RULES, events.iter().filter(|event| event.lease.is_some()).count(), NOW) {
+            _ if state.is_disabled => None,
+            Selection::Wait(_) | Selection::Due(0) => None,
+            Selection::LeastTried { untried_only } if self.without != Some(Without::ProbesOfOthers) => {
+                let requests = |n: &usize| events[*n].tries.requests;
+                heads.rev().min_by_key(requests).filter(|n| !untried_only || requests(n) == 0).or(oldest)
+            }
+            _ => oldest,
+        }
+    }
+
+    fn receive(&self, state: &mut State, n: usize) -> Outcome {
+        let failure = state.outage.or((self.rejected == Some(n)).then_some(Outcome::Answered(500, None)));
+        state.events[n].is_applied |= failure.is_none();
+        failure.unwrap_or(Outcome::Answered(200, None))
+    }
+
+    /// `None`: the action is not possible, and nothing has changed.
+    fn apply(&self, state: &mut State, action: Action) -> Option<()> {
+        match action {
+            Action::Lease => state.events[self.next_head(state)?].lease = Some((state.health.start(), None)),
+            Action::Arrive(n) => {
+                let (start, None) = state.events[n].lease? else { return None };
+                state.events[n].lease = Some((start, Some(self.receive(state, n))));
+            }
+            Action::Record(n) => {
+                let event = &mut state.events[n];
+                let (start, Some(outcome)) = event.lease? else { return None };
+                let (used, is_outage) =
+                    (event.tries.attempts_used, state.health.probe_at.is_some() || state.health.successes == 0);
+                event.lease = None;
+                match state.health.record(&RULES, &mut event.tries, start, outcome, NOW, 0.0) {
+                    Decision::Delivered => (event.is_delivered, event.tries) = (true, Tries::default()),
+                    Decision::Park => event.is_parked = true,
+                    Decision::Disable(_) => state.is_disabled = true,
+                    Decision::Retry(_) => {}
+                }
+                state.was_charged_in_outage |= is_outage && event.tries.attempts_used > used;
+            }
+            Action::LoseLease(n) => {
+                state.events[n].has_late_request |= state.events[n].lease.take()?.1.is_none();
+                state.faults += 1;
+            }
+            Action::ArriveLate(n) => {
+                std::mem::take(&mut state.events[n].has_late_request).then(|| self.receive(state, n))?;
+            }
+            Action::Outage(outcome) => (state.outage, state.faults) = (Some(outcome), state.faults + 1),
+            Action::Repair => (state.outage, state.is_disabled) = (None, false),
+        }
+        Some(())
+    }
+
+    fn finishes(&self, state: &State) -> bool {
+        let mut state = state.clone();
+        let may_wait = |n| earlier(n).chain([n]).any(|n| self.rejected == Some(n));
+        (0..50).any(|_| {
+            let requests = (0..AGGREGATES.len()).flat_map(|n| [Action::Arrive(n), Action::Record(n)]);
+            for action in [Action::Repair, Action::Lease, Action::Lease].into_iter().chain(requests) {
+                self.apply(&mut state, action);
+            }
+            state.events.iter().enumerate().all(|(n, event)| !event.is_pending() || may_wait(n))
+        })
+    }
+}
+
+impl Model for Webhooks {
+    type State = State;
+    type Action = Action;
+
+    fn init_states(&self) -> Vec<State> {
+        vec![State::default()]
+    }
+
+    fn actions(&self, state: &State, actions: &mut Vec<Action>) {
+        actions.extend([Action::Lease, Action::Repair]);
+        actions
+            .extend((0..AGGREGATES.len()).flat_map(|n| [Action::Arrive(n), Action::Record(n), Action::ArriveLate(n)]));
+        if state.faults < 2 {
+            actions.extend((0..AGGREGATES.len()).map(Action::LoseLease));
+        }
+        if state.faults == 0 {
+            actions.extend(
+                [Outcome::NotSent, Outcome::Answered(500, None), Outcome::Answered(410, None)].map(Action::Outage),
+            );
+        }
+    }
+
+    fn next_state(&self, state: &State, action: Action) -> Option<State> {
+        let mut state = state.clone();
+        self.apply(&mut state, action)?;
+        // Bounds the counters, so that the number of states is finite.
+        let health = &mut state.health;
+        (health.failures, health.failed_events, health.probes) =
+            (health.failures.min(3), health.failed_events.min(2), health.probes % 12);
+        state.events.iter_mut().for_each(|event| event.tries.requests = event.tries.requests.min(1));
+        Some(state)
+    }
+
+    fn properties(&self) -> Vec<Property<Self>> {
+        vec![
+            Property::<Self>::always(ORDER, |_, State { events, .. }| {
+                (0..events.len())
+                    .filter(|n| events[*n].is_applied)
+                    .flat_map(earlier)
+                    .all(|n| events[n].is_applied || events[n].is_parked)
+            }),
+            Property::<Self>::always(NO_LOSS, |_, state| {
+                state.events.iter().all(|one| one.is_applied || !one.is_delivered)
+            }),
+            Property::<Self>::always(OUTAGE_IS_FREE, |_, state| !state.was_charged_in_outage),
+            Property::<Self>::always(PROGRESS, Webhooks::finishes),
+            Property::<Self>::sometimes("the second event of an aggregate is delivered", |_, state| {
+                state.events[1].is_delivered
+            }),
+        ]
+    }
+}
+
+#[test]
+fn webhooks_arrive_in_order_whatever_fails() {
+    for rejected in [None, Some(0)] {
+        let checker = Webhooks { rejected, without: None }.checker().spawn_bfs().join();
+        println!("webhooks, rejected event {rejected:?}: {} states", checker.unique_state_count());
+        checker.assert_properties();
+    }
+}
+
+#[test]
+fn webhooks_need_heads_for_order_and_other_probes_for_progress() {
+    for (without, broken) in [(Without::HeadsOnly, ORDER), (Without::ProbesOfOthers, PROGRESS)] {
+        let checker = Webhooks { rejected: Some(0), without: Some(without) }.checker().target_max_depth(14);
+        checker.spawn_bfs().join().assert_any_discovery(broken);
+    }
+}
