@@ -1,4 +1,4 @@
-//! Has cargo build the crate anew when a migration is added: they are part of the program.
+//! Rebuilds the crate when a migration is added, because migrations are embedded in the binary.
 
 fn main() {
     println!("cargo:rerun-if-changed=migrations");

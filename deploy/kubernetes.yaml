@@ -39,7 +39,7 @@ spec:
   replicas: 2
   strategy:
     type: RollingUpdate
-    # Callbacks come in at any moment: a new pod must be ready before an old one goes.
+    # Callbacks can arrive at any time: a new pod must be ready before an old one goes.
     rollingUpdate: { maxUnavailable: 0, maxSurge: 1 }
   selector:
     matchLabels: { app.kubernetes.io/name: judge-relay }
@@ -90,7 +90,7 @@ spec:
           ports:
             - { name: http, containerPort: 8080 }
           lifecycle:
-            # The Service goes on sending requests for a moment after a pod's end has begun; SIGTERM comes after this.
+            # The Service briefly keeps sending requests to a terminating pod; SIGTERM comes after this.
             preStop:
               exec: { command: ["sleep", "5"] }
           # Not /readyz: a restart does not help a process that waits for PostgreSQL.

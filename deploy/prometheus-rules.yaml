@@ -9,9 +9,9 @@ groups:
         for: 2m
         labels: { severity: page }
         annotations:
-          summary: No process of judge-relay is heard
+          summary: No replica of judge-relay reports metrics
           action: >-
-            Look whether its pods run and why they ended (exit codes: docs/deployment.md), then whether Prometheus reaches /metrics. Submissions cannot be
+            Check whether its pods run and why they exited (exit codes: docs/deployment.md), then whether Prometheus reaches /metrics. Submissions cannot be
             made, and the controller repeats its callbacks for a while only.
 
       - alert: JudgeRelayCollectorFailed
@@ -57,14 +57,14 @@ groups:
         labels: { severity: page }
         annotations:
           summary: '{{ $labels.actor }} of {{ $labels.instance }} does not work'
-          action: GET /v1/status shows its last error. Most often a store or the controller is away; actors.md says what waits for it.
+          action: GET /v1/status shows its last error. Most often a store or the controller is unavailable; actors.md says what waits for it.
 
       - alert: JudgeRelayActorRestarts
         expr: delta(judge_relay_actor_restarts[15m]) > 2
         labels: { severity: ticket }
         annotations:
           summary: '{{ $labels.actor }} of {{ $labels.instance }} failed and was restarted more than twice in a quarter of an hour'
-          action: Its log has the panic or what it hung on. Nothing is lost by a restart. Report the message as a fault.
+          action: Its log has the panic or what it hung on. Nothing is lost by a restart. Report the message as a bug.
 
       - alert: JudgeRelaySubmissionsWait
         expr: max by (destination) (judge_relay_outbox_oldest_seconds{destination=~"judge:.+", destination!="judge:rejudge"}) > 600
@@ -81,8 +81,8 @@ groups:
         for: 2m
         labels: { severity: page }
         annotations:
-          summary: Verdicts are not told to the judge's consumers
-          action: Redis is away or refuses writes (memory, read-only), or a row is in quarantine. The log of StreamPublisher says which.
+          summary: Verdicts are not being published to the judge's consumers
+          action: Redis is unavailable or refuses writes (memory, read-only), or a row is in quarantine. The log of StreamPublisher says which.
 
       - alert: JudgeRelayConsumerLag
         expr: max by (kind, tenant, name) (judge_relay_event_consumer_lag_seconds) > 300
@@ -109,7 +109,7 @@ groups:
         annotations:
           summary: '{{ $value }} dead letters: {{ $labels.cause }}'
           action: >-
-            judge-relay dead-letters groups shows an example. Remove the cause, then redrive the group; dismiss what nothing waits for.
+            judge-relay dead-letters groups shows an example. Remove the cause, then redrive the group; dismiss those that block no submission.
 
       - alert: JudgeRelayQuarantine
         expr: max(judge_relay_outbox_quarantined) > 0
@@ -133,7 +133,7 @@ groups:
         annotations:
           summary: The controller is unreachable or rejects all requests
           action: >-
-            judge-relay status and the log of ControllerMonitor name the cause and the fix. Submissions wait and go on by themselves.
+            judge-relay status and the log of ControllerMonitor name the cause and the fix. Submissions wait and continue automatically.
 
       - alert: JudgeRelayControllerSilent
         expr: max(judge_relay_controller_silent_seconds) > 180 and sum(max by (state) (judge_relay_attempts_live)) > 0
@@ -143,7 +143,7 @@ groups:
           summary: Submissions are at the controller, and nothing has come back for {{ $value | humanizeDuration }}
           action: >-
             Either no judger works, or callbacks do not reach BASE_URL. Look at the controller's judgers first, then call BASE_URL from its network.
-            Submissions lose no attempt, and go on with the first callback.
+            Submissions lose no attempt, and continue with the first callback.
 
       - alert: JudgeRelayJudgeSick
         expr: max(judge_relay_controller_failing_seconds) > 60
@@ -152,7 +152,7 @@ groups:
           summary: The judgers have failed on every job for {{ $value | humanizeDuration }}
           action: >-
             The timeline of any waiting submission has the judger's message. Repair judgers or test data storage; no submission is parked for this, and
-            the first verdict lets all go.
+            the first verdict releases them all.
 
       - alert: JudgeRelayJudgerBroken
         expr: max(judge_relay_controller_problem{problem="judgers_at_fault"}) == 1
@@ -183,15 +183,15 @@ groups:
         annotations:
           summary: 'Lost work was found and is due again: {{ $value | humanize }} times {{ $labels.kind }}'
           action: >-
-            entries, events, stranded: Redis lost data; look why it restarted or was emptied. overdue: the controller loses jobs, or they take longer than
+            entries, events, stranded: Redis lost data; check why it restarted or was emptied. overdue: the controller loses jobs, or they take longer than
             the JUDGE_RELAY_DEADLINE_ settings allow.
 
       - alert: JudgeRelayAstray
         expr: sum(increase(judge_relay_reconciler_findings_total{kind="astray"}[15m])) > 0
         labels: { severity: ticket }
         annotations:
-          summary: Open submissions that nothing held were found and are due again
-          action: No change that the service makes leaves one. Who changed rows by hand, or was PostgreSQL restored? If neither, report it as a fault.
+          summary: Orphaned submissions were found and requeued
+          action: The service itself never orphans a submission. Check for manual changes to the tables or a restore of PostgreSQL. If there was neither, report it as a bug.
 
       - alert: JudgeRelayLedgerHole
         expr: >-
@@ -200,10 +200,10 @@ groups:
         for: 10m
         labels: { severity: page }
         annotations:
-          summary: '{{ $value }} submissions were committed and are nowhere: not waiting, not at the controller, not at an end'
+          summary: '{{ $value }} committed submissions are unaccounted for: not waiting, not at the controller, not finished'
           action: >-
-            The Reconciler walks over all submissions and makes due again what nothing holds; on large tables that takes a while. If the number stays, rows
-            were deleted by hand or lost with a failover of PostgreSQL: compare with the judge's own records, and submit again with the same keys.
+            The Reconciler scans all submissions and requeues orphaned ones; on large tables that takes a while. If the number stays, rows
+            were deleted manually or lost with a failover of PostgreSQL: compare with the judge's own records, and submit again with the same keys.
 
       - alert: JudgeRelayCallbacksNotBelieved
         expr: sum by (outcome) (increase(judge_relay_callbacks_total{outcome=~"unknown_key|wrong_tag"}[10m])) > 0
@@ -219,9 +219,9 @@ groups:
         for: 5m
         labels: { severity: ticket }
         annotations:
-          summary: '{{ $labels.instance }} does not reach its own callback door through BASE_URL'
+          summary: '{{ $labels.instance }} does not reach its own callback endpoint through BASE_URL'
           action: >-
-            GET /v1/status says what answers there instead. If verdicts come all the same, only the way from this pod is shut; else no verdict will
+            GET /v1/status says what answers there instead. If verdicts still arrive, only this pod cannot reach BASE_URL; otherwise no verdict will
             come until BASE_URL leads to the service.
 
       - alert: JudgeRelayWebhookFailing

@@ -97,8 +97,8 @@ impl App {
         match given_back {
             Ok(()) => log::info!("drained"),
             Err(_) => log::warn!(
-                "drained, but a store did not answer within {last:?}: leases run out by themselves, and others take the \
-                 pending entries over when this process's heartbeat is old"
+                "drained, but a store did not answer within {last:?}; the leases will expire, and other replicas \
+                 will take over the pending entries when this replica's heartbeat is stale"
             ),
         }
     }
@@ -197,14 +197,14 @@ async fn finish_what_is_in_hand(config: &Config, engine: &Engine, heartbeat: &Po
     tokio::select! {
         () = finished => {}
         () = beating => {}
-        () = tokio::time::sleep(limit) => log::warn!("POSTs are still under way; another process sends theirs again"),
+        () = tokio::time::sleep(limit) => log::warn!("POSTs are still in flight; another replica will send those submissions again"),
     }
 }
 
 /// Releases unfinished work and marks this process as stopped. If a step fails, other replicas find the work later.
 async fn give_back_and_leave(engine: &Engine) {
     if let Err(error) = outbox::release_all(&engine.pool, engine.instance).await {
-        log::debug!("leases run out by themselves: {error}");
+        log::debug!("cannot release the leases, so they will expire: {error}");
     }
     let mut destinations: Vec<String> = lanes::list(&engine.pool)
         .await
@@ -214,7 +214,10 @@ async fn give_back_and_leave(engine: &Engine) {
     let giving_up = async {
         for destination in destinations {
             if let Err(error) = engine.streams.give_up(&destination, &engine.consumer()).await {
-                log::debug!("pending entries of {destination} are found by their consumer's absence: {error}");
+                log::debug!(
+                    "cannot release the pending entries of {destination}; another replica will take them over: \
+                     {error}"
+                );
                 if matches!(error, StreamError::Unavailable(_)) {
                     break;
                 }
@@ -223,10 +226,10 @@ async fn give_back_and_leave(engine: &Engine) {
     };
     // The rest of the drain timeout is needed to deregister.
     if tokio::time::timeout(GIVE_UP_LIMIT, giving_up).await.is_err() {
-        log::debug!("Redis is silent: pending entries are found by their consumer's absence");
+        log::debug!("Redis does not answer; another replica will take over the pending entries");
     }
     if let Err(error) = instances::leave(&engine.pool, engine.instance).await {
-        log::debug!("this process's row stays until its heartbeat is old: {error}");
+        log::debug!("cannot deregister this replica; it counts as alive until its heartbeat is stale: {error}");
     }
 }
 

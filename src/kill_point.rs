@@ -104,7 +104,7 @@ mod armed {
         let wish = std::env::var(VARIABLE).ok()?;
         let death = read(&wish);
         if death.is_none() {
-            log::error!("{VARIABLE}={wish:?} names no place to die at; it must be like appended:3");
+            log::error!("{VARIABLE}={wish:?} is not a kill point; use a value like appended:3");
         }
         death
     });
@@ -119,7 +119,7 @@ mod armed {
     pub(super) fn pass(here: KillPoint) {
         let Some((point, left)) = &*DEATH else { return };
         if *point == here && left.fetch_sub(1, Ordering::Relaxed) == 1 {
-            log::warn!("ends here as a drill wishes: {}", here.names().1);
+            log::warn!("exiting at a kill point: {}", here.names().1);
             // The kernel stops all threads together, so no other thread continues either.
             kill_process(getpid(), Signal::KILL).ok();
         }

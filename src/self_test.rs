@@ -114,13 +114,17 @@ impl SelfTest {
             return Ok(());
         }
         Err(match status.as_u16() {
-            200 => "BASE_URL leads to something that answers 200 and is not this service: a web page, or an installation with \
-                    another secret in JUDGE_RELAY_CALLBACK_KEYS; lead it to this service, with the path unchanged"
+            200 => "BASE_URL leads to something that answers 200 and is not this service: a web page, or an \
+                 installation with another secret in JUDGE_RELAY_CALLBACK_KEYS; point it to this service, with the \
+                 path unchanged"
                 .to_owned(),
-            404 => "BASE_URL leads to something that answers 404: a proxy that changes the path, or an installation with other \
-                    JUDGE_RELAY_CALLBACK_KEYS; lead it to this service, with the path unchanged"
+            404 => "BASE_URL leads to something that answers 404: a proxy that changes the path, or an installation \
+                 with other JUDGE_RELAY_CALLBACK_KEYS; point it to this service, with the path unchanged"
                 .to_owned(),
-            status => format!("BASE_URL leads to something that answers {status}; lead it to this service, without redirects or logins"),
+            status => format!(
+                "BASE_URL leads to something that answers {status}; point it to this service, without redirects or \
+                 logins"
+            ),
         })
     }
 }

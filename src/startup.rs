@@ -84,7 +84,7 @@ async fn wait_for_postgresql(engine: &Engine, registry: &Registry) -> Result<(),
     }
     engine.pool.connector().hold_pools(None);
     if let Err(error) = reconciler::create_streams(engine).await {
-        log::debug!("the streams are left to the Reconciler: {error:#}");
+        log::debug!("cannot create the streams; Reconciler will retry: {error:#}");
     }
     registry.hold(None);
     if let Ok(Some(warning)) = crate::store::privileges::schema_warning(&engine.pool).await {

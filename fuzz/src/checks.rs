@@ -113,8 +113,8 @@ fn has_nul(kept: &Theirs) -> bool {
 
 const KEYS: &str = "new:0123456789abcdef0123456789abcdef,old:fedcba9876543210fedcba9876543210";
 
-/// An address is believed exactly when nothing that we signed in it was touched. The first bytes say whose address it is, the others
-/// what becomes of it; as a whole they are somebody's idea of a base address.
+/// A URL is accepted exactly when no signed part was changed. The first bytes choose the ids and the rest choose the
+/// edits. The whole input is also tried as a base URL.
 pub fn callback_url(data: &[u8]) {
     let keys = CallbackKeys::parse(KEYS).expect("keys");
     let text = String::from_utf8_lossy(data);

@@ -1,4 +1,4 @@
-//! The code that reads what strangers send, as it stands in the service, and what must hold for whatever they send.
+//! The service's parsers of untrusted input, compiled unchanged, and the properties that must hold for any input.
 #![allow(dead_code, unused_imports, reason = "not everything of the protocol is fuzzed")]
 
 #[path = "../../src/protocol/mod.rs"]

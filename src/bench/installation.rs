@@ -151,7 +151,7 @@ impl Installation {
         match self.replicas.iter_mut().find_map(Replica::unexpected_exit) {
             Some(surprise) => {
                 let log = std::fs::read_to_string(self.logs.path().join("replica-0.log")).unwrap_or_default();
-                Err(anyhow!("{surprise}: {}", log.lines().last().unwrap_or("without a word")))
+                Err(anyhow!("{surprise}: {}", log.lines().last().unwrap_or("no log output")))
             }
             None => Ok(()),
         }

@@ -154,7 +154,7 @@ pub(super) struct Row {
     pub(super) notes: Vec<String>,
 }
 
-const FLOORS: &str = "A floor is the same work by the plainest fast means, in the same run; `judge-relay bench --help` names each. Medians of all rounds; of speeds and waiting times the ratio is the median of the rounds' own.";
+const FLOORS: &str = "A floor is a baseline: the same work in the simplest fast way, in the same run; `judge-relay bench --help` names each. Medians of all rounds; of speeds and waiting times the ratio is the median of the rounds' own.";
 
 /// A quotient that JSON can hold: zero when there is nothing to divide by.
 pub(super) fn ratio(of: f64, to: f64) -> f64 {

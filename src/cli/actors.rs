@@ -116,8 +116,8 @@ async fn order(pool: &Pool, name: &str, instance: Option<Uuid>, action: ActorAct
     };
     let lines: Vec<Line> = orders.into_iter().map(line).collect();
     let row = |line: &Line| {
-        let obeyed = if line.obeyed { "obeyed" } else { "has not obeyed yet" };
-        vec![line.instance_id.to_string(), line.hostname.clone(), obeyed.to_owned()]
+        let state = if line.obeyed { "acknowledged" } else { "not acknowledged yet" };
+        vec![line.instance_id.to_string(), line.hostname.clone(), state.to_owned()]
     };
     let text = table(&["process", "host", action.as_str()], &lines.iter().map(row).collect::<Vec<_>>());
     Ok(CommandOutput::of(&lines, text, open.is_empty()))

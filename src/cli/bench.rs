@@ -16,10 +16,10 @@ const LOG: &str = "error";
 
 /// The end of `--help`: the baseline of each part.
 pub(super) const HELP: &str = "\
-Needs the programs of PostgreSQL and Redis on this machine, and nothing else. Each part has stores, a controller and replicas of its own.
+PostgreSQL and Redis must be installed. Each part starts its own stores, fake controller and replicas.
 The fake controller takes 32 callbacks at once and judges in no time: end to end is the speed of this service, not of a judge.
 
-Each figure stands beside its floor, the same work by the plainest fast means, measured in turns with it:
+Each figure has a baseline (`floor` in the output): the same work done in the simplest fast way, in alternating rounds:
   relay         claim, append and mark 200 events at a time in one loop
   dispatch      an HTTP client that signs and posts, without any store
   callbacks     the same effects by plain SQL, 100 rows a statement, 4 connections, beside 400 callbacks at a time; at a real controller's
@@ -31,18 +31,18 @@ Each figure stands beside its floor, the same work by the plainest fast means, m
   idle-latency  the same SQL, a row a statement
   backlog       the service's own statements in empty tables
   bloat         the same load for as long without the transaction
-idle, memory and desk have none: they are what a replica costs, and how long a person waits.
+idle, memory and desk (dashboard latency) have no baseline.
 
 Examples:
-  judge-relay bench                                       the journey, a few minutes
+  judge-relay bench                                       the default parts, a few minutes
   judge-relay bench submit callbacks --rounds 5 --targets
   judge-relay bench --all --json > before.json            everything; then, with another build:
   judge-relay bench --all --compare before.json
   judge-relay bench backlog --pending 20000 --finished 200000
   judge-relay bench --all --curves --page docs/performance.md
 
-Figures are worth something from a release build on a machine that does nothing else.
-Exit codes: 0 measured, 1 something was lost, doubled or stood still, or a file cannot be used.";
+For meaningful figures, use a release build on an otherwise idle machine.
+Exit codes: 0 measured, 1 something was lost, duplicated or stalled, or a file cannot be used.";
 
 /// What is measured, and how much of it.
 #[derive(Args)]
@@ -148,7 +148,7 @@ impl Arguments {
 
 fn read(file: &Path) -> anyhow::Result<Report> {
     let text = std::fs::read(file).with_context(|| format!("{} cannot be read", file.display()))?;
-    serde_json::from_slice(&text).with_context(|| format!("{} is no output of bench --json", file.display()))
+    serde_json::from_slice(&text).with_context(|| format!("{} is not the output of bench --json", file.display()))
 }
 
 /// What `--json` prints.

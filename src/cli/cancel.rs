@@ -71,7 +71,7 @@ pub(super) fn cancel(arguments: &Arguments) -> ExitCode {
             }
             lines
         } else {
-            return Ok(refused("conditions do not go together with ids".to_owned()));
+            return Ok(refused("give either ids or conditions, not both".to_owned()));
         };
         let row = |line: &Line| {
             let left = line.state.map(str::to_owned).or_else(|| line.reason.clone());

@@ -116,7 +116,9 @@ async fn accept_server(pool: &Pool, streams: Option<&Streams>, reason: Option<&s
     match streams.position().await.map(|stored| stored.position()) {
         Ok(Some(position)) => pool.require_timeline(position.server()),
         Ok(None) => {
-            return Ok(refused("Redis knows no server. Check REDIS_URL and JUDGE_RELAY_REDIS_PREFIX.".to_owned()));
+            return Ok(refused(
+                "Redis has no record of a PostgreSQL server. Check REDIS_URL and JUDGE_RELAY_REDIS_PREFIX.".to_owned(),
+            ));
         }
         Err(error) => return Ok(refused(error.to_string())),
     }

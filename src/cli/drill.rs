@@ -58,19 +58,13 @@ pub(super) struct RunOptions {
 }
 
 /// The end of `--help`.
-pub(super) const HELP: &str = "\
-Each drill starts a PostgreSQL, a Redis and some replicas of this program of its own, and a heng-controller that only plays judging; \
-submits all the time as a judge's backend does, with keys, again after a 503 or no answer; injects its faults into the real processes; waits until \
-everything is settled; and asks an oracle, which reads tables, streams and what the controller wrote down, whether every promise was kept. \
-Nothing is configured, and nothing stays behind, also after Ctrl-C.
+pub(super) const HELP: &str = "Each drill starts a private PostgreSQL and Redis, several replicas and a fake heng-controller. It submits continuously with idempotency keys, retrying after a 503 or a timeout, and injects faults into the real processes. When all work is finished, an oracle checks every guarantee against the tables, the streams and the controller's records. A drill needs no configuration and leaves nothing behind, even after Ctrl-C.
 
-The controller repeats failed callbacks after 2 to 3.5 s, not after 40 to 70 s as the real one does, and waits for system errors \
-and deadlines are shorter than in production: times to recovery are shorter here by that.
+The controller repeats failed callbacks after 2 to 3.5 s, not after 40 to 70 s as the real one does. Retry delays and deadlines are also shorter than in production, so recovery is faster here.
 
-PostgreSQL and Redis must be installed, not running: apt-get install postgresql redis-server. A release build is needed for durations that mean \
-anything.
+PostgreSQL and Redis must be installed, not running: apt-get install postgresql redis-server. Use a release build for meaningful timings.
 
-Exit codes: 0 every drill's oracle is clean, 1 one is not (sentences say why), 130 Ctrl-C.";
+Exit codes: 0 every drill's oracle is clean, 1 one is not (the output says why), 130 Ctrl-C.";
 
 fn named(name: &str) -> Result<&'static Drill, String> {
     let found = DRILLS.iter().find(|drill| drill.name == name);
@@ -124,7 +118,7 @@ fn run(arguments: RunOptions) -> ExitCode {
     if let Some(directory) = &options.directory
         && let Err(error) = std::fs::create_dir_all(directory)
     {
-        return fail(&format!("{} cannot be made: {error}", directory.display()));
+        return fail(&format!("{} cannot be created: {error}", directory.display()));
     }
     let ran = actix::System::new().block_on(async {
         let interrupted = pin!(asked_to_stop());

@@ -139,6 +139,6 @@ fn replay_table(rows: &[Replay]) -> String {
         cells.extend([row.created_by.clone(), row.reason.clone().unwrap_or_default()]);
         cells
     };
-    let head = ["replay", "state", "made", "submissions", "waiting", "on their way", "events", "by", "reason"];
+    let head = ["replay", "state", "made", "submissions", "waiting", "in flight", "events", "by", "reason"];
     table(&head, &rows.iter().map(row).collect::<Vec<_>>())
 }

@@ -69,7 +69,7 @@ pub(super) fn change(arguments: &Arguments, change: Change) -> ExitCode {
                 lines.extend(work(&[SubmissionId(*id)], &id.to_string()).await?);
             }
         } else {
-            return Ok(refused("conditions do not go together with ids".to_owned()));
+            return Ok(refused("give either ids or conditions, not both".to_owned()));
         }
         let row =
             |line: &Line| vec![line.id.to_string(), line.outcome.to_owned(), line.reason.clone().unwrap_or_default()];

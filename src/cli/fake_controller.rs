@@ -60,19 +60,19 @@ pub(super) struct FakeControllerOptions {
 
 /// The end of `--help`.
 pub(super) const HELP: &str = "\
-It speaks as heng-controller does on the wire: it checks signatures, takes jobs, and sends updates and a finish to the callback \
-URLs, again later where they fail. It judges nothing: the verdict comes from a comment in the submitted source, else from chance.
+It implements heng-controller's protocol: it checks signatures, takes jobs, and sends updates and a finish to the callback \
+URLs, with retries. It judges nothing: the verdict comes from a comment in the submitted source, or is random.
 
-What the source says, in a comment in any language, up to the end of the line:
+Directives, in a comment in any language, up to the end of the line:
   // verdict: accepted              any verdict, or short: ac wa pe tle mle ole re ce
   // verdict: wrong_answer, case 2  only the second case is like that
   // verdict: tle, slow 3s          judging takes three seconds longer
   // verdict: system_error          the judge itself fails; also system_compile_error, unjudged
   // verdict: never                 no finish ever comes
 
-Steering it while it runs, without authentication:
-  GET  /_fake/ledger    what it counted, and what is under way
-  GET  /_fake/switches  everything that can go wrong, and how often it does
+Control routes, without authentication:
+  GET  /_fake/ledger    its counters and pending work
+  GET  /_fake/switches  all faults and how often they occur
   PUT  /_fake/switches  changes those that the JSON object names
   POST /_fake/restart   it dies and comes back: {\"flush\": true, \"lose_held\": false, \"down_seconds\": 3}
   POST /_fake/flush     it forgets all jobs and runs on: {\"keep_keys\": true}

@@ -18,9 +18,9 @@ use crate::telemetry::logging;
 use crate::visible;
 
 /// The end of each operator command's `--help`.
-pub(super) const HELP: &str = "Works on the database directly; what it begins is carried out by the services that run on it. Every action\n\
-                               is on record in operator_actions.\n\n\
-                               Exit codes: 0 done, 1 something was refused or not found, 2 the command line cannot be read.";
+pub(super) const HELP: &str = "Works on the database directly; the running replicas execute the work that it starts. Every action\nis \
+     recorded in operator_actions.\n\nExit codes: 0 done, 1 something was refused or not found, 2 invalid command \
+     line.";
 
 /// Options of every operator command.
 #[derive(Args)]
@@ -151,7 +151,7 @@ pub(super) async fn again<T>(work: impl AsyncFn() -> StoreResult<T>) -> StoreRes
     loop {
         match work().await {
             Err(StoreError::Unavailable(why) | StoreError::Temporary { message: why, .. }) if tries < TRIES => {
-                log::warn!("PostgreSQL does not answer, the same is sent again: {why}");
+                log::warn!("PostgreSQL does not answer, retrying: {why}");
                 tokio::time::sleep(PAUSE * tries).await;
                 tries += 1;
             }

@@ -44,7 +44,7 @@ pub(super) fn redrive(arguments: &Arguments) -> ExitCode {
     arguments.operation.run(async |pool| {
         let selection = arguments.conditions.selection();
         if !selection.is_everything() && (arguments.cause_class.is_some() || !arguments.ids.is_empty()) {
-            return Ok(refused("conditions do not go together with ids or --cause-class".to_owned()));
+            return Ok(refused("conditions cannot be combined with ids or --cause-class".to_owned()));
         }
         let lines = match &arguments.cause_class {
             Some(cause) => of_cause(pool, arguments, cause).await?,

@@ -201,7 +201,7 @@ async fn one(pool: &Pool, tenant: &str, id: SubmissionId, how: &How, key: Option
             let json = serde_json::json!({ "id": id, "generation": generation });
             Ok(CommandOutput {
                 json,
-                text: format!("submission {id} is judged anew as generation {generation}"),
+                text: format!("submission {id} is rejudged as generation {generation}"),
                 is_done: true,
             })
         }

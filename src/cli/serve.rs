@@ -42,7 +42,7 @@ pub(super) fn serve() -> ExitCode {
     };
     if config.clock_offset_ms != 0 {
         crate::clock::set_offset(config.clock_offset_ms);
-        log::warn!("the clock is put off by {} ms, as in a rehearsal", config.clock_offset_ms);
+        log::warn!("the clock is shifted by {} ms, which is meant for tests only", config.clock_offset_ms);
     }
     let system = actix::System::new();
     let started = system.block_on(async {
@@ -51,7 +51,7 @@ pub(super) fn serve() -> ExitCode {
         let run = async {
             let ended = app.run(asked_to_stop()).await;
             if let Err(error) = &ended {
-                log::error!("the service ends: {error:#}");
+                log::error!("the service is exiting: {error:#}");
             }
             let code =
                 ended.map_or_else(|error| if error.is::<Unsupported>() { EXIT_CONFIGURATION } else { 1 }, |()| 0);
@@ -72,7 +72,7 @@ pub(super) fn serve() -> ExitCode {
 
 /// Prints all configuration problems, each with its variable.
 pub(super) fn refuse(problems: &[String]) -> ExitCode {
-    err!("judge-relay: the configuration cannot work; `judge-relay serve --help` explains every variable");
+    err!("judge-relay: the configuration is invalid; `judge-relay serve --help` explains every variable");
     for problem in problems {
         err!("  - {problem}");
     }
@@ -82,7 +82,7 @@ pub(super) fn refuse(problems: &[String]) -> ExitCode {
 async fn asked_to_stop() {
     use tokio::signal::unix::{SignalKind, signal};
     let (Ok(mut term), Ok(mut int)) = (signal(SignalKind::terminate()), signal(SignalKind::interrupt())) else {
-        log::error!("signals cannot be listened to: only a kill ends this process");
+        log::error!("cannot install signal handlers; this process will not shut down gracefully");
         return std::future::pending().await;
     };
     tokio::select! {

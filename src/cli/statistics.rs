@@ -58,7 +58,7 @@ fn text(found: &Statistics) -> String {
     let figures = table(&["stage", "passed", "failed", "p50", "p95", "p99"], &rows);
     let counted = time(found.counted_until);
     format!(
-        "{figures}\n\n{}\n\nCounted until {counted}. Percentiles are at most a tenth off.",
+        "{figures}\n\n{}\n\nCounted until {counted}. Percentiles are accurate to 10 %.",
         table(&["stage", &title], &bars)
     )
 }

@@ -14,9 +14,9 @@ use crate::store::{Pool, StoreResult, gauges};
 use crate::stream::Streams;
 use crate::visible;
 
-const HELP: &str = "Reads the database directly, so it answers with no service running, too. With REDIS_URL it also\n\
-                    reports replicas that cannot write to the database, and an outdated server.\n\n\
-                    Exit codes: 0 nothing is urgent, 1 something is, or the database does not answer, 2 the command line cannot be read.";
+const HELP: &str = "Reads the database directly, so it answers with no service running, too. With REDIS_URL it also\nreports \
+     replicas that cannot write to the database, and an outdated server.\n\nExit codes: 0 nothing is urgent, 1 \
+     something is, or the database does not answer, 2 invalid command line.";
 
 /// Only the common options.
 #[derive(Args)]
@@ -71,7 +71,7 @@ fn problems_text(problems: &[Problem]) -> String {
             problem.detail.as_ref().map_or_else(String::new, |detail| format!("        {}\n", visible::line(detail)));
         format!("{mark:<8}{}\n{detail}        {}\n", visible::line(&problem.text), problem.advice)
     };
-    if problems.is_empty() { "Nothing needs a person.\n".to_owned() } else { problems.iter().map(problem).collect() }
+    if problems.is_empty() { "Nothing needs attention.\n".to_owned() } else { problems.iter().map(problem).collect() }
 }
 
 fn text(status: &Status) -> String {

@@ -107,14 +107,14 @@ async fn submit(pool: &Pool, tenant: &str, file: &Path, key: &str) -> StoreResul
     let items = [new];
     let became = operation::again(async || submissions::submit(pool, tenant, &items).await).await?;
     let made = |id: SubmissionId, is_new: bool| {
-        let text = format!("submission {id}{}", if is_new { "" } else { ", made before with this key" });
+        let text = format!("submission {id}{}", if is_new { "" } else { ", created earlier with this key" });
         CommandOutput { json: json!({ "id": id, "replayed": !is_new }), text, is_done: true }
     };
     Ok(match became.first() {
         Some(Submitted::New) => made(items[0].id, true),
         Some(Submitted::Known(id)) => made(*id, *id == items[0].id),
         Some(Submitted::KeyTaken(id)) => {
-            refused(format!("key {key} belongs to submission {id}, which has another content"))
+            refused(format!("key {key} belongs to submission {id}, which has different content"))
         }
         Some(Submitted::NoLane) | None => refused(format!("lane {} was deleted just now", items[0].lane)),
     })

@@ -124,7 +124,7 @@ pub(super) fn tokens(arguments: &Arguments) -> ExitCode {
             change(pool, tenant, name, Change::Rotate(&hash_of(&secret)), |token| made(token, &secret)).await
         }
         Verb::Revoke { name, older } => {
-            let text = format!("revoked; a replica that used {name} just now may believe it for ten seconds more");
+            let text = format!("revoked; replicas that have cached {name} may accept it for up to ten more seconds");
             let said = CommandOutput::of(&serde_json::json!({ "name": name, "outcome": "revoked" }), text, true);
             change(pool, tenant, name, if *older { Change::RevokeOlder } else { Change::Revoke }, |_| said).await
         }
@@ -168,7 +168,7 @@ async fn change(
 }
 
 fn made(token: &Token, secret: &str) -> CommandOutput {
-    let mut said = CommandOutput::of(token, format!("{secret}\n\nIt is shown this once: {}", described(token)), true);
+    let mut said = CommandOutput::of(token, format!("{secret}\n\nIt is shown only once: {}", described(token)), true);
     said.json["token"] = secret.into();
     said
 }

@@ -19,10 +19,8 @@ pub(super) fn read(reader: &mut Reader<'_>, pace: &Pace) -> Keep {
         Keep { history: days(HISTORY), reports: days(REPORTS), submissions: days(SUBMISSIONS), actions: days(ACTIONS) };
     for (name, days) in [(HISTORY, keep.history), (SUBMISSIONS, keep.submissions)] {
         if days != 0 && u64::from(days.unsigned_abs()) * DAY_SECONDS <= pace.events_resend.as_secs() {
-            reader.problem(
-                name,
-                "must be longer than JUDGE_RELAY_EVENTS_RESEND_MS: what is removed cannot be sent again",
-            );
+            reader
+                .problem(name, "must be longer than JUDGE_RELAY_EVENTS_RESEND_MS: deleted events cannot be sent again");
         }
     }
     if keep.reports != 0 && (keep.history == 0 || keep.reports < keep.history) {

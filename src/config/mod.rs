@@ -288,7 +288,7 @@ pub const VARIABLES: &[Variable] = &[
     optional(
         "JUDGE_RELAY_CONTROLLER_CONCURRENCY",
         "64",
-        "POSTs under way at once, each replica; fewer while they are slow",
+        "POSTs in flight at once per replica; fewer while they are slow",
     ),
     optional("JUDGE_RELAY_ATTEMPTS_MAX", "5", "failed attempts that count against a submission before it is parked"),
     optional("JUDGE_RELAY_RESCUES_MAX", "5", "attempts repeated after a crash before the submission is parked"),

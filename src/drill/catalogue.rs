@@ -72,8 +72,10 @@ impl Drill {
 
     /// What this build lacks for it, and how to get it.
     pub fn lacks(&self) -> Option<&'static str> {
-        (self.dies_at_points && !KillPoint::ARE_BUILT)
-            .then_some("this program was built without places to die at; build it with: cargo build --release --features kill-points")
+        (self.dies_at_points && !KillPoint::ARE_BUILT).then_some(
+            "this program was built without kill points; build it with: cargo build --release --features \
+                 kill-points",
+        )
     }
 }
 
@@ -133,7 +135,7 @@ pub const DRILLS: &[Drill] = &[
     },
     drill(
         "rolling-restart",
-        "the drain: what is in hand is finished or given back",
+        "the drain: work in flight is finished or released",
         "each replica is asked to end and started again, one after the other, twice; no callback may be refused",
         (4_500, 3, 45.0),
         rolling_restart,
@@ -182,7 +184,7 @@ pub const DRILLS: &[Drill] = &[
     ),
     drill(
         "network-callbacks",
-        "the controller to the callback door: a verdict that was applied, and not answered",
+        "the controller to the callback endpoint: a verdict that was applied, and not answered",
         NETWORK,
         (4_000, 2, 40.0),
         |size, random| plans::network(size, random, Line::Callbacks),
@@ -204,7 +206,8 @@ pub const DRILLS: &[Drill] = &[
     drill(
         "controller-faults",
         "the controller: every way in which it is known to misbehave",
-        "lost answers, 500s, duplicates, late and odd callbacks, restarts with and without its queue, a shut door, one after the other",
+        "lost answers, 500s, duplicates, late and odd callbacks, restarts with and without its queue, rejected \
+         requests, one after the other",
         (5_000, 2, 125.0),
         controller_faults::controller_faults,
     ),
@@ -220,7 +223,7 @@ pub const DRILLS: &[Drill] = &[
     failover::REDIS,
     drill(
         "callback-storm",
-        "the callback door: what is repeated, late, contradicting, forged or huge",
+        "the callback endpoint: what is repeated, late, contradicting, forged or huge",
         "callbacks of every sort for submissions that are judged, old generations included, while work and rejudges go on",
         (4_000, 2, 40.0),
         plans::callback_storm,

@@ -291,7 +291,7 @@ impl<'a> Injector<'a> {
     }
 
     fn tcp_proxy(&self, line: Line) -> anyhow::Result<&TcpProxy> {
-        let proxies = self.environment.proxies.as_ref().context("this drill has no cables")?;
+        let proxies = self.environment.proxies.as_ref().context("this drill has no TCP proxies")?;
         Ok(match line {
             Line::Postgres => &proxies.postgres,
             Line::Redis => &proxies.redis,

@@ -156,7 +156,7 @@ impl<'a> Saboteur<'a> {
                 let actors = first.actors.iter().map(|actor| actor.name.clone()).collect();
                 return Ok((processes.iter().map(|process| process.instance_id).collect(), actors));
             }
-            ensure!(Instant::now() < deadline, "not every replica has told of its actors");
+            ensure!(Instant::now() < deadline, "not every replica has reported its actors");
             tokio::time::sleep(LOOK_EVERY).await;
         }
     }

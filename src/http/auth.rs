@@ -192,7 +192,7 @@ pub(super) async fn holder(api: &Api, token: &str) -> Result<Caller, ApiError> {
             if found.is_some()
                 && let Err(error) = api.within_limit(tokens::note_use(pool, &hash)).await
             {
-                log::debug!("that a token is in use was not noted: {error}");
+                log::debug!("cannot record the last use of a token: {error}");
             }
             found
         }

@@ -227,7 +227,7 @@ impl ApiError {
                 "Load the page again and repeat it there. Programs send a bearer token to /v1, not to the dashboard."
                     .to_owned()
             }
-            ApiError::NoSuchRoute => "The addresses of this service are listed at /openapi.json.".to_owned(),
+            ApiError::NoSuchRoute => "The routes of this service are listed at /openapi.json.".to_owned(),
             ApiError::NotFound(what) => format!("There is no such {what} in the tenant of this token."),
             ApiError::NoSuchName(what, names) => format!("There is no such {what}; there are: {}.", names.join(", ")),
             ApiError::MethodNotAllowed(methods) => format!("It takes {}.", listed(methods)),
@@ -257,7 +257,7 @@ impl ApiError {
                  submission with the same idempotency key is never made twice."
             ),
             ApiError::StreamsUnavailable => {
-                "Submissions and callbacks are taken all the same; what waits is at /v1/admin/outbox.".to_owned()
+                "Submissions and callbacks are still accepted; /v1/admin/outbox shows the backlog.".to_owned()
             }
             ApiError::Internal => "Nothing was changed. The cause is in the service's log.".to_owned(),
         }

@@ -65,7 +65,7 @@ impl<'a> Fields<'a> {
             return Err(InvalidField::new(path, rule));
         };
         let mut walk = Fields { path: path.to_owned(), fields, problems: Vec::new() };
-        let unknown_rule = format!("is not a member of this object; it takes {}", known.join(", "));
+        let unknown_rule = format!("is not a field of this object; it takes {}", known.join(", "));
         // Counted, not compared pairwise: a body of nothing but fields must not take quadratic time.
         let mut seen: HashMap<String, usize> = HashMap::new();
         for (name, _) in walk.fields.clone() {

@@ -54,7 +54,7 @@ pub struct SubmissionList {
 // Used only for the OpenAPI document.
 #[derive(Debug, IntoParams)]
 #[into_params(parameter_in = Query)]
-#[expect(dead_code, reason = "it describes parameters that are read one by one")]
+#[expect(dead_code, reason = "used only for the OpenAPI document")]
 struct Conditions {
     /// Of this user.
     user_id: Option<String>,
@@ -89,7 +89,7 @@ struct Conditions {
 // Used only for the OpenAPI document.
 #[derive(Debug, IntoParams)]
 #[into_params(parameter_in = Query)]
-#[expect(dead_code, reason = "it describes parameters that are read one by one")]
+#[expect(dead_code, reason = "used only for the OpenAPI document")]
 struct Place {
     /// Page size, 1 to 200; default 50.
     limit: Option<i64>,
@@ -116,7 +116,7 @@ pub(super) struct Asked {
     responses(
         (status = 200, description = "A page", body = SubmissionList),
         (status = 403, description = "Another tenant was named", body = ProblemDetails, content_type = "application/problem+json"),
-        (status = 422, description = "Every bad parameter", body = ProblemDetails, content_type = "application/problem+json"),
+        (status = 422, description = "Invalid parameters; all are listed", body = ProblemDetails, content_type = "application/problem+json"),
         WithToken,
     )
 )]
@@ -142,7 +142,7 @@ pub async fn list(api: web::Data<Api>, request: HttpRequest) -> Result<HttpRespo
     responses(
         (status = 200, description = "How many", body = Count),
         (status = 403, description = "Another tenant was named", body = ProblemDetails, content_type = "application/problem+json"),
-        (status = 422, description = "Every bad parameter", body = ProblemDetails, content_type = "application/problem+json"),
+        (status = 422, description = "Invalid parameters; all are listed", body = ProblemDetails, content_type = "application/problem+json"),
         WithToken,
     )
 )]

@@ -125,13 +125,13 @@ pub(super) struct RequestPatch {}
     components(schemas(ProblemDetails)),
     modifiers(&Bearer),
     tags(
-        (name = "submissions", description = "Making and reading submissions"),
+        (name = "submissions", description = "Creating and reading submissions"),
         (name = "events", description = "Events for the judge's back end"),
-        (name = "operators", description = "What people do by hand; each action is on record"),
-        (name = "tokens", description = "Who may do what"),
+        (name = "operators", description = "Operator actions; each is recorded in the audit log"),
+        (name = "tokens", description = "Bearer tokens and their roles"),
         (name = "webhooks", description = "Endpoints that receive events, and their deliveries"),
         (name = "operation", description = "For probes, metrics and people on call"),
-        (name = "callbacks", description = "Called by heng-controller only; authenticated by the tag in the address"),
+        (name = "callbacks", description = "Called by heng-controller only; authenticated by the signature in the URL"),
     )
 )]
 struct Document;
@@ -156,17 +156,17 @@ impl Modify for Bearer {
         ("submission_id" = uuid::Uuid, Path, description = "The submission"),
         ("judge_id" = String, Path, description = "The attempt, 32 lower-case hex digits"),
         ("g" = i32, Query, description = "The generation"),
-        ("k" = String, Query, description = "The id of the key that signed the address"),
-        ("t" = String, Query, description = "The tag that proves that the address is ours"),
+        ("k" = String, Query, description = "The id of the key that signed the URL"),
+        ("t" = String, Query, description = "The signature of the URL"),
     ),
     request_body(content = Object, description = "{\"state\": …}"),
     responses(
         (status = 200, description = "Taken"),
-        (status = 404, description = "The tag does not fit the address"),
-        (status = 503, description = "Cannot be taken now; it is sent again"),
+        (status = 404, description = "The signature does not match the URL"),
+        (status = 503, description = "Not stored; the controller retries"),
     )
 )]
-#[expect(dead_code, reason = "it carries the description of an address that is handled elsewhere")]
+#[expect(dead_code, reason = "describes a route that is handled elsewhere")]
 fn heng_update() {}
 
 /// The result of an attempt. 2xx means that it was applied, or buffered to be applied later.
@@ -176,17 +176,17 @@ fn heng_update() {}
         ("submission_id" = uuid::Uuid, Path, description = "The submission"),
         ("judge_id" = String, Path, description = "The attempt, 32 lower-case hex digits"),
         ("g" = i32, Query, description = "The generation"),
-        ("k" = String, Query, description = "The id of the key that signed the address"),
-        ("t" = String, Query, description = "The tag that proves that the address is ours"),
+        ("k" = String, Query, description = "The id of the key that signed the URL"),
+        ("t" = String, Query, description = "The signature of the URL"),
     ),
     request_body(content = Object, description = "{\"result\": …}"),
     responses(
-        (status = 200, description = "Applied, or kept until PostgreSQL answers"),
-        (status = 404, description = "The tag does not fit the address"),
-        (status = 503, description = "Cannot be taken now; it is sent again"),
+        (status = 200, description = "Applied, or buffered in Redis until PostgreSQL is available"),
+        (status = 404, description = "The signature does not match the URL"),
+        (status = 503, description = "Not stored; the controller retries"),
     )
 )]
-#[expect(dead_code, reason = "it carries the description of an address that is handled elsewhere")]
+#[expect(dead_code, reason = "describes a route that is handled elsewhere")]
 fn heng_finish() {}
 
 /// Lets the service find out whether `BASE_URL` leads to itself.
@@ -197,9 +197,9 @@ fn heng_finish() {}
         ("question" = uuid::Uuid, Path, description = "Anything new"),
     ),
     responses(
-        (status = 200, description = "What only a holder of the key can answer", body = String, content_type = "text/plain"),
+        (status = 200, description = "Proof that the server has the key", body = String, content_type = "text/plain"),
         (status = 404, description = "No such key"),
     )
 )]
-#[expect(dead_code, reason = "it carries the description of an address that is handled elsewhere")]
+#[expect(dead_code, reason = "describes a route that is handled elsewhere")]
 fn heng_proof() {}

@@ -115,10 +115,10 @@ pub async fn metrics(api: web::Data<Api>) -> HttpResponse {
 #[utoipa::path(
     get, path = "/v1/status", tag = "operation", security(("bearer" = [])),
     responses(
-        (status = 200, description = "The status; it is given with PostgreSQL down, too", body = Status),
+        (status = 200, description = "The status, also while PostgreSQL is down", body = Status),
         (status = 401, description = "No valid token", body = ProblemDetails, content_type = "application/problem+json"),
         (status = 403, description = "The role may not see it", body = ProblemDetails, content_type = "application/problem+json"),
-        (status = 503, description = "PostgreSQL does not answer whether the token is valid", body = ProblemDetails, content_type = "application/problem+json"),
+        (status = 503, description = "The token cannot be checked because PostgreSQL does not answer", body = ProblemDetails, content_type = "application/problem+json"),
     )
 )]
 pub async fn status(api: web::Data<Api>, request: HttpRequest) -> Result<HttpResponse, ApiError> {

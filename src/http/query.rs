@@ -33,7 +33,7 @@ impl Query {
         let mut seen = HashSet::new();
         for (name, _) in &self.pairs {
             if problems.len() < STRANGERS_MAX && !known.contains(&&**name) && seen.insert(name) {
-                let rule = format!("is not a parameter of this address; it takes {}", known.join(", "));
+                let rule = format!("is not a parameter of this route; it takes {}", known.join(", "));
                 problems.push(problem(name, rule));
             }
         }

@@ -88,13 +88,13 @@ enum Outcome {
     request_body(content = SubmissionBody),
     responses(
         (status = 202, description = "Committed, now or by an earlier request with this key", body = AcceptedSubmission, headers(
-            ("Location" = String, description = "Where to read it"),
-            ("Idempotency-Replayed" = bool, description = "Present when an earlier request made it"),
+            ("Location" = String, description = "The URL of the new resource"),
+            ("Idempotency-Replayed" = bool, description = "Present when an earlier request created it"),
         )),
         (status = 401, description = "No valid token", body = ProblemDetails, content_type = "application/problem+json"),
         (status = 403, description = "The role may not submit", body = ProblemDetails, content_type = "application/problem+json"),
         (status = 409, description = "The key belongs to another body", body = ProblemDetails, content_type = "application/problem+json"),
-        (status = 422, description = "Every problem of the body", body = ProblemDetails, content_type = "application/problem+json"),
+        (status = 422, description = "The body is invalid; all problems are listed", body = ProblemDetails, content_type = "application/problem+json"),
         (status = 503, description = "PostgreSQL does not answer; send it again", body = ProblemDetails, content_type = "application/problem+json"),
         WithBody,
     )
@@ -122,7 +122,7 @@ pub async fn submit(api: web::Data<Api>, request: HttpRequest, body: web::Payloa
         (status = 200, description = "One answer per item, in order", body = BatchAnswer),
         (status = 401, description = "No valid token", body = ProblemDetails, content_type = "application/problem+json"),
         (status = 403, description = "The role may not submit", body = ProblemDetails, content_type = "application/problem+json"),
-        (status = 422, description = "The batch as a whole breaks rules", body = ProblemDetails, content_type = "application/problem+json"),
+        (status = 422, description = "The batch as a whole is invalid", body = ProblemDetails, content_type = "application/problem+json"),
         (status = 503, description = "PostgreSQL does not answer; send it again", body = ProblemDetails, content_type = "application/problem+json"),
         WithBody,
     )

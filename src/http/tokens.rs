@@ -85,7 +85,7 @@ impl fmt::Debug for MadeToken {
         (status = 201, description = "The token, shown once", body = MadeToken),
         (status = 403, description = "Not an administrator of that tenant", body = ProblemDetails, content_type = "application/problem+json"),
         (status = 409, description = "A live token has this name", body = ProblemDetails, content_type = "application/problem+json"),
-        (status = 422, description = "Every problem of the body", body = ProblemDetails, content_type = "application/problem+json"),
+        (status = 422, description = "The body is invalid; all problems are listed", body = ProblemDetails, content_type = "application/problem+json"),
         WithToken, WithBody,
     )
 )]
@@ -171,7 +171,7 @@ pub async fn rotate(
         (status = 403, description = "Not an administrator, or one without shared_controls while the token would have it", body = ProblemDetails, content_type = "application/problem+json"),
         (status = 404, description = "No live token of that name", body = ProblemDetails, content_type = "application/problem+json"),
         (status = 409, description = "The token's role cannot have shared_controls", body = ProblemDetails, content_type = "application/problem+json"),
-        (status = 422, description = "Every problem of the body", body = ProblemDetails, content_type = "application/problem+json"),
+        (status = 422, description = "The body is invalid; all problems are listed", body = ProblemDetails, content_type = "application/problem+json"),
         WithToken, WithBody,
     )
 )]

@@ -280,9 +280,9 @@ impl StatusCell {
         } else if now <= life.ready_until {
             life.unstarted().map(|what| format!("{name} {what}"))
         } else if life.back_off.is_some() {
-            Some(format!("{name} is backing off after a failure, its last turn was {silence:.1?} ago"))
+            Some(format!("{name} is backing off after a failure, it last made progress {silence:.1?} ago"))
         } else {
-            Some(format!("{name} has taken no turn for {silence:.1?}"))
+            Some(format!("{name} has made no progress for {silence:.1?}"))
         }
     }
 }
@@ -302,8 +302,8 @@ impl Life {
         match (&self.pacing, self.back_off) {
             _ if self.shown_state(draining) == ActorState::Stopped => "nothing: it has stopped".to_owned(),
             (_, Some(delay)) => format!("its restart, {delay:.1?} after its failure"),
-            _ if self.retires => "its restart, which an operator ordered, when what it has in hand is done".to_owned(),
-            _ if self.pass_running => "the end of the pass that it is in".to_owned(),
+            _ if self.retires => "its current work to finish, before the restart that an operator requested".to_owned(),
+            _ if self.pass_running => "the end of its current pass".to_owned(),
             (Pacing::NoLoop, None) => "messages".to_owned(),
             (Pacing::LoopEnded, None) => "the end of the process".to_owned(),
             (Pacing::LoopDue(_), None) => match pass.map(|pass| (&pass.outcome, pass.pause)) {

@@ -209,12 +209,12 @@ impl Supervisor {
         if !heart.turned.replace(false) {
             heart.missed += 1;
             let hung = heart.missed >= BEATS_PER_HANG;
-            return hung.then(|| Failure::hang(format!("it took no turn for {hang_after:?}")));
+            return hung.then(|| Failure::hang(format!("it made no progress for {hang_after:?}")));
         }
         heart.missed = 0;
         if let Some(late) = self.handle.cell.loop_overdue() {
             let silence = hang_after + late;
-            return Some(Failure::hang(format!("its loop took no turn for {silence:.1?}")));
+            return Some(Failure::hang(format!("its loop made no progress for {silence:.1?}")));
         }
         if heart.born.elapsed() >= self.handle.policy().healthy_after {
             self.recovered();
@@ -303,7 +303,7 @@ impl Supervisor {
 async fn finish(handle: ActorHandle) {
     let empty = handle.registry.until(|_| handle.cell.has_nothing_in_flight());
     if tokio::time::timeout(handle.policy().hang_after / FINISH_PART, empty).await.is_err() {
-        log::warn!("{}: restarted with work in hand, which is found again as after a crash", handle.name());
+        log::warn!("{}: restarted with work in flight, which will be recovered as after a crash", handle.name());
     }
 }
 

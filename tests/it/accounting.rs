@@ -46,7 +46,7 @@ impl TestDatabase {
         self.row(&format!("select state from submissions where id = '{submission}'")).await
     }
 
-    /// Only what is wrong with the counters: other work may be under way.
+    /// Only what is wrong with the counters: other work may be in progress.
     async fn assert_counters_are_right(&self) {
         let wrong: Vec<String> = violations(&self.client)
             .await

@@ -7,7 +7,7 @@ use std::process::{Command, Output};
 use judge_relay::bench::{Report, target_ids};
 use serde_json::Value;
 
-/// So little of everything that each part takes a moment.
+/// Sizes so small that each part finishes quickly.
 const SMALL: [&str; 17] = [
     "--count",
     "30",
@@ -58,7 +58,7 @@ fn measured(parts: &[&str]) -> BTreeMap<String, Value> {
     figures
 }
 
-/// Every target speaks of something that is measured; the parts are shared out among the tests so that these run side by side.
+/// Every target refers to a measured figure. The parts are split among the tests so that they run in parallel.
 const SHARES: [&[&str]; 3] = [
     &["relay", "dispatch", "callbacks", "idle", "waits"],
     &["apply", "submit", "end-to-end", "memory"],
@@ -163,5 +163,5 @@ fn a_run_can_be_compared_with_an_earlier_one_and_renews_its_page() {
 fn a_file_that_cannot_be_compared_with_is_refused_before_anything_is_measured() {
     let output = bench(&["relay", "--compare", concat!(env!("CARGO_MANIFEST_DIR"), "/Cargo.toml")]);
     let errors = String::from_utf8_lossy(&output.stderr);
-    assert!(!output.status.success() && errors.contains("no output of bench --json"), "{errors}");
+    assert!(!output.status.success() && errors.contains("not the output of bench --json"), "{errors}");
 }

@@ -1,5 +1,5 @@
-//! What strangers send: the corpus of the fuzz targets, changed copies of recorded traffic, and what JavaScript itself made of odd texts.
-//! Not the fuzzer: `scripts/fuzz` runs that, with the same checks.
+//! Untrusted input: the corpus of the fuzz targets, changed copies of recorded traffic, and what JavaScript itself made
+//! of odd texts. Not the fuzzer: `scripts/fuzz` runs that, with the same checks.
 
 use std::fs;
 use std::path::Path;

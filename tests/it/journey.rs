@@ -1,4 +1,4 @@
-//! The journey of a submission, once, as a story: submitted by HTTP, judged by the controller, applied once, told to consumers.
+//! One submission end to end: submitted over HTTP, judged, applied once, and published to consumers.
 
 use std::time::{Duration, Instant};
 

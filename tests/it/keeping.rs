@@ -1,5 +1,5 @@
-//! What is over is removed after its keeping time: all of it, a little at a time, and nothing that something unfinished rests on.
-//! Not the sweeper's loop and its stores' outages: those are in `boundaries`.
+//! Retention deletes all expired data, in small steps, but nothing that unfinished work depends on. `boundaries` tests
+//! the sweeper's loop and store outages.
 
 use judge_relay::protocol::SubmissionId;
 use judge_relay::protocol::submission::Applied;
@@ -48,7 +48,7 @@ async fn minutes_pass(database: &TestDatabase, minutes: i32) {
     }
 }
 
-/// One look of the sweeper; what it removed, most of all rows first.
+/// One pass of the sweeper. Returns what it deleted, largest count first.
 async fn swept(database: &TestDatabase, keep: &Keep, limit: i32) -> Vec<Swept> {
     let (swept, result) = sweep(&database.pool, keep, limit).await;
     result.unwrap();
@@ -87,7 +87,7 @@ async fn a_history_goes_at_its_time_and_what_stands_stays_with_what_a_rejudge_ne
     assert_eq!(database.row("select count(*) from processed_events").await, "0");
     assert_eq!(settled(&database.stores.database_url, None).await, Vec::<String>::new());
 
-    // What is left is enough to go on with.
+    // What is left is enough to continue with.
     database.rejudge(twice).await;
     let third = database.accepted(twice).await;
     assert!(matches!(database.apply(&[finish(&third, "WrongAnswer")]).await[0], Applied::Verdict(_)));
@@ -177,7 +177,7 @@ async fn a_look_is_bounded_and_what_has_to_stay_holds_nothing_up() {
     minutes_pass(&database, MINUTES + 1).await;
     let left = "select count(*) from submissions where swept_at is null and state = 'judged'";
     let mut before = 5;
-    // The parked ones are the oldest; the walk passes them by, and comes round again.
+    // The parked ones are the oldest; the scan skips them and wraps around.
     for _ in 0..30 {
         swept(&database, &HISTORY, 2).await;
         let now: i32 = database.row(left).await.parse().unwrap();

@@ -18,7 +18,7 @@ use tokio_postgres::NoTls;
 use crate::journey::request;
 
 const BATCH: usize = 100;
-/// Without any change for so long, the test fails.
+/// Without any change for this long, the test fails.
 pub const STANDSTILL: Duration = Duration::from_secs(180);
 
 /// A running `serve`; killed when dropped.
@@ -64,7 +64,7 @@ impl World {
     pub fn start() -> World {
         let postgres = PrivatePostgres::start(&StoreOptions::durable()).unwrap();
         let redis = PrivateRedis::start(&StoreOptions::durable()).unwrap();
-        // Failed callbacks come again within seconds; POSTs and judging take long enough that some are always under way.
+        // Failed callbacks come again within seconds; POSTs and judging take long enough that some are always in progress.
         let timing = Timing { judging_scale: 1.0, ..Timing::scaled(0.03) };
         let switches = Switches {
             judge_parallel: 64,
@@ -169,7 +169,7 @@ async fn entries(redis: &PrivateRedis, stream: &str) -> usize {
 fn a_service_that_is_killed_in_the_middle_loses_nothing_and_counts_nothing_twice() {
     let count: usize = env::var("JUDGE_RELAY_KILL_COUNT").map_or(500, |count| count.parse().unwrap());
     let world = World::start();
-    // Some take so long that they are under way at the kill, however late this thread comes to it.
+    // Some take so long that they are in progress at the kill, however late this thread comes to it.
     world.controller.set(|switches| switches.create_delay = When::Chance(0.2).with(3.0));
     actix::System::new().block_on(async {
         let http = awc::Client::builder().connector(awc::Connector::new().limit(0)).finish();

@@ -1,5 +1,4 @@
-//! Progress of the oracle: what is well passes it, and each kind of violation is found.
-//! Not a test of the service: the violations are written into the tables by hand.
+//! Tests of the oracle: a correct state passes, and each kind of violation, written directly into the tables, is found.
 
 use judge_relay::protocol::submission::Applied;
 use judge_relay::store::attempts::SendOutcome;

@@ -9,10 +9,10 @@ use crate::kill_nine::{JUDGED, STANDSTILL, Service, World, assert_exactly_once, 
 
 const COUNT: usize = 240;
 const ALL: i64 = 240;
-/// Nobody may have to wait for a lease, nor for an entry to idle, to go on: either would look like a standstill.
+/// Nobody may have to wait for a lease, nor for an entry to idle, to continue: either would look like a standstill.
 const PATIENT: [(&str, &str); 4] = [
     ("JUDGE_RELAY_LEASE_MS", "300000"),
-    // Every replica has POSTs under way.
+    // Every replica has POSTs in progress.
     ("JUDGE_RELAY_RESERVE_MIN", "512"),
     ("JUDGE_RELAY_CONTROLLER_TIMEOUT_MS", "60000"),
     ("JUDGE_RELAY_CONTROLLER_CONCURRENCY", "16"),
@@ -86,7 +86,7 @@ async fn all_is_well(world: &World, database: &tokio_postgres::Client) {
     assert_exactly_once(world, database, ALL).await;
 }
 
-/// Nothing is heard of any job from now on: one that tells of itself needs nobody to send it again.
+/// Stops all callbacks: a job that calls back would not need to be sent again.
 fn hold_judging(world: &World) {
     world.controller.set(|switches| {
         switches.judge_updates = false;
@@ -94,7 +94,7 @@ fn hold_judging(world: &World) {
     });
 }
 
-/// A controller that comes back judges what was held. A POST that is still under way then is lost until its deadline.
+/// A controller that comes back judges what was held. A POST that is still in progress then is lost until its deadline.
 async fn let_judging_begin(world: &World, database: &tokio_postgres::Client) {
     let accepted = "select count(*) from judge_attempts where state in ('accepted', 'ambiguous')";
     until(database, "all are at the controller", accepted, |accepted| accepted == ALL).await;

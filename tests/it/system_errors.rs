@@ -48,13 +48,13 @@ fn of_new_problem(source: &str) -> NewSubmission {
     NewSubmission { problem_id: uuid::Uuid::new_v4().to_string(), ..with_source(source) }
 }
 
-/// Submits for so many problems while every judging fails.
+/// Submits for this many problems while every judging fails.
 async fn fail(relay: &Relay, count: usize) -> Vec<SubmissionId> {
     break_judgers(relay, true);
     let items: Vec<_> = (0..count).map(|_| of_new_problem("// verdict: ac")).collect();
     let all = relay.database.submit_all(&items).await;
     round_trip(relay).await;
-    // The first two were counted; their back-off, which may be short, is not what these tests are about.
+    // The first two were counted; their backoff, which may be short, is not what these tests are about.
     let later = "update outbox_events set available_at = clock_timestamp() + interval '30 minutes' where cause = 'system_error'";
     relay.database.execute(later).await;
     all

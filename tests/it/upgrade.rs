@@ -1,4 +1,4 @@
-//! What the previous version left in the tables goes on after the migration.
+//! What the previous version left in the tables continues after the migration.
 
 use std::process::Command;
 

@@ -1,5 +1,5 @@
-//! What can happen next, and what follows from it. Every change of a row is the transition function's; here are the processes between
-//! their transactions, Redis, the controller, and all that goes wrong.
+//! The possible actions and their effects. The transition function changes the rows; this file models the processes
+//! between transactions, Redis, the controller and all faults.
 
 use judge_relay::protocol::Verdict;
 use judge_relay::protocol::model::{Answer, Entry, Fate, Says};
@@ -52,7 +52,7 @@ pub enum Action {
     Redrive,
     Cancel,
     Die(usize),
-    /// A process has an entry in hand and is taken for dead.
+    /// A process has an entry in flight and is taken for dead.
     SeemDead(usize, Entry),
     /// A process is publishing, and its lease runs out.
     ClaimAgain(usize, usize),

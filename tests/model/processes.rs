@@ -1,4 +1,4 @@
-//! What the processes do with what they have in hand, one step at a time; between two steps everything else may happen.
+//! The steps in which processes handle their work. Any other action can happen between two steps.
 
 use judge_relay::protocol::model::{Answer, Callback, Cause, Entry, Refused, Rows, Says};
 
@@ -77,7 +77,7 @@ impl World {
         let next = match self.rows.write(entry, decided, &protocol.rules) {
             Ok(Some(attempt)) => Phase::Begun(attempt),
             Ok(None) => Phase::Done,
-            // Rolled back: the entry is still in hand.
+            // Rolled back: the entry is still in flight.
             Err(Refused) => Phase::Read,
         };
         self.go_on(process, next);

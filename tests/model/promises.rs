@@ -10,7 +10,7 @@ use super::world::Left;
 const NOTHING: Left =
     Left { deaths: 0, stalls: 0, losses: 0, doors: 0, spills: 0, rejudges: 0, redrives: 0, cancels: 0 };
 
-/// How often what may go wrong. Each line is walked through whole, in seconds.
+/// The fault budgets. Each line is explored exhaustively, in seconds.
 const SMALL: &[Left] = &[
     Left { deaths: 1, ..NOTHING },
     Left { stalls: 1, ..NOTHING },

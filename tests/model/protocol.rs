@@ -1,4 +1,4 @@
-//! The model that the checker walks through: where it begins, what must hold in every state, and what may be taken away from it.
+//! The model for the checker: initial state, invariants, and the mechanisms that can be removed.
 
 use std::collections::HashSet;
 use std::hash::{DefaultHasher, Hash, Hasher};
@@ -11,7 +11,7 @@ use stateright::{Model, Property};
 use super::actions::{Action, verdict_of};
 use super::world::{Left, Process, World};
 
-/// What the processes take care of. Taken away one by one, to see what each is for.
+/// Safeguards in the processes. They are removed one by one to show that each is needed.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Care {
     /// Submission and first intent are one transaction.
@@ -22,7 +22,7 @@ pub enum Care {
     StreamsByReconcilerOnly,
     /// What an entry begins is decided under the lock under which it is written.
     DecideUnderLock,
-    /// An entry is acked when the POST's outcome is written down.
+    /// An entry is acked when the POST's outcome is recorded.
     AckAfterRecord,
     /// A finish is answered when it is committed.
     AnswerAfterCommit,
@@ -32,7 +32,7 @@ pub enum Care {
     DeadCheck,
     /// Entries of the dead are taken over.
     Reaper,
-    /// Somebody looks at what is silent.
+    /// Reconciler looks for lost work.
     Reconciler,
     /// A redrive stays in its generation.
     GenerationByRejudgeOnly,
@@ -41,7 +41,7 @@ pub enum Care {
 /// Small, so that it can be spent.
 const BUDGET: Budget = Budget { attempts_max: 2, rescues_max: 1 };
 
-/// Quiet steps from any state to its end are fewer.
+/// An upper bound on the fault-free steps from any state to its end.
 const QUIET_MAX: usize = 200;
 
 pub struct Protocol {
@@ -92,8 +92,8 @@ impl Protocol {
         quiet.into_iter().map(|(_, action)| world.after(action, self)).find(|next| next != world)
     }
 
-    /// Left in peace, does this state come to its end? One such way from every state is enough: no way without faults can then avoid it
-    /// for ever, unless it passes it by every time.
+    /// Whether this state settles without further faults. One such path from every state is enough: only an unfair
+    /// schedule could avoid it for ever.
     fn settles(&self, world: &World) -> bool {
         let (mut here, mut passed) = (world.clone(), Vec::new());
         for _ in 0..QUIET_MAX {

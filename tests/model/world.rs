@@ -8,7 +8,7 @@ use judge_relay::protocol::submission::{AttemptState, Begin, State};
 
 use super::protocol::Protocol;
 
-/// A process as far as it concerns this submission. One thing at a time: what one process does side by side is as good as done by two,
+/// A process as far as it concerns this submission. One thing at a time: what one process does concurrently is as good as done by two,
 /// and its death as two deaths in a row.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 pub enum Process {
@@ -27,7 +27,7 @@ pub enum Process {
     },
     /// Only when a submit has two halves: the second one is to come.
     Submitting,
-    /// It has an entry in hand.
+    /// It has an entry in flight.
     Sending {
         entry: Entry,
         phase: Phase,
@@ -43,13 +43,13 @@ pub enum Phase {
     Begun(usize),
     /// The POST has ended.
     Answered(usize, Answer),
-    /// Written down, or nothing to do: to be acked.
+    /// Recorded, or nothing to do: to be acked.
     Done,
-    /// Only when the ack comes first: to be written down.
+    /// Only when the ack comes first: to be recorded.
     Acked(usize, Answer),
 }
 
-/// An entry of the lane's stream. One that was read and that no process has in hand is a dead one's.
+/// An entry of the lane's stream. If it was read and no process holds it, its reader is dead.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, PartialOrd, Ord)]
 pub struct Waiting {
     pub entry: Entry,
@@ -81,11 +81,11 @@ pub struct Job {
 pub struct Left {
     /// A process dies, whatever it is at.
     pub deaths: u8,
-    /// A process is so slow that it is taken for dead, or loses its lease, and goes on.
+    /// A process is so slow that it is taken for dead, or loses its lease, and continues.
     pub stalls: u8,
     /// Redis forgets everything.
     pub losses: u8,
-    /// The controller's door is shut.
+    /// The controller is unavailable.
     pub doors: u8,
     /// PostgreSQL is silent when a finish comes.
     pub spills: u8,
@@ -150,7 +150,7 @@ impl World {
         self.redis.lane.iter().any(|waiting| waiting.entry == entry)
     }
 
-    /// The same world with everything forgotten that nothing can depend on any more, so that it is met once and not a hundred times.
+    /// Drops all details that no longer matter, so that equivalent states are visited only once.
     pub fn canonical(mut self, protocol: &Protocol) -> World {
         self.copies.resize(self.rows.outbox.len(), 0);
         self.jobs.resize(self.rows.attempts.len(), Job::default());

@@ -37,7 +37,7 @@ fn wanted(matcher: &str) -> Vec<String> {
     values.map(|value| format!("{label}=\"{value}\"")).collect()
 }
 
-/// An alert sees a series grow. One that comes into the world with its first count does not.
+/// Alerts watch for increases, and Prometheus sees none in a series that first appears with the value 1.
 #[test]
 fn what_an_alert_sees_grow_begins_at_zero() {
     let (rules, shown) = (text_of(RULES), judge_relay::telemetry::METRICS.render());

@@ -102,7 +102,7 @@ impl Acceptor {
         };
         self.shared.change(|_| ());
         if done.is_some_and(|done| done.send(()).is_err()) {
-            log::debug!("nobody waits for the fake controller's door any more");
+            log::debug!("the caller no longer waits for the fake controller's acknowledgement");
         }
     }
 

@@ -135,7 +135,7 @@ pub enum StoreError {
         source: io::Error,
     },
     /// The program ended instead of serving.
-    #[error("{program} ended ({status}) instead of serving; its last words:\n{last_words}")]
+    #[error("{program} ended ({status}) instead of serving; the end of its log:\n{last_words}")]
     Ended {
         /// The program concerned.
         program: &'static str,
@@ -145,7 +145,7 @@ pub enum StoreError {
         last_words: String,
     },
     /// The program runs, but does not answer.
-    #[error("{program} did not answer within {} s; its last words:\n{last_words}", limit.as_secs())]
+    #[error("{program} did not answer within {} s; the end of its log:\n{last_words}", limit.as_secs())]
     NotReady {
         /// The program concerned.
         program: &'static str,

@@ -75,9 +75,9 @@ pub async fn list(api: web::Data<Api>, request: HttpRequest) -> Result<HttpRespo
     request_body(content = Option<RestartBody>),
     responses(
         (status = 202, description = "The command was issued", body = OrderAnswer),
-        (status = 404, description = "There is no such actor; the names that there are", body = ProblemDetails, content_type = "application/problem+json"),
-        (status = 409, description = "No such process lives", body = ProblemDetails, content_type = "application/problem+json"),
-        (status = 422, description = "Every problem of the body", body = ProblemDetails, content_type = "application/problem+json"),
+        (status = 404, description = "No such actor; the response lists the valid names", body = ProblemDetails, content_type = "application/problem+json"),
+        (status = 409, description = "No such live process", body = ProblemDetails, content_type = "application/problem+json"),
+        (status = 422, description = "The body is invalid; all problems are listed", body = ProblemDetails, content_type = "application/problem+json"),
         ForSharedControls, WithBody,
     )
 )]
@@ -103,9 +103,9 @@ pub async fn restart(
     request_body(content = CrashBody),
     responses(
         (status = 202, description = "The command was issued", body = OrderAnswer),
-        (status = 404, description = "There is no such actor; the names that there are", body = ProblemDetails, content_type = "application/problem+json"),
-        (status = 409, description = "Drills are not enabled, or no such process lives", body = ProblemDetails, content_type = "application/problem+json"),
-        (status = 422, description = "Every problem of the body", body = ProblemDetails, content_type = "application/problem+json"),
+        (status = 404, description = "No such actor; the response lists the valid names", body = ProblemDetails, content_type = "application/problem+json"),
+        (status = 409, description = "Drills are not enabled, or there is no such live process", body = ProblemDetails, content_type = "application/problem+json"),
+        (status = 422, description = "The body is invalid; all problems are listed", body = ProblemDetails, content_type = "application/problem+json"),
         ForSharedControls, WithBody,
     )
 )]

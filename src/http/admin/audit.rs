@@ -28,17 +28,17 @@ pub struct AuditList {
     get, path = "/v1/admin/audit", tag = "operators", security(("bearer" = [])),
     params(
         ("actor" = Option<String>, Query, description = "By this token or person"),
-        ("action" = Option<String>, Query, description = "Of this kind: lane.pause, or lane for all that is done to lanes"),
-        ("target" = Option<String>, Query, description = "To this: a submission's id, a lane, an actor"),
+        ("action" = Option<String>, Query, description = "Of this kind: lane.pause, or lane for all actions on lanes"),
+        ("target" = Option<String>, Query, description = "On this target: a submission id, a lane or an actor"),
         ("from" = Option<String>, Query, description = "At this time or later: 2030-01-31T12:00:00Z"),
         ("to" = Option<String>, Query, description = "Before this time"),
-        ("limit" = Option<i64>, Query, description = "Items of a page, 1 to 200; 50 if it is not given"),
-        ("after" = Option<String>, Query, description = "`next` of the page before"),
+        ("limit" = Option<i64>, Query, description = "Page size, 1 to 200; default 50"),
+        ("after" = Option<String>, Query, description = "`next` of the previous page"),
         ("tenant" = Option<String>, Query, description = "Another tenant; only for the environment's administrator token"),
     ),
     responses(
         (status = 200, description = "A page", body = AuditList),
-        (status = 422, description = "Every bad parameter", body = ProblemDetails, content_type = "application/problem+json"),
+        (status = 422, description = "Invalid parameters; all are listed", body = ProblemDetails, content_type = "application/problem+json"),
         ForViewers,
     )
 )]

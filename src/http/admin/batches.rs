@@ -168,12 +168,12 @@ pub struct BatchList {
     request_body(content = BatchBody),
     responses(
         (status = 200, description = "A dry run: what would be rejudged", body = PreviewAnswer),
-        (status = 201, description = "The batch is committed and is carried out from now on", body = BatchAnswer, headers(
-            ("Location" = String, description = "Where to read it"),
-            ("Idempotency-Replayed" = bool, description = "Present when an earlier request made it"),
+        (status = 201, description = "The batch is committed and starts running", body = BatchAnswer, headers(
+            ("Location" = String, description = "The URL of the new resource"),
+            ("Idempotency-Replayed" = bool, description = "Present when an earlier request created it"),
         )),
         (status = 409, description = "The key belongs to another batch", body = ProblemDetails, content_type = "application/problem+json"),
-        (status = 422, description = "Every problem of the body", body = ProblemDetails, content_type = "application/problem+json"),
+        (status = 422, description = "The body is invalid; all problems are listed", body = ProblemDetails, content_type = "application/problem+json"),
         ForOperators, WithBody,
     )
 )]
@@ -225,13 +225,13 @@ pub async fn make(api: web::Data<Api>, request: HttpRequest, body: web::Payload)
 #[utoipa::path(
     get, path = "/v1/admin/rejudge-batches", tag = "operators", security(("bearer" = [])),
     params(
-        ("limit" = Option<i64>, Query, description = "Items of a page, 1 to 200; 50 if it is not given"),
-        ("after" = Option<String>, Query, description = "`next` of the page before"),
+        ("limit" = Option<i64>, Query, description = "Page size, 1 to 200; default 50"),
+        ("after" = Option<String>, Query, description = "`next` of the previous page"),
         ("tenant" = Option<String>, Query, description = "Another tenant; only for the environment's administrator token"),
     ),
     responses(
         (status = 200, description = "A page", body = BatchList),
-        (status = 422, description = "Every bad parameter", body = ProblemDetails, content_type = "application/problem+json"),
+        (status = 422, description = "Invalid parameters; all are listed", body = ProblemDetails, content_type = "application/problem+json"),
         ForViewers,
     )
 )]

@@ -53,14 +53,14 @@ pub async fn list(api: web::Data<Api>, request: HttpRequest) -> Result<HttpRespo
     get, path = "/v1/admin/data-losses/{id}/submissions", tag = "operators", security(("bearer" = [])),
     params(
         ("id" = uuid::Uuid, Path, description = "The loss"),
-        ("limit" = Option<i64>, Query, description = "Items of a page, 1 to 200; 50 if it is not given"),
-        ("after" = Option<String>, Query, description = "`next` of the page before"),
+        ("limit" = Option<i64>, Query, description = "Page size, 1 to 200; default 50"),
+        ("after" = Option<String>, Query, description = "`next` of the previous page"),
         ("tenant" = Option<String>, Query, description = "Another tenant; only for the environment's administrator token"),
     ),
     responses(
         (status = 200, description = "A page", body = MissingSubmissionList),
         (status = 404, description = "No such loss", body = ProblemDetails, content_type = "application/problem+json"),
-        (status = 422, description = "Every bad parameter", body = ProblemDetails, content_type = "application/problem+json"),
+        (status = 422, description = "Invalid parameters; all are listed", body = ProblemDetails, content_type = "application/problem+json"),
         ForViewers,
     )
 )]

@@ -104,13 +104,13 @@ pub(in super::super) fn conditions(query: &Query, is_list: bool) -> Result<(Filt
         ("boundary" = Option<String>, Query, description = "Written by this actor"),
         ("problem_id" = Option<String>, Query, description = "Of submissions for this problem"),
         ("since" = Option<String>, Query, description = "Written at this time or later"),
-        ("limit" = Option<i64>, Query, description = "Items of a page, 1 to 200; 50 if it is not given"),
-        ("after" = Option<String>, Query, description = "`next` of the page before"),
+        ("limit" = Option<i64>, Query, description = "Page size, 1 to 200; default 50"),
+        ("after" = Option<String>, Query, description = "`next` of the previous page"),
         ("tenant" = Option<String>, Query, description = "Another tenant; only for the environment's administrator token"),
     ),
     responses(
         (status = 200, description = "A page", body = DeadLetterList),
-        (status = 422, description = "Every bad parameter", body = ProblemDetails, content_type = "application/problem+json"),
+        (status = 422, description = "Invalid parameters; all are listed", body = ProblemDetails, content_type = "application/problem+json"),
         ForViewers,
     )
 )]
@@ -135,7 +135,7 @@ pub async fn list(api: web::Data<Api>, request: HttpRequest) -> Result<HttpRespo
     ),
     responses(
         (status = 200, description = "The groups", body = GroupList),
-        (status = 422, description = "Every bad parameter", body = ProblemDetails, content_type = "application/problem+json"),
+        (status = 422, description = "Invalid parameters; all are listed", body = ProblemDetails, content_type = "application/problem+json"),
         ForViewers,
     )
 )]
@@ -150,12 +150,12 @@ pub async fn groups(api: web::Data<Api>, request: HttpRequest) -> Result<HttpRes
 #[utoipa::path(
     get, path = "/v1/admin/dead-letters/{id}", tag = "operators", security(("bearer" = [])),
     params(
-        ("id" = Uuid, Path, description = "The letter's id"),
+        ("id" = Uuid, Path, description = "The dead letter's id"),
         ("tenant" = Option<String>, Query, description = "Another tenant; only for the environment's administrator token"),
     ),
     responses(
         (status = 200, description = "The letter", body = DeadLetterDetails),
-        (status = 404, description = "The tenant has no such letter", body = ProblemDetails, content_type = "application/problem+json"),
+        (status = 404, description = "The tenant has no such dead letter", body = ProblemDetails, content_type = "application/problem+json"),
         ForViewers,
     )
 )]

@@ -54,8 +54,8 @@ pub struct DismissAnswer {
     params(("tenant" = Option<String>, Query, description = "Another tenant; only for the environment's administrator token")),
     request_body(content = DismissBody),
     responses(
-        (status = 200, description = "What became of each", body = DismissAnswer),
-        (status = 422, description = "Every problem of the body", body = ProblemDetails, content_type = "application/problem+json"),
+        (status = 200, description = "The outcome for each item", body = DismissAnswer),
+        (status = 422, description = "The body is invalid; all problems are listed", body = ProblemDetails, content_type = "application/problem+json"),
         ForOperators, WithBody,
     )
 )]

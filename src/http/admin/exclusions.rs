@@ -61,7 +61,7 @@ pub struct ExclusionAnswer {
         (status = 200, description = "It is excluded", body = ExclusionAnswer),
         (status = 404, description = "The tenant has no such submission", body = ProblemDetails, content_type = "application/problem+json"),
         (status = 409, description = "It is not judged, or it is excluded already", body = ProblemDetails, content_type = "application/problem+json"),
-        (status = 422, description = "Every problem of the body", body = ProblemDetails, content_type = "application/problem+json"),
+        (status = 422, description = "The body is invalid; all problems are listed", body = ProblemDetails, content_type = "application/problem+json"),
         ForOperators, WithBody,
     )
 )]
@@ -80,8 +80,8 @@ pub async fn exclude_submission(
     params(("tenant" = Option<String>, Query, description = "Another tenant; only for the environment's administrator token")),
     request_body(content = ExclusionsBody),
     responses(
-        (status = 200, description = "What became of them; of a dry run: how many and which they are", body = ManyOrPreview),
-        (status = 422, description = "Every problem of the body", body = ProblemDetails, content_type = "application/problem+json"),
+        (status = 200, description = "The outcome, or the preview of a dry run", body = ManyOrPreview),
+        (status = 422, description = "The body is invalid; all problems are listed", body = ProblemDetails, content_type = "application/problem+json"),
         ForOperators, WithBody,
     )
 )]
@@ -105,7 +105,7 @@ pub async fn exclude_submissions(
         (status = 200, description = "It is included", body = ExclusionAnswer),
         (status = 404, description = "The tenant has no such submission", body = ProblemDetails, content_type = "application/problem+json"),
         (status = 409, description = "It is not excluded, or it is being rejudged", body = ProblemDetails, content_type = "application/problem+json"),
-        (status = 422, description = "Every problem of the body", body = ProblemDetails, content_type = "application/problem+json"),
+        (status = 422, description = "The body is invalid; all problems are listed", body = ProblemDetails, content_type = "application/problem+json"),
         ForOperators, WithBody,
     )
 )]
@@ -124,8 +124,8 @@ pub async fn include_submission(
     params(("tenant" = Option<String>, Query, description = "Another tenant; only for the environment's administrator token")),
     request_body(content = ExclusionsBody),
     responses(
-        (status = 200, description = "What became of them; of a dry run: how many and which they are", body = ManyOrPreview),
-        (status = 422, description = "Every problem of the body", body = ProblemDetails, content_type = "application/problem+json"),
+        (status = 200, description = "The outcome, or the preview of a dry run", body = ManyOrPreview),
+        (status = 422, description = "The body is invalid; all problems are listed", body = ProblemDetails, content_type = "application/problem+json"),
         ForOperators, WithBody,
     )
 )]

@@ -85,7 +85,7 @@ verbs! {
     responses(
         (status = 200, description = "The lane as it is now", body = LaneReport),
         (status = 404, description = "There is no such lane", body = ProblemDetails, content_type = "application/problem+json"),
-        (status = 422, description = "Every problem of the body", body = ProblemDetails, content_type = "application/problem+json"),
+        (status = 422, description = "The body is invalid; all problems are listed", body = ProblemDetails, content_type = "application/problem+json"),
         ForSharedControls, WithBody,
     )
 )]

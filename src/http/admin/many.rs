@@ -145,8 +145,8 @@ macro_rules! verbs {
             params(("tenant" = Option<String>, Query, description = "Another tenant; only for the environment's administrator token")),
             request_body(content = ManyBody),
             responses(
-                (status = 200, description = "What became of them; of a dry run: how many and which they are", body = ManyOrPreview),
-                (status = 422, description = "Every problem of the body", body = ProblemDetails, content_type = "application/problem+json"),
+                (status = 200, description = "The outcome, or the preview of a dry run", body = ManyOrPreview),
+                (status = 422, description = "The body is invalid; all problems are listed", body = ProblemDetails, content_type = "application/problem+json"),
                 ForOperators, WithBody,
             )
         )]
@@ -160,7 +160,7 @@ macro_rules! verbs {
 // Used only for the OpenAPI document.
 #[derive(Serialize, ToSchema)]
 #[serde(untagged)]
-#[expect(dead_code, reason = "it describes an answer that is written as what it is")]
+#[expect(dead_code, reason = "used only for the OpenAPI document")]
 pub enum ManyOrPreview {
     /// It was done.
     Done(ManyAnswer),

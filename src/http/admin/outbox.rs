@@ -45,7 +45,7 @@ pub struct OutboxAnswer {
 #[utoipa::path(
     get, path = "/v1/admin/outbox", tag = "operators", security(("bearer" = [])),
     responses(
-        (status = 200, description = "What waits where", body = OutboxSummary),
+        (status = 200, description = "The counts by destination", body = OutboxSummary),
         ForViewers,
     )
 )]
@@ -88,13 +88,13 @@ pub(in super::super) async fn asked_for(api: &Api, caller: &Caller, query: &Quer
         ("destination" = Option<String>, Query, description = "For this destination: judge:<lane> or events"),
         ("state" = Option<String>, Query, description = "due, leased, later or held; all of them if it is not given"),
         ("submission_id" = Option<Uuid>, Query, description = "Instead of a destination: of this submission, published ones included"),
-        ("limit" = Option<i64>, Query, description = "Items of a page, 1 to 200; 50 if it is not given"),
-        ("after" = Option<String>, Query, description = "`next` of the page before"),
+        ("limit" = Option<i64>, Query, description = "Page size, 1 to 200; default 50"),
+        ("after" = Option<String>, Query, description = "`next` of the previous page"),
         ("tenant" = Option<String>, Query, description = "Another tenant; only for the environment's administrator token"),
     ),
     responses(
         (status = 200, description = "A page", body = OutboxList),
-        (status = 422, description = "Every bad parameter", body = ProblemDetails, content_type = "application/problem+json"),
+        (status = 422, description = "Invalid parameters; all are listed", body = ProblemDetails, content_type = "application/problem+json"),
         ForViewers,
     )
 )]

@@ -102,13 +102,13 @@ pub struct SkippedRow {
     get, path = "/v1/admin/quarantine", tag = "operators", security(("bearer" = [])),
     params(
         ("problem_id" = Option<String>, Query, description = "Of submissions for this problem"),
-        ("limit" = Option<i64>, Query, description = "Items of a page, 1 to 200; 50 if it is not given"),
-        ("after" = Option<String>, Query, description = "`next` of the page before"),
+        ("limit" = Option<i64>, Query, description = "Page size, 1 to 200; default 50"),
+        ("after" = Option<String>, Query, description = "`next` of the previous page"),
         ("tenant" = Option<String>, Query, description = "Another tenant; only for the environment's administrator token"),
     ),
     responses(
         (status = 200, description = "A page", body = QuarantineList),
-        (status = 422, description = "Every bad parameter", body = ProblemDetails, content_type = "application/problem+json"),
+        (status = 422, description = "Invalid parameters; all are listed", body = ProblemDetails, content_type = "application/problem+json"),
         ForViewers,
     )
 )]
@@ -168,7 +168,7 @@ pub(in super::super) async fn whole(api: &Api, caller: &Caller, id: &str) -> Res
         (status = 200, description = "It is due again", body = RepairAnswer),
         (status = 404, description = "The tenant has no such row", body = ProblemDetails, content_type = "application/problem+json"),
         (status = 409, description = "It is not in quarantine", body = ProblemDetails, content_type = "application/problem+json"),
-        (status = 422, description = "Every problem of the body and of the payload", body = ProblemDetails, content_type = "application/problem+json"),
+        (status = 422, description = "The body or the payload is invalid; all problems are listed", body = ProblemDetails, content_type = "application/problem+json"),
         ForOperators, WithBody,
     )
 )]
@@ -211,8 +211,8 @@ fn repair_body(raw: &RawValue) -> Result<(serde_json::Value, Option<String>), Ve
     params(("tenant" = Option<String>, Query, description = "Another tenant; only for the environment's administrator token")),
     request_body(content = SkipBody),
     responses(
-        (status = 200, description = "What became of each", body = SkipAnswer),
-        (status = 422, description = "Every problem of the body", body = ProblemDetails, content_type = "application/problem+json"),
+        (status = 200, description = "The outcome for each item", body = SkipAnswer),
+        (status = 422, description = "The body is invalid; all problems are listed", body = ProblemDetails, content_type = "application/problem+json"),
         ForOperators, WithBody,
     )
 )]

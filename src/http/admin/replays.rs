@@ -63,12 +63,12 @@ pub struct ReplayList {
     request_body(content = ReplayBody),
     responses(
         (status = 200, description = "A dry run: what would be sent", body = ReplayPreview),
-        (status = 201, description = "The replay is committed and is carried out from now on", body = Replay, headers(
-            ("Location" = String, description = "Where to read it"),
-            ("Idempotency-Replayed" = bool, description = "Present when an earlier request made it"),
+        (status = 201, description = "The replay is committed and starts running", body = Replay, headers(
+            ("Location" = String, description = "The URL of the new resource"),
+            ("Idempotency-Replayed" = bool, description = "Present when an earlier request created it"),
         )),
         (status = 409, description = "The key belongs to another replay", body = ProblemDetails, content_type = "application/problem+json"),
-        (status = 422, description = "Every problem of the body", body = ProblemDetails, content_type = "application/problem+json"),
+        (status = 422, description = "The body is invalid; all problems are listed", body = ProblemDetails, content_type = "application/problem+json"),
         ForOperators, WithBody,
     )
 )]
@@ -171,13 +171,13 @@ fn selection(fields: &mut Fields<'_>) -> Option<Selection> {
 #[utoipa::path(
     get, path = "/v1/admin/event-replays", tag = "operators", security(("bearer" = [])),
     params(
-        ("limit" = Option<i64>, Query, description = "Items of a page, 1 to 200; 50 if it is not given"),
-        ("after" = Option<String>, Query, description = "`next` of the page before"),
+        ("limit" = Option<i64>, Query, description = "Page size, 1 to 200; default 50"),
+        ("after" = Option<String>, Query, description = "`next` of the previous page"),
         ("tenant" = Option<String>, Query, description = "Another tenant; only for the environment's administrator token"),
     ),
     responses(
         (status = 200, description = "A page", body = ReplayList),
-        (status = 422, description = "Every bad parameter", body = ProblemDetails, content_type = "application/problem+json"),
+        (status = 422, description = "Invalid parameters; all are listed", body = ProblemDetails, content_type = "application/problem+json"),
         ForViewers,
     )
 )]

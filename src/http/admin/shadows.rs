@@ -41,14 +41,14 @@ pub struct ApplyBody {
     get, path = "/v1/admin/rejudge-batches/{id}/differences", tag = "operators", security(("bearer" = [])),
     params(
         ("id" = Uuid, Path, description = "The batch's id"),
-        ("limit" = Option<i64>, Query, description = "Items of a page, 1 to 200; 50 if it is not given"),
-        ("after" = Option<String>, Query, description = "`next` of the page before"),
+        ("limit" = Option<i64>, Query, description = "Page size, 1 to 200; default 50"),
+        ("after" = Option<String>, Query, description = "`next` of the previous page"),
         ("tenant" = Option<String>, Query, description = "Another tenant; only for the environment's administrator token"),
     ),
     responses(
         (status = 200, description = "A page", body = DifferenceList),
         (status = 404, description = "The tenant has no such batch", body = ProblemDetails, content_type = "application/problem+json"),
-        (status = 422, description = "Every bad parameter", body = ProblemDetails, content_type = "application/problem+json"),
+        (status = 422, description = "Invalid parameters; all are listed", body = ProblemDetails, content_type = "application/problem+json"),
         ForViewers,
     )
 )]
@@ -79,10 +79,10 @@ pub async fn differences(
     ),
     request_body(content = Option<ApplyBody>),
     responses(
-        (status = 200, description = "They are applied from now on", body = BatchAnswer),
+        (status = 200, description = "The verdicts are being applied", body = BatchAnswer),
         (status = 404, description = "The tenant has no such batch", body = ProblemDetails, content_type = "application/problem+json"),
-        (status = 409, description = "It is not a shadow batch, or not all of it was judged again yet", body = ProblemDetails, content_type = "application/problem+json"),
-        (status = 422, description = "Every problem of the body", body = ProblemDetails, content_type = "application/problem+json"),
+        (status = 409, description = "It is not a shadow batch, or some of its items are not rejudged yet", body = ProblemDetails, content_type = "application/problem+json"),
+        (status = 422, description = "The body is invalid; all problems are listed", body = ProblemDetails, content_type = "application/problem+json"),
         ForOperators, WithBody,
     )
 )]

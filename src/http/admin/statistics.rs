@@ -19,7 +19,7 @@ use crate::store::statistics::{self, Span, Statistics};
     ),
     responses(
         (status = 200, description = "One series for each stage", body = Statistics),
-        (status = 422, description = "Every bad parameter", body = ProblemDetails, content_type = "application/problem+json"),
+        (status = 422, description = "Invalid parameters; all are listed", body = ProblemDetails, content_type = "application/problem+json"),
         ForViewers,
     )
 )]

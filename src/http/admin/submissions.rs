@@ -81,7 +81,7 @@ pub struct RejudgeBody {
         ("tenant" = Option<String>, Query, description = "Another tenant; only for the environment's administrator token"),
     ),
     responses(
-        (status = 200, description = "It is on its way again", body = RedriveAnswer),
+        (status = 200, description = "It is queued again", body = RedriveAnswer),
         (status = 404, description = "The tenant has no such submission", body = ProblemDetails, content_type = "application/problem+json"),
         (status = 409, description = "It is not parked", body = ProblemDetails, content_type = "application/problem+json"),
         ForOperators,
@@ -126,8 +126,8 @@ pub(super) fn outcome_name(redriven: Redriven) -> &'static str {
             ("Idempotency-Replayed" = bool, description = "Present when an earlier request started it"),
         )),
         (status = 404, description = "The tenant has no such submission", body = ProblemDetails, content_type = "application/problem+json"),
-        (status = 409, description = "There is no text to judge, another rejudge came between, or the key belongs to another rejudge", body = ProblemDetails, content_type = "application/problem+json"),
-        (status = 422, description = "Every problem of the body and of the patched request", body = ProblemDetails, content_type = "application/problem+json"),
+        (status = 409, description = "No request is stored, a concurrent rejudge came first, or the key belongs to another rejudge", body = ProblemDetails, content_type = "application/problem+json"),
+        (status = 422, description = "The body or the patched request is invalid; all problems are listed", body = ProblemDetails, content_type = "application/problem+json"),
         ForOperators, WithBody,
     )
 )]
@@ -214,7 +214,7 @@ fn below_patch(problems: Vec<crate::protocol::heng::json::Problem>) -> Vec<Inval
     responses(
         (status = 200, description = "It will not be judged", body = CancelAnswer),
         (status = 404, description = "The tenant has no such submission", body = ProblemDetails, content_type = "application/problem+json"),
-        (status = 409, description = "Its verdict stands, or it is cancelled already", body = ProblemDetails, content_type = "application/problem+json"),
+        (status = 409, description = "It is already judged or cancelled", body = ProblemDetails, content_type = "application/problem+json"),
         ForOperators,
     )
 )]
@@ -237,7 +237,7 @@ pub async fn cancel(
         (status = 200, description = "It will not be judged", body = CancelAnswer),
         (status = 403, description = "The role may not submit", body = ProblemDetails, content_type = "application/problem+json"),
         (status = 404, description = "The tenant has no such submission", body = ProblemDetails, content_type = "application/problem+json"),
-        (status = 409, description = "Its verdict stands, or it is cancelled already", body = ProblemDetails, content_type = "application/problem+json"),
+        (status = 409, description = "It is already judged or cancelled", body = ProblemDetails, content_type = "application/problem+json"),
         WithToken,
     )
 )]

@@ -70,7 +70,7 @@ pub fn current_status(journey: &Journey) -> CurrentStatus {
         "cancelled" => CurrentStatus {
             stage: Stage::Cancelled,
             holder: format!("nobody: it was cancelled at {}", at_text(journey.submission.updated_at)),
-            next: "Nothing. An operator can have it judged after all by a rejudge.".to_owned(),
+            next: "Nothing. An operator can still rejudge it.".to_owned(),
             next_at: None,
         },
         _ => match live_attempt(journey) {
@@ -97,12 +97,12 @@ fn judged(journey: &Journey) -> CurrentStatus {
             "The event for the judge's consumers cannot be published as it is; an operator must look at the outbox row."
         }
         Some(_) => "The event for the judge's consumers is published to the stream.",
-        None => "Nothing. Only a rejudge changes what stands.",
+        None => "Nothing. Only a rejudge changes the verdict.",
     };
     let generation = submission.generation;
     CurrentStatus {
         stage: Stage::Judged,
-        holder: format!("PostgreSQL: {verdict} stands for generation {generation}{since}"),
+        holder: format!("PostgreSQL: {verdict} is the verdict of generation {generation}{since}"),
         next: next.to_owned(),
         next_at: None,
     }
@@ -264,7 +264,7 @@ fn stopped_or(journey: &Journey, next: String) -> String {
     match &journey.blocked_by {
         _ if journey.lane_paused => format!("Lane {lane} is paused: nothing, until an operator resumes it."),
         Some(why) => format!(
-            "The controller takes nothing now ({why}). It is asked again and again, and this goes on by itself."
+            "The controller accepts no jobs now ({why}). The service keeps probing it and resumes automatically."
         ),
         None => next,
     }

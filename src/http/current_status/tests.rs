@@ -17,7 +17,7 @@ fn a_fresh_submission_waits_in_the_outbox() {
     journey.lane_paused = true;
     assert!(current_status(&journey).next.contains("paused"));
     (journey.lane_paused, journey.blocked_by) = (false, Some("503 Service Unavailable".to_owned()));
-    assert!(current_status(&journey).next.contains("takes nothing now (503 Service Unavailable)"));
+    assert!(current_status(&journey).next.contains("accepts no jobs now (503 Service Unavailable)"));
 }
 
 #[test]

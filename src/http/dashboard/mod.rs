@@ -101,7 +101,7 @@ async fn rendered(
     match tokio::time::timeout(api.store_limit, all).await {
         Ok(rendered) => rendered,
         Err(_) => {
-            log::warn!("a page of the dashboard was given up: PostgreSQL did not answer within {:?}", api.store_limit);
+            log::warn!("a dashboard page timed out: PostgreSQL did not answer within {:?}", api.store_limit);
             Err(ApiError::StoreUnavailable)
         }
     }

@@ -72,7 +72,7 @@ pub fn timeline(journey: &Journey) -> Vec<TimelineEvent> {
     let mut events = Events(Vec::new());
     events.add(submission.created_at, Happened::Submitted, format!("generation 1{}", first_lane(journey)));
     if let Some(at) = submission.swept_at {
-        let detail = "its history up to here was removed after its keeping time; what stands was kept";
+        let detail = "its history up to here was removed after the retention period; the current verdict was kept";
         events.add(at, Happened::Swept, detail.to_owned());
     }
     journey.intents.iter().for_each(|intent| events.of_intent(intent));
@@ -173,15 +173,15 @@ impl Events {
     fn of_result(&mut self, result: &ResultRow) {
         let name = attempt_name(result.judge_id);
         let via = match result.via.as_str() {
-            "stream" => "by callback, kept in Redis while PostgreSQL was silent",
-            "shadow" => "from its shadow rejudge, applied by hand",
+            "stream" => "by callback, buffered in Redis while PostgreSQL was unavailable",
+            "shadow" => "from its shadow rejudge, applied by an operator",
             _ => "by callback",
         };
         let reason = result.reason.as_deref().map(|reason| format!(": {reason}")).unwrap_or_default();
         let received = format!("result of attempt {name} {via}, {}{reason}", result.disposition);
         self.add(result.received_at, Happened::Callback, received);
         if result.disposition == "applied" {
-            let detail = format!("the result of attempt {name} stands for generation {}", result.generation);
+            let detail = format!("the result of attempt {name} is the verdict of generation {}", result.generation);
             self.add(result.applied_at, Happened::Applied, detail);
         }
     }

@@ -138,7 +138,7 @@ fn a_full_history_is_listed_in_order() {
     assert_eq!(words(&journey), expected);
     let events = timeline(&journey);
     assert_eq!(events[4].detail, "attempt 00000000000000000000000000000007 with status 201 after 12 ms, now finished");
-    assert!(events[6].detail.contains("kept in Redis"));
+    assert!(events[6].detail.contains("buffered in Redis"));
 }
 
 #[test]

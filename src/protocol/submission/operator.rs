@@ -27,14 +27,14 @@ pub enum Refusal {
 impl fmt::Display for Refusal {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
-            Refusal::NotParked(State::Judged) => f.write_str(
-                "it is judged, not parked: nothing waits to be sent again; rejudge it to have it judged anew",
-            ),
+            Refusal::NotParked(State::Judged) => {
+                f.write_str("it is judged, not parked; rejudge it to have it judged again")
+            }
             Refusal::NotParked(State::Cancelled) => {
                 f.write_str("it is cancelled, not parked; rejudge it to have it judged after all")
             }
-            Refusal::NotParked(state) => write!(f, "it is {state}, not parked: it is on its way already"),
-            Refusal::VerdictStands => f.write_str("its verdict stands: nothing is under way that could be cancelled"),
+            Refusal::NotParked(state) => write!(f, "it is {state}, not parked: it is already being processed"),
+            Refusal::VerdictStands => f.write_str("it is already judged: there is nothing to cancel"),
             Refusal::CancelledAlready => f.write_str("it is cancelled already"),
             Refusal::NotJudged(State::Cancelled) => f.write_str("it is cancelled, so it is not counted anyway"),
             Refusal::NotJudged(state) => {

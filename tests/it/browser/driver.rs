@@ -24,7 +24,7 @@ pub struct Browser {
 
 impl Drop for Browser {
     fn drop(&mut self) {
-        // The browser hangs on a pipe of its driver's and ends with it.
+        // The browser is attached to its driver by a pipe and exits with it.
         self.driver.kill().ok();
         self.driver.wait().ok();
     }
@@ -103,7 +103,7 @@ impl Browser {
         self.until(&format!("document.body.innerText.includes({})", json!(text))).await;
     }
 
-    /// Clicks what a selector finds, as a person would: it must be there and not be covered.
+    /// Clicks what a selector finds, as a user would: it must be there and not be covered.
     pub async fn press(&self, selector: &str) {
         let element = self.until(&format!("document.querySelector({})", json!(selector))).await;
         self.ask(&format!("/element/{}/click", element[ELEMENT].as_str().unwrap()), &json!({})).await;

@@ -1,6 +1,6 @@
 //! The dashboard as people use it: a real browser, the whole service, real stores. What it answers to whom is in `http/dashboard`.
 //!
-//! Pictures of every page are left in `target/tmp/dashboard`, for a person to look at.
+//! Pictures of every page are left in `target/tmp/dashboard`, for manual review.
 
 mod driver;
 mod polling;
@@ -125,7 +125,7 @@ fn an_operator_finds_what_is_stuck_follows_it_redrives_a_group_and_rejudges() {
         browser.until_it_says("2 match.").await;
         browser.until(&format!("document.querySelector('dialog').innerText.includes('{}')", refused[0])).await;
         browser.press("dialog button[value=yes]").await;
-        browser.until_it_says("nothing waits for a person here").await;
+        browser.until_it_says("No dead letter matches.").await;
         for id in &refused {
             read_until(&dashboard.client, &dashboard.stack.base_url(), id, "judged").await;
         }
@@ -142,7 +142,7 @@ fn an_operator_finds_what_is_stuck_follows_it_redrives_a_group_and_rejudges() {
     });
 }
 
-/// The judge has changed its mind about all three: an operator sees that before anything changes, and lets two of the verdicts stand.
+/// All three verdicts would change. An operator reviews the differences and applies two of them.
 async fn compare_and_apply(dashboard: &Dashboard) {
     let browser = &dashboard.browser;
     let other = "update judge_requests set body = replace(body, 'verdict: accepted', 'verdict: wrong_answer')";
@@ -151,7 +151,7 @@ async fn compare_and_apply(dashboard: &Dashboard) {
     browser.write("[name='selection.problem_id']", "1000").await;
     browser.press("[name=shadow]").await;
     browser.press("form.act button").await;
-    browser.until_it_says("3 match. They are judged again beside what stands.").await;
+    browser.until_it_says("3 match. They are judged again for comparison.").await;
     browser.press("dialog button[value=yes]").await;
     browser.until_it_says("An operator applies the new verdicts or discards them.").await;
     let rows = "[...document.querySelectorAll('tr[data-key]')].map((row) => row.lastChild.innerText).sort().join()";
@@ -175,7 +175,7 @@ async fn compare_and_apply(dashboard: &Dashboard) {
     browser.press("dialog button[value=yes]").await;
     browser.until("!document.querySelector('dialog') && !document.querySelector(\"form[data-url$=':apply']\")").await;
     dashboard.go(&batch).await;
-    browser.until(&format!("{rows} === 'Applied,Applied,Left out by hand'")).await;
+    browser.until(&format!("{rows} === 'Applied,Applied,Left out by an operator'")).await;
     dashboard.go("submissions?verdict=wrong_answer").await;
     browser.until("document.querySelectorAll('tr[data-key]').length === 2").await;
 }
@@ -305,7 +305,7 @@ fn behind_a_proxy_that_adds_a_prefix_everything_leads_on_and_is_live() {
     });
 }
 
-/// A row that can never be published, as a person finds it.
+/// A row that can never be published, as an operator finds it.
 const QUARANTINED: &str = "
     with submission as (
         update submissions set last_sequence = last_sequence + 1 where state = 'judged' returning id, generation, last_sequence

@@ -1,4 +1,4 @@
-//! A proxy as operators have one: the service stands below a prefix that it knows nothing of.
+//! A reverse proxy that serves the service under a prefix unknown to it.
 
 use actix_web::http::header;
 use actix_web::{App, HttpRequest, HttpResponse, HttpServer, web};

@@ -1,4 +1,4 @@
-//! The callback door: what an authentic callback may bring.
+//! The callback endpoint: what an authentic callback may bring.
 
 use judge_relay::protocol::SubmissionId;
 
@@ -48,7 +48,7 @@ fn odd_bodies() -> Vec<(Vec<u8>, Option<&'static str>)> {
 
 #[test]
 fn an_authentic_body_is_never_answered_with_an_error_and_always_leaves_an_outcome() {
-    // So many useless results in a row are no sick judge here.
+    // These consecutive failures must not mark the judge as unhealthy.
     let options = Options { variables: vec![("JUDGE_RELAY_STREAK_MAX", "1000")], ..Options::default() };
     on_relay(options, async |relay| {
         for (body, verdict) in odd_bodies() {

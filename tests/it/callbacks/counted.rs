@@ -1,4 +1,4 @@
-//! The callback door: every callback is counted once, by what it was answered for.
+//! The callback endpoint: every callback is counted once, by what it was answered for.
 
 use std::collections::BTreeMap;
 use std::process::Command;

@@ -1,4 +1,4 @@
-//! The callback door from outside: who is believed, and what each callback does.
+//! The callback endpoint from outside: authentication, and the effect of each callback.
 
 mod bodies;
 mod counted;

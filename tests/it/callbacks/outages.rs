@@ -1,4 +1,4 @@
-//! The callback door: what is stored before the answer while a store is away.
+//! The callback endpoint: what is stored before the answer while a store is away.
 
 use std::time::{Duration, Instant};
 
@@ -39,7 +39,7 @@ fn with_postgresql_away_a_finish_waits_in_redis_and_is_applied_when_it_is_back()
             assert_eq!(relay.engine().streams.depth("results").await.unwrap().length, 1);
             assert_eq!(relay.standing(id).await, "judging 1 ∅");
             relay.postgresql.restore();
-            // By the loop behind the door alone: a second reader of the same pending list would repeat what it has in hand.
+            // Only the applier's own loop applies it: a second reader of the same pending list would repeat work in flight.
             relay.until("select via, disposition from results", "stream applied").await;
             assert_eq!(relay.standing(id).await, "judged 1 accepted");
             assert_eq!(

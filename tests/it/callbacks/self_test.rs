@@ -1,4 +1,4 @@
-//! The service finds out whether its own callback door can be reached through `BASE_URL`.
+//! The service finds out whether its own callback endpoint can be reached through `BASE_URL`.
 
 use std::net::TcpListener;
 use std::sync::Arc;

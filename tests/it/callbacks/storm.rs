@@ -1,4 +1,4 @@
-//! The callback door: a controller that cannot stop sending finishes of one attempt fills no disk, and is heard all the same.
+//! The callback endpoint: endless finishes of one attempt do not fill the disk, and still take effect.
 
 use futures_util::StreamExt;
 use futures_util::stream::iter;
@@ -12,7 +12,7 @@ use super::{at_controller, client, deliver};
 const COUNT: usize = 1_000;
 const KEPT: &str = "select count(*), count(*) filter (where disposition = 'applied') from results";
 
-/// Posts them side by side; each is taken, at the second try if the door was busy.
+/// Posts them concurrently, retrying if the endpoint is busy.
 async fn storm(url: &str, body: impl Fn(usize) -> Vec<u8>) {
     let one = async |number: usize| {
         let body = body(number);
@@ -27,7 +27,7 @@ fn another(kind: &str, number: usize) -> Vec<u8> {
     text.replacen(r#""time":15"#, &format!(r#""time":{number}"#), 1).into_bytes()
 }
 
-/// At least so many are counted: what was sent again because its answer was late may be two.
+/// At least this many are counted: what was sent again because its answer was late may be two.
 async fn counted(relay: &Relay, column: &str, count: usize) {
     relay.until(&format!("select sum({column}) >= {count} from judge_attempts"), "t").await;
 }

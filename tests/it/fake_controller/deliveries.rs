@@ -107,7 +107,7 @@ async fn whatever_is_not_a_complete_2xx_in_time_comes_again() {
         (|| Act::SayAndClose(CUT.to_owned()), Outcome::Broken),
         (|| Act::Say(CUT.to_owned()), Outcome::TimedOut),
     ];
-    // Side by side, because each of them waits for the retry clock.
+    // Concurrently, because each of them waits for the retry clock.
     futures_util::future::join_all(failures.map(|(failure, outcome)| async move {
         let sink = Sink::new(move |before, _| if before == 0 { failure() } else { Act::status(204) });
         let controller = run(&sink).await;

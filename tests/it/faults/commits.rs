@@ -104,7 +104,7 @@ fn no_order_rests_on_a_sequence_a_transaction_number_or_a_notification() {
         let numbers = "select count(*) from information_schema.columns
                        where table_schema = 'public' and (is_identity = 'YES' or udt_name in ('xid', 'xid8', 'pg_lsn'))";
         assert_eq!(relay.database.row(numbers).await, "0");
-        // Everything was submitted by SQL, nobody was told, and it is judged all the same.
+        // Everything was submitted by SQL, nobody was told, and it is judged anyway.
         for _ in 0..3 {
             relay.database.execute(&by_sql(new_id(), "// verdict: ac")).await;
         }

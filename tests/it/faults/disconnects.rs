@@ -44,7 +44,7 @@ pub(super) fn api(pool: &Pool, store_limit: Duration) -> web::Data<Api> {
 /// Who calls: a token that has to be looked up.
 const CALLER: &str = "somebody-with-a-token";
 
-/// A request that was dropped after so many polls, or its status.
+/// A request that was dropped after this many polls, or its status.
 async fn cut(pool: &Pool, request: TestRequest, polls: usize) -> Option<u16> {
     let api = api(pool, Duration::from_secs(60));
     let app = init_service(App::new().configure(|config| configure(config, api))).await;

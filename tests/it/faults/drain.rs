@@ -1,4 +1,4 @@
-//! The end of a process in good order: what it still answers, what it finishes, what it gives back, and in which order.
+//! Graceful shutdown: what a process still answers, finishes and releases, and in which order.
 
 use judge_relay::embedded::fake_controller::When;
 use judge_relay::embedded::stores::{PrivatePostgres, PrivateRedis, StoreOptions};
@@ -27,7 +27,7 @@ async fn a_process_that_is_asked_to_end_is_alive_and_not_ready_takes_callbacks_f
     service.submit("waits-for-its-callback", "// verdict: never").await;
     until(&database, "select count(*) from judge_attempts where state = 'accepted'", "1").await;
     let finish_url = service.controller.with_journal(|journal| journal.jobs().next().unwrap().finish_url.clone());
-    // The second POST is under way while the process is asked to end.
+    // The second POST is in progress while the process is asked to end.
     service.controller.set(|s| s.create_delay = When::Next(1).with(3.0));
     service.submit("under-way", "// verdict: ac").await;
     until(&database, "select count(*) from judge_attempts where state = 'sending'", "1").await;
@@ -41,10 +41,10 @@ async fn a_process_that_is_asked_to_end_is_alive_and_not_ready_takes_callbacks_f
     assert_eq!(rows(&database, "select state from submissions where verdict = 'accepted'").await, ["judged"]);
     assert!(
         rows(&database, "select 1 from judge_attempts where state = 'sending'").await.len() == 1,
-        "still under way"
+        "still in flight"
     );
     assert_eq!(service.ended().await.code(), Some(0), "{}", service.log());
-    // The POST was waited for and written down; nothing is leased, nothing is half done, nobody is taken for alive.
+    // The POST was waited for and recorded; nothing is leased, nothing is half done, nobody is taken for alive.
     let sending = "select count(*) from judge_attempts where state in ('sending', 'ambiguous')";
     assert_eq!(rows(&database, sending).await, ["0"]);
     assert_eq!(rows(&database, "select count(*) from outbox_events where claimed_by is not null").await, ["0"]);

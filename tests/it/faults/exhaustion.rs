@@ -1,4 +1,4 @@
-//! When there is no more of something: who comes then is told to come again, at once, and nothing hangs.
+//! Exhausted resources: callers are asked at once to retry, and nothing hangs.
 
 use std::time::Duration;
 

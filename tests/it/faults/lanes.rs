@@ -1,4 +1,4 @@
-//! Lanes that are hot: whose turn it is does not depend on how much waits.
+//! Busy lanes: fairness does not depend on the size of the backlog.
 
 use judge_relay::actors::Engine;
 use judge_relay::store::outbox::claim_lanes;

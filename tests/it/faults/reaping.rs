@@ -7,7 +7,7 @@ use crate::harness::engine::{Options, Relay, on_relay};
 const LANE: &str = "judge:default";
 const DEAD: &str = "somebody who died";
 
-/// So many entries that nobody can read, handed out to somebody who has died.
+/// Unreadable entries that are pending under a dead consumer.
 async fn unreadable(relay: &Relay, number: usize) {
     let mut redis = relay.raw_redis().await;
     let key = relay.engine().streams.key(LANE);
@@ -43,7 +43,7 @@ fn an_entry_that_was_buried_and_not_acked_stays_one_letter() {
     const LETTERS: &str = "select count(*), count(distinct stream_id) from dead_letters";
     on_relay(Options::default(), async |relay| {
         unreadable(relay, 3).await;
-        // A copy that nobody acked is what a reaper leaves that dies between letter and ack.
+        // A reaper that dies between the dead letter and the ack leaves an unacknowledged copy.
         let mut redis = relay.raw_redis().await;
         let key = relay.engine().streams.key(LANE);
         let copy = format!("{key}:copy");

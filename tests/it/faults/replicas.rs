@@ -65,7 +65,7 @@ fn a_process_that_was_paused_beyond_its_lease_overwrites_nothing_of_its_successo
         assert_eq!(publish(&successor, batch).await.published, 5);
         let rows = "select event_id, claim_fence, published_at, stream_id, available_at from outbox_events order by 1";
         let before = relay.database.rows(rows).await;
-        // It goes on as if nothing had happened: its clock was stopped, too, so that it believes in its lease.
+        // It continues as if nothing had happened: its clock was stopped, too, so that it believes in its lease.
         let report = publish(relay.engine(), paused).await;
         assert_eq!(report.published, 0, "{report:?}");
         assert_eq!(relay.database.rows(rows).await, before);

@@ -1,4 +1,4 @@
-//! Commands to Redis that were dropped while they were under way: the next one on the connection gets its own answer.
+//! Commands to Redis that were dropped while they were in progress: the next one on the connection gets its own answer.
 
 use std::time::Duration;
 

@@ -35,7 +35,7 @@ pub struct Answer {
 }
 
 impl Service {
-    /// Starts it; comes back when it is ready.
+    /// Starts it; returns when it is ready.
     pub async fn start(variables: &[(&str, &str)], log_filter: &str) -> Service {
         let service = Service::spawn(variables, log_filter);
         let started = Instant::now();

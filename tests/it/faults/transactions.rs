@@ -38,7 +38,7 @@ fn while_redis_is_silent_no_transaction_is_open_and_submissions_are_taken() {
         let rows = outbox::claim_lanes(&engine.pool, engine.instance, lease, &lane).await.unwrap();
         relay.redis.hang();
         for _ in 0..10 {
-            // The cable notices before the first byte is sent.
+            // The TCP proxy notices before the first byte is sent.
             tokio::task::yield_now().await;
         }
         let has_ended = Cell::new(false);

@@ -1,4 +1,4 @@
-//! A relay without running loops: real stores behind cables, the fake controller, the real callback door, and passes that a test
+//! A relay without running loops: real stores behind TCP proxies, the fake controller, the real callback endpoint, and passes that a test
 //! calls by hand.
 
 use std::net::TcpListener;
@@ -30,7 +30,7 @@ pub const PATIENCE: Duration = Duration::from_secs(180);
 /// Every stream of a fresh schema.
 pub const STREAMS: [&str; 5] = ["judge:contest", "judge:default", "judge:rejudge", "events", "results"];
 
-/// Whoever has beaten has done so for long enough to take others for dead.
+/// Backdates the heartbeats, so that every replica has been alive long enough to declare others dead.
 const LONG_ALIVE: &str = "update instances set started_at = started_at - interval '1 minute'";
 
 /// How a relay is made.
@@ -53,15 +53,15 @@ impl Default for Options {
 pub struct Relay {
     /// The process under test.
     pub process: Process,
-    /// The tables, seen past the cables.
+    /// Direct access to the tables, bypassing the proxies.
     pub database: TestDatabase,
     /// The controller.
     pub fake: FakeController,
-    /// The cable to PostgreSQL.
+    /// The TCP proxy to PostgreSQL.
     pub postgresql: Proxy,
-    /// The cable to Redis.
+    /// The TCP proxy to Redis.
     pub redis: Proxy,
-    /// The cable to the controller.
+    /// The TCP proxy to the controller.
     pub to_controller: Proxy,
     door: ServerHandle,
     silent: Registry,
@@ -106,7 +106,7 @@ impl Relay {
         Relay { process, database, fake, postgresql, redis, to_controller, door, silent }
     }
 
-    /// The process ends without a word; another one starts.
+    /// Kills the process and starts another.
     pub async fn die(&mut self) {
         let dead = self.engine().instance;
         self.database.execute(&format!("delete from instances where instance_id = '{dead}'")).await;
@@ -131,7 +131,7 @@ impl Relay {
         self.process.poller.publish_due().await.expect("the rows are published");
     }
 
-    /// A desk that takes another address for the controller's.
+    /// Dispatcher state that uses another controller URL.
     pub fn desk_towards(&self, controller_url: &str) -> Desk {
         super::process::desk(self.config_towards(controller_url))
     }
@@ -290,12 +290,12 @@ impl Relay {
         }
     }
 
-    /// State, attempts used and standing verdict of a submission.
+    /// State, attempts used and current verdict of a submission.
     pub async fn standing(&self, id: SubmissionId) -> String {
         self.database.row(&format!("select state, attempts_used, verdict from submissions where id = '{}'", id.0)).await
     }
 
-    /// A Redis connection past the cable.
+    /// A Redis connection that bypasses the proxy.
     pub async fn raw_redis(&self) -> redis::aio::MultiplexedConnection {
         redis::Client::open(&*self.database.stores.redis_url)
             .expect("a Redis URL")
@@ -318,7 +318,7 @@ impl Relay {
         }
     }
 
-    /// How many jobs the controller has written down.
+    /// How many jobs the controller has recorded.
     pub fn jobs(&self) -> u64 {
         self.fake.with_journal(|journal| journal.counters.created)
     }

@@ -1,8 +1,8 @@
-//! A server that lives and does nothing, as on a machine that hangs: connections stay open and new ones are taken, and no answer comes.
+//! Suspends a server, as on a hung machine: connections stay open and new ones are accepted, but nothing answers.
 
 use rustix::process::{Pid, Signal, kill_process};
 
-/// The processes that are held still. They go on when this is dropped.
+/// The processes that are held still. They continue when this is dropped.
 pub struct Frozen(Vec<Pid>);
 
 impl Frozen {

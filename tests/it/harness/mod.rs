@@ -1,5 +1,4 @@
-//! What every integration test stands on.
-//! Not a mock of anything: the stores are real servers.
+//! The shared setup of the integration tests. The stores are real servers, not mocks.
 
 pub mod command;
 pub mod database;

@@ -24,7 +24,7 @@ use uuid::Uuid;
 
 use super::database::TestDatabase;
 
-/// What one process holds of the engine; a test may let it die and go on with another.
+/// What one process holds of the engine; a test may let it die and continue with another.
 pub struct Process {
     /// What its actors share.
     pub engine: Arc<Engine>,
@@ -36,7 +36,7 @@ pub struct Process {
     pub monitor: tokio::sync::Mutex<controller_monitor::ControllerMonitor>,
     /// Applies what waits in Redis.
     pub bench: Bench,
-    /// Takes over from the dead.
+    /// Takes over the entries of dead replicas.
     pub reaper: pel_reaper::PelReaper,
     /// Handles what the reaper took from a lane.
     pub dispatcher: Addr<JudgeDispatcher>,
@@ -75,7 +75,7 @@ impl Process {
         }
     }
 
-    /// A desk that remembers nothing.
+    /// Fresh dispatcher state.
     pub fn fresh_desk(&self) -> Desk {
         Desk::new(Arc::clone(&self.engine), controller(&self.engine))
     }
@@ -98,7 +98,7 @@ pub fn controller(engine: &Arc<Engine>) -> Controller {
     Controller::new(Arc::clone(&engine.config), tls)
 }
 
-/// A dispatcher's desk with an engine of its own.
+/// Dispatcher state with its own engine.
 pub fn desk(config: Config) -> Desk {
     let engine = engine(&Arc::new(config));
     Desk::new(Arc::clone(&engine), controller(&engine))
@@ -144,7 +144,7 @@ pub fn reborn(engine: &Engine, instance: Uuid) -> Arc<Engine> {
     })
 }
 
-/// The two actors behind the callback door.
+/// The two actors behind the callback endpoint.
 pub(super) fn front(engine: &Arc<Engine>, registry: &Registry) -> Addr<CallbackVerifier> {
     let arbiter = Arbiter::current();
     let for_applier = Arc::clone(engine);

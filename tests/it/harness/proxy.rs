@@ -1,28 +1,27 @@
-//! A cable between the code under test and a server, which a test can cut, leave silent and mend.
-//! Not the cable itself: what cannot be laid fails the test here.
+//! Wraps `TcpProxy` for tests: a proxy that cannot start fails the test.
 
 use std::net::SocketAddr;
 use std::ops::Deref;
 
 use judge_relay::embedded::tcp_proxy::TcpProxy;
 
-/// One cable. It ends when this is dropped.
+/// One TCP proxy. It ends when this is dropped.
 pub struct Proxy(TcpProxy);
 
 impl Proxy {
-    /// A cable to the PostgreSQL of this URL, and the URL that leads through it.
+    /// A TCP proxy to the PostgreSQL of this URL, and the URL that leads through it.
     pub async fn before_postgresql(url: &str) -> (Proxy, String) {
         let (tcp_proxy, through) = TcpProxy::before_postgresql(url).await.expect("a cable to PostgreSQL");
         (Proxy(tcp_proxy), through)
     }
 
-    /// A cable to the Redis of this URL, and the URL that leads through it.
+    /// A TCP proxy to the Redis of this URL, and the URL that leads through it.
     pub async fn before_redis(url: &str) -> (Proxy, String) {
         let (tcp_proxy, through) = TcpProxy::before_redis(url).await.expect("a cable to Redis");
         (Proxy(tcp_proxy), through)
     }
 
-    /// A cable to a port of this machine.
+    /// A TCP proxy to a port of this machine.
     pub async fn before(address: SocketAddr) -> Proxy {
         Proxy(TcpProxy::before(address).await.expect("a cable"))
     }

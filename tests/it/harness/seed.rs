@@ -1,5 +1,4 @@
-//! Submissions, attempts and finishes as the service would have them.
-//! Not shortcuts around the store: everything goes in through its own functions.
+//! Creates submissions, attempts and finishes through the store's own functions.
 
 use std::time::Duration;
 

@@ -4,7 +4,7 @@
 use std::future::poll_fn;
 use std::task::Poll;
 
-/// Polls at most so many times, as often as the work is woken, then drops it. `None`: it was dropped.
+/// Polls at most this many times, as often as the work is woken, then drops it. `None`: it was dropped.
 pub async fn polled<T>(work: impl Future<Output = T>, polls: usize) -> Option<T> {
     let mut work = Box::pin(work);
     let mut left = polls;

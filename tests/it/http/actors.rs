@@ -1,6 +1,6 @@
-//! `/v1/admin/actors`: what is answered when there is nobody to order, or nothing of that name.
+//! `/v1/admin/actors`: the responses for unknown actors and processes.
 //!
-//! What an order does is shown by `operate::actors`.
+//! `operate::actors` tests the effect of commands.
 
 use judge_relay::store::instances::actors::{ActorSnapshot, report};
 use judge_relay::store::instances::heartbeat;

@@ -1,4 +1,4 @@
-//! Commands that are carried out later: replays of events, and the keys with which replays and batches are made.
+//! Commands that are executed later: replays of events, and the keys with which replays and batches are made.
 
 use serde_json::{Value, json};
 
@@ -19,7 +19,7 @@ async fn the_same_key_and_body_are_the_same_command_and_another_body_is_refused(
     let scene = scene().await;
     for path in [BATCHES, REPLAYS] {
         let body = json!({"selection": {"problem_id": "p"}, "reason": "new tests"});
-        // The order of members makes no difference.
+        // The order of fields makes no difference.
         let same = r#"{ "reason": "new tests", "selection": { "problem_id": "p" } }"#;
         let first = scene.keyed(path, "k", &body).await;
         assert_eq!((first.status, first.header("idempotency-replayed")), (201, None), "{first:?}");

@@ -149,7 +149,7 @@ async fn pages(scene: &Scene) -> Vec<String> {
     pages
 }
 
-/// So many submissions are over, and none of them is anything to a page but those that it lists.
+/// The number of finished submissions. A page may read only those that it lists.
 const HISTORY: usize = 30_000;
 const HISTORY_IS_SETTLED: &str = "
     with mark as (
@@ -158,7 +158,7 @@ const HISTORY_IS_SETTLED: &str = "
         on conflict (destination) do update set settled_until = excluded.settled_until returning 1
     )
     select count(*)::text from mark";
-/// A session tells what it has read when it ends, at the latest; the one that is left is told to.
+/// A session reports its read statistics when it ends at the latest; the remaining one is asked to flush them.
 const ENDED: &str = "
     select count(pg_terminate_backend(pid))::text from pg_stat_activity
     where datname = current_database() and pid <> pg_backend_pid()";
@@ -168,7 +168,7 @@ const READ: &str = "
     from pg_stat_user_tables where coalesce(seq_tup_read, 0) + coalesce(idx_tup_fetch, 0) > 10000";
 
 impl Scene {
-    /// Nobody has anything left to tell of what he has read.
+    /// Waits until all sessions have reported their read statistics.
     async fn all_is_told(&self) {
         let begun = Instant::now();
         while self.one(ENDED).await != "0" {

@@ -10,7 +10,7 @@ use super::{ADMIN, CLIENT, Scene, token_row};
 const LETTERS: &str = "/v1/admin/dead-letters";
 
 impl Scene {
-    /// A letter with a payload, about this submission or nobody; the submission is not parked with it.
+    /// A dead letter with a payload, about this submission or nobody; the submission is not parked with it.
     async fn letter(&self, number: u32, submission: Option<&str>) {
         let letter = DeadEntry {
             boundary: "ResultApplier",

@@ -46,7 +46,7 @@ async fn an_accepted_submission_is_committed_with_its_intent_and_wakes_the_relay
 async fn the_same_key_and_body_get_the_same_answer_again() {
     let scene = Scene::set().await;
     let first = scene.submit("k1", &submission()).await;
-    // The order of outer members and the layout of the request's text are no difference.
+    // The order of outer fields and the layout of the request's text are no difference.
     let text = format!(
         "{{\"request\": {}, \"user_id\":\"\\u0075\", \"scope\":null, \"problem_id\":\"p\"}}",
         serde_json::to_string_pretty(&request()).expect("JSON")
@@ -283,7 +283,7 @@ async fn without_postgresql_a_caller_is_told_to_come_again_and_nothing_else() {
     assert_eq!(scene.wakes(), 0);
 }
 
-/// Two statements are under way and wait for a lock; what comes meanwhile shares the next one, and each caller gets its own answer.
+/// Two statements are in progress and wait for a lock; what comes meanwhile shares the next one, and each caller gets its own answer.
 #[actix::test]
 async fn submissions_that_come_while_others_are_written_are_committed_together() {
     const MANY: usize = 40;
@@ -320,7 +320,7 @@ async fn submissions_that_come_while_others_are_written_are_committed_together()
     assert!(transactions <= 5, "{transactions} transactions for {MANY} submissions");
 }
 
-/// Whoever writes for others may hang up in the middle: they are written by the next, once.
+/// If the caller that writes a batch disconnects, the next caller writes the others' submissions, once.
 #[actix::test]
 async fn a_caller_who_hangs_up_while_he_writes_for_others_costs_them_nothing() {
     let database = TestDatabase::fresh().await;
@@ -328,7 +328,7 @@ async fn a_caller_who_hangs_up_while_he_writes_for_others_costs_them_nothing() {
     let keys = ["first", "second", "writer", "other"];
     let [first, second, writer, other] = keys.map(|key| Arc::new(new_submission(key)));
     let submit = |item| Box::pin(intake.submit("judge", item));
-    // These two have the pens.
+    // These two hold the write slots.
     let mut writing = [submit(&first), submit(&second)];
     let (mut writes_both, mut waits) = (submit(&writer), submit(&other));
     for call in writing.iter_mut().chain([&mut writes_both, &mut waits]) {
@@ -364,7 +364,7 @@ async fn a_key_that_an_open_transaction_holds_does_not_hold_up_the_others() {
     let intake = Intake::new(Pool::new(&database.stores.database_url, &patient).expect("a pool"));
     let items = ["held", "held too", "free", "held", "free too"].map(|key| Arc::new(new_submission(key)));
     let mut calls: Vec<_> = items.iter().map(|item| Box::pin(intake.submit("judge", item))).collect();
-    // The first two have the pens, the others are written together.
+    // The first two hold the write slots; the others are written together.
     for call in &mut calls {
         assert!(poll!(call).is_pending());
     }
@@ -384,7 +384,7 @@ async fn what_postgresql_does_not_take_fails_alone() {
     let intake = Intake::new(database.pool.clone());
     let items = ["first", "second", "good", "refused", "better"];
     let items = items.map(|key| Arc::new(NewSubmission { user_id: key.to_owned(), ..new_submission(key) }));
-    // Two have the pens before the others come, so that those are written together.
+    // Two take the write slots first, so that the others are written together.
     let mut calls: Vec<_> = items.iter().map(|item| Box::pin(intake.submit("judge", item))).collect();
     for call in &mut calls {
         assert!(poll!(call).is_pending());

@@ -1,4 +1,4 @@
-//! `GET /v1/submissions/{id}` at every place of a submission's way, which the store's own functions lead it along.
+//! `GET /v1/submissions/{id}` at every processing stage. The store's own functions advance the submission.
 
 use std::time::Duration;
 

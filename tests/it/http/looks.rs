@@ -1,4 +1,4 @@
-//! What people look through: the outbox, processes, the record of actions; and tokens that are replaced without a gap.
+//! Lists of the outbox, processes and audit log, and token rotation.
 
 use serde_json::{Value, json};
 

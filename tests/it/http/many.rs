@@ -1,4 +1,4 @@
-//! Lists with every condition, counts, and what is done to all that a selection has: previewed, carried out, on record.
+//! Lists with every condition, counts, and what is done to all that a selection has: previewed, executed, on record.
 
 use serde_json::{Value, json};
 

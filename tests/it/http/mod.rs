@@ -1,5 +1,5 @@
 //! The HTTP API on a real server with a real PostgreSQL, seen from outside.
-//! Not the callback door and not the actors.
+//! Not the callback endpoint and not the actors.
 
 mod actors;
 mod batches;
@@ -287,7 +287,7 @@ pub fn with(pointer: &str, value: Value) -> Value {
     body
 }
 
-/// The submission without the member at a JSON pointer.
+/// The submission without the field at a JSON pointer.
 pub fn without(pointer: &str) -> Value {
     let mut body = submission();
     let (parent, name) = pointer.rsplit_once('/').expect("a pointer");

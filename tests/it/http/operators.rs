@@ -66,9 +66,9 @@ async fn a_parked_submission_is_redriven_once_and_the_second_call_says_why_not()
     let status_url = answer.json()["status_url"].as_str().expect("an address").to_owned();
     assert_eq!(scene.get(&status_url, CLIENT).await.json()["state"], "pending");
     let again = scene.act(OPERATOR, &path, &Value::Null).await.problem(409);
-    assert_eq!(again["detail"], "Nothing was changed: it is pending, not parked: it is on its way already.");
+    assert_eq!(again["detail"], "Nothing was changed: it is pending, not parked: it is already being processed.");
     let record = "operator of judge: submission.redrive: done: 1; \
-                  operator of judge: submission.redrive: it is pending, not parked: it is on its way already: 0";
+                  operator of judge: submission.redrive: it is pending, not parked: it is already being processed: 0";
     assert_eq!(scene.one(RECORD).await, record);
 }
 

@@ -108,7 +108,7 @@ fn every_address_for_operators_has_its_command() {
     }
 }
 
-/// Nobody and nothing has these names, so whoever may call does no harm.
+/// These names do not exist, so an authorised call changes nothing.
 fn filled(path: &str) -> String {
     path.replace("{id}", "01890000-0000-7000-8000-000000000000").replace("{name}", "nobody")
 }

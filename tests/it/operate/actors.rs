@@ -1,4 +1,4 @@
-//! Actors: what every process tells of its own, and orders that every process obeys.
+//! Actors: the status that each process reports, and the operator commands that it executes.
 
 use judge_relay::embedded::fake_controller::Config as FakeConfig;
 use judge_relay::embedded::ports::free_port;
@@ -59,7 +59,7 @@ fn two_services_tell_of_their_actors_and_obey_an_order_and_fail_on_purpose_only_
         let registries = [stack.service.registry(), other.registry()];
         let (status, answer) = call(&other, "POST", &format!("{ACTORS}/OutboxPoller:restart"), &Value::Null).await;
         assert_eq!((status, answer["orders"].as_array().unwrap().len()), (202, 2), "{answer}");
-        // The one who carries orders out obeys one that concerns himself, once.
+        // Steward executes a command for its own restart exactly once.
         let restart = run_on(&url, &["actors", "--json", "restart", "Steward"]);
         assert_eq!((restart.status.code(), obeyed(&restart.stdout)), (Some(0), vec![true, true]), "{restart:?}");
         for registry in registries {

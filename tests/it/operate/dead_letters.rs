@@ -41,7 +41,7 @@ async fn a_letter_that_a_submission_is_parked_on_stays_open_until_the_submission
     assert!(matches!(&refused[0].answer, Answered::Refused(why) if why.contains("parked")), "{refused:?}");
     assert_eq!(violations(&database.client).await.len(), 1, "only its event has not left");
 
-    // A letter of an earlier generation is nothing that the new one waits on.
+    // A dead letter of an earlier generation is nothing that the new one waits on.
     database.execute("update dead_letters set generation = 1").await;
     database.rejudge(submission).await;
     database.execute("update dead_letters set resolved_at = null, resolved_by = null, resolution = null").await;
@@ -72,7 +72,7 @@ async fn a_dismissal_and_a_parking_at_the_same_time_leave_a_letter_for_what_wait
     };
     keep(&database.pool, &letter).await.unwrap();
     database.redrive(submission).await;
-    // The same entry is met again while its letter of before, reopened here, is being dismissed.
+    // The same entry is met again while its dead letter of before, reopened here, is being dismissed.
     database.execute("update dead_letters set resolved_at = null, resolved_by = null, resolution = null").await;
     let ids = letter_ids(&database).await;
     let (kept, dismissed) = tokio::join!(keep(&database.pool, &letter), dismiss(&database.pool, &ids, &DISMISSAL));

@@ -1,4 +1,4 @@
-//! Lanes: every replica obeys what an operator sets, and the command line says the same as the API.
+//! Lanes: every replica applies what an operator sets, and the command line says the same as the API.
 
 use std::sync::Arc;
 

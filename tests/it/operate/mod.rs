@@ -1,5 +1,5 @@
-//! What people do by hand to the relay itself: actors, lanes, dead letters, quarantine, replays of events.
-//! Not who may do it over HTTP: that is in `http`.
+//! Operator actions on the relay itself: actors, lanes, dead letters, quarantine, replays of events. Not who may do it
+//! over HTTP: that is in `http`.
 
 mod actors;
 mod command_line;

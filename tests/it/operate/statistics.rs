@@ -1,4 +1,4 @@
-//! Statistics of the journey: each moment is counted once, in its stage and lane, whoever counts and whenever it dies.
+//! Statistics: each event is counted once, in its stage and lane, whichever replica counts and whenever it crashes.
 
 use std::collections::BTreeMap;
 

@@ -1,4 +1,4 @@
-//! The status: what needs a person comes first, whoever asks and whatever runs.
+//! The status lists problems first, with or without a running service.
 
 use std::sync::Arc;
 use std::time::Instant;
@@ -30,7 +30,7 @@ async fn what_needs_a_person_comes_first_and_the_books_balance_at_the_end() {
     database.submit_all(&[new_submission("waits")]).await;
     let well = run(&database, &["status"]);
     let text = String::from_utf8(well.stdout).unwrap();
-    assert!(well.status.success() && text.starts_with("Nothing needs a person."), "{text}");
+    assert!(well.status.success() && text.starts_with("Nothing needs attention."), "{text}");
     let ends = "processes: pod-1\nsubmissions: 1 committed = 0 judged + 1 open + 0 parked + 0 cancelled + 0 removed\n";
     assert!(text.ends_with(ends), "{text}");
 
@@ -39,7 +39,7 @@ async fn what_needs_a_person_comes_first_and_the_books_balance_at_the_end() {
     assert_eq!((first_problem(&noted), code), ("Lane contest is paused; waiting in it: 0", 0), "{noted}");
     database.parked(new_submission("parked")).await;
     let (urgent, code) = json_of(&database, &["status", "--json"]);
-    assert_eq!((first_problem(&urgent), code), ("1 dead letters wait for a person", 1), "{urgent}");
+    assert_eq!((first_problem(&urgent), code), ("1 dead letters need an operator", 1), "{urgent}");
     assert_eq!(urgent["problems"].as_array().unwrap().len(), 2, "{urgent}");
 }
 
@@ -51,7 +51,7 @@ async fn more_judgers_are_advised_only_if_nothing_else_explains_the_wait() {
     let instance = Uuid::new_v4();
     for (change, expected) in [
         ("", "add judgers"),
-        ("update lanes set paused = true", "until somebody resumes it"),
+        ("update lanes set paused = true", "until it is resumed"),
         ("update lanes set updated_at = clock_timestamp()", "resumed or changed"),
         ("update lanes set in_flight_cap = 1", "in-flight cap"),
         ("delete from instances", "Start the service"),

@@ -24,7 +24,7 @@ fn replica(database_url: &str, redis_url: &str) -> Arc<Engine> {
     engine(&Arc::new(config(&variables_for(database_url, redis_url, "http://127.0.0.1:1", 1))))
 }
 
-/// Sends a command to the Redis of this replica, as a person would.
+/// Sends a command to the Redis of this replica, as an operator would.
 async fn by_hand<T: FromRedisValue>(engine: &Engine, command: &str) -> T {
     let client = redis::Client::open(engine.config.redis_url.expose()).unwrap();
     let mut connection = client.get_multiplexed_async_connection().await.unwrap();

@@ -57,7 +57,7 @@ fn entries_that_lost_their_consumer_are_taken_over_by_the_next_pass_and_no_other
                 relay.submit("// verdict: ac").await;
             }
             relay.publish().await;
-            // A living replica holds the second entry, and the last one is unread.
+            // A live replica holds the second entry, and the last one is unread.
             for reader in ["other", &engine.consumer(), "other"] {
                 engine.streams.read_new(reader, &[("judge:default".to_owned(), 1)]).await.unwrap();
             }

@@ -1,4 +1,4 @@
-//! Redrive: what is parked goes on in the same generation, what is not is left alone, and everything is on record.
+//! Redrive: what is parked continues in the same generation, what is not is left alone, and everything is on record.
 
 mod dead_letters;
 
@@ -76,9 +76,9 @@ async fn what_is_not_parked_is_refused_with_its_reason_and_not_touched() {
     database.cancel(cancelled).await;
     let before = database.rows("select s::text from submissions s order by id").await;
     for (submission, reason) in [
-        (pending, "it is pending, not parked: it is on its way already"),
-        (judging, "it is judging, not parked: it is on its way already"),
-        (judged, "it is judged, not parked: nothing waits to be sent again; rejudge it to have it judged anew"),
+        (pending, "it is pending, not parked: it is already being processed"),
+        (judging, "it is judging, not parked: it is already being processed"),
+        (judged, "it is judged, not parked; rejudge it to have it judged again"),
         (cancelled, "it is cancelled, not parked; rejudge it to have it judged after all"),
     ] {
         assert_eq!(database.redrive(submission).await, Answered::Refused(reason.to_owned()));

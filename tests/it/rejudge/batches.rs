@@ -1,4 +1,4 @@
-//! RejudgeRunner: what it selects and begins, how it goes on after a crash at any await, and what it leaves alone.
+//! RejudgeRunner: what it selects and begins, how it continues after a crash at any await, and what it leaves alone.
 
 use std::time::{Duration, Instant};
 
@@ -48,7 +48,7 @@ async fn run(relay: &Relay) {
     while pass(relay.engine()).await.expect("PostgreSQL answers") == Progress::More {}
 }
 
-/// Passes until so many items are begun: what died may hold the batch's lock until PostgreSQL has seen that it is gone.
+/// Passes until this many items are begun: what died may hold the batch's lock until PostgreSQL has seen that it is gone.
 async fn run_until_begun(relay: &Relay, id: Uuid, number: i64) {
     let started = Instant::now();
     loop {

@@ -53,7 +53,7 @@ async fn what_is_over_cannot_be_cancelled() {
     let database = TestDatabase::fresh().await;
     let judged = database.judged(new_submission("judged"), "Accepted").await.submission;
     let refused = |reason: &str| Answered::Refused(reason.to_owned());
-    let stands = refused("its verdict stands: nothing is under way that could be cancelled");
+    let stands = refused("it is already judged: there is nothing to cancel");
     assert_eq!(database.cancel(judged).await, stands);
     let cancelled = database.submit(1).await[0];
     database.cancel(cancelled).await;

@@ -1,4 +1,5 @@
-//! Rejudge and cancel: what stands stays until the new verdict, counters move by the difference, late results change nothing.
+//! Rejudge and cancel: the current verdict stays until the new verdict, counters move by the difference, late results
+//! change nothing.
 
 mod batches;
 mod cancel;
@@ -33,7 +34,7 @@ impl TestDatabase {
         assert_eq!(violations(&self.client).await, Vec::<String>::new());
     }
 
-    /// Rejudges and judges anew.
+    /// Rejudges and judges again.
     async fn judged_anew(&self, submission: SubmissionId, kind: &str) {
         self.rejudge(submission).await;
         let attempt = self.accepted(submission).await;

@@ -1,4 +1,4 @@
-//! Shadow batches: judged again beside what stands, compared, then applied or discarded; whoever dies, and whatever happens meanwhile.
+//! Shadow batches: rejudged for comparison, then applied or discarded, despite crashes and concurrent changes.
 
 use std::time::{Duration, Instant};
 

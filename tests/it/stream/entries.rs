@@ -1,4 +1,4 @@
-//! What stands in entries: finishes that wait, and entries that cannot be read.
+//! The content of entries: buffered finishes, and unreadable entries.
 
 use judge_relay::protocol::{Generation, JudgeId, SubmissionId};
 use judge_relay::stream::{JudgeRequested, SpilledFinish, StreamError, Undecodable};

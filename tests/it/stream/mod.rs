@@ -1,5 +1,5 @@
-//! Streams on real Redis: appended once, read, acked and deleted, taken over from the dead, and lost without a guess.
-//! Not what is done with an entry.
+//! Streams on real Redis: appending once, reading, acknowledging, takeover and loss detection. Other tests cover the
+//! handling of entries.
 
 mod entries;
 mod failover;
@@ -69,7 +69,7 @@ impl Test {
         self.streams.pending(LANE, "-", 100).await.unwrap()
     }
 
-    /// Appends so many and has them read by a consumer.
+    /// Appends this many and has them read by a consumer.
     async fn held_by(&self, consumer: &str, count: u128) -> Vec<Entry> {
         self.append(&(0..count).map(event).collect::<Vec<_>>()).await;
         let entries = self.read(consumer).await;

@@ -1,4 +1,4 @@
-//! Entries that somebody holds: taken over from the dead by one alone, given up, and never lost with a consumer.
+//! Pending entries: taken over by exactly one replica, released, and never lost with a consumer.
 
 use std::time::Duration;
 

@@ -212,7 +212,7 @@ impl Scene {
         }
     }
 
-    /// Waits until the boundary runs after so many restarts.
+    /// Waits until the boundary runs after this many restarts.
     pub async fn running_after(&self, restarts: u64) -> ActorStatus {
         let what = format!("it runs after {restarts} restarts");
         self.until(&what, |status| status.restarts == restarts && status.state == ActorState::Running).await

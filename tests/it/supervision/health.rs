@@ -44,12 +44,12 @@ async fn an_actor_in_back_off_for_longer_than_its_limit_is_not_ready_and_says_wh
     policy.back_off_max = Duration::from_secs(3600);
     let scene = Scene::set(policy, Plan::with_pass(async |_, _| Ok(Progress::Idle)));
     scene.until_registry("it is ready", |registry| registry.ready().is_ok()).await;
-    // Its loop sleeps for an hour, which is no silence; but a crash ends that excuse.
+    // An announced sleep of an hour keeps it ready, but not after a crash.
     scene.registry.inject(NAME, Fault::Panic);
     scene.until("it backs off", |status| status.back_off_ms.is_some()).await;
     scene.until_registry("it is not ready", |registry| registry.ready().is_err()).await;
     let reason = reasons(&scene.registry).join(", ");
-    let expected = "boundary is backing off after a failure, its last turn was ";
+    let expected = "boundary is backing off after a failure, it last made progress ";
     assert!(reason.starts_with(expected), "{reason}");
     scene.registry.restart(NAME);
     scene.until_registry("it is ready again", |registry| registry.ready().is_ok()).await;

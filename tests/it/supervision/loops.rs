@@ -86,7 +86,7 @@ async fn a_loop_that_is_lost_while_its_actor_lives_is_a_hang_and_begins_anew() {
     let status = scene.running_after(1).await;
     let failure = status.last_failure.unwrap();
     assert_eq!(failure.kind, FailureKind::Hang);
-    assert!(failure.text.starts_with("its loop took no turn for"), "{}", failure.text);
+    assert!(failure.text.starts_with("its loop made no progress for"), "{}", failure.text);
     scene.until("the loop works again", |later| later.passes > status.passes).await;
 }
 

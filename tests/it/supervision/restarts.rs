@@ -1,4 +1,4 @@
-//! An actor that panics, stops or hangs goes on, with its addresses and its queue.
+//! An actor that panics, stops or hangs continues, with its addresses and its queue.
 
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
@@ -53,7 +53,7 @@ async fn an_actor_that_stops_itself_goes_on() {
 
 #[actix::test]
 async fn an_actor_that_takes_no_turn_any_more_is_hung_and_goes_on() {
-    survives(Fail::Hang, FailureKind::Hang, "it took no turn for 200ms").await;
+    survives(Fail::Hang, FailureKind::Hang, "it made no progress for 200ms").await;
 }
 
 #[actix::test]
@@ -173,10 +173,10 @@ async fn an_ordered_restart_waits_for_the_pass_and_for_what_is_in_hand() {
     let mut policy = quick(Escalation::EndProcess);
     (policy.hang_after, policy.passes.limit) = (Duration::from_secs(3600), Duration::from_secs(1800));
     let scene = Scene::set(policy, plan);
-    scene.until("the pass runs", |status| status.waits_for.contains("the end of the pass")).await;
+    scene.until("the pass runs", |status| status.waits_for.contains("the end of its current pass")).await;
     scene.registry.restart(NAME);
     for (number, gate) in (0..).zip(gates.iter()) {
-        scene.until("it finishes", |status| status.waits_for.contains("when what it has in hand is done")).await;
+        scene.until("it finishes", |status| status.waits_for.contains("its current work to finish")).await;
         assert_eq!((scene.status().restarts, ended.load(Ordering::SeqCst)), (0, number));
         gate.notify_one();
         scene.until("that is done", |_| ended.load(Ordering::SeqCst) > number).await;

@@ -102,7 +102,7 @@ const follow = () => {
     }
   });
 };
-// A page that gets no place for live updates reloads its content, and then asks for a place again.
+// A page that gets no slot for live updates reloads its content, and then asks for a slot again.
 const poll = async () => {
   if (!document.hidden) await look().catch(() => lit(false));
   follow();
@@ -141,7 +141,7 @@ const bodyOf = (form) => {
     if (field.dataset.kind === 'item') (place[name] ??= []).push(text);
     else place[name] = text;
   }
-  // Whatever page of the differences it stands on.
+  // Includes rows on other pages of the differences.
   if (form.dataset.changes !== undefined && leftOut().size) body.except = [...leftOut()].map((id) => JSON.stringify(id));
   return body;
 };
@@ -154,7 +154,7 @@ const printed = (part) => {
 
 const keyOfThisCommand = () => [...crypto.getRandomValues(new Uint8Array(16))].map((byte) => byte.toString(16)).join('-');
 
-// A proxy in between says what it has to say in a page of its own.
+// A proxy may answer with its own error page.
 const saidBy = (answer, text) => {
   try {
     return text ? JSON.parse(text) : {};
@@ -273,7 +273,7 @@ const inShort = (one) => ({
   user: one.user_id,
 });
 
-// Commands over many say how many are left for another call, or where that one begins. Answers with the last one and all that was refused.
+// Repeats a bulk command while its response has a remainder or a cursor. Returns the last response and all refusals.
 const carriedOut = async (form, body) => {
   const refused = [];
   for (;;) {
@@ -296,7 +296,7 @@ const act = async (form, button) => {
   const { done, refused } = await carriedOut(form, body);
   if (form.dataset.reveal) await ask(words.once, [make('p', { class: 'code' }, String(done[form.dataset.reveal]))]);
   if (form.dataset.then) {
-    // Behind the id stands the tenant, if another one was named.
+    // The tenant follows the id, if another one was named.
     const [place, query] = form.dataset.then.split('?');
     return location.assign(`${place}${done.id}${query ? `?${query}` : ''}`);
   }

@@ -157,19 +157,19 @@ fn what_a_finish_does_in_each_state() {
 }
 
 const ACTIONS: &str = "\
-a person asks of      redrive                          cancel
+operator command      redrive                          cancel
 pending               it is pending, not parked        cancelled 2
   after a verdict     it is pending, not parked        judged 1
 judging               it is judging, not parked        cancelled 2
   after a verdict     it is judging, not parked        judged 1
-judged                it is judged, not parked         its verdict stands
+judged                it is judged, not parked         it is already judged
 parked                done                             cancelled 2
   after a verdict     done                             judged 1
 cancelled             it is cancelled, not parked      it is cancelled already
 ";
 
 fn actions() -> String {
-    let mut text = format!("{:22}{:33}{}\n", "a person asks of", "redrive", "cancel");
+    let mut text = format!("{:22}{:33}{}\n", "operator command", "redrive", "cancel");
     let short = |refusal: Refusal| refusal.to_string().split([':', ';']).next().unwrap_or_default().to_owned();
     for state in State::ALL {
         let standing = standing(state, 3, 0);
