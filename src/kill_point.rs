@@ -101,16 +101,16 @@ mod armed {
 
     /// The armed point and its remaining count.
     static DEATH: LazyLock<Option<(KillPoint, AtomicU64)>> = LazyLock::new(|| {
-        let wish = std::env::var(VARIABLE).ok()?;
-        let death = read(&wish);
+        let setting = std::env::var(VARIABLE).ok()?;
+        let death = read(&setting);
         if death.is_none() {
-            log::error!("{VARIABLE}={wish:?} is not a kill point; use a value like appended:3");
+            log::error!("{VARIABLE}={setting:?} is not a kill point; use a value like appended:3");
         }
         death
     });
 
-    pub(super) fn read(wish: &str) -> Option<(KillPoint, AtomicU64)> {
-        let (name, passing) = wish.split_once(':')?;
+    pub(super) fn read(setting: &str) -> Option<(KillPoint, AtomicU64)> {
+        let (name, passing) = setting.split_once(':')?;
         let point = KillPoint::ALL.into_iter().find(|point| point.names().0 == name)?;
         let passing: u64 = passing.parse().ok()?;
         (passing > 0).then(|| (point, AtomicU64::new(passing)))

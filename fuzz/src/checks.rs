@@ -53,7 +53,7 @@ fn is_signed_as_received(body: &str) {
 fn depth(value: &Value) -> usize {
     match value {
         Value::Array(items) => 1 + items.iter().map(depth).max().unwrap_or(0),
-        Value::Object(object) => 1 + object.iter().map(|(_, member)| depth(member)).max().unwrap_or(0),
+        Value::Object(object) => 1 + object.iter().map(|(_, field)| depth(field)).max().unwrap_or(0),
         _ => 0,
     }
 }
@@ -72,7 +72,7 @@ fn is_same(ours: &Value, theirs: &Theirs) -> bool {
             ours.len() == theirs.len() && ours.iter().zip(theirs).all(|(ours, theirs)| is_same(ours, theirs))
         }
         (Value::Object(ours), Theirs::Object(theirs)) => {
-            let has = |(key, member): (&String, &Theirs)| ours.get(key).is_some_and(|ours| is_same(ours, member));
+            let has = |(key, field): (&String, &Theirs)| ours.get(key).is_some_and(|ours| is_same(ours, field));
             ours.len() == theirs.len() && theirs.iter().all(has)
         }
         _ => false,
@@ -106,7 +106,7 @@ fn has_nul(kept: &Theirs) -> bool {
     match kept {
         Theirs::String(text) => text.contains('\0'),
         Theirs::Array(items) => items.iter().any(has_nul),
-        Theirs::Object(members) => members.iter().any(|(name, member)| name.contains('\0') || has_nul(member)),
+        Theirs::Object(fields) => fields.iter().any(|(name, field)| name.contains('\0') || has_nul(field)),
         _ => false,
     }
 }

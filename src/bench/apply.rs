@@ -40,11 +40,11 @@ pub(super) async fn measure(options: &Options, progress: Progress<'_>) -> anyhow
         let prepare = at_controller(&here.pool, TENANT, round * count, count, BATCH);
         observed(&here, prepare, async |lives| timed(by_service_and_summed(&here.pool, &lives)).await).await
     };
-    let floor = async |round| {
+    let baseline = async |round| {
         let prepare = at_controller(&here.pool, baseline::TENANT, round * count, count, BATCH);
-        observed(&here, prepare, async |lives| timed(by_floor(&here.pool, &lives)).await).await
+        observed(&here, prepare, async |lives| timed(by_baseline(&here.pool, &lives)).await).await
     };
-    let rounds = Rounds::run(("apply", "apply, results", count), options, progress, service, floor).await?;
+    let rounds = Rounds::run(("apply", "apply, results", count), options, progress, service, baseline).await?;
     baseline::publish_all_events(&here.pool).await?;
     here.verify(TENANT, Stage::Judged, count * options.rounds).await?;
     here.verify(baseline::TENANT, Stage::Judged, count * options.rounds).await?;
@@ -94,7 +94,7 @@ pub(super) async fn by_service(pool: &Pool, lives: &[SubmissionSet]) -> anyhow::
     Ok(())
 }
 
-async fn by_floor(pool: &Pool, lives: &[SubmissionSet]) -> anyhow::Result<()> {
+async fn by_baseline(pool: &Pool, lives: &[SubmissionSet]) -> anyhow::Result<()> {
     let mut connection = pool.get().await?;
     for lives in lives {
         baseline::applied(&mut connection, lives, FINISH).await?;

@@ -15,11 +15,11 @@ use crate::store::Pool;
 use crate::store::tooling::baseline::{self, Stage, SubmissionSet};
 
 /// The baseline's connections: more gain nothing on few cores.
-const FLOOR_CONNECTIONS: usize = 4;
+const BASELINE_CONNECTIONS: usize = 4;
 /// The baseline's rows per statement.
-const FLOOR_ROWS: usize = 100;
+const BASELINE_ROWS: usize = 100;
 /// Callbacks in progress at once: as many as the baseline has in flight.
-const CONCURRENCY: usize = FLOOR_CONNECTIONS * FLOOR_ROWS;
+const CONCURRENCY: usize = BASELINE_CONNECTIONS * BASELINE_ROWS;
 /// As many as the fake controller sends at once.
 const FEW: usize = 32;
 /// Rows per statement where work is prepared.
@@ -57,13 +57,13 @@ fn addresses(here: &Installation, lives: &[SubmissionSet]) -> anyhow::Result<Vec
 
 /// Measures callbacks.
 pub(super) async fn measure(options: &Options, progress: Progress<'_>) -> anyhow::Result<Vec<Figure>> {
-    let plan = Plan { connections: u32::try_from(FLOOR_CONNECTIONS)? + 1, ..Plan::default() };
+    let plan = Plan { connections: u32::try_from(BASELINE_CONNECTIONS)? + 1, ..Plan::default() };
     let here = Installation::start(plan).await?;
     let clients = Clients::new(&[], CONCURRENCY, Job::default());
     let count = options.submissions;
     let service = async |round| service_round(&here, &clients, round * count, count, CONCURRENCY).await;
-    let floor = async |round| floor_round(&here, round * count, count).await;
-    let rounds = Rounds::run(("callbacks", "callbacks answered", count), options, progress, service, floor).await?;
+    let baseline = async |round| baseline_round(&here, round * count, count).await;
+    let rounds = Rounds::run(("callbacks", "callbacks answered", count), options, progress, service, baseline).await?;
     let mut figures = rounds.figures();
     figures.push(beside_constant(&here, &clients, count, figures[0].figure).await?);
     let done = count * options.rounds;
@@ -114,17 +114,18 @@ async fn service_round(
 }
 
 /// The same effects, 100 per statement, from a few connections. The related records are also written, outside the measured time.
-async fn floor_round(here: &Installation, from: usize, count: usize) -> anyhow::Result<Effort> {
-    let prepare = at_controller(&here.pool, baseline::TENANT, from, count, FLOOR_ROWS);
+async fn baseline_round(here: &Installation, from: usize, count: usize) -> anyhow::Result<Effort> {
+    let prepare = at_controller(&here.pool, baseline::TENANT, from, count, BASELINE_ROWS);
     observed(here, prepare, async |lives| {
         let one_connection = async |part: usize| {
             let mut connection = here.pool.get().await?;
-            for lives in lives.iter().skip(part).step_by(FLOOR_CONNECTIONS) {
+            for lives in lives.iter().skip(part).step_by(BASELINE_CONNECTIONS) {
                 baseline::applied(&mut connection, lives, FINISH).await?;
             }
             anyhow::Ok(())
         };
-        let seconds = timed(async { try_join_all((0..FLOOR_CONNECTIONS).map(one_connection)).await.map(drop) }).await?;
+        let seconds =
+            timed(async { try_join_all((0..BASELINE_CONNECTIONS).map(one_connection)).await.map(drop) }).await?;
         for lives in &lives {
             baseline::publish_events(&mut *here.pool.get().await?, lives).await?;
         }

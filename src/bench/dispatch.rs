@@ -39,8 +39,8 @@ pub(super) async fn measure(options: &Options, progress: Progress<'_>) -> anyhow
     let tls = Arc::new(crate::tls::client_config(None)?);
     let controller = Controller::new(here.config()?, tls);
     let service = async |round| service_round(&here, count, round).await;
-    let floor = async |_| floor_round(&here, &controller, count).await;
-    let rounds = Rounds::run(("dispatch", "dispatch, jobs", count), options, progress, service, floor).await?;
+    let baseline = async |_| baseline_round(&here, &controller, count).await;
+    let rounds = Rounds::run(("dispatch", "dispatch, jobs", count), options, progress, service, baseline).await?;
     let created = here.controller.with_journal(|journal| journal.counters.created);
     let wanted = 2 * count * options.rounds;
     ensure!(usize::try_from(created)? == wanted, "the controller got {created} jobs instead of {wanted}");
@@ -51,7 +51,7 @@ async fn service_round(here: &Installation, count: usize, round: usize) -> anyho
     let request = Job::default().request;
     let prepare = async {
         baseline::pending(&here.pool, TENANT, round * count, count, &request, Duration::ZERO).await?;
-        relay::by_hand(here, "judge:default").await
+        relay::plain_loop(here, "judge:default").await
     };
     let effort = observed(here, prepare, async |()| {
         let created = here.controller.with_journal(|journal| journal.counters.created);
@@ -69,7 +69,7 @@ async fn service_round(here: &Installation, count: usize, round: usize) -> anyho
 }
 
 /// The service's own client posts the same job again and again; nothing is read or written beside it.
-async fn floor_round(here: &Installation, controller: &Controller, count: usize) -> anyhow::Result<Effort> {
+async fn baseline_round(here: &Installation, controller: &Controller, count: usize) -> anyhow::Result<Effort> {
     let request = Job::default().request;
     let post = async |_| {
         let (submission, judge_id) = (SubmissionId(uuid::Uuid::now_v7()), JudgeId(uuid::Uuid::new_v4()));

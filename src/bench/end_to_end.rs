@@ -14,9 +14,9 @@ use super::{CONTROLLER_CALLBACKS_PER_SECOND, Options, Progress, TENANT, median};
 use crate::store::tooling::baseline::{self, Judged, Stage, SubmissionSet};
 
 /// The baseline's connections: more gain nothing on few cores.
-const FLOOR_CONNECTIONS: usize = 4;
+const BASELINE_CONNECTIONS: usize = 4;
 /// The baseline's rows per statement.
-const FLOOR_ROWS: usize = 100;
+const BASELINE_ROWS: usize = 100;
 /// Two updates and a finish.
 const CALLBACKS_PER_JOB: f64 = 3.0;
 
@@ -30,7 +30,7 @@ const STEPS: [(&str, f64); 4] = [
 
 /// Measures the journey under load.
 pub(super) async fn measure(options: &Options, progress: Progress<'_>) -> anyhow::Result<Vec<Figure>> {
-    let plan = Plan { connections: u32::try_from(FLOOR_CONNECTIONS)? + 1, ..Plan::default() };
+    let plan = Plan { connections: u32::try_from(BASELINE_CONNECTIONS)? + 1, ..Plan::default() };
     let here = Installation::start(plan).await?;
     let clients = Clients::new(&here.urls, options.clients, Job::default());
     let each = options.submissions;
@@ -43,7 +43,7 @@ pub(super) async fn measure(options: &Options, progress: Progress<'_>) -> anyhow
         });
         effort.await
     };
-    let floor = async |round| floor_round(&here, round * each, each).await;
+    let floor = async |round| baseline_round(&here, round * each, each).await;
     let rounds = Rounds::run(("end_to_end", "end to end, verdicts", each), options, progress, service, floor).await?;
     verify(&here, each * options.rounds).await?;
     here.verify(baseline::TENANT, Stage::Judged, each * options.rounds).await?;
@@ -113,12 +113,12 @@ pub(super) async fn verify(here: &Installation, submissions: usize) -> anyhow::R
 }
 
 /// Runs only the SQL of as many submissions, 100 per statement, from a few connections.
-async fn floor_round(here: &Installation, first: usize, submissions: usize) -> anyhow::Result<Effort> {
+async fn baseline_round(here: &Installation, first: usize, submissions: usize) -> anyhow::Result<Effort> {
     let request = Job::default().request;
     let one_connection = async |part: usize| {
         let mut connection = here.pool.get().await?;
-        for from in (part * FLOOR_ROWS..submissions).step_by(FLOOR_CONNECTIONS * FLOOR_ROWS) {
-            let lives = SubmissionSet::new(baseline::TENANT, first + from, FLOOR_ROWS.min(submissions - from));
+        for from in (part * BASELINE_ROWS..submissions).step_by(BASELINE_CONNECTIONS * BASELINE_ROWS) {
+            let lives = SubmissionSet::new(baseline::TENANT, first + from, BASELINE_ROWS.min(submissions - from));
             baseline::submitted(&mut connection, &lives, &request).await?;
             baseline::sent(&mut connection, &lives).await?;
             baseline::applied(&mut connection, &lives, FINISH).await?;
@@ -128,7 +128,7 @@ async fn floor_round(here: &Installation, first: usize, submissions: usize) -> a
     };
     let began = Uuid::now_v7();
     observed(here, nothing(), async |()| {
-        try_join_all((0..FLOOR_CONNECTIONS).map(one_connection)).await?;
+        try_join_all((0..BASELINE_CONNECTIONS).map(one_connection)).await?;
         Ok(baseline::judged(&here.pool, baseline::TENANT, began).await?.seconds)
     })
     .await

@@ -41,18 +41,18 @@ pub(super) async fn measure(options: &Options, progress: Progress<'_>) -> anyhow
     let all = options.rounds * options.single;
     let journal = JournalDetail::Records { max: 10 * all.max(1) };
     let here = Installation::start(Plan { journal, ..Plan::default() }).await?;
-    let (mut service, mut floor) = (Taken::default(), Taken::default());
+    let (mut service, mut baseline) = (Taken::default(), Taken::default());
     for round in 0..options.rounds {
         progress(&format!("idle-latency: one submission at a time, round {}", round + 1));
         let numbers = round * options.single..(round + 1) * options.single;
         service.add(journeys(&here, numbers.clone()).await?);
-        floor.add(bare(&here, numbers).await?);
+        baseline.add(bare(&here, numbers).await?);
     }
     here.verify(TENANT, Stage::Judged, all).await?;
     here.verify(baseline::TENANT, Stage::Judged, all).await?;
     let latency = |id: &str, until: &str, share: f64, pick: fn(&Taken) -> &[Vec<f64>]| {
         let name = format!("idle, submit to {until}, p{:.0} ms", share * 100.0);
-        latency(&format!("idle_latency/{id}"), &name, share, pick(&service), pick(&floor))
+        latency(&format!("idle_latency/{id}"), &name, share, pick(&service), pick(&baseline))
     };
     let verdict = "verdict committed";
     Ok(vec![
@@ -72,8 +72,8 @@ async fn journeys(here: &Installation, numbers: Range<usize>) -> anyhow::Result<
         rest().await;
         sent_at.push(SystemTime::now());
         clients.submit(number).await?;
-        let is_told = |journal: &Journal| journal.jobs().nth(number).is_some_and(|job| job.finishes_delivered > 0);
-        controller.wait_until(LIMIT, is_told).await?;
+        let has_finished = |journal: &Journal| journal.jobs().nth(number).is_some_and(|job| job.finishes_delivered > 0);
+        controller.wait_until(LIMIT, has_finished).await?;
     }
     here.until_judged(Uuid::nil(), numbers.end).await?;
     let journal = controller.journal();
@@ -85,8 +85,8 @@ async fn journeys(here: &Installation, numbers: Range<usize>) -> anyhow::Result<
     );
     let mut taken = Vec::with_capacity(numbers.len());
     for (job, sent_at) in journal.jobs().skip(numbers.start).zip(sent_at) {
-        let is_told = |tried: &&CallbackRecord| tried.kind == CallbackKind::Finish && tried.outcome.is_delivered();
-        let mut finishes = journal.callbacks_of(job.number).filter(is_told);
+        let has_finished = |tried: &&CallbackRecord| tried.kind == CallbackKind::Finish && tried.outcome.is_delivered();
+        let mut finishes = journal.callbacks_of(job.number).filter(has_finished);
         let finish = finishes.next().context("a finish is missing in the controller's records")?;
         taken.push((since(sent_at, job.created_at), since(sent_at, finish.ended_at)));
     }

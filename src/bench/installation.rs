@@ -149,9 +149,9 @@ impl Installation {
     /// Errors: a replica has ended by itself.
     fn check_replicas(&mut self) -> anyhow::Result<()> {
         match self.replicas.iter_mut().find_map(Replica::unexpected_exit) {
-            Some(surprise) => {
+            Some(exit) => {
                 let log = std::fs::read_to_string(self.logs.path().join("replica-0.log")).unwrap_or_default();
-                Err(anyhow!("{surprise}: {}", log.lines().last().unwrap_or("no log output")))
+                Err(anyhow!("{exit}: {}", log.lines().last().unwrap_or("no log output")))
             }
             None => Ok(()),
         }

@@ -43,7 +43,7 @@ impl Job {
     }
 
     /// The submission of that number, without the braces around it.
-    fn members(&self, number: usize) -> String {
+    fn fields(&self, number: usize) -> String {
         let (problem, user) = (number / 7 % 100, number % 500);
         let lane = match self.lanes.get(number % self.lanes.len().max(1)) {
             Some(lane) => format!(r#""lane":"{lane}","#),
@@ -79,7 +79,7 @@ impl Clients {
     /// Submits one, whose key is its number. Errors: it was not accepted.
     pub(super) async fn submit(&self, number: usize) -> anyhow::Result<()> {
         let url = format!("{}/v1/submissions", self.urls[number % self.urls.len()]);
-        let body = format!("{{{}}}", self.job.members(number));
+        let body = format!("{{{}}}", self.job.fields(number));
         self.post(&url, &number.to_string(), body, StatusCode::ACCEPTED).await.map(drop)
     }
 
@@ -87,7 +87,7 @@ impl Clients {
     pub(super) async fn submit_batch(&self, numbers: std::ops::Range<usize>) -> anyhow::Result<()> {
         let url = format!("{}/v1/submissions:batch", self.urls[numbers.start % self.urls.len()]);
         let wanted = numbers.len();
-        let item = |number: usize| format!(r#"{{"idempotency_key":"{number}",{}}}"#, self.job.members(number));
+        let item = |number: usize| format!(r#"{{"idempotency_key":"{number}",{}}}"#, self.job.fields(number));
         let body = format!(r#"{{"items":[{}]}}"#, numbers.map(item).collect::<Vec<_>>().join(","));
         let answer = self.post(&url, "", body, StatusCode::OK).await?;
         let accepted = String::from_utf8_lossy(&answer).matches(r#""status":202"#).count();

@@ -67,7 +67,7 @@ impl Machine {
             ("Redis", self.redis.clone(), earlier.redis.clone()),
             ("build", self.profile.clone(), earlier.profile.clone()),
             ("version", self.version.clone(), earlier.version.clone()),
-            ("built", moment(self.built_at), moment(earlier.built_at)),
+            ("built", format_time(self.built_at), format_time(earlier.built_at)),
         ];
         let differs = pairs.into_iter().filter(|(_, now, then)| now != then);
         differs.map(|(what, now, then)| format!("{what}: {now} now, {then} then")).collect()
@@ -75,7 +75,7 @@ impl Machine {
 
     /// When it was measured, for people.
     pub(super) fn measured(&self) -> String {
-        moment(self.measured_at)
+        format_time(self.measured_at)
     }
 }
 
@@ -83,7 +83,7 @@ fn seconds(time: std::time::SystemTime) -> u64 {
     time.duration_since(std::time::UNIX_EPOCH).map_or(0, |since| since.as_secs())
 }
 
-fn moment(seconds: u64) -> String {
+fn format_time(seconds: u64) -> String {
     let time = i64::try_from(seconds).ok().and_then(|seconds| chrono::DateTime::from_timestamp(seconds, 0));
     time.map_or("unknown".to_owned(), |time| time.format("%Y-%m-%d %H:%M UTC").to_string())
 }

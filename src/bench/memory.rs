@@ -7,7 +7,7 @@ use super::installation::{Installation, Plan};
 use super::load::Job;
 use super::processor_time::resident_bytes;
 use super::report::{Figure, ratio};
-use super::rounds::so_many;
+use super::rounds::count_note;
 use super::{Options, Progress, TENANT};
 use crate::store::tooling::baseline::{self, Stage};
 
@@ -35,7 +35,7 @@ pub(super) async fn measure(options: &Options, progress: Progress<'_>) -> anyhow
     here.verify(TENANT, Stage::Sent, count).await?;
     let note = format!(
         "{}; {:.1} MiB before the first, {:.1} at most",
-        so_many(count, "jobs were at the controller"),
+        count_note(count, "jobs were at the controller"),
         idle / MEBIBYTE,
         most / MEBIBYTE
     );

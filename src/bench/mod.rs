@@ -143,13 +143,13 @@ impl Options {
 
     /// The options that differ from another run's, as sentences.
     fn differences(&self, earlier: &Options) -> Vec<String> {
-        let members = |options: &Options| match serde_json::to_value(options) {
-            Ok(serde_json::Value::Object(members)) => members,
+        let fields = |options: &Options| match serde_json::to_value(options) {
+            Ok(serde_json::Value::Object(fields)) => fields,
             _ => serde_json::Map::new(),
         };
-        let then = members(earlier);
+        let then = fields(earlier);
         let mut differences = Vec::new();
-        for (name, now) in members(self).into_iter().filter(|(_, value)| value.is_number()) {
+        for (name, now) in fields(self).into_iter().filter(|(_, value)| value.is_number()) {
             let then = then.get(&name).cloned().unwrap_or_default();
             if now != then {
                 differences.push(format!("{}: {now} now, {then} then", name.replace('_', " ")));

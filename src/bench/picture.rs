@@ -23,9 +23,9 @@ pub(super) fn svg(curve: &Curve) -> String {
     let height = TOP + PANEL + GAP + PANEL + BOTTOM;
     let [rate, wait] = curve.axis.measures();
     let label = escaped(curve.axis.label());
-    let told =
+    let describe =
         |point: &Point| format!("{}: {} and {}", print(point.size), print(point.per_second), print(point.p99_ms));
-    let points: Vec<String> = curve.points.iter().map(told).collect();
+    let points: Vec<String> = curve.points.iter().map(describe).collect();
     let mut picture = String::new();
     // Writing into a string cannot fail.
     write!(

@@ -15,7 +15,7 @@ const CONNECTIONS: u32 = 24;
 const WORKERS: usize = 2;
 
 /// The state of the inserting server.
-struct Desk {
+struct ServerState {
     pool: Pool,
     request: String,
     next: AtomicUsize,
@@ -29,10 +29,10 @@ pub(super) async fn beside_server<T>(
     work: impl AsyncFnOnce(&str) -> anyhow::Result<T>,
 ) -> anyhow::Result<T> {
     let pool = super::installation::pool(database_url, CONNECTIONS)?;
-    let desk = web::Data::from(Arc::new(Desk { pool, request: request.to_owned(), next: AtomicUsize::new(0) }));
+    let state = web::Data::from(Arc::new(ServerState { pool, request: request.to_owned(), next: AtomicUsize::new(0) }));
     let app = move || {
         App::new()
-            .app_data(desk.clone())
+            .app_data(state.clone())
             .route("/constant", web::post().to(async |_: web::Bytes| HttpResponse::Ok().finish()))
             .route("/insert", web::post().to(insert))
     };
@@ -51,9 +51,9 @@ pub(super) async fn beside_server<T>(
     done
 }
 
-async fn insert(desk: web::Data<Desk>, _: web::Bytes) -> HttpResponse {
-    let lives = SubmissionSet::new(baseline::TENANT, desk.next.fetch_add(1, Ordering::Relaxed), 1);
-    let inserted = async { baseline::submitted(&mut *desk.pool.get().await?, &lives, &desk.request).await };
+async fn insert(state: web::Data<ServerState>, _: web::Bytes) -> HttpResponse {
+    let lives = SubmissionSet::new(baseline::TENANT, state.next.fetch_add(1, Ordering::Relaxed), 1);
+    let inserted = async { baseline::submitted(&mut *state.pool.get().await?, &lives, &state.request).await };
     match inserted.await {
         Ok(()) => HttpResponse::Ok().finish(),
         Err(error) => HttpResponse::InternalServerError().body(error.to_string()),

@@ -22,8 +22,8 @@ pub(super) async fn measure(options: &Options, progress: Progress<'_>) -> anyhow
     let here = Installation::start(Plan::default()).await?;
     here.streams.create(baseline::DESTINATION).await?;
     let service = async |_| service_round(&here, options.events).await;
-    let floor = async |_| floor_round(&here, options.events).await;
-    let rounds = Rounds::run(("relay", "relay, events", options.events), options, progress, service, floor).await?;
+    let baseline = async |_| baseline_round(&here, options.events).await;
+    let rounds = Rounds::run(("relay", "relay, events", options.events), options, progress, service, baseline).await?;
     verify(&here, options.events * options.rounds).await?;
     Ok(rounds.figures())
 }
@@ -59,17 +59,17 @@ async fn service_round(here: &Installation, events: usize) -> anyhow::Result<Eff
     .await
 }
 
-async fn floor_round(here: &Installation, events: usize) -> anyhow::Result<Effort> {
+async fn baseline_round(here: &Installation, events: usize) -> anyhow::Result<Effort> {
     let prepare = async { Ok(baseline::seed_events(&here.pool, baseline::DESTINATION, events).await?) };
     observed(here, prepare, async |first| {
-        by_hand(here, baseline::DESTINATION).await?;
+        plain_loop(here, baseline::DESTINATION).await?;
         Ok(baseline::relayed(&here.pool, baseline::DESTINATION, first).await?.seconds)
     })
     .await
 }
 
 /// One loop that empties a destination: claim, append, mark.
-pub(super) async fn by_hand(here: &Installation, destination: &str) -> anyhow::Result<()> {
+pub(super) async fn plain_loop(here: &Installation, destination: &str) -> anyhow::Result<()> {
     let owner = Uuid::new_v4();
     loop {
         let rows = baseline::claim(&here.pool, owner, destination, BATCH).await?;

@@ -65,7 +65,7 @@ pub(super) struct Rounds {
     /// Items of each round, on each side.
     items: usize,
     pub(super) service: Vec<Effort>,
-    pub(super) floor: Vec<Effort>,
+    pub(super) baseline: Vec<Effort>,
 }
 
 impl Rounds {
@@ -75,15 +75,15 @@ impl Rounds {
         options: &Options,
         progress: Progress<'_>,
         mut service: impl AsyncFnMut(usize) -> anyhow::Result<Effort>,
-        mut floor: impl AsyncFnMut(usize) -> anyhow::Result<Effort>,
+        mut baseline: impl AsyncFnMut(usize) -> anyhow::Result<Effort>,
     ) -> anyhow::Result<Rounds> {
-        let mut rounds = Rounds { part, what, items, service: Vec::new(), floor: Vec::new() };
+        let mut rounds = Rounds { part, what, items, service: Vec::new(), baseline: Vec::new() };
         for round in 0..options.rounds {
-            let (ours, plain) = (service(round).await?, floor(round).await?);
-            let (rate, floor_rate) = (rounds.rate(&ours), rounds.rate(&plain));
-            progress(&format!("{what}, round {}: {}/s, floor {}", round + 1, print(rate), print(floor_rate)));
+            let (ours, plain) = (service(round).await?, baseline(round).await?);
+            let (rate, baseline_rate) = (rounds.rate(&ours), rounds.rate(&plain));
+            progress(&format!("{what}, round {}: {}/s, floor {}", round + 1, print(rate), print(baseline_rate)));
             rounds.service.push(ours);
-            rounds.floor.push(plain);
+            rounds.baseline.push(plain);
         }
         Ok(rounds)
     }
@@ -96,7 +96,7 @@ impl Rounds {
     pub(super) fn speed(&self) -> Figure {
         let rates = |efforts: &[Effort]| efforts.iter().map(|effort| self.rate(effort)).collect::<Vec<_>>();
         let (id, name) = (format!("{}/per_second", self.part), format!("{}/s", self.what));
-        Figure::in_rounds(&id, &name, rates(&self.service), rates(&self.floor))
+        Figure::in_rounds(&id, &name, rates(&self.service), rates(&self.baseline))
     }
 
     /// The parts of the processor time that a larger installation is planned by.
@@ -118,7 +118,7 @@ impl Rounds {
         };
         let compared = |id: &str, name: &str, pick: fn(&Effort) -> f64| {
             let (id, name) = (format!("{}/{id}", self.part), format!("  {name} each"));
-            Figure::beside(&id, &name, each(&self.service, pick), each(&self.floor, pick))
+            Figure::beside(&id, &name, each(&self.service, pick), each(&self.baseline, pick))
         };
         let cpu = |pick: fn(&Effort) -> f64| each(&self.service, pick);
         let parts = format!(
@@ -142,12 +142,12 @@ impl Rounds {
 
 /// A latency figure and its baseline, from the milliseconds per item in each round. A single pause of the machine
 /// affects the p99 of one round only.
-pub(super) fn latency(id: &str, name: &str, share: f64, ours: &[Vec<f64>], floor: &[Vec<f64>]) -> Figure {
+pub(super) fn latency(id: &str, name: &str, share: f64, ours: &[Vec<f64>], baseline: &[Vec<f64>]) -> Figure {
     let each = |rounds: &[Vec<f64>]| rounds.iter().map(|round| percentile(round, share)).collect::<Vec<_>>();
-    Figure::in_rounds(id, name, each(ours), each(floor))
+    Figure::in_rounds(id, name, each(ours), each(baseline))
 }
 
 /// How many were measured, for notes.
-pub(super) fn so_many(items: usize, what: &str) -> String {
+pub(super) fn count_note(items: usize, what: &str) -> String {
     format!("{} {what}", count(items as f64))
 }

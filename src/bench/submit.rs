@@ -53,11 +53,11 @@ async fn singles(
         let submit = load::all(round * count, count, options.clients, async |number| clients.submit(number).await);
         observed(here, nothing(), async |()| timed(submit).await).await
     };
-    let floor = async |_| {
+    let baseline = async |_| {
         let post = load::all(0, count, options.clients, async |_| clients.call_back(&insert, FINISH).await);
         observed(here, nothing(), async |()| timed(post).await).await
     };
-    let rounds = Rounds::run(("submit", "submissions taken", count), options, progress, service, floor).await?;
+    let rounds = Rounds::run(("submit", "submissions taken", count), options, progress, service, baseline).await?;
     Ok(rounds.figures())
 }
 
@@ -87,12 +87,12 @@ async fn batches(here: &Installation, options: &Options, progress: Progress<'_>)
         });
         observed(here, nothing(), async |()| timed(submit).await).await
     };
-    let floor = async |round| floor_round(here, round * count, count).await;
+    let baseline = async |round| baseline_round(here, round * count, count).await;
     let what = ("submit_batch", "submissions taken in batches", count);
-    Ok(Rounds::run(what, options, progress, service, floor).await?.figures())
+    Ok(Rounds::run(what, options, progress, service, baseline).await?.figures())
 }
 
-async fn floor_round(here: &Installation, from: usize, count: usize) -> anyhow::Result<Effort> {
+async fn baseline_round(here: &Installation, from: usize, count: usize) -> anyhow::Result<Effort> {
     let request = Job::default().request;
     let one_connection = async |part: usize| {
         let mut connection = here.pool.get().await?;

@@ -112,7 +112,7 @@ pub(super) fn dead_letters(arguments: &Arguments) -> ExitCode {
         Verb::List { which, limit, after } => {
             let filter = Filter { before: *after, ..which.filter() };
             let rows = dead_letters::list(pool, scope, &filter, *limit).await?;
-            let text = letter_table(&rows);
+            let text = dead_letter_table(&rows);
             Ok(CommandOutput::of(&rows, text, true))
         }
         Verb::Groups { which } => {
@@ -152,7 +152,7 @@ async fn show(pool: &Pool, scope: TenantScope<'_>, id: Uuid) -> StoreResult<Comm
         return Ok(refused(format!("tenant {} has no dead letter {id}", scope.tenant)));
     };
     let payload = payload.map(|bytes| String::from_utf8_lossy(&bytes).into_owned());
-    let mut text = letter_table(std::slice::from_ref(&letter));
+    let mut text = dead_letter_table(std::slice::from_ref(&letter));
     if let Some(payload) = &payload {
         text += &format!("\n\n{}", crate::visible::line(payload));
     }
@@ -200,7 +200,7 @@ fn said(handled: &[Handled], dry_run: bool) -> CommandOutput {
     CommandOutput::of(&lines, text, lines.iter().all(|line| !matches!(line.outcome, "refused" | "not found")))
 }
 
-fn letter_table(rows: &[DeadLetter]) -> String {
+fn dead_letter_table(rows: &[DeadLetter]) -> String {
     let row = |letter: &DeadLetter| {
         let submission = letter.submission_id.map(|id| id.to_string()).unwrap_or_default();
         let state = match (&letter.resolution, &letter.submission_state) {

@@ -92,15 +92,23 @@ fn text(status: &Status) -> String {
     });
     format!(
         "{problems}\n{lanes}\n\ncontroller: {state}{judgers}\nprocesses: {processes}\n{}",
-        books(&status.submissions)
+        reconciliation_counts(&status.submissions)
     )
 }
 
 /// Formats the reconciliation counts, which the metrics also show.
-fn books(books: &ReconciliationCounts) -> String {
-    let open = if books.is_cut_short { "many".to_owned() } else { (books.waiting + books.at_controller).to_string() };
+fn reconciliation_counts(reconciliation_counts: &ReconciliationCounts) -> String {
+    let open = if reconciliation_counts.is_cut_short {
+        "many".to_owned()
+    } else {
+        (reconciliation_counts.waiting + reconciliation_counts.at_controller).to_string()
+    };
     format!(
         "submissions: {} committed = {} judged + {open} open + {} parked + {} cancelled + {} removed",
-        books.committed, books.judged, books.parked, books.cancelled, books.removed
+        reconciliation_counts.committed,
+        reconciliation_counts.judged,
+        reconciliation_counts.parked,
+        reconciliation_counts.cancelled,
+        reconciliation_counts.removed
     )
 }

@@ -178,10 +178,10 @@ async fn show(pool: &Pool, tenant: &str, id: Uuid, (request, report): (bool, boo
         said.json["request"] = serde_json::from_str(&text).unwrap_or_default();
     }
     if report {
-        let told = reports::report_text(pool, tenant, id).await?.unwrap_or_default();
-        let told: serde_json::Value = serde_json::from_str(&told).unwrap_or_default();
-        said.text.push_str(&format!("\n\nreport:\n{told}"));
-        said.json["report"] = told;
+        let stored_report = reports::report_text(pool, tenant, id).await?.unwrap_or_default();
+        let stored_report: serde_json::Value = serde_json::from_str(&stored_report).unwrap_or_default();
+        said.text.push_str(&format!("\n\nreport:\n{stored_report}"));
+        said.json["report"] = stored_report;
     }
     Ok(said)
 }

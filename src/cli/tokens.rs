@@ -31,7 +31,7 @@ enum Verb {
         name: String,
         /// The token's role.
         #[arg(long, value_enum)]
-        role: RoleWord,
+        role: RoleName,
         #[command(flatten)]
         options: Options,
     },
@@ -79,7 +79,7 @@ impl Options {
 }
 
 #[derive(Clone, Copy, ValueEnum)]
-enum RoleWord {
+enum RoleName {
     /// The judge's back end: submits, and reads its submissions.
     Client,
     /// Reads submissions and the service's state.
@@ -90,13 +90,13 @@ enum RoleWord {
     Admin,
 }
 
-impl From<RoleWord> for Role {
-    fn from(word: RoleWord) -> Role {
+impl From<RoleName> for Role {
+    fn from(word: RoleName) -> Role {
         match word {
-            RoleWord::Client => Role::Client,
-            RoleWord::Viewer => Role::Viewer,
-            RoleWord::Operator => Role::Operator,
-            RoleWord::Admin => Role::Admin,
+            RoleName::Client => Role::Client,
+            RoleName::Viewer => Role::Viewer,
+            RoleName::Operator => Role::Operator,
+            RoleName::Admin => Role::Admin,
         }
     }
 }

@@ -292,9 +292,9 @@ fn storm(size: &Size, random: &mut Random) -> Plan {
 
 fn kill(size: &Size, random: &mut Random) -> Plan {
     const KILLS: usize = 20;
-    let mut moments: Vec<f64> = (0..KILLS).map(|_| size.seconds * (0.03 + 0.94 * random.fraction())).collect();
-    moments.sort_by(f64::total_cmp);
-    let kills = moments.into_iter().map(|at| {
+    let mut times: Vec<f64> = (0..KILLS).map(|_| size.seconds * (0.03 + 0.94 * random.fraction())).collect();
+    times.sort_by(f64::total_cmp);
+    let kills = times.into_iter().map(|at| {
         let act = Act::Kill { replica: random.below(size.replicas as u64) as usize, down: 0.2 };
         Fault { when: Trigger::Seconds(at), act }
     });

@@ -20,7 +20,7 @@ const PATIENCE: Duration = Duration::from_secs(120);
 /// Requests in progress at once.
 const CONCURRENCY: usize = 64;
 /// Unexpected answers that are kept.
-const SURPRISES_MAX: usize = 20;
+const ANOMALIES_MAX: usize = 20;
 
 /// One submission.
 #[derive(Clone, Debug)]
@@ -37,7 +37,7 @@ pub(super) struct Heard {
     /// Requests that got no answer, and were sent again.
     pub(super) unanswered: u64,
     /// Requests that were answered 503, and were sent again.
-    pub(super) told_to_wait: u64,
+    pub(super) asked_to_retry: u64,
     /// Answers that a valid submission must never get.
     pub(super) anomalies: Vec<String>,
     /// How long each single submission waited for its 202, repetitions included.
@@ -151,13 +151,13 @@ impl Client {
             let last = match self.send_once(path, key, body).await {
                 Ok((status, answer)) if status == expected => return Ok(answer),
                 Ok((503, answer)) => {
-                    self.heard.borrow_mut().told_to_wait += 1;
+                    self.heard.borrow_mut().asked_to_retry += 1;
                     anyhow!("503 {answer}")
                 }
                 Ok((status, answer)) => {
                     let said = format!("{} was answered {status}: {answer}", key.unwrap_or(path));
                     let mut heard = self.heard.borrow_mut();
-                    if heard.anomalies.len() < SURPRISES_MAX {
+                    if heard.anomalies.len() < ANOMALIES_MAX {
                         heard.anomalies.push(said.clone());
                     }
                     anyhow!(said)

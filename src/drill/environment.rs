@@ -113,7 +113,7 @@ impl DrillEnvironment {
         while self.load_balancer.ready() < self.replicas.len() {
             let anomalies = self.anomalies().await;
             if Instant::now() > deadline || !anomalies.is_empty() {
-                bail!("not all replicas are ready; {} {}", anomalies.join("; "), last_words(logs));
+                bail!("not all replicas are ready; {} {}", anomalies.join("; "), log_tails(logs));
             }
             tokio::time::sleep(LOOK_EVERY).await;
         }
@@ -207,7 +207,7 @@ struct Urls {
     redis: String,
     controller: String,
     /// Where the controller finds the service.
-    door: SocketAddr,
+    callback_base: SocketAddr,
 }
 
 async fn lay(
@@ -219,7 +219,10 @@ async fn lay(
 ) -> anyhow::Result<(Option<Proxies>, Urls)> {
     if !has_proxies {
         let (database, redis) = (database_url.to_owned(), redis_url.to_owned());
-        return Ok((None, Urls { database, redis, controller: controller.base_url(), door: load_balancer.address() }));
+        return Ok((
+            None,
+            Urls { database, redis, controller: controller.base_url(), callback_base: load_balancer.address() },
+        ));
     }
     let (postgres, database) = TcpProxy::before_postgresql(database_url).await?;
     let (redis, through_redis) = TcpProxy::before_redis(redis_url).await?;
@@ -227,7 +230,7 @@ async fn lay(
     let direct = controller.address().to_string();
     let through_proxy = controller.base_url().replace(&direct, &to_controller.address().to_string());
     let callbacks = TcpProxy::before(load_balancer.address()).await?;
-    let urls = Urls { database, redis: through_redis, controller: through_proxy, door: callbacks.address() };
+    let urls = Urls { database, redis: through_redis, controller: through_proxy, callback_base: callbacks.address() };
     Ok((Some(Proxies { postgres, redis, controller: to_controller, callbacks }), urls))
 }
 
@@ -235,7 +238,7 @@ fn variables(plan: &Plan, urls: &Urls, port: u16) -> Vec<(String, String)> {
     let mut variables = variables_for(&urls.database, &urls.redis, &urls.controller, port);
     // Callbacks come through the load balancer, whichever replica made the job.
     let own = [
-        ("BASE_URL", format!("http://{}", urls.door)),
+        ("BASE_URL", format!("http://{}", urls.callback_base)),
         ("JUDGE_RELAY_RETRY_BASE_MS", "200".to_owned()),
         ("JUDGE_RELAY_RETRY_MAX_MS", "2000".to_owned()),
         // A finish that waited in Redis and was forgotten there is only missed at its attempt's deadline, by default after ten minutes.
@@ -251,7 +254,7 @@ fn variables(plan: &Plan, urls: &Urls, port: u16) -> Vec<(String, String)> {
 }
 
 /// The last log line of each replica.
-fn last_words(logs: &Path) -> String {
+fn log_tails(logs: &Path) -> String {
     let files = std::fs::read_dir(logs).into_iter().flatten().flatten().map(|entry| entry.path());
     let last = |path: PathBuf| Some(std::fs::read_to_string(path).ok()?.lines().last()?.to_owned());
     files.filter_map(last).collect::<Vec<_>>().join("; ")

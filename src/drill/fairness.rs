@@ -91,8 +91,8 @@ impl Script {
     fn of(scene: &Scene, number: usize, course: &Course<'_>) -> Script {
         let user = |submission: Submission, kind: &str, lane: &str| {
             let Submission { key, mut body } = submission;
-            if let Some(members) = body.as_object_mut() {
-                members.remove("scope");
+            if let Some(fields) = body.as_object_mut() {
+                fields.remove("scope");
             }
             body["user_id"] = json!(kind);
             body["lane"] = json!(lane);

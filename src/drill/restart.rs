@@ -127,7 +127,7 @@ impl<'a> Saboteur<'a> {
 
     /// The failures are dealt to the replicas, which fail concurrently; each actor fails alone in its process.
     async fn run(&self, course: &Course<'_>) -> anyhow::Result<()> {
-        let (instances, actors) = self.crew().await?;
+        let (instances, actors) = self.instances_and_actors().await?;
         let failures = drawn(&actors, course.size.seconds >= WHOLE_SECONDS, &mut Random::new(course.seed));
         let of_replica = async |number: usize| {
             for (actor, action) in failures.iter().skip(number).step_by(instances.len()) {
@@ -141,13 +141,13 @@ impl<'a> Saboteur<'a> {
     }
 
     /// The process of each replica, in their order, and the names of the actors that every one of them has.
-    async fn crew(&self) -> anyhow::Result<(Vec<Uuid>, Vec<String>)> {
+    async fn instances_and_actors(&self) -> anyhow::Result<(Vec<Uuid>, Vec<String>)> {
         let deadline = Instant::now() + RECOVERY_LIMIT;
         loop {
-            let living = store::list(self.pool).await?;
+            let live = store::list(self.pool).await?;
             let of_replica = |number: usize| {
                 let name = DrillEnvironment::hostname(number);
-                living.iter().find(|process| process.hostname == name && !process.actors.is_empty())
+                live.iter().find(|process| process.hostname == name && !process.actors.is_empty())
             };
             let processes: Option<Vec<_>> = (0..self.environment.addresses.len()).map(of_replica).collect();
             if let Some(processes) = processes
@@ -175,8 +175,8 @@ impl<'a> Saboteur<'a> {
     async fn recovery(&self, replica: usize, instance: Uuid, actor: &str, action: ActorAction) -> anyhow::Result<f64> {
         let address = self.environment.addresses.get(replica).context("no such replica")?;
         let before = look(*address, actor).await?.restarts;
-        let wish = CommandRequest { actor, instance: Some(instance), action, by: "drill" };
-        match store::issue(self.pool, &wish).await? {
+        let command = CommandRequest { actor, instance: Some(instance), action, by: "drill" };
+        match store::issue(self.pool, &command).await? {
             IssueOutcome::Issued(_) => {}
             other => bail!("it was not ordered: {other:?}"),
         }

@@ -117,9 +117,9 @@ async fn once(plan: &Plan, course: &Course<'_>) -> anyhow::Result<DrillReport> {
 
 /// The counts of what was found.
 pub(super) fn summary(began: SystemTime, last_fault: Option<SystemTime>, findings: &Findings) -> DrillReport {
-    let since = |moment: SystemTime| {
+    let since = |instant: SystemTime| {
         let last = findings.last_verdict?;
-        Some(last.duration_since(moment).unwrap_or_default().as_secs_f64())
+        Some(last.duration_since(instant).unwrap_or_default().as_secs_f64())
     };
     DrillReport {
         submissions: findings.submissions,
@@ -140,14 +140,14 @@ async fn note_pace(report: &mut DrillReport, heard: &Heard, pool: &Pool) -> anyh
     let mut waits = heard.waits_ms.clone();
     waits.sort_by(f32::total_cmp);
     let rank = |share: f64| waits.get((share * waits.len() as f64) as usize).copied().map(f64::from);
-    let tally = totals::read(pool).await?;
+    let totals = totals::read(pool).await?;
     let pace = report.judged as f64 / report.seconds.max(f64::EPSILON);
     report.figures.push(Figure::new("verdicts in a second", pace, ""));
     let waits = [
         ("submit to 202, p50", rank(0.5)),
         ("submit to 202, p99", rank(0.99)),
-        ("commit to verdict, p50", tally.to_verdict_p50_ms),
-        ("commit to verdict, p99", tally.to_verdict_p99_ms),
+        ("commit to verdict, p50", totals.to_verdict_p50_ms),
+        ("commit to verdict, p99", totals.to_verdict_p99_ms),
     ];
     let figure = |(name, value): (&str, Option<f64>)| Some(Figure::new(name, value?, "ms"));
     report.figures.extend(waits.into_iter().filter_map(figure));
@@ -183,7 +183,7 @@ pub(super) fn note(report: &mut DrillReport, plan: &Plan, heard: &Heard, journal
         }
     };
     figure("submissions sent again because of no answer", heard.unanswered as f64);
-    figure("submissions sent again because of a 503", heard.told_to_wait as f64);
+    figure("submissions sent again because of a 503", heard.asked_to_retry as f64);
     figure("answers of the controller that the service did not get", unheard as f64);
     figure("callbacks on connections that broke", broken as f64);
     figure("callbacks refused or not answered in time", refused.len() as f64);

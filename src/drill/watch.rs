@@ -151,7 +151,7 @@ impl<'a> Watcher<'a> {
         let anomalies = self.environment.anomalies().await;
         let progress = totals::progress(&self.pool).await;
         let mut state = self.state.borrow_mut();
-        anomalies.iter().for_each(|surprise| (self.say)(surprise));
+        anomalies.iter().for_each(|anomaly| (self.say)(anomaly));
         state.anomalies.extend(anomalies);
         if let Ok(progress) = progress
             && progress != state.progress

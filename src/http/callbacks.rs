@@ -60,18 +60,18 @@ impl CallbackEndpoint {
 }
 
 /// Mounts the two callback routes and the route of the self-test.
-pub fn configure(service: &mut web::ServiceConfig, door: web::Data<CallbackEndpoint>) {
+pub fn configure(service: &mut web::ServiceConfig, endpoint: web::Data<CallbackEndpoint>) {
     service
-        .app_data(door)
+        .app_data(endpoint)
         .route("/heng/update/{submission_id}/{judge_id}", web::post().to(update))
         .route("/heng/finish/{submission_id}/{judge_id}", web::post().to(finish))
         .route("/heng/proof/{key_id}/{question}", web::post().to(prove));
 }
 
 /// Answers the self-test's challenge, which proves that this endpoint belongs to the same installation.
-async fn prove(path: web::Path<(String, Uuid)>, door: web::Data<CallbackEndpoint>) -> HttpResponse {
+async fn prove(path: web::Path<(String, Uuid)>, endpoint: web::Data<CallbackEndpoint>) -> HttpResponse {
     let (key_id, question) = path.into_inner();
-    match door.config.callbacks.keys.proof(&key_id, question) {
+    match endpoint.config.callbacks.keys.proof(&key_id, question) {
         Some(proof) => HttpResponse::Ok().body(proof),
         None => HttpResponse::NotFound().body("no such key"),
     }
@@ -81,28 +81,28 @@ async fn update(
     request: HttpRequest,
     path: web::Path<(String, String)>,
     payload: web::Payload,
-    door: web::Data<CallbackEndpoint>,
+    endpoint: web::Data<CallbackEndpoint>,
 ) -> HttpResponse {
-    receive(&door, CallbackKind::Update, &request, &path, payload).await
+    receive(&endpoint, CallbackKind::Update, &request, &path, payload).await
 }
 
 async fn finish(
     request: HttpRequest,
     path: web::Path<(String, String)>,
     payload: web::Payload,
-    door: web::Data<CallbackEndpoint>,
+    endpoint: web::Data<CallbackEndpoint>,
 ) -> HttpResponse {
-    receive(&door, CallbackKind::Finish, &request, &path, payload).await
+    receive(&endpoint, CallbackKind::Finish, &request, &path, payload).await
 }
 
 async fn receive(
-    door: &CallbackEndpoint,
+    endpoint: &CallbackEndpoint,
     kind: CallbackKind,
     request: &HttpRequest,
     (submission, judge_id): &(String, String),
     payload: web::Payload,
 ) -> HttpResponse {
-    let callback = match door.config.callbacks.keys.verify(kind, submission, judge_id, request.query_string()) {
+    let callback = match endpoint.config.callbacks.keys.verify(kind, submission, judge_id, request.query_string()) {
         Ok(callback) => callback,
         Err(rejection) => {
             count(kind, rejection.as_str());
@@ -111,14 +111,14 @@ async fn receive(
     };
     super::limits::connections::authenticated(request);
     let length = request.headers().get(header::CONTENT_LENGTH).and_then(|value| value.to_str().ok()?.parse().ok());
-    let Some(permits) = door.permits(length.unwrap_or(BODY_BYTES_MAX).min(BODY_BYTES_MAX)).await else {
+    let Some(permits) = endpoint.permits(length.unwrap_or(BODY_BYTES_MAX).min(BODY_BYTES_MAX)).await else {
         return again(kind, "busy");
     };
     let Some(body) = read(payload).await else { return again(kind, "body_incomplete") };
     let received_at = Instant::now();
     let limit = callback_verifier::answer_limit(body.len());
     let message = VerifyCallback { callback, body, received_at };
-    let stored = door.verifier.send(message).timeout(limit).await;
+    let stored = endpoint.verifier.send(message).timeout(limit).await;
     METRICS.callback_seconds.observe(received_at.elapsed().as_secs_f64());
     drop(permits);
     match stored {

@@ -40,10 +40,10 @@ impl<'de> Deserialize<'de> for Written<'de> {
 
             fn visit_map<A: MapAccess<'de>>(self, mut map: A) -> Result<Self::Value, A::Error> {
                 let mut fields = Vec::new();
-                while let Some(member) = map.next_entry::<String, &'de RawValue>()? {
+                while let Some(field) = map.next_entry::<String, &'de RawValue>()? {
                     // An object with more fields is already invalid because of the first ones.
                     if fields.len() < 2 * PROBLEMS_MAX {
-                        fields.push(member);
+                        fields.push(field);
                     }
                 }
                 Ok(Written(fields))

@@ -8,7 +8,7 @@ use super::error::InvalidField;
 use super::fields::id_problem;
 
 /// Maximum number of unknown parameters reported, so that the size of a response stays bounded.
-const STRANGERS_MAX: usize = 20;
+const UNKNOWN_MAX: usize = 20;
 
 /// The parameters as they were sent, decoded.
 pub(super) struct Query {
@@ -32,7 +32,7 @@ impl Query {
         let mut problems = Vec::new();
         let mut seen = HashSet::new();
         for (name, _) in &self.pairs {
-            if problems.len() < STRANGERS_MAX && !known.contains(&&**name) && seen.insert(name) {
+            if problems.len() < UNKNOWN_MAX && !known.contains(&&**name) && seen.insert(name) {
                 let rule = format!("is not a parameter of this route; it takes {}", known.join(", "));
                 problems.push(problem(name, rule));
             }

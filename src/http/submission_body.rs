@@ -24,8 +24,8 @@ const ITEM_PROBLEMS_MAX: usize = 50;
 /// The longest idempotency key, in characters.
 const KEY_CHARACTERS_MAX: usize = 255;
 
-const SINGLE_MEMBERS: &[&str] = &["problem_id", "user_id", "scope", "lane", "external_id", "request"];
-const ITEM_MEMBERS: &[&str] = &["idempotency_key", "problem_id", "user_id", "scope", "lane", "external_id", "request"];
+const SINGLE_FIELDS: &[&str] = &["problem_id", "user_id", "scope", "lane", "external_id", "request"];
+const ITEM_FIELDS: &[&str] = &["idempotency_key", "problem_id", "user_id", "scope", "lane", "external_id", "request"];
 
 /// A new submission. All its problems are reported at once.
 // Used only for the OpenAPI document.
@@ -86,7 +86,7 @@ pub(super) type Checked = Result<NewSubmission, Vec<InvalidField>>;
 
 /// Checks the body of a single submission, whose key came in a header.
 pub(super) fn single(raw: &RawValue, key: Result<String, InvalidField>, lanes: &[String]) -> Checked {
-    match Fields::of(raw, "$", SINGLE_MEMBERS) {
+    match Fields::of(raw, "$", SINGLE_FIELDS) {
         Ok(mut fields) => {
             let key = key.map_err(|problem| fields.report_all(vec![problem])).ok();
             submission(fields, key, lanes).map_err(|problems| bounded(problems, PROBLEMS_MAX, "$"))
@@ -140,7 +140,7 @@ fn bounded(mut problems: Vec<InvalidField>, max: usize, path: &str) -> Vec<Inval
 }
 
 fn item(raw: &RawValue, path: &str, lanes: &[String]) -> Checked {
-    let mut fields = Fields::of(raw, path, ITEM_MEMBERS).map_err(|problem| vec![problem])?;
+    let mut fields = Fields::of(raw, path, ITEM_FIELDS).map_err(|problem| vec![problem])?;
     let key = fields.required_raw("idempotency_key").and_then(|_| fields.text("idempotency_key"));
     let rule = key.as_deref().and_then(key_problem);
     if let Some(rule) = rule {

@@ -48,14 +48,14 @@ pub struct RowFacts {
 }
 
 /// Everything that is wrong with a payload that is to be published as this row's. Paths are the payload's own.
-pub fn problems(told: &RowFacts, payload: &Value) -> Vec<Problem> {
+pub fn problems(row: &RowFacts, payload: &Value) -> Vec<Problem> {
     let mut problems = Vec::new();
-    if let Some(why) = unpublishable(&told.destination, payload) {
+    if let Some(why) = unpublishable(&row.destination, payload) {
         problems.push(Problem::new("$", format!("cannot be published: {why}")));
         return problems;
     }
     unstorable(payload, "$", &mut problems);
-    if told.destination != EVENTS {
+    if row.destination != EVENTS {
         return problems;
     }
     let mut must_be = |name: &str, expected: Value| {
@@ -63,11 +63,11 @@ pub fn problems(told: &RowFacts, payload: &Value) -> Vec<Problem> {
             problems.push(Problem::new(path_of("$", name), format!("must be {expected}, as its row says")));
         }
     };
-    must_be("tenant", told.tenant.as_str().into());
-    must_be("submission_id", told.submission.to_string().into());
-    must_be("generation", told.generation.0.into());
-    must_be("sequence", told.sequence.into());
-    match (&*told.event_type, &told.standing) {
+    must_be("tenant", row.tenant.as_str().into());
+    must_be("submission_id", row.submission.to_string().into());
+    must_be("generation", row.generation.0.into());
+    must_be("sequence", row.sequence.into());
+    match (&*row.event_type, &row.standing) {
         ("SubmissionJudged", Some(verdict)) => must_be("verdict", verdict.as_str().into()),
         ("SubmissionJudged", None) => one_of(payload, "verdict", &Verdict::ALL.map(Verdict::as_str), &mut problems),
         ("SubmissionCancelled", _) => one_of(payload, "state", &["cancelled", "judged"], &mut problems),
@@ -103,13 +103,13 @@ fn unstorable(value: &Value, path: &str, problems: &mut Vec<Problem>) {
                 unstorable(item, &format!("{path}[{at}]"), problems);
             }
         }
-        Value::Object(members) => {
-            for (name, member) in members {
+        Value::Object(fields) => {
+            for (name, field) in fields {
                 let path = path_of(path, name);
                 if name.contains('\0') {
                     problems.push(Problem::new(path.clone(), "must not have U+0000 in its name"));
                 }
-                unstorable(member, &path, problems);
+                unstorable(field, &path, problems);
             }
         }
         _ => {}
@@ -129,7 +129,7 @@ mod tests {
 
     use super::*;
 
-    fn told(event_type: &str) -> RowFacts {
+    fn row(event_type: &str) -> RowFacts {
         RowFacts {
             destination: EVENTS.to_owned(),
             event_type: event_type.to_owned(),
@@ -150,13 +150,13 @@ mod tests {
         payload
     }
 
-    fn paths(told: &RowFacts, payload: &Value) -> Vec<String> {
-        problems(told, payload).into_iter().map(|problem| problem.path).collect()
+    fn paths(row: &RowFacts, payload: &Value) -> Vec<String> {
+        problems(row, payload).into_iter().map(|problem| problem.path).collect()
     }
 
     #[test]
     fn a_payload_must_agree_with_its_row() {
-        let judged = told("SubmissionJudged");
+        let judged = row("SubmissionJudged");
         assert_eq!(paths(&judged, &payload(json!({"verdict": "accepted"}))), Vec::<String>::new());
         let all = ["$.tenant", "$.submission_id", "$.generation", "$.sequence", "$.verdict"];
         assert_eq!(paths(&judged, &json!({})), all);
@@ -166,21 +166,21 @@ mod tests {
 
     #[test]
     fn only_the_current_verdict_may_be_published() {
-        let judged = RowFacts { standing: Some("wrong_answer".to_owned()), ..told("SubmissionJudged") };
+        let judged = RowFacts { standing: Some("wrong_answer".to_owned()), ..row("SubmissionJudged") };
         assert_eq!(paths(&judged, &payload(json!({"verdict": "accepted"}))), ["$.verdict"]);
         assert_eq!(paths(&judged, &payload(json!({"verdict": "wrong_answer"}))), Vec::<String>::new());
     }
 
     #[test]
     fn each_kind_of_event_has_what_its_readers_look_for() {
-        assert_eq!(paths(&told("SubmissionParked"), &payload(json!({"cause": 1}))), ["$.cause", "$.message"]);
-        assert_eq!(paths(&told("SubmissionCancelled"), &payload(json!({"state": "parked"}))), ["$.state"]);
-        assert_eq!(paths(&told("SubmissionCancelled"), &payload(json!({"state": "judged"}))), Vec::<String>::new());
+        assert_eq!(paths(&row("SubmissionParked"), &payload(json!({"cause": 1}))), ["$.cause", "$.message"]);
+        assert_eq!(paths(&row("SubmissionCancelled"), &payload(json!({"state": "parked"}))), ["$.state"]);
+        assert_eq!(paths(&row("SubmissionCancelled"), &payload(json!({"state": "judged"}))), Vec::<String>::new());
     }
 
     #[test]
     fn a_repair_must_be_publishable_and_storable() {
-        let judged = told("SubmissionJudged");
+        let judged = row("SubmissionJudged");
         assert_eq!(paths(&judged, &json!([1])), ["$"]);
         let large = payload(json!({"verdict": "accepted", "x": "y".repeat(PAYLOAD_BYTES_MAX)}));
         assert_eq!(paths(&judged, &large), ["$"]);
@@ -192,7 +192,7 @@ mod tests {
 
     #[test]
     fn an_intent_needs_no_payload_of_its_own() {
-        let intent = RowFacts { destination: "judge:default".to_owned(), ..told("JudgeRequested") };
+        let intent = RowFacts { destination: "judge:default".to_owned(), ..row("JudgeRequested") };
         assert_eq!(paths(&intent, &json!({})), Vec::<String>::new());
         assert_eq!(paths(&intent, &json!(null)), ["$"]);
     }

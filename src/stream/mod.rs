@@ -280,12 +280,12 @@ impl Streams {
     }
 
     /// Atomically deletes consumers that are idle, have no pending entries, and are not live.
-    pub async fn delete_consumers(&self, destination: &str, idle: Duration, living: &[Uuid]) -> StreamResult<usize> {
+    pub async fn delete_consumers(&self, destination: &str, idle: Duration, live: &[Uuid]) -> StreamResult<usize> {
         let key = self.key(destination);
         let mut connection = self.connection().await?;
         let mut invocation = scripts::DELETE_CONSUMERS.prepare_invoke();
         invocation.key(&key).arg(GROUP).arg(u64::try_from(idle.as_millis()).unwrap_or(u64::MAX));
-        for instance in living {
+        for instance in live {
             invocation.arg(instance.to_string());
         }
         invocation.invoke_async(&mut **connection).await.map_err(|error| classify(error, &key))

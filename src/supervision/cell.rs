@@ -43,7 +43,7 @@ struct Life {
     turns: u64,
     pass_running: bool,
     /// Work in flight outside the passes, which would be repeated if it were dropped.
-    in_hand: usize,
+    in_flight: usize,
     /// A restart was requested: the actor finishes its work and starts no new pass.
     retires: bool,
     pacing: Pacing,
@@ -98,7 +98,7 @@ impl StatusCell {
             passes: 0,
             turns: 0,
             pass_running: false,
-            in_hand: 0,
+            in_flight: 0,
             retires: false,
             pacing: Pacing::NoLoop,
             last_turn: now,
@@ -241,7 +241,7 @@ impl StatusCell {
     /// Whether a restart would drop no work.
     pub(super) fn has_nothing_in_flight(&self) -> bool {
         let life = self.life();
-        !life.pass_running && life.in_hand == 0
+        !life.pass_running && life.in_flight == 0
     }
 
     pub(super) fn pass_running(&self) -> bool {
@@ -370,7 +370,7 @@ impl ActorHandle {
 
     /// Marks work in flight outside the passes. A requested restart waits for it; a crash does not.
     pub fn hold(&self) -> InFlight {
-        self.cell.life().in_hand += 1;
+        self.cell.life().in_flight += 1;
         InFlight(self.clone())
     }
 }
@@ -381,7 +381,7 @@ pub struct InFlight(ActorHandle);
 
 impl Drop for InFlight {
     fn drop(&mut self) {
-        self.0.cell.life().in_hand -= 1;
+        self.0.cell.life().in_flight -= 1;
         self.0.registry.changed();
     }
 }

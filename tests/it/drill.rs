@@ -207,7 +207,7 @@ fn the_oracle_finds_a_doubled_effect_a_wrong_verdict_and_a_lost_row() {
         let clean = found(relay, &evidence).await;
         assert_eq!(clean.violations, Vec::<String>::new());
         assert_eq!((clean.submissions, clean.judged, clean.lost, clean.doubled), (3, 3, 0, 0));
-        assert!(clean.last_verdict.is_some_and(|moment| moment >= began));
+        assert!(clean.last_verdict.is_some_and(|instant| instant >= began));
 
         relay.database.execute("update problem_stats set submits = submits + 1").await;
         assert_eq!(expect(relay, &evidence, "3 standing verdicts, but problems count 4").await.doubled, 1);

@@ -31,9 +31,9 @@ pub enum Action {
     /// The controller delivers a finish: the first time, again, or long after.
     Deliver(usize, Says),
     /// The same while PostgreSQL is silent.
-    Spill(usize, Says),
+    Buffer(usize, Says),
     /// ResultApplier applies what waited in Redis; with `false` its ack is lost.
-    ApplySpilled(usize, bool),
+    ApplyBuffered(usize, bool),
     /// Whoever handles a finish dies in the middle of it; only when something of it is not in the one transaction.
     DieOver(usize, Says),
     /// The second half of a submit; only when it has two.
@@ -45,7 +45,7 @@ pub enum Action {
     /// Reconciler finds that the entry of a row is gone.
     FindLost(usize),
     /// Reconciler finds that the sender of an attempt died and its entry is gone.
-    FindStranded(usize),
+    FindOrphaned(usize),
     /// Nothing came of an attempt by its deadline.
     Overdue(usize),
     Rejudge,
@@ -77,8 +77,8 @@ impl World {
         for (attempt, _) in self.jobs.iter().enumerate().filter(|(_, job)| job.is_there) {
             for says in [verdict_of(attempt), Says::Failed] {
                 actions.push(Action::Deliver(attempt, says));
-                if self.left.spills > 0 && self.redis.is_restored {
-                    actions.push(Action::Spill(attempt, says));
+                if self.left.buffered_finishes > 0 && self.redis.is_restored {
+                    actions.push(Action::Buffer(attempt, says));
                 }
                 let is_whole = !protocol.lacks(Care::AnswerAfterCommit) && !protocol.lacks(Care::EventWithVerdict);
                 if !is_whole && self.left.deaths > 0 {
@@ -87,7 +87,7 @@ impl World {
             }
         }
         for at in 0..self.redis.results.len() {
-            actions.extend([Action::ApplySpilled(at, true), Action::ApplySpilled(at, false)]);
+            actions.extend([Action::ApplyBuffered(at, true), Action::ApplyBuffered(at, false)]);
         }
         if !protocol.lacks(Care::Reconciler) {
             self.actions_of_the_reconciler(actions);
@@ -117,7 +117,7 @@ impl World {
             Process::Sending { phase: Phase::Begun(_), .. } => {
                 let posts = [(true, Answer::Accepted), (true, Answer::Ambiguous), (false, Answer::Ambiguous)];
                 actions.extend(posts.map(|(has_arrived, answer)| Action::Post(at, has_arrived, answer)));
-                if self.left.doors > 0 {
+                if self.left.rejections > 0 {
                     actions.extend([Answer::NotSent, Answer::Refused].map(|answer| Action::Post(at, false, answer)));
                 }
             }
@@ -143,12 +143,12 @@ impl World {
             }
         }
         for Waiting { entry, is_read } in &self.redis.lane {
-            let is_in_hand = self.is_in_hand(*entry);
+            let is_in_flight = self.is_in_flight(*entry);
             if !is_read {
                 actions.push(Action::Read(free, *entry));
-            } else if !is_in_hand && !protocol.lacks(Care::Reaper) {
+            } else if !is_in_flight && !protocol.lacks(Care::Reaper) {
                 actions.push(Action::TakeOver(free, *entry));
-            } else if is_in_hand && (self.left.stalls > 0 || protocol.lacks(Care::DeadCheck)) {
+            } else if is_in_flight && (self.left.stalls > 0 || protocol.lacks(Care::DeadCheck)) {
                 actions.push(Action::SeemDead(free, *entry));
             }
         }
@@ -171,7 +171,7 @@ impl World {
             let Some(row) = self.rows.attempts.get(attempt) else { continue };
             let is_being_sent = row.state == AttemptState::Sending && self.is_being_sent(attempt);
             if !is_being_sent && row.entry.is_some_and(|entry| !self.is_in_lane(entry)) {
-                actions.push(Action::FindStranded(attempt));
+                actions.push(Action::FindOrphaned(attempt));
             }
             // One that is being sent has a minute more, and its sender no longer than that.
             if !is_being_sent {
@@ -213,12 +213,12 @@ impl World {
             Action::Ack(process) => world.ack(process),
             Action::TellOfSubmit(process) => world.tell_of_submit(process),
             Action::Deliver(attempt, says) => world.deliver(attempt, says, protocol),
-            Action::Spill(attempt, says) => {
-                world.left.spills -= 1;
+            Action::Buffer(attempt, says) => {
+                world.left.buffered_finishes -= 1;
                 world.jobs[attempt].is_answered = true;
                 world.redis.results.push((attempt, says));
             }
-            Action::ApplySpilled(at, is_acked) => {
+            Action::ApplyBuffered(at, is_acked) => {
                 let (attempt, says) = world.redis.results[at];
                 world.deliver(attempt, says, protocol);
                 if is_acked {
@@ -238,12 +238,12 @@ impl World {
                 world.left.losses -= 1;
                 world.redis = Redis::default();
             }
-            action => world.repaired_or_commanded(action, protocol),
+            action => world.repair_or_command(action, protocol),
         }
         world.canonical(protocol)
     }
 
-    fn repaired_or_commanded(&mut self, action: Action, protocol: &Protocol) {
+    fn repair_or_command(&mut self, action: Action, protocol: &Protocol) {
         match action {
             Action::Restore => {
                 // Before the stream is there: no later event gets in before them.
@@ -257,7 +257,7 @@ impl World {
                 }
             }
             Action::FindLost(row) => drop(self.rows.lost(row)),
-            Action::FindStranded(attempt) => drop(self.rows.sender_died(attempt, &protocol.rules)),
+            Action::FindOrphaned(attempt) => drop(self.rows.sender_died(attempt, &protocol.rules)),
             Action::Overdue(attempt) => drop(self.rows.overdue(attempt, false, &protocol.rules)),
             Action::Rejudge => {
                 self.left.rejudges -= 1;

@@ -87,7 +87,7 @@ impl World {
         let Process::Sending { phase: Phase::Begun(attempt), .. } = self.processes[process] else { return };
         self.jobs.resize(self.rows.attempts.len(), Default::default());
         self.jobs[attempt].is_there |= has_arrived;
-        self.left.doors -= u8::from(matches!(answer, Answer::NotSent | Answer::Refused));
+        self.left.rejections -= u8::from(matches!(answer, Answer::NotSent | Answer::Refused));
         self.go_on(process, Phase::Answered(attempt, answer));
     }
 

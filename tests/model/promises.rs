@@ -8,14 +8,14 @@ use super::protocol::Protocol;
 use super::world::Left;
 
 const NOTHING: Left =
-    Left { deaths: 0, stalls: 0, losses: 0, doors: 0, spills: 0, rejudges: 0, redrives: 0, cancels: 0 };
+    Left { deaths: 0, stalls: 0, losses: 0, rejections: 0, buffered_finishes: 0, rejudges: 0, redrives: 0, cancels: 0 };
 
 /// The fault budgets. Each line is explored exhaustively, in seconds.
 const SMALL: &[Left] = &[
     Left { deaths: 1, ..NOTHING },
     Left { stalls: 1, ..NOTHING },
     Left { losses: 1, ..NOTHING },
-    Left { doors: 1, spills: 1, ..NOTHING },
+    Left { rejections: 1, buffered_finishes: 1, ..NOTHING },
     Left { rejudges: 1, ..NOTHING },
     Left { cancels: 1, ..NOTHING },
     Left { redrives: 1, ..NOTHING },
@@ -27,11 +27,11 @@ const LARGE: &[Left] = &[
     Left { deaths: 1, stalls: 1, ..NOTHING },
     Left { deaths: 1, losses: 1, ..NOTHING },
     Left { stalls: 1, losses: 1, ..NOTHING },
-    Left { deaths: 1, spills: 1, losses: 1, ..NOTHING },
+    Left { deaths: 1, buffered_finishes: 1, losses: 1, ..NOTHING },
     Left { rejudges: 1, cancels: 1, ..NOTHING },
     Left { deaths: 1, rejudges: 1, ..NOTHING },
     Left { losses: 1, rejudges: 1, cancels: 1, ..NOTHING },
-    Left { deaths: 1, doors: 1, redrives: 1, ..NOTHING },
+    Left { deaths: 1, rejections: 1, redrives: 1, ..NOTHING },
 ];
 
 #[test]

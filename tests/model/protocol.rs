@@ -71,13 +71,13 @@ impl Protocol {
             }
             Action::Append(_, true) | Action::Post(_, true, Answer::Accepted) => Some(0),
             Action::Restore | Action::CompareEvents => Some(1),
-            Action::ApplySpilled(_, true) => Some(2),
+            Action::ApplyBuffered(_, true) => Some(2),
             Action::Claim(..) | Action::Read(..) | Action::TakeOver(..) => Some(3),
             Action::Deliver(attempt, says) => {
                 let is_awaited = world.rows.live().any(|live| live == attempt) && !world.jobs[attempt].is_answered;
                 (is_awaited && says == verdict_of(attempt)).then_some(4)
             }
-            Action::FindLost(_) | Action::FindStranded(_) => Some(5),
+            Action::FindLost(_) | Action::FindOrphaned(_) => Some(5),
             Action::Overdue(_) => Some(6),
             _ => None,
         }
@@ -130,14 +130,14 @@ fn is_settled(world: &World) -> bool {
     !world.rows.state.is_open()
         && world.rows.live().next().is_none()
         && world.rows.outbox.iter().all(has_left)
-        && is_told_in_order(world)
+        && is_published_in_order(world)
         && world.redis.lane.is_empty()
         && world.redis.results.is_empty()
         && world.processes == [Process::Free; 2]
 }
 
 /// Can a consumer have read all events in their order? After a loss they come again, and after a stall.
-fn is_told_in_order(world: &World) -> bool {
+fn is_published_in_order(world: &World) -> bool {
     let mut stream = world.redis.events.iter();
     let mut events = (0..).zip(&world.rows.outbox).filter(|(_, row)| row.cause.is_event());
     events.all(|(at, _)| stream.any(|entry| entry.row == at))
@@ -156,7 +156,7 @@ fn is_held(world: &World) -> bool {
 }
 
 /// The generations whose verdicts consumers were told, in the order of the outbox.
-fn told(world: &World) -> Vec<i32> {
+fn published_generations(world: &World) -> Vec<i32> {
     world.rows.outbox.iter().filter(|row| row.cause == Cause::Verdict).map(|row| row.generation).collect()
 }
 
@@ -204,19 +204,19 @@ pub const PROMISES: [(&str, Condition); 10] = [
         rows.live().count() <= 1 && rows.live().all(|at| rows.attempts[at].generation == rows.generation)
     }),
     ("a verdict takes effect once per generation, and never goes back", |_, world| {
-        told(world).is_sorted_by(|earlier, later| earlier < later)
+        published_generations(world).is_sorted_by(|earlier, later| earlier < later)
     }),
     ("what stands is what consumers are told", |_, world| {
-        world.rows.verdict.map(|(generation, _)| generation) == told(world).last().copied()
+        world.rows.verdict.map(|(generation, _)| generation) == published_generations(world).last().copied()
     }),
     ("it is judged exactly when its generation's verdict stands", |_, World { rows, .. }| {
         (rows.state == State::Judged) == rows.verdict.is_some_and(|(generation, _)| generation == rows.generation)
     }),
     ("whoever waits for a person has a dead letter", |_, World { rows, .. }| {
-        (rows.state == State::Parked) == rows.letter.is_some()
+        (rows.state == State::Parked) == rows.dead_letter.is_some()
     }),
     ("it is parked for the death of its senders only if they died", |_, world| {
-        world.rows.letter != Some(DeadLetter::Rescues) || u32::from(world.lost_senders) > BUDGET.rescues_max
+        world.rows.dead_letter != Some(DeadLetter::Rescues) || u32::from(world.lost_senders) > BUDGET.rescues_max
     }),
     ("only a rejudge mints a generation", |protocol, world| {
         world.rows.last_generation == 1 + i32::from(protocol.left.rejudges - world.left.rejudges)

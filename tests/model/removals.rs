@@ -21,14 +21,14 @@ struct Removal {
 }
 
 const NOTHING: Left =
-    Left { deaths: 0, stalls: 0, losses: 0, doors: 0, spills: 0, rejudges: 0, redrives: 0, cancels: 0 };
+    Left { deaths: 0, stalls: 0, losses: 0, rejections: 0, buffered_finishes: 0, rejudges: 0, redrives: 0, cancels: 0 };
 const DEATH: Left = Left { deaths: 1, ..NOTHING };
 const LOSS: Left = Left { losses: 1, ..NOTHING };
 
 const HELD: &str = "what is committed is held";
 const ONE_LIVE: &str = "at most one attempt is live, and of the generation in hand";
 const ONCE: &str = "a verdict takes effect once per generation, and never goes back";
-const TOLD: &str = "what stands is what consumers are told";
+const PUBLISHED: &str = "what stands is what consumers are told";
 const DEAD: &str = "it is parked for the death of its senders only if they died";
 const MINTED: &str = "only a rejudge mints a generation";
 const ORDER: &str = "events enter their stream in order, until Redis loses some";
@@ -52,11 +52,11 @@ const REMOVALS: &[Removal] = &[
     care("the same, and no Reconciler", &[Care::AckAfterRecord, Care::Reconciler], DEATH, Some(SETTLES)),
     care("a 2xx before the commit", &[Care::AnswerAfterCommit], DEATH, None),
     care("the same, and no Reconciler", &[Care::AnswerAfterCommit, Care::Reconciler], DEATH, Some(SETTLES)),
-    care("a verdict whose event is a transaction of its own", &[Care::EventWithVerdict], DEATH, Some(TOLD)),
+    care("a verdict whose event is a transaction of its own", &[Care::EventWithVerdict], DEATH, Some(PUBLISHED)),
     care(
         "a redrive that mints a generation",
         &[Care::GenerationByRejudgeOnly],
-        Left { redrives: 1, doors: 1, ..NOTHING },
+        Left { redrives: 1, rejections: 1, ..NOTHING },
         Some(MINTED),
     ),
     care("a decision without the lock", &[Care::DecideUnderLock], Left { stalls: 1, ..NOTHING }, Some(ONCE)),

@@ -86,9 +86,9 @@ pub struct Left {
     /// Redis forgets everything.
     pub losses: u8,
     /// The controller is unavailable.
-    pub doors: u8,
+    pub rejections: u8,
     /// PostgreSQL is silent when a finish comes.
-    pub spills: u8,
+    pub buffered_finishes: u8,
     pub rejudges: u8,
     pub redrives: u8,
     pub cancels: u8,
@@ -132,7 +132,7 @@ impl World {
             .any(|process| matches!(process, Process::Publishing { row, fence, .. } if *row == at && *fence == newest))
     }
 
-    pub fn is_in_hand(&self, wanted: Entry) -> bool {
+    pub fn is_in_flight(&self, wanted: Entry) -> bool {
         self.processes.iter().any(|process| matches!(process, Process::Sending { entry, .. } if *entry == wanted))
     }
 

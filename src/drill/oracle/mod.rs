@@ -27,7 +27,7 @@ pub const CONNECTIONS_MAX: usize = 20;
 const OWN_CONNECTIONS: &str = "datname = current_database()
     and application_name in ('judge-relay engine', 'judge-relay edge', 'judge-relay heartbeat')";
 /// Selects the live replicas; the consumers of all others must be deleted.
-const LIVING: &str =
+const LIVE: &str =
     "select instance_id::text from instances where heartbeat_at > clock_timestamp() - interval '10 seconds'";
 /// A process connects a moment after it is started, and the clocks are read at different moments.
 const LEEWAY: Duration = Duration::from_secs(1);
@@ -117,7 +117,7 @@ pub async fn examine(database_url: &str, redis: (&str, &str), evidence: &Evidenc
         found.extend(sentences(client, rule).await?);
     }
     found.extend(sentences(client, tables::AS_ASKED).await?);
-    found.extend(sentences(client, &strangers(&evidence.running_since)).await?);
+    found.extend(sentences(client, &leaked_connections(&evidence.running_since)).await?);
     let rows = table(client, controller::ROWS).await?;
     let rows: Vec<controller::Row> = rows.into_iter().filter_map(row).collect();
     let kept: HashSet<&str> = rows.iter().map(|row| &*row.submission).collect();
@@ -130,19 +130,19 @@ pub async fn examine(database_url: &str, redis: (&str, &str), evidence: &Evidenc
 
     let mut connection = streams::connect(redis.0).await?;
     found.extend(streams::undelivered(&mut connection, redis.1).await?);
-    let living: HashSet<String> = sentences(client, LIVING).await?.into_iter().collect();
-    found.extend(streams::forgotten(&mut connection, redis.1, (&living, evidence.consumers_go_after)).await?);
-    let told = streams::told(&mut connection, redis.1).await?;
+    let live: HashSet<String> = sentences(client, LIVE).await?.into_iter().collect();
+    found.extend(streams::forgotten(&mut connection, redis.1, (&live, evidence.consumers_go_after)).await?);
+    let stream_events = streams::stream_events(&mut connection, redis.1).await?;
     let published =
         "select event_id::text from outbox_events where destination = 'events' and published_at is not null";
     let published = sentences(client, published).await?;
-    let gone: Vec<&String> = published.iter().filter(|event| !told.events.contains_key(*event)).collect();
-    findings.most_entries_of_an_event = told.events.values().copied().max().unwrap_or_default();
+    let gone: Vec<&String> = published.iter().filter(|event| !stream_events.events.contains_key(*event)).collect();
+    findings.most_entries_of_an_event = stream_events.events.values().copied().max().unwrap_or_default();
     findings.events_gone = gone.len() as u64;
     if !evidence.events_may_be_lost {
         found.extend(gone.iter().map(|event| format!("event {event} was published and is not in the events stream")));
     }
-    found.extend(told.violations);
+    found.extend(stream_events.violations);
     findings.violations = found;
     Ok(findings)
 }
@@ -172,10 +172,10 @@ fn row(columns: Vec<Option<String>>) -> Option<controller::Row> {
 }
 
 /// Finds connections of processes that are dead, and transactions that nobody will end.
-fn strangers(running_since: &[SystemTime]) -> String {
+fn leaked_connections(running_since: &[SystemTime]) -> String {
     let oldest = running_since.iter().min().copied().unwrap_or_else(SystemTime::now);
     let oldest =
-        oldest.checked_sub(LEEWAY).and_then(|moment| moment.duration_since(UNIX_EPOCH).ok()).unwrap_or_default();
+        oldest.checked_sub(LEEWAY).and_then(|instant| instant.duration_since(UNIX_EPOCH).ok()).unwrap_or_default();
     let (seconds, most) = (oldest.as_secs_f64(), CONNECTIONS_MAX * running_since.len());
     format!(
         "select format('connection %s of %s is a dead process''s: it began %s', pid, application_name, backend_start)

@@ -65,7 +65,7 @@ pub(super) async fn undelivered(connection: &mut MultiplexedConnection, prefix: 
 pub(super) async fn forgotten(
     connection: &mut MultiplexedConnection,
     prefix: &str,
-    (living, longest): (&HashSet<String>, Duration),
+    (live, longest): (&HashSet<String>, Duration),
 ) -> anyhow::Result<Vec<String>> {
     let mut found = Vec::new();
     for key in work_streams(connection, prefix).await? {
@@ -74,7 +74,7 @@ pub(super) async fn forgotten(
             let mut question = redis::cmd("XINFO");
             question.arg("CONSUMERS").arg(&key).arg(&group.name);
             let consumers: StreamInfoConsumersReply = question.query_async(connection).await?;
-            let is_forgotten = |name: &str, idle: usize| !living.contains(name) && idle as u128 > longest.as_millis();
+            let is_forgotten = |name: &str, idle: usize| !live.contains(name) && idle as u128 > longest.as_millis();
             let forgotten = consumers.consumers.iter().filter(|consumer| is_forgotten(&consumer.name, consumer.idle));
             found.extend(forgotten.map(|consumer| format!("stream {key} keeps the dead consumer {}", consumer.name)));
         }
@@ -84,7 +84,7 @@ pub(super) async fn forgotten(
 
 /// What consumers could have read.
 #[derive(Debug, Default)]
-pub(super) struct Told {
+pub(super) struct StreamEvents {
     /// The outbox rows that are in the stream, and how often.
     pub(super) events: HashMap<String, u32>,
     /// What is wrong with their order.
@@ -92,8 +92,11 @@ pub(super) struct Told {
 }
 
 /// Reads the whole events stream. An event may come again; the first time that each one comes must be in the order of its submission.
-pub(super) async fn told(connection: &mut MultiplexedConnection, prefix: &str) -> anyhow::Result<Told> {
-    let (mut told, mut newest) = (Told::default(), HashMap::new());
+pub(super) async fn stream_events(
+    connection: &mut MultiplexedConnection,
+    prefix: &str,
+) -> anyhow::Result<StreamEvents> {
+    let (mut stream_events, mut newest) = (StreamEvents::default(), HashMap::new());
     let mut from = "-".to_owned();
     loop {
         let page: StreamRangeReply = redis::cmd("XRANGE")
@@ -104,13 +107,13 @@ pub(super) async fn told(connection: &mut MultiplexedConnection, prefix: &str) -
             .arg(PAGE)
             .query_async(connection)
             .await?;
-        let Some(last) = page.ids.last() else { return Ok(told) };
+        let Some(last) = page.ids.last() else { return Ok(stream_events) };
         from = format!("({}", last.id);
-        page.ids.iter().for_each(|entry| told.note(entry, &mut newest));
+        page.ids.iter().for_each(|entry| stream_events.note(entry, &mut newest));
     }
 }
 
-impl Told {
+impl StreamEvents {
     fn note(&mut self, entry: &StreamId, newest: &mut HashMap<String, i64>) {
         let field = |name: &str| entry.get::<String>(name).unwrap_or_default();
         let (event, submission) = (field("event_id"), field("submission_id"));

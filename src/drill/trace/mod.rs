@@ -49,8 +49,8 @@ pub async fn check(pool: &Pool, jobs: &[Job], rules: &Rules) -> StoreResult<Repl
         announced
             .extend(page.iter().flat_map(|one| &one.attempts).map(|attempt| attempt.judge_id.simple().to_string()));
     }
-    let strangers = jobs.iter().filter(|job| !announced.contains(&job.judge_id));
-    replayed.violations.extend(strangers.map(|job| {
+    let unannounced = jobs.iter().filter(|job| !announced.contains(&job.judge_id));
+    replayed.violations.extend(unannounced.map(|job| {
         format!("submission {}: attempt {} was posted, and no row had announced it", job.submission, job.judge_id)
     }));
     Ok(replayed)

@@ -75,8 +75,8 @@ fn next(
     reasons: &mut Vec<String>,
 ) -> Vec<(Place, Vec<bool>)> {
     let open = || items.iter().zip(done).filter(|(_, done)| !**done).map(|(item, _)| item);
-    let told = history.outbox.get(place.rows.outbox.len()).map(|row| row.occurred);
-    let earliest = open().map(|item| item.to).chain(told).min().unwrap_or(i64::MAX);
+    let outbox_row = history.outbox.get(place.rows.outbox.len()).map(|row| row.occurred);
+    let earliest = open().map(|item| item.to).chain(outbox_row).min().unwrap_or(i64::MAX);
     let mut next = Vec::new();
     for (at, item) in items.iter().enumerate().filter(|(at, item)| !done[*at] && item.from <= earliest) {
         match place.after(item.happened, history, rules) {
@@ -89,7 +89,7 @@ fn next(
         }
     }
     if let Some(row) = history.outbox.get(place.rows.outbox.len()).filter(|row| row.occurred <= earliest) {
-        let ways = place.told(history, rules);
+        let ways = place.outbox_row(history, rules);
         if ways.is_empty() {
             let (sequence, cause, generation) = (row.sequence, &row.cause, row.generation);
             reasons.push(format!(

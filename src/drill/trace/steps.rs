@@ -127,7 +127,7 @@ impl Place {
     }
 
     /// The steps that could have written the next outbox row without leaving any other row.
-    pub(super) fn told(&self, history: &History, rules: &Rules) -> Vec<Place> {
+    pub(super) fn outbox_row(&self, history: &History, rules: &Rules) -> Vec<Place> {
         let written = self.rows.outbox.len();
         let Some(next) = history.outbox.get(written) else { return Vec::new() };
         let mut ways = Vec::new();
@@ -214,9 +214,9 @@ impl Place {
     /// Is what the step has written what the tables have?
     fn agrees(&self, written: usize, history: &History) -> Result<(), String> {
         for (at, row) in self.rows.outbox.iter().enumerate().skip(written) {
-            let told = history.outbox.get(at).ok_or_else(|| format!("{:?} was to follow", row.cause))?;
-            if told.cause.parse::<Cause>() != Ok(row.cause) || told.generation != row.generation {
-                let (cause, generation) = (&told.cause, told.generation);
+            let outbox_row = history.outbox.get(at).ok_or_else(|| format!("{:?} was to follow", row.cause))?;
+            if outbox_row.cause.parse::<Cause>() != Ok(row.cause) || outbox_row.generation != row.generation {
+                let (cause, generation) = (&outbox_row.cause, outbox_row.generation);
                 let (meant, of) = (row.cause, row.generation);
                 return Err(format!("{meant:?} of generation {of} was to follow, not {cause} of {generation}"));
             }
@@ -245,8 +245,8 @@ impl Place {
                 return Err(format!("attempt {name} was to be {}, not {recorded}", state.as_str()));
             }
         }
-        let is_superseded = |(row, told): (&crate::protocol::model::OutboxRow, &OutboxRecord)| {
-            !told.is_superseded || row.fate == Fate::Superseded
+        let is_superseded = |(row, outbox_row): (&crate::protocol::model::OutboxRow, &OutboxRecord)| {
+            !outbox_row.is_superseded || row.fate == Fate::Superseded
         };
         if !rows.outbox.iter().zip(&history.outbox).all(is_superseded) {
             return Err("an intent was superseded that was still needed".to_owned());

@@ -7,7 +7,7 @@ use crate::store::tooling::histories::{AttemptRecord, OutboxRecord, ResultRecord
 
 const INTENT: Uuid = Uuid::from_u128(1);
 
-fn told(sequence: i64, generation: i32, cause: &str, occurred: i64) -> OutboxRecord {
+fn outbox_row(sequence: i64, generation: i32, cause: &str, occurred: i64) -> OutboxRecord {
     let is_event = matches!(cause, "verdict" | "parked" | "cancelled");
     OutboxRecord {
         event_id: Uuid::from_u128(sequence.unsigned_abs().into()),
@@ -40,7 +40,7 @@ fn came(number: u128, generation: i32, disposition: &str, applied: i64) -> Resul
 /// Submitted, failed once, judged; rejudged, and judged again after a redrive of what was parked.
 fn history() -> History {
     let intent = |sequence: u128| Uuid::from_u128(sequence);
-    let mut parked = told(5, 2, "parked", 151);
+    let mut parked = outbox_row(5, 2, "parked", 151);
     parked.letter = Some("refused_400".to_owned());
     History {
         id: Uuid::from_u128(7),
@@ -48,13 +48,13 @@ fn history() -> History {
         generation: 2,
         verdict_generation: Some(2),
         outbox: vec![
-            told(1, 1, "submit", 0),
-            told(2, 1, "system_error", 21),
-            told(3, 1, "verdict", 61),
-            told(4, 2, "rejudge", 100),
+            outbox_row(1, 1, "submit", 0),
+            outbox_row(2, 1, "system_error", 21),
+            outbox_row(3, 1, "verdict", 61),
+            outbox_row(4, 2, "rejudge", 100),
             parked,
-            told(6, 2, "redrive", 200),
-            told(7, 2, "verdict", 251),
+            outbox_row(6, 2, "redrive", 200),
+            outbox_row(7, 2, "verdict", 251),
         ],
         attempts: vec![
             tried(1, 1, INTENT, 10, ("closed", Some("system_error"))),
@@ -80,14 +80,14 @@ fn rules() -> Rules {
 #[test]
 fn a_late_verdict_hides_why_its_attempt_was_closed() {
     for cause in ["loss", "deadline"] {
-        let mut again = told(2, 1, cause, 20);
+        let mut again = outbox_row(2, 1, cause, 20);
         (again.published, again.is_superseded) = (None, true);
         let history = History {
             id: Uuid::from_u128(7),
             state: "judged".to_owned(),
             generation: 1,
             verdict_generation: Some(1),
-            outbox: vec![told(1, 1, "submit", 0), again, told(3, 1, "verdict", 31)],
+            outbox: vec![outbox_row(1, 1, "submit", 0), again, outbox_row(3, 1, "verdict", 31)],
             attempts: vec![tried(1, 1, INTENT, 10, ("finished", None))],
             results: vec![came(1, 1, "applied", 30)],
         };
@@ -140,7 +140,7 @@ const PLANTED: &[Planted] = &[
         "an older generation after a newer one",
         |history| {
             history.results[2].disposition = "applied".to_owned();
-            history.outbox.insert(4, told(5, 1, "verdict", 131));
+            history.outbox.insert(4, outbox_row(5, 1, "verdict", 131));
         },
         "was applied, but it was to be stale",
     ),

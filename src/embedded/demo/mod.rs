@@ -210,7 +210,7 @@ impl<'a> Observer<'a> {
         Ok(Observed {
             count,
             answers,
-            tally: totals::read(&self.pool).await?,
+            totals: totals::read(&self.pool).await?,
             standings: totals::standings(&self.pool).await?,
             events_in_stream: self.streams.depth(outbox::EVENTS).await?.length,
             work_in_streams,

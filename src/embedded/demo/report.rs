@@ -18,7 +18,7 @@ pub struct Observed {
     /// The responses that the client received.
     pub answers: Answers,
     /// What the tables hold.
-    pub tally: Totals,
+    pub totals: Totals,
     /// The outcome for each submission: state and verdict.
     pub standings: Vec<(Uuid, String, Option<String>)>,
     /// Entries of the `events` stream.
@@ -123,13 +123,13 @@ impl Report {
         let mut problems: Vec<String> = observed.gave_up.clone().into_iter().collect();
         let off = checks.iter().filter(|check| !check.holds);
         problems.extend(off.map(|check| format!("{}: {} found, wanted {}", check.what, check.found, check.wanted)));
-        problems.extend(surprises(&observed));
+        problems.extend(mismatches(&observed));
         let answers_lost = observed.journal.jobs().filter(|job| job.answer == CreateAnswer::Nothing).count();
         Report {
             ok: problems.is_empty(),
             problems,
             checks,
-            tables: observed.tally,
+            tables: observed.totals,
             controller: ControllerFigures { counters: observed.journal.counters, answers_lost },
             client: ClientFigures {
                 requests: observed.answers.requests,
@@ -171,15 +171,15 @@ fn check(what: &'static str, found: i64, wanted: Wanted) -> Check {
 }
 
 fn service_checks(observed: &Observed) -> Vec<Check> {
-    let Observed { count, answers, tally, .. } = observed;
+    let Observed { count, answers, totals, .. } = observed;
     let as_expected = observed.standings.iter().filter(|standing| is_expected(&answers.accepted, standing)).count();
     let parked = answers.accepted.values().filter(|expected| **expected == Expected::Parked).count();
     vec![
-        check("submissions committed", tally.submitted, Wanted::Exactly(number(*count))),
-        check("submissions settled", tally.judged + tally.parked, Wanted::Exactly(number(*count))),
+        check("submissions committed", totals.submitted, Wanted::Exactly(number(*count))),
+        check("submissions settled", totals.judged + totals.parked, Wanted::Exactly(number(*count))),
         check("verdicts as the sources ask", number(as_expected), Wanted::Exactly(number(*count))),
-        check("parked, because the judge failed every time", tally.parked, Wanted::Exactly(number(parked))),
-        check("open dead letters, one for each of them", tally.open_letters, Wanted::Exactly(tally.parked)),
+        check("parked, because the judge failed every time", totals.parked, Wanted::Exactly(number(parked))),
+        check("open dead letters, one for each of them", totals.open_letters, Wanted::Exactly(totals.parked)),
         check(
             "same key and body at once: one id",
             number(answers.got_one_id),
@@ -194,48 +194,48 @@ fn service_checks(observed: &Observed) -> Vec<Check> {
 }
 
 fn counter_checks(observed: &Observed) -> Vec<Check> {
-    let tally = &observed.tally;
-    let judged = Wanted::Exactly(tally.judged);
-    let accepted = tally.verdicts.get("accepted").copied().unwrap_or(0);
+    let totals = &observed.totals;
+    let judged = Wanted::Exactly(totals.judged);
+    let accepted = totals.verdicts.get("accepted").copied().unwrap_or(0);
     vec![
-        check("finishes applied as a verdict", tally.applied, judged),
-        check("SubmissionJudged rows in the outbox", tally.judged_events, judged),
-        check("submissions with such a row", tally.submissions_with_judged_event, judged),
-        check("problem_stats_now: submits", tally.problem_submits, judged),
-        check("problem_stats_now: accepts", tally.problem_accepts, Wanted::Exactly(accepted)),
-        check("user_stats_now: submits", tally.user_submits, judged),
-        check("scope_user_stats_now: submits", tally.scope_submits, Wanted::Exactly(tally.scope_submits_expected)),
+        check("finishes applied as a verdict", totals.applied, judged),
+        check("SubmissionJudged rows in the outbox", totals.judged_events, judged),
+        check("submissions with such a row", totals.submissions_with_judged_event, judged),
+        check("problem_stats_now: submits", totals.problem_submits, judged),
+        check("problem_stats_now: accepts", totals.problem_accepts, Wanted::Exactly(accepted)),
+        check("user_stats_now: submits", totals.user_submits, judged),
+        check("scope_user_stats_now: submits", totals.scope_submits, Wanted::Exactly(totals.scope_submits_expected)),
     ]
 }
 
 fn outside_checks(observed: &Observed) -> Vec<Check> {
-    let tally = &observed.tally;
+    let totals = &observed.totals;
     let counters = &observed.journal.counters;
-    let recorded = tally.applied + tally.system_errors + tally.duplicates + tally.conflicts + tally.other_results;
+    let recorded = totals.applied + totals.system_errors + totals.duplicates + totals.conflicts + totals.other_results;
     // A finish whose connection the controller aborted may have been read, or not; it comes again in any case.
     let finishes = Wanted::Between(number(counters.finishes_delivered), number(counters.finishes_tried));
     vec![
-        check("events in the stream, for consumers", number(observed.events_in_stream), Wanted::AtLeast(tally.events)),
-        check("outbox rows unpublished", tally.unpublished, Wanted::Exactly(0)),
+        check("events in the stream, for consumers", number(observed.events_in_stream), Wanted::AtLeast(totals.events)),
+        check("outbox rows unpublished", totals.unpublished, Wanted::Exactly(0)),
         check("entries left in work streams", number(observed.work_in_streams), Wanted::Exactly(0)),
-        check("attempts still live", tally.live_attempts, Wanted::Exactly(0)),
+        check("attempts still live", totals.live_attempts, Wanted::Exactly(0)),
         check(
             "jobs that the controller created",
             number(counters.created),
-            Wanted::Exactly(tally.attempts_at_controller),
+            Wanted::Exactly(totals.attempts_at_controller),
         ),
         check("finishes recorded, of those it sent", recorded, finishes),
     ]
 }
 
 /// The first few submissions whose outcome differs from what their source requests.
-fn surprises(observed: &Observed) -> Vec<String> {
-    let surprising = observed.standings.iter().filter(|standing| !is_expected(&observed.answers.accepted, standing));
-    let told = |(id, state, verdict): &(Uuid, String, Option<String>)| {
+fn mismatches(observed: &Observed) -> Vec<String> {
+    let mismatching = observed.standings.iter().filter(|standing| !is_expected(&observed.answers.accepted, standing));
+    let describe = |(id, state, verdict): &(Uuid, String, Option<String>)| {
         let expected = observed.answers.accepted.get(id);
         format!("submission {id} is {state} with verdict {verdict:?}, and its source asks for {expected:?}")
     };
-    surprising.take(5).map(told).collect()
+    mismatching.take(5).map(describe).collect()
 }
 
 fn is_expected(accepted: &HashMap<Uuid, Expected>, (id, state, verdict): &(Uuid, String, Option<String>)) -> bool {
@@ -249,20 +249,20 @@ fn is_expected(accepted: &HashMap<Uuid, Expected>, (id, state, verdict): &(Uuid,
 type Line = (String, String);
 
 fn figures(report: &Report) -> Vec<Line> {
-    let tally = &report.tables;
+    let totals = &report.tables;
     let milliseconds = |p50: Option<f64>, p99: Option<f64>| match (p50, p99) {
         (Some(p50), Some(p99)) => format!("{p50:.0} ms, {p99:.0} ms"),
         _ => "-".to_owned(),
     };
-    let mut lines = vec![("submitted".to_owned(), tally.submitted.to_string())];
-    let mut verdicts: Vec<(&String, &i64)> = tally.verdicts.iter().collect();
+    let mut lines = vec![("submitted".to_owned(), totals.submitted.to_string())];
+    let mut verdicts: Vec<(&String, &i64)> = totals.verdicts.iter().collect();
     verdicts.sort_by_key(|(_, count)| -**count);
     lines.extend(verdicts.into_iter().map(|(verdict, count)| (format!("judged {verdict}"), count.to_string())));
-    lines.push(("parked".to_owned(), tally.parked.to_string()));
-    lines.push(("submit to POST: median, 99 %".to_owned(), milliseconds(tally.to_post_p50_ms, tally.to_post_p99_ms)));
-    let to_verdict = milliseconds(tally.to_verdict_p50_ms, tally.to_verdict_p99_ms);
+    lines.push(("parked".to_owned(), totals.parked.to_string()));
+    lines.push(("submit to POST: median, 99 %".to_owned(), milliseconds(totals.to_post_p50_ms, totals.to_post_p99_ms)));
+    let to_verdict = milliseconds(totals.to_verdict_p50_ms, totals.to_verdict_p99_ms);
     lines.push(("submit to verdict: median, 99 %".to_owned(), to_verdict));
-    if let Some(span) = tally.span_seconds {
+    if let Some(span) = totals.span_seconds {
         lines.push(("first commit to last verdict".to_owned(), format!("{span:.1} s")));
     }
     lines

@@ -134,8 +134,8 @@ fn body(number: usize, expected: Expected, random: &mut Random) -> Value {
         5 => Some(json!({ "contest": "spring-open", "course": "algorithms-101" })),
         _ => None,
     };
-    if let (Some(scope), Some(members)) = (scope, body.as_object_mut()) {
-        members.insert("scope".to_owned(), scope);
+    if let (Some(scope), Some(fields)) = (scope, body.as_object_mut()) {
+        fields.insert("scope".to_owned(), scope);
     }
     body
 }
@@ -152,10 +152,10 @@ fn request(expected: Expected, random: &mut Random) -> Value {
         2 => ("interactive", Some("interactor")),
         _ => ("normal", None),
     };
-    if let Some(members) = judge.as_object_mut() {
-        members.insert("type".to_owned(), json!(kind));
+    if let Some(fields) = judge.as_object_mut() {
+        fields.insert("type".to_owned(), json!(kind));
         if let Some(program) = program {
-            members.insert(program.to_owned(), executable("cpp", "int main() { /* 检查输出 */ return 0; }\n"));
+            fields.insert(program.to_owned(), executable("cpp", "int main() { /* 检查输出 */ return 0; }\n"));
         }
     }
     let case = |number: u64| json!({ "input": format!("{number}.in"), "output": format!("{number}.out") });

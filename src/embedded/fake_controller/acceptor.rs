@@ -78,14 +78,14 @@ impl Acceptor {
                 }
                 Some(ended) = self.connections.join_next(), if !self.connections.is_empty() => report(ended),
                 order = orders.recv() => match order {
-                    Some(order) => self.obey(order).await,
+                    Some(order) => self.execute(order).await,
                     None => return,
                 }
             }
         }
     }
 
-    async fn obey(&mut self, order: Order) {
+    async fn execute(&mut self, order: Order) {
         let done = match order {
             Order::Down(done) => {
                 self.close().await;

@@ -25,8 +25,8 @@ impl DateText {
     pub(super) fn at(&mut self, unix_milliseconds: i64) -> &str {
         let second = unix_milliseconds.div_euclid(1000);
         if self.text.is_empty() || self.second != second {
-            let moment = chrono::DateTime::from_timestamp(second, 0).unwrap_or_default();
-            self.text = moment.format("%a, %d %b %Y %H:%M:%S GMT").to_string();
+            let instant = chrono::DateTime::from_timestamp(second, 0).unwrap_or_default();
+            self.text = instant.format("%a, %d %b %Y %H:%M:%S GMT").to_string();
             self.second = second;
         }
         &self.text

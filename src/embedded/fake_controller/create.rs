@@ -99,14 +99,14 @@ pub(super) async fn create(shared: &Arc<Shared>, head: &Head, received: Received
         return Reply::Answer(Answer::server_error());
     }
     let problems = request::validate(&received.body, Expected::Present);
-    let wanted = wanted(&received.body);
-    let Some(wanted) = wanted.filter(|_| problems.is_empty()) else {
+    let requested = requested(&received.body);
+    let Some(requested) = requested.filter(|_| problems.is_empty()) else {
         let messages: Vec<String> = problems.iter().map(|problem| problem.controller_message()).collect();
         shared.change(|world| world.journal.refused(Refusal::Invalid));
         return Reply::Answer(Answer::bad_request(messages));
     };
     let body_sha256 = received.canonical.lines().last().unwrap_or_default().to_owned();
-    let fate = shared.change(|world| world.write_down(wanted, body_sha256));
+    let fate = shared.change(|world| world.record_job(requested, body_sha256));
     runs::start(shared);
     settle(shared, fate).await
 }
@@ -145,21 +145,21 @@ async fn settle(shared: &Shared, fate: Fate) -> Reply {
 }
 
 /// What a valid body asks for.
-struct Wanted {
+struct RequestedJob {
     update_url: String,
     finish_url: String,
     source: Option<Arc<str>>,
     task: Task,
 }
 
-fn wanted(body: &Value) -> Option<Wanted> {
+fn requested(body: &Value) -> Option<RequestedJob> {
     let urls = body.get("callbackUrls")?;
-    let url = |member: &str| urls.get(member).and_then(Value::as_str).map(str::to_owned);
+    let url = |child: &str| urls.get(child).and_then(Value::as_str).map(str::to_owned);
     let judge = body.get("judge")?;
     let user = judge.get("user")?;
     let source = user.get("source")?.get("content").and_then(Value::as_text).map(|text| Arc::from(text.to_lossy()));
     let runtime = user.get("limit")?.get("runtime")?;
-    let limit = |member: &str| runtime.get(member).and_then(Value::as_number).map(|number| number.as_f64() as u64);
+    let limit = |child: &str| runtime.get(child).and_then(Value::as_number).map(|number| number.as_f64() as u64);
     let test = body.get("test")?;
     let kind = match judge.get("type")?.as_str()? {
         "special" => Kind::Special,
@@ -174,17 +174,17 @@ fn wanted(body: &Value) -> Option<Wanted> {
         memory_limit: limit("memory")?,
         directive: source.as_deref().map(directive::parse).unwrap_or_default(),
     };
-    Some(Wanted { update_url: url("update")?, finish_url: url("finish")?, source, task })
+    Some(RequestedJob { update_url: url("update")?, finish_url: url("finish")?, source, task })
 }
 
 impl World {
     /// Records and queues the job and chooses the response, according to the switches.
-    fn write_down(&mut self, wanted: Wanted, body_sha256: String) -> Fate {
+    fn record_job(&mut self, requested: RequestedJob, body_sha256: String) -> Fate {
         if self.switches.create_500_not_created.take(&mut self.random).is_some() {
             self.journal.refused(Refusal::Switch);
             return Fate::Answer(Answer::server_error());
         }
-        let Wanted { update_url, finish_url, source, task } = wanted;
+        let RequestedJob { update_url, finish_url, source, task } = requested;
         if let Some(status) = task.directive.status {
             self.journal.refused(Refusal::Switch);
             return Fate::Answer(Answer::gateway(StatusAnswer { status, ..StatusAnswer::default() }));

@@ -258,9 +258,9 @@ impl FakeHandle {
     }
 
     async fn order(&self, order: impl FnOnce(oneshot::Sender<()>) -> Order) {
-        let (done, obeyed) = oneshot::channel();
+        let (done, acknowledged) = oneshot::channel();
         // Both fail only when the fake is stopping, and then there is nothing left to steer.
-        if self.shared.orders.send(order(done)).is_err() || obeyed.await.is_err() {
+        if self.shared.orders.send(order(done)).is_err() || acknowledged.await.is_err() {
             log::debug!("the fake controller is stopping");
         }
     }

@@ -301,8 +301,8 @@ impl Switches {
     pub fn changed_by(&self, patch: &serde_json::Value) -> Result<Self, String> {
         let patch = patch.as_object().ok_or("expected an object of switches")?;
         let mut all = serde_json::to_value(self).map_err(|error| error.to_string())?;
-        if let Some(members) = all.as_object_mut() {
-            members.extend(patch.iter().map(|(name, value)| (name.clone(), value.clone())));
+        if let Some(fields) = all.as_object_mut() {
+            fields.extend(patch.iter().map(|(name, value)| (name.clone(), value.clone())));
         }
         serde_json::from_value(all).map_err(|error| error.to_string())
     }

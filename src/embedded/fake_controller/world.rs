@@ -238,9 +238,9 @@ pub(super) fn report(ended: Result<(), tokio::task::JoinError>) {
 }
 
 /// When the next thing is due, if anything is.
-pub(super) async fn sleep_until(moment: Option<Instant>) {
-    match moment {
-        Some(moment) => tokio::time::sleep_until(moment).await,
+pub(super) async fn sleep_until(instant: Option<Instant>) {
+    match instant {
+        Some(instant) => tokio::time::sleep_until(instant).await,
         None => std::future::pending().await,
     }
 }

@@ -135,24 +135,24 @@ pub enum StoreError {
         source: io::Error,
     },
     /// The program ended instead of serving.
-    #[error("{program} ended ({status}) instead of serving; the end of its log:\n{last_words}")]
+    #[error("{program} ended ({status}) instead of serving; the end of its log:\n{log_tail}")]
     Ended {
         /// The program concerned.
         program: &'static str,
         /// How it ended.
         status: ExitStatus,
         /// The end of its log.
-        last_words: String,
+        log_tail: String,
     },
     /// The program runs, but does not answer.
-    #[error("{program} did not answer within {} s; the end of its log:\n{last_words}", limit.as_secs())]
+    #[error("{program} did not answer within {} s; the end of its log:\n{log_tail}", limit.as_secs())]
     NotReady {
         /// The program concerned.
         program: &'static str,
         /// How long it was waited for.
         limit: Duration,
         /// The end of its log.
-        last_words: String,
+        log_tail: String,
     },
 }
 

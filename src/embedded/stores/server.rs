@@ -26,7 +26,7 @@ const LOOK_EVERY: Duration = Duration::from_millis(5);
 const PORT_ATTEMPTS: u32 = 5;
 const LOG: &str = "server.log";
 /// The log lines that an error repeats.
-const LAST_WORDS: usize = 12;
+const LOG_TAIL_LINES: usize = 12;
 
 /// A server's process, its private directory and its address.
 pub(super) struct Server {
@@ -93,12 +93,12 @@ impl Server {
         while !is_ready(self, id) {
             if let Some(status) = self.ended()? {
                 self.child = None;
-                return Err(StoreError::Ended { program: self.program, status, last_words: self.last_words() });
+                return Err(StoreError::Ended { program: self.program, status, log_tail: self.log_tail() });
             }
             if Instant::now() > deadline {
                 self.kill()?;
-                let (program, last_words) = (self.program, self.last_words());
-                return Err(StoreError::NotReady { program, limit: READY_LIMIT, last_words });
+                let (program, log_tail) = (self.program, self.log_tail());
+                return Err(StoreError::NotReady { program, limit: READY_LIMIT, log_tail });
             }
             thread::sleep(LOOK_EVERY);
         }
@@ -111,7 +111,7 @@ impl Server {
         if status.success() {
             return Ok(());
         }
-        Err(StoreError::Ended { program: self.program, status, last_words: self.last_words() })
+        Err(StoreError::Ended { program: self.program, status, log_tail: self.log_tail() })
     }
 
     /// The process id while the server runs.
@@ -211,11 +211,11 @@ impl Server {
         Ok((log.try_clone()?, log))
     }
 
-    fn last_words(&self) -> String {
+    fn log_tail(&self) -> String {
         let log = fs::read(self.log_path()).unwrap_or_default();
         let log = String::from_utf8_lossy(&log);
         let lines: Vec<&str> = log.lines().collect();
-        lines[lines.len().saturating_sub(LAST_WORDS)..].join("\n")
+        lines[lines.len().saturating_sub(LOG_TAIL_LINES)..].join("\n")
     }
 }
 

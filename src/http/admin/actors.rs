@@ -121,10 +121,10 @@ pub async fn crash(
     order(&api, &CommandRequest { actor: &name, instance, action, by: &caller.name }).await
 }
 
-async fn order(api: &Api, wish: &CommandRequest<'_>) -> Result<HttpResponse, ApiError> {
-    match api.store(store::issue(&api.pool, wish)).await? {
+async fn order(api: &Api, command: &CommandRequest<'_>) -> Result<HttpResponse, ApiError> {
+    match api.store(store::issue(&api.pool, command)).await? {
         IssueOutcome::Issued(orders) => {
-            let answer = OrderAnswer { actor: wish.actor.to_owned(), what: wish.action, orders };
+            let answer = OrderAnswer { actor: command.actor.to_owned(), what: command.action, orders };
             Ok(HttpResponse::Accepted().json(answer))
         }
         IssueOutcome::NoSuchActor(names) => Err(ApiError::NoSuchName("actor", names)),

@@ -195,12 +195,12 @@ mod tests {
     #[test]
     fn times_are_shown_in_their_largest_unit() {
         let now = DateTime::from_timestamp(1_800_000_000, 0).expect("a time");
-        let told = |seconds| relative(LOOK, now, now + TimeDelta::seconds(seconds));
+        let describe = |seconds| relative(LOOK, now, now + TimeDelta::seconds(seconds));
         assert_eq!(
-            [-5, -119, -300, -7_300, -200_000].map(told),
+            [-5, -119, -300, -7_300, -200_000].map(describe),
             ["5 s ago", "119 s ago", "5 min ago", "2 h ago", "2 d ago"]
         );
-        assert_eq!(told(600), "in 10 min");
+        assert_eq!(describe(600), "in 10 min");
     }
 
     #[test]

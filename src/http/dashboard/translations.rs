@@ -380,7 +380,7 @@ labels! {
     Applied "Applied" "已应用"
     NotApplied "Not applied" "未应用"
     Discarded "Discarded" "已放弃"
-    LeftOutByHand "Left out by an operator" "人工排除"
+    LeftOutByOperator "Left out by an operator" "人工排除"
     MovedOnMeanwhile "Left out: rejudged or cancelled meanwhile" "已排除：期间被重判或取消"
     NextPage "Next" "下一页"
     FirstPage "First" "第一页"

@@ -115,10 +115,10 @@ fn a_full_history_is_listed_in_order() {
     let mut request = intent("judge:default");
     (request.claimed_at, request.attempt_count) = (Some(later(-90)), 1);
     (request.published_at, request.stream_id) = (Some(later(-80)), Some("17-0".to_owned()));
-    let mut told = intent("events");
-    (told.published_at, told.stream_id) = (Some(later(-5)), Some("18-0".to_owned()));
+    let mut listed = intent("events");
+    (listed.published_at, listed.stream_id) = (Some(later(-5)), Some("18-0".to_owned()));
     // The order of the rows must not matter.
-    journey.intents.extend([told, request]);
+    journey.intents.extend([listed, request]);
     let mut sent = attempt("finished");
     (sent.answered_at, sent.answer_ms, sent.http_status) = (Some(later(-49)), Some(12), Some(201));
     (sent.progress, sent.progress_at) = (Some("judging".to_owned()), Some(later(-40)));
@@ -157,8 +157,8 @@ fn a_cancelled_rejudge_is_listed_and_the_original_lane_is_kept() {
     journey.intents.push(intent("judge:contest"));
     let event_type = "SubmissionCancelled".to_owned();
     journey.intents.push(IntentRow { event_type, cause: "cancelled".to_owned(), generation: 2, ..intent("events") });
-    let told: Vec<_> = timeline(&journey).into_iter().map(|event| event.detail).collect();
-    assert_eq!(told, ["generation 1, lane contest", "generation 2"]);
+    let listed: Vec<_> = timeline(&journey).into_iter().map(|event| event.detail).collect();
+    assert_eq!(listed, ["generation 1, lane contest", "generation 2"]);
 }
 
 #[test]
@@ -192,8 +192,8 @@ fn deleted_history_is_marked_and_its_lane_is_not_guessed() {
     let mut journey = journey("judged");
     journey.submission.lane = "rejudge".to_owned();
     journey.submission.swept_at = Some(later(-3));
-    let told = timeline(&journey);
+    let listed = timeline(&journey);
     assert_eq!(words(&journey), [Happened::Submitted, Happened::Swept]);
-    assert_eq!(told[0].detail, "generation 1");
-    assert!(told[1].detail.contains("removed"), "{told:?}");
+    assert_eq!(listed[0].detail, "generation 1");
+    assert!(listed[1].detail.contains("removed"), "{listed:?}");
 }

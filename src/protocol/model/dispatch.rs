@@ -115,10 +115,10 @@ impl Rows {
 
     /// A refund has left a parked submission another attempt.
     pub fn reinstate(&mut self, rules: &Rules) -> bool {
-        let has_budget =
-            self.letter == Some(DeadLetter::Attempts) && self.attempts_used.unsigned_abs() < rules.budget.attempts_max;
+        let has_budget = self.dead_letter == Some(DeadLetter::Attempts)
+            && self.attempts_used.unsigned_abs() < rules.budget.attempts_max;
         if has_budget {
-            self.letter = None;
+            self.dead_letter = None;
             self.supersede();
             self.due_again(Cause::JudgeUnhealthy);
         }
@@ -143,16 +143,16 @@ impl Rows {
     /// The sender died, and the stream entry that would trigger a rescue is gone.
     pub fn sender_died(&mut self, attempt: usize, rules: &Rules) -> bool {
         let Attempt { generation, state, .. } = self.attempts[attempt];
-        let is_stranded = state == AttemptState::Sending
+        let is_orphaned = state == AttemptState::Sending
             && self.state == State::Judging
             && generation == self.generation
             && self.rescues_used.unsigned_abs() < rules.budget.rescues_max;
-        if is_stranded {
+        if is_orphaned {
             self.attempts[attempt].state = AttemptState::Closed;
             (self.attempts_used, self.rescues_used) = ((self.attempts_used - 1).max(0), self.rescues_used + 1);
             self.due_again(Cause::Loss);
         }
-        is_stranded
+        is_orphaned
     }
 
     /// This row's entry is gone. Requeues the submission if it was waiting for that entry.

@@ -77,7 +77,7 @@ impl Rows {
         self.supersede();
         self.attempts[attempt].state = AttemptState::Finished;
         let generation = self.attempts[attempt].generation;
-        (self.state, self.verdict, self.letter) = (State::Judged, Some((generation, verdict)), None);
+        (self.state, self.verdict, self.dead_letter) = (State::Judged, Some((generation, verdict)), None);
         self.tell_of(Cause::Verdict, generation);
     }
 }

@@ -114,7 +114,7 @@ pub struct Rows {
     /// Its attempts in the order in which they were written.
     pub attempts: Vec<Attempt>,
     /// The cause of its open dead letter.
-    pub letter: Option<DeadLetter>,
+    pub dead_letter: Option<DeadLetter>,
 }
 
 /// Why a submission is parked.
@@ -142,9 +142,9 @@ impl Rows {
             verdict: None,
             outbox: Vec::new(),
             attempts: Vec::new(),
-            letter: None,
+            dead_letter: None,
         };
-        rows.tell(Cause::Submit);
+        rows.write_outbox_row(Cause::Submit);
         rows
     }
 
@@ -165,7 +165,7 @@ impl Rows {
     }
 
     /// Writes an outbox row for the current generation.
-    fn tell(&mut self, cause: Cause) {
+    fn write_outbox_row(&mut self, cause: Cause) {
         self.tell_of(cause, self.generation);
     }
 
@@ -175,7 +175,7 @@ impl Rows {
 
     fn due_again(&mut self, cause: Cause) {
         self.state = State::Pending;
-        self.tell(cause);
+        self.write_outbox_row(cause);
     }
 
     fn close_live(&mut self) {
@@ -189,12 +189,12 @@ impl Rows {
     }
 
     /// Parks an open submission of this generation with its dead letter, and writes the event.
-    pub fn park(&mut self, generation: i32, letter: DeadLetter) -> bool {
+    pub fn park(&mut self, generation: i32, dead_letter: DeadLetter) -> bool {
         let is_open = self.state.is_open() && self.generation == generation;
         if is_open {
             self.close_live();
-            (self.state, self.letter) = (State::Parked, Some(letter));
-            self.tell(Cause::Parked);
+            (self.state, self.dead_letter) = (State::Parked, Some(dead_letter));
+            self.write_outbox_row(Cause::Parked);
         }
         is_open
     }

@@ -9,7 +9,7 @@ impl Rows {
     pub fn redrive(&mut self) -> bool {
         let is_allowed = operator::redrive(&self.standing()).is_ok();
         if is_allowed {
-            self.begin_anew(Cause::Redrive);
+            self.begin_generation(Cause::Redrive);
         }
         is_allowed
     }
@@ -18,13 +18,13 @@ impl Rows {
     pub fn rejudge(&mut self, newest_heard: Option<i32>) {
         self.generation = operator::rejudge(&self.standing(), newest_heard.map(Generation)).0;
         self.last_generation = self.generation;
-        self.begin_anew(Cause::Rejudge);
+        self.begin_generation(Cause::Rejudge);
     }
 
-    fn begin_anew(&mut self, cause: Cause) {
+    fn begin_generation(&mut self, cause: Cause) {
         self.close_live();
         self.supersede();
-        (self.attempts_used, self.rescues_used, self.letter) = (0, 0, None);
+        (self.attempts_used, self.rescues_used, self.dead_letter) = (0, 0, None);
         self.due_again(cause);
     }
 
@@ -34,8 +34,8 @@ impl Rows {
         let Ok(left) = operator::cancel(&self.standing(), standing) else { return false };
         self.close_live();
         self.supersede();
-        self.letter = None;
-        self.tell(Cause::Cancelled);
+        self.dead_letter = None;
+        self.write_outbox_row(Cause::Cancelled);
         (self.state, self.generation) = (left.state, left.generation.0);
         true
     }

@@ -61,9 +61,9 @@ fn with_redis_silent_a_finish_is_applied_as_soon_as_it_comes() {
         }
         relay.redis.hang();
         // One by one over some seconds: the look for what waits in Redis comes twice a second, and then gets no answer.
-        let mut moments = tokio::time::interval(Duration::from_millis(250));
+        let mut ticks = tokio::time::interval(Duration::from_millis(250));
         for url in urls {
-            moments.tick().await;
+            ticks.tick().await;
             assert_eq!(post(&url, accepted()).await.0, 200);
         }
         assert_eq!(relay.database.row("select count(*) from results where via = 'callback'").await, "12");

@@ -50,12 +50,12 @@ async fn a_lost_answer_leaves_a_job_that_runs() {
     let sink = Sink::agreeing();
     for (number, how) in [LoseAnswer::Close, LoseAnswer::Reset, LoseAnswer::AnswerAfter(0.01)].into_iter().enumerate() {
         controller.set(|switches| switches.create_lose_answer = When::Next(1).with(how.clone()));
-        let (expected, told) = match how {
+        let (expected, reported) = match how {
             LoseAnswer::AnswerAfter(_) => (Some(201), CreateAnswer::Created),
             _ => (None, CreateAnswer::Nothing),
         };
         assert_eq!(status(controller.address(), job(&sink, "a", "")).await, expected, "{how:?}");
-        assert_eq!(controller.journal().job(number as u64).unwrap().answer, told, "{how:?}");
+        assert_eq!(controller.journal().job(number as u64).unwrap().answer, reported, "{how:?}");
     }
     controller.wait_until(PATIENCE, |journal| journal.counters.finishes_delivered == 3).await.unwrap();
 }
@@ -186,9 +186,9 @@ async fn a_switch_with_a_chance_holds_for_some() {
     let controller = start(accepting());
     let sink = Sink::agreeing();
     controller.set(|switches| switches.create_status = When::Chance(0.5).into());
-    let mut told = Vec::new();
+    let mut reported = Vec::new();
     for _ in 0..40 {
-        told.push(status(controller.address(), job(&sink, "a", "")).await.unwrap());
+        reported.push(status(controller.address(), job(&sink, "a", "")).await.unwrap());
     }
-    assert!(told.contains(&201) && told.contains(&503), "{told:?}");
+    assert!(reported.contains(&201) && reported.contains(&503), "{reported:?}");
 }

@@ -9,7 +9,7 @@ use super::sink::{Act, Sink};
 use super::{ACCEPTED, JUDGING, PATIENCE, PREPARING, accepting, start};
 
 /// Runs one job under these switches, until nothing is left to do; returns the bodies of its callbacks in their order.
-async fn told(
+async fn reported(
     source: &str,
     answer: fn(usize) -> u16,
     change: impl FnOnce(&mut Switches),
@@ -28,10 +28,10 @@ fn always_200(_: usize) -> u16 {
 
 #[actix_web::test]
 async fn a_lost_job_tells_its_states_and_no_finish() {
-    let (bodies, controller) = told("", always_200, |switches| switches.job_lost = When::Always.into()).await;
+    let (bodies, controller) = reported("", always_200, |switches| switches.job_lost = When::Always.into()).await;
     assert_eq!(bodies, [PREPARING, JUDGING]);
     assert!(controller.journal().job(0).unwrap().lost);
-    let (bodies, _) = told("// verdict: never", always_200, |_| ()).await;
+    let (bodies, _) = reported("// verdict: never", always_200, |_| ()).await;
     assert_eq!(bodies, [PREPARING, JUDGING]);
 }
 
@@ -39,7 +39,7 @@ async fn a_lost_job_tells_its_states_and_no_finish() {
 async fn a_job_judged_again_starts_its_states_over_and_reports_once() {
     let thrice = Rejudge { runs: 3, differ: true };
     let change = |switches: &mut Switches| switches.job_rejudge = When::Always.with(thrice);
-    let (bodies, controller) = told("", always_200, change).await;
+    let (bodies, controller) = reported("", always_200, change).await;
     assert_eq!(bodies[..6], [PREPARING, JUDGING, PREPARING, JUDGING, PREPARING, JUDGING]);
     assert_eq!(bodies.len(), 7);
     assert!(bodies[6].contains("WrongAnswer"), "{}", bodies[6]);
@@ -49,7 +49,7 @@ async fn a_job_judged_again_starts_its_states_over_and_reports_once() {
 #[actix_web::test]
 async fn a_job_judged_twice_at_once_interleaves_its_states_and_reports_once() {
     let change = |switches: &mut Switches| switches.job_twice_at_once = When::Always.into();
-    let (bodies, controller) = told("", always_200, change).await;
+    let (bodies, controller) = reported("", always_200, change).await;
     assert_eq!(bodies, [PREPARING, PREPARING, JUDGING, JUDGING, ACCEPTED]);
     assert_eq!(controller.journal().counters.callbacks_dropped, 1);
 }
@@ -59,7 +59,7 @@ async fn a_second_finish_can_follow_an_acknowledged_one_and_say_the_same_or_not(
     for differ in [false, true] {
         let duplicate = DuplicateFinish { differ, after: DuplicateAfter::Acknowledged };
         let change = |switches: &mut Switches| switches.cb_dup_finish = When::Always.with(duplicate);
-        let (bodies, controller) = told("", always_200, change).await;
+        let (bodies, controller) = reported("", always_200, change).await;
         assert_eq!(bodies.len(), 4);
         assert_eq!(bodies[2], ACCEPTED);
         assert_eq!(bodies[3] != bodies[2], differ, "{bodies:?}");
@@ -71,10 +71,10 @@ async fn a_second_finish_can_follow_an_acknowledged_one_and_say_the_same_or_not(
 async fn a_second_finish_of_one_process_comes_only_after_the_first_failed() {
     let duplicate = DuplicateFinish { differ: true, after: DuplicateAfter::Failed };
     let change = |switches: &mut Switches| switches.cb_dup_finish = When::Always.with(duplicate);
-    let (bodies, _) = told("", always_200, change).await;
+    let (bodies, _) = reported("", always_200, change).await;
     assert_eq!(bodies, [PREPARING, JUDGING, ACCEPTED]);
     let third_fails = |before| if before == 2 { 500 } else { 200 };
-    let (bodies, controller) = told("", third_fails, change).await;
+    let (bodies, controller) = reported("", third_fails, change).await;
     assert_eq!(bodies.len(), 4);
     assert!(bodies[3].contains("WrongAnswer"), "{}", bodies[3]);
     // The first one's turn comes again, but by then its job is finished.
@@ -84,17 +84,17 @@ async fn a_second_finish_of_one_process_comes_only_after_the_first_failed() {
 #[actix_web::test]
 async fn a_late_update_follows_the_finish_however_that_one_was_answered() {
     let change = |switches: &mut Switches| switches.cb_late_update = When::Always.into();
-    let (bodies, _) = told("", always_200, change).await;
+    let (bodies, _) = reported("", always_200, change).await;
     assert_eq!(bodies, [PREPARING, JUDGING, ACCEPTED, JUDGING]);
     let third_fails = |before| if before == 2 { 500 } else { 200 };
-    let (bodies, _) = told("", third_fails, change).await;
+    let (bodies, _) = reported("", third_fails, change).await;
     assert_eq!(bodies, [PREPARING, JUDGING, ACCEPTED, JUDGING, ACCEPTED]);
 }
 
 #[actix_web::test]
 async fn without_retry_a_failed_callback_is_forgotten() {
     let always_500 = |_| 500;
-    let (bodies, controller) = told("", always_500, |switches| switches.cb_retry = false).await;
+    let (bodies, controller) = reported("", always_500, |switches| switches.cb_retry = false).await;
     assert_eq!(bodies, [PREPARING, JUDGING, ACCEPTED]);
     assert_eq!(controller.journal().counters.callbacks_failed, 3);
 }
@@ -105,7 +105,7 @@ async fn a_callback_that_was_sent_and_abandoned_is_sent_again() {
         switches.judge_updates = false;
         switches.cb_abort_after_send = When::Next(1).into();
     };
-    let (bodies, controller) = told("", always_200, change).await;
+    let (bodies, controller) = reported("", always_200, change).await;
     assert_eq!(bodies, [ACCEPTED, ACCEPTED]);
     let outcomes: Vec<Outcome> = controller.journal().callbacks().map(|record| record.outcome).collect();
     assert_eq!(outcomes, [Outcome::Aborted, Outcome::Delivered { status: 200, swallowed: false }]);
@@ -125,13 +125,13 @@ async fn odd_bodies_are_sent_as_asked_for() {
         (OddBody::Negative, case(r#""time":-1,"memory":-1"#)),
         (OddBody::Text("not json".to_owned()), "not json".to_owned()),
     ] {
-        let (bodies, _) = told("", always_200, |switches| switches.cb_odd_body = When::Always.with(odd)).await;
+        let (bodies, _) = reported("", always_200, |switches| switches.cb_odd_body = When::Always.with(odd)).await;
         assert_eq!(bodies, [PREPARING, JUDGING, &expected]);
     }
     let change = |switches: &mut Switches| switches.cb_odd_body = When::Always.with(OddBody::UnknownState);
-    assert_eq!(told("", always_200, change).await.0, [r#"{"state":"bogus"}"#, r#"{"state":"bogus"}"#, ACCEPTED]);
+    assert_eq!(reported("", always_200, change).await.0, [r#"{"state":"bogus"}"#, r#"{"state":"bogus"}"#, ACCEPTED]);
     let change = |switches: &mut Switches| switches.cb_odd_body = When::Always.with(OddBody::Nul);
-    assert!(told("", always_200, change).await.0[2].contains(r#""extraMessage":"a\u0000b""#));
+    assert!(reported("", always_200, change).await.0[2].contains(r#""extraMessage":"a\u0000b""#));
 }
 
 #[actix_web::test]
@@ -143,7 +143,7 @@ async fn ten_mebibytes_are_sent_and_one_byte_more_is_not() {
             switches.cb_retry = false;
             switches.cb_odd_body = When::Always.with(OddBody::Huge(size));
         };
-        let (bodies, controller) = told("", always_200, change).await;
+        let (bodies, controller) = reported("", always_200, change).await;
         assert_eq!(bodies.len(), expected);
         assert!(bodies.iter().all(|body| body.len() == size));
         assert_eq!(controller.journal().counters.finishes_delivered, expected as u64);

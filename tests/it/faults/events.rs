@@ -78,10 +78,10 @@ fn a_source_lies_in_its_request_and_nowhere_else() {
         assert!(work.contains("JudgeRequested") && !work.contains(MARK), "{work}");
         relay.dispatch().await;
         relay.publish().await;
-        let told = format!("{:?}", entries(relay, "events").await);
+        let reported = format!("{:?}", entries(relay, "events").await);
         assert!(
-            told.contains("SubmissionJudged") && told.contains("SubmissionParked") && !told.contains(MARK),
-            "{told}"
+            reported.contains("SubmissionJudged") && reported.contains("SubmissionParked") && !reported.contains(MARK),
+            "{reported}"
         );
         let tables = "select string_agg(table_name, ' ' order by table_name) from information_schema.tables
                       where table_schema = 'public' and table_type = 'BASE TABLE'

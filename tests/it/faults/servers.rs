@@ -27,8 +27,8 @@ async fn a_submission_goes_the_whole_way_through_a_cluster() {
     service.submit("one", "// verdict: ac").await;
     let database = connect(&service.stores.database_url).await;
     until(&database, "select verdict from submissions", "accepted").await;
-    let told = "select event_type from outbox_events where destination = 'events' and published_at is not null";
-    until(&database, told, "SubmissionJudged").await;
+    let reported = "select event_type from outbox_events where destination = 'events' and published_at is not null";
+    until(&database, reported, "SubmissionJudged").await;
     // It is a cluster indeed.
     let refused: redis::RedisResult<Vec<Option<String>>> =
         redis::cmd("MGET").arg(&["one", "other"]).query_async(&mut redis).await;

@@ -169,7 +169,7 @@ const READ: &str = "
 
 impl Scene {
     /// Waits until all sessions have reported their read statistics.
-    async fn all_is_told(&self) {
+    async fn statistics_are_flushed(&self) {
         let begun = Instant::now();
         while self.one(ENDED).await != "0" {
             assert!(begun.elapsed() < PATIENCE, "somebody does not end");
@@ -188,12 +188,12 @@ async fn no_page_reads_a_history_that_it_does_not_show() {
     instances::heartbeat(&scene.pool, Uuid::new_v4(), "test").await.expect("a row");
     assert_eq!(scene.one(HISTORY_IS_SETTLED).await, "2");
     for page in pages {
-        scene.all_is_told().await;
+        scene.statistics_are_flushed().await;
         scene.one(FORGOTTEN).await;
         // The service's thread learns that its connections were closed in the turn in which it answers anything, but perhaps after the answer.
         assert_eq!(scene.get("/healthz", "").await.status, 200);
         assert_eq!(scene.page(&session, &page).await.status, 200, "{page}");
-        scene.all_is_told().await;
+        scene.statistics_are_flushed().await;
         assert_eq!(scene.one(READ).await, "", "rows read for the page /{page}");
     }
 }

@@ -23,20 +23,20 @@ const SECOND: Duration = Duration::from_secs(1);
 const LEASE: Duration = Duration::from_secs(30);
 
 /// A submission on its way, and the process that moves it.
-pub struct Walk {
+pub struct Tracked {
     pub scene: Scene,
     pub id: SubmissionId,
     instance: Uuid,
 }
 
-impl Walk {
-    pub async fn begin() -> Walk {
+impl Tracked {
+    pub async fn begin() -> Tracked {
         let scene = Scene::set().await;
         let instance = Uuid::new_v4();
         instances::heartbeat(&scene.pool, instance, "pod-7").await.expect("a heartbeat");
         let body = scene.submit("k1", &with("/external_id", json!("x1"))).await.json();
         let id = SubmissionId(body["id"].as_str().expect("an id").parse().expect("a UUID"));
-        Walk { scene, id, instance }
+        Tracked { scene, id, instance }
     }
 
     pub async fn read(&self) -> Value {
@@ -137,83 +137,83 @@ impl Walk {
 
 #[actix::test]
 async fn every_step_to_a_verdict_shows_where_the_submission_is() {
-    let walk = Walk::begin().await;
-    assert_eq!(walk.place("the outbox in PostgreSQL", "lane default").await, "waiting_in_outbox");
-    walk.run("update lanes set paused = true where name = 'default'").await;
-    assert_eq!(walk.place("the outbox", "paused").await, "waiting_in_outbox");
-    walk.run("update lanes set paused = false where name = 'default'").await;
-    let leased = walk.claim().await;
-    assert_eq!(walk.place("pod-7", "published").await, "being_published");
-    walk.publish(&leased, "17-0").await;
-    assert_eq!(walk.place("entry 17-0 of the Redis stream judge:default", "dispatcher").await, "in_stream");
-    let judge_id = walk.begin_attempt(&leased, "17-0").await;
-    assert_eq!(walk.place(&format!("attempt {judge_id}"), "The controller answers").await, "being_sent");
-    walk.record(judge_id, SendOutcome::Unknown("connection reset".to_owned()), None).await;
-    assert_eq!(walk.place("connection reset", "sent again").await, "answer_ambiguous");
+    let tracked = Tracked::begin().await;
+    assert_eq!(tracked.place("the outbox in PostgreSQL", "lane default").await, "waiting_in_outbox");
+    tracked.run("update lanes set paused = true where name = 'default'").await;
+    assert_eq!(tracked.place("the outbox", "paused").await, "waiting_in_outbox");
+    tracked.run("update lanes set paused = false where name = 'default'").await;
+    let leased = tracked.claim().await;
+    assert_eq!(tracked.place("pod-7", "published").await, "being_published");
+    tracked.publish(&leased, "17-0").await;
+    assert_eq!(tracked.place("entry 17-0 of the Redis stream judge:default", "dispatcher").await, "in_stream");
+    let judge_id = tracked.begin_attempt(&leased, "17-0").await;
+    assert_eq!(tracked.place(&format!("attempt {judge_id}"), "The controller answers").await, "being_sent");
+    tracked.record(judge_id, SendOutcome::Unknown("connection reset".to_owned()), None).await;
+    assert_eq!(tracked.place("connection reset", "sent again").await, "answer_ambiguous");
     let progress = Progress { judge_id, state: "judging".to_owned(), is_running: true };
-    attempts::progress(&walk.scene.pool, &[progress]).await.expect("stored");
-    assert_eq!(walk.place("last heard: judging", "calls back").await, "at_controller");
-    assert!(walk.read().await["where"]["next_at"].is_string());
+    attempts::progress(&tracked.scene.pool, &[progress]).await.expect("stored");
+    assert_eq!(tracked.place("last heard: judging", "calls back").await, "at_controller");
+    assert!(tracked.read().await["where"]["next_at"].is_string());
     let case = json!({"kind": "WrongAnswer", "time": 7, "memory": 4096, "extraMessage": "line 1"});
     let extra = json!({"user": {"compileMessage": "a warning"}});
-    walk.finish(judge_id, &json!({"result": {"cases": [case], "extra": extra}})).await;
-    assert_eq!(walk.place("wrong_answer stands", "event").await, "judged");
-    let body = walk.read().await;
+    tracked.finish(judge_id, &json!({"result": {"cases": [case], "extra": extra}})).await;
+    assert_eq!(tracked.place("wrong_answer stands", "event").await, "judged");
+    let body = tracked.read().await;
     assert_eq!((&body["verdict"], &body["verdict_generation"]), (&json!("wrong_answer"), &json!(1)));
     assert_eq!((&body["cases"], &body["compile_message"]), (&json!([case]), &json!("a warning")));
     assert_eq!((&body["time_max_ms"], &body["memory_max_bytes"]), (&json!(7), &json!(4096)));
     assert_eq!((&body["external_id"], &body["scope"]), (&json!("x1"), &json!({})));
     let expected = ["submitted", "claimed", "published", "dispatched", "answered", "progress", "callback", "applied"];
-    assert_eq!(walk.events().await, expected);
-    let told = outbox::claim_events(&walk.scene.pool, walk.instance, LEASE, 1).await.expect("leases");
-    walk.publish(&told[0], "18-0").await;
-    assert_eq!(walk.place("PostgreSQL", "Only a rejudge").await, "judged");
-    assert_eq!(walk.events().await.last().map(String::as_str), Some("event_published"));
+    assert_eq!(tracked.events().await, expected);
+    let reported = outbox::claim_events(&tracked.scene.pool, tracked.instance, LEASE, 1).await.expect("leases");
+    tracked.publish(&reported[0], "18-0").await;
+    assert_eq!(tracked.place("PostgreSQL", "Only a rejudge").await, "judged");
+    assert_eq!(tracked.events().await.last().map(String::as_str), Some("event_published"));
 }
 
 #[actix::test]
 async fn a_failure_of_the_judge_shows_the_retry_and_then_the_parking() {
-    let walk = Walk::begin().await;
+    let tracked = Tracked::begin().await;
     let failed =
         json!({"result": {"cases": [{"kind": "SystemError", "time": 0, "memory": 0, "extraMessage": "disk full"}]}});
-    let judge_id = walk.dispatched().await;
-    assert_eq!(walk.place("the controller", "calls back").await, "at_controller");
-    walk.finish(judge_id, &failed).await;
-    walk.run(
+    let judge_id = tracked.dispatched().await;
+    assert_eq!(tracked.place("the controller", "calls back").await, "at_controller");
+    tracked.finish(judge_id, &failed).await;
+    tracked.run(
         "update outbox_events set available_at = clock_timestamp() + interval '1 minute' where published_at is null",
     )
     .await;
-    assert_eq!(walk.place("the judge failed on the attempt before it", "back-off").await, "waiting_for_retry");
-    walk.run("update outbox_events set available_at = clock_timestamp() where published_at is null").await;
-    assert_eq!(walk.place("the judge failed on the attempt before it", "lane default").await, "waiting_in_outbox");
-    let judge_id = walk.dispatched().await;
-    walk.finish(judge_id, &failed).await;
-    assert_eq!(walk.place("disk full", "redrive").await, "parked");
-    let events = walk.events().await;
+    assert_eq!(tracked.place("the judge failed on the attempt before it", "back-off").await, "waiting_for_retry");
+    tracked.run("update outbox_events set available_at = clock_timestamp() where published_at is null").await;
+    assert_eq!(tracked.place("the judge failed on the attempt before it", "lane default").await, "waiting_in_outbox");
+    let judge_id = tracked.dispatched().await;
+    tracked.finish(judge_id, &failed).await;
+    assert_eq!(tracked.place("disk full", "redrive").await, "parked");
+    let events = tracked.events().await;
     for event in ["due_again", "attempt_closed", "parked"] {
         assert!(events.iter().any(|found| found == event), "{event} is not among {events:?}");
     }
-    let body = walk.read().await;
+    let body = tracked.read().await;
     assert_eq!((&body["state"], &body["verdict"], &body["cases"]), (&json!("parked"), &Value::Null, &json!([])));
 }
 
 #[actix::test]
 async fn a_refusal_of_the_controller_is_shown_in_its_own_words() {
-    let walk = Walk::begin().await;
-    let leased = walk.claim().await;
-    walk.publish(&leased, "17-0").await;
-    let judge_id = walk.begin_attempt(&leased, "17-0").await;
+    let tracked = Tracked::begin().await;
+    let leased = tracked.claim().await;
+    tracked.publish(&leased, "17-0").await;
+    let judge_id = tracked.begin_attempt(&leased, "17-0").await;
     let refused = SendOutcome::Refused("test.cases.0.input should not be empty".to_owned());
-    walk.record(judge_id, refused, Some(400)).await;
-    assert_eq!(walk.place("refused_400: test.cases.0.input should not be empty", "redrive").await, "parked");
-    walk.finish(judge_id, &json!({"result": {"cases": [{"kind": "Accepted", "time": 1, "memory": 1}]}})).await;
-    assert_eq!(walk.place("accepted stands", "event").await, "judged");
-    assert!(walk.events().await.contains(&"resolved".to_owned()), "a late verdict resolves it");
+    tracked.record(judge_id, refused, Some(400)).await;
+    assert_eq!(tracked.place("refused_400: test.cases.0.input should not be empty", "redrive").await, "parked");
+    tracked.finish(judge_id, &json!({"result": {"cases": [{"kind": "Accepted", "time": 1, "memory": 1}]}})).await;
+    assert_eq!(tracked.place("accepted stands", "event").await, "judged");
+    assert!(tracked.events().await.contains(&"resolved".to_owned()), "a late verdict resolves it");
 }
 
 #[actix::test]
 async fn a_parked_letter_of_any_actor_is_shown_with_its_cause() {
-    let walk = Walk::begin().await;
+    let tracked = Tracked::begin().await;
     let entry = dead_letters::DeadEntry {
         boundary: "PelReaper",
         cause_class: "delivery_budget_spent",
@@ -221,30 +221,30 @@ async fn a_parked_letter_of_any_actor_is_shown_with_its_cause() {
         stream: "judge:default".to_owned(),
         stream_id: "17-0".to_owned(),
         payload: None,
-        submission: Some((walk.id, Generation(1))),
+        submission: Some((tracked.id, Generation(1))),
     };
-    dead_letters::keep(&walk.scene.pool, &entry).await.expect("kept");
-    assert_eq!(walk.place("PelReaper", "rejudge").await, "parked");
+    dead_letters::keep(&tracked.scene.pool, &entry).await.expect("kept");
+    assert_eq!(tracked.place("PelReaper", "rejudge").await, "parked");
 }
 
 #[actix::test]
 async fn cases_that_jsonb_could_not_hold_are_still_shown() {
-    let walk = Walk::begin().await;
-    let judge_id = walk.dispatched().await;
+    let tracked = Tracked::begin().await;
+    let judge_id = tracked.dispatched().await;
     let case = json!({"kind": "RuntimeError", "time": 1.5, "memory": null, "extraMessage": "a\u{0}b"});
-    walk.finish(judge_id, &json!({"result": {"cases": [case]}})).await;
-    let shown = walk.read().await["cases"][0].clone();
+    tracked.finish(judge_id, &json!({"result": {"cases": [case]}})).await;
+    let shown = tracked.read().await["cases"][0].clone();
     assert_eq!(shown, json!({"kind": "RuntimeError", "time": 1.5, "memory": null, "extraMessage": "a\u{fffd}b"}));
 }
 
 #[actix::test]
 async fn nothing_secret_is_in_any_answer() {
-    let walk = Walk::begin().await;
-    let judge_id = walk.dispatched().await;
-    walk.finish(judge_id, &json!({"result": {"cases": [{"kind": "Accepted", "time": 1, "memory": 1}]}})).await;
-    let scene = &walk.scene;
+    let tracked = Tracked::begin().await;
+    let judge_id = tracked.dispatched().await;
+    tracked.finish(judge_id, &json!({"result": {"cases": [{"kind": "Accepted", "time": 1, "memory": 1}]}})).await;
+    let scene = &tracked.scene;
     let answers = [
-        scene.get(&format!("/v1/submissions/{}", walk.id), CLIENT).await,
+        scene.get(&format!("/v1/submissions/{}", tracked.id), CLIENT).await,
         scene.get("/v1/submissions", ADMIN).await,
         scene.get("/v1/status", ADMIN).await,
         scene.get("/readyz", CLIENT).await,

@@ -48,8 +48,8 @@ async fn everything_that_matches_is_redriven_or_cancelled_after_a_look_at_it() {
     let record = "operator of judge: submissions.redrive: done: 1; operator of judge: submissions.cancel: done: 2; \
                   operator of judge: submissions.cancel: none of them could be cancelled: 0";
     assert_eq!(scene.one(RECORD).await, record);
-    let told = "select count(*)::text from outbox_events where event_type = 'SubmissionCancelled'";
-    assert_eq!(scene.one(told).await, "2");
+    let reported = "select count(*)::text from outbox_events where event_type = 'SubmissionCancelled'";
+    assert_eq!(scene.one(reported).await, "2");
     assert_eq!(scene.act(OPERATOR, cancel, &json!({"selection": {}})).await.paths(), ["$.selection"]);
     scene.act(CLIENT, cancel, &body(false)).await.problem(403);
     assert_eq!(scene.act(OPERATOR, cancel, &Value::Null).await.status, 415);

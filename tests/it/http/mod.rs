@@ -100,8 +100,8 @@ impl Answer {
         assert_eq!((self.status, &body["status"]), (status, &json!(status)), "{self:?}");
         assert_eq!(self.header("content-type"), Some("application/problem+json"), "{self:?}");
         assert!(body["type"].as_str().is_some_and(|kind| kind.starts_with("urn:judge-relay:")), "{self:?}");
-        for member in ["title", "detail"] {
-            assert!(body[member].as_str().is_some_and(|text| !text.is_empty()), "{self:?}");
+        for field in ["title", "detail"] {
+            assert!(body[field].as_str().is_some_and(|text| !text.is_empty()), "{self:?}");
         }
         body
     }

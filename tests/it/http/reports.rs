@@ -2,24 +2,24 @@
 
 use serde_json::{Value, json};
 
-use super::journeys::Walk;
+use super::journeys::Tracked;
 use super::{ADMIN, CLIENT, token_row};
 
-async fn judged_with(message: &str, cases: usize) -> (Walk, Value) {
-    let walk = Walk::begin().await;
-    let attempt = walk.dispatched().await;
-    walk.run("update judge_requests set case_count = 2000").await;
+async fn judged_with(message: &str, cases: usize) -> (Tracked, Value) {
+    let tracked = Tracked::begin().await;
+    let attempt = tracked.dispatched().await;
+    tracked.run("update judge_requests set case_count = 2000").await;
     let cases = vec![json!({"kind": "WrongAnswer", "time": 1, "memory": 1, "extraMessage": message}); cases];
     let report = json!({"result": {"cases": cases, "extra": {"user": {"compileMessage": message}}}});
-    walk.finish(attempt, &report).await;
-    (walk, report)
+    tracked.finish(attempt, &report).await;
+    (tracked, report)
 }
 
 #[actix::test]
 async fn a_large_report_is_truncated_and_can_be_downloaded() {
     for (message, cases) in [("错".repeat(500_000), 1), ("错".repeat(500), 2_000)] {
-        let (walk, report) = judged_with(&message, cases).await;
-        let (scene, id, read) = (&walk.scene, walk.id, walk.read().await);
+        let (tracked, report) = judged_with(&message, cases).await;
+        let (scene, id, read) = (&tracked.scene, tracked.id, tracked.read().await);
         assert!(read["report_truncated"] == true && read.to_string().len() < 120_000);
         assert!(read["cases"][0]["extraMessage"].as_str().unwrap().ends_with("错…"));
         let path = format!("/v1/submissions/{id}?report=full");
@@ -46,11 +46,11 @@ async fn a_large_report_is_truncated_and_can_be_downloaded() {
 #[actix::test]
 async fn the_longest_compiler_message_is_whole_and_a_page_reads_it_only_once() {
     let message = "e".repeat(102_400);
-    let (walk, _) = judged_with(&message, 1).await;
-    let (session, page) = (walk.scene.session(ADMIN).await, format!("submissions/{}", walk.id));
-    assert!(walk.scene.page(&session, &page).await.text.contains(&message));
+    let (tracked, _) = judged_with(&message, 1).await;
+    let (session, page) = (tracked.scene.session(ADMIN).await, format!("submissions/{}", tracked.id));
+    assert!(tracked.scene.page(&session, &page).await.text.contains(&message));
     // A second read of the report would find this.
-    walk.run("update results set report = '{}'").await;
-    assert!(walk.scene.page(&session, &page).await.text.contains(&message));
-    assert_eq!(walk.read().await["report_truncated"], false);
+    tracked.run("update results set report = '{}'").await;
+    assert!(tracked.scene.page(&session, &page).await.text.contains(&message));
+    assert_eq!(tracked.read().await["report_truncated"], false);
 }

@@ -47,13 +47,13 @@ fn two_services_tell_of_their_actors_and_obey_an_order_and_fail_on_purpose_only_
     actix::System::new().block_on(async {
         let client = connect(&url).await;
         let crew = other.registry().snapshot().len();
-        let told = format!("select count(*) from instance_actors where jsonb_array_length(actors) = {crew}");
-        until(&client, &told, "2").await;
+        let reported = format!("select count(*) from instance_actors where jsonb_array_length(actors) = {crew}");
+        until(&client, &reported, "2").await;
         let (status, list) = call(&other, "GET", ACTORS, &Value::Null).await;
-        let told = list["items"].as_array().unwrap();
-        assert_eq!((status, told.len()), (200, 2), "{list}");
-        assert_eq!(told.iter().filter(|process| process["drills"] == true).count(), 1, "{list}");
-        let names: Vec<&Value> = told[0]["actors"].as_array().unwrap().iter().map(|actor| &actor["name"]).collect();
+        let reported = list["items"].as_array().unwrap();
+        assert_eq!((status, reported.len()), (200, 2), "{list}");
+        assert_eq!(reported.iter().filter(|process| process["drills"] == true).count(), 1, "{list}");
+        let names: Vec<&Value> = reported[0]["actors"].as_array().unwrap().iter().map(|actor| &actor["name"]).collect();
         assert!(names.contains(&&json!("Steward")) && names.contains(&&json!("OutboxPoller")), "{names:?}");
 
         let registries = [stack.service.registry(), other.registry()];

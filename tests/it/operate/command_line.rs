@@ -26,9 +26,12 @@ async fn a_submission_is_listed_and_shown_with_where_it_is_and_what_it_sends() {
         (&json!("waiting_in_outbox"), &json!("submitted"))
     );
     assert!(shown["request"]["judge"].is_object(), "{shown}");
-    let told = text(&database, &["submissions", "show", &id]);
-    assert!(told.contains("the outbox in PostgreSQL since") && told.contains("generation 1, lane default"), "{told}");
-    assert!(!told.contains("int main"), "the program is shown only when it is asked for");
+    let reported = text(&database, &["submissions", "show", &id]);
+    assert!(
+        reported.contains("the outbox in PostgreSQL since") && reported.contains("generation 1, lane default"),
+        "{reported}"
+    );
+    assert!(!reported.contains("int main"), "the program is shown only when it is asked for");
     let (unknown, code) =
         json_of(&database, &["submissions", "--json", "show", "01890000-0000-7000-8000-000000000000"]);
     assert!(code == 1 && unknown["refused"].is_string(), "{unknown}");

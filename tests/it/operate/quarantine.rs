@@ -34,16 +34,16 @@ async fn broken(relay: &Relay) -> SubmissionId {
 }
 
 /// Sequence and payload of what consumers got, in the order of the stream.
-async fn told(relay: &Relay) -> Vec<(i64, Value)> {
+async fn reported(relay: &Relay) -> Vec<(i64, Value)> {
     let key = relay.engine().streams.key("events");
     let mut redis = relay.raw_redis().await;
     let range: redis::streams::StreamRangeReply =
         redis::cmd("XRANGE").arg(key).arg("-").arg("+").query_async(&mut redis).await.unwrap();
     let text = |entry: &redis::streams::StreamId, name: &str| entry.get::<String>(name).unwrap();
-    let told = |entry: &redis::streams::StreamId| {
+    let reported = |entry: &redis::streams::StreamId| {
         (text(entry, "sequence").parse().unwrap(), serde_json::from_str(&text(entry, "payload")).unwrap())
     };
-    range.ids.iter().map(told).collect()
+    range.ids.iter().map(reported).collect()
 }
 
 async fn row(relay: &Relay) -> quarantine::Quarantined {
@@ -67,16 +67,16 @@ fn a_repaired_event_goes_out_before_those_that_waited_for_it_and_the_old_payload
         let row = row(relay).await;
         assert_eq!((row.blocked_events, row.blocks_judging, &*row.event_type), (1, false, "SubmissionJudged"));
         assert_eq!(row.reason.as_deref(), Some("its payload is not a JSON object"));
-        assert!(told(relay).await.is_empty());
+        assert!(reported(relay).await.is_empty());
 
         let Err(problems) = repair(relay, row.event_id, &json!({"tenant": "other"})).await else { panic!("taken") };
         assert_eq!(problems.len(), 5, "{problems:?}");
         let good = payload(&row, "wrong_answer");
         assert_eq!(repair(relay, row.event_id, &good).await, Ok(Answered::Done(())));
         relay.run_until_settled().await;
-        let told = told(relay).await;
-        let sequences: Vec<i64> = told.iter().map(|event| event.0).collect();
-        assert_eq!((sequences, &told[0].1["verdict"]), (vec![2, 4], &json!("wrong_answer")));
+        let reported = reported(relay).await;
+        let sequences: Vec<i64> = reported.iter().map(|event| event.0).collect();
+        assert_eq!((sequences, &reported[0].1["verdict"]), (vec![2, 4], &json!("wrong_answer")));
         let kept = "select repaired_by, reason, payload_before, payload_after ->> 'verdict' from outbox_repairs";
         assert_eq!(relay.database.row(kept).await, "ann a bug [1] wrong_answer");
         let refused = repair(relay, row.event_id, &good).await;
@@ -99,7 +99,7 @@ fn later_events_flow_after_a_skip_and_a_late_publisher_cannot_mark_what_was_skip
         let pool = relay.database.pool.clone();
         assert_eq!(quarantine::skip(&pool, &[row.event_id], &dry).await.unwrap(), [Answered::Done(())]);
         relay.round().await;
-        assert!(told(relay).await.is_empty(), "a dry run changes nothing");
+        assert!(reported(relay).await.is_empty(), "a dry run changes nothing");
         let fence = relay.database.row("select claim_fence from outbox_events where quarantined_at is not null").await;
         let strangers = [Answered::Missing, Answered::Missing];
         let other = Skip { tenant: "other", ..SKIP };
@@ -112,7 +112,7 @@ fn later_events_flow_after_a_skip_and_a_late_publisher_cannot_mark_what_was_skip
         };
         assert_eq!(outbox::mark_published(&pool, &[late]).await.unwrap(), 0);
         relay.run_until_settled().await;
-        assert_eq!(told(relay).await.iter().map(|event| event.0).collect::<Vec<_>>(), [4]);
+        assert_eq!(reported(relay).await.iter().map(|event| event.0).collect::<Vec<_>>(), [4]);
         let kept = "select last_error from outbox_events where superseded_at is not null and destination = 'events'";
         assert_eq!(relay.database.row(kept).await, "skipped by ann: of no use; was: its payload is not a JSON object");
         let record = "select action, outcome, details ->> 'count' from operator_actions where action like 'outbox%'";
@@ -129,7 +129,7 @@ fn after_a_redrive_a_row_that_is_whole_by_then_goes_out_in_its_place() {
         relay.database.client.execute(set, &[&good]).await.unwrap();
         relay.database.redrive(id).await;
         relay.run_until_settled().await;
-        assert_eq!(told(relay).await.iter().map(|event| event.0).collect::<Vec<_>>(), [2, 4]);
+        assert_eq!(reported(relay).await.iter().map(|event| event.0).collect::<Vec<_>>(), [2, 4]);
     });
 }
 

@@ -35,10 +35,10 @@ async fn a_cancelled_submission_is_told_to_consumers_and_counts_nothing() {
         "closed cancelled"
     );
     assert_eq!(database.row("select resolved_by, resolution from dead_letters").await, "ann cancelled");
-    let told =
+    let reported =
         "select payload ->> 'state', payload ->> 'generation', (payload ->> 'sequence')::bigint = aggregate_sequence
                 from outbox_events where event_type = 'SubmissionCancelled'";
-    assert_eq!(database.rows(told).await, ["cancelled 1 t"; 3]);
+    assert_eq!(database.rows(reported).await, ["cancelled 1 t"; 3]);
 
     assert_eq!(database.apply(&[finish(&attempt, "Accepted")]).await, [Applied::Stale]);
     assert_eq!(database.row(COUNTED).await, "0");

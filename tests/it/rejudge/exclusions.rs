@@ -27,7 +27,7 @@ async fn counters_follow_an_exclusion_from_every_kind_of_verdict_to_every_other(
         let (one, other) = tokio::join!(change(&database, id, Change::Exclude), change(&database, id, Change::Exclude));
         assert_ne!(one, other, "only one of two takes effect");
         database.assert_well().await;
-        database.judged_anew(id, kind).await;
+        database.judged_again(id, kind).await;
         counters::sum(&database.pool, 1).await.unwrap();
         assert_eq!(database.row("select submits, accepts from problem_stats_now").await, "1 1");
         assert_eq!(database.first().await, "bob f");

@@ -85,7 +85,7 @@ async fn a_rejudge_moves_the_first_solve_both_ways_and_no_balloon() {
         (bob, "WrongAnswer", "ann f"),
         (bob, "Accepted", "bob f"),
     ] {
-        database.judged_anew(id, kind).await;
+        database.judged_again(id, kind).await;
         assert_eq!(database.first().await, first);
         assert_eq!(database.rows(BALLOONS).await, balloons);
         database.assert_well().await;
@@ -98,7 +98,7 @@ async fn a_rejudge_moves_the_first_solve_both_ways_and_no_balloon() {
 async fn accepts_of_the_previous_version_are_migrated() {
     let database = TestDatabase::fresh().await;
     let revoked = database.judged(by("revoked"), "Accepted").await.submission;
-    database.judged_anew(revoked, "WrongAnswer").await;
+    database.judged_again(revoked, "WrongAnswer").await;
     database.judged(by("expired"), "Accepted").await;
     let ann = database.submit_all(&[by("ann")]).await[0];
     database.judged(by("bob"), "Accepted").await;

@@ -35,7 +35,7 @@ impl TestDatabase {
     }
 
     /// Rejudges and judges again.
-    async fn judged_anew(&self, submission: SubmissionId, kind: &str) {
+    async fn judged_again(&self, submission: SubmissionId, kind: &str) {
         self.rejudge(submission).await;
         let attempt = self.accepted(submission).await;
         assert!(matches!(self.apply(&[finish(&attempt, kind)]).await[0], Applied::Verdict(_)));
@@ -72,11 +72,11 @@ async fn accepted_wrong_accepted_keeps_the_first_accepted_time_and_counts_once()
     let first = "select scope_kind, accepted_count, first_accepted_at from first_accepts_now order by 1";
     let times = database.rows(first).await;
     assert_eq!(times.len(), 3);
-    database.judged_anew(submission, "WrongAnswer").await;
+    database.judged_again(submission, "WrongAnswer").await;
     database.assert_well().await;
     let gone = "select count(*) from first_accepts_now where accepted_count = 0";
     assert_eq!(database.row(gone).await, "3");
-    database.judged_anew(submission, "Accepted").await;
+    database.judged_again(submission, "Accepted").await;
     assert_eq!(database.rows(first).await, times);
     database.assert_well().await;
 }
@@ -89,7 +89,7 @@ async fn rejudges_across_compile_errors_and_second_submissions_leave_the_counter
     for (submission, kind) in
         [(one, "Accepted"), (other, "CompileError"), (one, "WrongAnswer"), (one, "CompileError"), (other, "Accepted")]
     {
-        database.judged_anew(submission, kind).await;
+        database.judged_again(submission, kind).await;
         database.assert_well().await;
     }
 }
@@ -201,9 +201,9 @@ fn a_rejudged_submission_goes_the_whole_way_through_the_relay() {
         relay.run_until_settled().await;
         let standing = "select state, generation, verdict, verdict_generation from submissions";
         assert_eq!(relay.database.row(standing).await, "judged 2 wrong_answer 2");
-        let told =
+        let reported =
             "select generation, event_type from outbox_events where destination = 'events' order by aggregate_sequence";
-        assert_eq!(relay.database.rows(told).await, ["1 SubmissionJudged", "2 SubmissionJudged"]);
+        assert_eq!(relay.database.rows(reported).await, ["1 SubmissionJudged", "2 SubmissionJudged"]);
     });
 }
 

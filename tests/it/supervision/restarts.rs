@@ -157,12 +157,12 @@ async fn an_ordered_restart_waits_for_the_pass_and_for_what_is_in_hand() {
         let (gates, ended) = (in_actor.clone(), counted.clone());
         async move {
             if nth == 1 {
-                let (in_hand, beside, also) = (handle.hold(), gates.clone(), ended.clone());
+                let (in_flight, beside, also) = (handle.hold(), gates.clone(), ended.clone());
                 // Where an actor has its work beside the passes is its own affair; here the test's thread has it.
                 actix::Arbiter::current().spawn(async move {
                     beside[1].notified().await;
                     also.fetch_add(1, Ordering::SeqCst);
-                    drop(in_hand);
+                    drop(in_flight);
                 });
                 gates[0].notified().await;
                 ended.fetch_add(1, Ordering::SeqCst);

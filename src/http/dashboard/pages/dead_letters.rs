@@ -117,12 +117,12 @@ fn one_by_one(context: &PageContext, rows: &[DeadLetter]) -> Markup {
                 th { (context.label(L::Cause)) } th { (context.label(L::Message)) } th { (context.label(L::Submission)) }
                 th { (context.label(L::Problem)) } th { (context.label(L::Written)) } th { (context.label(L::Resolved)) }
             } }
-            tbody { @for letter in rows { (letter_row(context, letter)) } }
+            tbody { @for letter in rows { (dead_letter_row(context, letter)) } }
         } }
     }
 }
 
-fn letter_row(context: &PageContext, letter: &DeadLetter) -> Markup {
+fn dead_letter_row(context: &PageContext, letter: &DeadLetter) -> Markup {
     html! {
         tr data-key=(letter.id) {
             @if context.may_operate() {
@@ -166,7 +166,7 @@ pub(super) async fn letter(context: &PageContext, id: &str) -> Result<Page, ApiE
     let body = html! {
         div.lead { div { h1 { (letter.cause_class) " " @if letter.resolved_at.is_none() { span.badge.bad { (context.label(L::Open)) } } }
             p { (letter.message) } }
-            @if context.may_operate() && letter.resolved_at.is_none() { div.bar { (one_letter(context, letter, &ids)) } } }
+            @if context.may_operate() && letter.resolved_at.is_none() { div.bar { (dead_letter_actions(context, letter, &ids)) } } }
         section.sheet { dl.facts {
             div { dt { (context.label(L::Actor)) } dd { (letter.boundary) } }
             div { dt { (context.label(L::Written)) } dd { (time(context, letter.created_at)) } }
@@ -190,7 +190,7 @@ pub(super) async fn letter(context: &PageContext, id: &str) -> Result<Page, ApiE
 }
 
 /// A dead letter that blocks a submission can be redriven; others can only be dismissed.
-fn one_letter(context: &PageContext, letter: &DeadLetter, ids: &[(&str, &str)]) -> Markup {
+fn dead_letter_actions(context: &PageContext, letter: &DeadLetter, ids: &[(&str, &str)]) -> Markup {
     let submission = letter.submission_id.unwrap_or_default().to_string();
     let form = |verb: &str| context.api(&format!("admin/dead-letters:{verb}"));
     html! {

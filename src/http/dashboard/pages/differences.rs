@@ -63,7 +63,7 @@ impl Differences {
 fn outcome(batch: &str, item: &str) -> L {
     match (item, batch) {
         ("applied", _) => L::Applied,
-        ("excluded", _) => L::LeftOutByHand,
+        ("excluded", _) => L::LeftOutByOperator,
         ("overtaken", _) => L::MovedOnMeanwhile,
         ("failed", _) => L::Failed,
         (_, "applying") => L::Waiting,
@@ -73,7 +73,7 @@ fn outcome(batch: &str, item: &str) -> L {
 }
 
 /// A sentence that describes the state of a shadow batch.
-pub(super) fn told(batch: &BatchAnswer) -> L {
+pub(super) fn shadow_state_label(batch: &BatchAnswer) -> L {
     match &*batch.state {
         "compared" => L::ShadowWaits,
         "applying" => L::ShadowIsOnItsWay,

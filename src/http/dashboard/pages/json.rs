@@ -75,9 +75,9 @@ fn node(key: Option<&str>, value: &Value, depth: usize) -> Markup {
             items.len(),
             html! { @for (at, value) in items.iter().enumerate() { (node(Some(&at.to_string()), value, depth + 1)) } },
         ),
-        Value::String(text) => html! { div.member { (name) span.text { (text.to_lossy()) } } },
-        Value::Number(number) => html! { div.member { (name) span.plain-value { (number.literal()) } } },
-        other => html! { div.member { (name) span.plain-value { (stringify(other)) } } },
+        Value::String(text) => html! { div.field { (name) span.text { (text.to_lossy()) } } },
+        Value::Number(number) => html! { div.field { (name) span.plain-value { (number.literal()) } } },
+        other => html! { div.field { (name) span.plain-value { (stringify(other)) } } },
     }
 }
 

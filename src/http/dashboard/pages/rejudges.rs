@@ -10,7 +10,7 @@ use super::super::context::PageContext;
 use super::super::labels::Label as L;
 use super::super::layout::Page;
 use super::super::parts::{Button, badge, choice, empty, maybe_time, number, pager, submission_link, time, verdict};
-use super::differences::{Differences, decision, told};
+use super::differences::{Differences, decision, shadow_state_label};
 use crate::protocol::Verdict;
 use crate::protocol::submission::State;
 use crate::store::rejudge::Priority;
@@ -139,12 +139,12 @@ pub(super) async fn batch(context: &PageContext, id: &str) -> Result<Page, ApiEr
         (L::Failed, items.failed),
     ];
     if batch.shadow {
-        numbers.extend([(L::Applied, items.applied), (L::LeftOutByHand, items.excluded)]);
+        numbers.extend([(L::Applied, items.applied), (L::LeftOutByOperator, items.excluded)]);
     }
     let title = batch.reason.clone().unwrap_or_else(|| context.label(L::Rejudge).to_owned());
     let body = html! {
         div.lead { div { h1 { (title) " " (badge(context, &batch.state)) @if batch.shadow { " " (mark(context)) } }
-            @if batch.shadow { p { (context.label(told(&batch))) } } p.quiet.code { (batch.selection) } } (controls(context, &batch)) }
+            @if batch.shadow { p { (context.label(shadow_state_label(&batch))) } } p.quiet.code { (batch.selection) } } (controls(context, &batch)) }
         section.sheet.stack {
             (progress(context, &batch))
             dl.facts {

@@ -108,7 +108,7 @@ fn line(context: &PageContext, row: &SubmissionRow) -> Markup {
 fn bulk(context: &PageContext, lanes: &[String]) -> Markup {
     let given: Vec<(&str, &str)> = CONDITIONS
         .iter()
-        .map(|(name, member)| (*member, context.given(name)))
+        .map(|(name, field)| (*field, context.given(name)))
         .filter(|(_, value)| !value.is_empty())
         .collect();
     // Commands do not support the id search, and without a condition they would affect everything.

@@ -201,8 +201,8 @@ pub struct Object(Vec<(Text, Value)>);
 
 impl Object {
     /// Orders fields as JavaScript does. A repeated key keeps its first position and its last value.
-    pub fn from_fields(members: Vec<(Text, Value)>) -> Object {
-        Object(parser::in_javascript_order(members))
+    pub fn from_fields(fields: Vec<(Text, Value)>) -> Object {
+        Object(parser::in_javascript_order(fields))
     }
 
     /// The value of a field.

@@ -176,13 +176,13 @@ impl<O: Observer> Parser<'_, O> {
     }
 
     fn object(&mut self) -> Result<Value, ParseError> {
-        let mut members = Vec::new();
+        let mut fields = Vec::new();
         if self.next_token() == Some(b'}') {
             self.at += 1;
             return Ok(Value::Object(Object::default()));
         }
         loop {
-            members.push(self.member()?);
+            fields.push(self.field()?);
             match self.next_token() {
                 Some(b',') => self.at += 1,
                 Some(b'}') => break,
@@ -190,15 +190,15 @@ impl<O: Observer> Parser<'_, O> {
             }
         }
         self.at += 1;
-        for key in repeated_keys(&members) {
+        for key in repeated_keys(&fields) {
             self.observer.enter(Step::Field(key));
             self.observer.repeated_key();
             self.observer.leave();
         }
-        Ok(Value::Object(Object::from_fields(members)))
+        Ok(Value::Object(Object::from_fields(fields)))
     }
 
-    fn member(&mut self) -> Result<(Text, Value), ParseError> {
+    fn field(&mut self) -> Result<(Text, Value), ParseError> {
         if self.next_token() != Some(b'"') {
             return Err(self.unexpected());
         }
@@ -329,15 +329,15 @@ fn append(piece: &str, text: &mut String, pending: &mut Option<Vec<u16>>) {
 }
 
 /// Below this, comparing every key with every other is cheaper than sorting.
-const FEW_MEMBERS: usize = 12;
+const FEW_FIELDS: usize = 12;
 
 /// The keys that appear more than once, each once. Never quadratic: a body may hold a million keys.
-fn repeated_keys(members: &[(Text, Value)]) -> Vec<&Text> {
-    if members.len() <= FEW_MEMBERS {
-        let is_repeat = |at: usize| members[..at].iter().filter(|(key, _)| *key == members[at].0).count() == 1;
-        return (0..members.len()).filter(|at| is_repeat(*at)).map(|at| &members[at].0).collect();
+fn repeated_keys(fields: &[(Text, Value)]) -> Vec<&Text> {
+    if fields.len() <= FEW_FIELDS {
+        let is_repeat = |at: usize| fields[..at].iter().filter(|(key, _)| *key == fields[at].0).count() == 1;
+        return (0..fields.len()).filter(|at| is_repeat(*at)).map(|at| &fields[at].0).collect();
     }
-    let mut keys: Vec<&Text> = members.iter().map(|(key, _)| key).collect();
+    let mut keys: Vec<&Text> = fields.iter().map(|(key, _)| key).collect();
     keys.sort_unstable();
     let mut repeated: Vec<&Text> = keys.windows(2).filter(|pair| pair[0] == pair[1]).map(|pair| pair[0]).collect();
     repeated.dedup();
@@ -345,21 +345,21 @@ fn repeated_keys(members: &[(Text, Value)]) -> Vec<&Text> {
 }
 
 /// A repeated key keeps its first position and its last value. Array indices come first, ascending.
-pub(super) fn in_javascript_order(mut members: Vec<(Text, Value)>) -> Vec<(Text, Value)> {
-    if !repeated_keys(&members).is_empty() {
+pub(super) fn in_javascript_order(mut fields: Vec<(Text, Value)>) -> Vec<(Text, Value)> {
+    if !repeated_keys(&fields).is_empty() {
         let mut places = BTreeMap::new();
-        let mut kept: Vec<(Text, Value)> = Vec::with_capacity(members.len());
-        for (key, value) in members {
+        let mut kept: Vec<(Text, Value)> = Vec::with_capacity(fields.len());
+        for (key, value) in fields {
             let place = *places.entry(key.clone()).or_insert(kept.len());
             match kept.get_mut(place) {
-                Some(member) => member.1 = value,
+                Some(field) => field.1 = value,
                 None => kept.push((key, value)),
             }
         }
-        members = kept;
+        fields = kept;
     }
-    if members.iter().any(|(key, _)| key.array_index().is_some()) {
-        members.sort_by_key(|(key, _)| key.array_index().map_or((true, 0), |index| (false, index)));
+    if fields.iter().any(|(key, _)| key.array_index().is_some()) {
+        fields.sort_by_key(|(key, _)| key.array_index().map_or((true, 0), |index| (false, index)));
     }
-    members
+    fields
 }

@@ -31,13 +31,13 @@ fn print(value: &Value, out: &mut String) {
         }
         Value::Object(object) => {
             out.push('{');
-            for (at, (key, member)) in object.iter().enumerate() {
+            for (at, (key, field)) in object.iter().enumerate() {
                 if at > 0 {
                     out.push(',');
                 }
                 print_javascript_text(key, out);
                 out.push(':');
-                print(member, out);
+                print(field, out);
             }
             out.push('}');
         }

@@ -48,8 +48,8 @@ fn fields_come_in_javascripts_order() {
 
 #[test]
 fn repeated_keys_are_found_among_many() {
-    let members: Vec<String> = (0..5_000).map(|at| format!("\"k{}\":{at}", at % 4_000)).collect();
-    let value = parse(format!("{{{}}}", members.join(",")).as_bytes()).expect("JSON");
+    let fields: Vec<String> = (0..5_000).map(|at| format!("\"k{}\":{at}", at % 4_000)).collect();
+    let value = parse(format!("{{{}}}", fields.join(",")).as_bytes()).expect("JSON");
     let object = value.as_object().expect("object");
     assert_eq!(object.len(), 4_000);
     assert_eq!(object.get("k7").and_then(Value::as_number).map(Number::literal), Some("4007"));
@@ -181,9 +181,9 @@ pub(crate) fn any_json() -> impl Strategy<Value = String> {
     leaf.prop_recursive(5, 64, 6, move |inner| {
         prop_oneof![
             prop::collection::vec(inner.clone(), 0..6).prop_map(|items| format!("[ {} ]", items.join(" , "))),
-            prop::collection::vec((string.clone(), inner), 0..6).prop_map(|members| {
-                let members: Vec<String> = members.iter().map(|(key, value)| format!("{key} : {value}")).collect();
-                format!("{{{}}}", members.join(",\n"))
+            prop::collection::vec((string.clone(), inner), 0..6).prop_map(|fields| {
+                let fields: Vec<String> = fields.iter().map(|(key, value)| format!("{key} : {value}")).collect();
+                format!("{{{}}}", fields.join(",\n"))
             }),
         ]
     })

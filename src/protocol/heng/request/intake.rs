@@ -30,7 +30,7 @@ impl JudgeRequest {
     /// Checks and canonicalises a request; lists everything that is wrong with it.
     pub fn parse(bytes: &[u8]) -> Result<JudgeRequest, Vec<Problem>> {
         let (mut value, text) = canonical(bytes)?;
-        let mut problems: Vec<Problem> = validate(&value, Expected::Absent).into_iter().map(in_our_words).collect();
+        let mut problems: Vec<Problem> = validate(&value, Expected::Absent).into_iter().map(with_our_message).collect();
         problems.extend(broken_for_the_judger(&value));
         if text.len() > REQUEST_BYTES_MAX {
             problems.push(too_large(text.len()));
@@ -55,7 +55,7 @@ impl JudgeRequest {
     }
 }
 
-fn in_our_words(problem: Problem) -> Problem {
+fn with_our_message(problem: Problem) -> Problem {
     let is_callback_urls = problem.path == format!("$.{CALLBACK_URLS}");
     let rule = if is_callback_urls { "must be left out: judge-relay adds it".to_owned() } else { problem.rule };
     Problem { path: problem.path, rule }

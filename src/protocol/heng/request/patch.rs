@@ -27,18 +27,18 @@ impl Patch {
         let mut problems = Vec::new();
         match value.as_object() {
             None => problems.push(Problem::new("$", "must be an object")),
-            Some(members) if members.is_empty() => {
+            Some(fields) if fields.is_empty() => {
                 problems.push(Problem::new("$", "must change something: data, dynamicFiles, test or limits"));
             }
-            Some(members) => {
+            Some(fields) => {
                 let known = [&WHOLE[..], &[LIMITS]].concat();
-                problems.extend(strangers(members, "$", &known));
+                problems.extend(unknown_fields(fields, "$", &known));
             }
         }
         match value.get(LIMITS) {
             None => {}
             Some(Value::Object(programs)) if !programs.is_empty() => {
-                problems.extend(strangers(programs, "$.limits", &PROGRAMS));
+                problems.extend(unknown_fields(programs, "$.limits", &PROGRAMS));
             }
             Some(_) => problems.push(Problem::new("$.limits", "must be an object with user, spj or interactor")),
         }
@@ -59,21 +59,21 @@ impl Patch {
         let mut request = request.ok_or_else(|| vec![Problem::new("$", "the stored request is no JSON object")])?;
         for name in WHOLE {
             if let Some(value) = self.value.get(name) {
-                request = with_member(&request, name, value.clone());
+                request = with_field(&request, name, value.clone());
             }
         }
         if let Some(limits) = self.value.get(LIMITS).and_then(Value::as_object) {
             let judge = patched_judge(request.get("judge").and_then(Value::as_object), limits)?;
-            request = with_member(&request, "judge", Value::Object(judge));
+            request = with_field(&request, "judge", Value::Object(judge));
         }
         let problems = |problems: Vec<Problem>| problems.into_iter().map(in_the_patch).collect();
         JudgeRequest::parse(stringify(&Value::Object(request)).as_bytes()).map_err(problems)
     }
 }
 
-fn strangers(members: &Object, path: &str, known: &[&str]) -> Vec<Problem> {
+fn unknown_fields(fields: &Object, path: &str, known: &[&str]) -> Vec<Problem> {
     let is_known = |name: &Text| name.as_str().is_some_and(|name| known.contains(&name));
-    let unknown = members.iter().map(|(name, _)| name).filter(|name| !is_known(name));
+    let unknown = fields.iter().map(|(name, _)| name).filter(|name| !is_known(name));
     let rule = format!("takes {} only", known.join(", "));
     let problem = |name: &Text| {
         let shown: String = name.to_lossy().chars().take(64).collect();
@@ -90,8 +90,8 @@ fn patched_judge(judge: Option<&Object>, limits: &Object) -> Result<Object, Vec<
         let Some(limit) = limits.get(program) else { continue };
         match patched.get(program).and_then(Value::as_object) {
             Some(executable) => {
-                let executable = with_member(executable, "limit", limit.clone());
-                patched = with_member(&patched, program, Value::Object(executable));
+                let executable = with_field(executable, "limit", limit.clone());
+                patched = with_field(&patched, program, Value::Object(executable));
             }
             None => problems
                 .push(Problem::new(format!("$.limits.{program}"), format!("the request has no judge.{program}"))),
@@ -101,13 +101,13 @@ fn patched_judge(judge: Option<&Object>, limits: &Object) -> Result<Object, Vec<
 }
 
 /// The object with this value in the field's place, or at the end.
-fn with_member(object: &Object, name: &str, value: Value) -> Object {
-    let mut members: Vec<(Text, Value)> = object.iter().map(|(key, value)| (key.clone(), value.clone())).collect();
-    match members.iter_mut().find(|(key, _)| key.as_str() == Some(name)) {
+fn with_field(object: &Object, name: &str, value: Value) -> Object {
+    let mut fields: Vec<(Text, Value)> = object.iter().map(|(key, value)| (key.clone(), value.clone())).collect();
+    match fields.iter_mut().find(|(key, _)| key.as_str() == Some(name)) {
         Some((_, old)) => *old = value,
-        None => members.push((Text::from(name), value)),
+        None => fields.push((Text::from(name), value)),
     }
-    Object::from_fields(members)
+    Object::from_fields(fields)
 }
 
 /// Where in the patch a problem of the patched request lies, if it lies there.

@@ -44,16 +44,16 @@ pub(super) enum Rule {
     Url,
 }
 
-const fn member(name: &'static str, rules: &'static [Rule]) -> Field {
+const fn field(name: &'static str, rules: &'static [Rule]) -> Field {
     Field { name, when: When::Always, rules, nested: None }
 }
 
-const fn member_when(name: &'static str, when: When, rules: &'static [Rule]) -> Field {
+const fn field_when(name: &'static str, when: When, rules: &'static [Rule]) -> Field {
     Field { name, when, rules, nested: None }
 }
 
-const fn nested(name: &'static str, when: When, members: &'static [Field]) -> Field {
-    Field { name, when, rules: REQUIRED, nested: Some(members) }
+const fn nested(name: &'static str, when: When, fields: &'static [Field]) -> Field {
+    Field { name, when, rules: REQUIRED, nested: Some(fields) }
 }
 
 const REQUIRED: &[Rule] = &[Rule::NotEmpty];
@@ -64,29 +64,29 @@ const OUTPUT: &[Rule] = &[Rule::Max(134_217_728.0), Rule::Min(4_194_304.0), Rule
 const MESSAGE: &[Rule] = &[Rule::Max(102_400.0), Rule::Min(128.0), Rule::Integer];
 
 static FILE: &[Field] = &[
-    member_when("hashsum", When::Given, &[Rule::Text]),
-    member("type", &[Rule::OneOf(&["url", "direct"])]),
-    member_when("url", When::TypeIs("url"), &[Rule::Url]),
-    member_when("content", When::TypeIs("direct"), &[Rule::Text]),
+    field_when("hashsum", When::Given, &[Rule::Text]),
+    field("type", &[Rule::OneOf(&["url", "direct"])]),
+    field_when("url", When::TypeIs("url"), &[Rule::Url]),
+    field_when("content", When::TypeIs("direct"), &[Rule::Text]),
 ];
 
 static DYNAMIC_FILE: &[Field] = &[
-    member("type", &[Rule::OneOf(&["remote", "builtin"])]),
+    field("type", &[Rule::OneOf(&["remote", "builtin"])]),
     nested("file", When::TypeIs("remote"), FILE),
-    member("name", TEXT),
+    field("name", TEXT),
 ];
 
 static ENVIRONMENT: &[Field] = &[
-    member("language", TEXT),
-    member("system", &[Rule::OneOf(&["Windows", "Linux", "Darwin"])]),
-    member("arch", &[Rule::OneOf(&["x64", "arm", "risc-v", "powerpc", "mips"])]),
-    member_when("options", When::Never, &[]),
+    field("language", TEXT),
+    field("system", &[Rule::OneOf(&["Windows", "Linux", "Darwin"])]),
+    field("arch", &[Rule::OneOf(&["x64", "arm", "risc-v", "powerpc", "mips"])]),
+    field_when("options", When::Never, &[]),
 ];
 
-static RUNTIME: &[Field] = &[member("memory", MEMORY), member("cpuTime", CPU_TIME), member("output", OUTPUT)];
+static RUNTIME: &[Field] = &[field("memory", MEMORY), field("cpuTime", CPU_TIME), field("output", OUTPUT)];
 
 static COMPILER: &[Field] =
-    &[member("memory", MEMORY), member("cpuTime", CPU_TIME), member("output", OUTPUT), member("message", MESSAGE)];
+    &[field("memory", MEMORY), field("cpuTime", CPU_TIME), field("output", OUTPUT), field("message", MESSAGE)];
 
 static LIMIT: &[Field] = &[nested("runtime", When::Always, RUNTIME), nested("compiler", When::Always, COMPILER)];
 
@@ -97,17 +97,17 @@ static EXECUTABLE: &[Field] = &[
 ];
 
 static JUDGE: &[Field] = &[
-    member("type", &[Rule::OneOf(&["normal", "special", "interactive"])]),
+    field("type", &[Rule::OneOf(&["normal", "special", "interactive"])]),
     nested("user", When::Always, EXECUTABLE),
     nested("spj", When::TypeIs("special"), EXECUTABLE),
     nested("interactor", When::TypeIs("interactive"), EXECUTABLE),
 ];
 
-static CASE: &[Field] = &[member("input", TEXT), member("output", TEXT)];
+static CASE: &[Field] = &[field("input", TEXT), field("output", TEXT)];
 
-static TEST: &[Field] = &[nested("cases", When::Always, CASE), member("policy", &[Rule::OneOf(&["all", "fuse"])])];
+static TEST: &[Field] = &[nested("cases", When::Always, CASE), field("policy", &[Rule::OneOf(&["all", "fuse"])])];
 
-static CALLBACK_URLS: &[Field] = &[member("update", &[Rule::Url]), member("finish", &[Rule::Url])];
+static CALLBACK_URLS: &[Field] = &[field("update", &[Rule::Url]), field("finish", &[Rule::Url])];
 
 /// The callback URLs come last, so the rules without them are a prefix of this table.
 pub(super) static REQUEST: &[Field] = &[
@@ -123,29 +123,29 @@ pub fn validate(body: &Value, callback_urls: Expected) -> Vec<Problem> {
     if body.as_object().is_none() {
         return vec![Problem::new("$", UNKNOWN_VALUE)];
     }
-    let members = match callback_urls {
+    let fields = match callback_urls {
         Expected::Present => REQUEST,
         Expected::Absent => &REQUEST[..REQUEST.len() - 1],
     };
-    let mut walk = Walk { path: "$".to_owned(), problems: Vec::new() };
-    walk.nested(body, members);
-    walk.problems
+    let mut validator = Validator { path: "$".to_owned(), problems: Vec::new() };
+    validator.nested(body, fields);
+    validator.problems
 }
 
 /// Validation stops after about this many problems, to bound its memory and time.
 const FOUND_MAX: usize = 1_000;
 
-struct Walk {
+struct Validator {
     path: String,
     problems: Vec<Problem>,
 }
 
-impl Walk {
+impl Validator {
     fn add(&mut self, rule: impl Into<String>) {
         self.problems.push(Problem::new(self.path.clone(), rule));
     }
 
-    fn within(&mut self, step: impl FnOnce(&mut String), inner: impl FnOnce(&mut Walk)) {
+    fn within(&mut self, step: impl FnOnce(&mut String), inner: impl FnOnce(&mut Validator)) {
         if self.problems.len() >= FOUND_MAX {
             return;
         }
@@ -156,43 +156,43 @@ impl Walk {
     }
 
     /// An object, or a list of such, to any depth of lists.
-    fn nested(&mut self, value: &Value, members: &'static [Field]) {
+    fn nested(&mut self, value: &Value, fields: &'static [Field]) {
         match value {
             Value::Object(object) => {
                 for (key, _) in object.iter() {
                     let key = key.to_lossy();
-                    if members.iter().all(|member| member.name != key) {
-                        self.within(|path| push_field(path, &key), |walk| walk.add(UNKNOWN_FIELD));
+                    if fields.iter().all(|field| field.name != key) {
+                        self.within(|path| push_field(path, &key), |validator| validator.add(UNKNOWN_FIELD));
                     }
                 }
-                for member in members {
-                    self.within(|path| push_field(path, member.name), |walk| walk.member(value, member));
+                for field in fields {
+                    self.within(|path| push_field(path, field.name), |validator| validator.field(value, field));
                 }
             }
             Value::Array(items) => {
                 for (index, item) in items.iter().enumerate() {
-                    self.within(|path| push_item(path, index), |walk| walk.nested(item, members));
+                    self.within(|path| push_item(path, index), |validator| validator.nested(item, fields));
                 }
             }
             _ => self.add(NOT_NESTED),
         }
     }
 
-    fn member(&mut self, parent: &Value, member: &'static Field) {
-        let value = parent.get(member.name);
-        if !applies(&member.when, parent, value) {
+    fn field(&mut self, parent: &Value, field: &'static Field) {
+        let value = parent.get(field.name);
+        if !applies(&field.when, parent, value) {
             return;
         }
         let found_before = self.problems.len();
-        if let (Some(value), Some(members)) = (value, member.nested) {
-            self.nested(value, members);
+        if let (Some(value), Some(fields)) = (value, field.nested) {
+            self.nested(value, fields);
         }
         let is_top = !self.path[2..].contains(['.', '[']);
         if is_top && self.problems.len() > found_before {
             // The controller drops a top-level field's own message if a nested field has one.
             return;
         }
-        for rule in member.rules {
+        for rule in field.rules {
             if !holds(rule, value) {
                 self.add(sentence(rule));
             }

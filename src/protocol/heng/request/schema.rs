@@ -26,27 +26,28 @@ fn reference(name: &str) -> Value {
     json!({"$ref": format!("#/components/schemas/{name}")})
 }
 
-fn object(members: &[Field], schemas: &mut Schemas) -> Value {
-    let required = members.iter().filter(|member| matches!(member.when, When::Always)).map(|member| member.name);
-    let properties: Map<_, _> = members.iter().map(|member| (member.name.to_owned(), field(member, schemas))).collect();
+fn object(fields: &[Field], schemas: &mut Schemas) -> Value {
+    let required = fields.iter().filter(|field| matches!(field.when, When::Always)).map(|field| field.name);
+    let properties: Map<_, _> =
+        fields.iter().map(|field| (field.name.to_owned(), field_schema(field, schemas))).collect();
     json!({"type": "object", "required": required.collect::<Vec<_>>(), "properties": properties, "additionalProperties": false})
 }
 
-fn field(member: &Field, schemas: &mut Schemas) -> Value {
-    let (name, meaning) = described(member.name);
-    let mut schema = match member.nested {
-        None => scalar(member.rules),
-        Some(members) => {
-            let inner = object(members, schemas);
+fn field_schema(field: &Field, schemas: &mut Schemas) -> Value {
+    let (name, meaning) = described(field.name);
+    let mut schema = match field.nested {
+        None => scalar(field.rules),
+        Some(fields) => {
+            let inner = object(fields, schemas);
             schemas.insert(name, inner);
-            if LISTS.contains(&member.name) {
+            if LISTS.contains(&field.name) {
                 json!({"type": "array", "items": reference(name)})
             } else {
                 reference(name)
             }
         }
     };
-    match member.when {
+    match field.when {
         When::TypeIs(kind) => {
             schema["description"] = format!("{meaning} Required if `type` is `{kind}`.").trim().into()
         }
@@ -72,8 +73,8 @@ fn scalar(rules: &[Rule]) -> Value {
 }
 
 /// The name of a field's schema, should it be an object, and what the field means.
-fn described(field: &'static str) -> (&'static str, &'static str) {
-    match field {
+fn described(name: &'static str) -> (&'static str, &'static str) {
+    match name {
         "data" => ("JudgeFile", "An archive with the test data."),
         "file" | "source" => ("JudgeFile", ""),
         "dynamicFiles" => ("JudgeDynamicFile", "Single files that cases can name."),
@@ -87,8 +88,8 @@ fn described(field: &'static str) -> (&'static str, &'static str) {
         "compiler" => ("JudgeCompilerLimits", "`cpuTime` in milliseconds, the others in bytes."),
         "test" => ("JudgeTest", ""),
         "cases" => ("JudgeCase", "The file names of each case's input and expected output."),
-        "policy" => (field, "`fuse` stops at the first case that fails."),
-        "options" => (field, "Options of the language, passed to the judger. Numbers must be whole."),
-        _ => (field, ""),
+        "policy" => (name, "`fuse` stops at the first case that fails."),
+        "options" => (name, "Options of the language, passed to the judger. Numbers must be whole."),
+        _ => (name, ""),
     }
 }

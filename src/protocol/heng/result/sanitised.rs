@@ -51,11 +51,11 @@ impl Sanitised {
             }
             Value::Object(object) => {
                 self.text.push('{');
-                for (at, (key, member)) in object.iter().enumerate() {
+                for (at, (key, field)) in object.iter().enumerate() {
                     self.separator(at);
                     self.string(key);
                     self.text.push(':');
-                    self.value(member, depth + 1);
+                    self.value(field, depth + 1);
                 }
                 self.text.push('}');
             }

@@ -49,14 +49,14 @@ impl Parameter {
         match self {
             Parameter::Text(text) => Value::String(Text::from(text)),
             Parameter::List(items) => Value::Array(items.into_iter().flatten().map(Parameter::into_value).collect()),
-            Parameter::Map(members) => map_value(members),
+            Parameter::Map(fields) => map_value(fields),
         }
     }
 }
 
-fn map_value(members: Vec<(String, Parameter)>) -> Value {
-    let members = members.into_iter().map(|(key, parameter)| (Text::from(key), parameter.into_value())).collect();
-    Value::Object(Object::from_fields(members))
+fn map_value(fields: Vec<(String, Parameter)>) -> Value {
+    let fields = fields.into_iter().map(|(key, parameter)| (Text::from(key), parameter.into_value())).collect();
+    Value::Object(Object::from_fields(fields))
 }
 
 /// The body that a form becomes.
@@ -69,7 +69,7 @@ pub(super) fn parse(text: &str, limits: Limits) -> Vec<(String, Parameter)> {
     let mut parsed = Vec::new();
     for (key, value) in flat_pairs(text) {
         for (root, parameter) in expand(&key, value, limits) {
-            merge_member(&mut parsed, root, parameter);
+            merge_field(&mut parsed, root, parameter);
         }
     }
     parsed
@@ -125,7 +125,7 @@ fn expand(key: &str, value: Parameter, limits: Limits) -> Vec<(String, Parameter
         _ if root == "__proto__" => Vec::new(),
         leaf if !root.is_empty() => vec![(root.to_owned(), leaf)],
         Parameter::List(items) => indexed(items),
-        Parameter::Map(members) => members,
+        Parameter::Map(fields) => fields,
         Parameter::Text(_) => Vec::new(),
     }
 }
@@ -186,10 +186,10 @@ fn wrap(step: &str, leaf: Parameter, index_max: usize) -> Parameter {
     }
 }
 
-fn merge_member(members: &mut Vec<(String, Parameter)>, key: String, parameter: Parameter) {
-    match members.iter_mut().find(|(known, _)| *known == key) {
+fn merge_field(fields: &mut Vec<(String, Parameter)>, key: String, parameter: Parameter) {
+    match fields.iter_mut().find(|(known, _)| *known == key) {
         Some((_, known)) => merge(known, parameter),
-        None => members.push((key, parameter)),
+        None => fields.push((key, parameter)),
     }
 }
 
@@ -202,13 +202,13 @@ fn merge(target: &mut Parameter, source: Parameter) {
             Parameter::List(items)
         }
         (Parameter::List(items), Parameter::Map(added)) => merged_maps(indexed(items), added),
-        (Parameter::Map(mut members), Parameter::Text(text)) => {
+        (Parameter::Map(mut fields), Parameter::Text(text)) => {
             // The server notes the bare text as a field that is true; what counts here is that it is an object.
-            merge_member(&mut members, text, Parameter::Text("true".to_owned()));
-            Parameter::Map(members)
+            merge_field(&mut fields, text, Parameter::Text("true".to_owned()));
+            Parameter::Map(fields)
         }
-        (Parameter::Map(members), Parameter::List(added)) => merged_maps(members, indexed(added)),
-        (Parameter::Map(members), Parameter::Map(added)) => merged_maps(members, added),
+        (Parameter::Map(fields), Parameter::List(added)) => merged_maps(fields, indexed(added)),
+        (Parameter::Map(fields), Parameter::Map(added)) => merged_maps(fields, added),
         (text @ Parameter::Text(_), Parameter::List(added)) => {
             Parameter::List(std::iter::once(Some(text)).chain(added).collect())
         }
@@ -221,11 +221,11 @@ fn indexed(items: Vec<Option<Parameter>>) -> Vec<(String, Parameter)> {
     present.map(|(index, item)| (index.to_string(), item)).collect()
 }
 
-fn merged_maps(mut members: Vec<(String, Parameter)>, added: Vec<(String, Parameter)>) -> Parameter {
+fn merged_maps(mut fields: Vec<(String, Parameter)>, added: Vec<(String, Parameter)>) -> Parameter {
     for (key, parameter) in added {
-        merge_member(&mut members, key, parameter);
+        merge_field(&mut fields, key, parameter);
     }
-    Parameter::Map(members)
+    Parameter::Map(fields)
 }
 
 fn merged_lists(mut items: Vec<Option<Parameter>>, added: Vec<Option<Parameter>>) -> Vec<Option<Parameter>> {

@@ -35,7 +35,7 @@ fn broken_state(world: &World) -> Option<&'static str> {
         (!world.state.is_open() && live > 0, "it is over and an attempt is live"),
         (world.state.is_open() && live == 0 && !has_entry, "it is lost: open without a live attempt or an intent"),
         ((world.state == State::Judged) != judged_now, "it is not judged exactly when its generation's verdict stands"),
-        ((world.state == State::Parked) != world.has_letter, "parked and an open dead letter do not go together"),
+        ((world.state == State::Parked) != world.has_dead_letter, "parked and an open dead letter do not go together"),
         (world.verdicts_applied.iter().any(|count| *count > 1), "a generation was given two verdicts"),
         (world.attempts.iter().any(|attempt| attempt.system_errors > 1), "an attempt failed twice"),
         (world.counters != counted, "the counters do not hold the standing verdict"),
@@ -81,7 +81,7 @@ fn broken_step(before: &World, event: Event, after: &World) -> Option<&'static s
 }
 
 /// Returns the number of states, or the first sequence that violates a guarantee.
-fn walk(rules: &Rules, length: usize) -> Result<usize, (&'static str, Vec<Event>)> {
+fn explore(rules: &Rules, length: usize) -> Result<usize, (&'static str, Vec<Event>)> {
     let mut frontier: HashMap<World, Vec<Event>> = HashMap::from([(World::submitted(), Vec::new())]);
     let mut seen: HashSet<World> = frontier.keys().cloned().collect();
     for _ in 0..length {
@@ -104,7 +104,7 @@ fn walk(rules: &Rules, length: usize) -> Result<usize, (&'static str, Vec<Event>
 
 #[test]
 fn every_sequence_keeps_the_promises() {
-    match walk(&PRODUCTION, LENGTH) {
+    match explore(&PRODUCTION, LENGTH) {
         Ok(states) => assert!(states > 10_000, "only {states} states were reached"),
         Err((rule, path)) => panic!("{rule}: {path:#?}"),
     }
@@ -112,7 +112,7 @@ fn every_sequence_keeps_the_promises() {
 
 /// The rule that a mutation breaks; the shortest sequence that breaks it is found first.
 fn broken_by(rules: Rules) -> &'static str {
-    walk(&rules, LENGTH).expect_err("the mutation is not noticed").0
+    explore(&rules, LENGTH).expect_err("the mutation is not noticed").0
 }
 
 #[test]
@@ -205,6 +205,6 @@ fn a_cancel_that_keeps_the_generation_of_the_rejudge_is_noticed() {
 /// A system error of an attempt whose row was lost makes the submission pending while another attempt is being sent.
 #[test]
 fn requeueing_only_judging_submissions_after_an_unsent_post_is_noticed() {
-    let rule = broken_by(Rules { door_needs_judging: true, ..PRODUCTION });
+    let rule = broken_by(Rules { not_sent_needs_judging: true, ..PRODUCTION });
     assert_eq!(rule, "it is lost: open without a live attempt or an intent");
 }

@@ -25,11 +25,11 @@ pub(super) struct Rules {
     pub deltas: fn(Option<Verdict>, Verdict) -> Deltas,
     pub cancel: fn(&Standing, Option<Generation>) -> Result<Cancelled, Refusal>,
     /// An unsent POST makes the submission due again only while its state is `judging`.
-    pub door_needs_judging: bool,
+    pub not_sent_needs_judging: bool,
 }
 
 pub(super) const PRODUCTION: Rules =
-    Rules { begin, finish, deltas, cancel: operator::cancel, door_needs_judging: false };
+    Rules { begin, finish, deltas, cancel: operator::cancel, not_sent_needs_judging: false };
 
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub(super) struct Attempt {
@@ -65,7 +65,7 @@ pub(super) struct World {
     pub rescues_used: i32,
     pub attempts: Vec<Attempt>,
     pub entries: Vec<Entry>,
-    pub has_letter: bool,
+    pub has_dead_letter: bool,
     pub verdict_generation: Option<i32>,
     pub verdict: Option<Verdict>,
     /// How many verdicts each generation, from 1 on, was given.
@@ -85,7 +85,7 @@ impl World {
             rescues_used: 0,
             attempts: Vec::new(),
             entries: Vec::new(),
-            has_letter: false,
+            has_dead_letter: false,
             verdict_generation: None,
             verdict: None,
             verdicts_applied: vec![0],
@@ -243,7 +243,7 @@ impl World {
                     return;
                 }
                 self.attempts_used -= 1;
-                if self.state == State::Judging || !rules.door_needs_judging {
+                if self.state == State::Judging || !rules.not_sent_needs_judging {
                     self.state = State::Pending;
                     self.intend();
                 }
@@ -336,18 +336,18 @@ impl World {
         }
         self.verdicts_applied[usize::try_from(generation).unwrap() - 1] += 1;
         (self.state, self.verdict, self.verdict_generation) = (State::Judged, Some(verdict), Some(generation));
-        self.has_letter = false;
+        self.has_dead_letter = false;
     }
 
     fn leave(&mut self, state: State) {
         self.close_live();
         self.state = state;
-        self.has_letter = false;
+        self.has_dead_letter = false;
     }
 
     fn park(&mut self) {
         self.leave(State::Parked);
-        self.has_letter = true;
+        self.has_dead_letter = true;
     }
 
     fn redrive(&mut self) {

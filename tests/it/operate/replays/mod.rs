@@ -72,7 +72,7 @@ async fn seen(relay: &Relay) -> Vec<Seen> {
 }
 
 /// Judged submissions of a problem, each with two events in the stream.
-async fn told_twice(relay: &Relay, problem: &str, count: usize) -> Vec<SubmissionId> {
+async fn with_two_events(relay: &Relay, problem: &str, count: usize) -> Vec<SubmissionId> {
     let mut ids = Vec::new();
     for _ in 0..count {
         let mut item = with_source("// verdict: wa");
@@ -117,8 +117,8 @@ fn effects(entries: &[Seen]) -> usize {
 #[test]
 fn a_problems_events_come_again_with_their_ids_in_their_order_and_take_no_second_effect() {
     on_relay(Options::default(), async |relay| {
-        told_twice(relay, "p", 3).await;
-        told_twice(relay, "q", 1).await;
+        with_two_events(relay, "p", 3).await;
+        with_two_events(relay, "q", 1).await;
         let before = seen(relay).await;
         assert!(before.iter().all(|entry| entry.replay == 0), "{before:?}");
         let pool = relay.engine().pool.clone();
@@ -149,7 +149,7 @@ fn a_problems_events_come_again_with_their_ids_in_their_order_and_take_no_second
 #[test]
 fn a_named_event_takes_every_later_one_of_its_submission_along_and_nothing_else() {
     on_relay(Options::default(), async |relay| {
-        let ids = told_twice(relay, "p", 2).await;
+        let ids = with_two_events(relay, "p", 2).await;
         let event = |sequence: i64| {
             format!(
                 "select event_id from outbox_events where aggregate_id = '{}' and aggregate_sequence = {sequence}",
@@ -179,7 +179,7 @@ fn a_named_event_takes_every_later_one_of_its_submission_along_and_nothing_else(
 #[test]
 fn a_time_without_an_end_does_not_meet_its_own_events() {
     on_relay(Options::default(), async |relay| {
-        told_twice(relay, "p", 2).await;
+        with_two_events(relay, "p", 2).await;
         let pool = relay.engine().pool.clone();
         let from = "2020-01-01T00:00:00Z".parse().unwrap();
         let to = "2099-01-01T00:00:00Z".parse().unwrap();
@@ -198,7 +198,7 @@ fn a_time_without_an_end_does_not_meet_its_own_events() {
 #[test]
 fn a_crash_at_any_await_of_the_runner_sends_each_event_once_per_replay() {
     on_relay(Options::default(), async |relay| {
-        told_twice(relay, "p", 2).await;
+        with_two_events(relay, "p", 2).await;
         let pool = relay.engine().pool.clone();
         let mut made = 0;
         for polls in cut_points() {
@@ -225,7 +225,7 @@ fn a_crash_at_any_await_of_the_runner_sends_each_event_once_per_replay() {
 #[test]
 fn a_submission_with_a_row_in_quarantine_is_passed_over_until_it_flows_again() {
     on_relay(Options::default(), async |relay| {
-        let ids = told_twice(relay, "p", 2).await;
+        let ids = with_two_events(relay, "p", 2).await;
         relay.database.rejudge(ids[0]).await;
         relay.until("select count(*) from submissions where state = 'judged'", "1").await;
         while relay.database.row("select count(*) from submissions where state = 'judged'").await != "2" {
