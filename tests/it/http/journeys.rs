@@ -157,7 +157,7 @@ async fn every_step_to_a_verdict_shows_where_the_submission_is() {
     let case = json!({"kind": "WrongAnswer", "time": 7, "memory": 4096, "extraMessage": "line 1"});
     let extra = json!({"user": {"compileMessage": "a warning"}});
     tracked.finish(judge_id, &json!({"result": {"cases": [case], "extra": extra}})).await;
-    assert_eq!(tracked.place("wrong_answer stands", "event").await, "judged");
+    assert_eq!(tracked.place("wrong_answer is the verdict", "event").await, "judged");
     let body = tracked.read().await;
     assert_eq!((&body["verdict"], &body["verdict_generation"]), (&json!("wrong_answer"), &json!(1)));
     assert_eq!((&body["cases"], &body["compile_message"]), (&json!([case]), &json!("a warning")));
@@ -207,7 +207,7 @@ async fn a_refusal_of_the_controller_is_shown_in_its_own_words() {
     tracked.record(judge_id, refused, Some(400)).await;
     assert_eq!(tracked.place("refused_400: test.cases.0.input should not be empty", "redrive").await, "parked");
     tracked.finish(judge_id, &json!({"result": {"cases": [{"kind": "Accepted", "time": 1, "memory": 1}]}})).await;
-    assert_eq!(tracked.place("accepted stands", "event").await, "judged");
+    assert_eq!(tracked.place("accepted is the verdict", "event").await, "judged");
     assert!(tracked.events().await.contains(&"resolved".to_owned()), "a late verdict resolves it");
 }
 
