@@ -1,4 +1,5 @@
-//! Why this process refuses submissions or cannot use Redis. It is kept in memory, so the status can say it while the stores are away.
+//! Why this process refuses submissions or cannot use Redis. It is kept in memory, so the status can report it while
+//! the stores are down.
 
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Mutex, MutexGuard, PoisonError};
@@ -51,7 +52,7 @@ pub enum Cause {
 }
 
 impl Cause {
-    /// The word in the status and the metrics.
+    /// The name in the status and the metrics.
     pub fn code(self) -> String {
         serde_json::json!(self).as_str().unwrap_or_default().to_owned()
     }

@@ -1,11 +1,11 @@
-//! CallbackVerifier: turns an authentic callback into a stored fact before it is answered. The tag was checked before its body was
-//! read; what the body means for the submission is not decided here.
+//! CallbackVerifier: stores an authentic callback before it is answered. The endpoint has already checked the tag, and
+//! ResultApplier decides the effect on the submission.
 //!
 //! Boundary: untrusted → verified; stored before the 2xx.
-//! Takes: `VerifyCallback`, which only a valid tag can make.
-//! Leaves: a finish applied by the ResultApplier, or, while PostgreSQL is silent, waiting in the `results` stream; then the answer.
-//! If it dies here: the controller gets no 2xx and comes again within 70 seconds.
-//! Poison: an authentic body that makes no sense is a system error of its attempt, recorded and answered 2xx.
+//! Takes: `VerifyCallback`, which requires a valid tag.
+//! Leaves: a finish applied by ResultApplier, or buffered in the `results` stream if PostgreSQL is unavailable; then the answer.
+//! If it dies here: the controller gets no 2xx and retries within 70 seconds.
+//! Poison: an authentic but unreadable body is recorded as a system error of its attempt, and answered 2xx.
 
 use std::cell::RefCell;
 use std::collections::HashMap;
@@ -32,27 +32,27 @@ use crate::supervision::{ActorHandle, CheckedPolicy, Escalation, PassLoop, Polic
 
 /// The actor's name.
 pub const NAME: &str = "CallbackVerifier";
-/// PostgreSQL silent for this long: the finish goes to Redis.
+/// A finish that is not applied within this time is buffered in Redis.
 const APPLY_LIMIT: Duration = Duration::from_secs(1);
-/// Redis silent for this long as well: the controller must come again.
+/// The timeout for buffering. After it, the controller has to retry.
 const SPILL_LIMIT: Duration = Duration::from_millis(700);
-/// A long body may take longer, by so much for each mebibyte: it would otherwise come again and again and never be stored where the
-/// stores are slow. With ten mebibytes the answer still leaves three of the controller's ten seconds for the way of the body.
+/// Extra time per MiB of body; otherwise a large result might never be stored while the stores are slow. For 10 MiB,
+/// three of the controller's ten seconds remain for the transfer.
 const APPLY_MORE: Duration = Duration::from_millis(300);
 const SPILL_MORE: Duration = Duration::from_millis(200);
-/// Between two writes of progress. Short, because the next job waits for the news of a start.
+/// The interval between writes of progress. It is short because the next job is sent only after a start is recorded.
 const GATHER: Duration = Duration::from_millis(5);
-/// Attempts whose progress is held; more are dropped, they are hints.
+/// Maximum number of attempts with unwritten progress. Further updates are dropped; they are only hints.
 const PROGRESS_MAX: usize = 20_000;
 
-/// How it is supervised.
+/// Its supervision policy.
 pub fn supervised() -> Result<CheckedPolicy, PolicyError> {
     let mut policy = policy(NAME, Escalation::EndProcess);
     policy.passes.idle = Duration::from_secs(5);
     policy.checked()
 }
 
-/// From the last byte of a callback of this length to its answer.
+/// The longest time from the last byte of a callback of this length to its answer.
 pub fn answer_limit(bytes: usize) -> Duration {
     apply_limit(bytes) + spill_limit(bytes) + Duration::from_millis(200)
 }
@@ -71,16 +71,16 @@ pub struct CallbackVerifier {
     door: Rc<Door>,
 }
 
-/// What the callbacks share. The progress in it are hints: a crash loses them and nothing else.
+/// The state shared by all callbacks. A crash loses only progress updates, which are hints.
 struct Door {
     engine: Arc<Engine>,
     applier: Addr<ResultApplier>,
-    /// The newest progress of each attempt that is not written down yet.
+    /// The newest progress of each attempt that is not recorded yet.
     progress: RefCell<HashMap<JudgeId, attempts::Progress>>,
 }
 
 impl CallbackVerifier {
-    /// An actor that has finishes applied by `applier`.
+    /// Creates the actor; `applier` applies its finishes.
     pub fn new(handle: ActorHandle, engine: Arc<Engine>, applier: Addr<ResultApplier>) -> CallbackVerifier {
         CallbackVerifier { handle, door: Door::new(engine, applier) }
     }
@@ -137,13 +137,13 @@ impl Door {
         Rc::new(Door { engine, applier, progress: RefCell::default() })
     }
 
-    /// Keeps the newest progress of an attempt in memory, never in front of a finish.
+    /// Keeps an attempt's newest progress in memory, so that it never delays a finish.
     fn note_progress(&self, callback: &AuthenticCallback, body: &[u8]) {
         let state = parse_update(body);
         let progress = attempts::Progress {
             judge_id: callback.judge_id(),
             is_running: matches!(state, UpdateState::Preparing | UpdateState::Judging),
-            // PostgreSQL's text cannot hold it, and one such hint must not fail its neighbours.
+            // PostgreSQL's text cannot hold U+0000, and one bad update must not fail the batch.
             state: state.as_str().replace('\0', "\u{fffd}"),
         };
         let mut held = self.progress.borrow_mut();
@@ -169,14 +169,14 @@ impl Door {
         Ok(Progress::Little(GATHER))
     }
 
-    /// Has a finish applied, or keeps it in Redis; `Ok` says where it is stored.
+    /// Applies a finish or buffers it in Redis; `Ok` says which.
     async fn finish(
         &self,
         callback: &AuthenticCallback,
         body: Bytes,
         received_at: Instant,
     ) -> Result<Stored, NotStored> {
-        // Its attempt's progress would come too late: the finish says more.
+        // The finish supersedes any unwritten progress.
         self.progress.borrow_mut().remove(&callback.judge_id());
         let incoming = incoming(callback, body, received_at.elapsed(), Via::Callback).await;
         let spilled = SpilledFinish {
@@ -192,7 +192,7 @@ impl Door {
             Ok(Ok(effects)) if effects.contains(&Effect::Buried) => return Ok(Stored::Buried),
             Ok(Ok(_)) => return Ok(Stored::Applied),
             Ok(Err(not_applied)) => not_applied.to_string(),
-            // Silent, or restarted with it in hand: it may have been applied, and the inbox knows.
+            // The applier timed out or restarted. The finish may have been applied; the inbox deduplicates it.
             Err(mailbox) => mailbox.to_string(),
         };
         self.spill(&spilled, &why).await
@@ -217,12 +217,12 @@ impl Door {
             .unwrap_or_else(|_| Err(StreamError::Unavailable("no answer".to_owned())));
         match spilled {
             Ok(()) => {
-                log::debug!("finish of attempt {} waits in Redis: {why}", finish.judge_id);
+                log::debug!("finish of attempt {} is buffered in Redis: {why}", finish.judge_id);
                 Ok(Stored::Spilled)
             }
             Err(error) => {
                 log::warn!(
-                    "finish of attempt {} is not stored, the controller must come again: {why}; {error}",
+                    "finish of attempt {} is not stored, the controller has to retry: {why}; {error}",
                     finish.judge_id
                 );
                 Err(NotStored)
@@ -235,7 +235,7 @@ fn mebibytes(bytes: usize) -> f64 {
     bytes as f64 / f64::from(1 << 20)
 }
 
-/// Reads a finish's body. A panic over it makes it a system error like any other body without sense.
+/// Parses a finish's body. A panic makes it a system error, like any unreadable body.
 async fn incoming(callback: &AuthenticCallback, body: Bytes, age: Duration, via: Via) -> Incoming {
     let read = catch_item(async { parse_finish(&body) }).await;
     let report = read.unwrap_or_else(|_| parse_finish(b""));

@@ -1,8 +1,9 @@
-//! ControllerMonitor: asks the controller how it is, by the check request and with the observer key. It sends no job.
+//! ControllerMonitor: probes the controller with the check request and the observer key. It sends no job.
 //!
 //! Boundary: the controller's condition → the shared model.
-//! Takes: the start of the process, idle periods, POSTs that timed out, outages whose probe is due, and one poll a second of all replicas together.
-//! Leaves: `unreachable` or `rejecting` begun or ended, the controller's report, and one log line for each change.
+//! Takes: the start of the process, idle periods, POSTs that timed out, outages whose probe is due, and one poll a
+//! second of all replicas together.
+//! Leaves: `unreachable` or `rejecting` set or cleared, the controller's report, and one log line for each change.
 //! If it dies here: neither request changes anything at the controller; it checks again when it restarts.
 //! Poison: none; an answer that cannot be read is reported as such.
 
@@ -25,9 +26,9 @@ use crate::supervision::Progress;
 
 /// The actor's name.
 pub const NAME: &str = "ControllerMonitor";
-/// Between two passes.
+/// The interval between passes.
 const EVERY: Duration = Duration::from_secs(1);
-/// A pass waits so long for the check request, and leaves it to the next pass then.
+/// How long a pass waits for the check request before leaving it to the next pass.
 const CHECK_SLICE: Duration = Duration::from_millis(250);
 /// Without callbacks the check request is repeated after this, so that an idle service notices an outage.
 const IDLE_CHECK: Duration = Duration::from_secs(15);
@@ -40,9 +41,9 @@ pub struct ControllerMonitor {
     controller: Controller,
     /// As last read.
     model: Model,
-    /// The check request under way. A slow controller can take longer than a pass may.
+    /// The check request in progress. A slow controller can take longer than a pass may.
     checking: Option<LocalBoxFuture<'static, Option<Fault>>>,
-    /// The result of a check that the model has not taken in, and whether the request before it had succeeded.
+    /// A check result that is not yet in the model, and whether the previous request had succeeded.
     checked: Option<(Option<Fault>, bool)>,
     /// Since when this replica waits for its next probe.
     waiting_since: Option<Instant>,
@@ -60,7 +61,7 @@ impl Periodic for ControllerMonitor {
         // The check and its log line do not need PostgreSQL.
         self.check().await;
         let synced = self.sync().await;
-        // The stored cause may be that of a predecessor with other settings: the own check has the last word.
+        // The stored cause may come from a predecessor with other settings, so wait for this replica's own check.
         if self.checking.is_none() {
             self.log();
         }
@@ -93,7 +94,7 @@ impl ControllerMonitor {
         }
     }
 
-    /// The same, with a check request whenever nothing has come from an available controller for so long.
+    /// The same, with a check request whenever nothing has come from an available controller for this long.
     pub fn checking_when_idle_for(self, idle_check: Duration) -> ControllerMonitor {
         ControllerMonitor { idle_check, ..self }
     }
@@ -102,7 +103,7 @@ impl ControllerMonitor {
         CHECKS.capped(self.engine.config.pace.retry.max)
     }
 
-    /// Every replica probes: one that is cut off must not keep the others from finding the controller well.
+    /// Every replica probes, so that one that is cut off cannot keep the others from seeing a recovery.
     async fn check(&mut self) {
         let is_due =
             self.waiting_since.is_some_and(|since| since.elapsed() >= self.model.requests.interval(self.backoff()));
@@ -162,7 +163,7 @@ impl ControllerMonitor {
         // An outage of the controller has its own line.
         let error = polled.as_ref().err().filter(|_| self.logged.is_none());
         if let Some(why) = error.filter(|_| error != self.logged_poll.as_ref()) {
-            log::warn!("{NAME}: the observer key gets no status: {why}. Judging goes on without it");
+            log::warn!("{NAME}: the observer key gets no status: {why}. Judging continues without it");
         }
         self.logged_poll = error.cloned();
         stored::store_poll(&self.engine.pool, &polled).await

@@ -1,10 +1,10 @@
-//! CounterKeeper: sums what verdicts have moved into the counters of problems and users. Nobody waits for it.
+//! CounterKeeper: adds the deltas of verdicts to the counters of problems and users. No other work waits for it.
 //!
 //! Boundary: counted in a verdict's transaction → summed.
 //! Takes: the rows of `counter_moves`.
 //! Leaves: `problem_stats`, `user_stats`, `scope_user_stats` and `first_accepts` with them, in one transaction.
-//! If it dies here: the next pass of any process sums what is still there. Whoever reads the views `…_now` sees no difference.
-//! Poison: none; moves that cannot be summed stay and count in the views.
+//! If it dies here: the next pass of any process sums what is still there. The `…_now` views are not affected.
+//! Poison: none; deltas that cannot be summed stay and count in the views.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -16,11 +16,11 @@ use crate::supervision::Progress;
 
 /// The actor's name.
 pub const NAME: &str = "CounterKeeper";
-/// Between two passes.
+/// The interval between passes.
 pub const EVERY: Duration = Duration::from_millis(500);
-/// No rest after a slow one is longer.
+/// The longest wait after a slow pass.
 const REST_MAX: Duration = Duration::from_secs(10);
-/// Verdicts whose moves are summed at once.
+/// The number of verdicts whose deltas are summed at once.
 pub const VERDICTS: i64 = 30_000;
 
 /// The actor.

@@ -1,8 +1,8 @@
-//! GaugeCollector: shows in the metrics what tables and streams hold. It changes nothing.
+//! GaugeCollector: exports the state of tables and streams as metrics. It changes nothing.
 //!
-//! Boundary: what is so → what is shown.
+//! Boundary: state of the stores → metrics.
 //! Takes: counts and ages of tables and streams.
-//! Leaves: gauges, and `collector_up`. What could not be read is not shown at all: a failure, not the last good value.
+//! Leaves: gauges, and `collector_up`. A gauge that could not be read is absent, never stale.
 //! If it dies here: the gauges that it was reading are gone and `collector_up` is 0 until the next pass.
 //! Poison: none.
 
@@ -25,9 +25,9 @@ use crate::telemetry::{METRICS, Metrics};
 
 /// The actor's name.
 pub const NAME: &str = "GaugeCollector";
-/// Between two collections.
+/// The interval between collections.
 const EVERY: Duration = Duration::from_secs(10);
-/// No rest after a slow one is longer.
+/// The longest wait after a slow pass.
 const REST_MAX: Duration = Duration::from_secs(60);
 /// Younger transactions get no series, because each would have labels of its own.
 const LONG_TRANSACTION: Duration = Duration::from_secs(60);
@@ -83,8 +83,7 @@ pub async fn show_long_transaction(pool: &Pool, seen: &mut OpenTransactions, met
     Ok(())
 }
 
-/// Gauges that are being read anew. Whatever keeps them from being shown, an error, a limit or a panic, they are cleared: no value is
-/// better than one of an hour ago.
+/// Clears the gauges being collected after an error, timeout or panic. An absent value is better than a stale one.
 struct Reading<'a> {
     metrics: &'a Metrics,
     source: &'static str,
@@ -140,7 +139,7 @@ async fn tables(engine: &Engine, metrics: &Metrics) -> anyhow::Result<()> {
     let books = reconciliation::read(&engine.pool).await?;
     let counts = gauges::counts(&engine.pool).await?;
     let controller = status::read(&engine.pool).await?;
-    // A lane or a cause that is no more must not keep its last number.
+    // A lane or cause that no longer exists must not keep its last value.
     clear_tables(metrics);
     for row in &backlog {
         metrics.outbox_pending.with_label_values(&[&row.destination]).set(row.rows);
@@ -199,7 +198,7 @@ fn show_controller(metrics: &Metrics, controller: &ControllerStatus) {
     }
 }
 
-/// An equation of which one side was not counted to its end is not shown.
+/// The reconciliation counts are exported only if both sides were counted completely.
 fn show_ledger(metrics: &Metrics, books: &ReconciliationCounts) {
     if books.is_cut_short {
         return;

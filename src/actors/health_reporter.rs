@@ -1,4 +1,4 @@
-//! HealthReporter: finds out whether the stores take writes, and tells the metrics and the other processes.
+//! HealthReporter: finds out whether the stores accept writes, and reports to the metrics and the other processes.
 //!
 //! Boundary: a store that fails → a cause that people can read.
 //! Takes: one probe of each store, and the submissions that this process has refused.
@@ -20,9 +20,9 @@ use crate::telemetry::{METRICS, by_label};
 
 /// The actor's name.
 pub const NAME: &str = "HealthReporter";
-/// Between two probes.
+/// The interval between probes.
 const EVERY: Duration = Duration::from_secs(2);
-/// The same while all is well.
+/// The interval while both stores are healthy.
 const EVERY_IDLE: Duration = Duration::from_secs(5);
 /// The limit of a probe of PostgreSQL, and of writing the report to it.
 const LIMIT: Duration = Duration::from_secs(3);
@@ -49,12 +49,12 @@ pub async fn pass(engine: &Engine) -> Progress {
     let refuses = report.troubles.iter().any(|trouble| trouble.cause.refuses_submissions());
     let shared = engine.streams.share_report(engine.instance, refuses.then_some(&report)).await;
     if !matches!((&written, &shared), (Ok(Ok(())), Ok(()))) {
-        log::debug!("{NAME}: a store has not taken the report: {written:?}, {shared:?}");
+        log::debug!("{NAME}: cannot store the health report: {written:?}, {shared:?}");
     }
     if engine.health.is_well() { Progress::Idle } else { Progress::Rest(EVERY) }
 }
 
-/// Takes the actor's place while the process waits for PostgreSQL and no actor takes a pass.
+/// Reports in the actor's place during start-up, while no actor runs passes.
 pub(crate) async fn report_during_start(engine: &Engine) -> std::convert::Infallible {
     loop {
         tokio::time::sleep(EVERY).await;

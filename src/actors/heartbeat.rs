@@ -1,8 +1,8 @@
-//! Heartbeat: says in PostgreSQL that this process lives. It has a thread and a connection of its own, so
-//! that nothing else can keep it from it.
+//! Heartbeat: records in PostgreSQL that this process is alive. It has a thread and a connection of its own, so that
+//! other work cannot delay it.
 //!
-//! Boundary: alive → taken for dead.
-//! Takes: the passing of two seconds.
+//! Boundary: alive → considered dead.
+//! Takes: a timer of two seconds.
 //! Leaves: a fresh `heartbeat_at` on this process's row.
 //! If it dies here: after six seconds others take this process's entries over; fences and the attempt index keep that harmless.
 //! Poison: none.
@@ -17,13 +17,13 @@ use crate::supervision::Progress;
 
 /// The actor's name.
 pub const NAME: &str = "Heartbeat";
-/// Between two beats.
+/// The interval between heartbeats.
 const EVERY: Duration = Duration::from_secs(2);
 
 /// The actor.
 pub struct Heartbeat {
     instance: Uuid,
-    /// One connection that nobody else uses.
+    /// A dedicated connection.
     pool: Pool,
     hostname: String,
 }

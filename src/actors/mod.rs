@@ -1,7 +1,7 @@
-//! The actors: one file, one failure boundary, in the order in which a submission meets them, and the messages between them.
+//! The actors: one per failure boundary, in processing order, and the messages between them.
 //!
-//! A message never carries the only copy of anything: the row, its lease, the stream entry and its pending list, and the
-//! controller's own retry are the truth, so an actor may die at any await.
+//! A message never carries the only copy of anything: the row, its lease, the stream entry and its pending list, and
+//! the controller's own retry hold the work, so an actor may die at any await.
 
 pub mod outbox_poller;
 
@@ -55,7 +55,7 @@ use std::time::Duration;
 
 use actix::Message;
 use actix_web::web::Bytes;
-// The runtime's clock, not std's, in all actors: a test can stop it and put it forward.
+// All actors use tokio's clock, which tests can pause and advance.
 use tokio::time::Instant;
 use uuid::Uuid;
 
@@ -73,19 +73,19 @@ use crate::supervision::{Escalation, Policy};
 pub struct Engine {
     /// The configuration.
     pub config: Arc<Config>,
-    /// Connections of the engine; the HTTP edge has its own, so that neither starves the other.
+    /// Connections of the engine; the HTTP server has its own, so that neither starves the other.
     pub pool: Pool,
     /// The streams.
     pub streams: Streams,
     /// This process: the owner of leases, the name of its consumers.
     pub instance: Uuid,
-    /// Batches whose POSTs or outcomes are under way.
+    /// Batches whose POSTs or outcomes are in progress.
     pub dispatching: AtomicUsize,
     /// What this process knows of the controller beyond the shared model.
     pub signals: Signals,
     /// What this process remembers in case PostgreSQL loses data.
     pub evidence: loss_detector::Evidence,
-    /// Why it refuses submissions or cannot use Redis; shared with the HTTP edge.
+    /// Why it refuses submissions or cannot use Redis; shared with the HTTP server.
     pub health: Arc<crate::health::Health>,
 }
 
@@ -96,19 +96,19 @@ impl Engine {
     }
 }
 
-/// Leased rows to publish. The instant lies before their claim: what is older than the lease allows is not sent any more.
+/// Leased rows to publish. The batch is not sent if its lease is about to expire.
 #[derive(Message)]
 #[rtype(result = "PublishReport")]
 pub struct PublishBatch {
     /// The rows.
     pub rows: Vec<Leased>,
-    /// Before they were claimed.
+    /// An instant just before the claim.
     pub claimed_at: Instant,
-    /// For how long they were.
+    /// The duration of the lease.
     pub lease: Duration,
 }
 
-/// What became of a batch.
+/// The outcome of publishing a batch.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct PublishReport {
     /// Rows published and marked.
@@ -124,33 +124,33 @@ pub struct PublishReport {
 #[rtype(result = "()")]
 pub struct Dispatch(pub Vec<Entry>);
 
-/// A callback whose tag is authentic; its body has not been looked at.
+/// An authentic callback whose body has not been parsed.
 #[derive(Message)]
 #[rtype(result = "Result<Stored, NotStored>")]
 pub struct VerifyCallback {
     /// What its URL says.
     pub callback: AuthenticCallback,
-    /// Its body as it came.
+    /// Its raw body.
     pub body: Bytes,
     /// When its last byte came.
     pub received_at: Instant,
 }
 
-/// Where an authentic callback is, or what it did.
+/// How an authentic callback was stored.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Stored {
-    /// An update, kept in memory as the hint that it is.
+    /// An update, kept in memory because it is only a hint.
     Noted,
     /// A finish whose transaction has committed.
     Applied,
-    /// A finish that PostgreSQL refuses, as a dead letter.
+    /// A finish that PostgreSQL refused, stored as a dead letter.
     Buried,
-    /// A finish that waits in Redis.
+    /// A finish buffered in Redis.
     Spilled,
 }
 
 impl Stored {
-    /// The word used in the metrics.
+    /// The label value in the metrics.
     pub const fn as_str(self) -> &'static str {
         match self {
             Stored::Noted => "noted",
@@ -161,7 +161,7 @@ impl Stored {
     }
 }
 
-/// Neither PostgreSQL nor Redis has it: the controller must come again.
+/// Neither PostgreSQL nor Redis has stored the callback, so the controller has to retry.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct NotStored;
 
@@ -171,21 +171,21 @@ pub struct NotStored;
 pub struct ApplyResults {
     /// The finishes.
     pub incoming: Vec<Incoming>,
-    /// The sender waits so long and no longer.
+    /// The sender's timeout.
     pub limit: Duration,
 }
 
-/// What became of a finish that needs no further try.
+/// The final outcome of a finish.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Effect {
-    /// It was applied, and did this.
+    /// It was applied, with this effect.
     Applied(Applied),
     /// PostgreSQL refuses it: it is kept whole as a dead letter.
     Buried,
 }
 
 impl Effect {
-    /// The word used in the metrics.
+    /// The label value in the metrics.
     pub fn disposition(&self) -> &'static str {
         match self {
             Effect::Applied(applied) => applied.disposition(),
@@ -194,17 +194,17 @@ impl Effect {
     }
 }
 
-/// The transaction did not commit, or nobody knows.
+/// The transaction did not commit, or its outcome is unknown.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 #[error("not applied: {0}")]
 pub struct NotApplied(pub String);
 
-/// Work has arrived: look now instead of at the next poll. Losing it costs latency only.
+/// Starts a pass now instead of at the next poll. Losing this message only adds latency.
 #[derive(Message, Clone, Copy)]
 #[rtype(result = "()")]
 pub struct Wake;
 
-/// The limits that all actors share; each file changes what is its own.
+/// The default policy, which each actor adjusts.
 fn policy(name: &'static str, escalation: Escalation) -> Policy {
     let mut policy = Policy::new(name, escalation);
     policy.hang_after = Duration::from_secs(60);

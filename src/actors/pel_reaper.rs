@@ -1,10 +1,11 @@
 //! PelReaper: finds stream entries whose reader died before it acked them, and hands them to the actor that handles them.
 //!
 //! Boundary: the consumer died before XACK.
-//! Takes: pending entries of dead or deleted consumers at once, of living ones after they have idled longer than any handling takes.
+//! Takes: pending entries of dead or deleted consumers at once, of live ones after they have idled longer than any
+//! handling takes.
 //! Leaves: the entry handled by the JudgeDispatcher or the ResultApplier, each alone, or a dead letter and a parked submission.
 //! If it dies here: the entry is pending under its name, and the next pass of any reaper finds it.
-//! Poison: a judging that outlived nobody is looked at first; a needless one is acked, another parked. A readable finish never is.
+//! Poison: an entry whose readers keep dying parks its submission, or is acked if obsolete. A readable finish is never given up.
 
 use std::collections::HashSet;
 use std::sync::Arc;
@@ -28,25 +29,25 @@ use crate::telemetry::METRICS;
 
 /// The actor's name.
 pub const NAME: &str = "PelReaper";
-/// Between two looks at the pending lists.
+/// The interval between scans of the pending lists.
 const EVERY: Duration = Duration::from_secs(2);
 /// The same while nothing is pending. A replica counts as dead only after a longer time, so this delays no takeover.
 const EVERY_IDLE: Duration = Duration::from_secs(5);
-/// Pending entries looked at in one call.
+/// The number of pending entries read per call.
 const PAGE: usize = 100;
 /// Entries without a consumer that one pass takes from a stream.
 const ORPHANS_MAX: usize = 500;
 /// Entries of one stream that are handled at once: a slow one holds up a fraction of the others.
 const AT_ONCE: usize = 8;
-/// A pass begins no more entries after this; the next one meets them.
+/// A pass starts no more entries after this time; the next pass handles the rest.
 const BEGIN_WITHIN: Duration = Duration::from_secs(8);
-/// What was begun gets this long. With the above, less than the limit of a pass.
+/// The timeout for one entry. Together with `BEGIN_WITHIN` it is shorter than the timeout of a pass.
 const HANDLE_LIMIT: Duration = Duration::from_secs(9);
-/// Entries of a living process are left alone for its longest handling and this.
+/// A live process keeps an entry for its longest handling time plus this margin.
 const MARGIN: Duration = Duration::from_secs(30);
 /// An empty consumer that is idle for this long is deleted.
 const CONSUMER_IDLE: Duration = Duration::from_secs(60);
-/// Where finishes wait while PostgreSQL is silent.
+/// The stream that buffers finishes.
 const RESULTS: &str = "results";
 
 /// The actor.
@@ -57,15 +58,15 @@ pub struct PelReaper {
     consumer_idle: Duration,
 }
 
-/// One stream in one pass.
+/// The scan of one stream in one pass.
 struct Walk<'a> {
     destination: &'a str,
     alive: &'a HashSet<String>,
-    /// From here on nothing more is begun.
+    /// No entry is started after this instant.
     until: Instant,
 }
 
-/// Has its reader gone, or been at it for longer than any handling takes?
+/// Whether the reader is dead, or has held the entry for longer than any handling takes.
 fn is_abandoned(pending: &Pending, alive: &HashSet<String>, handling_max: Duration) -> bool {
     !alive.contains(&pending.consumer) || pending.idle >= handling_max
 }
@@ -84,18 +85,18 @@ impl PelReaper {
         PelReaper { engine, dispatcher, applier, consumer_idle: CONSUMER_IDLE }
     }
 
-    /// The same, but an empty consumer is deleted when it has idled for so long.
+    /// The same, but an empty consumer is deleted when it has idled for this long.
     pub fn deleting_consumers_after(self, consumer_idle: Duration) -> PelReaper {
         PelReaper { consumer_idle, ..self }
     }
 
-    /// One pass over every work stream, side by side. One bad stream does not stop the others; the first error is the pass's.
+    /// Scans all work streams concurrently. A failing stream does not stop the others; the first error is returned.
     pub async fn reap_all(&self) -> anyhow::Result<Progress> {
         let until = Instant::now() + BEGIN_WITHIN;
         // Without PostgreSQL nothing that is taken over could be handled: the entries stay where they are, uncounted.
         let living = instances::alive(&self.engine.pool).await?;
         let lanes = lanes::list(&self.engine.pool).await?;
-        // Asked after the living: an outage that ended before that answer is seen by this one.
+        // Checked after reading the live replicas, so that it also sees an outage that ended just before that query.
         if !instances::may_declare_others_dead(&self.engine.pool, self.engine.instance).await? {
             return Ok(Progress::Done);
         }
@@ -115,7 +116,7 @@ impl PelReaper {
         Ok(if have_pending.contains(&true) { Progress::Done } else { Progress::Idle })
     }
 
-    /// Walks a pending list from its start to its end: a failing head does not stop what is behind it. False: it is empty.
+    /// Scans a whole pending list; a failing entry does not block later ones. False: the list is empty.
     async fn reap(&self, walk: &Walk<'_>) -> anyhow::Result<bool> {
         let handling_max = self.engine.config.controller.timeout * 2 + MARGIN;
         let orphans = self.engine.streams.adopt_orphans(walk.destination, ORPHANS_MAX).await?;
@@ -147,7 +148,7 @@ impl PelReaper {
         handled.map_err(|error| error.context(format!("entry {}", pending.id)))
     }
 
-    /// Looks before it takes: an entry of a newer version is not even claimed, however often it was handed out.
+    /// Inspects an entry before claiming it. One from a newer version is never claimed, whatever its delivery count.
     async fn look_and_take(&self, destination: &str, pending: &Pending) -> anyhow::Result<()> {
         let streams = &self.engine.streams;
         let Some(entry) = streams.look(destination, &pending.id).await? else {
@@ -156,7 +157,7 @@ impl PelReaper {
         };
         if destination == RESULTS {
             return match SpilledFinish::read(&entry) {
-                // It exists nowhere else: whatever happened to its readers, it is applied, or buried by PostgreSQL's refusal.
+                // This is the only copy. However many readers died, it is applied, or dead-lettered if PostgreSQL refuses it.
                 Ok(finish) => self.hand_to_applier(pending, finish).await,
                 Err(Undecodable::Newer(_)) => Ok(()),
                 Err(Undecodable::Broken(why)) => self.bury(&entry, "undecodable_entry", why, None).await,
@@ -169,7 +170,7 @@ impl PelReaper {
         }
     }
 
-    /// `None`: somebody else was first.
+    /// `None`: another replica claimed it first.
     async fn take_over(&self, destination: &str, pending: &Pending) -> anyhow::Result<Option<Entry>> {
         let taken = self.engine.streams.take_over(destination, pending, &self.engine.consumer()).await?;
         let outcome = if taken.is_some() { "taken_over" } else { "lost" };
@@ -199,28 +200,28 @@ impl PelReaper {
         if deaths >= self.engine.config.pace.deliveries_max {
             return self.judge(entry, wanted, deaths).await;
         }
-        // A pass takes longer than a pause may be overlooked.
+        // Check again: a pause must take effect sooner than a pass ends.
         if lanes::is_paused(&self.engine.pool, destination).await? {
             return Ok(());
         }
         let Some(entry) = self.take_over(destination, pending).await? else { return Ok(()) };
         match self.dispatcher.send(Dispatch(vec![entry])).timeout(HANDLE_LIMIT / 2).await {
-            // Whatever became of it, it killed nobody: an outage, however long, is not the entry's fault.
+            // The reader survived, whatever the outcome. An outage, however long, is not the entry's fault.
             Ok(()) => Ok(self.engine.streams.survived(destination, &pending.id).await?),
-            // A slow controller. The dispatcher has the entry, and this process's name is on it.
+            // The controller is slow. The dispatcher still handles the entry, which is pending under this process.
             Err(MailboxError::Timeout) => Ok(()),
             Err(closed) => Err(closed.into()),
         }
     }
 
-    /// Everybody who had it in hand died of it, or seems so: looked at without claiming it.
+    /// Handles an entry that seems to have crashed all its readers, without claiming it.
     async fn judge(&self, entry: Entry, wanted: JudgeRequested, deaths: usize) -> anyhow::Result<()> {
         let is_needed = attempts::is_needed(&self.engine.pool, wanted.submission, wanted.generation, &entry.id).await?;
         if !is_needed {
             METRICS.stream_reclaimed_total.with_label_values(&["needless"]).inc();
             return Ok(self.engine.streams.ack_entries(std::iter::once(&entry)).await?);
         }
-        let why = format!("{deaths} times in a row its reader was gone before it was handled");
+        let why = format!("{deaths} readers in a row died before handling it");
         self.bury(&entry, "delivery_budget_spent", why, Some(wanted)).await
     }
 

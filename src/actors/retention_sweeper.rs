@@ -1,9 +1,9 @@
-//! RetentionSweeper: removes what has expired, a little at a time. Nothing that is unfinished, or that something unfinished rests on.
+//! RetentionSweeper: deletes expired data in small batches. It keeps unfinished work and everything that it depends on.
 //!
 //! Boundary: clean-up.
-//! Takes: rows and `events` entries that are over, and older than their keeping time.
-//! Leaves: them gone, in small batches.
-//! If it dies here: the next pass goes on; every deletion stands by itself.
+//! Takes: finished rows and `events` entries that are older than their retention period.
+//! Leaves: those rows and entries deleted.
+//! If it dies here: the next pass continues; each deletion is independent.
 //! Poison: none.
 
 use std::sync::Arc;
@@ -17,11 +17,11 @@ use crate::telemetry::METRICS;
 
 /// The actor's name.
 pub const NAME: &str = "RetentionSweeper";
-/// Between two passes that found nothing.
+/// The interval between idle passes.
 const EVERY: Duration = Duration::from_secs(60);
 /// Rows of each kind, and submissions whose rows go together, in one pass.
 const BATCH: i32 = 1_000;
-/// Moves of the ledger that are folded in one pass: more than are written between two.
+/// Deltas of the reconciliation counts that one pass sums; more than are written between two passes.
 const MOVES: i32 = 200_000;
 
 /// The actor.

@@ -35,7 +35,7 @@ pub struct Signals {
 /// What is known and not yet stored or acted on.
 #[derive(Debug, Default)]
 pub struct Pending {
-    /// Callbacks that the model has not taken in; none: there were none.
+    /// Callbacks that are not yet in the model; `None` if there were none.
     pub news: Option<News>,
     /// Starts that the dispatcher has not seen.
     pub starts: Vec<Start>,
@@ -68,7 +68,7 @@ impl Pending {
 }
 
 impl Signals {
-    /// The signals, for a moment.
+    /// Locks the signals; hold the guard only briefly.
     pub fn lock(&self) -> MutexGuard<'_, Pending> {
         self.pending.lock().unwrap_or_else(PoisonError::into_inner)
     }

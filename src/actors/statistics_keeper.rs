@@ -1,10 +1,10 @@
-//! StatisticsKeeper: counts what passed each stage of the journey, how fast, and what failed there. Nobody waits for it.
+//! StatisticsKeeper: computes throughput, latency and failures per stage. No other work waits for it.
 //!
-//! Boundary: what happened → what is remembered of it.
+//! Boundary: history → statistics.
 //! Takes: the rows that attempts, results and dead letters have left since the last time.
-//! Leaves: counts and histograms by the minute, and how far they go, in one transaction. On a new installation also PostgreSQL's own
-//!   statistics of the tables, as soon as there are rows.
-//! If it dies here: the next pass of any process goes on where the last one that committed ended.
+//! Leaves: counts and histograms by the minute, and their watermark, in one transaction. On a new installation also
+//! PostgreSQL's own statistics of the tables, as soon as there are rows.
+//! If it dies here: the next pass of any process continues where the last one that committed ended.
 //! Poison: none; what cannot be counted for a day is left out.
 
 use std::sync::Arc;
@@ -20,11 +20,11 @@ use crate::supervision::Progress;
 
 /// The actor's name.
 pub const NAME: &str = "StatisticsKeeper";
-/// Between two passes; all processes together pass as often as there are processes, and share the work.
+/// The interval between passes in each process. The processes share the work.
 const EVERY: Duration = Duration::from_secs(5);
-/// No rest after a slow one is longer.
+/// The longest wait after a slow pass.
 const REST_MAX: Duration = Duration::from_secs(60);
-/// While new tables are being filled they are looked at this often.
+/// The interval while new tables are being filled.
 const FILLING: Duration = Duration::from_millis(500);
 
 /// The actor.

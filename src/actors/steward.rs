@@ -1,10 +1,10 @@
-//! Steward: does to this process's actors what operators have ordered, and tells the other processes' callers how they are.
+//! Steward: executes operator commands on this process's actors, and publishes the actors' status.
 //!
-//! Boundary: an operator's word → this process.
-//! Takes: orders to this process that it has not obeyed.
-//! Leaves: the actor restarted, or failed on purpose; the order marked; how all actors are, in this process's row.
-//! If it dies here: the next pass marks what was obeyed, and obeys the rest.
-//! Poison: an order that this version or configuration does not know is marked and not obeyed.
+//! Boundary: an operator command → this process.
+//! Takes: unacknowledged commands for this process.
+//! Leaves: the actor restarted or made to fail; the command acknowledged; the status of all actors in this process's row.
+//! If it dies here: the next pass acknowledges the commands that were executed, and executes the rest.
+//! Poison: an unknown or disabled command is acknowledged and ignored.
 
 use std::collections::HashSet;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
@@ -22,23 +22,23 @@ use crate::supervision::{ActorStatus, Fault, PassOutcome, Progress, Registry};
 
 /// The actor's name.
 pub const NAME: &str = "Steward";
-/// Between two looks for orders.
+/// The polling interval for commands.
 const EVERY: Duration = Duration::from_millis(500);
-/// How the actors are is told at least so often, and at once when one of them failed, was restarted, or began or ceased to err.
+/// The longest interval between status reports. A failure, a restart, or the start or end of errors is reported at once.
 const TELL_EVERY: Duration = Duration::from_secs(5);
-/// What an error or a failure says is cut after so many characters.
+/// Error messages are truncated to this many characters.
 const TEXT_MAX: usize = 500;
 
 /// The actor.
 pub struct Steward {
     engine: Arc<Engine>,
     registry: Registry,
-    /// Obeyed, and not marked as far as is known.
+    /// Commands that were executed and may not be acknowledged yet.
     executed: Arc<Mutex<HashSet<Uuid>>>,
     told: Option<(Instant, Vec<Essence>)>,
 }
 
-/// What of an actor is told at once when it changes: state, restarts, whether its passes err or something hinders it.
+/// The parts of a status whose change is reported at once: state, restarts, whether passes fail, whether the actor is blocked.
 type Essence = (String, u64, bool, bool);
 
 impl Periodic for Steward {
@@ -81,7 +81,7 @@ impl Steward {
             Some(ActorAction::Panic) => Some(Fault::Panic),
             Some(ActorAction::Stop) => Some(Fault::Stop),
             Some(ActorAction::Hang) => Some(Fault::Hang),
-            None => return log::warn!("an order for {actor} is of a newer version and is not obeyed"),
+            None => return log::warn!("ignoring an operator command for {actor}: it needs a newer version of judge-relay"),
         };
         let is_known = match fault {
             Some(_) if !self.engine.config.drills => {
@@ -91,9 +91,9 @@ impl Steward {
             None => self.registry.restart(actor),
         };
         if is_known {
-            log::info!("{actor}: {action:?}, as an operator ordered");
+            log::info!("{actor}: {action:?}, requested by an operator");
         } else {
-            log::warn!("an operator's order names {actor}, which this process does not have");
+            log::warn!("an operator command names {actor}, which this process does not have");
         }
     }
 
@@ -113,7 +113,7 @@ impl Steward {
     }
 }
 
-/// An actor as it is told of: in words that any version reads, and without secrets.
+/// An actor's status as it is stored: strings that any version can read, without secrets.
 pub fn told(status: ActorStatus) -> ActorSnapshot {
     let word = |value: serde_json::Value| value.as_str().unwrap_or("unknown").to_owned();
     let failure = |failure: crate::supervision::FailureStatus| ReportedFailure {
@@ -141,7 +141,7 @@ pub fn told(status: ActorStatus) -> ActorSnapshot {
     }
 }
 
-/// What an error said, fit for a table that many may read: no user info of an address, nothing that jsonb refuses, no novel.
+/// Makes an error message safe for a widely read table: no credentials in URLs, nothing that jsonb refuses, limited length.
 pub(crate) fn shown(text: &str) -> String {
     let mut parts = text.split("://");
     let mut shown = parts.next().unwrap_or_default().to_owned();
@@ -160,7 +160,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn what_an_error_says_is_shown_without_secrets_and_without_end() {
+    fn error_messages_are_redacted_and_truncated() {
         let text = "no connection to postgres://judge:pass@word@db/x, nor redis://:secret@redis:6379/0\u{0}";
         assert_eq!(shown(text), "no connection to postgres://@db/x, nor redis://@redis:6379/0 ");
         assert_eq!(shown("plain, user@host"), "plain, user@host");

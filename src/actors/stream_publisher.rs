@@ -1,10 +1,11 @@
-//! StreamPublisher: carries leased rows into Redis and marks them. It decides neither which rows nor who reads them.
+//! StreamPublisher: appends leased rows to Redis and marks them as published. OutboxPoller chooses the rows.
 //!
 //! Boundary: PostgreSQL → Redis; accepted there, not yet marked here.
 //! Takes: a `PublishBatch` of leased rows.
 //! Leaves: stream entries, and `published_at` where the fence still matches.
-//! If it dies here: the rows are appended again after their lease; the deduplication key, or the attempt index, makes that harmless.
-//! Poison: quarantined with its reason; later events of the same submission wait, everything else goes on.
+//! If it dies here: the rows are appended again after their lease; the deduplication key, or the attempt index, makes
+//! that harmless.
+//! Poison: quarantined with its reason; later events of the same submission wait, everything else continues.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -26,7 +27,7 @@ pub const NAME: &str = "StreamPublisher";
 /// A row whose stream was missing is due again after this: recovery takes about as long.
 const RETRY_AFTER: Duration = Duration::from_millis(500);
 
-/// How it is supervised.
+/// Its supervision policy.
 pub fn supervised() -> Result<CheckedPolicy, PolicyError> {
     policy(NAME, Escalation::EndProcess).checked()
 }
@@ -59,7 +60,7 @@ impl Handler<PublishBatch> for StreamPublisher {
     }
 }
 
-/// Publishes one batch: append, mark, give back what did not go.
+/// Publishes one batch: appends, marks, and releases the rows that failed.
 pub async fn publish(engine: &Engine, batch: PublishBatch) -> PublishReport {
     let pace = &engine.config.pace;
     for row in &batch.rows {
@@ -67,7 +68,7 @@ pub async fn publish(engine: &Engine, batch: PublishBatch) -> PublishReport {
     }
     let is_late = batch.claimed_at.elapsed() + pace.lease_margin >= batch.lease;
     if is_late {
-        // Somebody else may hold these rows by now: unsent, they cost nothing.
+        // Another replica may have claimed these rows by now. Not sending them is harmless.
         METRICS.outbox_errors_total.with_label_values(&["late"]).inc();
         return PublishReport { outage: Some("the lease was about to end".to_owned()), ..PublishReport::default() };
     }
@@ -79,7 +80,7 @@ pub async fn publish(engine: &Engine, batch: PublishBatch) -> PublishReport {
         Ok(appended) => appended,
         Err(error) => {
             METRICS.outbox_errors_total.with_label_values(&["unavailable"]).inc();
-            // Nobody knows whether it went in: the lease stays, and the rows are published again after it.
+            // The outcome of the append is unknown. Keep the lease; the rows are published again when it expires.
             return settle(engine, &[], &unpublished, batch.claimed_at, Some(error.to_string())).await;
         }
     };
@@ -116,14 +117,14 @@ pub async fn publish(engine: &Engine, batch: PublishBatch) -> PublishReport {
     settle(engine, &published, &unpublished, batch.claimed_at, outage).await
 }
 
-/// An event that is sent again goes only to the master that counts. On a replaced one it would be lost and repeated again.
+/// An event that is sent again goes only to the current master. On a replaced one it would be lost and repeated again.
 async fn append(engine: &Engine, entries: &[EventOut]) -> anyhow::Result<Vec<Appended>> {
     let has_repeats = entries.iter().any(|entry| entry.replay > 0);
     let history = if has_repeats { redis_history::current(&engine.pool).await? } else { None };
     Ok(engine.streams.append_to(history.as_deref(), entries, engine.config.pace.dedup_ttl).await?)
 }
 
-/// Writes down what happened. A failure here leaves the leases to run out: the rows are published again, and recognised.
+/// Records the outcomes. If that fails, the leases expire, and the rows are published again and deduplicated.
 async fn settle(
     engine: &Engine,
     published: &[Published],
@@ -171,7 +172,7 @@ fn poison_reason(row: &Leased) -> String {
     poison(row).unwrap_or_default()
 }
 
-/// What can never be published as it is.
+/// Why a row can never be published, if that is so.
 fn poison(row: &Leased) -> Option<String> {
     unpublishable(&row.destination, &row.payload)
 }

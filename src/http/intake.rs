@@ -1,10 +1,13 @@
-//! Submissions that come one by one are written together: under load a statement and a commit for each would be most of their cost.
+//! Group commit for single submissions. Under load, a statement and a commit for each would be most of their cost.
 //!
-//! Who finds the pen free writes at once, for himself and for all who wait by then; those who come meanwhile share the next statement. After one
-//! for a few, that waits as long as the last one took, so that more share it; who comes alone never waits. A second pen is for when many wait, or
-//! for long: one statement works while the other waits for the disk. Each is answered after its own commit, and what PostgreSQL refuses is tried
-//! alone, so that it fails alone. Who writes may hang up: the others then see that nobody answers them, and begin again; a submission that was
-//! committed all the same is known by its key.
+//! The first caller takes the write slot and writes the batch for all that wait; callers that arrive meanwhile share
+//! the next one. After a small batch, the next one waits for as long as the last one took, so that more callers share
+//! it. A lone caller never waits. A second slot is used when many callers wait, or one waits for long: one statement
+//! then works while the other waits for the disk.
+//!
+//! Each caller is answered after its own commit. A refused batch is retried item by item, so that only the bad item
+//! fails. If the writing caller disconnects, the others get no answer and start again; the idempotency key identifies a
+//! submission that was committed anyway.
 
 use std::collections::VecDeque;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
@@ -18,15 +21,15 @@ use crate::store::submissions::{NewSubmission, Submitted, submit_all};
 use crate::store::{Pool, StoreError, StoreResult};
 use crate::telemetry::METRICS;
 
-/// When so many wait, they take the second pen.
+/// With this many waiting callers, the second write slot is used.
 const MANY: usize = 32;
-/// Whoever waits for longer takes it, too: the first one's statement waits for a lock or a slow disk.
+/// It is also used after a wait this long: the first statement is blocked by a lock or a slow disk.
 const LONG: Duration = Duration::from_millis(10);
-/// Fewer in a statement cost nearly as much as so many.
+/// A batch smaller than this costs nearly as much as one of this size.
 const FEW: usize = 8;
-/// More are waited for no longer.
+/// The longest wait for more submissions.
 const GATHER_MAX: Duration = Duration::from_millis(5);
-/// Statements at once where each submission is tried alone.
+/// The number of concurrent statements when submissions are retried one by one.
 const ALONE_AT_ONCE: usize = 4;
 /// Submissions in one statement.
 const TOGETHER_MAX: usize = 128;
@@ -36,9 +39,9 @@ const BYTES_MAX: usize = 4 * 1024 * 1024;
 /// The submissions that wait to be written.
 pub struct Intake {
     pool: Pool,
-    /// Who holds it writes.
+    /// Its holder writes the next batch.
     pen: Semaphore,
-    /// For when one does not suffice.
+    /// Used when one slot is not enough.
     second_pen: Semaphore,
     waiting: Mutex<VecDeque<Waiting>>,
     /// The next statement waits until then for more.
@@ -51,7 +54,7 @@ struct Waiting {
     answer: oneshot::Sender<StoreResult<Submitted>>,
 }
 
-/// One more on the gauge, until it is dropped.
+/// Increments the gauge until it is dropped.
 struct Counted;
 
 impl Counted {
@@ -68,7 +71,7 @@ impl Drop for Counted {
 }
 
 impl Intake {
-    /// An intake over connections of its own or shared ones; it holds two at a time, a few more while it looks for what PostgreSQL refuses.
+    /// The pool may be shared. The intake holds up to two connections, and a few more while it isolates a refused submission.
     pub fn new(pool: Pool) -> Intake {
         Intake {
             pool,
@@ -79,7 +82,7 @@ impl Intake {
         }
     }
 
-    /// Stores a submission, should it be new, and says what became of it. May be dropped at any moment.
+    /// Stores a submission if it is new, and returns the outcome. Cancel-safe.
     pub async fn submit(&self, tenant: &str, item: &Arc<NewSubmission>) -> StoreResult<Submitted> {
         let _counted = Counted::one();
         let tenant: Arc<str> = tenant.into();
@@ -90,10 +93,10 @@ impl Intake {
                 biased;
                 became = &mut answered => became.ok(),
                 pen = self.a_pen() => {
-                    // Older ones go first, and there may be many; until this one is in somebody's hand.
+                    // Older submissions go first, so keep writing batches until one includes this submission.
                     while self.waits(item) {
                         self.gather().await;
-                        // Another pen may have taken it meanwhile.
+                        // The holder of the other slot may have taken it meanwhile.
                         if self.waits(item) {
                             self.write(self.next()).await;
                         }
@@ -103,7 +106,7 @@ impl Intake {
                 }
             };
             match became {
-                // The first try was committed, and who wrote it hung up.
+                // The first try was committed, but its writer disconnected.
                 Some(Ok(Submitted::Known(id))) if id == item.id => return Ok(Submitted::New),
                 Some(became) => return became,
                 None => {}
@@ -111,7 +114,7 @@ impl Intake {
         }
     }
 
-    /// The right to write.
+    /// Acquires a write slot.
     async fn a_pen(&self) -> Option<SemaphorePermit<'_>> {
         let second = async {
             if self.waiting().len() < MANY {
@@ -137,12 +140,12 @@ impl Intake {
         }
     }
 
-    /// Is it in nobody's hand yet?
+    /// Whether the submission is still queued.
     fn waits(&self, item: &Arc<NewSubmission>) -> bool {
         self.waiting().iter().any(|one| Arc::ptr_eq(&one.item, item))
     }
 
-    /// The next that are still waited for, oldest first.
+    /// Takes the next batch, oldest first, skipping callers that have left.
     fn next(&self) -> Vec<Waiting> {
         let mut waiting = self.waiting();
         let (mut taken, mut bytes) = (Vec::new(), 0);
@@ -165,7 +168,7 @@ impl Intake {
         match stored {
             Ok(became) => {
                 for (one, became) in together.into_iter().zip(became) {
-                    // Who is gone sends it again, with the same key.
+                    // A caller that has left retries with the same key.
                     drop(one.answer.send(Ok(became)));
                 }
             }

@@ -1,6 +1,6 @@
-//! The loop around a pass: one at a time, each under a limit, errors waited out, no pass after a drain began.
+//! Runs an actor's passes: one at a time, each with a timeout, with backoff after errors, and none once a drain has begun.
 //!
-//! It knows nothing of what a pass does, and it never restarts anything: its panics are its actor's, whose supervisor acts.
+//! The loop does not know what a pass does, and restarts nothing. A panic fails its actor, which the supervisor handles.
 
 use std::time::Duration;
 
@@ -14,7 +14,7 @@ use super::cell::ActorHandle;
 use super::outage::Announcement;
 use super::status::PassOutcome;
 
-/// An error that asks for a longer wait than this is mistaken.
+/// The longest wait that an error can request.
 const LONGEST_HINT: Duration = Duration::from_secs(60 * 60);
 
 /// What a successful pass did. It decides when the next one follows.
@@ -24,7 +24,7 @@ pub enum Progress {
     More,
     /// A small batch was handled: after this pause, so that the next batch is larger.
     Little(Duration),
-    /// Work was done or is under way: after the actor's interval, or a wake-up.
+    /// Work was done or is in progress: after the actor's interval, or a wake-up.
     Done,
     /// The same, but not before this time unless the actor is woken.
     Rest(Duration),
@@ -32,7 +32,7 @@ pub enum Progress {
     Idle,
 }
 
-/// An error that knows how long it is useless to try again. Return it from a pass, bare or under a context.
+/// An error with a minimum retry delay. Return it from a pass, directly or wrapped in a context.
 #[derive(Clone, Debug, thiserror::Error)]
 #[error("{why}")]
 pub struct Unavailable {
@@ -53,13 +53,13 @@ pub struct PassLoop {
 
 /// What comes between this pass and the next.
 enum Pause {
-    /// Only the other futures of this thread.
+    /// Only yields to the other futures of this thread.
     None,
-    /// This long, whoever calls: rows come together meanwhile.
+    /// A fixed wait that lets rows accumulate; wake-ups do not end it.
     Gathering(Duration),
     /// A wake-up, or this long without one.
     Idle(Duration),
-    /// This long, whoever calls.
+    /// A backoff; wake-ups do not end it.
     Error(Duration),
 }
 
@@ -93,7 +93,7 @@ impl Drop for RunningPass<'_> {
 }
 
 impl PassLoop {
-    /// Repeats `pass` as a future of the actor: call it in `started`, once, so that every restart begins the loop anew.
+    /// Repeats `pass` as a future of the actor: call it in `started`, once, so that every restart begins the loop again.
     ///
     /// The limits are those of the actor's policy. A pass that exceeds its limit is dropped where it stands. The handle is
     /// the loop's; an actor that cancels it counts as hung.
@@ -108,7 +108,7 @@ impl PassLoop {
         let pace = &handle.policy().passes;
         let back_off = BackOff::new(pace.back_off_base, pace.back_off_max);
         let pass_loop = Self { handle: handle.clone(), back_off, idle_since: None };
-        // Due from here on: a loop that is never polled is as dead as one that ended.
+        // Start the hang timer now, so that a loop that is never polled is detected too.
         handle.cell.loop_begins();
         ctx.spawn(wrap_future(pass_loop.run(pass)))
     }
@@ -121,8 +121,7 @@ impl PassLoop {
             handle.cell.loop_begins();
         }
         while let Some(running) = RunningPass::begin(&handle) {
-            // Registered before the pass looks for work: what arrives after the look ends the wait, and what arrived
-            // before it is seen by the look.
+            // Registered before the pass checks for work. The pass sees earlier work, and later work ends the wait.
             let woken = handle.cell.wake().notified();
             let mut woken = std::pin::pin!(woken);
             if woken.as_mut().enable() {

@@ -1,4 +1,4 @@
-//! How many jobs the dispatcher may send: PostgreSQL's last count, carried forward by what this process has sent and heard since.
+//! How many jobs the dispatcher may send: PostgreSQL's last count, adjusted for this process's later POSTs and callbacks.
 
 use std::collections::HashMap;
 use std::time::Duration;
@@ -18,7 +18,7 @@ use crate::telemetry::METRICS;
 
 /// Lanes, model and counts are read this often; half as often while only the cap applies, which does not adapt.
 const REFRESH: Duration = Duration::from_millis(250);
-/// No count is older: it is the only news of what other replicas send and end.
+/// The maximum age of a count. Only counting reveals the jobs that other replicas send and finish.
 const COUNT_AGE_MAX: Duration = Duration::from_secs(10);
 
 /// The dispatcher's view of lanes and jobs.
@@ -74,7 +74,7 @@ impl Capacity {
     }
 }
 
-/// The places that are free now.
+/// The free slots for jobs.
 #[derive(Clone, Debug)]
 pub(super) struct Places {
     /// For this replica, all lanes together.
@@ -105,7 +105,7 @@ impl Places {
 }
 
 impl Desk {
-    /// Writes what callbacks have shown into the model, then reads model, lanes and counts, if it is time to.
+    /// Stores what callbacks have shown in the model, then rereads the model, lanes and counts if they are due.
     pub(super) async fn refresh(&self) -> StoreResult<()> {
         if self.capacity.borrow().refresh_at.is_some_and(|at| Instant::now() < at) {
             return Ok(());
@@ -156,7 +156,7 @@ impl Desk {
         } else {
             None
         };
-        // What began or ended before the question is in its answer; what does so meanwhile stays counted here.
+        // The query's result includes all earlier changes. Changes during the query stay counted here.
         self.catch_up();
         let (ended, taken, began) = (engine.signals.lock().ended, self.capacity.borrow().taken.clone(), Instant::now());
         let jobs = in_flight::count(&engine.pool, is_limited, model.started_until).await?;
@@ -176,7 +176,7 @@ impl Desk {
         Ok(())
     }
 
-    /// Brings the room up to date with own sends and with starts.
+    /// Applies this replica's POSTs and the observed starts to `room`.
     fn catch_up(&self) {
         let mut capacity = self.capacity.borrow_mut();
         let (changes, starts) =
@@ -192,8 +192,8 @@ impl Desk {
         starts.iter().for_each(|start| room.started(start));
     }
 
-    /// The free places for these lanes. Ends are known for all lanes together, so a lane with a cap of its own gets their places back
-    /// with the next count.
+    /// The free slots for these lanes. Finished jobs are not tracked per lane, so a lane with its own cap regains their
+    /// slots only at the next count.
     pub(super) fn places(&self, lanes: &[Lane]) -> Places {
         self.catch_up();
         let (capacity, signals) = (self.capacity.borrow(), self.engine.signals.lock());

@@ -1,4 +1,4 @@
-//! How the dispatcher takes entries: only with permits and free places, while the controller takes requests, lanes by weight.
+//! How the dispatcher reads entries: lanes by weight, and only with permits, free slots and an available controller.
 
 use std::sync::Arc;
 
@@ -10,17 +10,17 @@ use crate::store::lanes::Lane;
 use crate::stream::Entry;
 use crate::supervision::Progress;
 
-/// A batch is not read for fewer free permits while others are busy: batches of one cost as much as batches of many.
+/// The fewest free permits for which a batch is read while others are in flight. A small batch costs as much as a large one.
 const WORTHWHILE: usize = 8;
-/// As many entries are handled as one batch: the knee of the set-based statements.
+/// The maximum batch size. Larger batches make the set-based statements little faster.
 const BATCH_MAX: usize = 64;
 
-/// One pass of the loop: reads a batch and hands it over to be handled beside the next pass.
+/// One pass of the loop: reads a batch and queues it, to be handled concurrently with the next pass.
 pub(super) async fn pass(desk: &Desk, batches: &mpsc::Sender<Batch>) -> anyhow::Result<Progress> {
     let Some(batch) = desk.take().await? else {
         return Ok(if desk.engine.signals.lock().has_jobs { Progress::Done } else { Progress::Idle });
     };
-    batches.send(batch).await.map_err(|_| anyhow::anyhow!("the batches are handled no more"))?;
+    batches.send(batch).await.map_err(|_| anyhow::anyhow!("the batch handler has stopped"))?;
     Ok(Progress::More)
 }
 
@@ -55,12 +55,12 @@ impl Desk {
         if free < WORTHWHILE.min(all) { 0 } else { free.min(BATCH_MAX) }
     }
 
-    /// New entries. What a lane leaves goes to the others, until all were asked.
+    /// Reads new entries. A lane's unused share goes to the others, until every lane has been read.
     async fn read_by_weight(&self, lanes: &[Lane], mut places: Places) -> anyhow::Result<Vec<Entry>> {
         let weights: Vec<u32> = lanes.iter().map(|lane| lane.weight.unsigned_abs()).collect();
         let mut entries = Vec::new();
         loop {
-            // On copies: only what a stream really has uses a turn and a place.
+            // Plan on copies: only entries that were really read use up a turn and a slot.
             let (mut turns, mut left, mut asked) = (self.turns.borrow().clone(), places.clone(), vec![0; lanes.len()]);
             while let Some(lane) = turns.give(&weights, |lane| left.has_one_for(lane)) {
                 left.take(lane);
@@ -94,7 +94,7 @@ impl Desk {
             .collect();
         let read = self.engine.streams.read_new(&self.engine.consumer(), &counts).await;
         if read.is_err() {
-            // What the server had handed out before the answer was lost lies in the pending list.
+            // Entries whose reply was lost are now in the pending list.
             self.reread.set(true);
         }
         Ok(read?)

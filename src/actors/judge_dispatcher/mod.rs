@@ -1,9 +1,9 @@
-//! JudgeDispatcher: has each wanted judging POSTed to the controller once, as far as anyone can know. It applies no verdict.
+//! JudgeDispatcher: POSTs each requested judging to the controller, once unless the outcome is unknown. It applies no verdict.
 //!
-//! Boundary: Redis → controller; it may have happened.
+//! Boundary: Redis → controller; the POST may have arrived.
 //! Takes: entries of the lanes' streams, one permit each, and entries that the PelReaper took over.
 //! Leaves: the attempt row, the POST, its outcome on the row; then the entry is acked and deleted.
-//! If it dies here: the entry stays pending; whoever gets it next closes an attempt that was being sent and sends a new one.
+//! If it dies here: the entry stays pending; its next reader closes an attempt that was being sent and sends a new one.
 //! Poison: a request that a healthy controller rejects is parked with the answer; an entry that cannot be read is a dead letter.
 
 mod capacity;
@@ -34,7 +34,7 @@ use crate::telemetry::METRICS;
 /// The actor's name.
 pub const NAME: &str = "JudgeDispatcher";
 
-/// How it is supervised.
+/// Its supervision policy.
 pub fn supervised(poll: Duration) -> Result<CheckedPolicy, PolicyError> {
     let mut policy = policy(NAME, Escalation::EndProcess);
     policy.passes.idle = poll;
@@ -49,34 +49,34 @@ pub struct JudgeDispatcher {
     desk: Rc<Desk>,
 }
 
-/// A batch on its way, with the permits that it holds until its outcomes are written down.
+/// A batch in flight. It holds its permits until its outcomes are recorded.
 struct Batch {
     entries: Vec<Entry>,
     permits: OwnedSemaphorePermit,
 }
 
-/// What the passes and the batches under way share on the actor's thread. Everything in it can be lost: it is rebuilt from the
-/// pending list and the attempt rows.
+/// The dispatcher's state, shared by its passes and batches on one thread. After a crash it is rebuilt from the pending
+/// list and the attempt rows.
 pub struct Desk {
     engine: Arc<Engine>,
     controller: Controller,
     rules: Rules,
-    /// One for each POST that may be under way.
+    /// One for each POST that may be in progress.
     permits: Arc<Semaphore>,
     database_clock: Cell<Option<DatabaseClock>>,
-    /// Entries being handled now: what is re-read from the own pending list must not be handled twice at once.
+    /// Entries in flight. Rereading the pending list must not handle them a second time.
     in_hand: RefCell<HashSet<(String, String)>>,
-    /// The own pending list must be read again: at the start and after anything that left entries there.
+    /// Whether this consumer's pending list must be reread: at start, and whenever entries were left in it.
     reread: Cell<bool>,
-    /// How often anything was left there.
+    /// How often entries were left in the pending list.
     left: Cell<u64>,
     capacity: RefCell<Capacity>,
-    /// Which lane gets the next place.
+    /// Which lane gets the next slot.
     turns: RefCell<Turns>,
 }
 
 impl Desk {
-    /// A desk with nothing on it.
+    /// Creates an empty state.
     pub fn new(engine: Arc<Engine>, controller: Controller) -> Desk {
         let pace = &engine.config.pace;
         let rules =
@@ -95,7 +95,7 @@ impl Desk {
         }
     }
 
-    /// Reads what there are permits for and handles it to the end: one pass for whoever repeats it by hand.
+    /// Reads one batch and handles it completely, for callers that drive the passes themselves.
     pub async fn pass(&self) -> anyhow::Result<usize> {
         let Some(batch) = self.take().await? else { return Ok(0) };
         let count = batch.entries.len();
@@ -103,7 +103,7 @@ impl Desk {
         Ok(count)
     }
 
-    /// Takes entries into the hand that are not in it yet.
+    /// Marks entries as in flight, and drops those that already are.
     fn pick_up(&self, entries: Vec<Entry>) -> Vec<Entry> {
         let (mut in_hand, mut capacity) = (self.in_hand.borrow_mut(), self.capacity.borrow_mut());
         let fresh: Vec<Entry> =
@@ -120,7 +120,7 @@ impl Desk {
 }
 
 impl JudgeDispatcher {
-    /// An actor at a desk of its own.
+    /// Creates the actor with an empty state.
     pub fn new(handle: ActorHandle, engine: Arc<Engine>, controller: Controller) -> JudgeDispatcher {
         JudgeDispatcher { handle, desk: Rc::new(Desk::new(engine, controller)) }
     }
@@ -147,13 +147,13 @@ impl Actor for JudgeDispatcher {
 
 impl Supervised for JudgeDispatcher {
     fn restarting(&mut self, _: &mut Self::Context) {
-        // Whatever was in the hand is in the own pending list.
+        // The entries that were in flight are still in this consumer's pending list.
         let desk = &self.desk;
         self.desk = Rc::new(Desk::new(Arc::clone(&desk.engine), desk.controller.clone()));
     }
 }
 
-/// Handles batches side by side, so that one slow POST holds its own permit and nobody else's.
+/// Handles batches concurrently, so that a slow POST holds only its own permit.
 async fn handle_batches(desk: Rc<Desk>, handle: ActorHandle, mut waiting: mpsc::Receiver<Batch>) {
     let mut under_way = FuturesUnordered::new();
     loop {

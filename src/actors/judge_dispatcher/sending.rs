@@ -1,4 +1,4 @@
-//! What the dispatcher does with a batch: attempt rows, POSTs side by side, outcomes written down, entries acked.
+//! How the dispatcher handles a batch: it writes attempts, POSTs concurrently, records the outcomes and acks the entries.
 
 use std::pin::pin;
 use std::sync::atomic::Ordering;
@@ -22,17 +22,17 @@ use crate::stream::{Entry, JudgeRequested, Undecodable};
 use crate::supervision::catch_item;
 use crate::telemetry::METRICS;
 
-/// Between two tries while PostgreSQL is away. The permits stay taken: nothing new is read meanwhile.
+/// The backoff while PostgreSQL is unavailable. The permits stay taken, so nothing new is read.
 const AGAIN: Backoff = Backoff { base: Duration::from_millis(100), max: Duration::from_secs(2) };
-/// As many failures' pause before entries whose attempts could not begin may be read again; each reading counts as a delivery.
+/// The backoff step to wait before rereading entries whose attempts could not start. Each read counts as a delivery.
 const BEGIN_PAUSE: u32 = 4;
-/// Outcomes written down by one statement.
+/// Outcomes recorded by one statement.
 const RECORD_MAX: usize = 64;
-/// Others that are still awaited are waited for so long. Nobody needs them sooner: the jobs are at the controller.
+/// How long to wait for further outcomes before recording. They are not urgent: the jobs are already at the controller.
 const GATHER: Duration = Duration::from_millis(3);
 
 impl Desk {
-    /// Handles a batch to the end. What fails for an outside reason stays pending and is met again.
+    /// Handles a batch completely. Entries that fail for an external reason stay pending and are read again.
     pub(super) async fn handle_batch(&self, batch: Batch) {
         let (Batch { entries, permits }, read_at) = (batch, Instant::now());
         let _under_way = UnderWay::begin(&self.engine);
@@ -99,24 +99,24 @@ impl Desk {
         if is_to_be_retried {
             tokio::time::sleep(AGAIN.ceiling(BEGIN_PAUSE)).await;
         }
-        // What is left for a newer process stays in this one's hand: met again and again, it would keep it from everything else.
+        // Entries left for a newer version stay marked as in flight. Otherwise rereading them would starve all other work.
         for entry in entries.iter().filter(|entry| !left.contains(entry)) {
             self.put_down(entry);
         }
         if self.left.get() != left_before {
-            // Whoever has looked meanwhile has seen them in this hand, and thinks that all is well.
+            // A concurrent reread skipped these entries because they were in flight, so another one is needed.
             self.reread.set(true);
         }
         drop(permits);
     }
 
-    /// Something stays pending and is to be met again.
+    /// Notes that entries stay pending and must be reread.
     fn leaves(&self) {
         self.left.set(self.left.get().wrapping_add(1));
         self.reread.set(true);
     }
 
-    /// Begins attempts for a batch; one by one when its rows are refused together, so that the bad one is alone.
+    /// Starts the attempts of a batch. If the batch is refused, it retries one by one to isolate the bad entry.
     async fn begin(&self, requests: &[(&Entry, Request)]) -> Vec<Option<Begun>> {
         let batch: Vec<Request> = requests.iter().map(|(_, request)| request.clone()).collect();
         if batch.is_empty() {
@@ -129,7 +129,7 @@ impl Desk {
                 self.leaves();
                 return vec![None; batch.len()];
             }
-            Err(error) => log::warn!("{NAME}: {} attempts are begun one by one: {error}", batch.len()),
+            Err(error) => log::warn!("{NAME}: {} attempts are started one by one: {error}", batch.len()),
         }
         let mut all = Vec::with_capacity(batch.len());
         for (entry, request) in requests {
@@ -182,19 +182,20 @@ impl Desk {
                 controller::change(&self.engine.pool, |model, now| model.requests.begin(fault.clone(), now)).await
         {
             log::warn!(
-                "{NAME}: the other replicas must find out by themselves that the controller is not available: {error}"
+                "{NAME}: cannot record that the controller is unavailable; the other replicas will detect it \
+                 themselves: {error}"
             );
         }
         Some(fault)
     }
 
-    /// Writes outcomes down; says of each whether it is. One that cannot be is left to its entry, which then stays pending: whoever
-    /// meets it closes the attempt as one whose sender died.
+    /// Records outcomes, and returns for each whether that succeeded. After a failure the entry stays pending, and its
+    /// next reader closes the attempt as if the sender had died.
     async fn record(&self, sent: &[Sent]) -> Vec<bool> {
         match self.record_together(sent).await {
             Ok(()) => return vec![true; sent.len()],
             Err(why) => {
-                log::error!("{NAME}: the outcomes of {} POSTs cannot be written down together: {why}", sent.len())
+                log::error!("{NAME}: the outcomes of {} POSTs cannot be recorded together: {why}", sent.len())
             }
         }
         let alone = async |one| {
@@ -209,7 +210,7 @@ impl Desk {
     }
 
     fn leave(&self, sent: &Sent, why: &str) -> bool {
-        log::error!("{NAME}: the outcome of attempt {} cannot be written down: {why}", sent.judge_id);
+        log::error!("{NAME}: the outcome of attempt {} cannot be recorded: {why}", sent.judge_id);
         self.leaves();
         false
     }
@@ -231,7 +232,7 @@ impl Desk {
         Ok(())
     }
 
-    /// Acks what is settled. A failure leaves it pending: it is met again, and found to need nothing.
+    /// Acks the settled entries. After a failure they stay pending, and the next reader finds that they need no attempt.
     async fn ack(&self, entries: &[&Entry]) {
         if entries.is_empty() {
             return;
@@ -244,7 +245,7 @@ impl Desk {
         }
     }
 
-    /// Keeps an entry that nobody can handle and parks its submission, if it is known, then acks the entry. Nothing begins by it.
+    /// Dead-letters an entry, parks its submission if that is known, and acks the entry. No attempt starts.
     async fn bury(
         &self,
         entry: &Entry,
@@ -259,7 +260,7 @@ impl Desk {
             message: why,
             stream: entry.key.clone(),
             stream_id: entry.id.clone(),
-            // Of an entry that could be read there are only ids, which the letter of its submission has.
+            // A readable entry holds only ids, which the dead letter already has.
             payload: request.is_none().then(|| entry.to_json()),
             submission: request.map(|request| (request.submission, request.generation)),
         };
@@ -271,7 +272,7 @@ impl Desk {
     }
 }
 
-/// This outcome and those that come right after it: they are written down and acked together.
+/// This outcome and those that come right after it: they are recorded and acked together.
 async fn gathered<'a>(
     first: (&'a Entry, Sent),
     sends: &mut FuturesUnordered<impl Future<Output = (&'a Entry, Sent)>>,
@@ -291,7 +292,7 @@ async fn gathered<'a>(
     (posted, sent)
 }
 
-/// A batch under way, for the drain to wait for; it counts itself off whatever ends it.
+/// Counts a batch as in flight until it is dropped, so that the drain can wait for it.
 struct UnderWay<'a>(&'a Engine);
 
 impl<'a> UnderWay<'a> {

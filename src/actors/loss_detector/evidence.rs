@@ -37,7 +37,7 @@ impl Evidence {
         self.0.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
-    /// The controller is told that this finish is stored.
+    /// Remembers a finish that was acknowledged to the controller.
     pub fn confirm(&self, finish: Confirmed) {
         let (now, finishes) = (Instant::now(), &mut self.lock().finishes);
         while finishes.len() >= REMEMBERED_MAX || finishes.front().is_some_and(|(at, _)| now - *at > REMEMBERED) {
@@ -50,7 +50,7 @@ impl Evidence {
         self.lock().finishes.back().is_some_and(|(at, _)| at.elapsed() < time)
     }
 
-    /// The remembered finishes, the oldest first.
+    /// The remembered finishes, oldest first.
     pub fn finishes(&self) -> Vec<Confirmed> {
         self.lock().finishes.iter().map(|(_, finish)| *finish).collect()
     }

@@ -27,7 +27,7 @@ use crate::supervision::Progress;
 
 /// The actor's name.
 pub const NAME: &str = "LossDetector";
-/// Between two watermarks.
+/// The interval between watermarks.
 const EVERY: Duration = Duration::from_secs(1);
 /// The same while no finishes arrive.
 const EVERY_IDLE: Duration = Duration::from_secs(3);

@@ -7,7 +7,7 @@ use crate::actors::Engine;
 use crate::store::connect::Connector;
 use crate::stream::{Position, StoredPosition, Streams};
 
-/// Redis is not waited for longer. The process then works with what it knows itself.
+/// The timeout for Redis. After it, the process relies on its own copy.
 const LIMIT: Duration = Duration::from_secs(1);
 
 /// Makes all pools refuse servers that are older than the one Redis knows, or follow an operator who has accepted such a server.

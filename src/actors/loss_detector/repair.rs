@@ -10,7 +10,7 @@ use crate::stream::Entry;
 
 /// Finishes or entries in one step.
 const PAGE: usize = 2_000;
-/// Events are searched from so many milliseconds before the lost range, since two servers' clocks may differ.
+/// Events are searched from this many milliseconds before the lost range, since two servers' clocks may differ.
 const MARGIN_MS: u64 = 60_000;
 
 /// What is left to do for one loss.

@@ -23,21 +23,20 @@ use crate::store::{StoreError, StoreResult, recovery::orphans};
 const OVERDUE_MAX: i32 = 100;
 /// Held submissions that one pass releases.
 const RELEASED_MAX: i32 = 500;
-/// A submission that has not changed for this long is looked at for what holds it.
+/// A submission that has not changed for this long is checked for being orphaned.
 const UNCHANGED: Duration = Duration::from_secs(60);
 /// A transaction that takes longer waits for a lock.
 const TRANSACTION_LIMIT: Duration = Duration::from_secs(3);
-/// One by one nothing more is begun after this; the next pass goes on behind what failed.
+/// The time limit for closing attempts one by one. The next pass continues after those that failed.
 const ONE_BY_ONE_FOR: Duration = Duration::from_secs(6);
-/// An attempt that cannot be ended is left alone for so long: were it looked at again at once, a hundred of its kind would hide all
-/// others.
+/// How long an attempt that cannot be closed is skipped. Otherwise a hundred such attempts would hide all others.
 const ASIDE: Duration = Duration::from_secs(60);
 
-/// What one look leaves to the next. Losing it costs repetition only.
+/// State kept between passes. Losing it only repeats work.
 pub(super) struct Memory {
-    /// How far the walk over all submissions is.
+    /// The cursor of the scan over all submissions.
     walked_to: Cell<Uuid>,
-    /// Submissions whose attempt could not be ended, and until when they are left alone.
+    /// Submissions whose attempt could not be closed, and until when they are skipped.
     aside: RefCell<HashMap<SubmissionId, Instant>>,
     aside_for: Duration,
     /// Callbacks or judgers were failing at the last pass, so probe jobs become due.
@@ -68,7 +67,7 @@ impl Memory {
     }
 }
 
-/// Gives up lost jobs, lets held submissions go, and scans on for orphaned submissions. Returns how many submissions that were.
+/// Gives up lost jobs, releases held submissions, and continues the scan for orphans. Returns the number of submissions affected.
 pub(super) async fn look(engine: &Engine, memory: &Memory, listening_for: Duration) -> anyhow::Result<usize> {
     let (pool, pace) = (&engine.pool, &engine.config.pace);
     let report = controller::report(pool).await?;
@@ -93,7 +92,7 @@ pub(super) async fn look(engine: &Engine, memory: &Memory, listening_for: Durati
     if !astray.is_empty() {
         back = orphans::requeue_submissions(&engine.pool, &astray).await?;
         found("astray", back);
-        log::warn!("{NAME}: {back} open submissions that nothing held are due again");
+        log::warn!("{NAME}: requeued {back} orphaned submissions");
     }
     memory.walked_to.set(next);
     Ok(ended + released + back)
@@ -126,7 +125,8 @@ async fn release_held(engine: &Engine, model: &Model) -> StoreResult<usize> {
     }
 }
 
-/// Is a job that has failed to be sent as a probe? Not while another job, sent after `since`, is under way. One replica gets each turn.
+/// Whether to resend a failed job as a probe. Not while another job, sent after `since`, is in flight. Only one replica
+/// gets each probe.
 async fn takes_probe(engine: &Engine, since: Option<Time>, outage: fn(&mut Model) -> &mut Outage) -> StoreResult<bool> {
     let backoff = PROBE_JOBS.capped(engine.config.pace.retry.max);
     let take = |model: &mut Model, now| !model.requests.is_active() && outage(model).take_probe(backoff, now);
@@ -174,7 +174,7 @@ async fn transaction(engine: &Engine, lost: &[Job]) -> StoreResult<usize> {
 
 /// Writes one dead letter for each attempt, however often it is called.
 async fn bury(engine: &Engine, one: &Job, why: String) -> StoreResult<()> {
-    log::error!("{NAME}: the end of attempt {} is a dead letter: {why}", one.judge_id);
+    log::error!("{NAME}: attempt {} cannot be closed and is dead-lettered: {why}", one.judge_id);
     let letter = DeadEntry {
         boundary: NAME,
         cause_class: "deadline_refused",

@@ -13,10 +13,10 @@ use crate::store::recovery::stream_losses::{self, Loss};
 const AT_ONCE: i32 = 2_000;
 /// An event may have been appended before its stream was lost and marked this long after.
 const LATE_MARK: Duration = Duration::from_secs(20);
-/// Between two looks at a mark that is just being written.
+/// The polling interval while a mark is being written.
 const MARK: Duration = Duration::from_millis(5);
 
-/// Is this replica connected to the master that counts?
+/// Whether this replica is connected to the current master.
 pub(super) async fn is_current_master(engine: &Engine, history: Option<&str>) -> anyhow::Result<bool> {
     let Some(history) = history else { return Ok(true) };
     let seen = redis_history::note(&engine.pool, history, engine.config.pace.events_resend).await?;
@@ -26,15 +26,15 @@ pub(super) async fn is_current_master(engine: &Engine, history: Option<&str>) ->
     Ok(seen != Seen::Replaced)
 }
 
-/// Has all recent events compared with the stream.
+/// Schedules a comparison of all recent events with the stream.
 pub(super) async fn suspect_loss(engine: &Engine) -> anyhow::Result<()> {
     lost_events::rewind_mark(&engine.pool, engine.config.pace.events_resend).await?;
     stream_losses::record(&engine.pool, EVENTS, "stream").await?;
     Ok(())
 }
 
-/// Notices a stream that was deleted and then created by a consumer (`MKSTREAM`): it lacks the oldest recent event, although nothing
-/// was removed from it. Entries that somebody trims or deletes on purpose stay away.
+/// Notices a stream that was deleted and then created by a consumer (`MKSTREAM`): it lacks the oldest recent event,
+/// although nothing was removed from it. Entries that were trimmed or deleted on purpose are not restored.
 pub(super) async fn check_stream(engine: &Engine, history: Option<&str>) -> anyhow::Result<()> {
     let Some(oldest) = lost_events::oldest(&engine.pool, engine.config.pace.events_resend).await? else {
         return Ok(());
@@ -73,7 +73,7 @@ pub(super) async fn requeue_all(engine: &Engine) -> anyhow::Result<()> {
     Ok(())
 }
 
-/// Compares the events that were published before the loss, or marked soon after it, with their stream; goes on where the last
+/// Compares the events that were published before the loss, or marked soon after it, with their stream; continues where the last
 /// pass stopped.
 pub(super) async fn compare(engine: &Engine, loss: &Loss, history: Option<&str>) -> anyhow::Result<()> {
     let (mut due, mut from) = (0, None);
@@ -103,7 +103,7 @@ pub(super) async fn compare(engine: &Engine, loss: &Loss, history: Option<&str>)
     if due > 0 {
         log::warn!("{NAME}: {due} events are not in their stream and are sent again");
     }
-    // An unfinished look is not old enough, whenever the loss was found.
+    // An unfinished comparison must not close the loss, however old the loss is.
     stream_losses::repaired(&engine.pool, loss, due, if is_done { LATE_MARK } else { Duration::MAX }).await?;
     Ok(())
 }

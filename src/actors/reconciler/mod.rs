@@ -1,12 +1,11 @@
-//! Reconciler: compares what PostgreSQL says is under way with what still holds it, and makes lost work due again. It neither POSTs nor
-//! appends.
+//! Reconciler: compares the open work in PostgreSQL with the streams and the controller, and requeues what was lost. It
+//! neither POSTs nor appends.
 //!
-//! Boundary: silence.
-//! Takes: streams or groups that are missing, entries that are not in their stream, jobs that the controller has lost, and
-//! open submissions that nothing holds.
-//! Leaves: the loss recorded, the stream created, unfinished work due again as new outbox rows, lost events due again as themselves.
+//! Boundary: work that disappears without an error.
+//! Takes: missing streams, groups and entries, jobs that the controller has lost, and orphaned submissions.
+//! Leaves: the loss recorded, the stream created, new intents for unfinished work, and lost events due again with their ids.
 //! If it dies here: the next pass finds the same; every change is a compare-and-set.
-//! Poison: an attempt whose end PostgreSQL does not take is ended alone, or is a dead letter; a budget that is spent parks the submission.
+//! Poison: an attempt that cannot be closed, even alone, becomes a dead letter; an exhausted budget parks the submission.
 
 mod deadlines;
 mod events;
@@ -31,18 +30,18 @@ use crate::telemetry::METRICS;
 
 /// The actor's name.
 pub const NAME: &str = "Reconciler";
-/// Between two passes without a call.
+/// The interval between passes without a wake-up.
 const EVERY: Duration = Duration::from_secs(1);
 /// The same while no job is in flight and nothing is found.
 const EVERY_IDLE: Duration = Duration::from_secs(10);
-/// A published row may still be on its way to its mark, its reading or its attempt for this long.
+/// The time that a published row may need to be marked, read and given an attempt.
 const UNDER_WAY: Duration = Duration::from_secs(10);
-/// Published rows looked at together, and how many such pages in one pass.
+/// The page size for published rows, and the number of pages per pass.
 const PAGE: i32 = 1_000;
 const PAGES_MAX: usize = 20;
 /// The stream that buffers finishes.
 const RESULTS: &str = "results";
-/// No rest after a slow pass that found nothing is longer.
+/// The longest wait after a slow pass that found nothing.
 const REST_MAX: Duration = Duration::from_secs(30);
 
 /// The actor.
@@ -71,16 +70,16 @@ impl Reconciler {
         Reconciler { listening_since: Cell::new(Some(since)), ..self }
     }
 
-    /// The same, but what cannot be ended is tried again after so long.
+    /// Sets how long an attempt that cannot be closed is skipped.
     pub fn setting_aside_for(self, time: Duration) -> Reconciler {
         Reconciler { memory: self.memory.setting_aside_for(time), ..self }
     }
 
-    /// One pass. While this process was not there, or PostgreSQL was away, callbacks may have failed: the controller gets the time to
+    /// One pass. While this process or PostgreSQL was down, callbacks may have failed: the controller gets the time to
     /// repeat them before a job counts as lost.
     pub async fn reconcile(&self) -> anyhow::Result<Progress> {
         let began = Instant::now();
-        // Taken out, so that a pass that fails or is dropped starts this time anew.
+        // Taken out, so that a failed or dropped pass restarts this period.
         let listening_since = self.listening_since.take().unwrap_or(began);
         let deadlines = deadlines::look(&self.engine, &self.memory, listening_since.elapsed()).await;
         self.listening_since.set(deadlines.is_ok().then_some(listening_since));
@@ -102,8 +101,8 @@ impl Reconciler {
     }
 }
 
-/// One pass that knows of no other. Neither a Redis that is away keeps deadlines from passing, nor an attempt that cannot be ended the
-/// streams from being restored; the first error is the pass's.
+/// One pass without state from earlier ones. Deadlines and streams are handled independently, so a failure of one does
+/// not block the other. The first error is returned.
 pub async fn pass(engine: &Engine) -> anyhow::Result<Progress> {
     let deadlines = deadlines::look(engine, &Memory::default(), Duration::MAX).await;
     let streams = restore_streams(engine).await;
@@ -128,11 +127,11 @@ async fn restore_streams(engine: &Engine) -> anyhow::Result<usize> {
     };
     let lanes: Vec<String> =
         lanes::list(&engine.pool).await?.into_iter().map(|lane| format!("judge:{}", lane.name)).collect();
-    // Also the question whether Redis answers at all: if it does not, none of the following is waited for.
+    // This also checks that Redis answers, so that an outage costs only one timeout.
     let history = engine.streams.history().await?;
     let history = history.as_deref();
     if !events::is_current_master(engine, history).await? {
-        // Here everything looks lost that the other replicas publish. They do the repairs.
+        // On a replaced master, everything that other replicas publish would look lost. They do the repairs.
         return Ok(1);
     }
     // The lanes last: nothing is judged before its result and its event have a stream.
@@ -159,8 +158,8 @@ async fn restore_streams(engine: &Engine) -> anyhow::Result<usize> {
     failure.map_or(Ok(count), Err)
 }
 
-/// Recorded first, created last: whoever dies in between leaves a stream that is still missing. Events are due again before their
-/// stream is there, so that no later one of the same submission enters it before them.
+/// Records the loss first and creates the stream last, so a crash in between leaves it missing. Lost events are
+/// requeued before the stream exists, so that no later event of the same submission overtakes them.
 async fn create_if_missing(engine: &Engine, destination: &str) -> anyhow::Result<()> {
     let Some(what) = engine.streams.missing(destination).await? else { return Ok(()) };
     if stream_losses::record(&engine.pool, destination, what).await? {
@@ -177,12 +176,12 @@ async fn create_if_missing(engine: &Engine, destination: &str) -> anyhow::Result
     Ok(engine.streams.create(destination).await?)
 }
 
-/// Looks at everything that a recorded loss concerns.
+/// Repairs everything that a recorded loss affects.
 async fn repair(engine: &Engine, loss: &Loss, history: Option<&str>) -> anyhow::Result<()> {
     if loss.stream == EVENTS {
         return events::compare(engine, loss, history).await;
     }
-    // Whatever was published before the stream was missed is gone with it; no need to wait for what is under way.
+    // Everything published before the stream went missing is lost, so there is no need to wait for rows in flight.
     let due = look_up(engine, &loss.stream, Duration::ZERO).await?;
     found("entries", due);
     stream_losses::repaired(&engine.pool, loss, due, Duration::ZERO).await?;
@@ -190,8 +189,8 @@ async fn repair(engine: &Engine, loss: &Loss, history: Option<&str>) -> anyhow::
     Ok(())
 }
 
-/// Looks up in their stream the judgings that were published `age` ago or earlier and have begun no attempt: absent is lost and due
-/// again, present is waiting. Returns how many are due again.
+/// Checks the intents that were published at least `age` ago and have no attempt. Those that are missing from their
+/// stream are requeued; returns their number.
 async fn look_up(engine: &Engine, destination: &str, age: Duration) -> anyhow::Result<usize> {
     let (mut due, mut from, mut is_settled) = (0, None, true);
     for _ in 0..PAGES_MAX {
@@ -206,7 +205,8 @@ async fn look_up(engine: &Engine, destination: &str, age: Duration) -> anyhow::R
             due += lost_intents::requeue(&engine.pool, &absent).await?;
         }
         if is_settled && !age.is_zero() {
-            // A mark that was on its way may still come from before a younger one, so only what has rested is settled. The mark stops at the first that waits; what lies behind it is looked at from here on, and again next time.
+            // A delayed mark can still appear before a newer one, so only rows that are old enough count as settled.
+            // The watermark stops at the first waiting row. Later rows are checked now, and again in the next pass.
             let until = there.first().map_or(newest, |(suspect, _)| suspect.published_at);
             lost_intents::settle_until(&engine.pool, destination, until).await?;
             is_settled = there.is_empty();

@@ -1,4 +1,4 @@
-//! The look at attempts whose sender has died and whose entry went with Redis.
+//! Finds orphaned attempts: their sender died, and Redis lost their entry.
 
 use std::collections::BTreeMap;
 
@@ -7,8 +7,8 @@ use crate::protocol::JudgeId;
 use crate::store::instances;
 use crate::store::recovery::orphans::{self, UnansweredAttempt};
 
-/// Makes due again what a process that died was sending, if its entry is not in its stream any more: while the entry is there,
-/// PelReaper's taker rescues it. Returns how many.
+/// Requeues what a dead process was sending, if its entry is gone. While the entry exists, PelReaper's takeover rescues
+/// the attempt instead. Returns the number requeued.
 pub(super) async fn rescue(engine: &Engine) -> anyhow::Result<usize> {
     let rescues_max = engine.config.pace.budget.rescues_max;
     let unrecorded = orphans::attempts_of_dead_senders(&engine.pool, rescues_max, PAGE).await?;

@@ -1,10 +1,10 @@
-//! RejudgeRunner: carries out an operator's one command over many submissions, a little at a time. It decides no verdict and sends nothing.
+//! RejudgeRunner: executes rejudge batches and event replays in small steps. It decides no verdict and sends nothing.
 //!
-//! Boundary: one command → many generations, or many events again.
-//! Takes: batches and replays that are not finished: their selection, then their waiting items, as many as the open ones leave room for.
-//! Leaves: items frozen, new generations with their intents, or events due again, and the items marked in the same transaction, endings.
-//! If it dies here: the batch's rows say where to go on; an item is begun with its mark or not at all.
-//! Poison: an item that cannot be begun is reported in its batch with the reason; the others go on.
+//! Boundary: one operator command → many rejudges or replayed events.
+//! Takes: unfinished batches and replays: first their selection, then as many waiting items as their limit allows.
+//! Leaves: the selection copied into items; new generations or requeued events, committed with their items' state.
+//! If it dies here: the next pass continues from the batch's rows; an item is started and marked atomically.
+//! Poison: an item that cannot be started is marked as failed with the reason; the others continue.
 
 mod replays;
 
@@ -28,7 +28,7 @@ use crate::telemetry::METRICS;
 
 /// The actor's name.
 pub const NAME: &str = "RejudgeRunner";
-/// Between two passes that found nothing to do.
+/// The interval between idle passes.
 const EVERY: Duration = Duration::from_secs(1);
 /// Batches looked at in one pass.
 const BATCHES: i32 = 20;
@@ -38,7 +38,7 @@ const SELECTED_TOGETHER: i32 = 1_000;
 const BEGUN_TOGETHER: i32 = 50;
 /// Verdicts of shadows applied in one transaction; each may have a result of ten megabytes.
 const APPLIED_TOGETHER: i32 = 20;
-/// Shadows withdrawn in one transaction.
+/// Shadows cancelled in one transaction.
 const WITHDRAWN_TOGETHER: i32 = 500;
 
 /// The actor.
@@ -52,13 +52,13 @@ impl Periodic for RejudgeRunner {
     }
 }
 
-/// One pass over the batches and one over the replays, whether or not the first goes well.
+/// One pass over the batches and one over the replays, even if the first fails.
 pub async fn pass(engine: &Engine) -> anyhow::Result<Progress> {
     let (batches, replays) = (batches(engine).await, replays::pass(engine).await);
     Ok(if batches? | replays? { Progress::More } else { Progress::Idle })
 }
 
-/// One step of every batch, so that a long one does not keep a short one back. A batch that fails does not stop the others.
+/// One step of every batch, so that a long one does not delay a short one. A batch that fails does not stop the others.
 async fn batches(engine: &Engine) -> anyhow::Result<bool> {
     let (mut moved, mut error) = (false, None);
     for batch in work::open(&engine.pool, BATCHES).await? {
@@ -70,7 +70,7 @@ async fn batches(engine: &Engine) -> anyhow::Result<bool> {
     error.map_or(Ok(moved), Err)
 }
 
-/// Writes down what ended, then selects or begins what comes next; true when there may be more to do at once.
+/// Records finished items, then selects or starts the next ones. True: more work may be waiting.
 async fn step(engine: &Engine, batch: &Open) -> Result<bool, StoreError> {
     for state in work::settle(&engine.pool, batch.id).await? {
         count(&state, 1);
@@ -93,7 +93,7 @@ async fn step(engine: &Engine, batch: &Open) -> Result<bool, StoreError> {
     Ok(moved)
 }
 
-/// Applies what the next shadows came to. After a refusal of all together: the bad one is found alone, and reported.
+/// Applies the next shadow verdicts. If they are refused together, it retries one by one and reports the bad one.
 async fn apply_next(engine: &Engine, batch: &Open) -> Result<bool, StoreError> {
     let pace = &engine.config.pace;
     let rules = Rules { budget: pace.budget, retry: pace.retry, streak_max: pace.streak_max };
@@ -144,7 +144,7 @@ async fn begin_next(pool: &Pool, batch: Uuid, patch: Option<&str>) -> Result<usi
     Ok(reported + begun)
 }
 
-/// After a refusal of all together: the bad one is found alone.
+/// Isolates the bad item after the whole group was refused.
 async fn begin_one_by_one(pool: &Pool, batch: Uuid, ready: &[RejudgeItem]) -> Result<usize, StoreError> {
     let mut moved = 0;
     for item in ready {
@@ -173,7 +173,7 @@ fn count(outcome: &str, items: usize) {
     METRICS.rejudge_items_total.with_label_values(&[outcome]).inc_by(u64::try_from(items).unwrap_or(u64::MAX));
 }
 
-/// The generation to be begun, or why it cannot be.
+/// The generation to start, or why that is impossible.
 fn prepare(item: Next, patch: Option<&str>) -> Result<RejudgeItem, String> {
     let from = item.from.ok_or("the tenant has no such submission any more")?;
     if !item.has_request {

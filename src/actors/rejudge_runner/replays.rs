@@ -1,4 +1,4 @@
-//! Replays of events: published events are due again, a window of them at a time, behind live ones.
+//! Event replays: requeues published events one window at a time, behind live events.
 
 use super::NAME;
 use crate::actors::Engine;
@@ -11,13 +11,13 @@ const REPLAYS: i32 = 20;
 const SELECTED_TOGETHER: i32 = 1_000;
 /// Replayed events that wait to be published at once, all replays together.
 const WINDOW: i32 = 1_000;
-/// With so many live events waiting nothing is replayed: an event of a submission waits for its earlier ones, replayed ones too.
+/// With this many live events waiting nothing is replayed: an event of a submission waits for its earlier ones, replayed ones too.
 const BUSY: i32 = 200;
 /// Begun items that are looked at in one pass; more than the window holds.
 const SETTLED_TOGETHER: i32 = 5_000;
 
-/// One step of every replay, so that a long one does not keep a short one back; true when there may be more to do at once. A replay
-/// that fails does not stop the others.
+/// One step of every replay, so that a long one does not delay a short one; true when there may be more to do at once.
+/// A replay that fails does not stop the others.
 pub(super) async fn pass(engine: &Engine) -> anyhow::Result<bool> {
     let (mut moved, mut error) = (false, None);
     for replay in work::open(&engine.pool, REPLAYS).await? {

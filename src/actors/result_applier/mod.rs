@@ -1,9 +1,9 @@
-//! ResultApplier: gives each verified finish its effect, once. It parses no callback and answers none.
+//! ResultApplier: applies each verified finish exactly once. It parses no callback and answers none.
 //!
 //! Boundary: committed, not yet answered (2xx or XACK).
-//! Takes: `ApplyResults` of verified finishes, and entries of the `results` stream that waited for PostgreSQL.
+//! Takes: `ApplyResults` of verified finishes, and finishes buffered in the `results` stream.
 //! Leaves: one transaction per batch: inbox row, verdict, counters, the outbox event; then the answer, or the ack.
-//! If it dies here: the finish is sent or delivered again, and finds its inbox row and the submission's state.
+//! If it dies here: the finish is sent or delivered again, and the inbox and the submission's state make it harmless.
 //! Poison: a batch that fails is applied one by one; a finish that PostgreSQL refuses because of its data becomes a dead letter.
 
 mod spilled;
@@ -30,24 +30,24 @@ use crate::supervision::{ActorHandle, CheckedPolicy, Escalation, PassLoop, Polic
 
 /// The actor's name.
 pub const NAME: &str = "ResultApplier";
-/// Transactions side by side.
+/// The number of concurrent transactions.
 const AT_ONCE: usize = 2;
 /// A pass begins no transaction after this.
 const PASS: Duration = Duration::from_secs(1);
-/// The results stream is looked at this often.
+/// The polling interval of the results stream.
 const SPILL_POLL: Duration = Duration::from_millis(500);
 /// Bodies in one transaction, bytes; a single one may be bigger.
 const BATCH_BYTES_MAX: usize = 16 * 1024 * 1024;
 
-/// The place after which a pending list is read from its beginning.
+/// The cursor at the start of a pending list.
 const START: &str = "0";
 
-/// How it is supervised.
+/// Its supervision policy.
 pub fn supervised() -> Result<CheckedPolicy, PolicyError> {
     let mut policy = policy(NAME, Escalation::EndProcess);
     policy.passes.idle = SPILL_POLL;
     policy.passes.idle_max = Duration::from_secs(1);
-    // A single body of ten mebibytes: read in 5 s, applied in 15, and PostgreSQL asked whether that was its own fault.
+    // Enough for one body of 10 MiB: 5 s to read it, 15 s to apply it, and a test write after a timeout.
     policy.passes.limit = Duration::from_secs(30);
     policy.passes.back_off_max = Duration::from_secs(1);
     policy.checked()
@@ -61,24 +61,24 @@ pub struct ResultApplier {
 
 type Answer = oneshot::Sender<Result<Vec<Effect>, NotApplied>>;
 
-/// What waits for the next transaction. Whoever sent it still has it, or the stream does.
+/// The finishes that wait for the next transaction. Their senders or the stream still hold a copy.
 pub struct Bench {
     engine: Arc<Engine>,
     queue: RefCell<VecDeque<(Vec<Incoming>, Answer)>>,
-    /// Something was added to it.
+    /// Notified when a finish is queued.
     came: Notify,
     spill_seen_at: RefCell<Option<Instant>>,
-    /// How far the own pending list has been read again; none: to its end.
+    /// The cursor for rereading this consumer's pending list; `None`: the reread is complete.
     reread_after: RefCell<Option<String>>,
-    /// Entries that were read and are still to be applied: the own pending list must be read again, behind what is new.
+    /// Some entries were read but not applied, so the pending list must be reread after the new entries.
     left_over: Cell<bool>,
-    /// So many entries are read at once. Half as many after each look that did not end well, down to a single one: two hundred bodies of
-    /// ten mebibytes are more than Redis answers in time, and would be asked for in vain for ever.
+    /// The number of entries per read. It halves after each failure, down to one: Redis cannot return 200 bodies of 10
+    /// MiB in time, so that read would fail for ever.
     spill_count: Cell<usize>,
 }
 
 impl Bench {
-    /// A bench with nothing on it.
+    /// Creates an empty queue.
     pub fn new(engine: Arc<Engine>) -> Bench {
         Bench {
             spill_count: Cell::new(engine.config.pace.batch),
@@ -91,8 +91,8 @@ impl Bench {
         }
     }
 
-    /// One pass: transactions for what waits, then a look at the results stream. What PostgreSQL can take meanwhile does not wait for
-    /// Redis, which may be silent for seconds.
+    /// One pass: applies the queued finishes, then polls the results stream. New finishes do not wait for Redis, which
+    /// may hang for seconds.
     pub async fn pass(&self) -> anyhow::Result<Progress> {
         self.apply_what_waits().await?;
         if !self.queue.borrow().is_empty() {
@@ -120,8 +120,8 @@ impl Bench {
         served.and(progress)
     }
 
-    /// Transactions for what waits, and for what comes meanwhile. While one of them waits for the disk, the next may work; but only for
-    /// many finishes, as few cost as much as many.
+    /// Applies queued finishes, including those that arrive meanwhile. A second transaction may run while one waits for
+    /// the disk, but only for many finishes, because a small batch costs as much as a large one.
     async fn apply_what_waits(&self) -> anyhow::Result<()> {
         let until = Instant::now() + PASS;
         let mut under_way = FuturesUnordered::new();
@@ -149,7 +149,7 @@ impl Bench {
         let (mut taken, mut count, mut bytes) = (Vec::new(), 0, 0);
         while let Some((next, answer)) = queue.pop_front() {
             if answer.is_closed() {
-                // Nobody waits any more: it was spilled, or the controller comes again.
+                // The caller has timed out: the finish was buffered in Redis, or the controller retries.
                 continue;
             }
             count += next.len();
@@ -168,8 +168,8 @@ impl Bench {
         let all: Vec<Incoming> = batches.into_iter().flatten().collect();
         let applied = tokio::select! {
             applied = self.apply(&all) => applied,
-            // All of it was spilled or comes again: applied now, it would only be a repetition of itself later.
-            _ = join_all(answers.iter_mut().map(Answer::closed)) => anyhow::bail!("nobody waited for so long"),
+            // All callers have timed out, so every finish will arrive again. Applying it now would only cause a duplicate.
+            _ = join_all(answers.iter_mut().map(Answer::closed)) => anyhow::bail!("all callers timed out"),
         };
         match applied {
             Ok(effects) => {
@@ -177,8 +177,8 @@ impl Bench {
                 let mut effects = effects.into_iter();
                 for (size, answer) in sizes.into_iter().zip(answers) {
                     let own: Option<Vec<Effect>> = effects.by_ref().take(size).collect();
-                    // A receiver that is gone has given up waiting; the effect stands.
-                    drop(answer.send(own.ok_or_else(|| NotApplied("it failed, and others did not".to_owned()))));
+                    // A caller that has timed out gets no answer; the effect is committed anyway.
+                    drop(answer.send(own.ok_or_else(|| NotApplied("this finish failed while others succeeded".to_owned()))));
                 }
                 Ok(())
             }
@@ -210,7 +210,7 @@ impl Actor for ResultApplier {
 
 impl Supervised for ResultApplier {
     fn restarting(&mut self, _: &mut Self::Context) {
-        // Whoever waits gets no answer and sends or spills again.
+        // Waiting callers get no answer, so they retry or buffer their finishes.
         self.bench = Rc::new(Bench::new(Arc::clone(&self.bench.engine)));
     }
 }
@@ -223,7 +223,8 @@ impl Handler<ApplyResults> for ResultApplier {
         self.bench.queue.borrow_mut().push_back((incoming, answer));
         self.bench.came.notify_one();
         self.handle.wake();
-        // Callbacks are taken to the last: the loop has ended by then, so each one has itself applied.
+        // Callbacks are accepted until the end of the drain. The loop has stopped by then, so each message runs its own
+        // transaction.
         let alone = self.handle.draining().then(|| Rc::clone(&self.bench));
         let answered = async move {
             if let Some(bench) = alone
@@ -234,10 +235,11 @@ impl Handler<ApplyResults> for ResultApplier {
             answered.await
         };
         let work = async move {
-            // Given up together with its sender, who spills it or is sent it again: during an outage nothing piles up here.
+            // Times out together with the sender, which buffers the finish or receives it again. So nothing piles up
+            // during an outage.
             match tokio::time::timeout(limit, answered).await {
-                Ok(answer) => answer.unwrap_or_else(|_| Err(NotApplied("restarted with it in hand".to_owned()))),
-                Err(_) => Err(NotApplied(format!("not within {limit:?}"))),
+                Ok(answer) => answer.unwrap_or_else(|_| Err(NotApplied("ResultApplier restarted while applying it".to_owned()))),
+                Err(_) => Err(NotApplied(format!("timed out after {limit:?}"))),
             }
         };
         Box::pin(work.into_actor(self))

@@ -1,4 +1,4 @@
-//! How the applier works off the `results` stream: finishes that were answered while PostgreSQL was silent.
+//! How the applier drains the `results` stream, which buffers finishes while PostgreSQL is unavailable.
 
 use std::time::Duration;
 
@@ -14,10 +14,10 @@ use crate::stream::{Entry, SpilledFinish, StreamError, Undecodable};
 use crate::supervision::{Progress, catch_item};
 
 impl Bench {
-    /// Applies what waited in Redis while PostgreSQL was silent.
+    /// Applies finishes that were buffered in Redis.
     pub(super) async fn apply_spilled(&self) -> anyhow::Result<Progress> {
         let count = self.spill_count.get();
-        // Whatever ends this look, an error, a limit or a panic: the next one asks for less.
+        // Halve in advance, so that the next read is smaller after an error, timeout or panic.
         self.spill_count.set((count / 2).max(1));
         let (progress, went_well) = self.apply_next(count).await?;
         if went_well {
@@ -26,12 +26,12 @@ impl Bench {
         Ok(progress)
     }
 
-    /// Applies up to `count` of them, and says whether Redis and PostgreSQL did their part.
+    /// Applies up to `count` buffered finishes, and returns whether both stores succeeded.
     async fn apply_next(&self, count: usize) -> anyhow::Result<(Progress, bool)> {
-        // A single one is asked for when more were too many: it has its time, or it would be asked for in vain for ever.
+        // A count of one means that larger reads failed. Use the longer timeout, or this read could fail for ever too.
         let patient = (count == 1).then(|| self.engine.streams.patient());
         let streams = patient.as_ref().unwrap_or(&self.engine.streams);
-        // Until this pass has ended well, whatever it read lies in the pending list.
+        // Until this pass succeeds, assume that its entries remain in the pending list.
         let after = self.reread_after.replace(Some(START.to_owned()));
         let read = match &after {
             Some(after) => streams.read_own(&self.engine.consumer(), "results", after, count).await,
@@ -39,7 +39,7 @@ impl Bench {
         };
         let entries = match read {
             Ok(entries) => entries,
-            // The callbacks that PostgreSQL takes do not need Redis: its outage is no error of this actor.
+            // Directly applied callbacks do not need Redis, so its outage is not an error of this actor.
             Err(error) => {
                 *self.spill_seen_at.borrow_mut() = Some(Instant::now());
                 if let StreamError::Missing(stream) = error {
@@ -111,7 +111,8 @@ enum Left {
     Some,
 }
 
-/// What an entry of the stream brings; it came when Redis appended it, and now it is `now_ms` on Redis's clock. A panic over its body makes it a system error, like any other body without sense.
+/// Parses a buffered finish. Its arrival time is when Redis appended it; `now_ms` is Redis's current time. A panic
+/// makes it a system error, like any unreadable body.
 pub(in crate::actors) async fn from_stream(finish: SpilledFinish, entry: &Entry, now_ms: u64) -> Incoming {
     let report = catch_item(async { parse_finish(&finish.body) }).await.unwrap_or_else(|_| parse_finish(b""));
     Incoming {

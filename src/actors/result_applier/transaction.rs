@@ -1,4 +1,4 @@
-//! What the applier does with finishes that it has in hand: together in one transaction, or one by one where that fails.
+//! How the applier applies a batch of finishes: in one transaction, or one by one if that fails.
 
 use std::collections::HashSet;
 use std::time::Duration;
@@ -14,9 +14,9 @@ use crate::store::results::{self, Incoming, Rules, Via};
 use crate::store::{StoreError, StoreResult};
 use crate::telemetry::METRICS;
 
-/// A transaction that takes longer waits for a lock: together, then each of its finishes alone.
+/// A transaction that takes longer is waiting for a lock. The limit applies to the batch, and then to each finish alone.
 const TRANSACTION_LIMIT: Duration = Duration::from_secs(5);
-/// With large bodies it has a second more for each mebibyte, but not more than fits into a pass.
+/// The limit grows by a second per MiB, up to this maximum, which fits into a pass.
 const TRANSACTION_LIMIT_MAX: Duration = Duration::from_secs(15);
 
 impl Bench {
@@ -103,8 +103,8 @@ impl Bench {
         ended
     }
 
-    /// One letter for the same finish, whichever way and however often it comes. What keeps its submission from being parked, too,
-    /// must not keep the letter from being written: then the attempt's deadline has it judged again.
+    /// Writes one dead letter per finish, however often and by whichever path it arrives. It is written even if the
+    /// submission cannot be parked; the attempt's deadline then causes a new judging.
     async fn bury(&self, incoming: &Incoming, why: String) -> StoreResult<()> {
         log::error!("{NAME}: the finish of attempt {} is a dead letter: {why}", incoming.judge_id);
         let letter = DeadEntry {

@@ -1,4 +1,4 @@
-//! GaugeCollector: what is shown is what is so, and what could not be read is not shown.
+//! GaugeCollector: the gauges match the stores, and those that could not be read are absent.
 
 use judge_relay::actors::gauge_collector::collect;
 use judge_relay::store::reconciliation;

@@ -1,4 +1,4 @@
-//! ResultApplier: every finish has its effect once, whatever stands beside it and whatever is away; what PostgreSQL refuses is kept.
+//! ResultApplier: every finish takes effect once, despite bad neighbours and outages. Refused finishes are dead-lettered.
 
 use judge_relay::protocol::{CallbackKind, Generation, JudgeId, SubmissionId};
 use judge_relay::store::attempts::ToSend;
@@ -57,7 +57,7 @@ async fn waiting(relay: &Relay) -> (u64, u64) {
     (depth.length, depth.pending)
 }
 
-/// Behind the look at the own pending list with which everybody starts: the next pass reads what is new.
+/// Completes the initial reread of the pending list, so that the next pass reads new entries.
 async fn started(relay: &Relay) {
     assert_eq!(relay.process.bench.pass().await.unwrap(), Progress::More);
 }
@@ -242,7 +242,7 @@ fn an_entry_of_a_newer_version_and_a_broken_one_stand_in_nobodys_way() {
         is(relay, good.submission, "judged 1 accepted").await;
         assert_eq!(waiting(relay).await, (1, 1), "it waits for a newer process");
         assert_eq!(relay.database.row(REFUSED).await.split(' ').next(), Some("undecodable_entry"));
-        // A restart meets it first, and goes on behind it.
+        // A restart meets it first, and continues behind it.
         relay.restart_actors().await;
         let later = at_controller(relay).await;
         spill(relay, &later, "Accepted").await;
@@ -297,7 +297,7 @@ fn with_redis_away_what_needs_only_postgresql_is_applied() {
     }
 }
 
-/// Two hundred large bodies may be more than Redis answers in time: whoever asked for all of them again would ask for ever.
+/// Redis may not return 200 large bodies in time, so repeating the same read would fail for ever.
 #[test]
 fn after_looks_that_ended_badly_fewer_entries_are_read_at_once() {
     let options =

@@ -10,7 +10,7 @@ use crate::harness::engine::{Options, Relay, on_relay};
 use crate::harness::seed::{finish, new_submission};
 use crate::harness::sweep::{cut_points, polled};
 
-/// Rows one minute younger than their keeping time, and one minute older.
+/// Rows one minute younger than their retention period, and one minute older.
 async fn rows_on_both_sides(relay: &Relay) {
     relay
         .database

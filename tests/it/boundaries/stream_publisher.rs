@@ -41,7 +41,7 @@ fn a_row_without_an_object_as_payload_is_quarantined_alone_and_its_neighbours_go
         assert_eq!(length(relay).await, 2);
         let poison = "select last_error, published_at, claimed_by from outbox_events where quarantined_at is not null";
         assert_eq!(relay.database.row(poison).await, "its payload is not a JSON object ∅ ∅");
-        // Repaired by hand it goes on its way.
+        // Repaired by hand it continues its way.
         relay.database.execute("update outbox_events set payload = '{}', quarantined_at = null").await;
         relay.run_until_settled().await;
     });

@@ -1,5 +1,5 @@
-//! What comes from outside during a story: submissions, callbacks, operators' commands, faults of the controller, time, and Redis losing everything.
-//! Whoever gets no answer repeats himself, as the real ones do.
+//! External events during a run: submissions, callbacks, operator commands, controller faults, time, and data loss in
+//! Redis. Callers that get no answer retry, as real ones do.
 
 use std::cell::RefCell;
 use std::collections::BTreeMap;
@@ -101,7 +101,7 @@ fn path(url: &str) -> String {
 }
 
 impl Story<'_> {
-    /// Something happens that nobody inside decides.
+    /// Draws an external event.
     pub(super) async fn happens(&mut self) {
         match self.fate.below(100) {
             0..4 => self.submits(),
@@ -170,7 +170,7 @@ impl Story<'_> {
         self.replicas[0].engine.pool.clone()
     }
 
-    /// The controller has something to say of one of its jobs, perhaps not for the first time.
+    /// The controller sends a callback for one of its jobs, possibly a repeated one.
     fn controller_calls(&mut self) {
         let Some(given) = self.some_job() else { return };
         let job = given.number;
@@ -194,7 +194,7 @@ impl Story<'_> {
         FINDINGS[self.fate.below(FINDINGS.len() as u64) as usize]
     }
 
-    /// A finish came while PostgreSQL was silent: it waits in Redis, and the controller was told that it is taken.
+    /// A finish arrived while PostgreSQL was unavailable. It was buffered in Redis and acknowledged.
     fn spilled(&mut self) {
         let Some(Given { number: job, finish: url, .. }) = self.some_job() else { return };
         let kind = self.finding();
@@ -215,7 +215,7 @@ impl Story<'_> {
         self.scheduler.add("callback", None, true, work);
     }
 
-    /// Some time passes. A process that is held up for so long does not say that it lives.
+    /// Time passes. A process that is stalled meanwhile sends no heartbeat.
     async fn time_passes(&mut self) {
         let seconds = [3, 11, 30, 70, 700][self.fate.below(5) as usize];
         let mut beating = Vec::new();
@@ -240,7 +240,7 @@ impl Story<'_> {
         });
     }
 
-    /// Somebody at the keyboard.
+    /// An operator command.
     fn operates(&mut self) {
         let known = self.known.borrow().answered.clone();
         let Some((id, key)) = known.get(self.fate.below(known.len() as u64) as usize) else { return };
@@ -250,7 +250,7 @@ impl Story<'_> {
         self.note(format!("somebody asks for: {name} ({key})"));
         let pool = self.pool();
         let work = async move {
-            // Without an answer he may ask again, or not.
+            // Without an answer, the operator may or may not retry.
             let done = operate(&pool, command, id).await;
             assert!(!matches!(done, Err(StoreError::Refused(_))), "{name}: {done:?}");
         };

@@ -1,5 +1,5 @@
-//! The crash sweep: the actors of several processes take turns by a seed, and are cut where it says. docs/testing.md says what a seed
-//! determines, and how more of them are told.
+//! The crash sweep: a seed interleaves the actors of several processes and crashes (cuts) them. One such run is a
+//! `Story`. docs/testing.md explains what a seed determines, and how to run more seeds.
 
 mod callers;
 mod cuts;
@@ -17,13 +17,13 @@ use self::cuts::Cuts;
 use self::story::{ASKS, PLACES, Story};
 use self::world::World;
 
-/// Seeds that every run tells: each place that can be cut has its turn.
+/// The default number of seeds, enough to cover every cut point.
 const SEEDS: u64 = 210;
-/// So many of them are told again.
+/// The number of seeds that are repeated to check determinism.
 const TOLD_AGAIN: u64 = 6;
-/// Two in a row of so many must be the same.
+/// Within this many runs, two consecutive ones must be identical.
 const TELLINGS_MAX: usize = 6;
-/// Worlds side by side: most of a story is waiting.
+/// Worlds concurrently: most of a story is waiting.
 const THREADS: u64 = 4;
 /// Seeds of one world; its controller keeps every job.
 const WORLD: usize = 500;
@@ -32,7 +32,7 @@ fn number(variable: &str) -> Option<u64> {
     std::env::var(variable).ok().map(|text| text.parse().unwrap_or_else(|_| panic!("{variable} is no number: {text}")))
 }
 
-/// Tells these seeds, each in a world as new.
+/// Runs these seeds, each in a reset world.
 fn tell(seeds: Vec<u64>) -> (Cuts, Vec<String>) {
     actix::System::new().block_on(async {
         let (mut cuts, mut found, is_single) = (Cuts::default(), Vec::new(), seeds.len() == 1);
@@ -115,8 +115,8 @@ fn a_mark_before_the_append_is_found() {
     assert!(found.contains("was published and is not in the events stream"), "{SEEDS} seeds found {found}");
 }
 
-/// Whoever looks for the reason of a failure may tell its seed again: the same happens in the same order, to the last statement. On a machine with
-/// far too much to do PostgreSQL's own limits can make a story part; then it is told once more.
+/// Repeating a seed reproduces the same statements in the same order, which makes failures debuggable. On an overloaded
+/// machine, PostgreSQL's timeouts can make runs diverge; the seed is then run again.
 #[test]
 fn a_seed_tells_the_same_story_again() {
     let first = number("JUDGE_RELAY_SWEEP_SEED").unwrap_or(0);

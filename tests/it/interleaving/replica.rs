@@ -1,5 +1,5 @@
-//! One process of the service: its actors as production has them, loops and mailboxes included, but each goes on only when it is told to.
-//! Not their supervision: a crash does what a supervisor does, and nothing else restarts them.
+//! One process of the service with its real actors, loops and mailboxes, each advanced only by the scheduler. There is
+//! no supervisor: a crash restarts the actor directly, and nothing else does.
 
 use std::rc::Rc;
 use std::sync::Arc;
@@ -43,18 +43,18 @@ const NEVER: Duration = Duration::from_hours(24 * 30);
 /// Shorter than any time that passes.
 const MOMENT: Duration = Duration::from_millis(1);
 
-/// Actors that others call: they must have begun to hear it.
+/// Actors that receive messages, and so must be started first.
 const CALLED: [&str; 4] =
     [stream_publisher::NAME, judge_dispatcher::NAME, result_applier::NAME, callback_verifier::NAME];
 
-/// Calls the callback door; the answer's status.
+/// Calls the callback endpoint; the answer's status.
 type Door = Rc<dyn Fn(TestRequest) -> LocalBoxFuture<'static, u16>>;
 
 /// One process.
 pub struct Replica {
     /// What its actors share.
     pub engine: Arc<Engine>,
-    /// The door for callbacks.
+    /// The callback endpoint.
     pub door: Door,
     actors: Vec<(&'static str, ActorHandle)>,
 }
@@ -83,7 +83,7 @@ impl<A: Supervised + Actor<Context = Context<A>>> Work for Driven<A> {
 
 impl<A: Actor<Context = Context<A>>> Drop for Driven<A> {
     fn drop(&mut self) {
-        // Otherwise its futures would be polled once more, to end in good order.
+        // Otherwise its futures would be polled once more, to end gracefully.
         self.child.ctx().terminate();
     }
 }
@@ -102,7 +102,7 @@ impl Nursery<'_> {
         self.start(P::SCHEDULE.name, || false, |handle| PeriodicActor::new(handle, move || make(Arc::clone(&engine))));
     }
 
-    /// An actor whose loop rests until it is woken. `is_busy` says what is under way beside its passes.
+    /// An actor whose loop rests until it is woken. `is_busy` says what is in progress beside its passes.
     fn start<A>(
         &mut self,
         name: &'static str,
@@ -131,8 +131,7 @@ impl Nursery<'_> {
 }
 
 impl Replica {
-    /// Starts every actor, as `serve` does. The hints that they give each other are left out: whoever is told to look, is told so by
-    /// the story.
+    /// Starts every actor, as `serve` does, but without their mutual wake-ups: only the story wakes an actor.
     pub async fn start(
         scheduler: &mut Scheduler,
         process: usize,

@@ -1,5 +1,5 @@
-//! Whose turn it is: futures that go on only when they are told to, one step at a time, each until what it asked for is answered.
-//! Not what they are nor in which order they are told: the story decides that.
+//! A scheduler that advances futures one step at a time, each until its request is answered. The story chooses the
+//! futures and their order.
 
 use std::future::poll_fn;
 use std::pin::Pin;
@@ -9,7 +9,7 @@ use std::task::{Context, Poll, Wake, Waker};
 
 use super::wire::Wire;
 
-/// One task's own bell.
+/// The wake flag of one task.
 struct Flag(AtomicBool);
 
 impl Wake for Flag {
@@ -23,10 +23,10 @@ pub trait Work {
     /// One poll.
     fn poll(&mut self, context: &mut Context<'_>) -> Poll<()>;
 
-    /// Is something under way in it that a crash would cut? An actor that waits for work has nothing.
+    /// Is something in progress in it that a crash would cut? An actor that waits for work has nothing.
     fn is_busy(&self) -> bool;
 
-    /// It is dropped where it stands and begins anew, without its memory; false if it is gone for good.
+    /// It is dropped where it stands and begins again, without its memory; false if it is gone for good.
     fn crash(&mut self) -> bool;
 }
 
@@ -47,7 +47,7 @@ impl Work for Once {
     }
 }
 
-/// Something that goes on when it is told to.
+/// A task that runs only when it is scheduled.
 pub struct Task {
     /// What it is: cuts are counted by this.
     pub kind: &'static str,
@@ -56,7 +56,7 @@ pub struct Task {
     work: Box<dyn Work>,
     flag: Arc<Flag>,
     has_begun: bool,
-    /// Steps since it began what is under way.
+    /// Steps since it began what is in progress.
     pub steps: usize,
 }
 
@@ -65,7 +65,7 @@ pub struct Task {
 pub enum Turn {
     /// It has ended and is gone.
     Ended,
-    /// It has nothing under way.
+    /// It has nothing in progress.
     Idle,
     /// It is in the middle of something.
     Waits,
@@ -95,7 +95,7 @@ impl Scheduler {
         self.tasks.iter().filter(is_it).for_each(|task| Arc::clone(&task.flag).wake());
     }
 
-    /// The tasks that can go on.
+    /// The tasks that can continue.
     pub fn ready(&self) -> Vec<usize> {
         (0..self.tasks.len()).filter(|at| self.can_go_on(*at)).collect()
     }
@@ -104,7 +104,7 @@ impl Scheduler {
         self.tasks[at].flag.0.load(Ordering::Acquire)
     }
 
-    /// One step: a task goes on until it has asked the stores or the controller for something, and that is answered; or until it waits for
+    /// One step: a task continues until it has asked the stores or the controller for something, and that is answered; or until it waits for
     /// somebody else, or has nothing more to do.
     pub async fn turn(&mut self, at: usize, wire: &mut Wire) -> (Turn, Vec<String>) {
         let mut all = Vec::new();
@@ -157,7 +157,7 @@ impl Scheduler {
         self.tasks.retain(|task| task.process != Some(process));
     }
 
-    /// Is nothing under way?
+    /// Is nothing in progress?
     pub fn is_quiet(&self) -> bool {
         self.tasks.iter().all(|task| !task.work.is_busy())
     }

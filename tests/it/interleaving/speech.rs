@@ -1,14 +1,15 @@
-//! How much of what a store or the controller was asked has been answered: just enough of their three protocols to count messages.
+//! Tracks which requests to the stores and the controller are answered. It parses just enough of the three protocols to
+//! count messages.
 
 use std::collections::HashMap;
 
 use uuid::Uuid;
 
-/// A client's first words to PostgreSQL when it only wants to cancel a statement; nobody answers them.
+/// The start of PostgreSQL's cancel request, which gets no answer.
 const CANCEL: u32 = 80_877_102;
 
-/// What a connection asks for itself: whether it does depends on its age, and on what other tests do to the same servers. A script is
-/// loaded by whoever is the first to miss it.
+/// Housekeeping requests of a connection. They depend on its age and on other tests that use the same servers: the
+/// first client that misses a script loads it.
 const OWN_AFFAIRS: [&str; 9] = [
     "SET ",
     "select current_setting('transaction_read_only')",
@@ -20,10 +21,10 @@ const OWN_AFFAIRS: [&str; 9] = [
     "AUTH",
     "SCRIPT",
 ];
-/// As much of a request is told.
+/// How much of a request is logged.
 const BEGINNING: usize = 100;
 
-/// What is spoken on a line.
+/// The protocol of a connection.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Language {
     /// PostgreSQL's protocol, version 3.
@@ -34,7 +35,7 @@ pub enum Language {
     Http,
 }
 
-/// What was said on one line.
+/// The traffic on one connection.
 pub struct Speech {
     /// What is spoken.
     pub language: Language,

@@ -1,4 +1,4 @@
-//! One story: what a seed draws. Who goes on and how far, who is cut where, what callers, operators, the controller and time do meanwhile.
+//! One seeded run: which task advances how far, where it is cut, and what callers, operators, the controller and time do meanwhile.
 
 use std::cell::RefCell;
 use std::rc::Rc;
@@ -24,13 +24,13 @@ use crate::harness::seed::{CASES, finish_body};
 const STEPS: usize = 100;
 /// Submissions of one story.
 pub const SUBMISSIONS: usize = 4;
-/// Begins what somebody asks a store or the controller on his way, in front of the line that says how far he went.
+/// The prefix of log lines for requests to a store or the controller. They precede the line that says how far the task got.
 pub const ASKS: &str = "    ";
 /// Rounds of ordinary passes after which everything must be at its end, however quick the machine is.
 const ROUNDS: usize = 20;
 
-/// Everything that can be cut, as cuts are counted, and how many steps it may take. Beside the actors: somebody who submits, one who operates,
-/// and a callback at the door.
+/// Everything that can be cut, as cuts are counted, and how many steps it may take. Beside the actors: a submitting
+/// client, an operator, and a callback.
 pub const PLACES: [(&str, usize); 17] = [
     (outbox_poller::NAME, 4),
     (stream_publisher::NAME, 2),
@@ -80,7 +80,7 @@ const LOOPS: [(&str, u64); 13] = [
     (steward::NAME, 2),
 ];
 
-/// A story under way.
+/// A story in progress.
 pub struct Story<'a> {
     pub(super) world: &'a mut World,
     pub(super) fate: Random,
@@ -92,13 +92,13 @@ pub struct Story<'a> {
     pub(super) first_job: usize,
     /// What happened, for people.
     pub(super) told: Vec<String>,
-    /// Who is cut on purpose, and after how many steps; everything else is cut by chance.
+    /// The task that is cut on purpose, and after how many steps. All other cuts are random.
     victim: Option<(&'static str, usize)>,
     cuts: &'a mut Cuts,
 }
 
 impl<'a> Story<'a> {
-    /// Tells the story of a seed to its end. Returns what happened, and what was wrong in the end.
+    /// Runs a seed to its end. Returns the log and the final violations.
     pub async fn tell(seed: u64, world: &'a mut World, cuts: &'a mut Cuts) -> (Vec<String>, Vec<String>) {
         tokio::time::pause();
         jitter::seed(seed);
@@ -134,8 +134,8 @@ impl<'a> Story<'a> {
         story
     }
 
-    /// Mischief begins somewhere on the way of the first submissions: with them, with their intents in the streams, with their jobs at the
-    /// controller, or with their verdicts applied and not told yet.
+    /// Faults start at a random stage of the first submissions: at once, with their intents in the streams, with their
+    /// jobs at the controller, or with their verdicts applied but not published.
     async fn begins(&mut self, already: u64) {
         for _ in 0..SUBMISSIONS / 2 {
             self.submits();
@@ -172,7 +172,7 @@ impl<'a> Story<'a> {
         Replica::start(&mut self.scheduler, place, engine, &self.world.controller).await
     }
 
-    /// One of those who can goes on, or something happens.
+    /// Advances a runnable task, or draws an external event.
     async fn step(&mut self) {
         self.world.moment_passes().await;
         let ready = self.scheduler.ready();
@@ -180,12 +180,12 @@ impl<'a> Story<'a> {
             return self.happens().await;
         }
         let at = ready[self.fate.below(ready.len() as u64) as usize];
-        // Half of them go on to their end, the others are left standing somewhere.
+        // Half of them continue to their end, the others are left standing somewhere.
         let steps = if self.fate.happens(0.5) { usize::MAX } else { 1 + self.fate.below(6) as usize };
         self.go_on(at, steps).await;
     }
 
-    /// A task goes on for so many steps, unless it ends, waits for somebody else or is cut.
+    /// A task continues for this many steps, unless it ends, waits for somebody else or is cut.
     async fn go_on(&mut self, at: usize, steps: usize) {
         let name = self.name(at);
         let kind = self.scheduler.tasks[at].kind;
@@ -237,7 +237,7 @@ impl<'a> Story<'a> {
         }
     }
 
-    /// A process ends without a word, and another one takes its place.
+    /// Kills a process and starts its replacement.
     pub(super) async fn dies(&mut self, process: usize) {
         self.scheduler.kill(process);
         self.world.wire.settle().await;
@@ -262,12 +262,12 @@ impl<'a> Story<'a> {
         self.scheduler.rouse(name, process);
     }
 
-    /// No more mischief: one process is left and goes on, until everything is at its end. What is wrong then is wrong for good.
+    /// Stops the faults, and runs one process until all work is finished. Violations that remain then are permanent.
     async fn end(&mut self) -> Vec<String> {
         self.note("all is calm from here on".to_owned());
         self.world.calm();
         if self.fate.happens(0.5) {
-            // Whatever is under way comes to its end first.
+            // Whatever is in progress comes to its end first.
             self.calms_down().await;
         }
         for process in 1..PROCESSES {
@@ -320,7 +320,7 @@ impl<'a> Story<'a> {
         self.calms_down().await;
     }
 
-    /// Everybody goes on, in turns, until nobody can.
+    /// Advances all tasks in turn until none is runnable.
     async fn calms_down(&mut self) {
         let mut turn = 0;
         for _ in 0..1_000 {
@@ -329,7 +329,7 @@ impl<'a> Story<'a> {
                 if self.scheduler.is_quiet() {
                     return;
                 }
-                // Somebody pauses by a clock of his own.
+                // A task is sleeping on its own timer.
                 self.world.moment_passes().await;
                 continue;
             }

@@ -1,6 +1,5 @@
-//! The wire between the processes of a story and everything outside them. It carries one request at a time, and the story goes on when all
-//! of them are answered and heard: nothing depends on how quick anybody is.
-//! Not which process asks: whoever goes on does, and nobody else.
+//! The network between a story's processes and the servers. It forwards one request at a time, and the story continues
+//! only when all answers are delivered, so nothing depends on timing. Only the scheduled task sends requests.
 
 use std::io::{ErrorKind, Read, Write};
 use std::mem::take;
@@ -21,9 +20,9 @@ use super::speech::{Language, Speech};
 use crate::harness::database::rows;
 use crate::harness::engine::PATIENCE;
 
-/// So often whoever can react has had his turn, and nobody has asked for anything.
+/// The number of yields without a new request after which the clients count as idle.
 const CALM: usize = 3;
-/// A statement without an answer for so long may be waiting for a lock.
+/// A statement without an answer for this long may be waiting for a lock.
 const DOUBT: Timespec = Timespec { tv_sec: 0, tv_nsec: 4_000_000 };
 /// Between two looks for an answer to ourselves.
 const NAP: Duration = Duration::from_micros(20);
@@ -82,7 +81,7 @@ impl Socket {
         }
     }
 
-    /// How much of it was taken. Whoever has gone takes everything.
+    /// Returns how many bytes were written. A closed peer counts as taking all.
     fn say(&mut self, bytes: &[u8]) -> usize {
         let said = match self {
             Socket::Tcp(stream) => stream.write(bytes),
@@ -124,7 +123,7 @@ struct Line {
     number: usize,
     /// Where it was opened.
     door: usize,
-    /// Gone when he has hung up.
+    /// `None` after the client has disconnected.
     client: Option<Socket>,
     server: Socket,
     speech: Speech,
@@ -135,7 +134,7 @@ struct Line {
 }
 
 impl Line {
-    /// Does the server still owe something? To a client who has hung up: the end of what he began.
+    /// Whether the server still owes an answer, or has yet to finish the work of a disconnected client.
     fn is_open(&self) -> bool {
         self.client.is_none() || self.speech.owed > 0 && !self.is_held()
     }
@@ -151,7 +150,7 @@ impl Line {
         (self.speech.asked.clone(), self.to_server[head..].to_vec(), self.number)
     }
 
-    /// Hears the client. True if he said anything.
+    /// Reads from the client. True if it sent anything.
     fn asks(&mut self) -> bool {
         let Some(client) = &mut self.client else { return false };
         let Some(heard) = client.hear() else {
@@ -180,14 +179,14 @@ impl Line {
         self.to_server.drain(..said);
     }
 
-    /// Hears what the server says; false when he has ended.
+    /// Reads from the server; false when it has closed the connection.
     fn is_answered(&mut self) -> bool {
         self.is_locked_out = false;
         if !self.to_server.is_empty() {
             self.passes_on();
         }
         let Some(heard) = self.server.hear() else {
-            // His last words.
+            // Forward its remaining output.
             if let Some(client) = &mut self.client {
                 client.say(&self.to_client);
             }
@@ -315,8 +314,8 @@ impl Wire {
         (has_more, asked)
     }
 
-    /// Everybody hears what is there for him and reacts. Connections are made and do what they do for themselves, but whatever is asked of a
-    /// server waits.
+    /// Lets all clients read their answers and react. Connections are opened and do their housekeeping, but other
+    /// requests are held.
     pub async fn prepare(&mut self) {
         let mut calm = 0;
         while calm < CALM {

@@ -1,5 +1,5 @@
 //! Where the stories happen: one database, one set of streams and one controller for many of them, as new for each; and the time there,
-//! which goes on only when a story says so.
+//! which continues only when a story says so.
 
 use std::sync::Arc;
 use std::time::{Duration, Instant, SystemTime};
@@ -26,7 +26,7 @@ pub const PROCESSES: usize = 2;
 /// Between two steps.
 const MOMENT: Duration = Duration::from_millis(50);
 
-/// Nothing listens there: callbacks are handed to the doors by the story.
+/// Nothing listens there: the story calls the callback endpoints directly.
 const PORT: u16 = 9;
 
 /// What is still to end: asked often, before the oracle is. Work that began with a command and losses that are not repaired yet are none of
@@ -132,7 +132,7 @@ impl World {
     }
 
     /// So much time passes for the tables. Processes in `beating` say all the while that they live. False: a transaction is open, and none
-    /// stays open for so long.
+    /// stays open for this long.
     pub async fn pass(&mut self, seconds: u32, beating: &[Uuid]) -> bool {
         let open = "select count(*) from pg_stat_activity
                     where datname = current_database() and pid <> pg_backend_pid() and xact_start is not null

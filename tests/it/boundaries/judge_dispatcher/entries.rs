@@ -47,7 +47,7 @@ fn an_entry_of_a_newer_version_is_left_alone_and_keeps_nobody_from_being_judged(
     on_relay(Options::default(), async |relay| {
         add_entry(relay, &[("schema_version", "2"), ("what", "nobody knows yet")]).await;
         relay.process.desk.pass().await.unwrap();
-        // Its reader starts anew and meets it first.
+        // Its reader starts again and meets it first.
         relay.restart_actors().await;
         let id = relay.submit("// verdict: ac").await;
         relay.publish().await;

@@ -37,7 +37,7 @@ fn never_more_than_the_cap_is_at_the_controller() {
             relay.process.desk.pass().await.unwrap();
         }
         assert_eq!(relay.posts(), 5);
-        // Another desk knows only what PostgreSQL says.
+        // A restarted dispatcher knows only what PostgreSQL says.
         relay.restart_actors().await;
         relay.process.desk.pass().await.unwrap();
         assert_eq!(relay.posts(), 5);

@@ -15,7 +15,7 @@ use crate::harness::engine::{Options, Relay, on_relay, with_source};
 
 const ATTEMPTS: &str = "select state, close_reason, http_status from judge_attempts order by started_at";
 
-/// Jobs are taken and judged only after `let_judging_begin`; nothing is told before.
+/// Jobs are accepted, but judged only after `let_judging_begin`. No callback is sent before.
 fn hold_judging(relay: &Relay) {
     relay.fake.set(|s| {
         s.judge_updates = false;

@@ -17,7 +17,7 @@ fn a_process_that_dies_while_it_sends_leaves_an_entry_that_another_one_takes_ove
         relay.fake.set(|s| s.create_lose_answer = When::Next(1).with(LoseAnswer::Hang));
         let id = relay.submit("// verdict: ac").await;
         relay.publish().await;
-        // The POST is under way when the process ends.
+        // The POST is in progress when the process ends.
         let mut pass = Box::pin(relay.process.desk.pass());
         while relay.jobs() == 0 {
             tokio::select! {
@@ -62,7 +62,7 @@ fn what_was_in_a_failing_hand_while_somebody_looked_is_met_again_at_once() {
         relay.postgresql.cut();
         let mut failing = Box::pin(relay.process.desk.pass());
         while poll_immediate(&mut failing).await.is_none() {
-            // Other batches go on, and look into the own pending list.
+            // Other batches continue, and look into the own pending list.
             drop(relay.process.desk.pass().await);
             tokio::time::sleep(Duration::from_millis(1)).await;
         }

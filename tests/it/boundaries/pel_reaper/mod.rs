@@ -1,4 +1,4 @@
-//! PelReaper: what the dead held is handled, what the living hold is theirs; no outage makes a dead letter.
+//! PelReaper: entries of dead replicas are taken over, live replicas keep theirs, and no outage causes a dead letter.
 
 mod living;
 
@@ -65,7 +65,7 @@ async fn looks_again(relay: &Relay, destination: &str, consumer: &str) {
     assert!(pending(relay, destination).await.iter().all(|entry| entry.deliveries > 50));
 }
 
-/// Takes what the dead hold, and dies in turn.
+/// Takes over the entries of dead replicas, and then dies too.
 async fn takes_and_dies(relay: &Relay, destination: &str) {
     for seen in pending(relay, destination).await {
         let next = format!("{} as well", seen.consumer);

@@ -211,7 +211,7 @@ fn a_locked_attempt_is_left_to_whoever_has_it_and_keeps_no_other_from_ending() {
     });
 }
 
-/// So many jobs are overdue, and nothing was heard.
+/// This many jobs are overdue, and nothing was heard.
 async fn silence(relay: &Relay, jobs: usize) {
     hold_judging(relay);
     for _ in 0..jobs {

@@ -1,4 +1,4 @@
-//! Reconciler: what PostgreSQL says is under way and nothing holds any more is due again, and nothing else is.
+//! Reconciler: exactly the lost and orphaned work is requeued.
 
 mod deadlines;
 mod outages;
@@ -13,7 +13,7 @@ const INTENTS: &str = "select aggregate_sequence, cause, published_at is not nul
                        from outbox_events where destination <> 'events' order by aggregate_id, aggregate_sequence";
 const LOSSES: &str = "select stream, what, due_again, recovered_at is not null from stream_losses order by stream";
 
-/// Jobs are taken and judged only when a test says so; nothing is told before.
+/// Jobs are accepted, but judged only when the test allows it. No callback is sent before.
 pub fn hold_judging(relay: &Relay) {
     relay.fake.set(|s| {
         s.judge_updates = false;

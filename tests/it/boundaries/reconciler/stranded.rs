@@ -1,4 +1,4 @@
-//! An attempt whose sender died, and whose entry went with Redis, is sent anew within seconds, paid from the budget of rescues.
+//! An attempt whose sender died, and whose entry went with Redis, is sent again within seconds, paid from the budget of rescues.
 
 use judge_relay::actors::reconciler::pass;
 use judge_relay::embedded::fake_controller::Restart;
