@@ -89,7 +89,7 @@ impl App {
     }
 
     async fn drain_and_leave(&self, server: ServerHandle) {
-        finish_what_is_in_hand(&self.config, &self.engine, &self.pools.heartbeat, &self.registry).await;
+        finish_work_in_flight(&self.config, &self.engine, &self.pools.heartbeat, &self.registry).await;
         // A statement on an unresponsive store never ends by itself, so one timeout covers all of this.
         let last = last_quarter(&self.config);
         let give_back = tokio::time::timeout(last, give_back_and_leave(&self.engine));
@@ -124,12 +124,12 @@ impl App {
                 logged: Arc::clone(&self.engine.signals.logged),
             },
         }));
-        let door = web::Data::new(CallbackEndpoint::new(Arc::clone(&self.config), self.verifier.clone()));
+        let endpoint = web::Data::new(CallbackEndpoint::new(Arc::clone(&self.config), self.verifier.clone()));
         let server = HttpServer::new(move || {
-            let (api, door) = (api.clone(), door.clone());
+            let (api, endpoint) = (api.clone(), endpoint.clone());
             WebApp::new()
                 .wrap(actix_web::middleware::from_fn(http::limit_anonymous))
-                .configure(|service| callbacks::configure(service, door))
+                .configure(|service| callbacks::configure(service, endpoint))
                 .configure(|service| http::configure(service, api))
         });
         let connections = http::Connections::new(&self.config.access);
@@ -174,7 +174,7 @@ fn last_quarter(config: &Config) -> Duration {
 }
 
 /// Stops all intake and finishes the work in flight, within three quarters of the drain timeout.
-async fn finish_what_is_in_hand(config: &Config, engine: &Engine, heartbeat: &Pool, registry: &Registry) {
+async fn finish_work_in_flight(config: &Config, engine: &Engine, heartbeat: &Pool, registry: &Registry) {
     registry.drain();
     let finished = async {
         if let Err(busy) = registry.drained(config.pace.drain / 2).await {

@@ -128,7 +128,7 @@ impl Trouble {
         let found = phrases.iter().find(|(_, phrases)| phrases.iter().any(|phrase| lower.contains(phrase)));
         Trouble {
             cause: found.map_or(otherwise, |(cause, _)| *cause),
-            detail: Some(crate::actors::steward::shown(text)),
+            detail: Some(crate::actors::steward::sanitised(text)),
         }
     }
 }

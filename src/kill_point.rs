@@ -30,7 +30,7 @@ pub enum KillPoint {
     /// A verdict is committed, and its callback not answered.
     Applied,
     /// A verdict that waited in Redis is committed, and its entry not acked.
-    Unspilled,
+    BufferedApplied,
     /// Some kinds of expired rows are removed, others not.
     Sweeping,
 }
@@ -52,7 +52,7 @@ impl KillPoint {
         KillPoint::Verified,
         KillPoint::Applying,
         KillPoint::Applied,
-        KillPoint::Unspilled,
+        KillPoint::BufferedApplied,
         KillPoint::Sweeping,
     ];
 
@@ -70,7 +70,9 @@ impl KillPoint {
             KillPoint::Verified => ("verified", "after a callback's check, before its verdict is applied"),
             KillPoint::Applying => ("applying", "in a verdict's transaction, before its commit"),
             KillPoint::Applied => ("applied", "after a verdict's commit, before the callback's 2xx"),
-            KillPoint::Unspilled => ("unspilled", "after the commit of a verdict that waited in Redis, before XACK"),
+            KillPoint::BufferedApplied => {
+                ("unspilled", "after the commit of a verdict that waited in Redis, before XACK")
+            }
             KillPoint::Sweeping => ("sweeping", "in the middle of the clean-up"),
         }
     }

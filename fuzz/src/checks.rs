@@ -12,7 +12,7 @@ use super::protocol::heng::request::{
 use super::protocol::heng::result::{Decision, Outcome, parse_finish, parse_update};
 use super::protocol::heng::signing::{BODY_BYTES_MAX, Credentials, received_canonical, sign};
 use super::protocol::{CallbackKind, Generation, JudgeId, SubmissionId};
-use super::stream::{Entry, EventOut, JudgeRequested, SpilledFinish, Undecodable};
+use super::stream::{BufferedFinish, Entry, EventOut, JudgeRequested, Undecodable};
 
 /// Nesting that other readers take.
 const SHALLOW: usize = 100;
@@ -205,14 +205,14 @@ pub fn stream_entry(data: &[u8]) {
     if let Err(Undecodable::Broken(why)) = JudgeRequested::read(&strange) {
         assert!(why.starts_with("field "), "{why}");
     }
-    if let Ok(finish) = SpilledFinish::read(&strange) {
-        assert_eq!(SpilledFinish::read(&entry(finish.fields())), Ok(finish));
+    if let Ok(finish) = BufferedFinish::read(&strange) {
+        assert_eq!(BufferedFinish::read(&entry(finish.fields())), Ok(finish));
     }
     let seed = data.iter().fold(0_u128, |seed, byte| seed.wrapping_mul(257).wrapping_add(u128::from(*byte)));
     let (id, generation) = (Uuid::from_u128(seed), Generation((seed >> 7) as i32));
     let finish =
-        SpilledFinish { submission: SubmissionId(id), generation, judge_id: JudgeId(id), body: data.to_vec().into() };
-    assert_eq!(SpilledFinish::read(&entry(finish.fields())), Ok(finish));
+        BufferedFinish { submission: SubmissionId(id), generation, judge_id: JudgeId(id), body: data.to_vec().into() };
+    assert_eq!(BufferedFinish::read(&entry(finish.fields())), Ok(finish));
     let event = EventOut {
         destination: "judge:default".to_owned(),
         event_id: id,

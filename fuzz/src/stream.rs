@@ -5,4 +5,4 @@ use bytes::Bytes;
 #[path = "../../src/stream/entry.rs"]
 mod entry;
 
-pub use entry::{Entry, EventOut, JudgeRequested, SpilledFinish, Undecodable};
+pub use entry::{Entry, EventOut, JudgeRequested, BufferedFinish, Undecodable};

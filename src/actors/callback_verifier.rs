@@ -27,7 +27,7 @@ use crate::protocol::{CallbackKind, JudgeId};
 use crate::store::attempts;
 use crate::store::recovery::lost_results::Confirmed;
 use crate::store::results::{Incoming, Via};
-use crate::stream::{SpilledFinish, StreamError};
+use crate::stream::{BufferedFinish, StreamError};
 use crate::supervision::{ActorHandle, CheckedPolicy, Escalation, PassLoop, PolicyError, Progress, catch_item};
 
 /// The actor's name.
@@ -35,11 +35,11 @@ pub const NAME: &str = "CallbackVerifier";
 /// A finish that is not applied within this time is buffered in Redis.
 const APPLY_LIMIT: Duration = Duration::from_secs(1);
 /// The timeout for buffering. After it, the controller has to retry.
-const SPILL_LIMIT: Duration = Duration::from_millis(700);
+const BUFFER_LIMIT: Duration = Duration::from_millis(700);
 /// Extra time per MiB of body; otherwise a large result might never be stored while the stores are slow. For 10 MiB,
 /// three of the controller's ten seconds remain for the transfer.
 const APPLY_MORE: Duration = Duration::from_millis(300);
-const SPILL_MORE: Duration = Duration::from_millis(200);
+const BUFFER_MORE: Duration = Duration::from_millis(200);
 /// The interval between writes of progress. It is short because the next job is sent only after a start is recorded.
 const GATHER: Duration = Duration::from_millis(5);
 /// Maximum number of attempts with unwritten progress. Further updates are dropped; they are only hints.
@@ -54,25 +54,25 @@ pub fn supervised() -> Result<CheckedPolicy, PolicyError> {
 
 /// The longest time from the last byte of a callback of this length to its answer.
 pub fn answer_limit(bytes: usize) -> Duration {
-    apply_limit(bytes) + spill_limit(bytes) + Duration::from_millis(200)
+    apply_limit(bytes) + buffer_limit(bytes) + Duration::from_millis(200)
 }
 
 fn apply_limit(bytes: usize) -> Duration {
     APPLY_LIMIT + APPLY_MORE.mul_f64(mebibytes(bytes))
 }
 
-fn spill_limit(bytes: usize) -> Duration {
-    SPILL_LIMIT + SPILL_MORE.mul_f64(mebibytes(bytes))
+fn buffer_limit(bytes: usize) -> Duration {
+    BUFFER_LIMIT + BUFFER_MORE.mul_f64(mebibytes(bytes))
 }
 
 /// The actor.
 pub struct CallbackVerifier {
     handle: ActorHandle,
-    door: Rc<Door>,
+    shared: Rc<VerifierState>,
 }
 
 /// The state shared by all callbacks. A crash loses only progress updates, which are hints.
-struct Door {
+struct VerifierState {
     engine: Arc<Engine>,
     applier: Addr<ResultApplier>,
     /// The newest progress of each attempt that is not recorded yet.
@@ -82,7 +82,7 @@ struct Door {
 impl CallbackVerifier {
     /// Creates the actor; `applier` applies its finishes.
     pub fn new(handle: ActorHandle, engine: Arc<Engine>, applier: Addr<ResultApplier>) -> CallbackVerifier {
-        CallbackVerifier { handle, door: Door::new(engine, applier) }
+        CallbackVerifier { handle, shared: VerifierState::new(engine, applier) }
     }
 }
 
@@ -90,14 +90,14 @@ impl Actor for CallbackVerifier {
     type Context = Context<Self>;
 
     fn started(&mut self, ctx: &mut Self::Context) {
-        let door = Rc::clone(&self.door);
-        PassLoop::spawn(&self.handle, ctx, async move || door.flush().await);
+        let shared = Rc::clone(&self.shared);
+        PassLoop::spawn(&self.handle, ctx, async move || shared.flush().await);
     }
 }
 
 impl Supervised for CallbackVerifier {
     fn restarting(&mut self, _: &mut Self::Context) {
-        self.door = Door::new(Arc::clone(&self.door.engine), self.door.applier.clone());
+        self.shared = VerifierState::new(Arc::clone(&self.shared.engine), self.shared.applier.clone());
     }
 }
 
@@ -105,19 +105,20 @@ impl Handler<VerifyCallback> for CallbackVerifier {
     type Result = ResponseActFuture<Self, Result<Stored, NotStored>>;
 
     fn handle(&mut self, message: VerifyCallback, _: &mut Self::Context) -> Self::Result {
-        let (door, handle) = (Rc::clone(&self.door), self.handle.clone());
+        let (shared, handle) = (Rc::clone(&self.shared), self.handle.clone());
         let work = async move {
             let VerifyCallback { callback, body, received_at } = message;
-            door.engine.signals.lock().heard().has_update |= callback.kind() == CallbackKind::Update;
+            shared.engine.signals.lock().heard().has_update |= callback.kind() == CallbackKind::Update;
             match callback.kind() {
                 CallbackKind::Update => {
-                    door.note_progress(&callback, &body);
+                    shared.note_progress(&callback, &body);
                     handle.wake();
                     Ok(Stored::Noted)
                 }
-                CallbackKind::Finish => {
-                    door.finish(&callback, body, received_at).await.inspect(|stored| door.remember(&callback, *stored))
-                }
+                CallbackKind::Finish => shared
+                    .finish(&callback, body, received_at)
+                    .await
+                    .inspect(|stored| shared.remember(&callback, *stored)),
             }
         };
         Box::pin(work.into_actor(self))
@@ -132,9 +133,9 @@ impl Handler<Wake> for CallbackVerifier {
     }
 }
 
-impl Door {
-    fn new(engine: Arc<Engine>, applier: Addr<ResultApplier>) -> Rc<Door> {
-        Rc::new(Door { engine, applier, progress: RefCell::default() })
+impl VerifierState {
+    fn new(engine: Arc<Engine>, applier: Addr<ResultApplier>) -> Rc<VerifierState> {
+        Rc::new(VerifierState { engine, applier, progress: RefCell::default() })
     }
 
     /// Keeps an attempt's newest progress in memory, so that it never delays a finish.
@@ -179,46 +180,46 @@ impl Door {
         // The finish supersedes any unwritten progress.
         self.progress.borrow_mut().remove(&callback.judge_id());
         let incoming = incoming(callback, body, received_at.elapsed(), Via::Callback).await;
-        let spilled = SpilledFinish {
+        let buffered = BufferedFinish {
             submission: incoming.submission,
             generation: incoming.generation,
             judge_id: incoming.judge_id,
             body: incoming.body.clone(),
         };
-        let limit = apply_limit(spilled.body.len());
+        let limit = apply_limit(buffered.body.len());
         let apply = ApplyResults { incoming: vec![incoming], limit };
         KillPoint::Verified.pass();
         let why = match self.applier.send(apply).timeout(limit).await {
-            Ok(Ok(effects)) if effects.contains(&Effect::Buried) => return Ok(Stored::Buried),
+            Ok(Ok(effects)) if effects.contains(&Effect::DeadLettered) => return Ok(Stored::DeadLettered),
             Ok(Ok(_)) => return Ok(Stored::Applied),
             Ok(Err(not_applied)) => not_applied.to_string(),
             // The applier timed out or restarted. The finish may have been applied; the inbox deduplicates it.
             Err(mailbox) => mailbox.to_string(),
         };
-        self.spill(&spilled, &why).await
+        self.buffer_finish(&buffered, &why).await
     }
 
     /// The controller will not send this finish again, even if PostgreSQL loses it.
     fn remember(&self, callback: &AuthenticCallback, stored: Stored) {
-        if stored != Stored::Buried {
+        if stored != Stored::DeadLettered {
             self.engine.evidence.confirm(Confirmed {
                 submission: callback.submission(),
                 generation: callback.generation(),
                 judge_id: callback.judge_id(),
-                was_buffered: stored == Stored::Spilled,
+                was_buffered: stored == Stored::Buffered,
             });
         }
     }
 
-    async fn spill(&self, finish: &SpilledFinish, why: &str) -> Result<Stored, NotStored> {
-        let spill = self.engine.streams.spill(finish, self.engine.config.callbacks.spill_max);
-        let spilled = tokio::time::timeout(spill_limit(finish.body.len()), spill)
+    async fn buffer_finish(&self, finish: &BufferedFinish, why: &str) -> Result<Stored, NotStored> {
+        let buffer_finish = self.engine.streams.buffer_finish(finish, self.engine.config.callbacks.buffered_max);
+        let buffered = tokio::time::timeout(buffer_limit(finish.body.len()), buffer_finish)
             .await
             .unwrap_or_else(|_| Err(StreamError::Unavailable("no answer".to_owned())));
-        match spilled {
+        match buffered {
             Ok(()) => {
                 log::debug!("finish of attempt {} is buffered in Redis: {why}", finish.judge_id);
-                Ok(Stored::Spilled)
+                Ok(Stored::Buffered)
             }
             Err(error) => {
                 log::warn!(

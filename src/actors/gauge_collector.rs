@@ -136,7 +136,7 @@ async fn tables(engine: &Engine, metrics: &Metrics) -> anyhow::Result<()> {
     let mut reading = Reading { metrics, source: "tables", clear: clear_tables, is_shown: false };
     let backlog = gauges::backlog(&engine.pool).await?;
     let webhooks = crate::store::webhooks::endpoints::list(&engine.pool, None).await?;
-    let books = reconciliation::read(&engine.pool).await?;
+    let reconciliation = reconciliation::read(&engine.pool).await?;
     let counts = gauges::counts(&engine.pool).await?;
     let controller = status::read(&engine.pool).await?;
     // A lane or cause that no longer exists must not keep its last value.
@@ -158,9 +158,9 @@ async fn tables(engine: &Engine, metrics: &Metrics) -> anyhow::Result<()> {
             _ => metrics.table_dead_rows.with_label_values(&[label]).set(*value),
         }
     }
-    metrics.submissions_open.with_label_values(&["pending"]).set(books.waiting);
-    metrics.submissions_open.with_label_values(&["judging"]).set(books.at_controller);
-    show_ledger(metrics, &books);
+    metrics.submissions_open.with_label_values(&["pending"]).set(reconciliation.waiting);
+    metrics.submissions_open.with_label_values(&["judging"]).set(reconciliation.at_controller);
+    show_reconciliation(metrics, &reconciliation);
     show_controller(metrics, &controller);
     reading.is_shown = true;
     Ok(())
@@ -199,18 +199,18 @@ fn show_controller(metrics: &Metrics, controller: &ControllerStatus) {
 }
 
 /// The reconciliation counts are exported only if both sides were counted completely.
-fn show_ledger(metrics: &Metrics, books: &ReconciliationCounts) {
-    if books.is_cut_short {
+fn show_reconciliation(metrics: &Metrics, reconciliation: &ReconciliationCounts) {
+    if reconciliation.is_cut_short {
         return;
     }
     let entries = [
-        ("committed", books.committed),
-        ("waiting", books.waiting),
-        ("at_controller", books.at_controller),
-        ("judged", books.judged),
-        ("parked", books.parked),
-        ("cancelled", books.cancelled),
-        ("removed", books.removed),
+        ("committed", reconciliation.committed),
+        ("waiting", reconciliation.waiting),
+        ("at_controller", reconciliation.at_controller),
+        ("judged", reconciliation.judged),
+        ("parked", reconciliation.parked),
+        ("cancelled", reconciliation.cancelled),
+        ("removed", reconciliation.removed),
     ];
     for (entry, count) in entries {
         metrics.ledger.with_label_values(&[entry]).set(count);

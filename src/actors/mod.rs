@@ -144,9 +144,9 @@ pub enum Stored {
     /// A finish whose transaction has committed.
     Applied,
     /// A finish that PostgreSQL refused, stored as a dead letter.
-    Buried,
+    DeadLettered,
     /// A finish buffered in Redis.
-    Spilled,
+    Buffered,
 }
 
 impl Stored {
@@ -155,8 +155,8 @@ impl Stored {
         match self {
             Stored::Noted => "noted",
             Stored::Applied => "applied",
-            Stored::Buried => "buried",
-            Stored::Spilled => "spilled",
+            Stored::DeadLettered => "buried",
+            Stored::Buffered => "spilled",
         }
     }
 }
@@ -181,7 +181,7 @@ pub enum Effect {
     /// It was applied, with this effect.
     Applied(Applied),
     /// PostgreSQL refuses it: it is kept whole as a dead letter.
-    Buried,
+    DeadLettered,
 }
 
 impl Effect {
@@ -189,7 +189,7 @@ impl Effect {
     pub fn disposition(&self) -> &'static str {
         match self {
             Effect::Applied(applied) => applied.disposition(),
-            Effect::Buried => "buried",
+            Effect::DeadLettered => "buried",
         }
     }
 }

@@ -23,7 +23,7 @@ use super::result_applier::ResultApplier;
 use super::{ApplyResults, Dispatch, Engine};
 use crate::store::dead_letters::{self, DeadEntry};
 use crate::store::{attempts, instances, lanes};
-use crate::stream::{Entry, JudgeRequested, Pending, SpilledFinish, Undecodable};
+use crate::stream::{BufferedFinish, Entry, JudgeRequested, Pending, Undecodable};
 use crate::supervision::Progress;
 use crate::telemetry::METRICS;
 
@@ -59,7 +59,7 @@ pub struct PelReaper {
 }
 
 /// The scan of one stream in one pass.
-struct Walk<'a> {
+struct Scan<'a> {
     destination: &'a str,
     alive: &'a HashSet<String>,
     /// No entry is started after this instant.
@@ -94,7 +94,7 @@ impl PelReaper {
     pub async fn reap_all(&self) -> anyhow::Result<Progress> {
         let until = Instant::now() + BEGIN_WITHIN;
         // Without PostgreSQL nothing that is taken over could be handled: the entries stay where they are, uncounted.
-        let living = instances::alive(&self.engine.pool).await?;
+        let live = instances::alive(&self.engine.pool).await?;
         let lanes = lanes::list(&self.engine.pool).await?;
         // Checked after reading the live replicas, so that it also sees an outage that ended just before that query.
         if !instances::may_declare_others_dead(&self.engine.pool, self.engine.instance).await? {
@@ -105,11 +105,11 @@ impl PelReaper {
         if self.engine.signals.lock().turned_away().is_none() {
             destinations.extend(lanes.iter().filter(|lane| !lane.paused).map(|lane| format!("judge:{}", lane.name)));
         }
-        let alive: HashSet<String> = living.iter().map(ToString::to_string).collect();
+        let alive: HashSet<String> = live.iter().map(ToString::to_string).collect();
         let streams = destinations.iter().map(async |destination| {
-            let reaped = self.reap(&Walk { destination, alive: &alive, until }).await;
+            let reaped = self.reap(&Scan { destination, alive: &alive, until }).await;
             let has_pending = reaped.map_err(|error| error.context(format!("stream {destination}")))?;
-            self.engine.streams.delete_consumers(destination, self.consumer_idle, &living).await?;
+            self.engine.streams.delete_consumers(destination, self.consumer_idle, &live).await?;
             anyhow::Ok(has_pending)
         });
         let have_pending: Vec<bool> = join_all(streams).await.into_iter().collect::<Result<_, _>>()?;
@@ -117,20 +117,20 @@ impl PelReaper {
     }
 
     /// Scans a whole pending list; a failing entry does not block later ones. False: the list is empty.
-    async fn reap(&self, walk: &Walk<'_>) -> anyhow::Result<bool> {
+    async fn reap(&self, scan: &Scan<'_>) -> anyhow::Result<bool> {
         let handling_max = self.engine.config.controller.timeout * 2 + MARGIN;
-        let orphans = self.engine.streams.adopt_orphans(walk.destination, ORPHANS_MAX).await?;
+        let orphans = self.engine.streams.adopt_orphans(scan.destination, ORPHANS_MAX).await?;
         if orphans > 0 {
-            log::warn!("{NAME}: {orphans} entries of {} had no consumer and are taken over", walk.destination);
+            log::warn!("{NAME}: {orphans} entries of {} had no consumer and are taken over", scan.destination);
         }
         let mut after = "-".to_owned();
         let mut failure = None;
-        while Instant::now() < walk.until {
-            let page = self.engine.streams.pending(walk.destination, &after, PAGE).await?;
+        while Instant::now() < scan.until {
+            let page = self.engine.streams.pending(scan.destination, &after, PAGE).await?;
             let Some(last) = page.last() else { break };
             after.clone_from(&last.id);
-            let abandoned = page.iter().filter(|pending| is_abandoned(pending, walk.alive, handling_max));
-            let mut handled = iter(abandoned.map(|pending| self.handle(walk, pending))).buffer_unordered(AT_ONCE);
+            let abandoned = page.iter().filter(|pending| is_abandoned(pending, scan.alive, handling_max));
+            let mut handled = iter(abandoned.map(|pending| self.handle(scan, pending))).buffer_unordered(AT_ONCE);
             while let Some(handled) = handled.next().await {
                 failure = handled.err().or(failure);
             }
@@ -139,34 +139,34 @@ impl PelReaper {
     }
 
     /// Handles one abandoned entry, within its limit.
-    async fn handle(&self, walk: &Walk<'_>, pending: &Pending) -> anyhow::Result<()> {
-        if Instant::now() >= walk.until {
+    async fn handle(&self, scan: &Scan<'_>, pending: &Pending) -> anyhow::Result<()> {
+        if Instant::now() >= scan.until {
             return Ok(());
         }
-        let handling = self.look_and_take(walk.destination, pending);
+        let handling = self.inspect_and_take(scan.destination, pending);
         let handled = tokio::time::timeout(HANDLE_LIMIT, handling).await.unwrap_or_else(|late| Err(late.into()));
         handled.map_err(|error| error.context(format!("entry {}", pending.id)))
     }
 
     /// Inspects an entry before claiming it. One from a newer version is never claimed, whatever its delivery count.
-    async fn look_and_take(&self, destination: &str, pending: &Pending) -> anyhow::Result<()> {
+    async fn inspect_and_take(&self, destination: &str, pending: &Pending) -> anyhow::Result<()> {
         let streams = &self.engine.streams;
         let Some(entry) = streams.look(destination, &pending.id).await? else {
             // Its body is gone: only the pending list remembers it.
             return Ok(streams.ack(&streams.key(destination), std::slice::from_ref(&pending.id)).await?);
         };
         if destination == RESULTS {
-            return match SpilledFinish::read(&entry) {
+            return match BufferedFinish::read(&entry) {
                 // This is the only copy. However many readers died, it is applied, or dead-lettered if PostgreSQL refuses it.
-                Ok(finish) => self.hand_to_applier(pending, finish).await,
+                Ok(finish) => self.send_to_applier(pending, finish).await,
                 Err(Undecodable::Newer(_)) => Ok(()),
-                Err(Undecodable::Broken(why)) => self.bury(&entry, "undecodable_entry", why, None).await,
+                Err(Undecodable::Broken(why)) => self.write_dead_letter(&entry, "undecodable_entry", why, None).await,
             };
         }
         match JudgeRequested::read(&entry) {
-            Ok(wanted) => self.hand_to_dispatcher(destination, pending, entry, wanted).await,
+            Ok(requested) => self.send_to_dispatcher(destination, pending, entry, requested).await,
             Err(Undecodable::Newer(_)) => Ok(()),
-            Err(Undecodable::Broken(why)) => self.bury(&entry, "undecodable_entry", why, None).await,
+            Err(Undecodable::Broken(why)) => self.write_dead_letter(&entry, "undecodable_entry", why, None).await,
         }
     }
 
@@ -178,7 +178,7 @@ impl PelReaper {
         Ok(taken)
     }
 
-    async fn hand_to_applier(&self, pending: &Pending, finish: SpilledFinish) -> anyhow::Result<()> {
+    async fn send_to_applier(&self, pending: &Pending, finish: BufferedFinish) -> anyhow::Result<()> {
         let Some(entry) = self.take_over(RESULTS, pending).await? else { return Ok(()) };
         let now_ms = self.engine.streams.now_ms().await?;
         let incoming = super::result_applier::from_stream(finish, &entry, now_ms).await;
@@ -189,16 +189,16 @@ impl PelReaper {
         Ok(self.engine.streams.survived(RESULTS, &entry.id).await?)
     }
 
-    async fn hand_to_dispatcher(
+    async fn send_to_dispatcher(
         &self,
         destination: &str,
         pending: &Pending,
         entry: Entry,
-        wanted: JudgeRequested,
+        requested: JudgeRequested,
     ) -> anyhow::Result<()> {
         let deaths = self.engine.streams.takeovers(destination, &pending.id).await?;
         if deaths >= self.engine.config.pace.deliveries_max {
-            return self.judge(entry, wanted, deaths).await;
+            return self.judge(entry, requested, deaths).await;
         }
         // Check again: a pause must take effect sooner than a pass ends.
         if lanes::is_paused(&self.engine.pool, destination).await? {
@@ -215,23 +215,24 @@ impl PelReaper {
     }
 
     /// Handles an entry that seems to have crashed all its readers, without claiming it.
-    async fn judge(&self, entry: Entry, wanted: JudgeRequested, deaths: usize) -> anyhow::Result<()> {
-        let is_needed = attempts::is_needed(&self.engine.pool, wanted.submission, wanted.generation, &entry.id).await?;
+    async fn judge(&self, entry: Entry, requested: JudgeRequested, deaths: usize) -> anyhow::Result<()> {
+        let is_needed =
+            attempts::is_needed(&self.engine.pool, requested.submission, requested.generation, &entry.id).await?;
         if !is_needed {
             METRICS.stream_reclaimed_total.with_label_values(&["needless"]).inc();
             return Ok(self.engine.streams.ack_entries(std::iter::once(&entry)).await?);
         }
         let why = format!("{deaths} readers in a row died before handling it");
-        self.bury(&entry, "delivery_budget_spent", why, Some(wanted)).await
+        self.write_dead_letter(&entry, "delivery_budget_spent", why, Some(requested)).await
     }
 
     /// Dead letter and parking in one transaction, then the ack.
-    async fn bury(
+    async fn write_dead_letter(
         &self,
         entry: &Entry,
         cause_class: &'static str,
         why: String,
-        wanted: Option<JudgeRequested>,
+        requested: Option<JudgeRequested>,
     ) -> anyhow::Result<()> {
         METRICS.stream_reclaimed_total.with_label_values(&["dead_letter"]).inc();
         log::error!("{NAME}: entry {} of {} is a dead letter: {why}", entry.id, entry.key);
@@ -241,8 +242,8 @@ impl PelReaper {
             message: why,
             stream: entry.key.clone(),
             stream_id: entry.id.clone(),
-            payload: wanted.is_none().then(|| entry.to_json()),
-            submission: wanted.map(|wanted| (wanted.submission, wanted.generation)),
+            payload: requested.is_none().then(|| entry.to_json()),
+            submission: requested.map(|requested| (requested.submission, requested.generation)),
         };
         dead_letters::keep(&self.engine.pool, &letter).await?;
         self.engine.streams.ack_entries(std::iter::once(entry)).await?;
@@ -264,7 +265,7 @@ mod tests {
     }
 
     #[test]
-    fn a_dead_process_loses_its_entries_at_once_and_a_living_one_only_after_its_longest_handling() {
+    fn a_dead_process_loses_its_entries_at_once_and_a_live_one_only_after_its_longest_handling() {
         let alive = HashSet::from(["alive".to_owned()]);
         let is_abandoned = |pending: &Pending| is_abandoned(pending, &alive, Duration::from_secs(40));
         assert!(is_abandoned(&pending("dead", 0)));

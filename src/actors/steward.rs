@@ -25,7 +25,7 @@ pub const NAME: &str = "Steward";
 /// The polling interval for commands.
 const EVERY: Duration = Duration::from_millis(500);
 /// The longest interval between status reports. A failure, a restart, or the start or end of errors is reported at once.
-const TELL_EVERY: Duration = Duration::from_secs(5);
+const REPORT_EVERY: Duration = Duration::from_secs(5);
 /// Error messages are truncated to this many characters.
 const TEXT_MAX: usize = 500;
 
@@ -35,11 +35,11 @@ pub struct Steward {
     registry: Registry,
     /// Commands that were executed and may not be acknowledged yet.
     executed: Arc<Mutex<HashSet<Uuid>>>,
-    told: Option<(Instant, Vec<Essence>)>,
+    reported: Option<(Instant, Vec<StatusKey>)>,
 }
 
 /// The parts of a status whose change is reported at once: state, restarts, whether passes fail, whether the actor is blocked.
-type Essence = (String, u64, bool, bool);
+type StatusKey = (String, u64, bool, bool);
 
 impl Periodic for Steward {
     const SCHEDULE: Schedule = Schedule::new(NAME, EVERY).idle_up_to(Duration::from_secs(1));
@@ -49,7 +49,7 @@ impl Periodic for Steward {
         let orders = store::pending_commands(pool, self.engine.instance).await?;
         for order in &orders {
             if self.executed().insert(order.id) {
-                self.obey(order);
+                self.execute(order);
             }
         }
         if !orders.is_empty() {
@@ -57,7 +57,7 @@ impl Periodic for Steward {
             store::acknowledge(pool, &ids).await?;
             self.executed().retain(|id| !ids.contains(id));
         }
-        self.tell().await?;
+        self.report().await?;
         Ok(if orders.is_empty() { Progress::Idle } else { Progress::Done })
     }
 }
@@ -67,21 +67,23 @@ impl Steward {
     /// itself is executed only once, too.
     pub fn factory(registry: Registry) -> impl Fn(Arc<Engine>) -> Steward {
         let executed = Arc::default();
-        move |engine| Steward { engine, registry: registry.clone(), executed: Arc::clone(&executed), told: None }
+        move |engine| Steward { engine, registry: registry.clone(), executed: Arc::clone(&executed), reported: None }
     }
 
     fn executed(&self) -> MutexGuard<'_, HashSet<Uuid>> {
         self.executed.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
-    fn obey(&self, order: &PendingCommand) {
+    fn execute(&self, order: &PendingCommand) {
         let PendingCommand { actor, action, .. } = order;
         let fault = match action {
             Some(ActorAction::Restart) => None,
             Some(ActorAction::Panic) => Some(Fault::Panic),
             Some(ActorAction::Stop) => Some(Fault::Stop),
             Some(ActorAction::Hang) => Some(Fault::Hang),
-            None => return log::warn!("ignoring an operator command for {actor}: it needs a newer version of judge-relay"),
+            None => {
+                return log::warn!("ignoring an operator command for {actor}: it needs a newer version of judge-relay");
+            }
         };
         let is_known = match fault {
             Some(_) if !self.engine.config.drills => {
@@ -97,35 +99,36 @@ impl Steward {
         }
     }
 
-    async fn tell(&mut self) -> anyhow::Result<()> {
-        let actors: Vec<ActorSnapshot> = self.registry.snapshot().into_iter().map(told).collect();
-        let essence = |actor: &ActorSnapshot| {
-            (actor.state.clone(), actor.restarts, actor.consecutive_errors > 0, actor.hindrance.is_some())
+    async fn report(&mut self) -> anyhow::Result<()> {
+        let actors: Vec<ActorSnapshot> = self.registry.snapshot().into_iter().map(snapshot_of).collect();
+        let keys = |actor: &ActorSnapshot| {
+            (actor.state.clone(), actor.restarts, actor.consecutive_errors > 0, actor.blocked_by.is_some())
         };
-        let essence: Vec<Essence> = actors.iter().map(essence).collect();
-        let is_known = self.told.as_ref().is_some_and(|(at, before)| at.elapsed() < TELL_EVERY && *before == essence);
+        let keys: Vec<StatusKey> = actors.iter().map(keys).collect();
+        let is_known =
+            self.reported.as_ref().is_some_and(|(at, before)| at.elapsed() < REPORT_EVERY && *before == keys);
         if !is_known
             && store::report(&self.engine.pool, self.engine.instance, self.engine.config.drills, &actors).await?
         {
-            self.told = Some((Instant::now(), essence));
+            self.reported = Some((Instant::now(), keys));
         }
         Ok(())
     }
 }
 
 /// An actor's status as it is stored: strings that any version can read, without secrets.
-pub fn told(status: ActorStatus) -> ActorSnapshot {
+pub fn snapshot_of(status: ActorStatus) -> ActorSnapshot {
     let word = |value: serde_json::Value| value.as_str().unwrap_or("unknown").to_owned();
     let failure = |failure: crate::supervision::FailureStatus| ReportedFailure {
         kind: word(serde_json::json!(failure.kind)),
-        text: shown(&failure.text),
+        text: sanitised(&failure.text),
         at: failure.at,
     };
     let pass = |pass: crate::supervision::PassStatus| {
         let (outcome, error) = match pass.outcome {
             PassOutcome::Progress => ("progress", None),
             PassOutcome::Idle => ("idle", None),
-            PassOutcome::Error(error) => ("error", Some(shown(&error))),
+            PassOutcome::Error(error) => ("error", Some(sanitised(&error))),
         };
         ReportedPass { outcome: outcome.to_owned(), error, at: pass.at }
     };
@@ -133,7 +136,7 @@ pub fn told(status: ActorStatus) -> ActorSnapshot {
         name: status.name,
         state: word(serde_json::json!(status.state)),
         waits_for: status.waits_for,
-        hindrance: status.hindrance.as_deref().map(shown),
+        blocked_by: status.blocked_by.as_deref().map(sanitised),
         restarts: status.restarts,
         last_failure: status.last_failure.map(failure),
         last_pass: status.last_pass.map(pass),
@@ -142,17 +145,17 @@ pub fn told(status: ActorStatus) -> ActorSnapshot {
 }
 
 /// Makes an error message safe for a widely read table: no credentials in URLs, nothing that jsonb refuses, limited length.
-pub(crate) fn shown(text: &str) -> String {
+pub(crate) fn sanitised(text: &str) -> String {
     let mut parts = text.split("://");
-    let mut shown = parts.next().unwrap_or_default().to_owned();
+    let mut sanitised = parts.next().unwrap_or_default().to_owned();
     for part in parts {
         let end = part.find(|character: char| character.is_whitespace() || "/\"'".contains(character));
         let authority = &part[..end.unwrap_or(part.len())];
         let rest = authority.rfind('@').map_or(part, |at| &part[at..]);
-        shown.push_str("://");
-        shown.push_str(rest);
+        sanitised.push_str("://");
+        sanitised.push_str(rest);
     }
-    shown.chars().map(|character| if character.is_control() { ' ' } else { character }).take(TEXT_MAX).collect()
+    sanitised.chars().map(|character| if character.is_control() { ' ' } else { character }).take(TEXT_MAX).collect()
 }
 
 #[cfg(test)]
@@ -162,8 +165,8 @@ mod tests {
     #[test]
     fn error_messages_are_redacted_and_truncated() {
         let text = "no connection to postgres://judge:pass@word@db/x, nor redis://:secret@redis:6379/0\u{0}";
-        assert_eq!(shown(text), "no connection to postgres://@db/x, nor redis://@redis:6379/0 ");
-        assert_eq!(shown("plain, user@host"), "plain, user@host");
-        assert_eq!(shown(&"ä".repeat(9_999)).chars().count(), TEXT_MAX);
+        assert_eq!(sanitised(text), "no connection to postgres://@db/x, nor redis://@redis:6379/0 ");
+        assert_eq!(sanitised("plain, user@host"), "plain, user@host");
+        assert_eq!(sanitised(&"ä".repeat(9_999)).chars().count(), TEXT_MAX);
     }
 }

@@ -139,7 +139,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn the_best_is_what_the_floors_of_all_steps_take_together() {
+    fn the_best_is_what_the_baselines_of_all_steps_take_together() {
         let mut figures: Vec<Figure> = STEPS.iter().map(|(id, _)| Figure::beside(id, "", 1.0, 10_000.0)).collect();
         add_best(&mut figures);
         assert_eq!(figures.len(), STEPS.len(), "there is nothing that it belongs to");

@@ -75,7 +75,9 @@ pub enum Part {
     /// Throughput while a long transaction is open, and the time to recover.
     Bloat,
     /// The latency of dashboard pages with many submissions.
-    Desk,
+    #[value(name = "desk")]
+    #[serde(rename = "desk")]
+    Dashboard,
 }
 
 impl Part {
@@ -199,7 +201,7 @@ async fn measure(part: Part, options: &Options, progress: Progress<'_>) -> anyho
         Part::Memory => memory::measure(options, progress).await,
         Part::Backlog => backlog::measure(options, progress).await,
         Part::Bloat => bloat::measure(options, progress).await,
-        Part::Desk => dashboard::measure(options, progress).await,
+        Part::Dashboard => dashboard::measure(options, progress).await,
     }
 }
 

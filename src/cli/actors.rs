@@ -129,7 +129,7 @@ fn actor_table(processes: &[InstanceActors]) -> String {
         let failure = actor.last_failure.as_ref();
         let failure = failure.map(|failure| format!("{} at {}: {}", failure.kind, time(failure.at), failure.text));
         let mut cells = vec![process.hostname.clone(), actor.name.clone(), actor.state.clone()];
-        let waits_for = actor.hindrance.as_ref().unwrap_or(&actor.waits_for);
+        let waits_for = actor.blocked_by.as_ref().unwrap_or(&actor.waits_for);
         cells.extend([actor.restarts.to_string(), waits_for.clone()]);
         cells.push(error.map(|error| format!("passes fail: {error}")).or(failure).unwrap_or_default());
         cells

@@ -31,7 +31,7 @@ Each figure has a baseline (`floor` in the output): the same work done in the si
   idle-latency  the same SQL, a row a statement
   backlog       the service's own statements in empty tables
   bloat         the same load for as long without the transaction
-idle, memory and desk (dashboard latency) have no baseline.
+`idle`, `memory` and `desk` (dashboard latency) have no baseline.
 
 Examples:
   judge-relay bench                                       the default parts, a few minutes

@@ -109,7 +109,7 @@ pub struct CallbackConfig {
     /// Bytes of bodies being held at once.
     pub bytes_max: usize,
     /// Maximum number of finishes buffered in Redis while PostgreSQL is unavailable.
-    pub spill_max: usize,
+    pub buffered_max: usize,
 }
 
 /// How work is paced and limited.
@@ -473,9 +473,9 @@ fn read_callbacks(reader: &mut Reader<'_>) -> Option<CallbackConfig> {
     let concurrency = reader.number("JUDGE_RELAY_CALLBACK_CONCURRENCY", 1, 10_000);
     // One body of the largest size must always fit.
     let bytes_max = reader.number("JUDGE_RELAY_CALLBACK_BYTES", 16 * 1024 * 1024, 4 * 1024 * 1024 * 1024);
-    let spill_max = reader.number("JUDGE_RELAY_SPILL_MAX", 1, 10_000_000);
+    let buffered_max = reader.number("JUDGE_RELAY_SPILL_MAX", 1, 10_000_000);
     match keys? {
-        Ok(keys) => Some(CallbackConfig { base_url, keys, concurrency, bytes_max, spill_max }),
+        Ok(keys) => Some(CallbackConfig { base_url, keys, concurrency, bytes_max, buffered_max }),
         Err(problems) => {
             for problem in problems {
                 reader.problem("JUDGE_RELAY_CALLBACK_KEYS", &problem);

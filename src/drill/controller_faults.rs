@@ -41,8 +41,8 @@ const TROUBLES: &[Passing] = &[
     ("updates of a state that nobody knows", 1.0, |s| s.cb_odd_body = When::Chance(0.5).with(OddBody::UnknownState)),
     ("429 with Retry-After", 1.0, |s| s.create_status = When::Always.with(status(429, Some(2)))),
     ("503 of the gateway", 1.0, |s| s.create_status = When::Always.with(status(503, None))),
-    ("the door shut, 403", 3.0, |s| s.create_status = When::Always.with(status(403, None))),
-    ("the door shut, 404", 3.0, |s| s.create_status = When::Always.with(status(404, None))),
+    ("all requests rejected, 403", 3.0, |s| s.create_status = When::Always.with(status(403, None))),
+    ("all requests rejected, 404", 3.0, |s| s.create_status = When::Always.with(status(404, None))),
 ];
 
 /// The drill's duration in time units: all faults, plus time for the restarts.

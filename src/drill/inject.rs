@@ -24,7 +24,7 @@ const READY_LIMIT: Duration = Duration::from_secs(60);
 /// The time within which a replica must reach its kill point.
 const REACH_LIMIT: Duration = Duration::from_secs(90);
 /// How long PostgreSQL is cut off so that finishes are buffered in Redis, and how long they are then awaited.
-const SPILL: (Duration, Duration) = (Duration::from_secs(3), Duration::from_secs(5));
+const BUFFER: (Duration, Duration) = (Duration::from_secs(3), Duration::from_secs(5));
 /// Commands in progress at once.
 const REJUDGES: usize = 16;
 const LOOK_EVERY: Duration = Duration::from_millis(20);
@@ -194,10 +194,10 @@ impl<'a> Injector<'a> {
         replica.set(kill_point::VARIABLE, Some(format!("{name}:{passing}")));
         replica.start()?;
         replica.set(kill_point::VARIABLE, None);
-        let died = if point == KillPoint::Unspilled {
+        let died = if point == KillPoint::BufferedApplied {
             let died = tokio::select! {
                 died = replica.until_killed(REACH_LIMIT) => died,
-                Err(error) = self.spill(number) => Err(error),
+                Err(error) = self.buffer_finish(number) => Err(error),
             };
             self.tcp_proxy(Line::Postgres)?.restore();
             died?
@@ -212,14 +212,14 @@ impl<'a> Injector<'a> {
     }
 
     /// Makes finishes wait in Redis, again and again: any replica may be the one that applies them.
-    async fn spill(&self, number: usize) -> anyhow::Result<()> {
+    async fn buffer_finish(&self, number: usize) -> anyhow::Result<()> {
         let tcp_proxy = self.tcp_proxy(Line::Postgres)?;
         loop {
             self.until_ready(number).await?;
             tcp_proxy.hang();
-            tokio::time::sleep(SPILL.0).await;
+            tokio::time::sleep(BUFFER.0).await;
             tcp_proxy.restore();
-            tokio::time::sleep(SPILL.1).await;
+            tokio::time::sleep(BUFFER.1).await;
         }
     }
 

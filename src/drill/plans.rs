@@ -14,7 +14,7 @@ pub(super) fn kill_points(size: &Size, random: &mut Random) -> Plan {
     for (number, point) in points.into_iter().enumerate() {
         let passing = match point {
             // Other replicas may apply what waits in Redis.
-            KillPoint::Unspilled => 1,
+            KillPoint::BufferedApplied => 1,
             // Three kinds of rows are looked for when a process starts, and then once a minute.
             KillPoint::Sweeping => 1 + random.below(3),
             _ => 1 + random.below(6),

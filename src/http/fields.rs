@@ -64,20 +64,20 @@ impl<'a> Fields<'a> {
             let rule = if is_object { "must have names that are valid Unicode" } else { "must be an object" };
             return Err(InvalidField::new(path, rule));
         };
-        let mut walk = Fields { path: path.to_owned(), fields, problems: Vec::new() };
+        let mut parsed = Fields { path: path.to_owned(), fields, problems: Vec::new() };
         let unknown_rule = format!("is not a field of this object; it takes {}", known.join(", "));
         // Counted, not compared pairwise: a body of nothing but fields must not take quadratic time.
         let mut seen: HashMap<String, usize> = HashMap::new();
-        for (name, _) in walk.fields.clone() {
+        for (name, _) in parsed.fields.clone() {
             let before = seen.entry(name.clone()).or_default();
             *before += 1;
             match *before {
-                1 if !known.contains(&&*name) => walk.report(&name, unknown_rule.clone()),
-                2 => walk.report(&name, "must appear only once in its object"),
+                1 if !known.contains(&&*name) => parsed.report(&name, unknown_rule.clone()),
+                2 => parsed.report(&name, "must appear only once in its object"),
                 _ => {}
             }
         }
-        Ok(walk)
+        Ok(parsed)
     }
 
     /// The path of a field.

@@ -40,9 +40,9 @@ const BYTES_MAX: usize = 4 * 1024 * 1024;
 pub struct Intake {
     pool: Pool,
     /// Its holder writes the next batch.
-    pen: Semaphore,
+    write_slot: Semaphore,
     /// Used when one slot is not enough.
-    second_pen: Semaphore,
+    second_write_slot: Semaphore,
     waiting: Mutex<VecDeque<Waiting>>,
     /// The next statement waits until then for more.
     gathers_until: Mutex<Option<Instant>>,
@@ -75,8 +75,8 @@ impl Intake {
     pub fn new(pool: Pool) -> Intake {
         Intake {
             pool,
-            pen: Semaphore::new(1),
-            second_pen: Semaphore::new(1),
+            write_slot: Semaphore::new(1),
+            second_write_slot: Semaphore::new(1),
             waiting: Mutex::default(),
             gathers_until: Mutex::default(),
         }
@@ -92,7 +92,7 @@ impl Intake {
             let became = tokio::select! {
                 biased;
                 became = &mut answered => became.ok(),
-                pen = self.a_pen() => {
+                write_slot = self.acquire_write_slot() => {
                     // Older submissions go first, so keep writing batches until one includes this submission.
                     while self.waits(item) {
                         self.gather().await;
@@ -101,7 +101,7 @@ impl Intake {
                             self.write(self.next()).await;
                         }
                     }
-                    drop(pen);
+                    drop(write_slot);
                     answered.await.ok()
                 }
             };
@@ -115,17 +115,17 @@ impl Intake {
     }
 
     /// Acquires a write slot.
-    async fn a_pen(&self) -> Option<SemaphorePermit<'_>> {
+    async fn acquire_write_slot(&self) -> Option<SemaphorePermit<'_>> {
         let second = async {
             if self.waiting().len() < MANY {
                 tokio::time::sleep(LONG).await;
             }
-            self.second_pen.acquire().await.ok()
+            self.second_write_slot.acquire().await.ok()
         };
         tokio::select! {
             biased;
-            pen = self.pen.acquire() => pen.ok(),
-            pen = second => pen,
+            write_slot = self.write_slot.acquire() => write_slot.ok(),
+            write_slot = second => write_slot,
         }
     }
 

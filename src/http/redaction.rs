@@ -154,7 +154,7 @@ impl Redact for Arrival {
 
 impl Redact for ActorStatus {
     fn redact(&mut self, clearance: Clearance) {
-        clearance.service_text(self.hindrance.as_mut());
+        clearance.service_text(self.blocked_by.as_mut());
         clearance.service_text(self.last_failure.as_mut().map(|failure| &mut failure.text));
         if let Some(PassOutcome::Error(text)) = self.last_pass.as_mut().map(|pass| &mut pass.outcome) {
             clearance.service_text(Some(text));
@@ -164,7 +164,7 @@ impl Redact for ActorStatus {
 
 impl Redact for ActorSnapshot {
     fn redact(&mut self, clearance: Clearance) {
-        clearance.service_text(self.hindrance.as_mut());
+        clearance.service_text(self.blocked_by.as_mut());
         clearance.service_text(self.last_failure.as_mut().map(|failure| &mut failure.text));
         clearance.service_text(self.last_pass.as_mut().and_then(|pass| pass.error.as_mut()));
     }

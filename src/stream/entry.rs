@@ -145,7 +145,7 @@ impl JudgeRequested {
 
 /// A finish that is buffered in Redis until PostgreSQL is available.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct SpilledFinish {
+pub struct BufferedFinish {
     /// Of which submission.
     pub submission: SubmissionId,
     /// Of which generation.
@@ -156,7 +156,7 @@ pub struct SpilledFinish {
     pub body: Bytes,
 }
 
-impl SpilledFinish {
+impl BufferedFinish {
     /// Names and values, as they are appended.
     pub fn fields(&self) -> [(&'static str, Vec<u8>); 5] {
         [
@@ -169,9 +169,9 @@ impl SpilledFinish {
     }
 
     /// Reads an entry of the results stream.
-    pub fn read(entry: &Entry) -> Result<SpilledFinish, Undecodable> {
+    pub fn read(entry: &Entry) -> Result<BufferedFinish, Undecodable> {
         entry.check_version()?;
-        Ok(SpilledFinish {
+        Ok(BufferedFinish {
             submission: SubmissionId(entry.parsed("submission_id")?),
             generation: Generation(entry.parsed("generation")?),
             judge_id: entry.parsed("judge_id")?,

@@ -24,7 +24,7 @@ use redis::streams::{StreamPendingCountReply, StreamReadOptions, StreamReadReply
 use redis::{AsyncCommands, RedisError};
 use uuid::Uuid;
 
-pub use entry::{Entry, EventOut, JudgeRequested, SpilledFinish, Undecodable};
+pub use entry::{BufferedFinish, Entry, EventOut, JudgeRequested, Undecodable};
 pub use error::{StreamError, StreamResult};
 pub use notes::{Position, StoredPosition};
 pub use replies::{Appended, Depth, Pending};
@@ -292,11 +292,11 @@ impl Streams {
     }
 
     /// Buffers a finish until PostgreSQL is available. The caller sets the timeout. Errors: `Full`, `Missing`.
-    pub async fn spill(&self, finish: &SpilledFinish, length_max: usize) -> StreamResult<()> {
+    pub async fn buffer_finish(&self, finish: &BufferedFinish, length_max: usize) -> StreamResult<()> {
         let key = self.results_key();
         let patient = self.patient();
         let mut connection = patient.connection().await?;
-        let mut invocation = scripts::SPILL.prepare_invoke();
+        let mut invocation = scripts::BUFFER.prepare_invoke();
         invocation.key(&key).arg(length_max);
         for (name, value) in finish.fields() {
             invocation.arg(name).arg(value);

@@ -8,7 +8,7 @@ use redis::{RedisResult, Script};
 
 /// Every script.
 static ALL: [&LazyLock<Script>; 10] =
-    [&APPEND, &ACK, &TAKE_OVER, &GIVE_UP, &DELETE_CONSUMERS, &SPILL, &TRIM, &ADOPT, &UNTRIMMED, &REPLACE];
+    [&APPEND, &ACK, &TAKE_OVER, &GIVE_UP, &DELETE_CONSUMERS, &BUFFER, &TRIM, &ADOPT, &UNTRIMMED, &REPLACE];
 
 /// Loads all scripts in one round trip.
 pub(super) async fn load(connection: &MultiplexedConnection) -> RedisResult<()> {
@@ -112,7 +112,7 @@ return deleted
 });
 
 /// Appends to the results stream while it is there and has room.
-pub(super) static SPILL: LazyLock<Script> = LazyLock::new(|| {
+pub(super) static BUFFER: LazyLock<Script> = LazyLock::new(|| {
     Script::new(
         r"
 if redis.call('XLEN', KEYS[1]) >= tonumber(ARGV[1]) then return 'full' end

@@ -259,7 +259,7 @@ impl StatusCell {
             name: self.policy.name.clone(),
             state: life.shown_state(draining),
             waits_for: life.waits_for(draining),
-            hindrance: life.blocked_by.clone(),
+            blocked_by: life.blocked_by.clone(),
             restarts: life.restarts,
             back_off_ms: life.back_off.map(milliseconds),
             last_failure: life.last_failure.clone(),

@@ -80,7 +80,8 @@ pub struct ActorStatus {
     /// A description of what it waits for.
     pub waits_for: String,
     /// The external cause that it is blocked by; null if there is none.
-    pub hindrance: Option<String>,
+    #[serde(rename = "hindrance")]
+    pub blocked_by: Option<String>,
     /// Restarts since the process started, including requested ones.
     pub restarts: u64,
     /// The wait before the restart that is pending, in milliseconds.

@@ -207,7 +207,7 @@ async fn compile_errors_count_as_submits_but_not_in_standings() {
 }
 
 #[tokio::test]
-async fn system_errors_move_no_counter_and_keep_what_stands() {
+async fn system_errors_move_no_counter_and_keep_the_current_verdict() {
     let database = TestDatabase::fresh().await;
     let judged = database.judged(scoped("stands"), "Accepted").await;
     database.rejudge(judged.submission).await;

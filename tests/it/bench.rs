@@ -47,8 +47,8 @@ fn measured(parts: &[&str]) -> BTreeMap<String, Value> {
         figures.iter().map(|figure| (figure["id"].as_str().unwrap().to_owned(), figure.clone())).collect();
     assert!(judged.iter().all(|judged| figures.contains_key(judged["id"].as_str().unwrap())), "{judged:?}");
     for (id, figure) in &figures {
-        for member in ["figure", "floor", "ratio"] {
-            let Some(number) = figure.get(member) else { continue };
+        for field in ["figure", "floor", "ratio"] {
+            let Some(number) = figure.get(field) else { continue };
             let number = number.as_f64().unwrap_or_else(|| panic!("{id}: {figure}"));
             assert!(number.is_finite() && number >= 0.0, "{id}: {figure}");
             // Speeds are there whatever the machine does; the processor's clock is too coarse for so few rows.
@@ -76,7 +76,7 @@ fn has_targets_of(figures: &BTreeMap<String, Value>, parts: &[&str]) {
 }
 
 #[test]
-fn the_relay_the_dispatcher_and_callbacks_are_measured_beside_their_floors() {
+fn the_relay_the_dispatcher_and_callbacks_are_measured_beside_their_baselines() {
     let figures = measured(SHARES[0]);
     has_targets_of(&figures, SHARES[0]);
     for id in ["relay/per_second", "dispatch/per_second", "callbacks/per_second", "callbacks/paced_p99_ms"] {

@@ -107,14 +107,14 @@ fn replicas_that_die_between_any_two_steps_lose_nothing_and_double_nothing() {
 
 #[cfg(not(feature = "kill-points"))]
 #[test]
-fn without_places_to_die_at_their_drill_says_how_to_build_them() {
+fn without_kill_points_their_drill_says_how_to_build_them() {
     let refused = drill(&["kill-points"]).output().unwrap();
     assert_eq!(refused.status.code(), Some(2));
     assert!(String::from_utf8_lossy(&refused.stderr).contains("cargo build --release --features kill-points"));
 }
 
 #[test]
-fn callbacks_of_every_sort_change_nothing_while_submissions_and_rejudges_go_on() {
+fn callbacks_of_every_sort_change_nothing_while_submissions_and_rejudges_continue() {
     let (report, faults) = clean(&["callback-storm", "--count", "200", "--duration", "6"]);
     assert_eq!(report["generations"], 218, "three times six were judged anew: {faults:#?}");
 }

@@ -72,7 +72,7 @@ async fn rows_of(database: &TestDatabase, key: &str) -> String {
 }
 
 #[tokio::test]
-async fn a_history_goes_at_its_time_and_what_stands_stays_with_what_a_rejudge_needs() {
+async fn a_history_goes_at_its_time_and_the_current_verdict_stays_with_what_a_rejudge_needs() {
     let (database, twice) = finished().await;
     minutes_pass(&database, MINUTES - 1).await;
     assert_eq!(swept(&database, &HISTORY, 100).await, [], "a minute is left");
@@ -80,7 +80,7 @@ async fn a_history_goes_at_its_time_and_what_stands_stays_with_what_a_rejudge_ne
     let before = [rows_of(&database, "twice").await, rows_of(&database, "parked").await];
     assert_eq!(before, ["4 2 3 2", "2 1 0 1"]);
     sweep_all(&database, &HISTORY).await;
-    assert_eq!(rows_of(&database, "twice").await, "0 0 1 1", "the report and the text of what stands");
+    assert_eq!(rows_of(&database, "twice").await, "0 0 1 1", "the report and the text of the current verdict");
     assert_eq!(rows_of(&database, "once").await, "0 0 1 1");
     assert_eq!(rows_of(&database, "cancelled").await, "0 0 0 1");
     assert_eq!(rows_of(&database, "parked").await, before[1], "it waits for a person");
@@ -115,7 +115,7 @@ async fn a_result_that_comes_after_its_history_was_removed_changes_nothing_and_g
     assert_eq!(settled(&database.stores.database_url, None).await, Vec::<String>::new());
     minutes_pass(&database, MINUTES + 1).await;
     sweep_all(&database, &HISTORY).await;
-    assert_eq!(database.row("select count(*) from results").await, "1", "the report of what stands");
+    assert_eq!(database.row("select count(*) from results").await, "1", "the report of the current verdict");
 }
 
 /// What keeps the history of the submission `once`, and what ends that.
@@ -189,7 +189,7 @@ async fn a_look_is_bounded_and_what_has_to_stay_holds_nothing_up() {
 }
 
 #[tokio::test]
-async fn sweepers_that_die_at_any_await_or_work_side_by_side_leave_everything_in_order() {
+async fn sweepers_that_die_at_any_await_or_work_concurrently_leave_everything_in_order() {
     let (database, _) = finished().await;
     minutes_pass(&database, MINUTES + 1).await;
     let keep = Keep { reports: DAYS, ..HISTORY };
@@ -226,8 +226,8 @@ async fn a_submission_goes_as_a_whole_if_that_is_wanted_and_the_counters_stay() 
     assert_eq!(database.row(rest).await, "2 1 0 1", "the parked one's");
     assert_eq!(database.row(counters).await, before);
     assert_eq!(settled(&database.stores.database_url, None).await, Vec::<String>::new());
-    let books = reconciliation::read(&database.pool).await.unwrap();
-    assert_eq!((books.committed, books.removed, books.parked, books.judged), (4, 3, 1, 0));
+    let counts = reconciliation::read(&database.pool).await.unwrap();
+    assert_eq!((counts.committed, counts.removed, counts.parked, counts.judged), (4, 3, 1, 0));
     database.submit_all(&[new_submission("once")]).await;
 }
 

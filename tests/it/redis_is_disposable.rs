@@ -313,7 +313,7 @@ fn a_redis_that_restarted_without_a_loss_costs_nothing() {
 }
 
 #[test]
-fn an_entry_that_is_gone_from_a_stream_that_is_there_is_due_again_once_it_cannot_be_under_way_any_more() {
+fn an_entry_that_is_gone_from_a_stream_that_is_there_is_due_again_once_it_cannot_be_in_flight_any_more() {
     on_relay(Options::default(), async |relay| {
         let lost = relay.submit("// verdict: ac").await;
         let kept = relay.submit("// verdict: wa").await;

@@ -202,7 +202,7 @@ async fn a_migration_of_all_tables_gives_way_to_who_has_one_of_them_and_needs_an
 }
 
 #[tokio::test]
-async fn who_knew_the_tables_before_a_migration_goes_on_after_it() {
+async fn who_knew_the_tables_before_a_migration_continues_after_it() {
     let database = before_it().await;
     let before = lanes::list(&database.pool).await.unwrap();
     let applied = judge_relay::store::migrations::run(&database.stores.database_url).await.unwrap();

@@ -9,7 +9,7 @@ use judge_relay::store::attempts::ToSend;
 use judge_relay::store::results::{self, Incoming};
 use judge_relay::store::submissions::NewSubmission;
 use judge_relay::store::{instances, outbox};
-use judge_relay::stream::SpilledFinish;
+use judge_relay::stream::BufferedFinish;
 use judge_relay::telemetry::Metrics;
 
 use crate::harness::database::TestDatabase;
@@ -329,7 +329,7 @@ async fn another_limit_is_believed_from_the_next_finish_on() {
 }
 
 #[tokio::test]
-async fn processes_that_apply_side_by_side_count_together() {
+async fn processes_that_apply_concurrently_count_together() {
     let database = TestDatabase::fresh().await;
     let all = at_controller(&database, 24).await;
     let rules = results::Rules { streak_max: 5, ..result_rules() };
@@ -344,14 +344,14 @@ async fn processes_that_apply_side_by_side_count_together() {
 }
 
 /// Puts a finish into the stream where finishes wait for PostgreSQL.
-async fn spill(relay: &Relay, attempt: &ToSend, kind: &str) {
-    let finish = SpilledFinish {
+async fn buffer_finish(relay: &Relay, attempt: &ToSend, kind: &str) {
+    let finish = BufferedFinish {
         submission: attempt.submission,
         generation: attempt.generation,
         judge_id: attempt.judge_id,
         body: finish_body(&[kind; CASES]).into(),
     };
-    relay.engine().streams.spill(&finish, 1_000).await.unwrap();
+    relay.engine().streams.buffer_finish(&finish, 1_000).await.unwrap();
 }
 
 /// A submission at the controller, which never calls back, and its attempt.
@@ -371,13 +371,13 @@ fn a_crash_at_any_await_of_the_pass_counts_no_failure_twice_and_leaves_none_out(
         for polls in cut_points() {
             relay.database.execute("update controller_state set model = '{}'").await;
             relay.restart_actors().await;
-            relay.process.bench.pass().await.unwrap();
+            relay.process.apply_queue.pass().await.unwrap();
             let mut attempts = Vec::new();
             for _ in 0..4 {
                 attempts.push(never_called_back(relay).await);
-                spill(relay, &attempts[attempts.len() - 1], "SystemError").await;
+                buffer_finish(relay, &attempts[attempts.len() - 1], "SystemError").await;
             }
-            let done = polled(relay.process.bench.pass(), polls).await;
+            let done = polled(relay.process.apply_queue.pass(), polls).await;
             if polls % 2 == 0 {
                 relay.die().await
             } else {
@@ -391,7 +391,7 @@ fn a_crash_at_any_await_of_the_pass_counts_no_failure_twice_and_leaves_none_out(
                 instances::heartbeat(&relay.engine().pool, relay.engine().instance, "test").await.unwrap();
                 relay.database.execute("update instances set started_at = started_at - interval '1 minute'").await;
                 relay.process.reaper.reap_all().await.unwrap();
-                relay.process.bench.pass().await.unwrap();
+                relay.process.apply_queue.pass().await.unwrap();
                 if relay.database.row(JUDGING).await == "0" {
                     break;
                 }

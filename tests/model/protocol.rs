@@ -200,13 +200,13 @@ type Condition = fn(&Protocol, &World) -> bool;
 
 pub const PROMISES: [(&str, Condition); 10] = [
     ("what is committed is held", |_, world| is_held(world)),
-    ("at most one attempt is live, and of the generation in hand", |_, World { rows, .. }| {
+    ("at most one attempt is live, and of the current generation", |_, World { rows, .. }| {
         rows.live().count() <= 1 && rows.live().all(|at| rows.attempts[at].generation == rows.generation)
     }),
     ("a verdict takes effect once per generation, and never goes back", |_, world| {
         published_generations(world).is_sorted_by(|earlier, later| earlier < later)
     }),
-    ("what stands is what consumers are told", |_, world| {
+    ("the current verdict is the published one", |_, world| {
         world.rows.verdict.map(|(generation, _)| generation) == published_generations(world).last().copied()
     }),
     ("it is judged exactly when its generation's verdict stands", |_, World { rows, .. }| {

@@ -26,9 +26,9 @@ const DEATH: Left = Left { deaths: 1, ..NOTHING };
 const LOSS: Left = Left { losses: 1, ..NOTHING };
 
 const HELD: &str = "what is committed is held";
-const ONE_LIVE: &str = "at most one attempt is live, and of the generation in hand";
+const ONE_LIVE: &str = "at most one attempt is live, and of the current generation";
 const ONCE: &str = "a verdict takes effect once per generation, and never goes back";
-const PUBLISHED: &str = "what stands is what consumers are told";
+const PUBLISHED: &str = "the current verdict is the published one";
 const DEAD: &str = "it is parked for the death of its senders only if they died";
 const MINTED: &str = "only a rejudge mints a generation";
 const ORDER: &str = "events enter their stream in order, until Redis loses some";

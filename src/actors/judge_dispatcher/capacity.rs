@@ -5,7 +5,7 @@ use std::time::Duration;
 
 use tokio::time::Instant;
 
-use super::Desk;
+use super::DispatcherState;
 use crate::protocol::JudgeId;
 use crate::protocol::controller::limit::Room;
 use crate::protocol::controller::{Model, Time};
@@ -104,7 +104,7 @@ impl Places {
     }
 }
 
-impl Desk {
+impl DispatcherState {
     /// Stores what callbacks have shown in the model, then rereads the model, lanes and counts if they are due.
     pub(super) async fn refresh(&self) -> StoreResult<()> {
         if self.capacity.borrow().refresh_at.is_some_and(|at| Instant::now() < at) {

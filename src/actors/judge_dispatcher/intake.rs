@@ -5,7 +5,7 @@ use std::sync::Arc;
 use tokio::sync::mpsc;
 
 use super::capacity::Places;
-use super::{Batch, Desk};
+use super::{Batch, DispatcherState};
 use crate::store::lanes::Lane;
 use crate::stream::Entry;
 use crate::supervision::Progress;
@@ -16,35 +16,36 @@ const WORTHWHILE: usize = 8;
 const BATCH_MAX: usize = 64;
 
 /// One pass of the loop: reads a batch and queues it, to be handled concurrently with the next pass.
-pub(super) async fn pass(desk: &Desk, batches: &mpsc::Sender<Batch>) -> anyhow::Result<Progress> {
-    let Some(batch) = desk.take().await? else {
-        return Ok(if desk.engine.signals.lock().has_jobs { Progress::Done } else { Progress::Idle });
+pub(super) async fn pass(state: &DispatcherState, batches: &mpsc::Sender<Batch>) -> anyhow::Result<Progress> {
+    let Some(batch) = state.take().await? else {
+        return Ok(if state.engine.signals.lock().has_jobs { Progress::Done } else { Progress::Idle });
     };
     batches.send(batch).await.map_err(|_| anyhow::anyhow!("the batch handler has stopped"))?;
     Ok(Progress::More)
 }
 
-impl Desk {
+impl DispatcherState {
     /// Reads as many entries as there are permits for; none when there is nothing to do or nothing may be done.
     pub(super) async fn take(&self) -> anyhow::Result<Option<Batch>> {
         self.refresh().await?;
         let lanes: Vec<Lane> = self.capacity.borrow().lanes.iter().filter(|lane| !lane.paused).cloned().collect();
         let mut places = self.places(&lanes);
         places.total = places.total.min(self.free_permits());
-        let wanted = places.total;
-        if wanted == 0 || self.engine.signals.lock().turned_away().is_some() {
+        let requested = places.total;
+        if requested == 0 || self.engine.signals.lock().turned_away().is_some() {
             return Ok(None);
         }
-        let Ok(mut permits) = Arc::clone(&self.permits).try_acquire_many_owned(u32::try_from(wanted)?) else {
+        let Ok(mut permits) = Arc::clone(&self.permits).try_acquire_many_owned(u32::try_from(requested)?) else {
             return Ok(None);
         };
-        let own = if self.reread.get() { self.read_own(&lanes, wanted).await? } else { Vec::new() };
-        let entries = self.pick_up(if own.is_empty() { self.read_by_weight(&lanes, places).await? } else { own });
+        let own = if self.reread.get() { self.read_own(&lanes, requested).await? } else { Vec::new() };
+        let entries =
+            self.mark_in_flight(if own.is_empty() { self.read_by_weight(&lanes, places).await? } else { own });
         if entries.is_empty() {
             return Ok(None);
         }
         // Permits that found no entry are free again at once.
-        drop(permits.split(wanted.saturating_sub(entries.len())));
+        drop(permits.split(requested.saturating_sub(entries.len())));
         Ok(Some(Batch { entries, permits }))
     }
 
@@ -100,7 +101,7 @@ impl Desk {
         Ok(read?)
     }
 
-    async fn read_own(&self, lanes: &[Lane], wanted: usize) -> anyhow::Result<Vec<Entry>> {
+    async fn read_own(&self, lanes: &[Lane], requested: usize) -> anyhow::Result<Vec<Entry>> {
         for lane in lanes {
             let mut after = "0".to_owned();
             loop {
@@ -108,8 +109,9 @@ impl Desk {
                 let page = self.engine.streams.read_own(&self.engine.consumer(), &destination, &after, 200).await?;
                 let Some(last) = page.last() else { break };
                 after.clone_from(&last.id);
-                let in_hand = |entry: &Entry| self.in_hand.borrow().contains(&(entry.key.clone(), entry.id.clone()));
-                let found: Vec<Entry> = page.into_iter().filter(|entry| !in_hand(entry)).take(wanted).collect();
+                let in_flight =
+                    |entry: &Entry| self.in_flight.borrow().contains(&(entry.key.clone(), entry.id.clone()));
+                let found: Vec<Entry> = page.into_iter().filter(|entry| !in_flight(entry)).take(requested).collect();
                 if !found.is_empty() {
                     return Ok(found);
                 }

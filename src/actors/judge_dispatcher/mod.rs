@@ -46,7 +46,7 @@ pub fn supervised(poll: Duration) -> Result<CheckedPolicy, PolicyError> {
 /// The actor.
 pub struct JudgeDispatcher {
     handle: ActorHandle,
-    desk: Rc<Desk>,
+    state: Rc<DispatcherState>,
 }
 
 /// A batch in flight. It holds its permits until its outcomes are recorded.
@@ -57,7 +57,7 @@ struct Batch {
 
 /// The dispatcher's state, shared by its passes and batches on one thread. After a crash it is rebuilt from the pending
 /// list and the attempt rows.
-pub struct Desk {
+pub struct DispatcherState {
     engine: Arc<Engine>,
     controller: Controller,
     rules: Rules,
@@ -65,7 +65,7 @@ pub struct Desk {
     permits: Arc<Semaphore>,
     database_clock: Cell<Option<DatabaseClock>>,
     /// Entries in flight. Rereading the pending list must not handle them a second time.
-    in_hand: RefCell<HashSet<(String, String)>>,
+    in_flight: RefCell<HashSet<(String, String)>>,
     /// Whether this consumer's pending list must be reread: at start, and whenever entries were left in it.
     reread: Cell<bool>,
     /// How often entries were left in the pending list.
@@ -75,18 +75,18 @@ pub struct Desk {
     turns: RefCell<Turns>,
 }
 
-impl Desk {
+impl DispatcherState {
     /// Creates an empty state.
-    pub fn new(engine: Arc<Engine>, controller: Controller) -> Desk {
+    pub fn new(engine: Arc<Engine>, controller: Controller) -> DispatcherState {
         let pace = &engine.config.pace;
         let rules =
             Rules { instance: engine.instance, budget: pace.budget, retry: pace.retry, deadlines: pace.deadlines };
-        Desk {
+        DispatcherState {
             permits: Arc::new(Semaphore::new(engine.config.controller.concurrency)),
             controller,
             rules,
             database_clock: Cell::new(None),
-            in_hand: RefCell::new(HashSet::new()),
+            in_flight: RefCell::new(HashSet::new()),
             reread: Cell::new(true),
             left: Cell::new(0),
             capacity: RefCell::default(),
@@ -104,25 +104,25 @@ impl Desk {
     }
 
     /// Marks entries as in flight, and drops those that already are.
-    fn pick_up(&self, entries: Vec<Entry>) -> Vec<Entry> {
-        let (mut in_hand, mut capacity) = (self.in_hand.borrow_mut(), self.capacity.borrow_mut());
+    fn mark_in_flight(&self, entries: Vec<Entry>) -> Vec<Entry> {
+        let (mut in_flight, mut capacity) = (self.in_flight.borrow_mut(), self.capacity.borrow_mut());
         let fresh: Vec<Entry> =
-            entries.into_iter().filter(|entry| in_hand.insert((entry.key.clone(), entry.id.clone()))).collect();
+            entries.into_iter().filter(|entry| in_flight.insert((entry.key.clone(), entry.id.clone()))).collect();
         for entry in &fresh {
             capacity.take(&entry.key);
         }
         fresh
     }
 
-    fn put_down(&self, entry: &Entry) {
-        self.in_hand.borrow_mut().remove(&(entry.key.clone(), entry.id.clone()));
+    fn clear_in_flight(&self, entry: &Entry) {
+        self.in_flight.borrow_mut().remove(&(entry.key.clone(), entry.id.clone()));
     }
 }
 
 impl JudgeDispatcher {
     /// Creates the actor with an empty state.
     pub fn new(handle: ActorHandle, engine: Arc<Engine>, controller: Controller) -> JudgeDispatcher {
-        JudgeDispatcher { handle, desk: Rc::new(Desk::new(engine, controller)) }
+        JudgeDispatcher { handle, state: Rc::new(DispatcherState::new(engine, controller)) }
     }
 }
 
@@ -131,16 +131,16 @@ impl Actor for JudgeDispatcher {
 
     fn started(&mut self, ctx: &mut Self::Context) {
         // As many batches may wait as there are permits; the permits are what really bounds them.
-        let (batches, waiting) = mpsc::channel(self.desk.engine.config.controller.concurrency);
-        let (desk, handle) = (Rc::clone(&self.desk), self.handle.clone());
-        ctx.spawn(handle_batches(desk, handle, waiting).into_actor(self));
-        let desk = Rc::clone(&self.desk);
+        let (batches, waiting) = mpsc::channel(self.state.engine.config.controller.concurrency);
+        let (state, handle) = (Rc::clone(&self.state), self.handle.clone());
+        ctx.spawn(handle_batches(state, handle, waiting).into_actor(self));
+        let state = Rc::clone(&self.state);
         let handle = self.handle.clone();
         PassLoop::spawn(&self.handle, ctx, async move || {
-            let fault = desk.engine.signals.lock().turned_away().cloned();
+            let fault = state.engine.signals.lock().turned_away().cloned();
             METRICS.breaker_open.set(i64::from(fault.is_some()));
             handle.set_blocked_by(fault.as_ref().map(|fault| &*fault.cause));
-            intake::pass(&desk, &batches).await
+            intake::pass(&state, &batches).await
         });
     }
 }
@@ -148,27 +148,27 @@ impl Actor for JudgeDispatcher {
 impl Supervised for JudgeDispatcher {
     fn restarting(&mut self, _: &mut Self::Context) {
         // The entries that were in flight are still in this consumer's pending list.
-        let desk = &self.desk;
-        self.desk = Rc::new(Desk::new(Arc::clone(&desk.engine), desk.controller.clone()));
+        let state = &self.state;
+        self.state = Rc::new(DispatcherState::new(Arc::clone(&state.engine), state.controller.clone()));
     }
 }
 
 /// Handles batches concurrently, so that a slow POST holds only its own permit.
-async fn handle_batches(desk: Rc<Desk>, handle: ActorHandle, mut waiting: mpsc::Receiver<Batch>) {
-    let mut under_way = FuturesUnordered::new();
+async fn handle_batches(state: Rc<DispatcherState>, handle: ActorHandle, mut waiting: mpsc::Receiver<Batch>) {
+    let mut running = FuturesUnordered::new();
     loop {
         tokio::select! {
             batch = waiting.recv() => match batch {
                 Some(batch) => {
-                    let in_hand = handle.hold();
-                    under_way.push(desk.handle_batch(batch).map(|()| drop(in_hand)));
+                    let in_flight = handle.hold();
+                    running.push(state.handle_batch(batch).map(|()| drop(in_flight)));
                 }
                 None => break,
             },
-            Some(()) = under_way.next(), if !under_way.is_empty() => handle.wake(),
+            Some(()) = running.next(), if !running.is_empty() => handle.wake(),
         }
     }
-    while under_way.next().await.is_some() {}
+    while running.next().await.is_some() {}
 }
 
 impl Handler<Wake> for JudgeDispatcher {
@@ -183,13 +183,13 @@ impl Handler<Dispatch> for JudgeDispatcher {
     type Result = ResponseActFuture<Self, ()>;
 
     fn handle(&mut self, Dispatch(entries): Dispatch, _: &mut Self::Context) -> Self::Result {
-        let (desk, in_hand) = (Rc::clone(&self.desk), self.handle.hold());
+        let (state, in_flight) = (Rc::clone(&self.state), self.handle.hold());
         let work = async move {
-            let _in_hand = in_hand;
+            let _in_flight = in_flight;
             let count = u32::try_from(entries.len()).unwrap_or(1);
-            let Ok(permits) = Arc::clone(&desk.permits).acquire_many_owned(count).await else { return };
-            let entries = desk.pick_up(entries);
-            desk.handle_batch(Batch { entries, permits }).await;
+            let Ok(permits) = Arc::clone(&state.permits).acquire_many_owned(count).await else { return };
+            let entries = state.mark_in_flight(entries);
+            state.handle_batch(Batch { entries, permits }).await;
         };
         Box::pin(work.into_actor(self))
     }

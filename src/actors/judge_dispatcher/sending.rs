@@ -8,7 +8,7 @@ use futures_util::StreamExt;
 use futures_util::stream::FuturesUnordered;
 use tokio::time::Instant;
 
-use super::{Batch, Desk, NAME};
+use super::{Batch, DispatcherState, NAME};
 use crate::actors::{Engine, isolation};
 use crate::jitter;
 use crate::kill_point::KillPoint;
@@ -31,27 +31,29 @@ const RECORD_MAX: usize = 64;
 /// How long to wait for further outcomes before recording. They are not urgent: the jobs are already at the controller.
 const GATHER: Duration = Duration::from_millis(3);
 
-impl Desk {
+impl DispatcherState {
     /// Handles a batch completely. Entries that fail for an external reason stay pending and are read again.
     pub(super) async fn handle_batch(&self, batch: Batch) {
         let (Batch { entries, permits }, read_at) = (batch, Instant::now());
-        let _under_way = UnderWay::begin(&self.engine);
+        let _under_way = BatchInFlight::begin(&self.engine);
         let left_before = self.left.get();
         let mut requests = Vec::with_capacity(entries.len());
         let mut left = Vec::new();
         for entry in &entries {
             match JudgeRequested::read(entry) {
-                Ok(wanted) => {
+                Ok(requested) => {
                     if let Some(clock) = self.database_clock.get() {
-                        METRICS.stream_delay_seconds.observe(clock.since(wanted.occurred_ms).as_secs_f64());
+                        METRICS.stream_delay_seconds.observe(clock.since(requested.occurred_ms).as_secs_f64());
                     }
-                    requests.push((entry, request(entry, &wanted)));
+                    requests.push((entry, request(entry, &requested)));
                 }
                 Err(Undecodable::Newer(version)) => {
                     log::warn!("entry {} has schema version {version}: left for a newer process", entry.id);
                     left.push(entry);
                 }
-                Err(Undecodable::Broken(why)) => drop(self.bury(entry, "undecodable_entry", why, None).await),
+                Err(Undecodable::Broken(why)) => {
+                    drop(self.write_dead_letter(entry, "undecodable_entry", why, None).await)
+                }
             }
         }
         let begun = self.begin(&requests).await;
@@ -101,7 +103,7 @@ impl Desk {
         }
         // Entries left for a newer version stay marked as in flight. Otherwise rereading them would starve all other work.
         for entry in entries.iter().filter(|entry| !left.contains(entry)) {
-            self.put_down(entry);
+            self.clear_in_flight(entry);
         }
         if self.left.get() != left_before {
             // A concurrent reread skipped these entries because they were in flight, so another one is needed.
@@ -135,7 +137,9 @@ impl Desk {
         for (entry, request) in requests {
             all.push(match self.begin_caught(std::slice::from_ref(request)).await {
                 Ok(begun) => begun.into_iter().next(),
-                Err(StoreError::Refused(why)) => self.bury(entry, "attempt_refused", why, Some(request)).await,
+                Err(StoreError::Refused(why)) => {
+                    self.write_dead_letter(entry, "attempt_refused", why, Some(request)).await
+                }
                 Err(_) => {
                     self.leaves();
                     None
@@ -165,7 +169,7 @@ impl Desk {
         }
         let fault = if answer.needs_check() { self.fault_behind(&answer).await } else { None };
         let outcome = answer.outcome(fault.as_ref());
-        METRICS.dispatch_total.with_label_values(&[outcome_word(&outcome)]).inc();
+        METRICS.dispatch_total.with_label_values(&[outcome_name(&outcome)]).inc();
         (entry, Sent { judge_id, submission, generation, outcome, http_status, took })
     }
 
@@ -246,7 +250,7 @@ impl Desk {
     }
 
     /// Dead-letters an entry, parks its submission if that is known, and acks the entry. No attempt starts.
-    async fn bury(
+    async fn write_dead_letter(
         &self,
         entry: &Entry,
         cause_class: &'static str,
@@ -293,31 +297,31 @@ async fn gathered<'a>(
 }
 
 /// Counts a batch as in flight until it is dropped, so that the drain can wait for it.
-struct UnderWay<'a>(&'a Engine);
+struct BatchInFlight<'a>(&'a Engine);
 
-impl<'a> UnderWay<'a> {
-    fn begin(engine: &'a Engine) -> UnderWay<'a> {
+impl<'a> BatchInFlight<'a> {
+    fn begin(engine: &'a Engine) -> BatchInFlight<'a> {
         engine.dispatching.fetch_add(1, Ordering::Relaxed);
-        UnderWay(engine)
+        BatchInFlight(engine)
     }
 }
 
-impl Drop for UnderWay<'_> {
+impl Drop for BatchInFlight<'_> {
     fn drop(&mut self) {
         self.0.dispatching.fetch_sub(1, Ordering::Relaxed);
     }
 }
 
-fn request(entry: &Entry, wanted: &JudgeRequested) -> Request {
+fn request(entry: &Entry, requested: &JudgeRequested) -> Request {
     Request {
-        event_id: wanted.event_id,
-        submission: wanted.submission,
-        generation: wanted.generation,
+        event_id: requested.event_id,
+        submission: requested.submission,
+        generation: requested.generation,
         stream_id: entry.id.clone(),
     }
 }
 
-fn outcome_word(outcome: &SendOutcome) -> &'static str {
+fn outcome_name(outcome: &SendOutcome) -> &'static str {
     match outcome {
         SendOutcome::Accepted => "accepted",
         SendOutcome::Unknown(_) => "ambiguous",

@@ -35,7 +35,7 @@ const ASIDE: Duration = Duration::from_secs(60);
 /// State kept between passes. Losing it only repeats work.
 pub(super) struct Memory {
     /// The cursor of the scan over all submissions.
-    walked_to: Cell<Uuid>,
+    scanned_to: Cell<Uuid>,
     /// Submissions whose attempt could not be closed, and until when they are skipped.
     aside: RefCell<HashMap<SubmissionId, Instant>>,
     aside_for: Duration,
@@ -46,7 +46,7 @@ pub(super) struct Memory {
 impl Default for Memory {
     fn default() -> Memory {
         Memory {
-            walked_to: Cell::new(Uuid::nil()),
+            scanned_to: Cell::new(Uuid::nil()),
             aside: RefCell::default(),
             aside_for: ASIDE,
             has_outage: Cell::new(false),
@@ -87,14 +87,14 @@ pub(super) async fn look(engine: &Engine, memory: &Memory, listening_for: Durati
         );
     }
     let released = release_held(engine, &model).await?;
-    let (astray, next) = orphans::scan_submissions(&engine.pool, memory.walked_to.get(), UNCHANGED, PAGE).await?;
+    let (orphans, next) = orphans::scan_submissions(&engine.pool, memory.scanned_to.get(), UNCHANGED, PAGE).await?;
     let mut back = 0;
-    if !astray.is_empty() {
-        back = orphans::requeue_submissions(&engine.pool, &astray).await?;
+    if !orphans.is_empty() {
+        back = orphans::requeue_submissions(&engine.pool, &orphans).await?;
         found("astray", back);
         log::warn!("{NAME}: requeued {back} orphaned submissions");
     }
-    memory.walked_to.set(next);
+    memory.scanned_to.set(next);
     Ok(ended + released + back)
 }
 
@@ -160,7 +160,7 @@ async fn end_alone(engine: &Engine, memory: &Memory, one: &Job) -> StoreResult<u
     };
     memory.aside.borrow_mut().insert(one.submission, Instant::now() + memory.aside_for);
     match error {
-        StoreError::Refused(why) => bury(engine, one, why).await?,
+        StoreError::Refused(why) => write_dead_letter(engine, one, why).await?,
         error => log::warn!("{NAME}: attempt {} will be closed later: {}", one.judge_id, error.message()),
     }
     Ok(0)
@@ -173,7 +173,7 @@ async fn transaction(engine: &Engine, lost: &[Job]) -> StoreResult<usize> {
 }
 
 /// Writes one dead letter for each attempt, however often it is called.
-async fn bury(engine: &Engine, one: &Job, why: String) -> StoreResult<()> {
+async fn write_dead_letter(engine: &Engine, one: &Job, why: String) -> StoreResult<()> {
     log::error!("{NAME}: attempt {} cannot be closed and is dead-lettered: {why}", one.judge_id);
     let letter = DeadEntry {
         boundary: NAME,

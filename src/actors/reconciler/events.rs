@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use super::{Engine, NAME, PAGE, PAGES_MAX, UNDER_WAY, found};
+use super::{Engine, NAME, PAGE, PAGES_MAX, TRANSIT_TIME, found};
 use crate::store::clock;
 use crate::store::outbox::EVENTS;
 use crate::store::recovery::lost_events::{self, Sent};
@@ -27,7 +27,7 @@ pub(super) async fn is_current_master(engine: &Engine, history: Option<&str>) ->
 }
 
 /// Schedules a comparison of all recent events with the stream.
-pub(super) async fn suspect_loss(engine: &Engine) -> anyhow::Result<()> {
+pub(super) async fn schedule_comparison(engine: &Engine) -> anyhow::Result<()> {
     lost_events::rewind_mark(&engine.pool, engine.config.pace.events_resend).await?;
     stream_losses::record(&engine.pool, EVENTS, "stream").await?;
     Ok(())
@@ -41,7 +41,7 @@ pub(super) async fn check_stream(engine: &Engine, history: Option<&str>) -> anyh
     };
     let present = engine.streams.present(EVENTS, &[(&*oldest.stream_id, oldest.event_id)], history).await?;
     if present == [false] && engine.streams.events_are_untrimmed().await? {
-        suspect_loss(engine).await?;
+        schedule_comparison(engine).await?;
     }
     Ok(())
 }
@@ -92,7 +92,7 @@ pub(super) async fn compare(engine: &Engine, loss: &Loss, history: Option<&str>)
         if !absent.is_empty() {
             due += lost_events::requeue(&engine.pool, &absent).await?;
         }
-        lost_events::advance_mark(&engine.pool, newest, UNDER_WAY).await?;
+        lost_events::advance_mark(&engine.pool, newest, TRANSIT_TIME).await?;
         from = Some(newest);
         if sent.len() < usize::try_from(PAGE).unwrap_or(usize::MAX) {
             is_done = true;

@@ -9,8 +9,8 @@
 
 mod deadlines;
 mod events;
+mod orphaned;
 mod outbox;
-mod stranded;
 
 use std::cell::Cell;
 use std::sync::Arc;
@@ -35,7 +35,7 @@ const EVERY: Duration = Duration::from_secs(1);
 /// The same while no job is in flight and nothing is found.
 const EVERY_IDLE: Duration = Duration::from_secs(10);
 /// The time that a published row may need to be marked, read and given an attempt.
-const UNDER_WAY: Duration = Duration::from_secs(10);
+const TRANSIT_TIME: Duration = Duration::from_secs(10);
 /// The page size for published rows, and the number of pages per pass.
 const PAGE: i32 = 1_000;
 const PAGES_MAX: usize = 20;
@@ -144,7 +144,7 @@ async fn restore_streams(engine: &Engine) -> anyhow::Result<usize> {
         note(&loss.stream, repair(engine, &loss, history).await);
     }
     for destination in &lanes {
-        match look_up(engine, destination, UNDER_WAY).await {
+        match look_up(engine, destination, TRANSIT_TIME).await {
             Ok(0) => {}
             Ok(due) => {
                 count += due;
@@ -154,7 +154,7 @@ async fn restore_streams(engine: &Engine) -> anyhow::Result<usize> {
             Err(error) => note(destination, Err(error)),
         }
     }
-    note("of an attempt", stranded::rescue(engine).await.map(|stranded| count += stranded));
+    note("of an attempt", orphaned::rescue(engine).await.map(|orphaned| count += orphaned));
     failure.map_or(Ok(count), Err)
 }
 
@@ -167,7 +167,7 @@ async fn create_if_missing(engine: &Engine, destination: &str) -> anyhow::Result
         log::warn!("{NAME}: the {what} of {destination} is missing and is created");
         if (destination, what) == (RESULTS, "stream") {
             // Redis was probably flushed, and a consumer may have created an empty events stream already.
-            events::suspect_loss(engine).await?;
+            events::schedule_comparison(engine).await?;
         }
     }
     if destination == EVENTS {
@@ -194,25 +194,25 @@ async fn repair(engine: &Engine, loss: &Loss, history: Option<&str>) -> anyhow::
 async fn look_up(engine: &Engine, destination: &str, age: Duration) -> anyhow::Result<usize> {
     let (mut due, mut from, mut is_settled) = (0, None, true);
     for _ in 0..PAGES_MAX {
-        let suspects = lost_intents::unsettled(&engine.pool, destination, age, from, PAGE).await?;
-        let Some(newest) = suspects.last().map(|suspect| suspect.published_at) else { break };
-        let waiting: Vec<&PublishedIntent> = suspects.iter().filter(|suspect| suspect.is_waiting).collect();
-        let ids: Vec<_> = waiting.iter().map(|suspect| (&*suspect.stream_id, suspect.event_id)).collect();
+        let candidates = lost_intents::unsettled(&engine.pool, destination, age, from, PAGE).await?;
+        let Some(newest) = candidates.last().map(|candidate| candidate.published_at) else { break };
+        let waiting: Vec<&PublishedIntent> = candidates.iter().filter(|candidate| candidate.is_waiting).collect();
+        let ids: Vec<_> = waiting.iter().map(|candidate| (&*candidate.stream_id, candidate.event_id)).collect();
         let present = engine.streams.present(destination, &ids, None).await?;
         let (there, absent): (Vec<_>, Vec<_>) = waiting.into_iter().zip(present).partition(|(_, present)| *present);
-        let absent: Vec<&PublishedIntent> = absent.into_iter().map(|(suspect, _)| suspect).collect();
+        let absent: Vec<&PublishedIntent> = absent.into_iter().map(|(candidate, _)| candidate).collect();
         if !absent.is_empty() {
             due += lost_intents::requeue(&engine.pool, &absent).await?;
         }
         if is_settled && !age.is_zero() {
             // A delayed mark can still appear before a newer one, so only rows that are old enough count as settled.
             // The watermark stops at the first waiting row. Later rows are checked now, and again in the next pass.
-            let until = there.first().map_or(newest, |(suspect, _)| suspect.published_at);
+            let until = there.first().map_or(newest, |(candidate, _)| candidate.published_at);
             lost_intents::settle_until(&engine.pool, destination, until).await?;
             is_settled = there.is_empty();
         }
         from = Some(newest);
-        if suspects.len() < usize::try_from(PAGE).unwrap_or(usize::MAX) {
+        if candidates.len() < usize::try_from(PAGE).unwrap_or(usize::MAX) {
             break;
         }
     }

@@ -182,7 +182,7 @@ fn prepare(item: Next, patch: Option<&str>) -> Result<RejudgeItem, String> {
     let request = match (patch, item.body) {
         (Some(patch), Some(body)) => {
             let patched = Patch::parse(patch.as_bytes()).and_then(|patch| patch.apply(&body));
-            Some(patched.map_err(|problems| in_words(&problems))?)
+            Some(patched.map_err(|problems| describe(&problems))?)
         }
         _ => None,
     };
@@ -190,7 +190,7 @@ fn prepare(item: Next, patch: Option<&str>) -> Result<RejudgeItem, String> {
 }
 
 /// The first few problems; the rest is counted.
-fn in_words(problems: &[Problem]) -> String {
+fn describe(problems: &[Problem]) -> String {
     const SHOWN: usize = 5;
     let shown: Vec<String> = problems.iter().take(SHOWN).map(Problem::to_string).collect();
     let more = problems.len().saturating_sub(SHOWN);

@@ -6,7 +6,7 @@
 //! If it dies here: the finish is sent or delivered again, and the inbox and the submission's state make it harmless.
 //! Poison: a batch that fails is applied one by one; a finish that PostgreSQL refuses because of its data becomes a dead letter.
 
-mod spilled;
+mod buffered;
 mod transaction;
 
 use std::cell::{Cell, RefCell};
@@ -22,7 +22,7 @@ use futures_util::stream::FuturesUnordered;
 use tokio::sync::{Notify, oneshot};
 use tokio::time::Instant;
 
-pub(super) use self::spilled::from_stream;
+pub(super) use self::buffered::from_stream;
 use super::{ApplyResults, Effect, Engine, NotApplied, policy};
 use crate::kill_point::KillPoint;
 use crate::store::results::Incoming;
@@ -35,7 +35,7 @@ const AT_ONCE: usize = 2;
 /// A pass begins no transaction after this.
 const PASS: Duration = Duration::from_secs(1);
 /// The polling interval of the results stream.
-const SPILL_POLL: Duration = Duration::from_millis(500);
+const BUFFER_POLL: Duration = Duration::from_millis(500);
 /// Bodies in one transaction, bytes; a single one may be bigger.
 const BATCH_BYTES_MAX: usize = 16 * 1024 * 1024;
 
@@ -45,7 +45,7 @@ const START: &str = "0";
 /// Its supervision policy.
 pub fn supervised() -> Result<CheckedPolicy, PolicyError> {
     let mut policy = policy(NAME, Escalation::EndProcess);
-    policy.passes.idle = SPILL_POLL;
+    policy.passes.idle = BUFFER_POLL;
     policy.passes.idle_max = Duration::from_secs(1);
     // Enough for one body of 10 MiB: 5 s to read it, 15 s to apply it, and a test write after a timeout.
     policy.passes.limit = Duration::from_secs(30);
@@ -56,36 +56,36 @@ pub fn supervised() -> Result<CheckedPolicy, PolicyError> {
 /// The actor.
 pub struct ResultApplier {
     handle: ActorHandle,
-    bench: Rc<Bench>,
+    queue: Rc<ApplyQueue>,
 }
 
 type Answer = oneshot::Sender<Result<Vec<Effect>, NotApplied>>;
 
 /// The finishes that wait for the next transaction. Their senders or the stream still hold a copy.
-pub struct Bench {
+pub struct ApplyQueue {
     engine: Arc<Engine>,
-    queue: RefCell<VecDeque<(Vec<Incoming>, Answer)>>,
+    waiting: RefCell<VecDeque<(Vec<Incoming>, Answer)>>,
     /// Notified when a finish is queued.
     came: Notify,
-    spill_seen_at: RefCell<Option<Instant>>,
+    buffer_polled_at: RefCell<Option<Instant>>,
     /// The cursor for rereading this consumer's pending list; `None`: the reread is complete.
     reread_after: RefCell<Option<String>>,
     /// Some entries were read but not applied, so the pending list must be reread after the new entries.
     left_over: Cell<bool>,
     /// The number of entries per read. It halves after each failure, down to one: Redis cannot return 200 bodies of 10
     /// MiB in time, so that read would fail for ever.
-    spill_count: Cell<usize>,
+    read_count: Cell<usize>,
 }
 
-impl Bench {
+impl ApplyQueue {
     /// Creates an empty queue.
-    pub fn new(engine: Arc<Engine>) -> Bench {
-        Bench {
-            spill_count: Cell::new(engine.config.pace.batch),
+    pub fn new(engine: Arc<Engine>) -> ApplyQueue {
+        ApplyQueue {
+            read_count: Cell::new(engine.config.pace.batch),
             engine,
-            queue: RefCell::default(),
+            waiting: RefCell::default(),
             came: Notify::new(),
-            spill_seen_at: RefCell::default(),
+            buffer_polled_at: RefCell::default(),
             reread_after: RefCell::new(Some(START.to_owned())),
             left_over: Cell::default(),
         }
@@ -95,16 +95,16 @@ impl Bench {
     /// may hang for seconds.
     pub async fn pass(&self) -> anyhow::Result<Progress> {
         self.apply_what_waits().await?;
-        if !self.queue.borrow().is_empty() {
+        if !self.waiting.borrow().is_empty() {
             return Ok(Progress::More);
         }
-        let is_due = self.spill_seen_at.borrow().is_none_or(|at| at.elapsed() >= SPILL_POLL);
+        let is_due = self.buffer_polled_at.borrow().is_none_or(|at| at.elapsed() >= BUFFER_POLL);
         if !is_due {
             return Ok(Progress::Idle);
         }
         let has_looked = Notify::new();
         let look = async {
-            let progress = self.apply_spilled().await;
+            let progress = self.apply_buffered().await;
             has_looked.notify_one();
             progress
         };
@@ -124,18 +124,18 @@ impl Bench {
     /// the disk, but only for many finishes, because a small batch costs as much as a large one.
     async fn apply_what_waits(&self) -> anyhow::Result<()> {
         let until = Instant::now() + PASS;
-        let mut under_way = FuturesUnordered::new();
+        let mut running = FuturesUnordered::new();
         let mut failure = None;
         loop {
-            let is_worth_it = under_way.is_empty() || self.queue.borrow().len() >= self.engine.config.pace.batch / 2;
-            if failure.is_none() && is_worth_it && under_way.len() < AT_ONCE && Instant::now() < until {
+            let is_worth_it = running.is_empty() || self.waiting.borrow().len() >= self.engine.config.pace.batch / 2;
+            if failure.is_none() && is_worth_it && running.len() < AT_ONCE && Instant::now() < until {
                 let waiting = self.take();
                 if !waiting.is_empty() {
-                    under_way.push(self.apply_waiting(waiting));
+                    running.push(self.apply_waiting(waiting));
                 }
             }
             tokio::select! {
-                ended = under_way.next() => match ended {
+                ended = running.next() => match ended {
                     Some(ended) => failure = failure.or(ended.err()),
                     None => return failure.map_or(Ok(()), Err),
                 },
@@ -145,7 +145,7 @@ impl Bench {
     }
 
     fn take(&self) -> Vec<(Vec<Incoming>, Answer)> {
-        let mut queue = self.queue.borrow_mut();
+        let mut queue = self.waiting.borrow_mut();
         let (mut taken, mut count, mut bytes) = (Vec::new(), 0, 0);
         while let Some((next, answer)) = queue.pop_front() {
             if answer.is_closed() {
@@ -178,7 +178,11 @@ impl Bench {
                 for (size, answer) in sizes.into_iter().zip(answers) {
                     let own: Option<Vec<Effect>> = effects.by_ref().take(size).collect();
                     // A caller that has timed out gets no answer; the effect is committed anyway.
-                    drop(answer.send(own.ok_or_else(|| NotApplied("this finish failed while others succeeded".to_owned()))));
+                    drop(
+                        answer.send(
+                            own.ok_or_else(|| NotApplied("this finish failed while others succeeded".to_owned())),
+                        ),
+                    );
                 }
                 Ok(())
             }
@@ -195,7 +199,7 @@ impl Bench {
 impl ResultApplier {
     /// An actor with an empty queue.
     pub fn new(handle: ActorHandle, engine: Arc<Engine>) -> ResultApplier {
-        ResultApplier { handle, bench: Rc::new(Bench::new(engine)) }
+        ResultApplier { handle, queue: Rc::new(ApplyQueue::new(engine)) }
     }
 }
 
@@ -203,15 +207,15 @@ impl Actor for ResultApplier {
     type Context = Context<Self>;
 
     fn started(&mut self, ctx: &mut Self::Context) {
-        let bench = Rc::clone(&self.bench);
-        PassLoop::spawn(&self.handle, ctx, async move || bench.pass().await);
+        let queue = Rc::clone(&self.queue);
+        PassLoop::spawn(&self.handle, ctx, async move || queue.pass().await);
     }
 }
 
 impl Supervised for ResultApplier {
     fn restarting(&mut self, _: &mut Self::Context) {
         // Waiting callers get no answer, so they retry or buffer their finishes.
-        self.bench = Rc::new(Bench::new(Arc::clone(&self.bench.engine)));
+        self.queue = Rc::new(ApplyQueue::new(Arc::clone(&self.queue.engine)));
     }
 }
 
@@ -220,15 +224,15 @@ impl Handler<ApplyResults> for ResultApplier {
 
     fn handle(&mut self, ApplyResults { incoming, limit }: ApplyResults, _: &mut Self::Context) -> Self::Result {
         let (answer, answered) = oneshot::channel();
-        self.bench.queue.borrow_mut().push_back((incoming, answer));
-        self.bench.came.notify_one();
+        self.queue.waiting.borrow_mut().push_back((incoming, answer));
+        self.queue.came.notify_one();
         self.handle.wake();
         // Callbacks are accepted until the end of the drain. The loop has stopped by then, so each message runs its own
         // transaction.
-        let alone = self.handle.draining().then(|| Rc::clone(&self.bench));
+        let alone = self.handle.draining().then(|| Rc::clone(&self.queue));
         let answered = async move {
-            if let Some(bench) = alone
-                && let Err(error) = bench.apply_what_waits().await
+            if let Some(queue) = alone
+                && let Err(error) = queue.apply_what_waits().await
             {
                 log::debug!("{NAME}: while draining: {error}");
             }
@@ -238,7 +242,9 @@ impl Handler<ApplyResults> for ResultApplier {
             // Times out together with the sender, which buffers the finish or receives it again. So nothing piles up
             // during an outage.
             match tokio::time::timeout(limit, answered).await {
-                Ok(answer) => answer.unwrap_or_else(|_| Err(NotApplied("ResultApplier restarted while applying it".to_owned()))),
+                Ok(answer) => {
+                    answer.unwrap_or_else(|_| Err(NotApplied("ResultApplier restarted while applying it".to_owned())))
+                }
                 Err(_) => Err(NotApplied(format!("timed out after {limit:?}"))),
             }
         };

@@ -5,7 +5,7 @@ use std::time::Duration;
 
 use tokio::time::Instant;
 
-use super::{Bench, Effect, NAME};
+use super::{ApplyQueue, Effect, NAME};
 use crate::actors::isolation;
 use crate::jitter;
 use crate::protocol::submission::Applied;
@@ -19,7 +19,7 @@ const TRANSACTION_LIMIT: Duration = Duration::from_secs(5);
 /// The limit grows by a second per MiB, up to this maximum, which fits into a pass.
 const TRANSACTION_LIMIT_MAX: Duration = Duration::from_secs(15);
 
-impl Bench {
+impl ApplyQueue {
     fn rules(&self) -> Rules {
         let pace = &self.engine.config.pace;
         Rules { budget: pace.budget, retry: pace.retry, streak_max: pace.streak_max }
@@ -43,9 +43,9 @@ impl Bench {
     async fn apply_alone(&self, incoming: &Incoming) -> StoreResult<Option<Effect>> {
         match self.transaction(std::slice::from_ref(incoming)).await {
             Err(StoreError::Refused(why)) => {
-                self.bury(incoming, why).await?;
-                METRICS.results_total.with_label_values(&[Effect::Buried.disposition()]).inc();
-                Ok(Some(Effect::Buried))
+                self.write_dead_letter(incoming, why).await?;
+                METRICS.results_total.with_label_values(&[Effect::DeadLettered.disposition()]).inc();
+                Ok(Some(Effect::DeadLettered))
             }
             Err(error) if !error.is_outage() => {
                 log::warn!(
@@ -105,7 +105,7 @@ impl Bench {
 
     /// Writes one dead letter per finish, however often and by whichever path it arrives. It is written even if the
     /// submission cannot be parked; the attempt's deadline then causes a new judging.
-    async fn bury(&self, incoming: &Incoming, why: String) -> StoreResult<()> {
+    async fn write_dead_letter(&self, incoming: &Incoming, why: String) -> StoreResult<()> {
         log::error!("{NAME}: the finish of attempt {} is a dead letter: {why}", incoming.judge_id);
         let letter = DeadEntry {
             boundary: NAME,

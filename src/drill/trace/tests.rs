@@ -105,7 +105,7 @@ fn what_can_have_happened_is_replayed_to_its_last_step() {
 }
 
 #[test]
-fn moments_of_one_transaction_may_be_read_in_any_order() {
+fn timestamps_of_one_transaction_may_be_read_in_any_order() {
     let mut history = history();
     // A microsecond is all that lies between them, or nothing.
     for row in &mut history.outbox {

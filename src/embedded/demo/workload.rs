@@ -231,6 +231,6 @@ mod tests {
         let parked = |planned: &&Planned| planned.expected == Expected::Parked;
         assert_eq!(story.iter().filter(parked).count(), 2);
         assert_eq!(story.iter().skip(with_judge_failures(200)).filter(parked).count(), 0);
-        assert_eq!(plan(200, 7, false).iter().filter(parked).count(), 0, "only if it is wished");
+        assert_eq!(plan(200, 7, false).iter().filter(parked).count(), 0, "only if it is requested");
     }
 }

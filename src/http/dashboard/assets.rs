@@ -8,6 +8,7 @@ use sha2::{Digest, Sha256};
 
 use super::super::error::ApiError;
 
+/// Name in the URL, content type and text. The names stay the same across versions, for rolling updates.
 const FILES: [(&str, &str, &str); 3] = [
     ("desk.js", "text/javascript; charset=utf-8", include_str!("assets/dashboard.js")),
     ("desk.css", "text/css; charset=utf-8", include_str!("assets/dashboard.css")),

@@ -99,7 +99,7 @@ impl Facts {
     /// The replicas that send no job, and why.
     fn blocked_replicas(&self) -> impl Iterator<Item = (&str, &str)> {
         self.processes.iter().filter_map(|process| {
-            let why = process.actors.iter().find_map(|actor| actor.hindrance.as_deref())?;
+            let why = process.actors.iter().find_map(|actor| actor.blocked_by.as_deref())?;
             Some((process.hostname.as_str(), why))
         })
     }

@@ -31,8 +31,8 @@ pub struct ActorSnapshot {
     /// What it is waiting for.
     pub waits_for: String,
     /// The external problem that blocks it, if any.
-    #[serde(default)]
-    pub hindrance: Option<String>,
+    #[serde(default, rename = "hindrance")]
+    pub blocked_by: Option<String>,
     /// Restarts since its replica started, including those that an operator requested.
     pub restarts: u64,
     /// Its last failure, if it ever failed.

@@ -52,7 +52,7 @@ fn each_wrong_setting_is_named() {
     on_relay(Options::default(), async |relay| {
         relay.submit("// verdict: ac").await;
         relay.publish().await;
-        relay.desk_towards(&format!("http://{}/v1", relay.fake.address())).pass().await.unwrap();
+        relay.dispatcher_state_for(&format!("http://{}/v1", relay.fake.address())).pass().await.unwrap();
         assert!(problems(relay).await.contains("has no route /v1/judges"));
     });
 }

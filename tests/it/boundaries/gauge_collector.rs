@@ -59,14 +59,14 @@ fn a_submission_is_counted_once_wherever_it_waits() {
 }
 
 /// What was committed, and the sum of where everything is.
-async fn books(relay: &Relay) -> [i64; 2] {
-    let books = reconciliation::read(&relay.engine().pool).await.unwrap();
-    let ended = books.judged + books.parked + books.cancelled + books.removed;
-    [books.committed, ended + books.waiting + books.at_controller]
+async fn counts(relay: &Relay) -> [i64; 2] {
+    let counts = reconciliation::read(&relay.engine().pool).await.unwrap();
+    let ended = counts.judged + counts.parked + counts.cancelled + counts.removed;
+    [counts.committed, ended + counts.waiting + counts.at_controller]
 }
 
 #[test]
-fn the_ledger_is_even_wherever_submissions_are_and_shows_each_hole() {
+fn the_counts_reconcile_wherever_submissions_are_and_show_each_hole() {
     on_relay(Options::default(), async |relay| {
         hold_judging(relay);
         let other = relay.send("// verdict: ac").await;
@@ -75,7 +75,7 @@ fn the_ledger_is_even_wherever_submissions_are_and_shows_each_hole() {
         relay.database.park(parked).await;
         let cancelled = relay.submit("// verdict: ac").await;
         relay.database.cancel(cancelled).await;
-        assert_eq!(books(relay).await, [4, 4]);
+        assert_eq!(counts(relay).await, [4, 4]);
         let metrics = Metrics::fresh();
         collect(relay.engine(), &metrics).await.unwrap();
         assert_eq!(lines(&metrics, "ledger{entry=\"committed"), ["ledger{entry=\"committed\"} 4"]);
@@ -83,17 +83,17 @@ fn the_ledger_is_even_wherever_submissions_are_and_shows_each_hole() {
 
         let (one, other) = (one.0, other.0);
         relay.database.execute(&format!("delete from outbox_events where aggregate_id = '{one}'")).await;
-        assert_eq!(books(relay).await, [4, 3], "nothing asks for its judging any more");
+        assert_eq!(counts(relay).await, [4, 3], "nothing asks for its judging any more");
         relay.database.execute(&format!("delete from judge_attempts where submission_id = '{other}'")).await;
-        assert_eq!(books(relay).await, [4, 2], "nobody waits for its result any more");
+        assert_eq!(counts(relay).await, [4, 2], "nobody waits for its result any more");
         reconciliation::fold(&relay.engine().pool, 100).await.unwrap();
         assert_eq!(relay.database.row("select count(*) from ledger_moves").await, "0");
-        assert_eq!(books(relay).await, [4, 2], "the same, folded");
+        assert_eq!(counts(relay).await, [4, 2], "the same, folded");
         relay.database.execute(&format!("delete from submissions where id = '{}'", parked.0)).await;
-        assert_eq!(books(relay).await, [4, 1], "what is gone without a sweep is missing");
+        assert_eq!(counts(relay).await, [4, 1], "what is gone without a sweep is missing");
         relay.database.execute("update submissions set updated_at = updated_at - interval '2 minutes'").await;
         relay.reconcile().await;
-        assert_eq!(books(relay).await, [4, 3], "the Reconciler has found the two that are there");
+        assert_eq!(counts(relay).await, [4, 3], "the Reconciler has found the two that are there");
     });
 }
 
@@ -117,7 +117,7 @@ fn a_lost_entry_and_its_new_intent_are_one_submission_and_a_paused_lane_s_wait_i
 }
 
 #[test]
-fn backlogs_streams_attempts_letters_and_quarantine_are_shown_and_what_is_over_is_not() {
+fn backlogs_streams_attempts_dead_letters_and_quarantine_are_shown_and_what_is_over_is_not() {
     on_relay(Options::default(), async |relay| {
         hold_judging(relay);
         let metrics = Metrics::fresh();

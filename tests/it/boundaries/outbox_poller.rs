@@ -75,7 +75,7 @@ fn a_paused_lane_is_neither_claimed_nor_dispatched_and_goes_on_when_it_is_resume
             "one entry lies in the paused lane's stream, one row in its backlog"
         );
         relay.database.execute("update lanes set paused = false").await;
-        relay.process.desk = relay.process.fresh_desk();
+        relay.process.dispatcher_state = relay.process.fresh_dispatcher_state();
         relay.run_until_settled().await;
     });
 }

@@ -2,7 +2,7 @@
 
 use judge_relay::protocol::{CallbackKind, Generation, JudgeId, SubmissionId};
 use judge_relay::store::attempts::ToSend;
-use judge_relay::stream::SpilledFinish;
+use judge_relay::stream::BufferedFinish;
 use judge_relay::supervision::Progress;
 
 use crate::harness::database::connect;
@@ -41,14 +41,14 @@ async fn at_controller(relay: &Relay) -> ToSend {
 }
 
 /// Puts a finish into the stream where finishes wait for PostgreSQL.
-async fn spill(relay: &Relay, attempt: &ToSend, kind: &str) {
-    let finish = SpilledFinish {
+async fn buffer_finish(relay: &Relay, attempt: &ToSend, kind: &str) {
+    let finish = BufferedFinish {
         submission: attempt.submission,
         generation: attempt.generation,
         judge_id: attempt.judge_id,
         body: finish_body(&[kind; CASES]).into(),
     };
-    relay.engine().streams.spill(&finish, 1_000).await.unwrap();
+    relay.engine().streams.buffer_finish(&finish, 1_000).await.unwrap();
 }
 
 /// Entries in the stream, and how many of them somebody holds.
@@ -59,12 +59,12 @@ async fn waiting(relay: &Relay) -> (u64, u64) {
 
 /// Completes the initial reread of the pending list, so that the next pass reads new entries.
 async fn started(relay: &Relay) {
-    assert_eq!(relay.process.bench.pass().await.unwrap(), Progress::More);
+    assert_eq!(relay.process.apply_queue.pass().await.unwrap(), Progress::More);
 }
 
 /// Passes until there is nothing more to do at once.
 async fn passes(relay: &Relay) {
-    while relay.process.bench.pass().await.unwrap() == Progress::More {}
+    while relay.process.apply_queue.pass().await.unwrap() == Progress::More {}
 }
 
 /// The stream may be looked at again.
@@ -94,8 +94,8 @@ async fn is(relay: &Relay, id: SubmissionId, expected: &str) {
 fn finishes_that_waited_are_applied_together_and_acked() {
     on_relay(Options::default(), async |relay| {
         let attempts = [at_controller(relay).await, at_controller(relay).await];
-        spill(relay, &attempts[0], "Accepted").await;
-        spill(relay, &attempts[1], "WrongAnswer").await;
+        buffer_finish(relay, &attempts[0], "Accepted").await;
+        buffer_finish(relay, &attempts[1], "WrongAnswer").await;
         assert_eq!(waiting(relay).await, (2, 0));
         passes(relay).await;
         assert_eq!(waiting(relay).await, (0, 0));
@@ -107,26 +107,26 @@ fn finishes_that_waited_are_applied_together_and_acked() {
 }
 
 #[test]
-fn a_finish_that_is_refused_is_one_letter_however_it_comes_and_its_neighbours_are_applied() {
+fn a_finish_that_is_refused_is_one_dead_letter_however_it_comes_and_its_neighbours_are_applied() {
     on_relay(Options::default(), async |relay| {
         let (good, bad) = (at_controller(relay).await, at_controller(relay).await);
         let check = "alter table results add constraint no check (submission_id <> ";
         relay.database.execute(&format!("{check}'{}')", bad.submission.0)).await;
-        spill(relay, &bad, "Accepted").await;
-        spill(relay, &good, "Accepted").await;
+        buffer_finish(relay, &bad, "Accepted").await;
+        buffer_finish(relay, &good, "Accepted").await;
         passes(relay).await;
         is(relay, good.submission, "judged 1 accepted").await;
         is(relay, bad.submission, "parked 1 ∅").await;
         assert_eq!(waiting(relay).await, (0, 0));
         assert_eq!(relay.database.row(REFUSED).await, "result_refused callback t t");
         // The same again, by both ways.
-        spill(relay, &bad, "Accepted").await;
+        buffer_finish(relay, &bad, "Accepted").await;
         passes(relay).await;
-        let again = relay.process.bench.apply(&[finish(&bad, "Accepted")]).await.unwrap();
-        assert_eq!(again, [Some(judge_relay::actors::Effect::Buried)]);
+        let again = relay.process.apply_queue.apply(&[finish(&bad, "Accepted")]).await.unwrap();
+        assert_eq!(again, [Some(judge_relay::actors::Effect::DeadLettered)]);
         assert_eq!(relay.database.row(LETTERS).await, "1");
         // Another body is another one.
-        relay.process.bench.apply(&[finish(&bad, "WrongAnswer")]).await.unwrap();
+        relay.process.apply_queue.apply(&[finish(&bad, "WrongAnswer")]).await.unwrap();
         assert_eq!(relay.database.row(LETTERS).await, "2");
         relay.run_until_settled().await;
     });
@@ -137,14 +137,14 @@ fn a_finish_that_a_trigger_refuses_holds_up_nobody_and_is_a_dead_letter_at_once(
     on_relay(Options::default(), async |relay| {
         let (good, bad) = (at_controller(relay).await, at_controller(relay).await);
         raise(relay, "results", "P0001", &format!("new.submission_id = '{}'", bad.submission.0)).await;
-        spill(relay, &bad, "Accepted").await;
-        spill(relay, &good, "Accepted").await;
+        buffer_finish(relay, &bad, "Accepted").await;
+        buffer_finish(relay, &good, "Accepted").await;
         passes(relay).await;
         is(relay, good.submission, "judged 1 accepted").await;
         assert_eq!(waiting(relay).await, (0, 0));
         assert_eq!(relay.database.row(LETTERS).await, "1");
         let later = at_controller(relay).await;
-        spill(relay, &later, "Accepted").await;
+        buffer_finish(relay, &later, "Accepted").await;
         passes_until(relay, "select count(verdict) from submissions", "2").await;
         is(relay, later.submission, "judged 1 accepted").await;
         is(relay, bad.submission, "parked 1 ∅").await;
@@ -160,11 +160,11 @@ fn a_temporary_refusal_is_never_a_dead_letter_however_often_others_get_through()
         raise(relay, "results", "40P01", &format!("new.submission_id = '{}'", attempt.submission.0)).await;
         for _ in 0..6 {
             let finishes = [finish(&attempt, "Accepted"), finish(&at_controller(relay).await, "Accepted")];
-            let applied = relay.process.bench.apply(&finishes).await.unwrap();
+            let applied = relay.process.apply_queue.apply(&finishes).await.unwrap();
             assert!(matches!(applied[..], [None, Some(_)]), "{applied:?}");
         }
         relay.database.execute("drop trigger fails on results").await;
-        relay.process.bench.apply(&[finish(&attempt, "Accepted")]).await.unwrap();
+        relay.process.apply_queue.apply(&[finish(&attempt, "Accepted")]).await.unwrap();
         is(relay, attempt.submission, "judged 1 accepted").await;
         assert_eq!(relay.database.row(LETTERS).await, "0");
         relay.run_until_settled().await;
@@ -172,13 +172,13 @@ fn a_temporary_refusal_is_never_a_dead_letter_however_often_others_get_through()
 }
 
 #[test]
-fn when_every_finish_fails_for_no_reason_none_is_buried() {
+fn when_every_finish_fails_for_no_reason_none_is_dead_lettered() {
     on_relay(Options::default(), async |relay| {
         raise(relay, "results", "XX000", "true").await;
         let mut attempts = Vec::new();
         for _ in 0..5 {
             attempts.push(at_controller(relay).await);
-            spill(relay, attempts.last().unwrap(), "Accepted").await;
+            buffer_finish(relay, attempts.last().unwrap(), "Accepted").await;
         }
         for _ in 0..6 {
             passes(relay).await;
@@ -194,12 +194,12 @@ fn when_every_finish_fails_for_no_reason_none_is_buried() {
 }
 
 #[test]
-fn a_submission_that_cannot_even_be_parked_does_not_keep_its_finish_from_being_buried() {
+fn a_submission_that_cannot_even_be_parked_does_not_keep_its_finish_from_being_dead_lettered() {
     on_relay(Options::default(), async |relay| {
         let (good, bad) = (at_controller(relay).await, at_controller(relay).await);
         raise(relay, "submissions", "P0001", &format!("new.id = '{}'", bad.submission.0)).await;
-        spill(relay, &bad, "Accepted").await;
-        spill(relay, &good, "Accepted").await;
+        buffer_finish(relay, &bad, "Accepted").await;
+        buffer_finish(relay, &good, "Accepted").await;
         passes_until(relay, LETTERS, "1").await;
         assert_eq!(relay.database.row(REFUSED).await, "result_refused callback t f");
         is(relay, good.submission, "judged 1 accepted").await;
@@ -216,11 +216,11 @@ fn a_submission_that_somebody_has_locked_holds_up_its_own_finish_alone() {
         let lock = format!("begin; select id from submissions where id = '{}' for update", locked.submission.0);
         other.batch_execute(&lock).await.unwrap();
         let batch = [finish(&locked, "Accepted"), finish(&good, "Accepted")];
-        let applied = relay.process.bench.apply(&batch).await.unwrap();
+        let applied = relay.process.apply_queue.apply(&batch).await.unwrap();
         assert!(applied[0].is_none() && applied[1].is_some(), "{applied:?}");
         is(relay, good.submission, "judged 1 accepted").await;
         other.batch_execute("commit").await.unwrap();
-        relay.process.bench.apply(&batch[..1]).await.unwrap();
+        relay.process.apply_queue.apply(&batch[..1]).await.unwrap();
         is(relay, locked.submission, "judged 1 accepted").await;
         assert_eq!(relay.database.row(LETTERS).await, "0");
         relay.run_until_settled().await;
@@ -237,7 +237,7 @@ fn an_entry_of_a_newer_version_and_a_broken_one_stand_in_nobodys_way() {
             let _: String = redis::cmd("XADD").arg(key).arg("*").arg(&fields).query_async(&mut redis).await.unwrap();
         }
         let good = at_controller(relay).await;
-        spill(relay, &good, "Accepted").await;
+        buffer_finish(relay, &good, "Accepted").await;
         passes(relay).await;
         is(relay, good.submission, "judged 1 accepted").await;
         assert_eq!(waiting(relay).await, (1, 1), "it waits for a newer process");
@@ -245,7 +245,7 @@ fn an_entry_of_a_newer_version_and_a_broken_one_stand_in_nobodys_way() {
         // A restart meets it first, and continues behind it.
         relay.restart_actors().await;
         let later = at_controller(relay).await;
-        spill(relay, &later, "Accepted").await;
+        buffer_finish(relay, &later, "Accepted").await;
         passes(relay).await;
         is(relay, later.submission, "judged 1 accepted").await;
         assert_eq!(waiting(relay).await, (1, 1));
@@ -253,19 +253,19 @@ fn an_entry_of_a_newer_version_and_a_broken_one_stand_in_nobodys_way() {
 }
 
 #[test]
-fn with_postgresql_away_nothing_is_acked_nor_suspected() {
+fn with_postgresql_away_nothing_is_acked_nor_dead_lettered() {
     for hangs in [false, true] {
         on_relay(Options::default(), async |relay| {
             started(relay).await;
             let attempt = at_controller(relay).await;
-            spill(relay, &attempt, "Accepted").await;
+            buffer_finish(relay, &attempt, "Accepted").await;
             if hangs {
                 relay.postgresql.hang()
             } else {
                 relay.postgresql.cut()
             }
             for _ in 0..if hangs { 1 } else { 5 } {
-                assert!(relay.process.bench.pass().await.is_err());
+                assert!(relay.process.apply_queue.pass().await.is_err());
             }
             assert_eq!(waiting(relay).await, (1, 1));
             relay.postgresql.restore();
@@ -280,19 +280,19 @@ fn with_postgresql_away_nothing_is_acked_nor_suspected() {
 fn with_redis_away_what_needs_only_postgresql_is_applied() {
     for hangs in [false, true] {
         on_relay(Options::default(), async |relay| {
-            let (direct, spilled) = (at_controller(relay).await, at_controller(relay).await);
-            spill(relay, &spilled, "WrongAnswer").await;
+            let (direct, buffered) = (at_controller(relay).await, at_controller(relay).await);
+            buffer_finish(relay, &buffered, "WrongAnswer").await;
             if hangs {
                 relay.redis.hang()
             } else {
                 relay.redis.cut()
             }
-            assert_eq!(relay.process.bench.pass().await.unwrap(), Progress::Idle, "no error of this actor");
-            relay.process.bench.apply(&[finish(&direct, "Accepted")]).await.unwrap();
+            assert_eq!(relay.process.apply_queue.pass().await.unwrap(), Progress::Idle, "no error of this actor");
+            relay.process.apply_queue.apply(&[finish(&direct, "Accepted")]).await.unwrap();
             is(relay, direct.submission, "judged 1 accepted").await;
             relay.redis.restore();
             relay.run_until_settled().await;
-            is(relay, spilled.submission, "judged 1 wrong_answer").await;
+            is(relay, buffered.submission, "judged 1 wrong_answer").await;
         });
     }
 }
@@ -306,18 +306,18 @@ fn after_looks_that_ended_badly_fewer_entries_are_read_at_once() {
         let mut attempts = Vec::new();
         for _ in 0..5 {
             attempts.push(at_controller(relay).await);
-            spill(relay, &attempts[attempts.len() - 1], "Accepted").await;
+            buffer_finish(relay, &attempts[attempts.len() - 1], "Accepted").await;
         }
         started(relay).await;
         relay.postgresql.cut();
         for _ in 0..2 {
-            assert!(relay.process.bench.pass().await.is_err(), "they are read, and cannot be applied");
+            assert!(relay.process.apply_queue.pass().await.is_err(), "they are read, and cannot be applied");
         }
         relay.postgresql.restore();
         let mut left = vec![5];
         while left[left.len() - 1] > 0 {
             // The first may still meet a broken connection.
-            relay.process.bench.pass().await.ok();
+            relay.process.apply_queue.pass().await.ok();
             left.push(waiting(relay).await.0);
             left.dedup();
         }
@@ -331,10 +331,10 @@ fn with_redis_gone_before_the_ack_the_finish_is_met_again_and_has_no_second_effe
     on_relay(Options::default(), async |relay| {
         started(relay).await;
         let attempt = at_controller(relay).await;
-        spill(relay, &attempt, "Accepted").await;
+        buffer_finish(relay, &attempt, "Accepted").await;
         let other = connect(&relay.database.stores.database_url).await;
         other.batch_execute("begin; select id from submissions for update").await.unwrap();
-        let mut pass = Box::pin(relay.process.bench.pass());
+        let mut pass = Box::pin(relay.process.apply_queue.pass());
         let waits =
             "select count(*) > 0 from pg_stat_activity where wait_event_type = 'Lock' and datname = current_database()";
         tokio::select! {
@@ -345,14 +345,14 @@ fn with_redis_gone_before_the_ack_the_finish_is_met_again_and_has_no_second_effe
         other.batch_execute("commit").await.unwrap();
         assert!(pass.await.is_err(), "applied, and not acked");
         is(relay, attempt.submission, "judged 1 accepted").await;
-        assert_eq!(waiting_past_the_cable(relay).await, 1);
+        assert_eq!(waiting_without_proxy(relay).await, 1);
         relay.redis.restore();
         relay.run_until_settled().await;
         assert_eq!(relay.database.row("select submits, accepts from user_stats_now").await, "1 1");
     });
 }
 
-async fn waiting_past_the_cable(relay: &Relay) -> u64 {
+async fn waiting_without_proxy(relay: &Relay) -> u64 {
     let key = relay.engine().streams.results_key();
     redis::cmd("XLEN").arg(key).query_async(&mut relay.raw_redis().await).await.unwrap()
 }
@@ -366,7 +366,7 @@ fn a_crash_at_any_await_of_a_pass_is_survived_by_the_same_process_and_by_another
             started(relay).await;
             for kind in ["Accepted", "SystemError"] {
                 let attempt = at_controller(relay).await;
-                spill(relay, &attempt, kind).await;
+                buffer_finish(relay, &attempt, kind).await;
             }
             relay.database.execute("update judge_requests set body = replace(body, 'never', 'ac')").await;
             // Also while it is what was read before that is applied.
@@ -378,7 +378,7 @@ fn a_crash_at_any_await_of_a_pass_is_survived_by_the_same_process_and_by_another
                 assert_eq!(delivered.len(), 2);
                 relay.restart_actors().await;
             }
-            let done = polled(relay.process.bench.pass(), polls).await;
+            let done = polled(relay.process.apply_queue.pass(), polls).await;
             if polls % 2 == 0 {
                 relay.die().await
             } else {

@@ -33,7 +33,7 @@ const SIDES: &str = "select hostname from instances where hostname in ('younger'
                      union all select stream from stream_losses where stream in ('younger', 'older') order by 1";
 
 #[test]
-fn what_is_older_than_its_keeping_time_goes_and_what_is_younger_stays() {
+fn what_is_older_than_its_retention_period_goes_and_what_is_younger_stays() {
     on_relay(Options::default(), async |relay| {
         rows_on_both_sides(relay).await;
         assert_eq!(pass(relay.engine()).await.unwrap(), Progress::More);
@@ -44,7 +44,7 @@ fn what_is_older_than_its_keeping_time_goes_and_what_is_younger_stays() {
 }
 
 #[test]
-fn a_pass_removes_no_more_than_a_batch_and_the_next_one_goes_on() {
+fn a_pass_removes_no_more_than_a_batch_and_the_next_one_continues() {
     on_relay(Options::default(), async |relay| {
         relay
             .database
@@ -164,7 +164,7 @@ fn old_events_leave_their_stream_and_young_ones_and_work_of_any_age_stay() {
 }
 
 #[test]
-fn with_a_store_cut_or_silent_a_pass_fails_and_the_next_one_goes_on() {
+fn with_a_store_cut_or_silent_a_pass_fails_and_the_next_one_continues() {
     on_relay(Options::default(), async |relay| {
         rows_on_both_sides(relay).await;
         relay.postgresql.cut();

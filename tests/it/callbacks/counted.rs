@@ -44,11 +44,11 @@ async fn every_outcome(relay: &mut Relay) {
     assert_eq!(counts(&update, 200).await, once("update noted"));
     assert_eq!(counts(&finish, 200).await, once("finish applied"));
     assert_eq!(counts(&finish, 200).await, once("finish applied"), "the same again");
-    let (_, spilled) = at_controller(relay).await;
+    let (_, buffered) = at_controller(relay).await;
     let (_, lost) = at_controller(relay).await;
-    let (refused, buried) = at_controller(relay).await;
+    let (refused, dead_lettered) = at_controller(relay).await;
     relay.postgresql.cut();
-    assert_eq!(counts(&spilled, 200).await, once("finish spilled"));
+    assert_eq!(counts(&buffered, 200).await, once("finish spilled"));
     relay.redis.cut();
     assert_eq!(counts(&lost, 503).await, once("finish not_stored"));
     relay.postgresql.hang();
@@ -59,8 +59,8 @@ async fn every_outcome(relay: &mut Relay) {
     while post(&lost, accepted()).await.0 != 200 {}
     let check = "alter table results add constraint no check (submission_id <> ";
     relay.database.execute(&format!("{check}'{}')", refused.0)).await;
-    assert_eq!(counts(&buried, 200).await, once("finish buried"));
-    assert_eq!(counts(&buried, 200).await, once("finish buried"), "the same again");
+    assert_eq!(counts(&dead_lettered, 200).await, once("finish buried"));
+    assert_eq!(counts(&dead_lettered, 200).await, once("finish buried"), "the same again");
     let dispositions = METRICS.render();
     assert!(dispositions.contains(r#"results_total{disposition="buried"} 2"#), "{dispositions}");
     assert!(dispositions.contains(r#"results_total{disposition="unknown"} 0"#), "PostgreSQL has lost nothing");

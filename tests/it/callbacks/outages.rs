@@ -73,7 +73,7 @@ fn with_redis_silent_a_finish_is_applied_as_soon_as_it_comes() {
 }
 
 #[test]
-fn with_both_stores_away_the_controller_is_told_to_come_again() {
+fn with_both_stores_away_the_controller_is_asked_to_retry() {
     on_relay(Options::default(), async |relay| {
         let (id, url) = at_controller(relay).await;
         relay.postgresql.hang();

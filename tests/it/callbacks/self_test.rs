@@ -34,7 +34,7 @@ fn web_page() -> String {
 }
 
 #[test]
-fn a_page_that_says_200_another_installation_and_nothing_at_all_are_told_from_this_service() {
+fn a_page_that_says_200_another_installation_and_nothing_at_all_are_distinguished_from_this_service() {
     on_relay(Options::default(), async |relay| {
         let own = SelfTest::new(&relay.engine().config);
         assert_eq!(own.ask().await, Ok(()));

@@ -43,7 +43,7 @@ async fn switches_are_changed_one_by_one_and_unknown_ones_are_refused() {
 }
 
 #[actix_web::test]
-async fn the_ledger_and_a_restart_are_asked_for_over_http() {
+async fn the_journal_and_a_restart_are_asked_for_over_http() {
     let controller = start(accepting());
     let address = controller.address();
     let sink = Sink::agreeing();

@@ -90,7 +90,7 @@ async fn a_500_says_nothing_about_the_job() {
 }
 
 #[actix_web::test]
-async fn an_orphan_is_written_down_and_never_judged() {
+async fn an_orphan_is_recorded_and_never_judged() {
     let controller = start(accepting());
     let sink = Sink::agreeing();
     controller.set(|switches| switches.create_orphan = When::Next(1).into());
@@ -182,7 +182,7 @@ async fn a_callback_can_come_before_the_201() {
 }
 
 #[actix_web::test]
-async fn a_switch_with_a_chance_holds_for_some() {
+async fn a_switch_with_a_probability_holds_for_some() {
     let controller = start(accepting());
     let sink = Sink::agreeing();
     controller.set(|switches| switches.create_status = When::Chance(0.5).into());

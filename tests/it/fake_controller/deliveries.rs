@@ -41,7 +41,7 @@ fn recorded_callbacks(part: char) -> Vec<String> {
 }
 
 #[actix_web::test]
-async fn a_job_is_told_in_the_recorded_bytes_and_a_refused_finish_comes_again_unchanged() {
+async fn a_job_is_reported_in_the_recorded_bytes_and_a_refused_finish_comes_again_unchanged() {
     let mut config = accepting();
     config.weights = Weights::only(Verdict::WrongAnswer);
     let controller = start(config);

@@ -48,7 +48,7 @@ async fn a_new_process_with_the_old_id_never_judges_again_what_was_held() {
 }
 
 #[actix_web::test]
-async fn a_callback_under_way_is_sent_again_after_a_restart() {
+async fn a_callback_in_flight_is_sent_again_after_a_restart() {
     let controller = start(accepting());
     controller.set(|switches| switches.judge_updates = false);
     let mut sink = Sink::new(|before, _| if before == 0 { Act::Hang } else { Act::status(200) });

@@ -117,7 +117,7 @@ fn no_order_rests_on_a_sequence_a_transaction_number_or_a_notification() {
 }
 
 #[test]
-fn somebody_elses_long_transaction_hinders_no_claim_and_no_verdict() {
+fn somebody_elses_long_transaction_blocks_no_claim_and_no_verdict() {
     on_relay(Options::default(), async |relay| {
         let reader = connect(&relay.database.stores.database_url).await;
         relay.submit("// verdict: ac").await;

@@ -17,12 +17,12 @@ fn a_post_that_hangs_holds_its_own_permit_and_nobody_elses() {
                 relay.submit("// verdict: wa").await;
             }
             relay.publish().await;
-            while relay.process.desk.pass().await.unwrap() > 0 {}
+            while relay.process.dispatcher_state.pass().await.unwrap() > 0 {}
             relay.until("select count(*) from submissions where state = 'judged'", "20").await;
             // Whoever holds it lets go: what it sent is an unknown outcome, and its deadline ends it.
             relay.to_controller.cut();
         };
-        let (handled, ()) = tokio::join!(relay.process.desk.pass(), others);
+        let (handled, ()) = tokio::join!(relay.process.dispatcher_state.pass(), others);
         assert_eq!(handled.unwrap(), 1);
         relay.to_controller.restore();
         relay.deadlines_pass(true).await;
@@ -58,7 +58,7 @@ fn an_attempt_past_its_deadline_takes_no_place_of_the_cap() {
         assert_eq!(relay.standing(waiting).await, "pending 0 ∅", "the cap is spent");
         // Whoever holds the places died or forgot them: nobody ends these attempts here.
         relay.deadlines_pass(false).await;
-        relay.process.desk = relay.process.fresh_desk();
+        relay.process.dispatcher_state = relay.process.fresh_dispatcher_state();
         relay.dispatch().await;
         relay.until(&format!("select state from submissions where id = '{}'", waiting.0), "judged").await;
         let live = "select count(*) from judge_attempts where state = 'accepted'";

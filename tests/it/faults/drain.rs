@@ -37,7 +37,7 @@ async fn a_process_that_is_asked_to_end_is_alive_and_not_ready_takes_callbacks_f
     assert!(alive.status == 200 && alive.closes, "{alive:?}");
     let body = String::from_utf8(finish_body(&["Accepted"; CASES])).unwrap();
     let callback = service.call("POST", &finish_url, &[], &body).await.unwrap();
-    assert_eq!(callback.status, 200, "the door is the last to close: {callback:?}");
+    assert_eq!(callback.status, 200, "the callback endpoint is the last to close: {callback:?}");
     assert_eq!(rows(&database, "select state from submissions where verdict = 'accepted'").await, ["judged"]);
     assert!(
         rows(&database, "select 1 from judge_attempts where state = 'sending'").await.len() == 1,

@@ -39,7 +39,7 @@ fn edge_pool(database: &TestDatabase, size: u32, statement_limit: Duration) -> P
 }
 
 #[actix::test]
-async fn without_a_free_connection_callers_are_told_to_come_again_and_health_is_answered() {
+async fn without_a_free_connection_callers_are_asked_to_retry_and_health_is_answered() {
     let database = TestDatabase::fresh().await;
     let pool = edge_pool(&database, 2, Duration::from_secs(30));
     let api = super::disconnects::api(&pool, Duration::from_secs(60));
@@ -86,7 +86,7 @@ async fn at_controller(relay: &Relay) -> (judge_relay::protocol::SubmissionId, u
 }
 
 #[test]
-fn callbacks_beyond_their_permits_are_told_to_come_again_and_a_slow_one_ends_as_it_should() {
+fn callbacks_beyond_their_permits_are_asked_to_retry_and_a_slow_one_ends_as_it_should() {
     let variables = vec![("JUDGE_RELAY_CALLBACK_CONCURRENCY", "1")];
     on_relay(Options { variables, ..Options::default() }, async |relay| {
         let (slow, slow_url) = at_controller(relay).await;

@@ -33,7 +33,7 @@ fn one_job_of_another_user_leaves_with_the_next_claim_however_many_wait_before_i
 }
 
 #[test]
-fn a_rejudge_of_thousands_waits_in_its_lane_while_a_contest_goes_on() {
+fn a_rejudge_of_thousands_waits_in_its_lane_while_a_contest_continues() {
     let variables = vec![("JUDGE_RELAY_IN_FLIGHT_CAP", "32"), ("JUDGE_RELAY_CONTROLLER_CONCURRENCY", "16")];
     on_relay(Options { variables, ..Options::default() }, async |relay| {
         for lane in [vec!["rejudge"; 120], vec!["contest"; 20]].concat() {
@@ -45,7 +45,7 @@ fn a_rejudge_of_thousands_waits_in_its_lane_while_a_contest_goes_on() {
         let mut rounds = 0;
         while relay.database.row(judged).await != "20" {
             relay.publish().await;
-            relay.process.desk.pass().await.unwrap();
+            relay.process.dispatcher_state.pass().await.unwrap();
             rounds += 1;
             assert!(rounds < 200, "the contest waits for the rejudge");
         }

@@ -25,7 +25,7 @@ async fn pending(relay: &Relay) -> usize {
 }
 
 #[test]
-fn one_pass_walks_the_whole_pending_list_page_by_page() {
+fn one_pass_scans_the_whole_pending_list_page_by_page() {
     on_relay(Options::default(), async |relay| {
         unreadable(relay, 250).await;
         assert_eq!(pending(relay).await, 250);
@@ -39,7 +39,7 @@ fn one_pass_walks_the_whole_pending_list_page_by_page() {
 }
 
 #[test]
-fn an_entry_that_was_buried_and_not_acked_stays_one_letter() {
+fn an_entry_that_was_dead_lettered_and_not_acked_stays_one_dead_letter() {
     const LETTERS: &str = "select count(*), count(distinct stream_id) from dead_letters";
     on_relay(Options::default(), async |relay| {
         unreadable(relay, 3).await;

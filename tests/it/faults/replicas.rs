@@ -1,6 +1,6 @@
 //! Two processes at the same work.
 
-use judge_relay::actors::judge_dispatcher::Desk;
+use judge_relay::actors::judge_dispatcher::DispatcherState;
 use judge_relay::actors::stream_publisher::publish;
 use judge_relay::actors::{Engine, PublishBatch};
 use judge_relay::store::outbox;
@@ -24,10 +24,10 @@ fn two_processes_read_one_stream_and_post_each_submission_once() {
             relay.publish().await;
         }
         let replica = reborn(relay.engine(), Uuid::new_v4());
-        let other = Desk::new(Arc::clone(&replica), controller(&replica));
+        let other = DispatcherState::new(Arc::clone(&replica), controller(&replica));
         let mut handled = (0, 0);
         loop {
-            let (one, two) = tokio::join!(relay.process.desk.pass(), other.pass());
+            let (one, two) = tokio::join!(relay.process.dispatcher_state.pass(), other.pass());
             let (one, two) = (one.unwrap(), two.unwrap());
             handled = (handled.0 + one, handled.1 + two);
             if one + two == 0 {

@@ -68,7 +68,7 @@ fn while_the_controller_is_silent_no_transaction_is_open_and_no_row_is_locked() 
             is_free(relay).await;
             relay.to_controller.restore();
         };
-        let (handled, ()) = tokio::join!(relay.process.desk.pass(), looking);
+        let (handled, ()) = tokio::join!(relay.process.dispatcher_state.pass(), looking);
         assert_eq!(handled.unwrap(), 1);
         relay.deadlines_pass(true).await;
         relay.run_until_settled().await;
@@ -128,7 +128,7 @@ async fn what_is_written_after_a_dropped_transaction_is_there_for_everybody() {
 }
 
 #[tokio::test]
-async fn who_is_given_up_while_he_waits_for_a_lock_begins_nothing() {
+async fn a_caller_that_is_dropped_while_it_waits_for_a_lock_begins_nothing() {
     let database = TestDatabase::fresh().await;
     let mut entries = Vec::new();
     for submission in database.submit(2).await {

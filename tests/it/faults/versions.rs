@@ -35,7 +35,7 @@ fn a_newer_intent_is_carried_unread_and_left_to_a_newer_process() {
         assert_eq!(field(carried[0], "schema_version"), "7");
         assert_eq!(field(carried[0], "payload"), r#"{"what":["nobody",{"knows":null}]}"#);
         for _ in 0..4 {
-            relay.process.desk.pass().await.unwrap();
+            relay.process.dispatcher_state.pass().await.unwrap();
         }
         relay.until(&format!("select state from submissions where id = '{}'", known.0), "judged").await;
         assert_eq!(relay.standing(newer).await, "pending 0 ∅");
@@ -92,7 +92,7 @@ fn tables_that_a_newer_process_has_extended_serve_an_old_one_in_the_middle_of_it
         }
         relay.database.execute("insert into lanes (name, weight, position) values ('newer', 3, 9)").await;
         relay.engine().streams.create("judge:newer").await.unwrap();
-        relay.process.desk = relay.process.fresh_desk();
+        relay.process.dispatcher_state = relay.process.fresh_dispatcher_state();
         let mut item = crate::harness::engine::with_source("// verdict: wa");
         item.lane = "newer".to_owned();
         let id = relay.submit_item(item).await;

@@ -6,7 +6,7 @@ use std::sync::Arc;
 use std::time::{Duration, Instant};
 
 use actix_web::dev::ServerHandle;
-use judge_relay::actors::judge_dispatcher::Desk;
+use judge_relay::actors::judge_dispatcher::DispatcherState;
 use judge_relay::actors::periodic::Periodic;
 use judge_relay::actors::{Engine, counter_keeper, reconciler};
 use judge_relay::embedded::fake_controller::{Config as FakeConfig, FakeController};
@@ -63,7 +63,7 @@ pub struct Relay {
     pub redis: Proxy,
     /// The TCP proxy to the controller.
     pub to_controller: Proxy,
-    door: ServerHandle,
+    endpoint: ServerHandle,
     silent: Registry,
 }
 
@@ -72,7 +72,7 @@ pub fn on_relay(options: Options, test: impl AsyncFnOnce(&mut Relay)) {
     actix::System::new().block_on(async {
         let mut relay = Relay::start(options).await;
         test(&mut relay).await;
-        relay.door.stop(false).await;
+        relay.endpoint.stop(false).await;
     });
 }
 
@@ -100,10 +100,10 @@ impl Relay {
         silent.drain();
         let loops = Registry::new(|name, why| panic!("{name}: {why}"));
         let verifier = front(&engine, if options.has_results_loop { &loops } else { &silent });
-        let door = serve(listener, &config, verifier);
+        let endpoint = serve(listener, &config, verifier);
         let process = Process::start(engine, &silent).await;
         database.execute(LONG_ALIVE).await;
-        Relay { process, database, fake, postgresql, redis, to_controller, door, silent }
+        Relay { process, database, fake, postgresql, redis, to_controller, endpoint, silent }
     }
 
     /// Kills the process and starts another.
@@ -132,8 +132,8 @@ impl Relay {
     }
 
     /// Dispatcher state that uses another controller URL.
-    pub fn desk_towards(&self, controller_url: &str) -> Desk {
-        super::process::desk(self.config_towards(controller_url))
+    pub fn dispatcher_state_for(&self, controller_url: &str) -> DispatcherState {
+        super::process::dispatcher_state(self.config_towards(controller_url))
     }
 
     /// The default configuration for the same stores and this controller.
@@ -148,7 +148,7 @@ impl Relay {
     pub async fn dispatch(&self) -> usize {
         let mut handled = 0;
         loop {
-            match self.process.desk.pass().await.expect("the entries are handled") {
+            match self.process.dispatcher_state.pass().await.expect("the entries are handled") {
                 0 => return handled,
                 count => handled += count,
             }
@@ -175,8 +175,8 @@ impl Relay {
         note("reconciler", reconciler::pass(&process.engine).await.map(drop).map_err(text));
         note("poller", process.poller.publish_due().await.map(drop).map_err(text));
         note("monitor", process.monitor.lock().await.pass().await.map(drop).map_err(text));
-        note("dispatcher", process.desk.pass().await.map(drop).map_err(text));
-        note("applier", process.bench.pass().await.map(drop).map_err(text));
+        note("dispatcher", process.dispatcher_state.pass().await.map(drop).map_err(text));
+        note("applier", process.apply_queue.pass().await.map(drop).map_err(text));
         note("reaper", process.reaper.reap_all().await.map(drop).map_err(text));
         errors
     }

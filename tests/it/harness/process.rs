@@ -9,8 +9,8 @@ use actix::{Addr, Arbiter};
 use actix_web::dev::ServerHandle;
 use actix_web::{App, HttpServer, web};
 use judge_relay::actors::callback_verifier::{self, CallbackVerifier};
-use judge_relay::actors::judge_dispatcher::{self, Desk, JudgeDispatcher};
-use judge_relay::actors::result_applier::{self, Bench, ResultApplier};
+use judge_relay::actors::judge_dispatcher::{self, DispatcherState, JudgeDispatcher};
+use judge_relay::actors::result_applier::{self, ApplyQueue, ResultApplier};
 use judge_relay::actors::stream_publisher::{self, StreamPublisher};
 use judge_relay::actors::{Engine, controller_monitor, outbox_poller, pel_reaper};
 use judge_relay::config::Config;
@@ -31,11 +31,11 @@ pub struct Process {
     /// Claims and publishes.
     pub poller: outbox_poller::OutboxPoller,
     /// Reads entries and POSTs.
-    pub desk: Desk,
+    pub dispatcher_state: DispatcherState,
     /// Sends the check request and polls the status.
     pub monitor: tokio::sync::Mutex<controller_monitor::ControllerMonitor>,
     /// Applies what waits in Redis.
-    pub bench: Bench,
+    pub apply_queue: ApplyQueue,
     /// Takes over the entries of dead replicas.
     pub reaper: pel_reaper::PelReaper,
     /// Handles what the reaper took from a lane.
@@ -65,9 +65,9 @@ impl Process {
         let applier = supervise(&arbiter, registry, policy, move |handle| ResultApplier::new(handle, for_applier));
         Process {
             poller: outbox_poller::OutboxPoller::new(shared(), publisher),
-            desk: Desk::new(shared(), controller(&engine)),
+            dispatcher_state: DispatcherState::new(shared(), controller(&engine)),
             monitor: controller_monitor::ControllerMonitor::new(shared(), controller(&engine)).into(),
-            bench: Bench::new(shared()),
+            apply_queue: ApplyQueue::new(shared()),
             reaper: pel_reaper::PelReaper::new(shared(), dispatcher.clone(), applier.clone()),
             dispatcher,
             applier,
@@ -76,8 +76,8 @@ impl Process {
     }
 
     /// Fresh dispatcher state.
-    pub fn fresh_desk(&self) -> Desk {
-        Desk::new(Arc::clone(&self.engine), controller(&self.engine))
+    pub fn fresh_dispatcher_state(&self) -> DispatcherState {
+        DispatcherState::new(Arc::clone(&self.engine), controller(&self.engine))
     }
 }
 
@@ -99,9 +99,9 @@ pub fn controller(engine: &Arc<Engine>) -> Controller {
 }
 
 /// Dispatcher state with its own engine.
-pub fn desk(config: Config) -> Desk {
+pub fn dispatcher_state(config: Config) -> DispatcherState {
     let engine = engine(&Arc::new(config));
-    Desk::new(Arc::clone(&engine), controller(&engine))
+    DispatcherState::new(Arc::clone(&engine), controller(&engine))
 }
 
 /// An engine of its own over the stores of this configuration.
@@ -156,10 +156,10 @@ pub(super) fn front(engine: &Arc<Engine>, registry: &Registry) -> Addr<CallbackV
 }
 
 pub(super) fn serve(listener: TcpListener, config: &Arc<Config>, verifier: Addr<CallbackVerifier>) -> ServerHandle {
-    let door = web::Data::new(CallbackEndpoint::new(Arc::clone(config), verifier));
+    let endpoint = web::Data::new(CallbackEndpoint::new(Arc::clone(config), verifier));
     let server = HttpServer::new(move || {
-        let door = door.clone();
-        App::new().configure(|service| callbacks::configure(service, door))
+        let endpoint = endpoint.clone();
+        App::new().configure(|service| callbacks::configure(service, endpoint))
     });
     let server = server.workers(1).disable_signals().listen(listener).expect("it listens").run();
     let handle = server.handle();

@@ -11,19 +11,19 @@ pub struct Proxy(TcpProxy);
 impl Proxy {
     /// A TCP proxy to the PostgreSQL of this URL, and the URL that leads through it.
     pub async fn before_postgresql(url: &str) -> (Proxy, String) {
-        let (tcp_proxy, through) = TcpProxy::before_postgresql(url).await.expect("a cable to PostgreSQL");
+        let (tcp_proxy, through) = TcpProxy::before_postgresql(url).await.expect("a proxy to PostgreSQL");
         (Proxy(tcp_proxy), through)
     }
 
     /// A TCP proxy to the Redis of this URL, and the URL that leads through it.
     pub async fn before_redis(url: &str) -> (Proxy, String) {
-        let (tcp_proxy, through) = TcpProxy::before_redis(url).await.expect("a cable to Redis");
+        let (tcp_proxy, through) = TcpProxy::before_redis(url).await.expect("a proxy to Redis");
         (Proxy(tcp_proxy), through)
     }
 
     /// A TCP proxy to a port of this machine.
     pub async fn before(address: SocketAddr) -> Proxy {
-        Proxy(TcpProxy::before(address).await.expect("a cable"))
+        Proxy(TcpProxy::before(address).await.expect("a proxy"))
     }
 
     /// New connections lead to another Redis, as after a failover; those that are open stay with the old one.

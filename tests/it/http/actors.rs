@@ -13,13 +13,13 @@ use super::operators::{OPERATOR, RECORD, scene};
 const RESTART: &str = "/v1/admin/actors/OutboxPoller:restart";
 
 /// A process that lives, with one actor.
-async fn living(scene: &Scene) -> Uuid {
+async fn live(scene: &Scene) -> Uuid {
     let instance = Uuid::new_v4();
     let actor = ActorSnapshot {
         name: "OutboxPoller".to_owned(),
         state: "running".to_owned(),
         waits_for: "work".to_owned(),
-        hindrance: None,
+        blocked_by: None,
         restarts: 0,
         last_failure: None,
         last_pass: None,
@@ -36,7 +36,7 @@ async fn an_order_names_an_actor_and_a_process_that_are_there() {
     let scene = scene().await;
     let nobody = scene.act(OPERATOR, RESTART, &Value::Null).await.problem(409);
     assert!(nobody["detail"].as_str().expect("text").contains("none has reported its actors yet"), "{nobody}");
-    let instance = living(&scene).await;
+    let instance = live(&scene).await;
     let unknown = scene.act(OPERATOR, "/v1/admin/actors/Nobody:restart", &Value::Null).await.problem(404);
     assert_eq!(unknown["detail"], "There is no such actor; there are: OutboxPoller.");
     let elsewhere = scene.act(OPERATOR, RESTART, &json!({"instance": Uuid::new_v4()})).await.problem(409);

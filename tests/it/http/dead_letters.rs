@@ -33,7 +33,7 @@ impl Scene {
 }
 
 #[actix::test]
-async fn letters_are_listed_page_by_page_without_gaps_or_repeats() {
+async fn dead_letters_are_listed_page_by_page_without_gaps_or_repeats() {
     let scene = scene().await;
     for key in ["a", "b", "c"] {
         scene.parked(key).await;
@@ -55,7 +55,7 @@ async fn letters_are_listed_page_by_page_without_gaps_or_repeats() {
 }
 
 #[actix::test]
-async fn every_condition_must_hold_and_open_letters_are_meant() {
+async fn every_condition_must_hold_and_open_dead_letters_are_meant() {
     let scene = scene().await;
     let id = scene.parked("a").await;
     scene.parked("b").await;
@@ -78,7 +78,7 @@ async fn every_condition_must_hold_and_open_letters_are_meant() {
 }
 
 #[actix::test]
-async fn letters_are_grouped_by_cause_with_the_newest_as_an_example() {
+async fn dead_letters_are_grouped_by_cause_with_the_newest_as_an_example() {
     let scene = scene().await;
     let first = scene.parked("a").await;
     let last = scene.parked("b").await;
@@ -95,7 +95,7 @@ async fn letters_are_grouped_by_cause_with_the_newest_as_an_example() {
 }
 
 #[actix::test]
-async fn what_is_kept_with_a_letter_is_for_operators_and_letters_of_nobody_for_the_administrator() {
+async fn what_is_kept_with_a_dead_letter_is_for_operators_and_dead_letters_of_nobody_for_the_administrator() {
     let scene = scene().await;
     token_row(&scene.pool, "v", "judge", "viewer").await.expect("a token");
     token_row(&scene.pool, "o", "other", "operator").await.expect("a token");
@@ -125,7 +125,7 @@ async fn what_is_kept_with_a_letter_is_for_operators_and_letters_of_nobody_for_t
 }
 
 #[actix::test]
-async fn letters_that_nothing_waits_for_are_dismissed_with_a_reason_and_others_are_not() {
+async fn dead_letters_that_nothing_waits_for_are_dismissed_with_a_reason_and_others_are_not() {
     let scene = scene().await;
     let parked = scene.parked("a").await;
     scene.letter(1, Some(&parked)).await;

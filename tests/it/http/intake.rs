@@ -218,7 +218,7 @@ async fn submissions_of_a_contest_wait_in_its_lane_unless_they_name_another() {
 }
 
 #[actix::test]
-async fn what_is_not_one_json_document_is_refused_before_its_members_are_looked_at() {
+async fn what_is_not_one_json_document_is_refused_before_its_fields_are_looked_at() {
     let scene = Scene::set().await;
     let key = ("Idempotency-Key", "k1");
     for broken in ["{", "{\"a\":1,}", "nonsense", "{} {}", "\u{feff}{}"] {
@@ -265,7 +265,7 @@ async fn only_tokens_that_may_submit_do() {
 }
 
 #[actix::test]
-async fn without_postgresql_a_caller_is_told_to_come_again_and_nothing_else() {
+async fn without_postgresql_a_caller_is_asked_to_retry_and_nothing_else() {
     let scene = Scene::without_postgresql().await;
     let body = submission();
     for answer in [
@@ -322,7 +322,7 @@ async fn submissions_that_come_while_others_are_written_are_committed_together()
 
 /// If the caller that writes a batch disconnects, the next caller writes the others' submissions, once.
 #[actix::test]
-async fn a_caller_who_hangs_up_while_he_writes_for_others_costs_them_nothing() {
+async fn a_caller_who_hangs_up_while_writing_for_others_costs_them_nothing() {
     let database = TestDatabase::fresh().await;
     let intake = Intake::new(database.pool.clone());
     let keys = ["first", "second", "writer", "other"];
@@ -335,7 +335,7 @@ async fn a_caller_who_hangs_up_while_he_writes_for_others_costs_them_nothing() {
         assert!(poll!(call).is_pending());
     }
     drop(writing);
-    assert!(poll!(&mut writes_both).is_pending(), "it has a pen, and what waits in its hand");
+    assert!(poll!(&mut writes_both).is_pending(), "it holds a write slot and has taken the batch");
     drop(writes_both);
     assert!(poll!(&mut waits).is_pending(), "the other begins again");
     assert_eq!(waits.await.unwrap(), Submitted::New);

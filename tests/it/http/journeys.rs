@@ -212,7 +212,7 @@ async fn a_refusal_of_the_controller_is_shown_in_its_own_words() {
 }
 
 #[actix::test]
-async fn a_parked_letter_of_any_actor_is_shown_with_its_cause() {
+async fn a_parked_dead_letter_of_any_actor_is_shown_with_its_cause() {
     let tracked = Tracked::begin().await;
     let entry = dead_letters::DeadEntry {
         boundary: "PelReaper",

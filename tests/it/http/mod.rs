@@ -2,6 +2,7 @@
 //! Not the callback endpoint and not the actors.
 
 mod actors;
+mod admin_lists;
 mod batches;
 mod commands;
 mod corrections;
@@ -13,7 +14,6 @@ mod intake;
 mod journeys;
 mod lanes;
 mod lists;
-mod looks;
 mod many;
 mod openapi;
 mod operation;

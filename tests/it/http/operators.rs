@@ -153,7 +153,7 @@ async fn the_judges_back_end_cancels_its_own_submissions_and_no_others() {
 }
 
 #[actix::test]
-async fn letters_of_a_cause_are_shown_first_and_then_redriven() {
+async fn dead_letters_of_a_cause_are_shown_first_and_then_redriven() {
     let scene = scene().await;
     let ids = [scene.parked("a").await, scene.parked("b").await];
     let path = "/v1/admin/dead-letters:redrive";

@@ -14,7 +14,7 @@ use judge_relay::store::submissions::{self, NewSubmission, Submitted};
 use judge_relay::store::{
     Pool, StoreError, StoreResult, cancel, event_replays, lanes, redrive, rejudge, rejudge_batches, selection,
 };
-use judge_relay::stream::SpilledFinish;
+use judge_relay::stream::BufferedFinish;
 use uuid::Uuid;
 
 use super::scheduler::Once;
@@ -107,7 +107,7 @@ impl Story<'_> {
             0..4 => self.submits(),
             4..60 => self.wakes(),
             60..78 => self.controller_calls(),
-            78..80 => self.spilled(),
+            78..80 => self.buffered(),
             80..86 => self.operates(),
             86..94 => self.time_passes().await,
             94..97 => self.controller_fails(),
@@ -195,7 +195,7 @@ impl Story<'_> {
     }
 
     /// A finish arrived while PostgreSQL was unavailable. It was buffered in Redis and acknowledged.
-    fn spilled(&mut self) {
+    fn buffered(&mut self) {
         let Some(Given { number: job, finish: url, .. }) = self.some_job() else { return };
         let kind = self.finding();
         self.note(format!("job {job} ends as {kind}, which waits in Redis"));
@@ -203,14 +203,14 @@ impl Story<'_> {
         let (submission, judge_id) = whose(&url).expect("one of our addresses");
         let generation =
             url.split("g=").nth(1).and_then(|rest| rest.split('&').next()?.parse().ok()).expect("a number");
-        let finish = SpilledFinish {
+        let finish = BufferedFinish {
             submission: SubmissionId(submission.parse().expect("an id")),
             generation: Generation(generation),
             judge_id: JudgeId(judge_id.parse().expect("an id")),
             body: Bytes::from(body.clone()),
         };
         let engine = Arc::clone(&self.replicas[0].engine);
-        let answer = async move { if engine.streams.spill(&finish, 1_000).await.is_ok() { 200 } else { 503 } };
+        let answer = async move { if engine.streams.buffer_finish(&finish, 1_000).await.is_ok() { 200 } else { 503 } };
         let work = Known::said(Rc::clone(&self.known), job, &path(&url), body, answer);
         self.scheduler.add("callback", None, true, work);
     }

@@ -20,9 +20,9 @@ use self::world::World;
 /// The default number of seeds, enough to cover every cut point.
 const SEEDS: u64 = 210;
 /// The number of seeds that are repeated to check determinism.
-const TOLD_AGAIN: u64 = 6;
+const REPEATED_SEEDS: u64 = 6;
 /// Within this many runs, two consecutive ones must be identical.
-const TELLINGS_MAX: usize = 6;
+const RUNS_MAX: usize = 6;
 /// Worlds concurrently: most of a story is waiting.
 const THREADS: u64 = 4;
 /// Seeds of one world; its controller keeps every job.
@@ -39,14 +39,14 @@ fn tell(seeds: Vec<u64>) -> (Cuts, Vec<String>) {
         for seeds in seeds.chunks(WORLD) {
             let mut world = World::new().await;
             for seed in seeds {
-                let (told, wrong) = Story::tell(*seed, &mut world, &mut cuts).await;
+                let (log, wrong) = Story::tell(*seed, &mut world, &mut cuts).await;
                 if is_single {
-                    println!("{}", told.join("\n"));
+                    println!("{}", log.join("\n"));
                 }
                 if !wrong.is_empty() {
-                    let told: Vec<String> = told.into_iter().filter(|line| !line.starts_with(ASKS)).collect();
-                    let (told, wrong) = (told.join("\n  "), wrong.join("\n  "));
-                    found.push(format!("seed {seed}:\n  {told}\nand in the end:\n  {wrong}\n"));
+                    let log: Vec<String> = log.into_iter().filter(|line| !line.starts_with(ASKS)).collect();
+                    let (log, wrong) = (log.join("\n  "), wrong.join("\n  "));
+                    found.push(format!("seed {seed}:\n  {log}\nand in the end:\n  {wrong}\n"));
                 }
             }
         }
@@ -120,22 +120,22 @@ fn a_mark_before_the_append_is_found() {
 #[test]
 fn a_seed_tells_the_same_story_again() {
     let first = number("JUDGE_RELAY_SWEEP_SEED").unwrap_or(0);
-    let count = number("JUDGE_RELAY_SWEEP_SEEDS").unwrap_or(TOLD_AGAIN);
+    let count = number("JUDGE_RELAY_SWEEP_SEEDS").unwrap_or(REPEATED_SEEDS);
     actix::System::new().block_on(async {
         let mut world = World::new().await;
         for seed in first..first + count {
             let (mut before, mut parted) = (Vec::new(), Vec::<String>::new());
-            while parted.len() < TELLINGS_MAX {
-                let (told, _) = Story::tell(seed, &mut world, &mut Cuts::default()).await;
-                if told == before {
+            while parted.len() < RUNS_MAX {
+                let (log, _) = Story::tell(seed, &mut world, &mut Cuts::default()).await;
+                if log == before {
                     break;
                 }
-                let same = told.iter().zip(&before).take_while(|(one, other)| one == other).count();
-                parted.push(format!("after {same} of {} lines: {}", told.len(), told[same..].join("\n  ")));
-                before = told;
+                let same = log.iter().zip(&before).take_while(|(one, other)| one == other).count();
+                parted.push(format!("after {same} of {} lines: {}", log.len(), log[same..].join("\n  ")));
+                before = log;
             }
             println!("seed {seed} was told {} times", parted.len() + 1);
-            assert!(parted.len() < TELLINGS_MAX, "seed {seed} parts each time, {}", parted.join("\n"));
+            assert!(parted.len() < RUNS_MAX, "seed {seed} parts each time, {}", parted.join("\n"));
         }
     });
 }

@@ -41,21 +41,21 @@ use crate::harness::process::reborn;
 const NEVER: Duration = Duration::from_hours(24 * 30);
 
 /// Shorter than any time that passes.
-const MOMENT: Duration = Duration::from_millis(1);
+const TICK: Duration = Duration::from_millis(1);
 
 /// Actors that receive messages, and so must be started first.
 const CALLED: [&str; 4] =
     [stream_publisher::NAME, judge_dispatcher::NAME, result_applier::NAME, callback_verifier::NAME];
 
 /// Calls the callback endpoint; the answer's status.
-type Door = Rc<dyn Fn(TestRequest) -> LocalBoxFuture<'static, u16>>;
+type Endpoint = Rc<dyn Fn(TestRequest) -> LocalBoxFuture<'static, u16>>;
 
 /// One process.
 pub struct Replica {
     /// What its actors share.
     pub engine: Arc<Engine>,
     /// The callback endpoint.
-    pub door: Door,
+    pub endpoint: Endpoint,
     actors: Vec<(&'static str, ActorHandle)>,
 }
 
@@ -116,7 +116,7 @@ impl Nursery<'_> {
         policy.hang_after = 2 * NEVER;
         // After an error the next pass may follow as soon as any time has passed: when, is the story's to say.
         policy.passes =
-            PassPolicy { limit: NEVER, idle: NEVER, back_off_base: MOMENT, back_off_max: MOMENT, ..policy.passes };
+            PassPolicy { limit: NEVER, idle: NEVER, back_off_base: TICK, back_off_max: TICK, ..policy.passes };
         let handle = self.registry.enroll(policy.checked().expect("limits fit"));
         self.actors.push((name, handle.clone()));
         let context = Context::new();
@@ -172,9 +172,9 @@ impl Replica {
         nursery.periodic(&engine, |engine| Heartbeat::new(engine.instance, engine.pool.clone()));
         nursery.periodic(&engine, GaugeCollector::new);
         nursery.periodic(&engine, Steward::factory(nursery.registry.clone()));
-        let door = Data::new(CallbackEndpoint::new(Arc::clone(&engine.config), verifier));
-        let app = Rc::new(init_service(App::new().configure(|service| callbacks::configure(service, door))).await);
-        let door: Door = Rc::new(move |request: TestRequest| {
+        let endpoint = Data::new(CallbackEndpoint::new(Arc::clone(&engine.config), verifier));
+        let app = Rc::new(init_service(App::new().configure(|service| callbacks::configure(service, endpoint))).await);
+        let endpoint: Endpoint = Rc::new(move |request: TestRequest| {
             let (app, call) = (Rc::clone(&app), Rc::clone(&calls));
             let answer = async move {
                 let status = call_service(&*app, request.to_request()).await.status().as_u16();
@@ -183,7 +183,7 @@ impl Replica {
             };
             answer.boxed_local()
         });
-        Replica { actors: nursery.actors, door, engine }
+        Replica { actors: nursery.actors, endpoint, engine }
     }
 
     /// The pause of an actor's loop is over.

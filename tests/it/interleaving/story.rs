@@ -91,7 +91,7 @@ pub struct Story<'a> {
     /// The first job of this story.
     pub(super) first_job: usize,
     /// What happened, for people.
-    pub(super) told: Vec<String>,
+    pub(super) log: Vec<String>,
     /// The task that is cut on purpose, and after how many steps. All other cuts are random.
     victim: Option<(&'static str, usize)>,
     cuts: &'a mut Cuts,
@@ -110,7 +110,7 @@ impl<'a> Story<'a> {
         }
         let wrong = story.end().await;
         tokio::time::resume();
-        (story.told, wrong)
+        (story.log, wrong)
     }
 
     async fn new(seed: u64, world: &'a mut World, cuts: &'a mut Cuts) -> Story<'a> {
@@ -123,7 +123,7 @@ impl<'a> Story<'a> {
             replicas: Vec::new(),
             known: Rc::default(),
             first_job,
-            told: Vec::new(),
+            log: Vec::new(),
             victim: Some(aim(seed)),
             cuts,
         };
@@ -163,7 +163,7 @@ impl<'a> Story<'a> {
     }
 
     pub(super) fn note(&mut self, what: String) {
-        self.told.push(what);
+        self.log.push(what);
     }
 
     async fn born(&mut self, place: usize) -> Replica {
@@ -174,7 +174,7 @@ impl<'a> Story<'a> {
 
     /// Advances a runnable task, or draws an external event.
     async fn step(&mut self) {
-        self.world.moment_passes().await;
+        self.world.tick().await;
         let ready = self.scheduler.ready();
         if ready.is_empty() || self.fate.happens(0.45) {
             return self.happens().await;
@@ -210,7 +210,7 @@ impl<'a> Story<'a> {
 
     async fn turn(&mut self, at: usize) -> Turn {
         let (turn, asked) = self.scheduler.turn(at, &mut self.world.wire).await;
-        self.told.extend(asked.into_iter().map(|what| format!("{ASKS}{what}")));
+        self.log.extend(asked.into_iter().map(|what| format!("{ASKS}{what}")));
         turn
     }
 
@@ -330,7 +330,7 @@ impl<'a> Story<'a> {
                     return;
                 }
                 // A task is sleeping on its own timer.
-                self.world.moment_passes().await;
+                self.world.tick().await;
                 continue;
             }
             self.turn(ready[turn % ready.len()]).await;
@@ -340,7 +340,7 @@ impl<'a> Story<'a> {
 
     /// A callback is brought to a process.
     pub(super) fn callback(&mut self, process: usize, job: u64, path: String, body: Vec<u8>) {
-        let answer = (self.replicas[process].door)(TestRequest::post().uri(&path).set_payload(body.clone()));
+        let answer = (self.replicas[process].endpoint)(TestRequest::post().uri(&path).set_payload(body.clone()));
         let work = Known::said(Rc::clone(&self.known), job, &path, body, answer);
         self.scheduler.add("callback", Some(process), true, work);
     }

@@ -23,7 +23,7 @@ use crate::harness::engine::PATIENCE;
 /// The number of yields without a new request after which the clients count as idle.
 const CALM: usize = 3;
 /// A statement without an answer for this long may be waiting for a lock.
-const DOUBT: Timespec = Timespec { tv_sec: 0, tv_nsec: 4_000_000 };
+const LOCK_CHECK_AFTER: Timespec = Timespec { tv_sec: 0, tv_nsec: 4_000_000 };
 /// Between two looks for an answer to ourselves.
 const NAP: Duration = Duration::from_micros(20);
 const AT_ONCE: Timespec = Timespec { tv_sec: 0, tv_nsec: 0 };
@@ -122,7 +122,7 @@ fn hear(stream: &mut impl Read) -> Option<Vec<u8>> {
 struct Line {
     number: usize,
     /// Where it was opened.
-    door: usize,
+    endpoint: usize,
     /// `None` after the client has disconnected.
     client: Option<Socket>,
     server: Socket,
@@ -168,9 +168,9 @@ impl Line {
     }
 
     /// The controller closes connections that nobody has used for some seconds, and those are no story's: each request to it has a new one.
-    fn renews(&mut self, doors: &[Door]) {
+    fn renews(&mut self, endpoints: &[Endpoint]) {
         if self.speech.language == Language::Http {
-            self.server = Socket::to(&doors[self.door].server).expect("the server is there");
+            self.server = Socket::to(&endpoints[self.endpoint].server).expect("the server is there");
         }
     }
 
@@ -209,7 +209,7 @@ impl Line {
     }
 }
 
-struct Door {
+struct Endpoint {
     listener: TcpListener,
     server: Place,
     language: Language,
@@ -217,7 +217,7 @@ struct Door {
 
 /// All connections.
 pub struct Wire {
-    doors: Vec<Door>,
+    endpoints: Vec<Endpoint>,
     lines: Vec<Line>,
     made: usize,
     /// Looks at PostgreSQL from outside.
@@ -227,7 +227,7 @@ pub struct Wire {
 impl Wire {
     /// A wire without connections.
     pub fn new(observer: Client) -> Wire {
-        Wire { doors: Vec::new(), lines: Vec::new(), made: 0, observer }
+        Wire { endpoints: Vec::new(), lines: Vec::new(), made: 0, observer }
     }
 
     /// The URL that leads to this PostgreSQL over the wire.
@@ -267,7 +267,7 @@ impl Wire {
         let listener = TcpListener::bind("127.0.0.1:0").expect("a free port");
         listener.set_nonblocking(true).expect("a socket need not block");
         let address = listener.local_addr().expect("an address");
-        self.doors.push(Door { listener, server, language });
+        self.endpoints.push(Endpoint { listener, server, language });
         address
     }
 
@@ -298,7 +298,7 @@ impl Wire {
         for (_, _, number) in held {
             let Some(line) = self.lines.iter_mut().find(|line| line.number == number) else { continue };
             asked.append(&mut line.speech.asked);
-            line.renews(&self.doors);
+            line.renews(&self.endpoints);
             line.passes_on();
             self.answered().await;
             let Some(line) = self.lines.iter_mut().find(|line| line.number == number) else { continue };
@@ -326,8 +326,9 @@ impl Wire {
 
     async fn listen(&mut self) -> bool {
         let clients = self.lines.iter().filter_map(|line| line.client.as_ref()).map(Socket::handle);
-        let doors = self.doors.iter().map(|door| door.listener.as_fd());
-        let mut all: Vec<_> = clients.chain(doors).map(|one| PollFd::from_borrowed_fd(one, PollFlags::IN)).collect();
+        let endpoints = self.endpoints.iter().map(|endpoint| endpoint.listener.as_fd());
+        let mut all: Vec<_> =
+            clients.chain(endpoints).map(|one| PollFd::from_borrowed_fd(one, PollFlags::IN)).collect();
         let is_asked = poll(&mut all, Some(&AT_ONCE)).unwrap_or(1) > 0;
         drop(all);
         let mut is_moving = is_asked && self.accept();
@@ -345,18 +346,18 @@ impl Wire {
 
     fn accept(&mut self) -> bool {
         let before = self.lines.len();
-        for (at, door) in self.doors.iter().enumerate() {
-            while let Ok((client, _)) = door.listener.accept() {
+        for (at, endpoint) in self.endpoints.iter().enumerate() {
+            while let Ok((client, _)) = endpoint.listener.accept() {
                 client.set_nodelay(true).expect("a connection");
                 client.set_nonblocking(true).expect("a connection");
-                let server = Socket::to(&door.server).expect("the server is there");
+                let server = Socket::to(&endpoint.server).expect("the server is there");
                 self.made += 1;
                 self.lines.push(Line {
                     number: self.made,
-                    door: at,
+                    endpoint: at,
                     client: Some(Socket::Tcp(client)),
                     server,
-                    speech: Speech::new(door.language),
+                    speech: Speech::new(endpoint.language),
                     to_server: Vec::new(),
                     to_client: Vec::new(),
                     is_locked_out: false,
@@ -376,7 +377,7 @@ impl Wire {
                 return;
             }
             let count = open.len();
-            let heard = poll(&mut open, Some(&DOUBT)).unwrap_or(0);
+            let heard = poll(&mut open, Some(&LOCK_CHECK_AFTER)).unwrap_or(0);
             if heard == 0 && awake(rows(&self.observer, LOCKED_OUT)).await == [count.to_string()] {
                 self.lines.iter_mut().for_each(|line| line.is_locked_out = line.is_open());
                 return;

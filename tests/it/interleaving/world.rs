@@ -24,7 +24,7 @@ use crate::harness::process::{config, engine, prefix, reborn};
 pub const PROCESSES: usize = 2;
 
 /// Between two steps.
-const MOMENT: Duration = Duration::from_millis(50);
+const TICK: Duration = Duration::from_millis(50);
 
 /// Nothing listens there: the story calls the callback endpoints directly.
 const PORT: u16 = 9;
@@ -154,8 +154,8 @@ impl World {
     }
 
     /// A little time passes for the processes: enough for most pauses that they make.
-    pub async fn moment_passes(&mut self) {
-        tokio::time::advance(MOMENT).await;
+    pub async fn tick(&mut self) {
+        tokio::time::advance(TICK).await;
         self.wire.settle().await;
     }
 

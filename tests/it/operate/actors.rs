@@ -35,7 +35,7 @@ fn obeyed(lines: &[u8]) -> Vec<bool> {
 }
 
 #[test]
-fn two_services_tell_of_their_actors_and_obey_an_order_and_fail_on_purpose_only_where_they_may() {
+fn two_services_report_their_actors_and_execute_a_command_and_fail_on_purpose_only_where_they_may() {
     let variables = vec![("JUDGE_RELAY_DRILLS".to_owned(), "true".to_owned())];
     let stack =
         Stack::start(StackOptions { stores: StoreOptions::disposable(), controller: FakeConfig::default(), variables })
@@ -46,8 +46,8 @@ fn two_services_tell_of_their_actors_and_obey_an_order_and_fail_on_purpose_only_
         ServiceThread::start(variables_for(&url, &stack.redis.url(), &stack.controller.base_url(), port)).unwrap();
     actix::System::new().block_on(async {
         let client = connect(&url).await;
-        let crew = other.registry().snapshot().len();
-        let reported = format!("select count(*) from instance_actors where jsonb_array_length(actors) = {crew}");
+        let actors_of = other.registry().snapshot().len();
+        let reported = format!("select count(*) from instance_actors where jsonb_array_length(actors) = {actors_of}");
         until(&client, &reported, "2").await;
         let (status, list) = call(&other, "GET", ACTORS, &Value::Null).await;
         let reported = list["items"].as_array().unwrap();

@@ -33,7 +33,7 @@ async fn letter_ids(database: &TestDatabase) -> Vec<Uuid> {
 }
 
 #[tokio::test]
-async fn a_letter_that_a_submission_is_parked_on_stays_open_until_the_submission_moves_on() {
+async fn a_dead_letter_that_a_submission_is_parked_on_stays_open_until_the_submission_moves_on() {
     let database = TestDatabase::fresh().await;
     let submission = database.parked(new_submission("key")).await.submission;
     let ids = letter_ids(&database).await;
@@ -58,7 +58,7 @@ async fn a_letter_that_a_submission_is_parked_on_stays_open_until_the_submission
 }
 
 #[tokio::test]
-async fn a_dismissal_and_a_parking_at_the_same_time_leave_a_letter_for_what_waits() {
+async fn a_dismissal_and_a_parking_at_the_same_time_leave_a_dead_letter_for_what_waits() {
     let database = TestDatabase::fresh().await;
     let submission = database.submit(1).await[0];
     let letter = DeadEntry {
@@ -96,8 +96,8 @@ async fn a_cause_offers_only_what_can_be_dismissed() {
     assert_eq!((page.len(), number), (2, 3));
     let own = TenantScope { include_unowned: false, ..WHOSE };
     assert_eq!(dismissable(&database.pool, own, "undecodable_entry", 2).await.unwrap(), (Vec::new(), 0));
-    let strangers = Dismissal { scope: own, ..DISMISSAL };
-    let handled = dismiss(&database.pool, &page, &strangers).await.unwrap();
+    let foreign = Dismissal { scope: own, ..DISMISSAL };
+    let handled = dismiss(&database.pool, &page, &foreign).await.unwrap();
     assert!(handled.iter().all(|one| one.answer == Answered::Missing), "{handled:?}");
 }
 

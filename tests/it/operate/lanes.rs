@@ -56,7 +56,7 @@ async fn publish_whatever_is_paused(engine: &Engine, client: &Client) {
 }
 
 #[test]
-fn two_services_obey_a_pause_within_a_second_and_go_on_when_the_other_one_is_told_to() {
+fn two_services_apply_a_pause_within_a_second_and_continue_when_the_other_one_is_told_to() {
     let options = StackOptions {
         stores: StoreOptions::disposable(),
         controller: FakeConfig::default(),

@@ -101,9 +101,9 @@ fn later_events_flow_after_a_skip_and_a_late_publisher_cannot_mark_what_was_skip
         relay.round().await;
         assert!(reported(relay).await.is_empty(), "a dry run changes nothing");
         let fence = relay.database.row("select claim_fence from outbox_events where quarantined_at is not null").await;
-        let strangers = [Answered::Missing, Answered::Missing];
+        let foreign = [Answered::Missing, Answered::Missing];
         let other = Skip { tenant: "other", ..SKIP };
-        assert_eq!(quarantine::skip(&pool, &[row.event_id, Uuid::nil()], &other).await.unwrap(), strangers);
+        assert_eq!(quarantine::skip(&pool, &[row.event_id, Uuid::nil()], &other).await.unwrap(), foreign);
         assert_eq!(quarantine::skip(&pool, &[row.event_id], &SKIP).await.unwrap(), [Answered::Done(())]);
         let late = Published {
             event_id: row.event_id,

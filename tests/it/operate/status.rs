@@ -22,7 +22,7 @@ fn first_problem(status: &Value) -> &str {
 }
 
 #[tokio::test]
-async fn what_needs_a_person_comes_first_and_the_books_balance_at_the_end() {
+async fn what_needs_an_operator_comes_first_and_the_counts_reconcile_at_the_end() {
     let database = TestDatabase::fresh().await;
     let (status, code) = json_of(&database, &["status", "--json"]);
     assert_eq!((first_problem(&status), code), ("No process of the service runs", 1), "{status}");
@@ -69,7 +69,7 @@ async fn more_judgers_are_advised_only_if_nothing_else_explains_the_wait() {
 }
 
 #[test]
-fn a_shut_door_is_told_with_its_reason_until_it_opens() {
+fn a_rejecting_controller_is_reported_with_its_reason_until_it_recovers() {
     let (stores, controller) = (StoreOptions::disposable(), FakeConfig::default());
     let stack = Stack::start(StackOptions { stores, controller, variables: Vec::new() }).unwrap();
     let refusal = StatusAnswer { status: 429, ..StatusAnswer::default() };

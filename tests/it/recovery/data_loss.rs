@@ -93,7 +93,7 @@ fn a_restore_is_reported_with_its_range_and_every_submission_that_left_a_trace()
 
         restore(relay).await;
         database.execute("update lanes set paused = true where name = 'contest'").await;
-        assert_eq!(relay.process.fresh_desk().pass().await.unwrap(), 1);
+        assert_eq!(relay.process.fresh_dispatcher_state().pass().await.unwrap(), 1);
         let mut passes = LossDetector::new(Arc::clone(engine));
         while passes.pass().await.unwrap() == Progress::More {}
         finish(late_url).await;

@@ -127,7 +127,7 @@ async fn refusals_and_a_full_redis_are_named_while_postgresql_answers() {
 }
 
 #[actix::test]
-async fn nothing_writes_to_an_outdated_server_until_a_person_accepts_it() {
+async fn nothing_writes_to_an_outdated_server_until_an_operator_accepts_it() {
     let environment = DrillEnvironment::start().await;
     let streams = &replica(&environment.postgres.url(), &environment.redis.url()).streams;
     until_contains("Watermark", async || format!("{:?}", streams.position().await.unwrap().position())).await;

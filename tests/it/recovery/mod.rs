@@ -2,8 +2,8 @@
 
 mod data_loss;
 mod diagnosis;
+mod manual_redis_changes;
 mod metrics;
-mod redis_by_hand;
 mod split_redis;
 
 use std::sync::Arc;
@@ -25,7 +25,7 @@ fn replica(database_url: &str, redis_url: &str) -> Arc<Engine> {
 }
 
 /// Sends a command to the Redis of this replica, as an operator would.
-async fn by_hand<T: FromRedisValue>(engine: &Engine, command: &str) -> T {
+async fn redis_command<T: FromRedisValue>(engine: &Engine, command: &str) -> T {
     let client = redis::Client::open(engine.config.redis_url.expose()).unwrap();
     let mut connection = client.get_multiplexed_async_connection().await.unwrap();
     let words: Vec<&str> = command.split(' ').collect();
@@ -34,7 +34,7 @@ async fn by_hand<T: FromRedisValue>(engine: &Engine, command: &str) -> T {
 
 /// The event ids in the stream, sorted, with repetitions.
 async fn events_in_stream(engine: &Engine) -> Vec<String> {
-    let all: StreamRangeReply = by_hand(engine, &format!("XRANGE {} - +", engine.streams.key("events"))).await;
+    let all: StreamRangeReply = redis_command(engine, &format!("XRANGE {} - +", engine.streams.key("events"))).await;
     let mut ids: Vec<String> = all.ids.iter().map(|entry| entry.get("event_id").unwrap()).collect();
     ids.sort();
     ids

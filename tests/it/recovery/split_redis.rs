@@ -5,7 +5,7 @@ use std::sync::Arc;
 use judge_relay::actors::{Engine, reconciler};
 use judge_relay::embedded::stores::{PrivateRedis, StoreOptions};
 
-use super::{by_hand, events_in_stream, events_in_table, publish_events, replica};
+use super::{events_in_stream, events_in_table, publish_events, redis_command, replica};
 use crate::harness::database::TestDatabase;
 use crate::harness::seed::new_submission;
 
@@ -15,7 +15,7 @@ async fn masters(database: &TestDatabase) -> ([PrivateRedis; 2], [Arc<Engine>; 2
     let engines = servers.each_ref().map(|server| replica(&database.stores.database_url, &server.url()));
     for engine in &engines {
         reconciler::pass(engine).await.unwrap();
-        by_hand::<()>(engine, &format!("XSETID {} 9000000000000-0", engine.streams.key("events"))).await;
+        redis_command::<()>(engine, &format!("XSETID {} 9000000000000-0", engine.streams.key("events"))).await;
     }
     (servers, engines)
 }

@@ -6,7 +6,7 @@ use crate::harness::database::TestDatabase;
 use crate::harness::seed::{TENANT, finish, new_submission};
 
 #[tokio::test]
-async fn a_cause_shows_only_open_letters_of_parked_submissions_of_the_tenant() {
+async fn a_cause_shows_only_open_dead_letters_of_parked_submissions_of_the_tenant() {
     let database = TestDatabase::fresh().await;
     let first = database.parked(new_submission("first")).await;
     let second = database.parked(new_submission("second")).await;
@@ -22,7 +22,7 @@ async fn a_cause_shows_only_open_letters_of_parked_submissions_of_the_tenant() {
 }
 
 #[tokio::test]
-async fn letters_are_found_by_their_ids_whether_resolved_or_not() {
+async fn dead_letters_are_found_by_their_ids_whether_resolved_or_not() {
     let database = TestDatabase::fresh().await;
     let parked = database.parked(new_submission("key")).await;
     let id = database.row("select id from dead_letters").await.parse().unwrap();

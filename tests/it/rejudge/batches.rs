@@ -213,7 +213,7 @@ fn two_processes_work_on_one_batch_without_doing_anything_twice() {
 }
 
 #[test]
-fn an_item_that_cannot_be_begun_is_reported_and_the_others_go_on() {
+fn an_item_that_cannot_be_begun_is_reported_and_the_others_continue() {
     on_relay(Options::default(), async |relay| {
         submit(relay, 4, "p").await;
         let ids = relay.database.rows("select id from submissions order by id").await;

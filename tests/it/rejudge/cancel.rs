@@ -20,7 +20,7 @@ fn withdrawn(generation: i32, state: State, left: i32) -> Answered<Withdrawn> {
 }
 
 #[tokio::test]
-async fn a_cancelled_submission_is_told_to_consumers_and_counts_nothing() {
+async fn a_cancelled_submission_is_published_and_counts_nothing() {
     let database = TestDatabase::fresh().await;
     let waiting = database.submit(1).await[0];
     let sent = database.submit(1).await[0];

@@ -39,7 +39,7 @@ async fn counters_follow_an_exclusion_from_every_kind_of_verdict_to_every_other(
 }
 
 #[test]
-fn consumers_are_told_without_a_new_event_type_or_a_second_verdict() {
+fn consumers_are_notified_without_a_new_event_type_or_a_second_verdict() {
     on_relay(Options::default(), async |relay| {
         let id = relay.submit("// verdict: ac").await;
         relay.run_until_settled().await;

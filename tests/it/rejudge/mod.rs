@@ -43,7 +43,7 @@ impl TestDatabase {
 }
 
 #[tokio::test]
-async fn what_stands_stays_until_the_verdict_of_the_new_generation() {
+async fn the_current_verdict_stays_until_the_verdict_of_the_new_generation() {
     let database = TestDatabase::fresh().await;
     let old = database.judged(scoped("key"), "Accepted").await;
     let counters = "select (select accepts from user_stats_now), (select accepts from problem_stats_now)";
@@ -95,7 +95,7 @@ async fn rejudges_across_compile_errors_and_second_submissions_leave_the_counter
 }
 
 #[tokio::test]
-async fn a_rejudge_supersedes_what_waits_closes_what_is_under_way_and_resolves_what_was_parked() {
+async fn a_rejudge_supersedes_what_waits_closes_what_is_in_flight_and_resolves_what_was_parked() {
     let database = TestDatabase::fresh().await;
     let waiting = database.submit(1).await[0];
     let sent = database.submit(1).await[0];
@@ -122,7 +122,7 @@ async fn a_rejudge_supersedes_what_waits_closes_what_is_under_way_and_resolves_w
 }
 
 #[tokio::test]
-async fn a_rejudge_that_parks_leaves_what_stood() {
+async fn a_rejudge_that_parks_leaves_the_previous_verdict() {
     let database = TestDatabase::fresh().await;
     let submission = database.judged(scoped("key"), "Accepted").await.submission;
     database.rejudge(submission).await;
@@ -170,7 +170,7 @@ async fn a_generation_that_moved_on_is_not_rejudged_from_an_old_look() {
 }
 
 #[tokio::test]
-async fn a_rejudge_mints_above_a_generation_that_only_a_finish_remembers() {
+async fn a_rejudge_numbers_above_a_generation_that_only_a_finish_remembers() {
     let database = TestDatabase::fresh().await;
     let submission = database.judged(new_submission("key"), "Accepted").await.submission;
     let forgotten = unknown_attempt(submission, 4);

@@ -94,7 +94,7 @@ const VERDICTS: &str =
     "select generation, verdict, count(*) from submissions where tenant = 'tenant' group by 1, 2 order by 1, 2";
 
 #[test]
-fn nothing_that_stands_is_touched_until_a_person_applies_the_differences() {
+fn nothing_that_stands_is_touched_until_an_operator_applies_the_differences() {
     on_relay(Options::default(), async |relay| {
         let ids = judged(relay, "p", 5).await;
         changes_its_mind(relay, &ids[..3], "ac").await;
@@ -185,7 +185,7 @@ fn a_runner_that_dies_at_any_await_applies_every_verdict_once() {
 }
 
 #[test]
-fn a_discarded_batch_leaves_nothing_open_and_a_failing_judge_no_letter() {
+fn a_discarded_batch_leaves_nothing_open_and_a_failing_judge_no_dead_letter() {
     let options = Options { variables: vec![("JUDGE_RELAY_ATTEMPTS_MAX", "1")], ..Options::default() };
     on_relay(options, async |relay| {
         let ids = judged(relay, "p", 2).await;

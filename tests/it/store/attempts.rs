@@ -232,7 +232,7 @@ async fn a_callback_that_came_before_the_answer_is_left_as_it_is() {
 }
 
 #[tokio::test]
-async fn a_door_that_shuts_on_a_rescue_gives_the_budgets_place_back() {
+async fn an_unsent_post_of_a_rescue_gives_the_budgets_place_back() {
     let database = TestDatabase::fresh().await;
     let submission = database.submit(1).await[0];
     let entry = database.entry(submission).await;
@@ -246,7 +246,7 @@ async fn a_door_that_shuts_on_a_rescue_gives_the_budgets_place_back() {
 }
 
 #[tokio::test]
-async fn a_door_that_shuts_after_a_lost_attempts_system_error_loses_nothing() {
+async fn an_unsent_post_after_a_lost_attempts_system_error_loses_nothing() {
     let database = TestDatabase::fresh().await;
     let submission = database.submit(1).await[0];
     let entry = database.entry(submission).await;

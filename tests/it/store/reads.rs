@@ -64,7 +64,7 @@ async fn no_list_reads_a_whole_table() {
 }
 
 #[tokio::test]
-async fn a_page_looks_at_a_bounded_part_of_a_backlog_and_says_where_to_go_on() {
+async fn a_page_looks_at_a_bounded_part_of_a_backlog_and_says_where_to_continue() {
     let database = TestDatabase::fresh().await;
     database.execute(FILLED).await;
     let ours = database.submit(1).await[0];

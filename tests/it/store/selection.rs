@@ -47,7 +47,7 @@ async fn what_is_open_is_found_by_its_state_wherever_it_is() {
 }
 
 #[actix::test]
-async fn a_submission_is_found_by_whatever_is_at_hand() {
+async fn a_submission_is_found_by_any_of_its_ids() {
     let database = TestDatabase::fresh().await;
     let mut item = new_submission("one");
     item.external_id = word("4711-x");
@@ -71,7 +71,7 @@ async fn a_submission_is_found_by_whatever_is_at_hand() {
 }
 
 #[actix::test]
-async fn a_rare_condition_costs_no_walk_over_everything_and_says_so() {
+async fn a_rare_condition_costs_no_scan_over_everything_and_says_so() {
     let database = TestDatabase::fresh().await;
     let rare = database.judged(new_submission("rare"), "WrongAnswer").await.submission.0;
     // Newer than that one, all of one state.

@@ -1,13 +1,13 @@
 //! The content of entries: buffered finishes, and unreadable entries.
 
 use judge_relay::protocol::{Generation, JudgeId, SubmissionId};
-use judge_relay::stream::{JudgeRequested, SpilledFinish, StreamError, Undecodable};
+use judge_relay::stream::{BufferedFinish, JudgeRequested, StreamError, Undecodable};
 use uuid::Uuid;
 
 use super::{ONE, Test};
 
-fn finish(body: &[u8]) -> SpilledFinish {
-    SpilledFinish {
+fn finish(body: &[u8]) -> BufferedFinish {
+    BufferedFinish {
         submission: SubmissionId(Uuid::from_u128(5)),
         generation: Generation(2),
         judge_id: JudgeId(Uuid::from_u128(6)),
@@ -19,16 +19,16 @@ fn finish(body: &[u8]) -> SpilledFinish {
 async fn a_finish_waits_in_the_results_stream_while_it_is_there_and_has_room() {
     let test = Test::empty().await;
     let body = b"\0\xFF{\"not\": utf8";
-    let missing = test.streams.spill(&finish(body), 2).await;
+    let missing = test.streams.buffer_finish(&finish(body), 2).await;
     assert!(matches!(missing, Err(StreamError::Missing(_))), "{missing:?}");
     test.streams.create("results").await.unwrap();
-    test.streams.spill(&finish(body), 2).await.unwrap();
-    test.streams.spill(&finish(b""), 2).await.unwrap();
-    let full = test.streams.spill(&finish(body), 2).await;
+    test.streams.buffer_finish(&finish(body), 2).await.unwrap();
+    test.streams.buffer_finish(&finish(b""), 2).await.unwrap();
+    let full = test.streams.buffer_finish(&finish(body), 2).await;
     assert!(matches!(full, Err(StreamError::Full(_))), "{full:?}");
 
     let entries = test.streams.read_new(ONE, &[("results".to_owned(), 9)]).await.unwrap();
-    let read: Vec<_> = entries.iter().map(SpilledFinish::read).collect();
+    let read: Vec<_> = entries.iter().map(BufferedFinish::read).collect();
     assert_eq!(read, [Ok(finish(body)), Ok(finish(b""))]);
 }
 

@@ -89,9 +89,9 @@ async fn only_consumers_that_are_idle_and_empty_and_dead_are_deleted() {
         test.append(&[event(u128::from(consumer == ONE) + 50)]).await;
         test.streams.ack_entries(test.read(consumer).await.iter()).await.unwrap();
     }
-    let living = [ONE.parse::<Uuid>().unwrap()];
-    assert_eq!(test.streams.delete_consumers(LANE, MINUTE, &living).await.unwrap(), 0, "nobody has idled so long");
-    assert_eq!(test.streams.delete_consumers(LANE, Duration::ZERO, &living).await.unwrap(), 1);
+    let live = [ONE.parse::<Uuid>().unwrap()];
+    assert_eq!(test.streams.delete_consumers(LANE, MINUTE, &live).await.unwrap(), 0, "nobody has idled so long");
+    assert_eq!(test.streams.delete_consumers(LANE, Duration::ZERO, &live).await.unwrap(), 1);
     let key = test.key.clone();
     let left: redis::streams::StreamInfoConsumersReply = test.run(&["XINFO", "CONSUMERS", &key, GROUP]).await;
     let mut names: Vec<&str> = left.consumers.iter().map(|consumer| &*consumer.name).collect();

@@ -12,7 +12,7 @@ use tokio::sync::Notify;
 use super::boundary::{Ask, LoseLoop, NAME, Plan, Scene, quick};
 
 #[actix::test]
-async fn a_pass_that_panics_is_the_actors_failure_and_the_loop_begins_anew() {
+async fn a_pass_that_panics_is_the_actors_failure_and_the_loop_begins_again() {
     let plan = Plan::with_pass(async |nth, _| if nth == 2 { crash("in a pass") } else { Ok(more_until(nth, 4)) });
     let scene = Scene::set(quick(Escalation::EndProcess), plan);
     let status = scene.until("three passes ended", |status| status.passes == 3).await;
@@ -77,7 +77,7 @@ async fn a_pass_that_never_ends_is_given_up_as_an_error_and_costs_no_restart() {
 }
 
 #[actix::test]
-async fn a_loop_that_is_lost_while_its_actor_lives_is_a_hang_and_begins_anew() {
+async fn a_loop_that_is_lost_while_its_actor_lives_is_a_hang_and_begins_again() {
     let mut policy = quick(Escalation::EndProcess);
     policy.passes.idle = Duration::from_millis(1);
     let scene = Scene::set(policy, Plan::with_pass(async |_, _| Ok(Progress::Idle)));

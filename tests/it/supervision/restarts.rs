@@ -46,13 +46,13 @@ async fn a_panic_in_an_interval_does_not_cost_the_mailbox() {
 }
 
 #[actix::test]
-async fn an_actor_that_stops_itself_goes_on() {
+async fn an_actor_that_stops_itself_continues() {
     survives(Fail::Stop, FailureKind::Stop, "it stopped itself").await;
     survives(Fail::Terminate, FailureKind::Stop, "it stopped itself").await;
 }
 
 #[actix::test]
-async fn an_actor_that_takes_no_turn_any_more_is_hung_and_goes_on() {
+async fn an_actor_that_takes_no_turn_any_more_is_hung_and_continues() {
     survives(Fail::Hang, FailureKind::Hang, "it made no progress for 200ms").await;
 }
 
@@ -91,7 +91,7 @@ async fn a_future_that_panics_when_it_is_dropped_kills_neither_the_thread_nor_th
 }
 
 #[actix::test]
-async fn an_actor_that_nobody_addresses_is_restarted_all_the_same() {
+async fn an_actor_that_nobody_addresses_is_restarted_anyway() {
     let mut scene = Scene::set(quick(Escalation::EndProcess), Plan::default());
     scene.running_after(0).await;
     let elsewhere = Scene::set(quick(Escalation::EndProcess), Plan::default());
@@ -150,7 +150,7 @@ async fn an_ordered_restart_is_no_failure_and_ends_a_back_off() {
 }
 
 #[actix::test]
-async fn an_ordered_restart_waits_for_the_pass_and_for_what_is_in_hand() {
+async fn an_ordered_restart_waits_for_the_pass_and_for_what_is_in_flight() {
     let (gates, ended) = (Arc::new([Notify::new(), Notify::new()]), Arc::new(AtomicU64::new(0)));
     let (in_actor, counted) = (gates.clone(), ended.clone());
     let plan = Plan::with_pass(move |nth, handle| {

@@ -53,7 +53,7 @@ fn row(context: &PageContext, process: &InstanceActors, actor: &ActorSnapshot, h
         tr data-key=(actor.name) {
             td { (actor.name) }
             td { (badge(context, &actor.state)) }
-            td { div.fixed { @if let Some(why) = &actor.hindrance { (why) } @else { (actor.waits_for) } } }
+            td { div.fixed { @if let Some(why) = &actor.blocked_by { (why) } @else { (actor.waits_for) } } }
             td.number { (number(i64::try_from(actor.restarts).unwrap_or(i64::MAX))) }
             td { div.fixed { (maybe_time(context, actor.last_pass.as_ref().map(|pass| pass.at)))
                 @if let Some(error) = actor.last_pass.as_ref().and_then(|pass| pass.error.as_ref()) { " " span.alarm { (error) } } } }

@@ -11,7 +11,7 @@ use super::super::panels;
 use super::super::parts::{maybe_time, number, span};
 use super::super::problems::{self, Facts};
 use super::{actors, charts, lanes};
-use crate::actors::steward::told;
+use crate::actors::steward::snapshot_of;
 use crate::protocol::controller::Availability;
 use crate::store::controller::status::{self, ControllerStatus};
 use crate::store::statistics::{self, Span, Statistics};
@@ -23,7 +23,7 @@ use crate::telemetry::{METRICS, by_label};
 struct Gauges {
     outbox: Option<Depth>,
     streams: Option<Depth>,
-    spilled: Option<Depth>,
+    buffered: Option<Depth>,
     events: Option<Depth>,
     attempts: Vec<(String, f64)>,
 }
@@ -43,7 +43,7 @@ impl Gauges {
         Gauges {
             outbox: depth(&rows, &ages, is_lane),
             streams: depth(&lengths, &stream_ages, is_lane),
-            spilled: depth(&lengths, &stream_ages, |name| name == "results"),
+            buffered: depth(&lengths, &stream_ages, |name| name == "results"),
             events: depth(&rows, &ages, |name| name == "events"),
             attempts: by_label(&METRICS.attempts_live),
         }
@@ -86,7 +86,7 @@ pub(super) async fn page(context: &PageContext) -> Result<Page, ApiError> {
     );
     let facts = context.caller.view(facts);
     let oldest_attempt = controller.current().and_then(|(_, oldest)| *oldest);
-    let own: Vec<_> = context.caller.view(api.registry.snapshot()).into_iter().map(told).collect();
+    let own: Vec<_> = context.caller.view(api.registry.snapshot()).into_iter().map(snapshot_of).collect();
     let body = html! {
         div.lead { h1 { (context.label(L::Overview)) } }
         section #problems { (problems::list(context, &facts)) }
@@ -157,7 +157,7 @@ fn flow(
         outbox,
         waiting(L::InTheStreams, gauges.streams, Some(statistics::Stage::Post), &["PelReaper"]),
         at_controller,
-        waiting(L::ResultsToApply, gauges.spilled, Some(statistics::Stage::Apply), &["ResultApplier"]),
+        waiting(L::ResultsToApply, gauges.buffered, Some(statistics::Stage::Apply), &["ResultApplier"]),
         events,
     ];
     html! { ol.flow aria-label=(context.label(L::Journey)) { @for one in &stages { (stage(context, one, facts, statistics)) } } }

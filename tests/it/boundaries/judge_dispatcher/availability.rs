@@ -92,7 +92,7 @@ fn a_request_that_was_never_sent_is_not_awaited() {
         let mut config = relay.config_towards(&relay.engine().config.controller.base_url);
         config.controller.credentials =
             judge_relay::protocol::heng::signing::Credentials::new("two\nlines".to_owned(), "secret");
-        relay.process.desk = crate::harness::process::desk(config);
+        relay.process.dispatcher_state = crate::harness::process::dispatcher_state(config);
         let id = relay.send("// verdict: ac").await;
         assert_eq!((relay.standing(id).await.as_str(), relay.posts()), ("pending 0 ∅", 0));
         assert!(relay.controller().await.cause.unwrap().contains("HENG_AK"));
@@ -106,7 +106,7 @@ fn a_request_that_was_never_sent_is_not_awaited() {
         let _queued = tokio::net::TcpStream::connect(address).await.unwrap();
         let id = relay.submit("// verdict: ac").await;
         relay.publish().await;
-        assert_eq!(relay.desk_towards(&format!("http://{address}/c/v1")).pass().await.unwrap(), 1);
+        assert_eq!(relay.dispatcher_state_for(&format!("http://{address}/c/v1")).pass().await.unwrap(), 1);
         assert_eq!(relay.standing(id).await, "pending 0 ∅");
     });
 }
@@ -127,7 +127,7 @@ fn while_it_rejects_everything_no_replica_sends_a_job_and_the_probe_is_the_check
 }
 
 #[test]
-fn the_pause_that_a_429_asks_for_is_obeyed() {
+fn the_pause_that_a_429_asks_for_is_honoured() {
     on_relay(Options::default(), async |relay| {
         let busy = StatusAnswer { status: 429, retry_after: Some(3), location: None };
         relay.fake.set(|s| s.create_status = When::Next(1).with(busy));

@@ -46,13 +46,13 @@ fn a_submission_whose_entry_was_spoiled_is_due_again() {
 fn an_entry_of_a_newer_version_is_left_alone_and_keeps_nobody_from_being_judged() {
     on_relay(Options::default(), async |relay| {
         add_entry(relay, &[("schema_version", "2"), ("what", "nobody knows yet")]).await;
-        relay.process.desk.pass().await.unwrap();
+        relay.process.dispatcher_state.pass().await.unwrap();
         // Its reader starts again and meets it first.
         relay.restart_actors().await;
         let id = relay.submit("// verdict: ac").await;
         relay.publish().await;
         for _ in 0..5 {
-            relay.process.desk.pass().await.unwrap();
+            relay.process.dispatcher_state.pass().await.unwrap();
         }
         relay.until(&format!("select state from submissions where id = '{}'", id.0), "judged").await;
         let depth = relay.engine().streams.depth("judge:default").await.unwrap();
@@ -146,7 +146,7 @@ fn an_outcome_that_postgresql_does_not_take_leaves_its_entry_pending_and_its_nei
         relay.fake.set(|s| s.judge_updates = false);
         refuse(relay, "update", &format!("new.submission_id = '{}' and new.state = 'accepted'", bad.0)).await;
         relay.publish().await;
-        assert_eq!(relay.process.desk.pass().await.unwrap(), 2);
+        assert_eq!(relay.process.dispatcher_state.pass().await.unwrap(), 2);
         let state = |id: SubmissionId| format!("select state from judge_attempts where submission_id = '{}'", id.0);
         assert_eq!(relay.database.row(&state(good)).await, "accepted");
         assert_eq!(relay.database.row(&state(bad)).await, "sending");

@@ -18,7 +18,7 @@ fn never_more_than_the_cap_is_at_the_controller() {
         relay.publish().await;
         // A second pass comes before the first one's attempts can begin.
         relay.database.execute("begin; select id from submissions for update").await;
-        let mut first = Box::pin(relay.process.desk.pass());
+        let mut first = Box::pin(relay.process.dispatcher_state.pass());
         let begins =
             "select count(*) from pg_stat_activity where wait_event_type = 'Lock' and query like '%for update%'
                       and datname = current_database()";
@@ -29,17 +29,17 @@ fn never_more_than_the_cap_is_at_the_controller() {
                 () = tokio::time::sleep(Duration::from_millis(5)) => {}
             }
         }
-        let second = relay.process.desk.pass().await.unwrap();
+        let second = relay.process.dispatcher_state.pass().await.unwrap();
         relay.database.execute("commit").await;
         assert_eq!((first.await.unwrap(), second), (5, 0));
         for _ in 0..3 {
             relay.publish().await;
-            relay.process.desk.pass().await.unwrap();
+            relay.process.dispatcher_state.pass().await.unwrap();
         }
         assert_eq!(relay.posts(), 5);
         // A restarted dispatcher knows only what PostgreSQL says.
         relay.restart_actors().await;
-        relay.process.desk.pass().await.unwrap();
+        relay.process.dispatcher_state.pass().await.unwrap();
         assert_eq!(relay.posts(), 5);
         let_judging_begin(relay).await;
         relay.run_until_settled().await;
@@ -63,7 +63,7 @@ fn a_lane_with_a_cap_of_its_own_keeps_to_it_and_the_reserve_of_another_stays_fre
         }
         relay.publish().await;
         for _ in 0..4 {
-            relay.process.desk.pass().await.unwrap();
+            relay.process.dispatcher_state.pass().await.unwrap();
         }
         let sent = "select s.lane, count(*) from judge_attempts a join submissions s on s.id = a.submission_id
                     group by 1 order by 1";
@@ -76,7 +76,7 @@ fn a_lane_with_a_cap_of_its_own_keeps_to_it_and_the_reserve_of_another_stays_fre
         item.lane = "contest".to_owned();
         relay.submit_item(item).await;
         relay.publish().await;
-        relay.process.desk.pass().await.unwrap();
+        relay.process.dispatcher_state.pass().await.unwrap();
         assert!(relay.database.rows(sent).await.contains(&"contest 1".to_owned()), "its reserve was kept");
         let_judging_begin(relay).await;
         relay.run_until_settled().await;
@@ -96,7 +96,7 @@ fn contest_goes_before_default_before_rejudge_and_nobody_starves() {
             }
         }
         relay.publish().await;
-        assert_eq!(relay.process.desk.pass().await.unwrap(), 13);
+        assert_eq!(relay.process.dispatcher_state.pass().await.unwrap(), 13);
         let sent = "select count(*) filter (where lane = 'contest') > count(*) filter (where lane = 'default'),
                            count(*) filter (where lane = 'default') > count(*) filter (where lane = 'rejudge'),
                            count(*) filter (where lane = 'rejudge') > 0
@@ -115,7 +115,7 @@ fn with_a_single_permit_a_lane_that_waits_alone_is_served_although_others_come_b
         item.lane = "rejudge".to_owned();
         relay.submit_item(item).await;
         relay.publish().await;
-        assert_eq!(relay.process.desk.pass().await.unwrap(), 1);
+        assert_eq!(relay.process.dispatcher_state.pass().await.unwrap(), 1);
         relay.run_until_settled().await;
     });
 }
@@ -133,7 +133,7 @@ fn room_that_comes_one_by_one_is_shared_by_weight() {
         }
         relay.publish().await;
         for _ in 0..13 {
-            assert_eq!(relay.process.desk.pass().await.unwrap(), 1);
+            assert_eq!(relay.process.dispatcher_state.pass().await.unwrap(), 1);
         }
         let sent = "select lane, count(*) from judge_attempts a join submissions s on s.id = a.submission_id
                     group by 1 order by 1";

@@ -34,7 +34,7 @@ fn one_job_waits_at_the_controller_a_few_in_the_stream_and_a_contest_submission_
         let ids = relay.database.submit(30).await;
         relay.publish().await;
         assert_eq!(relay.engine().streams.depth("judge:default").await.unwrap().length, 4);
-        assert_eq!(relay.process.desk.pass().await.unwrap(), 1);
+        assert_eq!(relay.process.dispatcher_state.pass().await.unwrap(), 1);
         let mut urgent = with_source("// verdict: ac");
         urgent.lane = "contest".to_owned();
         let urgent = relay.submit_item(urgent).await;

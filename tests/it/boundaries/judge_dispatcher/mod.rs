@@ -102,7 +102,7 @@ fn a_500_of_a_healthy_controller_counts_and_a_job_that_it_created_anyway_gives_t
 }
 
 #[test]
-fn a_request_that_the_controller_refuses_is_parked_with_its_words_and_its_neighbours_are_judged() {
+fn a_request_that_the_controller_refuses_is_parked_with_its_message_and_its_neighbours_are_judged() {
     on_relay(Options::default(), async |relay| {
         let mut broken = with_source("// verdict: ac");
         broken.request = broken.request.replace(r#""policy":"all""#, r#""policy":"some""#);
@@ -120,7 +120,7 @@ fn a_request_that_the_controller_refuses_is_parked_with_its_words_and_its_neighb
 }
 
 #[test]
-fn a_refusal_with_a_zero_byte_in_its_text_is_written_down_like_any_other() {
+fn a_refusal_with_a_zero_byte_in_its_text_is_recorded_like_any_other() {
     on_relay(Options::default(), async |relay| {
         // Stands in for something between us and the controller.
         let listener = tokio::net::TcpListener::bind("127.0.0.1:0").await.unwrap();
@@ -141,11 +141,14 @@ fn a_refusal_with_a_zero_byte_in_its_text_is_written_down_like_any_other() {
                 stream.read_to_end(&mut request).await.ok();
             }
         });
-        let desk = relay.desk_towards(&url);
+        let dispatcher_state = relay.dispatcher_state_for(&url);
         let id = relay.submit("// verdict: ac").await;
         relay.publish().await;
         assert_eq!(
-            tokio::time::timeout(Duration::from_secs(20), desk.pass()).await.expect("it is written down").unwrap(),
+            tokio::time::timeout(Duration::from_secs(20), dispatcher_state.pass())
+                .await
+                .expect("it is written down")
+                .unwrap(),
             1
         );
         assert_eq!(relay.standing(id).await, "parked 1 ∅");

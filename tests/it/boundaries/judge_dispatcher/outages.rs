@@ -18,7 +18,7 @@ fn a_process_that_dies_while_it_sends_leaves_an_entry_that_another_one_takes_ove
         let id = relay.submit("// verdict: ac").await;
         relay.publish().await;
         // The POST is in progress when the process ends.
-        let mut pass = Box::pin(relay.process.desk.pass());
+        let mut pass = Box::pin(relay.process.dispatcher_state.pass());
         while relay.jobs() == 0 {
             tokio::select! {
                 _ = &mut pass => panic!("the answer never comes"),
@@ -53,17 +53,17 @@ fn restarted_actors_find_their_own_entry_again() {
 }
 
 #[test]
-fn what_was_in_a_failing_hand_while_somebody_looked_is_met_again_at_once() {
+fn an_entry_that_fails_during_a_reread_is_read_again_at_once() {
     on_relay(Options::default(), async |relay| {
         // The lanes are known for a moment.
         assert_eq!(relay.dispatch().await, 0);
         let id = relay.submit("// verdict: ac").await;
         relay.publish().await;
         relay.postgresql.cut();
-        let mut failing = Box::pin(relay.process.desk.pass());
+        let mut failing = Box::pin(relay.process.dispatcher_state.pass());
         while poll_immediate(&mut failing).await.is_none() {
             // Other batches continue, and look into the own pending list.
-            drop(relay.process.desk.pass().await);
+            drop(relay.process.dispatcher_state.pass().await);
             tokio::time::sleep(Duration::from_millis(1)).await;
         }
         relay.postgresql.restore();
@@ -71,7 +71,7 @@ fn what_was_in_a_failing_hand_while_somebody_looked_is_met_again_at_once() {
         while relay.jobs() == 0 {
             // Until connections are made again.
             assert!(begun.elapsed() < PATIENCE, "it lies in the pending list and nobody looks");
-            drop(relay.process.desk.pass().await);
+            drop(relay.process.dispatcher_state.pass().await);
         }
         settles_as(relay, id, "judged 1 accepted").await;
     });
@@ -83,7 +83,7 @@ fn with_postgresql_cut_nothing_is_read_and_nothing_is_burned() {
         let id = relay.submit("// verdict: ac").await;
         relay.publish().await;
         relay.postgresql.cut();
-        assert!(relay.process.desk.pass().await.is_err());
+        assert!(relay.process.dispatcher_state.pass().await.is_err());
         let depth = relay.engine().streams.depth("judge:default").await.unwrap();
         assert_eq!((depth.length, depth.pending), (1, 0), "not even taken into the hand");
         relay.postgresql.restore();
@@ -93,13 +93,13 @@ fn with_postgresql_cut_nothing_is_read_and_nothing_is_burned() {
 }
 
 #[test]
-fn with_postgresql_gone_during_the_post_its_outcome_is_written_down_later_and_nothing_is_sent_again() {
+fn with_postgresql_gone_during_the_post_its_outcome_is_recorded_later_and_nothing_is_sent_again() {
     on_relay(Options::default(), async |relay| {
         hold_judging(relay);
         relay.fake.set(|s| s.create_delay = When::Next(1).with(0.3));
         let id = relay.submit("// verdict: ac").await;
         relay.publish().await;
-        let mut pass = Box::pin(relay.process.desk.pass());
+        let mut pass = Box::pin(relay.process.dispatcher_state.pass());
         let sending = relay.until("select state from judge_attempts", "sending");
         tokio::select! {
             _ = &mut pass => panic!("the answer takes longer"),
@@ -126,7 +126,7 @@ fn with_redis_cut_before_the_ack_the_entry_is_met_again_and_needs_nothing() {
         relay.fake.set(|s| s.create_delay = When::Next(1).with(0.2));
         let id = relay.submit("// verdict: ac").await;
         relay.publish().await;
-        let mut pass = Box::pin(relay.process.desk.pass());
+        let mut pass = Box::pin(relay.process.dispatcher_state.pass());
         tokio::select! {
             _ = &mut pass => panic!("the answer takes longer"),
             () = relay.until("select state from judge_attempts", "sending") => {}
@@ -150,7 +150,7 @@ fn a_crash_at_any_await_of_a_dispatch_is_survived_by_the_same_process_and_by_ano
             relay.submit("// verdict: ac").await;
             relay.submit("// verdict: wa").await;
             relay.publish().await;
-            let done = polled(relay.process.desk.pass(), polls).await;
+            let done = polled(relay.process.dispatcher_state.pass(), polls).await;
             if polls % 2 == 0 {
                 relay.die().await
             } else {

@@ -1,12 +1,12 @@
 //! PelReaper: entries of dead replicas are taken over, live replicas keep theirs, and no outage causes a dead letter.
 
-mod living;
+mod liveness;
 
 use std::time::Duration;
 
 use judge_relay::protocol::{CallbackKind, SubmissionId};
 use judge_relay::store::instances;
-use judge_relay::stream::{Entry, GROUP, Pending, SpilledFinish};
+use judge_relay::stream::{BufferedFinish, Entry, GROUP, Pending};
 use uuid::Uuid;
 
 use crate::harness::engine::{Options, Relay, on_relay};
@@ -25,20 +25,20 @@ async fn published(relay: &Relay) -> SubmissionId {
 }
 
 /// A submission at the controller, which never calls back, and whose finish waits in Redis.
-async fn spilled(relay: &Relay) -> SubmissionId {
+async fn buffered(relay: &Relay) -> SubmissionId {
     relay.fake.set(|s| s.judge_updates = false);
     let id = relay.send("// verdict: never").await;
     let url = relay.callback_url(id, CallbackKind::Finish).await;
     let (path, query) = url.split_once('?').unwrap();
     let judge_id = path.rsplit('/').next().unwrap();
     assert!(query.contains("g=1"));
-    let finish = SpilledFinish {
+    let finish = BufferedFinish {
         submission: id,
         generation: judge_relay::protocol::Generation(1),
         judge_id: judge_id.parse().ok().unwrap(),
         body: finish_body(&["Accepted"; CASES]).into(),
     };
-    relay.engine().streams.spill(&finish, 1_000).await.unwrap();
+    relay.engine().streams.buffer_finish(&finish, 1_000).await.unwrap();
     id
 }
 
@@ -78,32 +78,32 @@ fn few_deliveries() -> Options {
 }
 
 #[test]
-fn what_a_dead_process_held_is_handled_and_what_a_living_one_holds_is_left() {
+fn what_a_dead_process_held_is_handled_and_what_a_live_one_holds_is_left() {
     on_relay(Options::default(), async |relay| {
-        let living = Uuid::new_v4();
-        instances::heartbeat(&relay.engine().pool, living, "other").await.unwrap();
-        let (finished, requested) = (spilled(relay).await, published(relay).await);
+        let live = Uuid::new_v4();
+        instances::heartbeat(&relay.engine().pool, live, "other").await.unwrap();
+        let (finished, requested) = (buffered(relay).await, published(relay).await);
         held_by(relay, "results", DEAD).await;
         held_by(relay, LANE, DEAD).await;
         let theirs = published(relay).await;
-        held_by(relay, LANE, &living.to_string()).await;
+        held_by(relay, LANE, &live.to_string()).await;
         relay.process.reaper.reap_all().await.unwrap();
         assert_eq!(relay.standing(finished).await, "judged 1 accepted");
         assert_ne!(relay.standing(requested).await, "pending 0 ∅");
         assert!(pending(relay, "results").await.is_empty());
         let left = pending(relay, LANE).await;
         assert_eq!(left.len(), 1);
-        assert_eq!((&*left[0].consumer, left[0].deliveries), (&*living.to_string(), 1));
+        assert_eq!((&*left[0].consumer, left[0].deliveries), (&*live.to_string(), 1));
         assert_eq!(relay.standing(theirs).await, "pending 0 ∅");
         // It dies.
-        relay.database.execute(&format!("delete from instances where instance_id = '{living}'")).await;
+        relay.database.execute(&format!("delete from instances where instance_id = '{live}'")).await;
         relay.run_until_settled().await;
         assert_eq!(relay.standing(theirs).await, "judged 1 accepted");
     });
 }
 
 #[test]
-fn a_head_that_cannot_be_buried_does_not_stop_what_is_behind_it() {
+fn a_head_that_cannot_be_dead_lettered_does_not_stop_what_is_behind_it() {
     on_relay(Options::default(), async |relay| {
         relay
             .database
@@ -115,7 +115,7 @@ fn a_head_that_cannot_be_buried_does_not_stop_what_is_behind_it() {
         for destination in ["results", LANE] {
             add_entry(relay, destination, &[("schema_version", "one")]).await;
         }
-        let (finished, requested) = (spilled_behind(relay).await, published(relay).await);
+        let (finished, requested) = (buffered_behind(relay).await, published(relay).await);
         held_by(relay, "results", DEAD).await;
         held_by(relay, LANE, DEAD).await;
         assert!(relay.process.reaper.reap_all().await.is_err(), "and it is said");
@@ -128,16 +128,16 @@ fn a_head_that_cannot_be_buried_does_not_stop_what_is_behind_it() {
     });
 }
 
-/// As [`spilled`], with the lane's stream holding something else before it.
-async fn spilled_behind(relay: &Relay) -> SubmissionId {
+/// As [`buffered`], with the lane's stream holding something else before it.
+async fn buffered_behind(relay: &Relay) -> SubmissionId {
     held_by(relay, LANE, DEAD).await;
-    spilled(relay).await
+    buffered(relay).await
 }
 
 #[test]
 fn a_finish_is_applied_however_often_it_was_handed_out() {
     on_relay(few_deliveries(), async |relay| {
-        let id = spilled(relay).await;
+        let id = buffered(relay).await;
         held_by(relay, "results", DEAD).await;
         looks_again(relay, "results", DEAD).await;
         for _ in 0..5 {
@@ -151,9 +151,9 @@ fn a_finish_is_applied_however_often_it_was_handed_out() {
 }
 
 #[test]
-fn a_finish_that_postgresql_refuses_is_the_appliers_letter() {
+fn a_finish_that_postgresql_refuses_is_the_appliers_dead_letter() {
     on_relay(few_deliveries(), async |relay| {
-        let id = spilled(relay).await;
+        let id = buffered(relay).await;
         relay.database.execute("alter table results add constraint no check (via <> 'stream')").await;
         held_by(relay, "results", DEAD).await;
         relay.process.reaper.reap_all().await.unwrap();
@@ -253,10 +253,10 @@ fn an_entry_whose_body_is_gone_leaves_the_pending_list() {
 #[test]
 fn consumers_without_entries_are_deleted_and_those_with_entries_never() {
     on_relay(Options::default(), async |relay| {
-        let living = Uuid::new_v4();
-        instances::heartbeat(&relay.engine().pool, living, "other").await.unwrap();
+        let live = Uuid::new_v4();
+        instances::heartbeat(&relay.engine().pool, live, "other").await.unwrap();
         published(relay).await;
-        let alive = living.to_string();
+        let alive = live.to_string();
         held_by(relay, LANE, &alive).await;
         let key = relay.engine().streams.key(LANE);
         let mut redis = relay.raw_redis().await;
@@ -279,7 +279,7 @@ fn consumers_without_entries_are_deleted_and_those_with_entries_never() {
         reaper.reap_all().await.unwrap();
         assert_eq!(consumers().await, std::slice::from_ref(&alive), "with an entry");
         // It is dead, and still has its entry; who takes that over is alive.
-        relay.database.execute(&format!("delete from instances where instance_id = '{living}'")).await;
+        relay.database.execute(&format!("delete from instances where instance_id = '{live}'")).await;
         reaper.reap_all().await.unwrap();
         assert_eq!(consumers().await, [relay.engine().consumer()]);
         relay.run_until_settled().await;
@@ -290,7 +290,7 @@ fn consumers_without_entries_are_deleted_and_those_with_entries_never() {
 fn a_controller_that_hangs_keeps_no_pass_beyond_its_limit_and_no_finish_waiting() {
     let variables = vec![("JUDGE_RELAY_CONTROLLER_TIMEOUT_MS", "60000")];
     on_relay(Options { variables, ..Options::default() }, async |relay| {
-        let finished = spilled(relay).await;
+        let finished = buffered(relay).await;
         for _ in 0..20 {
             relay.submit("// verdict: ac").await;
         }
@@ -317,7 +317,7 @@ fn a_controller_that_hangs_keeps_no_pass_beyond_its_limit_and_no_finish_waiting(
 fn a_crash_at_any_await_of_a_pass_is_survived_by_the_same_process_and_by_another() {
     on_relay(Options::default(), async |relay| {
         for polls in cut_points() {
-            spilled(relay).await;
+            buffered(relay).await;
             held_by(relay, "results", DEAD).await;
             relay.database.execute("update judge_requests set body = replace(body, 'never', 'ac')").await;
             published(relay).await;

@@ -123,7 +123,7 @@ async fn overdue(relay: &Relay, first: judge_relay::protocol::SubmissionId) {
 }
 
 #[test]
-fn an_attempt_whose_end_is_refused_is_parked_with_a_letter_and_keeps_no_other_from_ending() {
+fn an_attempt_whose_end_is_refused_is_parked_with_a_dead_letter_and_keeps_no_other_from_ending() {
     on_relay(Options::default(), async |relay| {
         let [bad, one, other] = one_bad_of_three(relay).await;
         let check = "alter table outbox_events add constraint no check (cause <> 'deadline' or aggregate_id <> ";

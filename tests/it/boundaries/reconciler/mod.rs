@@ -1,8 +1,8 @@
 //! Reconciler: exactly the lost and orphaned work is requeued.
 
 mod deadlines;
+mod orphaned;
 mod outages;
-mod stranded;
 
 use judge_relay::protocol::SubmissionId;
 use judge_relay::supervision::Progress;
@@ -242,7 +242,7 @@ fn an_open_submission_that_nothing_holds_is_due_again_and_one_that_something_hol
 }
 
 #[test]
-fn a_walk_over_more_submissions_than_a_look_takes_comes_by_all_of_them() {
+fn a_scan_over_more_submissions_than_a_look_takes_comes_by_all_of_them() {
     on_relay(Options::default(), async |relay| {
         for _ in 0..5 {
             relay.submit("// verdict: ac").await;
@@ -252,11 +252,11 @@ fn a_walk_over_more_submissions_than_a_look_takes_comes_by_all_of_them() {
         let age = std::time::Duration::from_secs(60);
         let (mut found, mut after) = (Vec::new(), uuid::Uuid::nil());
         for _ in 0..3 {
-            let (astray, next) =
+            let (orphans, next) =
                 judge_relay::store::recovery::orphans::scan_submissions(&relay.engine().pool, after, age, 2)
                     .await
                     .unwrap();
-            found.extend(astray);
+            found.extend(orphans);
             after = next;
         }
         assert_eq!((found.len(), after), (5, uuid::Uuid::nil()));
@@ -274,7 +274,7 @@ fn a_walk_over_more_submissions_than_a_look_takes_comes_by_all_of_them() {
 }
 
 #[test]
-fn after_the_clock_jumped_back_lost_entries_are_found_all_the_same() {
+fn after_the_clock_jumped_back_lost_entries_are_found_anyway() {
     on_relay(Options::default(), async |relay| {
         let before = relay.submit("// verdict: ac").await;
         relay.publish().await;

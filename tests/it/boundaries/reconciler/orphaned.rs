@@ -49,7 +49,7 @@ async fn last_heard_of(relay: &Relay, instance: Uuid, seconds: i32) {
 }
 
 #[test]
-fn what_a_dead_process_was_sending_is_sent_anew_when_its_entry_is_gone() {
+fn what_a_dead_process_was_sending_is_sent_again_when_its_entry_is_gone() {
     on_relay(Options::default(), async |relay| {
         let id = relay.submit("// verdict: ac").await;
         begun_by(relay, DEAD, id).await;

@@ -5,23 +5,23 @@ use std::time::Duration;
 use sha2::{Digest, Sha256};
 use tokio::time::Instant;
 
-use super::{Bench, NAME, START};
+use super::{ApplyQueue, NAME, START};
 use crate::kill_point::KillPoint;
 use crate::protocol::heng::result::parse_finish;
 use crate::store::dead_letters::{self, DeadEntry};
 use crate::store::results::{Incoming, Via};
-use crate::stream::{Entry, SpilledFinish, StreamError, Undecodable};
+use crate::stream::{BufferedFinish, Entry, StreamError, Undecodable};
 use crate::supervision::{Progress, catch_item};
 
-impl Bench {
+impl ApplyQueue {
     /// Applies finishes that were buffered in Redis.
-    pub(super) async fn apply_spilled(&self) -> anyhow::Result<Progress> {
-        let count = self.spill_count.get();
+    pub(super) async fn apply_buffered(&self) -> anyhow::Result<Progress> {
+        let count = self.read_count.get();
         // Halve in advance, so that the next read is smaller after an error, timeout or panic.
-        self.spill_count.set((count / 2).max(1));
+        self.read_count.set((count / 2).max(1));
         let (progress, went_well) = self.apply_next(count).await?;
         if went_well {
-            self.spill_count.set((count * 2).min(self.engine.config.pace.batch));
+            self.read_count.set((count * 2).min(self.engine.config.pace.batch));
         }
         Ok(progress)
     }
@@ -41,7 +41,7 @@ impl Bench {
             Ok(entries) => entries,
             // Directly applied callbacks do not need Redis, so its outage is not an error of this actor.
             Err(error) => {
-                *self.spill_seen_at.borrow_mut() = Some(Instant::now());
+                *self.buffer_polled_at.borrow_mut() = Some(Instant::now());
                 if let StreamError::Missing(stream) = error {
                     log::debug!("{stream} is missing; the Reconciler creates it");
                 }
@@ -59,7 +59,7 @@ impl Bench {
             if after.is_some() {
                 return Ok((Progress::More, true));
             }
-            *self.spill_seen_at.borrow_mut() = Some(Instant::now());
+            *self.buffer_polled_at.borrow_mut() = Some(Instant::now());
             *self.reread_after.borrow_mut() = self.left_over.replace(false).then(|| START.to_owned());
             return Ok((Progress::Idle, true));
         }
@@ -74,7 +74,7 @@ impl Bench {
         let (mut finishes, mut readable, mut done) = (Vec::new(), Vec::new(), Vec::new());
         let now_ms = self.engine.streams.now_ms().await?;
         for entry in entries {
-            match SpilledFinish::read(entry) {
+            match BufferedFinish::read(entry) {
                 Ok(finish) => {
                     finishes.push(from_stream(finish, entry, now_ms).await);
                     readable.push(entry);
@@ -96,7 +96,7 @@ impl Bench {
             }
         }
         let effects = if finishes.is_empty() { Vec::new() } else { self.apply(&finishes).await? };
-        KillPoint::Unspilled.pass();
+        KillPoint::BufferedApplied.pass();
         // Only what is committed is acked.
         done.extend(readable.iter().zip(&effects).filter(|(_, effect)| effect.is_some()).map(|(entry, _)| *entry));
         self.engine.streams.ack_entries(done.into_iter()).await?;
@@ -113,7 +113,7 @@ enum Left {
 
 /// Parses a buffered finish. Its arrival time is when Redis appended it; `now_ms` is Redis's current time. A panic
 /// makes it a system error, like any unreadable body.
-pub(in crate::actors) async fn from_stream(finish: SpilledFinish, entry: &Entry, now_ms: u64) -> Incoming {
+pub(in crate::actors) async fn from_stream(finish: BufferedFinish, entry: &Entry, now_ms: u64) -> Incoming {
     let report = catch_item(async { parse_finish(&finish.body) }).await.unwrap_or_else(|_| parse_finish(b""));
     Incoming {
         judge_id: finish.judge_id,

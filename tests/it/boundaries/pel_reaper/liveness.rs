@@ -9,7 +9,7 @@ use uuid::Uuid;
 
 use crate::harness::engine::{Options, on_relay};
 
-use super::{DEAD, LANE, held_by, pending, published, spilled};
+use super::{DEAD, LANE, buffered, held_by, pending, published};
 
 /// All heartbeats are old, as when PostgreSQL comes back.
 const OUTAGE: &str = "update instances set heartbeat_at = heartbeat_at - interval '30 seconds',
@@ -55,10 +55,10 @@ fn a_process_that_has_just_started_takes_nobody_for_dead() {
 }
 
 #[test]
-fn with_postgresql_or_redis_away_nothing_changes_hands_and_nothing_is_lost() {
+fn with_postgresql_or_redis_away_nothing_is_taken_over_and_nothing_is_lost() {
     for (is_postgresql, hangs) in [(true, false), (true, true), (false, false), (false, true)] {
         on_relay(Options::default(), async |relay| {
-            let (finished, requested) = (spilled(relay).await, published(relay).await);
+            let (finished, requested) = (buffered(relay).await, published(relay).await);
             held_by(relay, "results", DEAD).await;
             held_by(relay, LANE, DEAD).await;
             let before = ["results", LANE].map(|destination| relay.engine().streams.key(destination));
@@ -92,9 +92,9 @@ fn with_postgresql_or_redis_away_nothing_changes_hands_and_nothing_is_lost() {
 }
 
 #[test]
-fn with_the_door_shut_or_the_lane_paused_requests_wait_and_finishes_do_not() {
+fn with_the_controller_unavailable_or_the_lane_paused_requests_wait_and_finishes_do_not() {
     on_relay(Options::default(), async |relay| {
-        let (finished, requested) = (spilled(relay).await, published(relay).await);
+        let (finished, requested) = (buffered(relay).await, published(relay).await);
         held_by(relay, "results", DEAD).await;
         held_by(relay, LANE, DEAD).await;
         relay.engine().signals.lock().shared_fault = Some(Fault::new(Availability::Unreachable, "down"));

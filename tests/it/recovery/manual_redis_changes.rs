@@ -2,7 +2,7 @@
 
 use judge_relay::embedded::stores::{PrivateRedis, StoreOptions};
 
-use super::{by_hand, events_in_stream, events_in_table, publish_events};
+use super::{events_in_stream, events_in_table, publish_events, redis_command};
 use crate::harness::engine::{Options, on_relay};
 use crate::harness::seed::new_submission;
 
@@ -19,13 +19,13 @@ fn events_come_back_although_a_consumer_has_recreated_their_stream() {
             if is_flush {
                 relay.flush_redis().await;
             }
-            by_hand::<()>(engine, &format!("DEL {key}")).await;
-            by_hand::<()>(engine, &format!("XGROUP CREATE {key} backend $ MKSTREAM")).await;
+            redis_command::<()>(engine, &format!("DEL {key}")).await;
+            redis_command::<()>(engine, &format!("XGROUP CREATE {key} backend $ MKSTREAM")).await;
             // The next event is there before the Reconciler looks.
             database.judged(new_submission(&is_flush.to_string()), "Accepted").await;
             assert_eq!(publish_events(database, engine).await, 1);
             if is_flush {
-                by_hand::<()>(engine, &format!("XTRIM {key} MAXLEN 0")).await;
+                redis_command::<()>(engine, &format!("XTRIM {key} MAXLEN 0")).await;
             }
             for _ in 0..2 {
                 relay.reconcile().await;
@@ -42,7 +42,7 @@ fn events_that_were_trimmed_on_purpose_stay_away() {
         let (engine, database) = (relay.engine(), &relay.database);
         database.judged(new_submission("first"), "Accepted").await;
         assert_eq!(publish_events(database, engine).await, 1);
-        by_hand::<()>(engine, &format!("XTRIM {} MAXLEN 0", engine.streams.key("events"))).await;
+        redis_command::<()>(engine, &format!("XTRIM {} MAXLEN 0", engine.streams.key("events"))).await;
         relay.reconcile().await;
         assert_eq!(publish_events(database, engine).await, 0);
     });
@@ -61,7 +61,7 @@ fn entries_that_lost_their_consumer_are_taken_over_by_the_next_pass_and_no_other
             for reader in ["other", &engine.consumer(), "other"] {
                 engine.streams.read_new(reader, &[("judge:default".to_owned(), 1)]).await.unwrap();
             }
-            by_hand::<()>(engine, &command.replace("KEY", &engine.streams.key("judge:default"))).await;
+            redis_command::<()>(engine, &command.replace("KEY", &engine.streams.key("judge:default"))).await;
             relay.database.execute("update instances set heartbeat_at = clock_timestamp()").await;
             relay.process.reaper.reap_all().await.unwrap();
             assert_eq!(relay.jobs(), orphans, "{command}");
