@@ -16,6 +16,8 @@ mod packaging;
 mod pages;
 #[path = "tidy/sql.rs"]
 mod sql;
+#[path = "tidy/terms.rs"]
+mod terms;
 
 use std::fs;
 use std::path::Path;
