@@ -91,7 +91,7 @@ impl FeedRequest {
         (status = 200, description = "A page, which may be empty", body = EventPage),
         (status = 403, description = "Another tenant was named", body = ProblemDetails, content_type = "application/problem+json"),
         (status = 410, description = "Retention has deleted events after the cursor; `oldest_cursor` is the oldest valid one", body = ProblemDetails, content_type = "application/problem+json"),
-        (status = 422, description = "Every bad parameter", body = ProblemDetails, content_type = "application/problem+json"),
+        (status = 422, description = "Invalid parameters; all are listed", body = ProblemDetails, content_type = "application/problem+json"),
         WithWait,
     )
 )]
