@@ -236,7 +236,7 @@ impl PelReaper {
     ) -> anyhow::Result<()> {
         METRICS.stream_reclaimed_total.with_label_values(&["dead_letter"]).inc();
         log::error!("{NAME}: entry {} of {} is a dead letter: {why}", entry.id, entry.key);
-        let letter = DeadEntry {
+        let dead_letter = DeadEntry {
             boundary: NAME,
             cause_class,
             message: why,
@@ -245,7 +245,7 @@ impl PelReaper {
             payload: requested.is_none().then(|| entry.to_json()),
             submission: requested.map(|requested| (requested.submission, requested.generation)),
         };
-        dead_letters::keep(&self.engine.pool, &letter).await?;
+        dead_letters::keep(&self.engine.pool, &dead_letter).await?;
         self.engine.streams.ack_entries(std::iter::once(entry)).await?;
         Ok(())
     }

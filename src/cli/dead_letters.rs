@@ -148,15 +148,15 @@ pub(super) fn dead_letters(arguments: &Arguments) -> ExitCode {
 }
 
 async fn show(pool: &Pool, scope: TenantScope<'_>, id: Uuid) -> StoreResult<CommandOutput> {
-    let Some((letter, payload)) = dead_letters::read(pool, scope, id).await? else {
+    let Some((dead_letter, payload)) = dead_letters::read(pool, scope, id).await? else {
         return Ok(refused(format!("tenant {} has no dead letter {id}", scope.tenant)));
     };
     let payload = payload.map(|bytes| String::from_utf8_lossy(&bytes).into_owned());
-    let mut text = dead_letter_table(std::slice::from_ref(&letter));
+    let mut text = dead_letter_table(std::slice::from_ref(&dead_letter));
     if let Some(payload) = &payload {
         text += &format!("\n\n{}", crate::visible::line(payload));
     }
-    let mut said = CommandOutput::of(&letter, text, true);
+    let mut said = CommandOutput::of(&dead_letter, text, true);
     said.json["payload"] = payload.into();
     Ok(said)
 }
@@ -201,15 +201,15 @@ fn said(handled: &[Handled], dry_run: bool) -> CommandOutput {
 }
 
 fn dead_letter_table(rows: &[DeadLetter]) -> String {
-    let row = |letter: &DeadLetter| {
-        let submission = letter.submission_id.map(|id| id.to_string()).unwrap_or_default();
-        let state = match (&letter.resolution, &letter.submission_state) {
+    let row = |dead_letter: &DeadLetter| {
+        let submission = dead_letter.submission_id.map(|id| id.to_string()).unwrap_or_default();
+        let state = match (&dead_letter.resolution, &dead_letter.submission_state) {
             (Some(resolution), _) => resolution.clone(),
             (None, Some(state)) => format!("submission {state}"),
             (None, None) => String::new(),
         };
-        let mut cells = vec![letter.id.to_string(), time(letter.created_at), letter.cause_class.clone()];
-        cells.extend([letter.boundary.clone(), submission, state, letter.message.clone()]);
+        let mut cells = vec![dead_letter.id.to_string(), time(dead_letter.created_at), dead_letter.cause_class.clone()];
+        cells.extend([dead_letter.boundary.clone(), submission, state, dead_letter.message.clone()]);
         cells
     };
     let head = ["letter", "written", "cause", "boundary", "submission", "is now", "message"];

@@ -86,8 +86,8 @@ async fn of_cause(pool: &Pool, arguments: &Arguments, cause: &str) -> StoreResul
     let target = format!("cause {cause}");
     let mut lines: Vec<Line> = Vec::new();
     loop {
-        let (letters, _) = redrive::dead_letters_by_cause(pool, &arguments.operation.tenant, cause, limit).await?;
-        let mut ids: Vec<SubmissionId> = letters.into_iter().map(|letter| letter.submission).collect();
+        let (dead_letters, _) = redrive::dead_letters_by_cause(pool, &arguments.operation.tenant, cause, limit).await?;
+        let mut ids: Vec<SubmissionId> = dead_letters.into_iter().map(|dead_letter| dead_letter.submission).collect();
         ids.sort_unstable();
         ids.dedup();
         if arguments.dry_run {

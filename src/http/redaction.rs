@@ -91,8 +91,8 @@ impl Redact for Journey {
         }
         self.intents.iter_mut().for_each(|intent| clearance.tenant_text(intent.last_error.as_mut()));
         self.results.iter_mut().for_each(|result| clearance.tenant_text(result.reason.as_mut()));
-        for letter in &mut self.letters {
-            clearance.replace_below(Clearance::OwnTenant, Some(&mut letter.message), &letter.summary);
+        for dead_letter in &mut self.dead_letters {
+            clearance.replace_below(Clearance::OwnTenant, Some(&mut dead_letter.message), &dead_letter.summary);
         }
     }
 }

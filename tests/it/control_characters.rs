@@ -31,14 +31,14 @@ async fn an_error_of_a_store_is_one_line_of_the_log() {
 async fn commands_print_escapes_and_their_json_keeps_the_text() {
     let database = TestDatabase::fresh().await;
     let id = database.parked(new_submission("key")).await.submission.to_string();
-    let letter =
+    let dead_letter =
         database.row(&format!("update dead_letters set message = '{TEXT}', payload = '{TEXT}' returning id")).await;
     let model = serde_json::json!({"requests": {"fault": {"state": "rejecting", "cause": TEXT}}});
     database.execute(&format!("update controller_state set model = '{model}'")).await;
     database.execute(&format!("update judge_requests set body = '{model}'")).await;
     for command in [
         &["dead-letters", "list"][..],
-        &["dead-letters", "show", &letter],
+        &["dead-letters", "show", &dead_letter],
         &["submissions", "show", &id, "--request"],
         &["status"],
         &["tokens", "revoke", TEXT],

@@ -142,8 +142,8 @@ fn a_submission_that_always_fails_is_parked_after_its_budget_alone_and_while_oth
                 round_trip(relay).await;
             }
             assert_eq!(relay.standing(bad).await, "parked 3 ∅");
-            let letter = format!("select cause_class from dead_letters where submission_id = '{}'", bad.0);
-            assert_eq!(relay.database.row(&letter).await, "attempt_budget_spent");
+            let dead_letter = format!("select cause_class from dead_letters where submission_id = '{}'", bad.0);
+            assert_eq!(relay.database.row(&dead_letter).await, "attempt_budget_spent");
         }
         assert_eq!(relay.database.row("select count(*) from submissions where state = 'judged'").await, "6");
         assert_eq!(relay.database.row(HELD).await, "0");

@@ -258,7 +258,7 @@ impl DispatcherState {
         request: Option<&Request>,
     ) -> Option<Begun> {
         log::error!("{NAME}: entry {} of {} is a dead letter: {why}", entry.id, entry.key);
-        let letter = DeadEntry {
+        let dead_letter = DeadEntry {
             boundary: NAME,
             cause_class,
             message: why,
@@ -268,7 +268,7 @@ impl DispatcherState {
             payload: request.is_none().then(|| entry.to_json()),
             submission: request.map(|request| (request.submission, request.generation)),
         };
-        match dead_letters::keep(&self.engine.pool, &letter).await {
+        match dead_letters::keep(&self.engine.pool, &dead_letter).await {
             Ok(()) => self.ack(&[entry]).await,
             Err(_) => self.leaves(),
         }

@@ -175,7 +175,7 @@ async fn transaction(engine: &Engine, lost: &[Job]) -> StoreResult<usize> {
 /// Writes one dead letter for each attempt, however often it is called.
 async fn write_dead_letter(engine: &Engine, one: &Job, why: String) -> StoreResult<()> {
     log::error!("{NAME}: attempt {} cannot be closed and is dead-lettered: {why}", one.judge_id);
-    let letter = DeadEntry {
+    let dead_letter = DeadEntry {
         boundary: NAME,
         cause_class: "deadline_refused",
         message: format!("its attempt {} has passed its deadline and cannot be ended: {why}", one.judge_id),
@@ -184,5 +184,5 @@ async fn write_dead_letter(engine: &Engine, one: &Job, why: String) -> StoreResu
         payload: Some(Vec::new()),
         submission: Some((one.submission, one.generation)),
     };
-    isolation::dead_letter(&engine.pool, letter).await
+    isolation::dead_letter(&engine.pool, dead_letter).await
 }

@@ -126,7 +126,7 @@ async fn begin_next(pool: &Pool, batch: Uuid, patch: Option<&str>) -> Result<usi
     for item in work::next(pool, batch, BEGUN_TOGETHER).await? {
         let submission = item.submission;
         match catch_item(async { prepare(item, patch) }).await {
-            Ok(Ok(anew)) => ready.push(anew),
+            Ok(Ok(generation_to_start)) => ready.push(generation_to_start),
             Ok(Err(message)) => failed.push((submission, message)),
             Err(panic) => failed.push((submission, panic.to_string())),
         }

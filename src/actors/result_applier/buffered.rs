@@ -81,7 +81,7 @@ impl ApplyQueue {
                 }
                 Err(Undecodable::Newer(_)) => {}
                 Err(Undecodable::Broken(why)) => {
-                    let letter = DeadEntry {
+                    let dead_letter = DeadEntry {
                         boundary: NAME,
                         cause_class: "undecodable_entry",
                         message: why,
@@ -90,7 +90,7 @@ impl ApplyQueue {
                         payload: Some(entry.to_json()),
                         submission: None,
                     };
-                    dead_letters::keep(&self.engine.pool, &letter).await?;
+                    dead_letters::keep(&self.engine.pool, &dead_letter).await?;
                     done.push(entry);
                 }
             }

@@ -107,7 +107,7 @@ impl ApplyQueue {
     /// submission cannot be parked; the attempt's deadline then causes a new judging.
     async fn write_dead_letter(&self, incoming: &Incoming, why: String) -> StoreResult<()> {
         log::error!("{NAME}: the finish of attempt {} is a dead letter: {why}", incoming.judge_id);
-        let letter = DeadEntry {
+        let dead_letter = DeadEntry {
             boundary: NAME,
             cause_class: "result_refused",
             message: why,
@@ -116,7 +116,7 @@ impl ApplyQueue {
             payload: Some(incoming.body.to_vec()),
             submission: Some((incoming.submission, incoming.generation)),
         };
-        isolation::dead_letter(&self.engine.pool, letter).await
+        isolation::dead_letter(&self.engine.pool, dead_letter).await
     }
 }
 

@@ -42,7 +42,7 @@ pub struct GroupList {
 pub struct DeadLetterDetails {
     /// The dead letter.
     #[serde(flatten)]
-    pub letter: DeadLetter,
+    pub dead_letter: DeadLetter,
     /// The fields of a stream entry or the body of a finish callback. Null if there is none, and for viewers.
     pub payload: Option<Payload>,
     /// Is there a payload that the role may not see?
@@ -118,7 +118,7 @@ pub async fn list(api: web::Data<Api>, request: HttpRequest) -> Result<HttpRespo
     let caller = caller(&api, &request, Permission::ReadStatus).await?;
     let (filter, limit) = conditions(&Query::parse(request.query_string()), true).map_err(ApiError::Invalid)?;
     let rows = caller.view(api.store(dead_letters::list(&api.pool, whose(&caller), &filter, limit + 1)).await?);
-    let Paged { rows: items, next, next_url } = Paged::of(&request, rows, limit, |letter| letter.id);
+    let Paged { rows: items, next, next_url } = Paged::of(&request, rows, limit, |dead_letter| dead_letter.id);
     Ok(HttpResponse::Ok().json(DeadLetterList { items, next, next_url }))
 }
 
@@ -167,12 +167,12 @@ pub async fn read(api: web::Data<Api>, request: HttpRequest, id: web::Path<Strin
 /// A dead letter, with its payload if the caller may see it.
 pub(in super::super) async fn whole(api: &Api, caller: &Caller, id: &str) -> Result<DeadLetterDetails, ApiError> {
     let found = api.store(dead_letters::read(&api.pool, whose(caller), id_in(id, "dead letter")?)).await?;
-    let (letter, payload) = found.ok_or(ApiError::NotFound("dead letter"))?;
-    let letter = caller.view(letter);
+    let (dead_letter, payload) = found.ok_or(ApiError::NotFound("dead letter"))?;
+    let dead_letter = caller.view(dead_letter);
     let is_shown = caller.may(Permission::Operate);
     let payload_redacted = payload.is_some() && !is_shown;
     let payload = payload.filter(|_| is_shown).map(Payload::of);
-    Ok(DeadLetterDetails { letter, payload, payload_redacted })
+    Ok(DeadLetterDetails { dead_letter, payload, payload_redacted })
 }
 
 #[cfg(test)]

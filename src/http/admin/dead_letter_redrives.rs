@@ -92,25 +92,28 @@ pub async fn redrive_dead_letters(
     let caller = caller(&api, &request, Permission::Operate).await?;
     let body = read_json(&request, body, api.body_limits.single).await?;
     let (which, dry_run) = checked(&body).map_err(ApiError::Invalid)?;
-    let (letters, missing, matched, target) = match which {
+    let (dead_letters, missing, matched, target) = match which {
         Which::Ids(ids) => {
-            let letters = api.store(redrive::dead_letters_by_id(&api.pool, &caller.tenant, &ids)).await?;
-            let known: HashSet<Uuid> = letters.iter().map(|letter| letter.id).collect();
+            let dead_letters = api.store(redrive::dead_letters_by_id(&api.pool, &caller.tenant, &ids)).await?;
+            let known: HashSet<Uuid> = dead_letters.iter().map(|dead_letter| dead_letter.id).collect();
             let missing: Vec<Uuid> = ids.iter().copied().filter(|id| !known.contains(id)).collect();
             let number = i64::try_from(ids.len()).unwrap_or(i64::MAX);
-            (letters, missing, number, format!("{number} dead letters"))
+            (dead_letters, missing, number, format!("{number} dead letters"))
         }
         Which::Cause(cause) => {
             let limit = i32::try_from(TOGETHER_MAX).unwrap_or(i32::MAX);
             let page = redrive::dead_letters_by_cause(&api.pool, &caller.tenant, &cause, limit);
-            let (letters, number) = api.store(page).await?;
-            (letters, Vec::new(), number, format!("cause {cause}"))
+            let (dead_letters, number) = api.store(page).await?;
+            (dead_letters, Vec::new(), number, format!("cause {cause}"))
         }
     };
-    let left = matched - i64::try_from(letters.len() + missing.len()).unwrap_or(i64::MAX);
-    let answered = if dry_run { HashMap::new() } else { execute(&api, &caller, &letters, &target).await? };
+    let left = matched - i64::try_from(dead_letters.len() + missing.len()).unwrap_or(i64::MAX);
+    let answered = if dry_run { HashMap::new() } else { execute(&api, &caller, &dead_letters, &target).await? };
     let redriven = answered.values().filter(|one| matches!(one, Answered::Done(_))).count();
-    let items = letters.into_iter().map(|letter| answer(letter, &answered)).chain(missing.into_iter().map(not_found));
+    let items = dead_letters
+        .into_iter()
+        .map(|dead_letter| answer(dead_letter, &answered))
+        .chain(missing.into_iter().map(not_found));
     Ok(HttpResponse::Ok().json(DeadLettersAnswer { dry_run, matched, redriven, left, items: items.collect() }))
 }
 
@@ -143,11 +146,12 @@ type AnsweredById = HashMap<SubmissionId, Answered<Redriven>>;
 async fn execute(
     api: &Api,
     caller: &Caller,
-    letters: &[DeadLetterRef],
+    dead_letters: &[DeadLetterRef],
     target: &str,
 ) -> Result<AnsweredById, ApiError> {
-    let open = letters.iter().filter(|letter| letter.resolved_by.is_none());
-    let ids: Vec<SubmissionId> = open.map(|letter| letter.submission).collect::<HashSet<_>>().into_iter().collect();
+    let open = dead_letters.iter().filter(|dead_letter| dead_letter.resolved_by.is_none());
+    let ids: Vec<SubmissionId> =
+        open.map(|dead_letter| dead_letter.submission).collect::<HashSet<_>>().into_iter().collect();
     if ids.is_empty() {
         return Ok(HashMap::new());
     }
@@ -157,8 +161,8 @@ async fn execute(
     Ok(ids.into_iter().zip(answered).collect())
 }
 
-fn answer(letter: DeadLetterRef, answered: &AnsweredById) -> DeadLetterAnswer {
-    let (outcome, reason) = match (&letter.resolved_by, answered.get(&letter.submission)) {
+fn answer(dead_letter: DeadLetterRef, answered: &AnsweredById) -> DeadLetterAnswer {
+    let (outcome, reason) = match (&dead_letter.resolved_by, answered.get(&dead_letter.submission)) {
         (Some(who), _) => ("refused", Some(format!("it was resolved by {who} already"))),
         (None, Some(Answered::Done(redriven))) => (outcome_name(*redriven), None),
         (None, Some(Answered::Refused(reason))) => {
@@ -168,9 +172,9 @@ fn answer(letter: DeadLetterRef, answered: &AnsweredById) -> DeadLetterAnswer {
         (None, None) => ("found", None),
     };
     DeadLetterAnswer {
-        dead_letter_id: letter.id,
-        submission_id: Some(letter.submission.0),
-        cause_class: Some(letter.cause_class),
+        dead_letter_id: dead_letter.id,
+        submission_id: Some(dead_letter.submission.0),
+        cause_class: Some(dead_letter.cause_class),
         outcome: outcome.to_owned(),
         reason,
     }

@@ -109,14 +109,14 @@ fn judged(journey: &Journey) -> CurrentStatus {
 }
 
 fn parked(journey: &Journey) -> CurrentStatus {
-    let letter = journey.letters.iter().rfind(|letter| letter.resolved_at.is_none());
-    let holder = match letter {
-        Some(letter) => format!(
+    let dead_letter = journey.dead_letters.iter().rfind(|dead_letter| dead_letter.resolved_at.is_none());
+    let holder = match dead_letter {
+        Some(dead_letter) => format!(
             "a dead letter of {} since {}: {}: {}",
-            letter.boundary,
-            at_text(letter.created_at),
-            letter.cause_class,
-            letter.message
+            dead_letter.boundary,
+            at_text(dead_letter.created_at),
+            dead_letter.cause_class,
+            dead_letter.message
         ),
         None => format!("nobody since {}; its dead letter was resolved", at_text(journey.submission.updated_at)),
     };

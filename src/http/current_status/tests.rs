@@ -1,7 +1,7 @@
 //! Tests every stage with constructed rows.
 
 use super::*;
-use crate::http::timeline::tests::{attempt, intent, journey, later, letter};
+use crate::http::timeline::tests::{attempt, dead_letter, intent, journey, later};
 
 fn stage(journey: &Journey) -> Stage {
     current_status(journey).stage
@@ -130,7 +130,7 @@ fn a_submission_without_a_live_attempt_is_for_the_reconciler() {
 #[test]
 fn a_parked_submission_says_why_and_what_an_operator_can_do() {
     let mut journey = journey("parked");
-    journey.letters.push(letter());
+    journey.dead_letters.push(dead_letter());
     let place = current_status(&journey);
     assert_eq!(place.stage, Stage::Parked);
     assert!(place.holder.contains("refused_400: test.cases should not be empty"), "{}", place.holder);

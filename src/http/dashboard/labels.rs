@@ -184,7 +184,7 @@ mod tests {
             let (english, chinese) = (label.text(Language::English), label.text(Language::Chinese));
             assert!(!english.is_empty() && !chinese.is_empty(), "{label:?}");
             assert_eq!(english.matches("{}").count(), chinese.matches("{}").count(), "{label:?}");
-            let is_chinese = chinese.chars().any(|letter| ('\u{4e00}'..='\u{9fff}').contains(&letter));
+            let is_chinese = chinese.chars().any(|dead_letter| ('\u{4e00}'..='\u{9fff}').contains(&dead_letter));
             assert!(is_chinese || shared.contains(&english), "{label:?} has no Chinese: {chinese}");
         }
     }

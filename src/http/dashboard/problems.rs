@@ -58,7 +58,7 @@ pub struct Facts {
     now: DateTime<Utc>,
     /// The lanes, with what waits in them.
     pub lanes: Vec<LaneReport>,
-    pub(super) letters: Vec<Group>,
+    pub(super) dead_letters: Vec<Group>,
     pub(super) quarantined: i64,
     #[serde(skip)]
     webhooks: Vec<WebhookEndpoint>,
@@ -86,7 +86,7 @@ impl Facts {
             now: clock::now(pool).await?,
             webhooks: endpoints::list(pool, Some(whose.tenant)).await?,
             lanes: lanes::report(pool).await?,
-            letters: dead_letters::groups(pool, whose, &open).await?,
+            dead_letters: dead_letters::groups(pool, whose, &open).await?,
             quarantined: i64::try_from(quarantined).unwrap_or(i64::MAX),
             controller: status::read(pool).await?,
             stores: StoreFacts::read(pool, whose, !processes.is_empty()).await?,
@@ -175,9 +175,9 @@ impl Facts {
     }
 
     fn waiting_for_people(&self, found: &mut Found) {
-        let letters: i64 = self.letters.iter().map(|group| group.count).sum();
-        if letters > 0 {
-            found.urgent(L::DeadLettersWait, &[&number(letters)], L::DeadLettersAdvice, Some("dead-letters"));
+        let dead_letters: i64 = self.dead_letters.iter().map(|group| group.count).sum();
+        if dead_letters > 0 {
+            found.urgent(L::DeadLettersWait, &[&number(dead_letters)], L::DeadLettersAdvice, Some("dead-letters"));
         }
         if self.quarantined > 0 {
             let more = if self.quarantined >= QUARANTINE_COUNTED { "+" } else { "" };
@@ -258,7 +258,7 @@ impl Facts {
 
 impl Redact for Facts {
     fn redact(&mut self, clearance: Clearance) {
-        self.letters.redact(clearance);
+        self.dead_letters.redact(clearance);
         self.controller.redact(clearance);
         self.processes.redact(clearance);
         clearance.service_text(self.would_not_arrive.as_mut());

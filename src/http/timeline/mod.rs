@@ -78,7 +78,7 @@ pub fn timeline(journey: &Journey) -> Vec<TimelineEvent> {
     journey.intents.iter().for_each(|intent| events.of_intent(intent));
     journey.attempts.iter().for_each(|attempt| events.of_attempt(attempt));
     journey.results.iter().for_each(|result| events.of_result(result));
-    journey.letters.iter().for_each(|letter| events.of_dead_letter(letter));
+    journey.dead_letters.iter().for_each(|dead_letter| events.of_dead_letter(dead_letter));
     // A stable sort keeps events with equal times in processing order.
     events.0.sort_by_key(|event| event.at);
     events.0
@@ -186,10 +186,12 @@ impl Events {
         }
     }
 
-    fn of_dead_letter(&mut self, letter: &DeadLetterRow) {
-        let detail = format!("by {}: {}: {}", letter.boundary, letter.cause_class, letter.message);
-        self.add(letter.created_at, Happened::Parked, detail);
-        if let (Some(at), Some(who), Some(how)) = (letter.resolved_at, &letter.resolved_by, &letter.resolution) {
+    fn of_dead_letter(&mut self, dead_letter: &DeadLetterRow) {
+        let detail = format!("by {}: {}: {}", dead_letter.boundary, dead_letter.cause_class, dead_letter.message);
+        self.add(dead_letter.created_at, Happened::Parked, detail);
+        if let (Some(at), Some(who), Some(how)) =
+            (dead_letter.resolved_at, &dead_letter.resolved_by, &dead_letter.resolution)
+        {
             self.add(at, Happened::Resolved, format!("by {who}: {how}"));
         }
     }

@@ -33,7 +33,7 @@ pub(in crate::http) fn journey(state: &str) -> Journey {
         exclusion_reason: None,
         swept_at: None,
     };
-    let (intents, attempts, results, letters) = (Vec::new(), Vec::new(), Vec::new(), Vec::new());
+    let (intents, attempts, results, dead_letters) = (Vec::new(), Vec::new(), Vec::new(), Vec::new());
     Journey {
         now: later(0),
         lane_paused: false,
@@ -42,7 +42,7 @@ pub(in crate::http) fn journey(state: &str) -> Journey {
         intents,
         attempts,
         results,
-        letters,
+        dead_letters,
         report: None,
     }
 }
@@ -92,7 +92,7 @@ pub(in crate::http) fn attempt(state: &str) -> AttemptRow {
     }
 }
 
-pub(in crate::http) fn letter() -> DeadLetterRow {
+pub(in crate::http) fn dead_letter() -> DeadLetterRow {
     DeadLetterRow {
         boundary: "JudgeDispatcher".to_owned(),
         cause_class: "refused_400".to_owned(),
@@ -170,11 +170,11 @@ fn parking_and_resolution_are_listed_with_cause_and_operator() {
         conflict_count: 1,
         ..attempt("closed")
     });
-    journey.letters.push(DeadLetterRow {
+    journey.dead_letters.push(DeadLetterRow {
         resolved_at: Some(later(-1)),
         resolved_by: Some("operator".to_owned()),
         resolution: Some("redriven".to_owned()),
-        ..letter()
+        ..dead_letter()
     });
     use Happened::*;
     assert_eq!(words(&journey), [Submitted, Dispatched, AttemptClosed, Callback, Parked, Resolved]);

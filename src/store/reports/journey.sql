@@ -71,7 +71,7 @@ select json_build_object(
         ),
         '[]'
     ),
-    'letters', coalesce(
+    'dead_letters', coalesce(
         (
             select json_agg(d order by d.created_at)
             from (

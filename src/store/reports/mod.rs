@@ -197,7 +197,7 @@ pub struct Journey {
     /// Its newest results, the oldest of them first.
     pub results: Vec<ResultRow>,
     /// Its newest dead letters, the oldest of them first.
-    pub letters: Vec<DeadLetterRow>,
+    pub dead_letters: Vec<DeadLetterRow>,
     /// The controller's report for the current verdict.
     pub report: Option<StoredReport>,
 }

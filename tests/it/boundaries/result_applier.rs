@@ -10,7 +10,7 @@ use crate::harness::engine::{Options, Relay, on_relay};
 use crate::harness::seed::{CASES, finish, finish_body};
 use crate::harness::sweep::{cut_points, polled};
 
-const LETTERS: &str = "select count(*) from dead_letters";
+const DEAD_LETTERS: &str = "select count(*) from dead_letters";
 const REFUSED: &str = "select cause_class, stream, payload is not null, submission_id is not null from dead_letters";
 
 /// Makes PostgreSQL raise an error with this SQLSTATE when a row of `table` is written for which `condition` holds.
@@ -124,10 +124,10 @@ fn a_finish_that_is_refused_is_one_dead_letter_however_it_comes_and_its_neighbou
         passes(relay).await;
         let again = relay.process.apply_queue.apply(&[finish(&bad, "Accepted")]).await.unwrap();
         assert_eq!(again, [Some(judge_relay::actors::Effect::DeadLettered)]);
-        assert_eq!(relay.database.row(LETTERS).await, "1");
+        assert_eq!(relay.database.row(DEAD_LETTERS).await, "1");
         // Another body is another one.
         relay.process.apply_queue.apply(&[finish(&bad, "WrongAnswer")]).await.unwrap();
-        assert_eq!(relay.database.row(LETTERS).await, "2");
+        assert_eq!(relay.database.row(DEAD_LETTERS).await, "2");
         relay.run_until_settled().await;
     });
 }
@@ -142,7 +142,7 @@ fn a_finish_that_a_trigger_refuses_holds_up_nobody_and_is_a_dead_letter_at_once(
         passes(relay).await;
         is(relay, good.submission, "judged 1 accepted").await;
         assert_eq!(waiting(relay).await, (0, 0));
-        assert_eq!(relay.database.row(LETTERS).await, "1");
+        assert_eq!(relay.database.row(DEAD_LETTERS).await, "1");
         let later = at_controller(relay).await;
         buffer_finish(relay, &later, "Accepted").await;
         passes_until(relay, "select count(verdict) from submissions", "2").await;
@@ -166,7 +166,7 @@ fn a_temporary_refusal_is_never_a_dead_letter_however_often_others_get_through()
         relay.database.execute("drop trigger fails on results").await;
         relay.process.apply_queue.apply(&[finish(&attempt, "Accepted")]).await.unwrap();
         is(relay, attempt.submission, "judged 1 accepted").await;
-        assert_eq!(relay.database.row(LETTERS).await, "0");
+        assert_eq!(relay.database.row(DEAD_LETTERS).await, "0");
         relay.run_until_settled().await;
     });
 }
@@ -184,7 +184,7 @@ fn when_every_finish_fails_for_no_reason_none_is_dead_lettered() {
             passes(relay).await;
             the_pause_is_over().await;
         }
-        assert_eq!(relay.database.row(LETTERS).await, "0");
+        assert_eq!(relay.database.row(DEAD_LETTERS).await, "0");
         relay.database.execute("drop trigger fails on results").await;
         relay.run_until_settled().await;
         for attempt in attempts {
@@ -200,7 +200,7 @@ fn a_submission_that_cannot_even_be_parked_does_not_keep_its_finish_from_being_d
         raise(relay, "submissions", "P0001", &format!("new.id = '{}'", bad.submission.0)).await;
         buffer_finish(relay, &bad, "Accepted").await;
         buffer_finish(relay, &good, "Accepted").await;
-        passes_until(relay, LETTERS, "1").await;
+        passes_until(relay, DEAD_LETTERS, "1").await;
         assert_eq!(relay.database.row(REFUSED).await, "result_refused callback t f");
         is(relay, good.submission, "judged 1 accepted").await;
         is(relay, bad.submission, "judging 1 ∅").await;
@@ -222,7 +222,7 @@ fn a_submission_that_somebody_has_locked_holds_up_its_own_finish_alone() {
         other.batch_execute("commit").await.unwrap();
         relay.process.apply_queue.apply(&batch[..1]).await.unwrap();
         is(relay, locked.submission, "judged 1 accepted").await;
-        assert_eq!(relay.database.row(LETTERS).await, "0");
+        assert_eq!(relay.database.row(DEAD_LETTERS).await, "0");
         relay.run_until_settled().await;
     });
 }
@@ -271,7 +271,7 @@ fn with_postgresql_away_nothing_is_acked_nor_dead_lettered() {
             relay.postgresql.restore();
             relay.run_until_settled().await;
             is(relay, attempt.submission, "judged 1 accepted").await;
-            assert_eq!(relay.database.row(LETTERS).await, "0");
+            assert_eq!(relay.database.row(DEAD_LETTERS).await, "0");
         });
     }
 }

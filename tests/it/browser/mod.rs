@@ -211,14 +211,14 @@ fn an_operator_looks_by_time_and_by_state_and_gives_up_what_was_only_compared() 
         search(browser, &[("from", "2098-01-01T00:00")]).await;
         browser.until(&rows(0)).await;
 
-        let letters = |count: usize| format!("document.querySelectorAll('input[name=ids]').length === {count}");
+        let dead_letters = |count: usize| format!("document.querySelectorAll('input[name=ids]').length === {count}");
         dashboard.go("dead-letters").await;
-        browser.until(&letters(2)).await;
+        browser.until(&dead_letters(2)).await;
         dashboard.call(&format!("/v1/admin/submissions/{}:redrive", refused[0]), &Value::Null).await;
         search(browser, &[("state", "resolved")]).await;
-        browser.until(&letters(1)).await;
+        browser.until(&dead_letters(1)).await;
         search(browser, &[("state", "all")]).await;
-        browser.until(&letters(2)).await;
+        browser.until(&dead_letters(2)).await;
 
         let shadow = json!({ "selection": { "ids": [judged] }, "shadow": true });
         let batch = dashboard.call("/v1/admin/rejudge-batches", &shadow).await;
@@ -352,8 +352,8 @@ async fn pages(dashboard: &Dashboard) -> Vec<(&'static str, String)> {
     pages.push(("outbox", "relay/outbox?destination=events".to_owned()));
     pages.push(("request", format!("submissions/{judged}/request")));
     pages.push(("report", format!("submissions/{judged}/report")));
-    let letters = dashboard.read("/v1/admin/dead-letters").await;
-    pages.push(("dead-letter", format!("dead-letters/{}", id(&letters["items"][0]))));
+    let dead_letters = dashboard.read("/v1/admin/dead-letters").await;
+    pages.push(("dead-letter", format!("dead-letters/{}", id(&dead_letters["items"][0]))));
     let row = rows(&connect(&dashboard.stack.postgres.url()).await, QUARANTINED).await.remove(0);
     pages.push(("quarantined", format!("quarantine/{row}")));
     pages.push(("rejudge", format!("rejudges/{}", id(&batch))));

@@ -197,12 +197,12 @@ fn a_system_error_is_tried_again_until_the_budget_is_spent_and_a_late_verdict_en
         assert_eq!(post(&second, broken).await.0, 200);
         assert_eq!(relay.standing(id).await, "parked 2 ∅");
         relay.run_until_settled().await;
-        let letter = "select cause_class, resolution from dead_letters";
-        assert_eq!(relay.database.row(letter).await, "attempt_budget_spent ∅");
+        let dead_letter = "select cause_class, resolution from dead_letters";
+        assert_eq!(relay.database.row(dead_letter).await, "attempt_budget_spent ∅");
         // Its first judging comes to an end after all.
         assert_eq!(post(&first, accepted()).await.0, 200);
         assert_eq!(relay.standing(id).await, "judged 2 accepted");
-        assert_eq!(relay.database.row(letter).await, "attempt_budget_spent a late verdict came");
+        assert_eq!(relay.database.row(dead_letter).await, "attempt_budget_spent a late verdict came");
         relay.run_until_settled().await;
     });
 }

@@ -40,7 +40,7 @@ fn one_pass_scans_the_whole_pending_list_page_by_page() {
 
 #[test]
 fn an_entry_that_was_dead_lettered_and_not_acked_stays_one_dead_letter() {
-    const LETTERS: &str = "select count(*), count(distinct stream_id) from dead_letters";
+    const DEAD_LETTERS: &str = "select count(*), count(distinct stream_id) from dead_letters";
     on_relay(Options::default(), async |relay| {
         unreadable(relay, 3).await;
         // A reaper that dies between the dead letter and the ack leaves an unacknowledged copy.
@@ -49,10 +49,10 @@ fn an_entry_that_was_dead_lettered_and_not_acked_stays_one_dead_letter() {
         let copy = format!("{key}:copy");
         let _: bool = redis::cmd("COPY").arg(&key).arg(&copy).query_async(&mut redis).await.unwrap();
         relay.process.reaper.reap_all().await.unwrap();
-        assert_eq!((pending(relay).await, relay.database.row(LETTERS).await), (0, "3 3".to_owned()));
+        assert_eq!((pending(relay).await, relay.database.row(DEAD_LETTERS).await), (0, "3 3".to_owned()));
         let _: () = redis::cmd("RENAME").arg(&copy).arg(&key).query_async(&mut redis).await.unwrap();
         assert_eq!(pending(relay).await, 3);
         relay.process.reaper.reap_all().await.unwrap();
-        assert_eq!((pending(relay).await, relay.database.row(LETTERS).await), (0, "3 3".to_owned()));
+        assert_eq!((pending(relay).await, relay.database.row(DEAD_LETTERS).await), (0, "3 3".to_owned()));
     });
 }

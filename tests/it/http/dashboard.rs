@@ -113,7 +113,7 @@ const COMPARED: &str = "
 /// Every page, with something on it. The last one has the differences of a batch that only compares.
 async fn pages(scene: &Scene) -> Vec<String> {
     let id = scene.parked("k").await;
-    let letter = scene.get("/v1/admin/dead-letters", OPERATOR).await.json()["items"][0]["id"].clone();
+    let dead_letter = scene.get("/v1/admin/dead-letters", OPERATOR).await.json()["items"][0]["id"].clone();
     let batch = scene.act(OPERATOR, "/v1/admin/rejudge-batches", &json!({"selection": {"problem_id": "p"}})).await;
     let replay = scene.act(OPERATOR, "/v1/admin/event-replays", &json!({"selection": {"problem_id": "p"}})).await;
     let id_of = |value: &Value| value.as_str().expect("an id").to_owned();
@@ -140,7 +140,7 @@ async fn pages(scene: &Scene) -> Vec<String> {
     pages.push(format!("submissions/{id}"));
     pages.push(format!("submissions/{id}/request"));
     pages.push(format!("relay/outbox/{}", scene.one("select event_id::text from outbox_events limit 1").await));
-    pages.push(format!("dead-letters/{}", id_of(&letter)));
+    pages.push(format!("dead-letters/{}", id_of(&dead_letter)));
     pages.push(format!("rejudges/{}", id_of(&batch.json()["id"])));
     pages.push(format!("replays/{}", id_of(&replay.json()["id"])));
     let shadow = json!({"selection": {"problem_id": "p"}, "shadow": true});

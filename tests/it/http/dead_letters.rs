@@ -7,12 +7,12 @@ use serde_json::{Value, json};
 use super::operators::{OPERATOR, RECORD, scene};
 use super::{ADMIN, CLIENT, Scene, token_row};
 
-const LETTERS: &str = "/v1/admin/dead-letters";
+const DEAD_LETTERS: &str = "/v1/admin/dead-letters";
 
 impl Scene {
     /// A dead letter with a payload, about this submission or nobody; the submission is not parked with it.
-    async fn letter(&self, number: u32, submission: Option<&str>) {
-        let letter = DeadEntry {
+    async fn dead_letter(&self, number: u32, submission: Option<&str>) {
+        let dead_letter = DeadEntry {
             boundary: "ResultApplier",
             cause_class: "result_refused",
             message: "no".to_owned(),
@@ -22,11 +22,11 @@ impl Scene {
             // A generation that is not there: nothing is parked.
             submission: submission.map(|id| (SubmissionId(id.parse().expect("an id")), Generation(9))),
         };
-        keep(&self.pool, &letter).await.expect("kept");
+        keep(&self.pool, &dead_letter).await.expect("kept");
     }
 
-    async fn letters(&self, token: &str, query: &str) -> Vec<Value> {
-        let answer = self.get(&format!("{LETTERS}{query}"), token).await;
+    async fn dead_letters(&self, token: &str, query: &str) -> Vec<Value> {
+        let answer = self.get(&format!("{DEAD_LETTERS}{query}"), token).await;
         assert_eq!(answer.status, 200, "{answer:?}");
         answer.json()["items"].as_array().expect("a list").clone()
     }
@@ -38,9 +38,9 @@ async fn dead_letters_are_listed_page_by_page_without_gaps_or_repeats() {
     for key in ["a", "b", "c"] {
         scene.parked(key).await;
     }
-    let all = scene.letters(OPERATOR, "").await;
+    let all = scene.dead_letters(OPERATOR, "").await;
     assert_eq!(all.len(), 3);
-    let (mut path, mut seen) = (format!("{LETTERS}?limit=2&cause_class=refused_400"), Vec::new());
+    let (mut path, mut seen) = (format!("{DEAD_LETTERS}?limit=2&cause_class=refused_400"), Vec::new());
     loop {
         let page = scene.get(&path, OPERATOR).await.json();
         seen.extend(page["items"].as_array().expect("a list").clone());
@@ -71,9 +71,9 @@ async fn every_condition_must_hold_and_open_dead_letters_are_meant() {
         ("?since=2020-01-01T00:00:00Z", 1),
         ("?since=2099-01-01T00:00:00Z", 0),
     ] {
-        assert_eq!(scene.letters(OPERATOR, query).await.len(), number, "{query}");
+        assert_eq!(scene.dead_letters(OPERATOR, query).await.len(), number, "{query}");
     }
-    let bad = scene.get(&format!("{LETTERS}?state=x&since=today&more=1"), OPERATOR).await;
+    let bad = scene.get(&format!("{DEAD_LETTERS}?state=x&since=today&more=1"), OPERATOR).await;
     assert_eq!(bad.paths(), ["query more", "query state", "query since"]);
 }
 
@@ -82,7 +82,7 @@ async fn dead_letters_are_grouped_by_cause_with_the_newest_as_an_example() {
     let scene = scene().await;
     let first = scene.parked("a").await;
     let last = scene.parked("b").await;
-    scene.letter(1, Some(&first)).await;
+    scene.dead_letter(1, Some(&first)).await;
     let groups = scene.get("/v1/admin/dead-letter-groups", OPERATOR).await.json();
     let groups = groups["items"].as_array().expect("a list");
     let shown: Vec<(&Value, &Value)> = groups.iter().map(|group| (&group["cause_class"], &group["count"])).collect();
@@ -100,15 +100,15 @@ async fn what_is_kept_with_a_dead_letter_is_for_operators_and_dead_letters_of_no
     token_row(&scene.pool, "v", "judge", "viewer").await.expect("a token");
     token_row(&scene.pool, "o", "other", "operator").await.expect("a token");
     let id = scene.made("a").await;
-    scene.letter(1, Some(&id)).await;
-    scene.letter(2, None).await;
-    let own = scene.letters("v", "").await;
+    scene.dead_letter(1, Some(&id)).await;
+    scene.dead_letter(2, None).await;
+    let own = scene.dead_letters("v", "").await;
     assert_eq!((own.len(), &own[0]["payload_bytes"]), (1, &json!(6)));
-    assert!(scene.letters("o", "").await.is_empty());
-    let all = scene.letters(ADMIN, "").await;
+    assert!(scene.dead_letters("o", "").await.is_empty());
+    let all = scene.dead_letters(ADMIN, "").await;
     assert_eq!((all.len(), &all[0]["submission_id"]), (2, &Value::Null));
 
-    let path = format!("{LETTERS}/{}", own[0]["id"].as_str().expect("an id"));
+    let path = format!("{DEAD_LETTERS}/{}", own[0]["id"].as_str().expect("an id"));
     let shown = scene.get(&path, OPERATOR).await.json();
     assert_eq!(shown["payload"], json!({"encoding": "text", "content": "body 1"}));
     assert_eq!((&shown["payload_redacted"], &shown["id"]), (&json!(false), &own[0]["id"]));
@@ -116,10 +116,10 @@ async fn what_is_kept_with_a_dead_letter_is_for_operators_and_dead_letters_of_no
     assert_eq!((&redacted.json()["payload"], &redacted.json()["payload_redacted"]), (&Value::Null, &json!(true)));
     assert!(!redacted.text.contains("body 1"), "{redacted:?}");
     scene.get(&path, "o").await.problem(404);
-    let of_nobody = format!("{LETTERS}/{}", all[0]["id"].as_str().expect("an id"));
+    let of_nobody = format!("{DEAD_LETTERS}/{}", all[0]["id"].as_str().expect("an id"));
     scene.get(&of_nobody, OPERATOR).await.problem(404);
     assert_eq!(scene.get(&of_nobody, ADMIN).await.json()["payload"]["content"], "body 2");
-    for path in [LETTERS, &path, "/v1/admin/dead-letter-groups"] {
+    for path in [DEAD_LETTERS, &path, "/v1/admin/dead-letter-groups"] {
         scene.get(path, CLIENT).await.problem(403);
     }
 }
@@ -128,11 +128,11 @@ async fn what_is_kept_with_a_dead_letter_is_for_operators_and_dead_letters_of_no
 async fn dead_letters_that_nothing_waits_for_are_dismissed_with_a_reason_and_others_are_not() {
     let scene = scene().await;
     let parked = scene.parked("a").await;
-    scene.letter(1, Some(&parked)).await;
-    scene.letter(2, None).await;
-    let path = format!("{LETTERS}:dismiss");
-    let all = scene.letters(ADMIN, "").await;
-    let ids: Vec<&Value> = all.iter().map(|letter| &letter["id"]).collect();
+    scene.dead_letter(1, Some(&parked)).await;
+    scene.dead_letter(2, None).await;
+    let path = format!("{DEAD_LETTERS}:dismiss");
+    let all = scene.dead_letters(ADMIN, "").await;
+    let ids: Vec<&Value> = all.iter().map(|dead_letter| &dead_letter["id"]).collect();
     let dry = json!({"ids": ids, "reason": "looked at", "dry_run": true});
     let outcomes = |answer: &Value| -> Vec<String> {
         let items = answer["items"].as_array().expect("a list").clone();
@@ -153,7 +153,7 @@ async fn dead_letters_that_nothing_waits_for_are_dismissed_with_a_reason_and_oth
     let record = "operator of judge: dead_letters.dismiss: done: 1; operator of judge: dead_letters.dismiss: \
                   it was resolved by operator of judge already: 0";
     assert_eq!(scene.one(RECORD).await, record);
-    let resolved = scene.letters(OPERATOR, "?state=resolved").await;
+    let resolved = scene.dead_letters(OPERATOR, "?state=resolved").await;
     assert_eq!(
         (&resolved[0]["resolved_by"], &resolved[0]["resolution"]),
         (&json!("operator of judge"), &json!("dismissed: looked at"))

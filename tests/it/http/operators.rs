@@ -164,9 +164,9 @@ async fn dead_letters_of_a_cause_are_shown_first_and_then_redriven() {
     assert_eq!(named, [&json!(ids[0]), &json!(ids[1])]);
     assert_eq!(scene.one("select string_agg(state, ' ') from submissions").await, "parked parked");
 
-    let letter = dry["items"][0]["dead_letter_id"].clone();
+    let dead_letter = dry["items"][0]["dead_letter_id"].clone();
     let nobody = json!("01890000-0000-7000-8000-000000000000");
-    let by_id = scene.act(OPERATOR, path, &json!({"ids": [letter, nobody]})).await.json();
+    let by_id = scene.act(OPERATOR, path, &json!({"ids": [dead_letter, nobody]})).await.json();
     let outcomes: Vec<&str> = by_id["items"]
         .as_array()
         .expect("a list")
@@ -174,7 +174,7 @@ async fn dead_letters_of_a_cause_are_shown_first_and_then_redriven() {
         .map(|item| item["outcome"].as_str().expect("a word"))
         .collect();
     assert_eq!(outcomes, ["redriven", "not_found"]);
-    let again = scene.act(OPERATOR, path, &json!({"ids": [letter]})).await.json();
+    let again = scene.act(OPERATOR, path, &json!({"ids": [dead_letter]})).await.json();
     assert_eq!(again["items"][0]["reason"], "it was resolved by operator of judge already");
 
     let rest = scene.act(OPERATOR, path, &json!({"cause_class": "refused_400"})).await.json();

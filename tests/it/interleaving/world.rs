@@ -62,7 +62,7 @@ pub struct World {
     pub patience: Duration,
     since: SystemTime,
     /// Makes all tables as they are after the migrations.
-    anew: String,
+    reset_tables: String,
 }
 
 impl World {
@@ -91,8 +91,8 @@ impl World {
             AsyncConnectionConfig::new().set_connection_timeout(Some(PATIENCE)).set_response_timeout(Some(PATIENCE));
         let redis = redis::Client::open(&*stores.redis_url).expect("a Redis URL");
         let redis = redis.get_multiplexed_async_connection_with_config(&patient).await.expect("Redis is there");
-        let anew = anew(&database).await;
-        World { database, fake, controller, wire, redis, config, tls, engines, patience: PATIENCE, since, anew }
+        let reset_tables = reset_tables(&database).await;
+        World { database, fake, controller, wire, redis, config, tls, engines, patience: PATIENCE, since, reset_tables }
     }
 
     /// Everything is as it was at the beginning, and every connection new.
@@ -101,7 +101,7 @@ impl World {
         self.controller = Controller::new(Arc::clone(&self.config), Arc::clone(&self.tls));
         self.wire.settle().await;
         let since = self.since.duration_since(SystemTime::UNIX_EPOCH).expect("after 1970").as_micros();
-        awake(self.database.execute(&format!("{}; select setval('story.clock', {since})", self.anew))).await;
+        awake(self.database.execute(&format!("{}; select setval('story.clock', {since})", self.reset_tables))).await;
         self.forget().await;
         for stream in STREAMS {
             self.wire.during(self.engines[0].streams.create(stream)).await.expect("Redis is there");
@@ -199,7 +199,7 @@ impl World {
 }
 
 /// Empties all tables and fills those again that the migrations have filled.
-async fn anew(database: &TestDatabase) -> String {
+async fn reset_tables(database: &TestDatabase) -> String {
     let filled = "select table_name from information_schema.tables
                   where table_schema = 'public' and table_name in ('lanes', 'lane_clocks', 'controller_state', 'controller_reports')";
     let mut copies = String::from("create schema first");

@@ -16,7 +16,7 @@ const WHOSE: TenantScope<'_> = TenantScope { tenant: TENANT, include_unowned: tr
 const DISMISSAL: Dismissal<'_> = Dismissal { scope: WHOSE, by: "ann", reason: "seen", target: "it", dry_run: false };
 
 async fn of_nobody(database: &TestDatabase, number: u32) {
-    let letter = DeadEntry {
+    let dead_letter = DeadEntry {
         boundary: "PelReaper",
         cause_class: "undecodable_entry",
         message: "field x is missing".to_owned(),
@@ -25,10 +25,10 @@ async fn of_nobody(database: &TestDatabase, number: u32) {
         payload: Some(b"{\"a\":\"b\"}".to_vec()),
         submission: None,
     };
-    keep(&database.pool, &letter).await.unwrap();
+    keep(&database.pool, &dead_letter).await.unwrap();
 }
 
-async fn letter_ids(database: &TestDatabase) -> Vec<Uuid> {
+async fn dead_letter_ids(database: &TestDatabase) -> Vec<Uuid> {
     database.rows("select id from dead_letters order by id").await.iter().map(|id| id.parse().unwrap()).collect()
 }
 
@@ -36,7 +36,7 @@ async fn letter_ids(database: &TestDatabase) -> Vec<Uuid> {
 async fn a_dead_letter_that_a_submission_is_parked_on_stays_open_until_the_submission_moves_on() {
     let database = TestDatabase::fresh().await;
     let submission = database.parked(new_submission("key")).await.submission;
-    let ids = letter_ids(&database).await;
+    let ids = dead_letter_ids(&database).await;
     let refused = dismiss(&database.pool, &ids, &DISMISSAL).await.unwrap();
     assert!(matches!(&refused[0].answer, Answered::Refused(why) if why.contains("parked")), "{refused:?}");
     assert_eq!(violations(&database.client).await.len(), 1, "only its event has not left");
@@ -46,7 +46,7 @@ async fn a_dead_letter_that_a_submission_is_parked_on_stays_open_until_the_submi
     database.rejudge(submission).await;
     database.execute("update dead_letters set resolved_at = null, resolved_by = null, resolution = null").await;
     database.park(submission).await;
-    let ids = letter_ids(&database).await;
+    let ids = dead_letter_ids(&database).await;
     let handled = dismiss(&database.pool, &ids, &DISMISSAL).await.unwrap();
     assert_eq!(handled[0].answer, Answered::Done(()));
     assert!(matches!(handled[1].answer, Answered::Refused(_)), "{handled:?}");
@@ -61,7 +61,7 @@ async fn a_dead_letter_that_a_submission_is_parked_on_stays_open_until_the_submi
 async fn a_dismissal_and_a_parking_at_the_same_time_leave_a_dead_letter_for_what_waits() {
     let database = TestDatabase::fresh().await;
     let submission = database.submit(1).await[0];
-    let letter = DeadEntry {
+    let dead_letter = DeadEntry {
         boundary: "PelReaper",
         cause_class: "delivery_budget_spent",
         message: "no".to_owned(),
@@ -70,12 +70,12 @@ async fn a_dismissal_and_a_parking_at_the_same_time_leave_a_dead_letter_for_what
         payload: Some(b"x".to_vec()),
         submission: Some((submission, Generation(1))),
     };
-    keep(&database.pool, &letter).await.unwrap();
+    keep(&database.pool, &dead_letter).await.unwrap();
     database.redrive(submission).await;
     // The same entry is met again while its dead letter of before, reopened here, is being dismissed.
     database.execute("update dead_letters set resolved_at = null, resolved_by = null, resolution = null").await;
-    let ids = letter_ids(&database).await;
-    let (kept, dismissed) = tokio::join!(keep(&database.pool, &letter), dismiss(&database.pool, &ids, &DISMISSAL));
+    let ids = dead_letter_ids(&database).await;
+    let (kept, dismissed) = tokio::join!(keep(&database.pool, &dead_letter), dismiss(&database.pool, &ids, &DISMISSAL));
     kept.unwrap();
     dismissed.unwrap();
     database.publish_the_rest().await;

@@ -125,8 +125,8 @@ async fn an_entry_whose_sender_died_is_sent_again_until_rescues_are_spent() {
     let begun = database.begin_any(&[entry]).await;
     assert!(matches!(begun[0], Begun::Parked(_)), "{begun:?}");
     assert_eq!(database.rows(ATTEMPTS).await, ["closed sender_died ∅", "closed sender_died ∅", "closed parked ∅"]);
-    let letters = "select boundary, cause_class, submission_id from dead_letters";
-    assert_eq!(database.row(letters).await, format!("JudgeDispatcher rescue_budget_spent {submission}"));
+    let dead_letters = "select boundary, cause_class, submission_id from dead_letters";
+    assert_eq!(database.row(dead_letters).await, format!("JudgeDispatcher rescue_budget_spent {submission}"));
     database.publish_the_rest().await;
     assert_eq!(violations(&database.client).await, Vec::<String>::new());
 
@@ -164,9 +164,9 @@ async fn a_text_written_by_sql_is_read_at_its_first_attempt_and_parked_with_the_
     assert!(matches!(begun[0], Begun::Send(_)), "{begun:?}");
     assert_eq!(begun[1], Begun::Parked("$.judge: should not be empty".to_owned()));
     assert_eq!(begun[2], Begun::Parked("the request's text is missing".to_owned()));
-    let letters = database.rows("select cause_class, message from dead_letters order by message").await;
+    let dead_letters = database.rows("select cause_class, message from dead_letters order by message").await;
     assert_eq!(
-        letters,
+        dead_letters,
         ["unreadable_request $.judge: should not be empty", "unreadable_request the request's text is missing"]
     );
     assert_eq!(database.row("select count(*) from submissions where state = 'parked'").await, "2");

@@ -20,7 +20,7 @@ pub(super) async fn page(context: &PageContext) -> Result<Page, ApiError> {
     let all_pages = dead_letters::Filter { before: None, ..filter.clone() };
     let groups = context.caller.view(api.store(dead_letters::groups(&api.pool, whose, &all_pages)).await?);
     let mut rows = context.caller.view(api.store(dead_letters::list(&api.pool, whose, &filter, limit + 1)).await?);
-    let next = next_cursor(&mut rows, limit, |letter| letter.id);
+    let next = next_cursor(&mut rows, limit, |dead_letter| dead_letter.id);
     let body = html! {
         div.lead { div { h1 { (context.label(L::DeadLetters)) } p.quiet { (context.label(L::DeadLettersHelp)) } } }
         form.sheet.bar method="get" role="search" {
@@ -117,23 +117,23 @@ fn one_by_one(context: &PageContext, rows: &[DeadLetter]) -> Markup {
                 th { (context.label(L::Cause)) } th { (context.label(L::Message)) } th { (context.label(L::Submission)) }
                 th { (context.label(L::Problem)) } th { (context.label(L::Written)) } th { (context.label(L::Resolved)) }
             } }
-            tbody { @for letter in rows { (dead_letter_row(context, letter)) } }
+            tbody { @for dead_letter in rows { (dead_letter_row(context, dead_letter)) } }
         } }
     }
 }
 
-fn dead_letter_row(context: &PageContext, letter: &DeadLetter) -> Markup {
+fn dead_letter_row(context: &PageContext, dead_letter: &DeadLetter) -> Markup {
     html! {
-        tr data-key=(letter.id) {
+        tr data-key=(dead_letter.id) {
             @if context.may_operate() {
-                td.tick { input type="checkbox" name="ids" data-kind="item" data-chosen value=(letter.id) aria-label=(letter.message); }
+                td.tick { input type="checkbox" name="ids" data-kind="item" data-chosen value=(dead_letter.id) aria-label=(dead_letter.message); }
             }
-            td { (letter.cause_class) " " small { (letter.boundary) } }
-            td.wide { a href=(context.to(&format!("dead-letters/{}", letter.id))) { (letter.message) } }
-            td { @if let Some(id) = letter.submission_id { (submission_link(context, id)) } @else { "–" } }
-            td { (letter.problem_id.as_deref().unwrap_or("–")) }
-            td { (time(context, letter.created_at)) }
-            td { (maybe_time(context, letter.resolved_at)) @if let Some(how) = &letter.resolution { " " small { (how) } } }
+            td { (dead_letter.cause_class) " " small { (dead_letter.boundary) } }
+            td.wide { a href=(context.to(&format!("dead-letters/{}", dead_letter.id))) { (dead_letter.message) } }
+            td { @if let Some(id) = dead_letter.submission_id { (submission_link(context, id)) } @else { "–" } }
+            td { (dead_letter.problem_id.as_deref().unwrap_or("–")) }
+            td { (time(context, dead_letter.created_at)) }
+            td { (maybe_time(context, dead_letter.resolved_at)) @if let Some(how) = &dead_letter.resolution { " " small { (how) } } }
         }
     }
 }
@@ -158,26 +158,26 @@ fn chosen(context: &PageContext) -> Markup {
 }
 
 /// The page of one dead letter.
-pub(super) async fn letter(context: &PageContext, id: &str) -> Result<Page, ApiError> {
+pub(super) async fn dead_letter(context: &PageContext, id: &str) -> Result<Page, ApiError> {
     let found = whole(&context.api, &context.caller, id).await?;
-    let letter = &found.letter;
-    let id = letter.id.to_string();
+    let dead_letter = &found.dead_letter;
+    let id = dead_letter.id.to_string();
     let ids = [("ids", id.as_str())];
     let body = html! {
-        div.lead { div { h1 { (letter.cause_class) " " @if letter.resolved_at.is_none() { span.badge.bad { (context.label(L::Open)) } } }
-            p { (letter.message) } }
-            @if context.may_operate() && letter.resolved_at.is_none() { div.bar { (dead_letter_actions(context, letter, &ids)) } } }
+        div.lead { div { h1 { (dead_letter.cause_class) " " @if dead_letter.resolved_at.is_none() { span.badge.bad { (context.label(L::Open)) } } }
+            p { (dead_letter.message) } }
+            @if context.may_operate() && dead_letter.resolved_at.is_none() { div.bar { (dead_letter_actions(context, dead_letter, &ids)) } } }
         section.sheet { dl.facts {
-            div { dt { (context.label(L::Actor)) } dd { (letter.boundary) } }
-            div { dt { (context.label(L::Written)) } dd { (time(context, letter.created_at)) } }
-            @if let Some(id) = letter.submission_id {
+            div { dt { (context.label(L::Actor)) } dd { (dead_letter.boundary) } }
+            div { dt { (context.label(L::Written)) } dd { (time(context, dead_letter.created_at)) } }
+            @if let Some(id) = dead_letter.submission_id {
                 div { dt { (context.label(L::Submission)) } dd { (submission_link(context, id)) " "
-                    @if let Some(state) = &letter.submission_state { (badge(context, state)) } } }
+                    @if let Some(state) = &dead_letter.submission_state { (badge(context, state)) } } }
             }
-            @if let Some(problem) = &letter.problem_id { div { dt { (context.label(L::Problem)) } dd { (problem) } } }
-            @if let Some(at) = letter.resolved_at {
-                div { dt { (context.label(L::Resolved)) } dd { (time(context, at)) " " (letter.resolved_by.as_deref().unwrap_or_default()) ": "
-                    (letter.resolution.as_deref().unwrap_or_default()) } }
+            @if let Some(problem) = &dead_letter.problem_id { div { dt { (context.label(L::Problem)) } dd { (problem) } } }
+            @if let Some(at) = dead_letter.resolved_at {
+                div { dt { (context.label(L::Resolved)) } dd { (time(context, at)) " " (dead_letter.resolved_by.as_deref().unwrap_or_default()) ": "
+                    (dead_letter.resolution.as_deref().unwrap_or_default()) } }
             }
         } }
         @if let Some(payload) = &found.payload {
@@ -186,21 +186,21 @@ pub(super) async fn letter(context: &PageContext, id: &str) -> Result<Page, ApiE
         }
         @if found.payload_redacted { p.quiet { (context.label(L::NotForViewers)) } }
     };
-    Ok(Page::still(letter.cause_class.clone(), body))
+    Ok(Page::still(dead_letter.cause_class.clone(), body))
 }
 
 /// A dead letter that blocks a submission can be redriven; others can only be dismissed.
-fn dead_letter_actions(context: &PageContext, letter: &DeadLetter, ids: &[(&str, &str)]) -> Markup {
-    let submission = letter.submission_id.unwrap_or_default().to_string();
+fn dead_letter_actions(context: &PageContext, dead_letter: &DeadLetter, ids: &[(&str, &str)]) -> Markup {
+    let submission = dead_letter.submission_id.unwrap_or_default().to_string();
     let form = |verb: &str| context.api(&format!("admin/dead-letters:{verb}"));
     html! {
-        @if letter.is_waited_for {
+        @if dead_letter.is_waited_for {
             form.act data-url=(form("redrive")) data-confirm=(context.named(L::RedriveOne, &submission)) data-ask=(context.label(L::RedriveAsks)) {
                 @for (name, value) in ids { input type="hidden" name=(name) value=(value) data-kind="item"; }
                 button { (context.label(L::Redrive)) }
             }
         } @else {
-            form.act.bar data-url=(form("dismiss")) data-confirm=(context.named(L::DismissDeadLetter, &letter.id.to_string()))
+            form.act.bar data-url=(form("dismiss")) data-confirm=(context.named(L::DismissDeadLetter, &dead_letter.id.to_string()))
                 data-ask=(context.label(L::DismissAsks)) {
                 @for (name, value) in ids { input type="hidden" name=(name) value=(value) data-kind="item"; }
                 label { span { (context.label(L::Reason)) } input name="reason" required maxlength="128"; }

@@ -36,7 +36,7 @@ pub(super) async fn page(context: &PageContext) -> Result<Page, ApiError> {
         ["submissions", id, "request"] => json::request(context, id).await,
         ["submissions", id, "report"] => json::report(context, id).await,
         ["dead-letters"] => dead_letters::page(context).await,
-        ["dead-letters", id] => dead_letters::letter(context, id).await,
+        ["dead-letters", id] => dead_letters::dead_letter(context, id).await,
         ["quarantine"] => quarantine::page(context).await,
         ["quarantine", id] => quarantine::row(context, id).await,
         ["rejudges"] => rejudges::page(context).await,

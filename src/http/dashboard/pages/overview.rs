@@ -171,7 +171,12 @@ fn known(count: Option<i64>) -> String {
 fn stage(context: &PageContext, stage: &Stage<'_>, facts: Option<&Facts>, statistics: Option<&Statistics>) -> Markup {
     let passed = stage.passes.and_then(|passes| statistics?.stages.iter().find(|one| one.stage == passes));
     let failures: Option<i64> = facts.map(|facts| {
-        facts.letters.iter().filter(|group| stage.boundaries.contains(&&*group.boundary)).map(|group| group.count).sum()
+        facts
+            .dead_letters
+            .iter()
+            .filter(|group| stage.boundaries.contains(&&*group.boundary))
+            .map(|group| group.count)
+            .sum()
     });
     let oldest = stage.oldest_seconds.filter(|seconds| *seconds > 0.0);
     html! {

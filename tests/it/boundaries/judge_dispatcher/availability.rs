@@ -148,8 +148,8 @@ fn a_request_that_alone_is_rejected_is_parked_with_the_answer_and_stops_nobody()
             let good = relay.submit("// verdict: ac").await;
             settles_as(relay, good, "judged 1 accepted").await;
             assert_eq!(relay.standing(bad).await, format!("parked {used} ∅"));
-            let letter = "select cause_class, message in (select answer from judge_attempts) from dead_letters";
-            assert_eq!(relay.database.row(letter).await, format!("refused_{status} t"));
+            let dead_letter = "select cause_class, message in (select answer from judge_attempts) from dead_letters";
+            assert_eq!(relay.database.row(dead_letter).await, format!("refused_{status} t"));
             let outage = "select model -> 'requests' ->> 'changed_at' from controller_state";
             assert_eq!(relay.database.row(outage).await, "∅");
         });

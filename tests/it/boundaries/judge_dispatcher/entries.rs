@@ -24,8 +24,11 @@ fn an_entry_that_cannot_be_read_becomes_a_dead_letter_alone() {
         relay.publish().await;
         assert_eq!(relay.dispatch().await, 2);
         settles_as(relay, id, "judged 1 accepted").await;
-        let letter = "select boundary, cause_class, message, payload is not null from dead_letters";
-        assert_eq!(relay.database.row(letter).await, "JudgeDispatcher undecodable_entry field event_id is missing t");
+        let dead_letter = "select boundary, cause_class, message, payload is not null from dead_letters";
+        assert_eq!(
+            relay.database.row(dead_letter).await,
+            "JudgeDispatcher undecodable_entry field event_id is missing t"
+        );
     });
 }
 
@@ -76,8 +79,8 @@ fn a_request_written_by_sql_that_makes_no_sense_is_parked_and_its_neighbours_are
                 .await;
         }
         settles_as(relay, fine, "judged 1 accepted").await;
-        let letters = "select cause_class, count(*) from dead_letters where resolved_at is null group by 1";
-        assert_eq!(relay.database.row(letters).await, "unreadable_request 3");
+        let dead_letters = "select cause_class, count(*) from dead_letters where resolved_at is null group by 1";
+        assert_eq!(relay.database.row(dead_letters).await, "unreadable_request 3");
         assert_eq!(relay.jobs(), 1);
     });
 }
@@ -131,8 +134,8 @@ fn an_attempt_that_postgresql_does_not_take_parks_its_submission_and_its_neighbo
         relay.dispatch().await;
         settles_as(relay, good, "judged 1 accepted").await;
         assert_eq!(relay.standing(bad).await, "parked 0 ∅");
-        let letters = "select boundary, cause_class, submission_id::text from dead_letters";
-        assert_eq!(relay.database.row(letters).await, format!("JudgeDispatcher attempt_refused {}", bad.0));
+        let dead_letters = "select boundary, cause_class, submission_id::text from dead_letters";
+        assert_eq!(relay.database.row(dead_letters).await, format!("JudgeDispatcher attempt_refused {}", bad.0));
         let depth = relay.engine().streams.depth("judge:default").await.unwrap();
         assert_eq!((depth.length, depth.pending), (0, 0));
     });

@@ -110,8 +110,8 @@ fn a_request_that_the_controller_refuses_is_parked_with_its_message_and_its_neig
         let fine = relay.submit("// verdict: ac").await;
         settles_as(relay, fine, "judged 1 accepted").await;
         assert!(relay.standing(refused).await.starts_with("parked"));
-        let letter = "select boundary, cause_class, message <> '' from dead_letters where resolved_at is null";
-        assert_eq!(relay.database.row(letter).await, "JudgeDispatcher refused_400 t");
+        let dead_letter = "select boundary, cause_class, message <> '' from dead_letters where resolved_at is null";
+        assert_eq!(relay.database.row(dead_letter).await, "JudgeDispatcher refused_400 t");
         let same = "select d.message = a.answer and o.payload ->> 'message' = d.summary and d.summary <> d.message
                     from dead_letters d join judge_attempts a using (submission_id)
                     join outbox_events o on o.aggregate_id = d.submission_id and o.event_type = 'SubmissionParked'";

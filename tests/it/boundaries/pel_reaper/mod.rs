@@ -15,7 +15,7 @@ use crate::harness::sweep::{cut_points, polled};
 
 const LANE: &str = "judge:default";
 const DEAD: &str = "somebody who died";
-const LETTERS: &str = "select boundary, cause_class from dead_letters order by cause_class";
+const DEAD_LETTERS: &str = "select boundary, cause_class from dead_letters order by cause_class";
 
 /// A submission whose entry waits in its stream.
 async fn published(relay: &Relay) -> SubmissionId {
@@ -124,7 +124,7 @@ fn a_head_that_cannot_be_dead_lettered_does_not_stop_what_is_behind_it() {
         assert_eq!((pending(relay, "results").await.len(), pending(relay, LANE).await.len()), (1, 1));
         relay.database.execute("drop trigger fails on dead_letters").await;
         relay.run_until_settled().await;
-        assert_eq!(relay.database.rows(LETTERS).await, ["PelReaper undecodable_entry"; 2]);
+        assert_eq!(relay.database.rows(DEAD_LETTERS).await, ["PelReaper undecodable_entry"; 2]);
     });
 }
 
@@ -145,7 +145,7 @@ fn a_finish_is_applied_however_often_it_was_handed_out() {
         }
         relay.process.reaper.reap_all().await.unwrap();
         assert_eq!(relay.standing(id).await, "judged 1 accepted");
-        assert!(relay.database.rows(LETTERS).await.is_empty());
+        assert!(relay.database.rows(DEAD_LETTERS).await.is_empty());
         relay.run_until_settled().await;
     });
 }
@@ -158,7 +158,7 @@ fn a_finish_that_postgresql_refuses_is_the_appliers_dead_letter() {
         held_by(relay, "results", DEAD).await;
         relay.process.reaper.reap_all().await.unwrap();
         assert_eq!(relay.standing(id).await, "parked 1 ∅");
-        assert_eq!(relay.database.rows(LETTERS).await, ["ResultApplier result_refused"]);
+        assert_eq!(relay.database.rows(DEAD_LETTERS).await, ["ResultApplier result_refused"]);
         relay.run_until_settled().await;
     });
 }
@@ -171,7 +171,7 @@ fn looking_again_and_again_during_an_outage_spends_no_budget() {
         looks_again(relay, LANE, DEAD).await;
         relay.run_until_settled().await;
         assert_eq!(relay.standing(id).await, "judged 1 accepted");
-        assert!(relay.database.rows(LETTERS).await.is_empty());
+        assert!(relay.database.rows(DEAD_LETTERS).await.is_empty());
     });
 }
 
@@ -190,7 +190,7 @@ fn an_outage_that_outlives_every_process_parks_nothing() {
         relay.database.execute("alter table away rename to judge_requests").await;
         relay.run_until_settled().await;
         assert_eq!(relay.standing(id).await, "judged 1 accepted");
-        assert!(relay.database.rows(LETTERS).await.is_empty());
+        assert!(relay.database.rows(DEAD_LETTERS).await.is_empty());
     });
 }
 
@@ -210,7 +210,7 @@ fn a_judging_that_nobody_survives_is_parked_and_a_needless_one_acked() {
         assert!(pending(relay, LANE).await.is_empty());
         assert_eq!(relay.standing(poison).await, "parked 0 ∅");
         assert_eq!(relay.standing(needless).await, "cancelled 0 ∅");
-        assert_eq!(relay.database.rows(LETTERS).await, ["PelReaper delivery_budget_spent"]);
+        assert_eq!(relay.database.rows(DEAD_LETTERS).await, ["PelReaper delivery_budget_spent"]);
         assert_eq!(relay.jobs(), 0);
     });
 }
@@ -234,7 +234,7 @@ fn entries_of_a_newer_version_are_left_to_a_newer_process_whatever_happened_to_t
             assert!(left.len() == 1 && left[0].consumer.starts_with(DEAD), "{left:?}");
             assert_eq!(relay.engine().streams.depth(destination).await.unwrap().length, 1);
         }
-        assert!(relay.database.rows(LETTERS).await.is_empty());
+        assert!(relay.database.rows(DEAD_LETTERS).await.is_empty());
     });
 }
 
@@ -335,6 +335,6 @@ fn a_crash_at_any_await_of_a_pass_is_survived_by_the_same_process_and_by_another
                 break;
             }
         }
-        assert!(relay.database.rows(LETTERS).await.is_empty());
+        assert!(relay.database.rows(DEAD_LETTERS).await.is_empty());
     });
 }

@@ -70,8 +70,8 @@ fn a_spent_budget_parks_with_a_dead_letter_and_a_late_verdict_still_ends_that() 
         relay.reconcile().await;
         assert_eq!(relay.standing(id).await, "parked 1 ∅");
         assert_eq!(relay.database.rows(ATTEMPTS).await, ["closed parked f"]);
-        let letter = "select boundary, cause_class, submission_id is not null, resolved_at from dead_letters";
-        assert_eq!(relay.database.row(letter).await, "Reconciler attempt_budget_spent t ∅");
+        let dead_letter = "select boundary, cause_class, submission_id is not null, resolved_at from dead_letters";
+        assert_eq!(relay.database.row(dead_letter).await, "Reconciler attempt_budget_spent t ∅");
         relay.run_until_settled().await;
         relay.fake.set(|s| s.judge_seconds = 0.0);
         relay.fake.restart(judge_relay::embedded::fake_controller::Restart::default()).await;
@@ -102,7 +102,7 @@ fn an_attempt_that_is_being_sent_is_left_to_its_sender_for_a_minute() {
     });
 }
 
-const LETTERS: &str = "select boundary, cause_class, submission_id is not null from dead_letters";
+const DEAD_LETTERS: &str = "select boundary, cause_class, submission_id is not null from dead_letters";
 
 /// One whose end fails, overdue before all others, and two good ones.
 async fn one_bad_of_three(relay: &Relay) -> [judge_relay::protocol::SubmissionId; 3] {
@@ -133,7 +133,7 @@ fn an_attempt_whose_end_is_refused_is_parked_with_a_dead_letter_and_keeps_no_oth
             assert_eq!(relay.standing(good).await, "pending 1 ∅");
         }
         assert_eq!(relay.standing(bad).await, "parked 1 ∅");
-        assert_eq!(relay.database.row(LETTERS).await, "Reconciler deadline_refused t");
+        assert_eq!(relay.database.row(DEAD_LETTERS).await, "Reconciler deadline_refused t");
     });
 }
 
@@ -148,10 +148,10 @@ fn an_attempt_whose_end_a_trigger_refuses_keeps_no_other_from_ending_and_is_a_de
         for good in [one, other] {
             assert_eq!(relay.standing(good).await, "pending 1 ∅");
         }
-        assert_eq!(relay.database.row(LETTERS).await, "Reconciler deadline_refused f");
+        assert_eq!(relay.database.row(DEAD_LETTERS).await, "Reconciler deadline_refused f");
         assert_eq!(relay.standing(bad).await, "judging 1 ∅", "it cannot even be parked");
         passes.reconcile().await.unwrap();
-        assert_eq!(relay.database.rows(LETTERS).await.len(), 1);
+        assert_eq!(relay.database.rows(DEAD_LETTERS).await.len(), 1);
         relay.database.execute("drop trigger fails on submissions").await;
         passes.reconcile().await.unwrap();
         assert_eq!(relay.standing(bad).await, "pending 1 ∅");
@@ -184,7 +184,7 @@ fn more_bad_ones_than_a_pass_looks_at_hide_nothing_behind_them() {
             passes.reconcile().await.unwrap();
             assert_eq!(relay.standing(good).await, "pending 1 ∅");
             assert_eq!(
-                relay.database.rows(LETTERS).await,
+                relay.database.rows(DEAD_LETTERS).await,
                 Vec::<String>::new(),
                 "an internal error is not about the data"
             );
@@ -207,7 +207,7 @@ fn a_locked_attempt_is_left_to_whoever_has_it_and_keeps_no_other_from_ending() {
         client.batch_execute("commit").await.unwrap();
         relay.reconcile().await;
         assert_eq!(relay.standing(locked).await, "pending 1 ∅");
-        assert_eq!(relay.database.rows(LETTERS).await, Vec::<String>::new());
+        assert_eq!(relay.database.rows(DEAD_LETTERS).await, Vec::<String>::new());
     });
 }
 
