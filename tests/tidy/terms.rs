@@ -29,7 +29,8 @@ const RETIRED: &[(&str, &str)] = &[
 ];
 
 /// Public names that the rule about quotes does not cover.
-const PUBLIC: &[&str] = &["JudgeRelayResultsSpilled", "schema(as = Whereabouts)"];
+const PUBLIC: &[&str] =
+    &["JudgeRelayAstray", "JudgeRelayJudgeSick", "JudgeRelayResultsSpilled", "schema(as = Whereabouts)"];
 
 /// The retired terms in a line, also as plurals and as parts of identifiers.
 fn retired_in(line: &str) -> Vec<(&'static str, &'static str)> {
