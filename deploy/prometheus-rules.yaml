@@ -77,12 +77,12 @@ groups:
             submissions come: add judgers, or raise JUDGE_RELAY_RESERVE_MIN if they are idle.
 
       - alert: JudgeRelayEventsWait
-        expr: max(judge_relay_outbox_oldest_seconds{destination="events"}) > 120
+        expr: max(judge_relay_outbox_oldest_seconds{destination=~"events|own-events"}) > 120
         for: 2m
         labels: { severity: page }
         annotations:
-          summary: Verdicts are not being published to the judge's consumers
-          action: Redis is unavailable or refuses writes (memory, read-only), or a row is in quarantine. The log of StreamPublisher says which.
+          summary: Events are not being published
+          action: Redis may be unavailable or refuse writes, or a row is in quarantine. See the log of StreamPublisher, or of EventLogWriter for own events.
 
       - alert: JudgeRelayConsumerLag
         expr: max by (kind, tenant, name) (judge_relay_event_consumer_lag_seconds) > 300
@@ -192,6 +192,87 @@ groups:
         annotations:
           summary: Orphaned submissions were found and requeued
           action: The service itself never orphans a submission. Check for manual changes to the tables or a restore of PostgreSQL. If there was neither, report it as a bug.
+
+      - alert: JudgeRelaySlotInactive
+        expr: max by (slot) (judge_relay_slot_active) == 0
+        for: 10m
+        labels: { severity: ticket }
+        annotations:
+          summary: 'Replication slot {{ $labels.slot }} has no reader'
+          action: >-
+            Start or repair the slot's reader. If nobody needs the slot, remove it with pg_drop_replication_slot(). Set max_slot_wal_keep_size to protect the disk.
+
+      - alert: JudgeRelaySlotBehind
+        expr: max by (slot) (judge_relay_slot_retained_bytes) > 2^30
+        for: 10m
+        labels: { severity: ticket }
+        annotations:
+          summary: 'Replication slot {{ $labels.slot }} retains {{ $value | humanize1024 }}B'
+          action: >-
+            Start or repair the slot's reader. If nobody needs the slot, remove it with pg_drop_replication_slot(). Set max_slot_wal_keep_size to protect the disk.
+
+      - alert: JudgeRelaySlotGrowing
+        expr: max by (slot) (judge_relay_slot_growth_bytes_per_second) > 300000
+        for: 10m
+        labels: { severity: ticket }
+        annotations:
+          summary: 'The log that slot {{ $labels.slot }} retains grows by {{ $value | humanize1024 }}B/s'
+          action: >-
+            Start or repair the slot's reader. If nobody needs the slot, remove it with pg_drop_replication_slot(). Set max_slot_wal_keep_size to protect the disk.
+
+      - alert: JudgeRelaySlotLosingWal
+        expr: max by (slot, status) (judge_relay_slot_wal_status{status=~"unreserved|lost"}) == 1
+        for: 1m
+        labels: { severity: page }
+        annotations:
+          summary: 'Replication slot {{ $labels.slot }} is {{ $labels.status }}'
+          action: >-
+            If it is unreserved, let its reader catch up now or raise max_slot_wal_keep_size. If it is lost, drop it and set its reader up again (docs/cdc.md).
+
+      - alert: JudgeRelayDeadRows
+        expr: max by (table) (judge_relay_table_dead_rows > 1e6 > judge_relay_table_live_rows)
+        for: 10m
+        labels: { severity: ticket }
+        annotations:
+          summary: 'Most rows of {{ $labels.table }} are dead'
+          action: >-
+            Look for an old transaction or a replication slot that holds vacuum back, and check that autovacuum runs.
+
+      - alert: JudgeRelayTableGrowing
+        expr: max by (table) (judge_relay_table_bytes > 10 * 2^30 > 2 * min_over_time(judge_relay_table_bytes[1d]))
+        for: 10m
+        labels: { severity: ticket }
+        annotations:
+          summary: 'Table {{ $labels.table }} has doubled within a day'
+          action: >-
+            Check for a runaway publisher, for dead rows, and that RetentionSweeper works.
+
+      - alert: JudgeRelayDiskNearlyFull
+        expr: max(judge_relay_disk_used_ratio) > 0.85
+        for: 10m
+        labels: { severity: ticket }
+        annotations:
+          summary: 'The disk of PostgreSQL is {{ $value | humanizePercentage }} full'
+          action: >-
+            Enlarge the disk, drop unused replication slots, or shorten the retention. The metrics table_bytes and slot_retained_bytes show what takes the space.
+
+      - alert: JudgeRelayDiskFilling
+        expr: min(judge_relay_disk_full_seconds) < 6 * 3600
+        for: 10m
+        labels: { severity: page }
+        annotations:
+          summary: 'The disk of PostgreSQL will be full in {{ $value | humanizeDuration }}'
+          action: >-
+            Enlarge the disk, drop unused replication slots, or shorten the retention. The metrics table_bytes and slot_retained_bytes show what takes the space.
+
+      - alert: JudgeRelayArchiveStalled
+        expr: max(judge_relay_archive_oldest_seconds) > 3600
+        for: 5m
+        labels: { severity: ticket }
+        annotations:
+          summary: 'Expired rows are not being archived'
+          action: >-
+            Check that a replica has JUDGE_RELAY_ARCHIVE_DIRECTORY and can write there. To turn the archive off, run judge-relay archive stop.
 
       - alert: JudgeRelayLedgerHole
         expr: >-

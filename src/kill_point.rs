@@ -33,13 +33,25 @@ pub enum KillPoint {
     BufferedApplied,
     /// Some kinds of expired rows are removed, others not.
     Sweeping,
+    /// Own events are queued for the event log, and not logged.
+    OwnForwarded,
+    /// Own events are read from the log, and not in Redis.
+    OwnRead,
+    /// Own events are in Redis.
+    OwnAppended,
+    /// An archive file is verified, and its rows are still queued.
+    Archived,
 }
 
 impl KillPoint {
     /// Whether this build includes kill points.
     pub const ARE_BUILT: bool = cfg!(feature = "kill-points");
 
-    /// All kill points, in processing order.
+    /// Those of the drill `own-events`.
+    pub const OF_OWN_EVENTS: [KillPoint; 4] =
+        [KillPoint::OwnForwarded, KillPoint::OwnRead, KillPoint::OwnAppended, KillPoint::Archived];
+
+    /// All that a submission passes, in that order.
     pub const ALL: [KillPoint; 13] = [
         KillPoint::Checked,
         KillPoint::Submitted,
@@ -74,6 +86,10 @@ impl KillPoint {
                 ("unspilled", "after the commit of a verdict that waited in Redis, before XACK")
             }
             KillPoint::Sweeping => ("sweeping", "in the middle of the clean-up"),
+            KillPoint::OwnForwarded => ("own-forwarded", "after own events are taken, before they are logged"),
+            KillPoint::OwnRead => ("own-read", "after own events are logged, before XADD"),
+            KillPoint::OwnAppended => ("own-appended", "after the XADD of own events"),
+            KillPoint::Archived => ("archived", "after an archive file is written, before its rows are deleted"),
         }
     }
 
@@ -113,7 +129,7 @@ mod armed {
 
     pub(super) fn read(setting: &str) -> Option<(KillPoint, AtomicU64)> {
         let (name, passing) = setting.split_once(':')?;
-        let point = KillPoint::ALL.into_iter().find(|point| point.names().0 == name)?;
+        let point = KillPoint::ALL.into_iter().chain(KillPoint::OF_OWN_EVENTS).find(|point| point.names().0 == name)?;
         let passing: u64 = passing.parse().ok()?;
         (passing > 0).then(|| (point, AtomicU64::new(passing)))
     }

@@ -30,6 +30,8 @@ pub mod config;
 
 pub mod app;
 
+pub mod archive;
+
 pub mod pools;
 
 mod startup;

@@ -106,7 +106,6 @@ fn clear_tables(metrics: &Metrics) {
         &metrics.attempts_live,
         &metrics.webhook_endpoint_state,
         &metrics.dead_letters_open,
-        &metrics.table_dead_rows,
         &metrics.submissions_open,
         &metrics.ledger,
         &metrics.controller_state,
@@ -154,8 +153,7 @@ async fn tables(engine: &Engine, metrics: &Metrics) -> anyhow::Result<()> {
             "attempts" => metrics.attempts_live.with_label_values(&[label]).set(*value),
             "dead_letters" => metrics.dead_letters_open.with_label_values(&[label]).set(*value),
             "data_losses" => metrics.data_losses_open.set(*value as f64),
-            "quarantined" => metrics.outbox_quarantined.set(*value as f64),
-            _ => metrics.table_dead_rows.with_label_values(&[label]).set(*value),
+            _ => metrics.outbox_quarantined.set(*value as f64),
         }
     }
     metrics.submissions_open.with_label_values(&["pending"]).set(reconciliation.waiting);
@@ -251,7 +249,7 @@ async fn streams(engine: &Engine, metrics: &Metrics) -> anyhow::Result<()> {
     let mut reading = Reading { metrics, source: "streams", clear: clear_streams, is_shown: false };
     let lanes = crate::store::lanes::list(&engine.pool).await?;
     let mut destinations: Vec<String> = lanes.iter().map(|lane| format!("judge:{}", lane.name)).collect();
-    destinations.extend(["results".to_owned(), "events".to_owned()]);
+    destinations.extend(["results".to_owned(), "events".to_owned(), crate::store::own_events::OWN_EVENTS.to_owned()]);
     let mut depths = Vec::with_capacity(destinations.len());
     for destination in &destinations {
         depths.push(engine.streams.depth(destination).await?);

@@ -37,6 +37,10 @@ pub mod steward;
 
 pub mod gauge_collector;
 
+pub mod storage_monitor;
+
+pub mod own_event_publisher;
+
 pub mod counter_keeper;
 
 pub mod statistics_keeper;

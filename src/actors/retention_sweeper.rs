@@ -11,7 +11,7 @@ use std::time::Duration;
 
 use super::Engine;
 use super::periodic::{Periodic, Schedule};
-use crate::store::{reconciliation, retention};
+use crate::store::{archive, reconciliation, retention};
 use crate::supervision::Progress;
 use crate::telemetry::METRICS;
 
@@ -21,6 +21,8 @@ pub const NAME: &str = "RetentionSweeper";
 const EVERY: Duration = Duration::from_secs(60);
 /// Rows of each kind, and submissions whose rows go together, in one pass.
 const BATCH: i32 = 1_000;
+/// The same while deletions also copy sources and reports for the archive.
+const ARCHIVED_BATCH: i32 = 200;
 /// Deltas of the reconciliation counts that one pass sums; more than are written between two passes.
 const MOVES: i32 = 200_000;
 
@@ -37,7 +39,15 @@ impl Periodic for RetentionSweeper {
 
 /// One pass.
 pub async fn pass(engine: &Engine) -> anyhow::Result<Progress> {
-    let (swept, tables) = retention::sweep(&engine.pool, &engine.config.keep, BATCH).await;
+    let Some(directory) = &engine.config.archive_directory else { return sweep(engine, BATCH).await };
+    archive::start(&engine.pool).await?;
+    let swept = sweep(engine, ARCHIVED_BATCH).await;
+    let archived = crate::archive::write_next(&engine.pool, directory).await?;
+    swept.map(|progress| if archived > 0 { Progress::More } else { progress })
+}
+
+async fn sweep(engine: &Engine, batch: i32) -> anyhow::Result<Progress> {
+    let (swept, tables) = retention::sweep(&engine.pool, &engine.config.keep, batch).await;
     for swept in &swept {
         METRICS.rows_swept_total.with_label_values(&[&swept.table]).inc_by(swept.rows as u64);
     }

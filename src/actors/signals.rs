@@ -24,6 +24,8 @@ pub struct Signals {
     pub poller: Waker,
     /// Woken when a stream is missing, or there are jobs to watch again.
     pub reconciler: Waker,
+    /// Woken when the event log has grown.
+    pub own_events: Waker,
     /// Woken when events were committed.
     pub event_log: Waker,
     /// Tells the open waits of the HTTP server that events were logged.

@@ -23,6 +23,7 @@ mod page;
 mod picture;
 mod plain;
 pub(crate) mod processor_time;
+mod publish;
 mod relay;
 mod report;
 mod rounds;
@@ -62,6 +63,8 @@ pub enum Part {
     Submit,
     /// How fast submissions are taken while 2,000 long polls are open.
     Waits,
+    /// What `publish()` costs beside a plain insert.
+    Publish,
     /// How fast submissions get their verdict, under load.
     EndToEnd,
     /// The latency of one submission on an idle system.
@@ -195,6 +198,7 @@ async fn measure(part: Part, options: &Options, progress: Progress<'_>) -> anyho
         Part::Apply => apply::measure(options, progress).await,
         Part::Submit => submit::measure(options, progress).await,
         Part::Waits => waits::measure(options, progress).await,
+        Part::Publish => publish::measure(options, progress).await,
         Part::EndToEnd => end_to_end::measure(options, progress).await,
         Part::IdleLatency => idle_latency::measure(options, progress).await,
         Part::Idle => idle::measure(options, progress).await,

@@ -27,6 +27,7 @@ Each figure has a baseline (`floor` in the output): the same work done in the si
   apply         the same effects by plain SQL, 200 rows a statement, 1 connection
   submit        an HTTP server that inserts a row a request and checks nothing; batches: 100 rows a statement, 4 connections
   waits         the service itself without open waits
+  publish       an insert into a table with only a primary key; one row per transaction, 4 connections
   end-to-end    the SQL of a submission's life alone, 100 rows a statement, 4 connections
   idle-latency  the same SQL, a row a statement
   backlog       the service's own statements in empty tables

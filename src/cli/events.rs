@@ -7,9 +7,10 @@ use clap::{ArgGroup, Args, Subcommand};
 use uuid::Uuid;
 
 use super::operation::{self, CommandOutput, Operation, actor, again, refused, table, time};
+use crate::archive::events::Found;
 use crate::store::event_replays::{self as store, IDS_MAX, NewReplay, Replay, Selection};
 use crate::store::operator::{Answered, Creation};
-use crate::store::{Pool, StoreResult};
+use crate::store::{Pool, StoreResult, archive};
 
 /// The arguments of the command.
 #[derive(Args)]
@@ -23,7 +24,7 @@ pub(super) struct Arguments {
 
 #[derive(Subcommand)]
 enum Verb {
-    /// Send published events again, with their original ids. All later events of the same submissions follow, to
+    /// Send published events again, with their original ids. All later events of the same submissions or aggregates follow, to
     /// preserve the order. Events must match all given conditions; at least one is required.
     Replay(ReplayArguments),
     /// List the newest replays.
@@ -40,9 +41,11 @@ enum Verb {
     },
 }
 
+const CONDITIONS: [&str; 7] = ["ids", "problem", "aggregate_type", "aggregate_id", "from", "to", "from_archive"];
+
 #[derive(Args)]
 // Not `#[group]`, which adds every field of the struct to the group.
-#[command(group = ArgGroup::new("conditions").required(true).multiple(true).args(["ids", "problem", "from", "to"]))]
+#[command(group = ArgGroup::new("conditions").required(true).multiple(true).args(CONDITIONS))]
 struct ReplayArguments {
     /// These events; may be given several times.
     #[arg(long = "id", value_name = "EVENT")]
@@ -50,6 +53,15 @@ struct ReplayArguments {
     /// Of submissions for this problem.
     #[arg(long)]
     problem: Option<String>,
+    /// Own events of this aggregate type; or `submission` for no own events.
+    #[arg(long, value_name = "TYPE")]
+    aggregate_type: Option<String>,
+    /// Own events of this aggregate; needs --aggregate-type.
+    #[arg(long, value_name = "ID")]
+    aggregate_id: Option<String>,
+    /// Take the events from this archive directory or file; all of the tenant's, unless conditions are given.
+    #[arg(long, value_name = "PATH")]
+    from_archive: Option<String>,
     /// Last published at this time or later: 2030-01-31T12:00:00Z.
     #[arg(long)]
     from: Option<DateTime<Utc>>,
@@ -71,7 +83,10 @@ struct ReplayArguments {
 pub(super) fn events(arguments: &Arguments) -> ExitCode {
     let tenant = &*arguments.operation.tenant;
     arguments.operation.run(async |pool| match &arguments.verb {
-        Verb::Replay(asked) => replay(pool, tenant, asked).await,
+        Verb::Replay(asked) => match replay(pool, tenant, asked).await {
+            Ok(output) => Ok(output),
+            Err(error) => error.downcast().map_or_else(|error| Ok(refused(format!("{error:#}"))), Err),
+        },
         Verb::List => {
             let rows = store::list(pool, tenant, None, 100).await?;
             let text = replay_table(&rows);
@@ -85,7 +100,7 @@ pub(super) fn events(arguments: &Arguments) -> ExitCode {
     })
 }
 
-async fn replay(pool: &Pool, tenant: &str, asked: &ReplayArguments) -> StoreResult<CommandOutput> {
+async fn replay(pool: &Pool, tenant: &str, asked: &ReplayArguments) -> anyhow::Result<CommandOutput> {
     if asked.ids.len() > IDS_MAX {
         return Ok(refused(format!("at most {IDS_MAX} events can be named one by one")));
     }
@@ -95,13 +110,23 @@ async fn replay(pool: &Pool, tenant: &str, asked: &ReplayArguments) -> StoreResu
     let selection = Selection {
         ids: (!asked.ids.is_empty()).then(|| asked.ids.clone()),
         problem_id: asked.problem.clone(),
+        aggregate_type: asked.aggregate_type.clone(),
+        aggregate_id: asked.aggregate_id.clone(),
         from: asked.from,
         to: asked.to,
     };
+    if selection.lacks_aggregate_type() {
+        return Ok(refused("--aggregate-id needs the --aggregate-type of an own event".to_owned()));
+    }
+    let path = asked.from_archive.as_deref();
+    let archived = path.map(|path| Found::search(path.as_ref(), tenant, &selection)).transpose()?;
     if asked.dry_run {
-        let counts = store::preview(pool, tenant, &selection).await?;
+        let counts = match &archived {
+            Some(found) => found.preview()?,
+            None => store::preview(pool, tenant, &selection).await?,
+        };
         let text = format!(
-            "{} events are selected; {} events of {} submissions would be sent",
+            "{} events are selected; {} events of {} submissions or aggregates would be sent",
             counts.selected, counts.events, counts.submissions
         );
         let mut said = CommandOutput::of(&counts, text, true);
@@ -116,9 +141,13 @@ async fn replay(pool: &Pool, tenant: &str, asked: &ReplayArguments) -> StoreResu
         selection,
         idempotency_key: Some(asked.idempotency_key.clone().unwrap_or_else(|| Uuid::new_v4().to_string())),
     };
-    match again(async || store::create(pool, &new).await).await? {
-        Creation::New => show(pool, tenant, new.id).await,
-        Creation::Known(id) => show(pool, tenant, id).await,
+    let creation = match path.zip(archived) {
+        Some((path, found)) => archive::replay(pool, &new, path, found.batches()).await?,
+        None => again(async || store::create(pool, &new).await).await?,
+    };
+    match creation {
+        Creation::New => Ok(show(pool, tenant, new.id).await?),
+        Creation::Known(id) => Ok(show(pool, tenant, id).await?),
         Creation::KeyTaken(id) => Ok(refused(format!("replay {id} was made with this key and other conditions"))),
     }
 }

@@ -4,6 +4,7 @@
 mod output;
 
 mod actors;
+mod archive;
 mod audit;
 mod bench;
 mod cancel;
@@ -69,6 +70,8 @@ enum Command {
     DeadLetters(dead_letters::Arguments),
     /// List, repair or skip outbox rows that cannot be published.
     Quarantine(quarantine::Arguments),
+    /// Verify the archive of expired history, or turn it off.
+    Archive(archive::Arguments),
     /// Count and list the rows that wait to be published.
     Outbox(outbox::Arguments),
     /// List the named readers of the event feed with their lag, or forget one.
@@ -133,6 +136,7 @@ fn execute(command: Command) -> ExitCode {
         Command::Include(arguments) => exclusions::change(&arguments, exclusions::Change::Include),
         Command::DeadLetters(arguments) => dead_letters::dead_letters(&arguments),
         Command::Quarantine(arguments) => quarantine::quarantine(&arguments),
+        Command::Archive(arguments) => archive::archive(&arguments),
         Command::Events(arguments) => events::events(&arguments),
         Command::Lanes(arguments) => lanes::lanes(&arguments),
         Command::Actors(arguments) => actors::actors(&arguments),

@@ -122,7 +122,7 @@ impl Operation {
         }
     }
 
-    fn print(&self, said: &CommandOutput) -> ExitCode {
+    pub(super) fn print(&self, said: &CommandOutput) -> ExitCode {
         if self.json {
             super::print(&said.json);
         } else {

@@ -61,6 +61,9 @@ pub(super) fn outbox(arguments: &Arguments) -> ExitCode {
             let rows = store::of_submission(pool, tenant, *submission).await?;
             Ok(page(&OutboxPage { rows, next: None }))
         }
+        Verb::List { destination: Some(name), .. } if name == crate::store::own_events::OWN_EVENTS => {
+            Ok(refused("own events are in the table own_events; see `outbox summary` and `quarantine list`".to_owned()))
+        }
         Verb::List { destination, state, limit, after, .. } => {
             let destination = destination.as_deref().unwrap_or_default();
             let condition = Condition { tenant, destination, state: state.as_deref(), after: *after };

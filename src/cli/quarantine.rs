@@ -82,8 +82,8 @@ pub(super) fn quarantine(arguments: &Arguments) -> ExitCode {
                 Ok(text) => text,
                 Err(error) => return Ok(refused(format!("{} cannot be read: {error}", payload.display()))),
             };
-            match serde_json::from_slice(super::without_byte_order_mark(&text)) {
-                Ok(payload) => repair(pool, tenant, *id, &payload, reason.as_deref()).await,
+            match serde_json::from_slice::<&serde_json::value::RawValue>(super::without_byte_order_mark(&text)) {
+                Ok(payload) => repair(pool, tenant, *id, payload.get(), reason.as_deref()).await,
                 Err(error) => Ok(refused(format!("{} is not JSON: {error}", payload.display()))),
             }
         }
@@ -128,7 +128,7 @@ async fn show(pool: &Pool, tenant: &str, id: Uuid) -> StoreResult<CommandOutput>
     };
     let text = format!("{}\n\n{payload}", row_table(std::slice::from_ref(&row)));
     let mut said = CommandOutput::of(&row, text, true);
-    said.json["payload"] = payload;
+    said.json["payload"] = payload.get().parse().unwrap_or_else(|_| payload.get().into());
     Ok(said)
 }
 
@@ -136,7 +136,7 @@ async fn repair(
     pool: &Pool,
     tenant: &str,
     event_id: Uuid,
-    payload: &serde_json::Value,
+    payload: &str,
     reason: Option<&str>,
 ) -> StoreResult<CommandOutput> {
     let by = actor();
@@ -166,10 +166,11 @@ fn row_table(rows: &[Quarantined]) -> String {
             (false, number) => format!("{number} events"),
         };
         let mut cells = vec![row.event_id.to_string(), time(row.quarantined_at), row.event_type.clone()];
-        cells.extend([row.submission_id.to_string(), row.sequence.to_string(), blocks]);
+        let own = || format!("{} {}", row.aggregate_type, row.aggregate_id);
+        cells.extend([row.submission_id.map_or_else(own, |id| id.to_string()), row.sequence.to_string(), blocks]);
         cells.push(row.reason.clone().unwrap_or_default());
         cells
     };
-    let head = ["event", "since", "type", "submission", "sequence", "blocks", "reason"];
+    let head = ["event", "since", "type", "submission or aggregate", "sequence", "blocks", "reason"];
     table(&head, &rows.iter().map(row).collect::<Vec<_>>())
 }

@@ -8,7 +8,6 @@ use serde::Serialize;
 use super::operation::{CommandOutput, Operation, table};
 use crate::http::{Facts, Problem, StoreFacts};
 use crate::store::dead_letters::TenantScope;
-use crate::store::outbox::EVENTS;
 use crate::store::reconciliation::{self, ReconciliationCounts};
 use crate::store::{Pool, StoreResult, gauges};
 use crate::stream::Streams;
@@ -54,7 +53,7 @@ async fn look(pool: &Pool, streams: Option<&Streams>, operation: &Operation) -> 
     }
     let whose = TenantScope { tenant: &operation.tenant, include_unowned: true };
     let backlog = gauges::backlog(pool).await?;
-    let ages = backlog.iter().filter(|row| row.destination != EVENTS).map(|row| row.oldest_seconds);
+    let ages = backlog.iter().filter(|row| row.destination.starts_with("judge:")).map(|row| row.oldest_seconds);
     let mut facts = Facts::read(pool, whose, Some(ages.fold(0.0, f64::max))).await?;
     if let Some(streams) = streams {
         facts.stores.add_shared(streams).await;

@@ -64,6 +64,10 @@ pub struct Config {
     pub webhooks: WebhookConfig,
     /// Retention periods.
     pub keep: Keep,
+    /// Where expired history is archived, if at all.
+    pub archive_directory: Option<PathBuf>,
+    /// The size of PostgreSQL's disk; 0: unknown.
+    pub database_disk_bytes: i64,
     /// The event log and its readers.
     pub events: EventsConfig,
     /// HTTP worker threads.
@@ -328,6 +332,16 @@ pub const VARIABLES: &[Variable] = &[
     optional(keep::SUBMISSIONS, "0", "days to keep a finished submission; 0: for ever"),
     optional(keep::ACTIONS, "365", "days to keep the audit log; 0: for ever"),
     optional(
+        "JUDGE_RELAY_ARCHIVE_DIRECTORY",
+        "",
+        "existing directory to which expired history is written before its deletion",
+    ),
+    optional(
+        "JUDGE_RELAY_DATABASE_DISK_BYTES",
+        "0",
+        "size of PostgreSQL's disk, to estimate when it is full; 0: unknown",
+    ),
+    optional(
         "JUDGE_RELAY_WEBHOOK_ALLOW",
         "",
         "addresses, ranges or groups that webhooks may go to, comma-separated: loopback,10.1.0.0/16",
@@ -408,6 +422,10 @@ impl Config {
             clock_offset_ms: reader.number("JUDGE_RELAY_CLOCK_OFFSET_MS", -DAY_MS, DAY_MS),
             hang_after: reader.duration("JUDGE_RELAY_HANG_AFTER_MS", 1_000, 600_000),
             drills: reader.boolean("JUDGE_RELAY_DRILLS"),
+            archive_directory: Some(reader.text("JUDGE_RELAY_ARCHIVE_DIRECTORY"))
+                .filter(|path| !path.is_empty())
+                .map(PathBuf::from),
+            database_disk_bytes: reader.number("JUDGE_RELAY_DATABASE_DISK_BYTES", 0, i64::MAX),
             controller: match controller {
                 Some(controller) => controller,
                 None => return Err(reader.problems_or("HENG_AK and HENG_SK must be set")),

@@ -34,6 +34,8 @@ pub(super) enum Kind {
     Faults(fn(&Size, &mut Random) -> Plan),
     /// Load of one user in front of another's.
     Fairness,
+    /// An order service that publishes its own events.
+    OwnEvents,
     /// A judge on MariaDB that receives webhooks.
     Webhooks,
     /// Load, and actors that fail one after the other.
@@ -72,6 +74,9 @@ impl Drill {
 
     /// What this build lacks for it, and how to get it.
     pub fn lacks(&self) -> Option<&'static str> {
+        if matches!(self.kind, Kind::OwnEvents) && super::own_events::order_service::PYTHON.is_none() {
+            return Some("it needs Python with psycopg 3 and redis: apt-get install python3-psycopg python3-redis");
+        }
         (self.dies_at_points && !KillPoint::ARE_BUILT).then_some(
             "this program was built without kill points; build it with: cargo build --release --features \
                  kill-points",
@@ -219,6 +224,7 @@ pub const DRILLS: &[Drill] = &[
     scenarios::LOST_JOBS,
     scenarios::BROKEN_JUDGERS,
     scenarios::RECOVERY,
+    super::own_events::DRILL,
     failover::POSTGRES,
     failover::REDIS,
     drill(

@@ -17,6 +17,7 @@ mod inject;
 mod load_balancer;
 mod meter;
 pub mod oracle;
+mod own_events;
 mod plans;
 mod report;
 mod restart;
@@ -84,7 +85,8 @@ pub async fn run(options: &Options, say: &dyn Fn(&str, &str)) -> anyhow::Result<
 async fn one(drill: &'static Drill, options: &Options, say: &dyn Fn(&str, &str)) -> anyhow::Result<DrillReport> {
     let size = drill.size.with_overrides(options.count, options.replicas, options.seconds);
     let say = |text: &str| say(drill.name, text);
-    say(&format!("{} submissions, {} replicas, seed {}: {}", size.count, size.replicas, options.seed, drill.what));
+    let unit = if matches!(drill.kind, Kind::OwnEvents) { "events" } else { "submissions" };
+    say(&format!("{} {unit}, {} replicas, seed {}: {}", size.count, size.replicas, options.seed, drill.what));
     let logs = Logs::open(options.directory.as_deref(), drill.name)?;
     let course = Course {
         size,
@@ -98,6 +100,7 @@ async fn one(drill: &'static Drill, options: &Options, say: &dyn Fn(&str, &str))
         Kind::Faults(plan) => run::run(&plan(&size, &mut Random::new(options.seed)), &course).await,
         Kind::Fairness => fairness::run(&course).await,
         Kind::Webhooks => Box::pin(webhooks::run(&course)).await,
+        Kind::OwnEvents => own_events::run(&course).await,
         Kind::Scenarios(variants) => scenarios::run(variants, &course).await,
         Kind::Failover(store) => failover::run(store, &course).await,
         Kind::Restart => restart::run(&course).await,

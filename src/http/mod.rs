@@ -22,6 +22,7 @@ mod live_status;
 mod openapi;
 mod openapi_clients;
 mod ops;
+mod own_events;
 mod paging;
 mod query;
 mod reads;

@@ -38,6 +38,7 @@ pub(super) struct RequestPatch {}
     paths(
         submissions::submit,
         submissions::submit_batch,
+        super::own_events::publish_event,
         reads::read,
         listing::list,
         listing::count,

@@ -31,6 +31,7 @@ pub fn endpoints() -> Vec<Endpoint> {
         get("/v1/submissions", |route| route.to(listing::list)),
         get("/v1/submissions:count", |route| route.to(listing::count)),
         post("/v1/submissions:batch", |route| route.to(submissions::submit_batch)),
+        post("/v1/events", |route| route.to(super::own_events::publish_event)),
         // Must precede the route without a verb, which would parse the verb as part of the id.
         post("/v1/submissions/{id}:cancel", |route| route.to(admin::submissions::cancel_own)),
         get("/v1/submissions/{id}", |route| route.to(reads::read)),

@@ -63,6 +63,10 @@ pub mod live_status;
 
 pub mod retention;
 
+pub mod archive;
+pub mod own_events;
+pub mod storage;
+
 pub mod tokens;
 pub mod webhooks;
 

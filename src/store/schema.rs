@@ -44,6 +44,20 @@ diesel::table! {
 }
 
 diesel::table! {
+    archive_queue (id) {
+        id -> Int8,
+        line -> Text,
+        queued_at -> Timestamptz,
+    }
+}
+
+diesel::table! {
+    archive_switch (is_on) {
+        is_on -> Bool,
+    }
+}
+
+diesel::table! {
     controller_reports (only_row) {
         only_row -> Bool,
         polled_at -> Nullable<Timestamptz>,
@@ -181,6 +195,7 @@ diesel::table! {
         submission_id -> Uuid,
         from_sequence -> Int8,
         state -> Text,
+        is_own -> Bool,
     }
 }
 
@@ -204,6 +219,9 @@ diesel::table! {
         event_count -> Int8,
         updated_at -> Timestamptz,
         finished_at -> Nullable<Timestamptz>,
+        is_selecting_own -> Bool,
+        own_cursor_at -> Nullable<Timestamptz>,
+        own_cursor_id -> Nullable<Uuid>,
     }
 }
 
@@ -424,6 +442,38 @@ diesel::table! {
 }
 
 diesel::table! {
+    own_aggregates (tenant, aggregate_type, aggregate_id) {
+        tenant -> Text,
+        aggregate_type -> Text,
+        aggregate_id -> Text,
+        aggregate_key -> Uuid,
+        last_sequence -> Int8,
+    }
+}
+
+diesel::table! {
+    own_events (event_id) {
+        event_id -> Uuid,
+        serial -> Int8,
+        tenant -> Text,
+        aggregate_type -> Text,
+        aggregate_id -> Text,
+        aggregate_key -> Uuid,
+        sequence -> Int8,
+        event_type -> Text,
+        schema_version -> Int4,
+        payload -> Jsonb,
+        payload_bytes -> Int4,
+        idempotency_key -> Nullable<Text>,
+        content_hash -> Nullable<Bytea>,
+        occurred_at -> Timestamptz,
+        state -> Text,
+        changed_at -> Timestamptz,
+        last_error -> Nullable<Text>,
+    }
+}
+
+diesel::table! {
     problem_stats (tenant, problem_id) {
         tenant -> Text,
         problem_id -> Text,
@@ -489,6 +539,13 @@ diesel::table! {
 }
 
 diesel::table! {
+    restored_events (event_id) {
+        event_id -> Uuid,
+        restored_at -> Timestamptz,
+    }
+}
+
+diesel::table! {
     results (id) {
         id -> Uuid,
         judge_id -> Uuid,
@@ -514,6 +571,16 @@ diesel::table! {
         user_id -> Text,
         submits -> Int8,
         accepts -> Int8,
+    }
+}
+
+diesel::table! {
+    storage_samples (slot) {
+        slot -> Text,
+        bytes -> Int8,
+        growth -> Nullable<Float8>,
+        capacity -> Nullable<Int8>,
+        sampled_at -> Timestamptz,
     }
 }
 
@@ -671,6 +738,8 @@ diesel::allow_tables_to_appear_in_same_query!(
     accepted_submissions,
     actor_orders,
     api_tokens,
+    archive_queue,
+    archive_switch,
     controller_reports,
     controller_state,
     counter_moves,
@@ -700,13 +769,17 @@ diesel::allow_tables_to_appear_in_same_query!(
     operator_actions,
     outbox_events,
     outbox_repairs,
+    own_aggregates,
+    own_events,
     problem_stats,
     processed_events,
     rejudge_batches,
     rejudge_items,
     rejudge_keys,
+    restored_events,
     results,
     scope_user_stats,
+    storage_samples,
     stream_losses,
     stream_marks,
     submissions,

@@ -10,6 +10,7 @@ mod entry;
 mod error;
 mod history;
 mod notes;
+mod own_events;
 mod replies;
 mod report;
 mod scripts;
@@ -35,6 +36,7 @@ use self::error::classify;
 use self::replies::{appended, entries_of, entry_of};
 use crate::per_thread::PerThread;
 use crate::store::outbox::EVENTS;
+use crate::store::own_events::OWN_EVENTS;
 
 /// The consumer group of all our streams.
 pub const GROUP: &str = "judge-relay";
@@ -326,7 +328,7 @@ impl Streams {
         let first: redis::streams::StreamRangeReply =
             connection.xrange_count(&key, "-", "+", 1).await.map_err(|error| classify(error, &key))?;
         let oldest_ms = first.ids.first().and_then(|id| id.id.split('-').next()?.parse().ok());
-        let pending = if destination == EVENTS {
+        let pending = if [EVENTS, OWN_EVENTS].contains(&destination) {
             0
         } else {
             let reply: redis::streams::StreamPendingReply =
@@ -336,12 +338,13 @@ impl Streams {
         Ok(Depth { length, pending, oldest_ms })
     }
 
-    /// Drops the oldest entries of the `events` stream: those appended longer ago than `age`.
+    /// Deletes the entries of both event streams that were appended longer ago than `age`.
     pub async fn trim_events(&self, age: Duration) -> StreamResult<()> {
         let key = self.key(EVENTS);
         let mut connection = self.connection().await?;
         scripts::TRIM
             .key(&key)
+            .key(self.key(OWN_EVENTS))
             .arg(u64::try_from(age.as_millis()).unwrap_or(u64::MAX))
             .invoke_async(&mut **connection)
             .await

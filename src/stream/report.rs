@@ -12,12 +12,12 @@ use super::{Connection, StreamResult, Streams};
 use crate::store::consumer_lag::ConsumerLag;
 
 /// The streams that users read.
-const EVENT_STREAMS: &[&str] = &["events"];
+const EVENT_STREAMS: &[&str] = &["events", crate::store::own_events::OWN_EVENTS];
 
 /// One stream.
 #[derive(Clone, Debug, PartialEq, Serialize, ToSchema)]
 pub struct StreamReport {
-    /// `judge:<lane>`, `results` or `events`.
+    /// `judge:<lane>`, `results`, `events`, or `own-events` once it is in use.
     #[schema(example = "events")]
     pub name: String,
     /// Its key in Redis.

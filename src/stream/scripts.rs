@@ -7,8 +7,8 @@ use redis::aio::MultiplexedConnection;
 use redis::{RedisResult, Script};
 
 /// Every script.
-static ALL: [&LazyLock<Script>; 10] =
-    [&APPEND, &ACK, &TAKE_OVER, &GIVE_UP, &DELETE_CONSUMERS, &BUFFER, &TRIM, &ADOPT, &UNTRIMMED, &REPLACE];
+static ALL: [&LazyLock<Script>; 11] =
+    [&APPEND, &APPEND_OWN, &ACK, &TAKE_OVER, &GIVE_UP, &DELETE_CONSUMERS, &BUFFER, &TRIM, &ADOPT, &UNTRIMMED, &REPLACE];
 
 /// Loads all scripts in one round trip.
 pub(super) async fn load(connection: &MultiplexedConnection) -> RedisResult<()> {
@@ -128,7 +128,7 @@ pub(super) static TRIM: LazyLock<Script> = LazyLock::new(|| {
         r"
 local now = redis.call('TIME')
 local oldest = tonumber(now[1]) * 1000 - tonumber(ARGV[1])
-return redis.call('XTRIM', KEYS[1], 'MINID', '~', string.format('%.0f', oldest))
+for _, key in ipairs(KEYS) do redis.call('XTRIM', key, 'MINID', '~', string.format('%.0f', oldest)) end
 ",
     )
 });
@@ -184,6 +184,31 @@ pub(super) static REPLACE: LazyLock<Script> = LazyLock::new(|| {
 if (redis.call('GET', KEYS[1]) or '') ~= ARGV[1] then return 0 end
 redis.call('SET', KEYS[1], ARGV[2])
 return 1
+",
+    )
+});
+
+/// Returns the cursor of the stream of own events, and appends if it is the expected one. KEYS: stream and cursor. ARGV, if any:
+/// expected cursor, new cursor, number of entries, their fields. A cursor counts only while the stream has had as many entries as
+/// when it was written, so deleting the stream resets it and trimming does not.
+pub(super) static APPEND_OWN: LazyLock<Script> = LazyLock::new(|| {
+    Script::new(
+        r"
+local added = 0
+if redis.call('EXISTS', KEYS[1]) == 1 then
+  local info = redis.call('XINFO', 'STREAM', KEYS[1])
+  for i = 1, #info, 2 do
+    if info[i] == 'entries-added' then added = info[i + 1] end
+  end
+end
+local stored = redis.call('HMGET', KEYS[2], 'cursor', 'added')
+local cursor = stored[1] and tonumber(stored[2]) <= added and stored[1] or ''
+if cursor == ARGV[1] then
+  local width = (#ARGV - 3) / ARGV[3]
+  for at = 4, #ARGV, width do redis.call('XADD', KEYS[1], '*', unpack(ARGV, at, at + width - 1)) end
+  redis.call('HSET', KEYS[2], 'cursor', ARGV[2], 'added', added + ARGV[3])
+end
+return cursor
 ",
     )
 });

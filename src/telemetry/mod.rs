@@ -157,8 +157,28 @@ metrics! {
     reconciler_findings_total: IntCounterVec ["kind"],
     /// Open dead letters, by cause.
     dead_letters_open: IntGaugeVec ["cause"],
-    /// Dead rows that vacuum has not removed, by hot table.
+    /// Dead rows that vacuum has not removed, by table.
     table_dead_rows: IntGaugeVec ["table"],
+    /// Live rows in each table of the service, as PostgreSQL estimates them.
+    table_live_rows: IntGaugeVec ["table"],
+    /// Size of each table of the service with its indexes.
+    table_bytes: IntGaugeVec ["table"],
+    /// Write-ahead log that a replication slot retains.
+    slot_retained_bytes: GaugeVec ["slot"],
+    /// Growth of the retained log, averaged over about ten minutes.
+    slot_growth_bytes_per_second: GaugeVec ["slot"],
+    /// 1 while a reader is connected to the slot.
+    slot_active: IntGaugeVec ["slot"],
+    /// 1 for the slot's `wal_status`: `reserved`, `extended`, `unreserved`, `lost`, or `unused` before its first use.
+    slot_wal_status: IntGaugeVec ["slot", "status"],
+    /// Estimated share of PostgreSQL's disk that is in use; only if its size is set.
+    disk_used_ratio: GaugeVec,
+    /// Time until that disk is full; only if its size is set and its use grows.
+    disk_full_seconds: GaugeVec,
+    /// Rows written to the archive.
+    archived_rows_total: IntCounter,
+    /// How long the oldest expired row has waited for the archive.
+    archive_oldest_seconds: Gauge,
     /// Rows deleted after their retention period, by table.
     rows_swept_total: IntCounterVec ["table"],
     /// Restarts of an actor.

@@ -66,3 +66,10 @@ test("node-postgres gives the same submission as HTTP", async () => {
     assert.equal((await submit(key, "42", request(source))).data?.id, rows[0].id);
   }
 });
+
+test("node-postgres calls publish() with and without types", async () => {
+  const database = new pg.Pool({ connectionString: process.env.DATABASE_URL, allowExitOnIdle: true });
+  const publish = async (parameters: string) =>
+    (await database.query(`select publish('order', ${parameters}, idempotency_key => 'node')`, [42, { a: 1 }])).rows;
+  assert.deepEqual(await publish("$1, 'Paid', $2"), await publish("$1::int, 'Paid', $2::jsonb"));
+});

@@ -4,12 +4,14 @@ import json
 import os
 import time
 import unittest
+import uuid
 from pathlib import Path
 
 import psycopg
 from psycopg.types.json import Json, Jsonb
 
 from generated.relay import AuthenticatedClient, models
+from generated.relay.api.events import create_event
 from generated.relay.api.submissions import batch_submissions, create_submission, get_submission, list_submissions
 
 CLIENT = AuthenticatedClient(os.environ["RELAY"], os.environ["TOKEN"], raise_on_unexpected_status=True)
@@ -63,3 +65,15 @@ class Psycopg(unittest.TestCase):
                     "select enqueue(%s, 1, 1, 'x')", [wrap(submission("1", source).request.to_dict())]
                 )
             self.assertEqual(raised.exception.sqlstate, code)
+
+    def test_publish_takes_typed_arguments(self) -> None:
+        call = "select publish('order', %s, 'Paid', %s, schema_version => %s, idempotency_key => %s)"
+        for order in [7, 2**40, "007", uuid.uuid4()]:
+            payload = models.OwnEventBodyPayload.from_dict({"by": "中文"})
+            body = models.OwnEventBody(
+                aggregate_type="order", aggregate_id=str(order), event_type="Paid", payload=payload, schema_version=2
+            )
+            made = create_event.sync(client=CLIENT, body=body, idempotency_key=str(order))
+            for wrap in [Jsonb, Json, json.dumps]:
+                arguments = [order, wrap(payload.to_dict()), 2, str(order)]
+                self.assertEqual(self.database.execute(call, arguments).fetchone(), (made.id,))

@@ -61,7 +61,7 @@ fn measured(parts: &[&str]) -> BTreeMap<String, Value> {
 /// Every target refers to a measured figure. The parts are split among the tests so that they run in parallel.
 const SHARES: [&[&str]; 3] = [
     &["relay", "dispatch", "callbacks", "idle", "waits"],
-    &["apply", "submit", "end-to-end", "memory"],
+    &["apply", "submit", "publish", "end-to-end", "memory"],
     &["idle-latency", "backlog", "bloat", "desk"],
 ];
 
@@ -90,6 +90,7 @@ fn the_relay_the_dispatcher_and_callbacks_are_measured_beside_their_baselines() 
 #[test]
 fn results_intake_the_journey_and_memory_are_measured() {
     let figures = measured(SHARES[1]);
+    assert!(figures["publish/per_second"]["floor"].as_f64().unwrap() > 0.0);
     has_targets_of(&figures, SHARES[1]);
     for id in ["apply/per_second", "submit/per_second", "submit_batch/per_second", "end_to_end/per_second"] {
         assert!(figures[id]["floor"].as_f64().unwrap() > 0.0, "{id}");

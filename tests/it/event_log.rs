@@ -94,7 +94,8 @@ async fn an_invalid_event_holds_back_only_its_submission_until_it_is_repaired_or
         let database = TestDatabase::fresh().await;
         let id = database.judged(new_submission("a"), "Accepted").await.submission;
         let row = database.row("select event_id, payload from outbox_events where destination = 'events'").await;
-        let (event_id, payload) = (row[..36].parse().unwrap(), serde_json::from_str(&row[37..]).unwrap());
+        let (event_id, payload) =
+            (row[..36].parse().unwrap(), serde_json::from_str::<serde_json::Value>(&row[37..]).unwrap());
         let update = |what| format!("update outbox_events set {what} where event_id = '{event_id}'");
         database.execute(&update(damage)).await;
         // One later event in the same batch, and one in another.
@@ -107,7 +108,8 @@ async fn an_invalid_event_holds_back_only_its_submission_until_it_is_repaired_or
 
         database.execute(&update("quarantined_at = clock_timestamp()")).await;
         if is_repaired {
-            let repair = quarantine::Repair { tenant: TENANT, event_id, payload: &payload, by: "ann", reason: None };
+            let repair =
+                quarantine::Repair { tenant: TENANT, event_id, payload: &payload.to_string(), by: "ann", reason: None };
             quarantine::repair(&database.pool, &repair).await.unwrap().unwrap();
         } else {
             let skip = quarantine::Skip { tenant: TENANT, by: "ann", reason: "too large", dry_run: false };

@@ -37,6 +37,7 @@ mod kill_nine;
 mod limits;
 mod operate;
 mod oracle;
+mod own_events;
 mod private_stores;
 mod recovery;
 mod redis_is_disposable;

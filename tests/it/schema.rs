@@ -51,6 +51,7 @@ fn diesel_type(postgres: &str) -> &str {
         "int2" => "Int2",
         "int4" => "Int4",
         "int8" => "Int8",
+        "float8" => "Float8",
         "bool" => "Bool",
         "uuid" => "Uuid",
         "regrole" => "Oid",

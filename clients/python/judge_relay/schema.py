@@ -6,6 +6,11 @@ from __future__ import annotations
 from typing import Any, Literal, NotRequired, TypeAlias, TypedDict
 
 
+class AcceptedEvent(TypedDict):
+    id: str
+    sequence: int
+
+
 class AcceptedSubmission(TypedDict):
     generation: int
     id: str
@@ -93,6 +98,14 @@ class JudgeTest(TypedDict):
 class LiveUrl(TypedDict):
     expires_at: str
     url: str
+
+
+class OwnEventBody(TypedDict):
+    aggregate_id: str
+    aggregate_type: str
+    event_type: str
+    payload: dict[str, Any]
+    schema_version: NotRequired[int | None]
 
 
 class ProblemDetails(TypedDict):

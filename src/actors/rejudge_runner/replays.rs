@@ -4,6 +4,7 @@ use super::NAME;
 use crate::actors::Engine;
 use crate::store::StoreError;
 use crate::store::event_replays::work::{self, Open};
+use crate::store::own_events::replay as own;
 
 /// Replays looked at in one pass.
 const REPLAYS: i32 = 20;
@@ -34,9 +35,11 @@ async fn step(engine: &Engine, replay: &Open) -> Result<bool, StoreError> {
     let moved = if !replay.is_running {
         false
     } else if replay.is_selected {
-        work::begin(&engine.pool, replay.id, WINDOW, BUSY).await? > 0
+        let sent_own = own::send(&engine.pool, replay.id, WINDOW).await?;
+        work::begin(&engine.pool, replay.id, WINDOW, BUSY).await? > 0 || sent_own
     } else {
-        work::select(&engine.pool, replay, SELECTED_TOGETHER).await?
+        own::select(&engine.pool, replay.id, SELECTED_TOGETHER).await?
+            || work::select(&engine.pool, replay, SELECTED_TOGETHER).await?
     };
     if work::finish(&engine.pool, replay.id).await? {
         log::info!("{NAME}: replay {} is finished", replay.id);

@@ -36,7 +36,8 @@ pub struct WholeRow {
     #[serde(flatten)]
     pub row: Quarantined,
     /// Its payload as it is; null for viewers.
-    pub payload: serde_json::Value,
+    #[schema(value_type = Value)]
+    pub payload: Box<RawValue>,
     /// Is there a payload that the role may not see?
     pub payload_redacted: bool,
 }
@@ -45,7 +46,7 @@ pub struct WholeRow {
 // Used only for the OpenAPI document.
 #[derive(Debug, Serialize, Deserialize, ToSchema)]
 pub struct RepairBody {
-    /// The new payload. It must agree with the row's tenant, submission, generation and sequence, and with the current verdict.
+    /// The new payload. For a submission, it must agree with the row's tenant, submission, generation and sequence, and with the current verdict.
     #[schema(value_type = Object)]
     pub payload: Box<RawValue>,
     /// The reason, as free text.
@@ -151,7 +152,7 @@ pub(in super::super) async fn whole(api: &Api, caller: &Caller, id: &str) -> Res
     let found = api.store(store::read(&api.pool, &caller.tenant, id_in(id, "row in quarantine")?)).await?;
     let (row, payload) = found.ok_or(ApiError::NotFound("row in quarantine"))?;
     let payload_redacted = !caller.may(Permission::Operate);
-    let payload = if payload_redacted { serde_json::Value::Null } else { payload };
+    let payload = if payload_redacted { RawValue::NULL.to_owned() } else { payload };
     Ok(WholeRow { row: caller.view(row), payload, payload_redacted })
 }
 
@@ -183,7 +184,7 @@ pub async fn repair(
     let body = read_json(&request, body, api.body_limits.single).await?;
     let (payload, reason) = repair_body(&body).map_err(ApiError::Invalid)?;
     let (tenant, by, reason) = (&*caller.tenant, &*caller.name, reason.as_deref());
-    let repair = Repair { tenant, by, event_id, payload: &payload, reason };
+    let repair = Repair { tenant, by, event_id, payload, reason };
     let below = |problem| InvalidField::below("$.payload", problem);
     let problems = |found: Vec<_>| ApiError::Invalid(found.into_iter().map(below).collect());
     let repaired = api.store(store::repair(&api.pool, &repair)).await?;
@@ -192,12 +193,10 @@ pub async fn repair(
     Ok(HttpResponse::Ok().json(RepairAnswer { event_id, outcome: "repaired" }))
 }
 
-fn repair_body(raw: &RawValue) -> Result<(serde_json::Value, Option<String>), Vec<InvalidField>> {
+fn repair_body(raw: &RawValue) -> Result<(&str, Option<String>), Vec<InvalidField>> {
     let mut fields = Fields::of(raw, "$", &["payload", "reason"]).map_err(|problem| vec![problem])?;
     let reason = fields.id("reason");
-    let payload = fields
-        .required_raw("payload")
-        .and_then(|_| typed::<serde_json::Value>(&mut fields, "payload", "must be JSON that can be stored"));
+    let payload = fields.required_raw("payload").map(RawValue::get);
     let problems = fields.into_problems();
     match (problems.is_empty(), payload) {
         (true, Some(payload)) => Ok((payload, reason)),

@@ -141,7 +141,11 @@ fn checked(raw: &RawValue) -> Result<Asked, Vec<InvalidField>> {
 
 fn selection(fields: &mut Fields<'_>) -> Option<Selection> {
     let raw = fields.required_raw("selection")?;
-    let mut inner = match Fields::of(raw, &fields.path_of("selection"), &["ids", "problem_id", "from", "to"]) {
+    let mut inner = match Fields::of(
+        raw,
+        &fields.path_of("selection"),
+        &["ids", "problem_id", "aggregate_type", "aggregate_id", "from", "to"],
+    ) {
         Ok(inner) => inner,
         Err(problem) => {
             fields.report_all(vec![problem]);
@@ -155,7 +159,11 @@ fn selection(fields: &mut Fields<'_>) -> Option<Selection> {
     let time = "must be a time with its offset: 2030-01-31T12:00:00Z";
     let problem_id = inner.id("problem_id");
     let (from, to) = (typed(&mut inner, "from", time), typed(&mut inner, "to", time));
-    let selection = Selection { ids, problem_id, from, to };
+    let (aggregate_type, aggregate_id) = (inner.id("aggregate_type"), inner.id("aggregate_id"));
+    let selection = Selection { ids, problem_id, aggregate_type, aggregate_id, from, to };
+    if selection.lacks_aggregate_type() {
+        inner.report("aggregate_id", "needs the aggregate_type of an own event");
+    }
     if selection.from.zip(selection.to).is_some_and(|(from, to)| from >= to) {
         inner.report("to", "must be later than from");
     }

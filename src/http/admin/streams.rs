@@ -56,6 +56,8 @@ pub async fn stream_reports(streams: &Streams, lanes: &[String]) -> StreamResult
     for name in ["results", "events"] {
         reports.push(streams.report(name).await?);
     }
+    let own = streams.report(crate::store::own_events::OWN_EVENTS).await?;
+    reports.extend(own.exists.then_some(own));
     Ok(reports)
 }
 

@@ -15,6 +15,7 @@ mod parts;
 mod preferences;
 mod problems;
 mod session;
+mod storage_problems;
 mod store_problems;
 mod translations;
 

@@ -13,6 +13,7 @@ use crate::health::{Cause, Report, Trouble};
 use crate::store::consumer_lag::{self, ConsumerLag};
 use crate::store::dead_letters::TenantScope;
 use crate::store::recovery::data_losses::{self, DataLoss};
+use crate::store::storage::{self, Storage};
 use crate::store::{Pool, StoreError, StoreResult, instances::health_checks};
 use crate::stream::Streams;
 
@@ -29,6 +30,8 @@ pub struct StoreFacts {
     found: Option<Trouble>,
     losses: Vec<DataLoss>,
     consumers: Vec<ConsumerLag>,
+    /// Empty for a tenant's token: it describes the whole server.
+    storage: Storage,
     hides_details: bool,
 }
 
@@ -42,6 +45,7 @@ impl StoreFacts {
             reports: health_checks::reports(pool).await?,
             found: if has_heartbeat { None } else { health_checks::write_blocker(pool).await?.map(Trouble::from) },
             losses: data_losses::list(pool, whose, true).await?,
+            storage: if whose.include_unowned { storage::read(pool).await? } else { Storage::default() },
             hides_details: !whose.include_unowned,
         })
     }
@@ -108,7 +112,8 @@ impl StoreFacts {
         });
         let behind =
             self.consumers.iter().filter(|lag| lag.seconds > LAG_SECONDS_MAX).map(|lag| lagging(preferences, lag));
-        troubles.chain(behind).chain(self.losses.iter().map(|loss| lost(preferences, loss))).collect()
+        let storage = super::storage_problems::problems(&self.storage, preferences);
+        troubles.chain(behind).chain(self.losses.iter().map(|loss| lost(preferences, loss))).chain(storage).collect()
     }
 }
 

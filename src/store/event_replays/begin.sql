@@ -53,6 +53,7 @@ candidate as (
         from event_replay_items w
         where w.replay_id = locked_replay.id
             and w.state = 'waiting'
+            and not w.is_own
             and not exists (
                 select 1
                 from outbox_events q

@@ -17,6 +17,7 @@ use uuid::Uuid;
 use super::operator::Answered;
 use super::operator::audit::{self, Action, DONE};
 use super::operator::{Creation, find_by_key, hash_of};
+use super::own_events::{SUBMISSION, replay as own};
 use super::reports::decoded;
 use super::schema::event_replays;
 use super::sql::{clock_timestamp, template};
@@ -37,6 +38,12 @@ pub struct Selection {
     /// Of submissions for this problem.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub problem_id: Option<String>,
+    /// Own events of this aggregate type; or `submission` for no own events.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub aggregate_type: Option<String>,
+    /// Own events of this aggregate; needs `aggregate_type`.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub aggregate_id: Option<String>,
     /// Last published at this time or later.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub from: Option<DateTime<Utc>>,
@@ -51,18 +58,31 @@ impl Selection {
         *self == Selection::default()
     }
 
-    fn to_json(&self) -> serde_json::Value {
+    /// Whether it has an aggregate id without the type of an own aggregate, which is invalid.
+    pub fn lacks_aggregate_type(&self) -> bool {
+        self.aggregate_id.is_some() && self.includes_submissions()
+    }
+
+    fn includes_submissions(&self) -> bool {
+        self.aggregate_type.as_deref().is_none_or(|name| name == SUBMISSION)
+    }
+
+    fn includes_own(&self) -> bool {
+        self.problem_id.is_none() && self.aggregate_type.as_deref() != Some(SUBMISSION)
+    }
+
+    pub(super) fn to_json(&self) -> serde_json::Value {
         // Serialising strings and timestamps cannot fail.
         serde_json::to_value(self).unwrap_or_default()
     }
 }
 
 /// What a replay would send.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 pub struct Preview {
     /// Selected events, counted up to 100,000.
     pub selected: i64,
-    /// Their submissions.
+    /// Their submissions, and aggregates of own events.
     pub submissions: i64,
     /// Events that would be sent: those that are selected, and every later one of their submissions, so that the order holds.
     pub events: i64,
@@ -70,12 +90,16 @@ pub struct Preview {
 
 /// Counts what a replay would send; nothing is changed.
 pub async fn preview(pool: &Pool, tenant: &str, selection: &Selection) -> StoreResult<Preview> {
+    let own = if selection.includes_own() { own::preview(pool, tenant, selection).await? } else { Preview::default() };
+    if !selection.includes_submissions() {
+        return Ok(own);
+    }
     let sql = match selection {
         Selection { ids: Some(_), .. } => template!("preview.sql", index_condition = "o.event_id = any($2)"),
         Selection { problem_id: Some(_), .. } => template!("preview.sql", index_condition = "s.problem_id = $3"),
         _ => template!("preview.sql", index_condition = "true"),
     };
-    let (selected, submissions, events) = statement::<(BigInt, BigInt, BigInt)>(sql)
+    let (selected, submissions, events): (i64, i64, i64) = statement::<(BigInt, BigInt, BigInt)>(sql)
         .bind::<Text, _>(tenant)
         .bind::<Nullable<Array<SqlUuid>>, _>(selection.ids.as_deref())
         .bind::<Nullable<Text>, _>(selection.problem_id.as_deref())
@@ -83,7 +107,11 @@ pub async fn preview(pool: &Pool, tenant: &str, selection: &Selection) -> StoreR
         .bind::<Nullable<Timestamptz>, _>(selection.to)
         .get_result(&mut pool.get().await?)
         .await?;
-    Ok(Preview { selected, submissions, events })
+    Ok(Preview {
+        selected: selected + own.selected,
+        submissions: submissions + own.submissions,
+        events: events + own.events,
+    })
 }
 
 /// A replay to create.
@@ -106,11 +134,22 @@ pub struct NewReplay {
 /// Creates a replay unless its idempotency key exists, and writes the audit log.
 pub async fn create(pool: &Pool, replay: &NewReplay) -> StoreResult<Creation> {
     let mut connection = pool.get().await?;
-    connection.transaction(async |connection| create_in(connection, replay).await).await
+    connection.transaction(async |connection| create_in(connection, replay, None).await).await
 }
 
-async fn create_in(connection: &mut AsyncPgConnection, replay: &NewReplay) -> StoreResult<Creation> {
-    let selection = replay.selection.to_json();
+/// With the path of an `archive`, the caller creates the items.
+pub(super) async fn create_in(
+    connection: &mut AsyncPgConnection,
+    replay: &NewReplay,
+    archive: Option<&str>,
+) -> StoreResult<Creation> {
+    let mut selection = replay.selection.to_json();
+    if let Some(path) = archive {
+        selection["archive"] = path.into();
+    }
+    // No problem has the empty id, so no submission is selected, also by a replica that knows no own events.
+    let problem_id =
+        if replay.selection.includes_submissions() { replay.selection.problem_id.as_deref() } else { Some("") };
     let content = serde_json::json!({ "selection": selection, "reason": replay.reason });
     let hash = hash_of(&content);
     let inserted = command(include_str!("create.sql"))
@@ -119,7 +158,7 @@ async fn create_in(connection: &mut AsyncPgConnection, replay: &NewReplay) -> St
         .bind::<Nullable<Text>, _>(replay.reason.as_deref())
         .bind::<Text, _>(&replay.created_by)
         .bind::<Jsonb, _>(&selection)
-        .bind::<Nullable<Text>, _>(replay.selection.problem_id.as_deref())
+        .bind::<Nullable<Text>, _>(problem_id)
         .bind::<Nullable<Timestamptz>, _>(replay.selection.from)
         .bind::<Nullable<Timestamptz>, _>(replay.selection.to)
         .bind::<Nullable<Text>, _>(replay.idempotency_key.as_deref())
@@ -130,7 +169,10 @@ async fn create_in(connection: &mut AsyncPgConnection, replay: &NewReplay) -> St
         let sql = "select id, body_hash from event_replays where tenant = $1 and idempotency_key = $2";
         return find_by_key(connection, sql, &replay.tenant, key, &hash).await;
     }
-    if let Some(ids) = &replay.selection.ids {
+    if archive.is_none() && replay.selection.includes_own() {
+        own::start(connection, replay).await?;
+    }
+    if let (Some(ids), None) = (&replay.selection.ids, archive) {
         command(include_str!("select_by_ids.sql"))
             .bind::<SqlUuid, _>(replay.id)
             .bind::<Array<SqlUuid>, _>(ids)
@@ -189,7 +231,7 @@ pub struct Replay {
     pub selection: Selection,
     /// Whether the selection is complete.
     pub is_selected: bool,
-    /// Submissions that were selected so far.
+    /// Submissions, and aggregates of own events, that were selected so far.
     pub submissions: i64,
     /// Selected submissions that have not started. One with a quarantined row waits until the quarantine ends.
     pub waiting: i64,

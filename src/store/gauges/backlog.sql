@@ -15,3 +15,7 @@ cross join lateral (
         limit 100000
     ) due
 ) b
+union all
+select 'own-events', count(*), coalesce(extract(epoch from clock_timestamp() - min(changed_at))::float8, 0)
+from (select changed_at from own_events where state = 'pending' order by serial limit 100000) pending
+having exists (select from own_aggregates)

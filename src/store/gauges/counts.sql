@@ -1,5 +1,4 @@
--- Returns (kind, label, value) for live attempts, open dead letters, quarantined rows, open data losses, and dead
--- tuples of the busiest tables.
+-- Returns (kind, label, value) for live attempts, open dead letters, quarantined rows and open data losses.
 
 select 'attempts', state, count(*)
 from judge_attempts
@@ -11,14 +10,10 @@ from dead_letters
 where resolved_at is null
 group by cause_class
 union all
-select 'quarantined', '', count(*)
+select 'quarantined', '', count(*) + (select count(*) from own_events where state = 'quarantined')
 from outbox_events
 where quarantined_at is not null
 union all
 select 'data_losses', '', count(*)
 from data_losses
 where is_confirmed and acknowledged_at is null
-union all
-select 'dead_rows', relname, n_dead_tup
-from pg_stat_user_tables
-where relid = any('{submissions, outbox_events, judge_attempts, lane_clocks}'::regclass[])

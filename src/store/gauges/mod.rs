@@ -30,7 +30,7 @@ pub async fn backlog(pool: &Pool) -> StoreResult<Vec<Backlog>> {
         .collect())
 }
 
-/// Live attempts by state, open dead letters by cause, quarantined rows, open data losses, dead rows of the hot tables: kind, label, value.
+/// Live attempts by state, open dead letters by cause, quarantined rows, open data losses: kind, label, value.
 pub async fn counts(pool: &Pool) -> StoreResult<Vec<(String, String, i64)>> {
     let sql = include_str!("counts.sql");
     Ok(statement::<(Text, Text, BigInt)>(sql).load(&mut pool.get().await?).await?)

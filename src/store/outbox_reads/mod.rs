@@ -22,7 +22,7 @@ pub const WAITING: [&str; 4] = ["due", "leased", "later", "held"];
 /// The backlog of one destination.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 pub struct Waiting {
-    /// `judge:<lane>` or `events`.
+    /// `judge:<lane>`, `events`, or `own-events` once they are in use.
     #[schema(example = "judge:default")]
     pub destination: String,
     /// Is its lane paused?

@@ -48,3 +48,12 @@ from (
         on q.destination = w.destination
     order by w.position
 ) d
+union all
+select json_build_object(
+    'destination', 'own-events', 'paused', false, 'due', count(*), 'leased', 0, 'later', 0, 'held', 0,
+    'quarantined', (select count(*) from own_events where state = 'quarantined'),
+    'oldest_at', min(changed_at),
+    'has_more', count(*) >= 10000
+)::text
+from (select changed_at from own_events where state = 'pending' order by serial limit 10000) pending
+having exists (select from own_aggregates)

@@ -1,11 +1,12 @@
--- Subquery of list.sql and read.sql: a tenant's quarantined outbox rows, with the fields of `Quarantined`.
+-- Subquery of list.sql and read.sql: a tenant's quarantined outbox rows and own events, with the fields of `Quarantined`.
 --
 -- $1: tenant
 -- $2: problem id, or null
 -- $3: only rows with a lower event id
 
 select
-    o.event_id,
+    o.event_id, o.aggregate_type,
+    o.aggregate_id::text as aggregate_id,
     o.aggregate_id as submission_id,
     s.problem_id,
     s.state as submission_state,
@@ -33,3 +34,11 @@ where o.quarantined_at is not null
     and s.tenant = $1
     and ($2::text is null or s.problem_id = $2)
     and o.event_id < $3
+union all
+select
+    e.event_id, e.aggregate_type, e.aggregate_id, null, null, null, 'own-events', e.event_type, null, e.sequence,
+    e.occurred_at, e.changed_at, e.last_error, octet_length(e.payload::text),
+    (select max(later.sequence) from own_events later where later.aggregate_key = e.aggregate_key) - e.sequence,
+    false
+from own_events e
+where e.state = 'quarantined' and e.tenant = $1 and $2::text is null and e.event_id < $3

@@ -6,11 +6,14 @@ use diesel::sql_types::{Array, BigInt, Bool, Integer, Jsonb, Nullable, Text, Uui
 use diesel::{ExpressionMethods, QueryDsl};
 use diesel_async::{AsyncConnection, AsyncPgConnection, RunQueryDsl};
 use serde::{Deserialize, Serialize};
+use serde_json::value::RawValue;
 use utoipa::ToSchema;
 use uuid::Uuid;
 
+use super::event_log::Payload;
 use super::operator::audit::{self, Action, DONE};
 use super::operator::{self, Answered};
+use super::own_events::quarantine as own;
 use super::reports::decoded;
 use super::schema::outbox_events;
 use super::sql::template;
@@ -28,21 +31,25 @@ pub const TOGETHER_MAX: usize = 500;
 pub struct Quarantined {
     /// The row.
     pub event_id: Uuid,
-    /// The submission that it belongs to.
-    pub submission_id: Uuid,
+    /// `submission`, or the aggregate type of an own event.
+    pub aggregate_type: String,
+    /// The id of that submission or aggregate.
+    pub aggregate_id: String,
+    /// The submission that it belongs to. This and its other fields are null only for own events.
+    pub submission_id: Option<Uuid>,
     /// The submission's problem.
-    pub problem_id: String,
+    pub problem_id: Option<String>,
     /// The submission's current state.
-    pub submission_state: String,
-    /// `judge:<lane>` or `events`.
+    pub submission_state: Option<String>,
+    /// `judge:<lane>`, `events` or `own-events`.
     #[schema(example = "events")]
     pub destination: String,
     /// The type of the event or intent.
     #[schema(example = "SubmissionJudged")]
     pub event_type: String,
     /// The submission's generation.
-    pub generation: i32,
-    /// Its sequence number within the submission.
+    pub generation: Option<i32>,
+    /// Its sequence number within the aggregate.
     pub sequence: i64,
     /// When it was written.
     pub occurred_at: DateTime<Utc>,
@@ -52,7 +59,7 @@ pub struct Quarantined {
     pub reason: Option<String>,
     /// Bytes of its payload as text.
     pub payload_bytes: i64,
-    /// How many later events of the submission wait for it.
+    /// How many later events of the aggregate wait for it.
     pub blocked_events: i64,
     /// Whether the submission cannot be judged without this row. If so, the row cannot be skipped.
     pub blocks_judging: bool,
@@ -78,16 +85,16 @@ pub async fn list(
 }
 
 /// One row and its payload.
-pub async fn read(pool: &Pool, tenant: &str, id: Uuid) -> StoreResult<Option<(Quarantined, serde_json::Value)>> {
+pub async fn read(pool: &Pool, tenant: &str, id: Uuid) -> StoreResult<Option<(Quarantined, Box<RawValue>)>> {
     let sql = template!("read.sql", matching = include_str!("matching.sql"));
-    let rows: Vec<(String, serde_json::Value)> = statement::<(Text, Jsonb)>(sql)
+    let rows: Vec<(String, Payload)> = statement::<(Text, Jsonb)>(sql)
         .bind::<Text, _>(tenant)
         .bind::<Nullable<Text>, _>(None::<&str>)
         .bind::<SqlUuid, _>(Uuid::max())
         .bind::<SqlUuid, _>(id)
         .load(&mut pool.get().await?)
         .await?;
-    rows.into_iter().next().map(|(text, payload)| Ok((decoded(&text)?, payload))).transpose()
+    rows.into_iter().next().map(|(text, payload)| Ok((decoded(&text)?, payload.0))).transpose()
 }
 
 /// Quarantines rows whose destination is neither `events` nor a lane, which no claim would find. Returns each with the reason.
@@ -104,8 +111,8 @@ pub struct Repair<'a> {
     pub by: &'a str,
     /// The row.
     pub event_id: Uuid,
-    /// The new payload.
-    pub payload: &'a serde_json::Value,
+    /// The new payload as JSON text, so that its numbers stay exact.
+    pub payload: &'a str,
     /// The reason that the operator gave.
     pub reason: Option<&'a str>,
 }
@@ -124,7 +131,8 @@ struct Row {
     event_id: Uuid,
     is_quarantined: bool,
     blocks_judging: bool,
-    facts: RowFacts,
+    /// None for an own event.
+    facts: Option<RowFacts>,
 }
 
 type RowTypes = (SqlUuid, SqlUuid, Integer, BigInt, Text, Text, Bool, Bool, Nullable<Text>);
@@ -160,34 +168,54 @@ async fn lock(connection: &mut AsyncPgConnection, tenant: &str, ids: &[Uuid]) ->
         let (submission, generation) = (SubmissionId(submission), Generation(generation));
         let tenant = tenant.to_owned();
         let facts = RowFacts { destination, event_type, tenant, submission, generation, sequence, standing };
-        Row { event_id, is_quarantined, blocks_judging, facts }
+        Row { event_id, is_quarantined, blocks_judging, facts: Some(facts) }
     };
-    Ok(rows.into_iter().map(row).collect())
+    let own_row = |(event_id, is_quarantined)| Row { event_id, is_quarantined, blocks_judging: false, facts: None };
+    let own_rows = own::lock(connection, tenant, ids).await?;
+    Ok(rows.into_iter().map(row).chain(own_rows.into_iter().map(own_row)).collect())
 }
 
 const NOT_IN_QUARANTINE: &str = "it is not in quarantine";
+
+/// Replaces the payload, or returns what is wrong with the new one.
+async fn repair_outbox_row(
+    connection: &mut AsyncPgConnection,
+    facts: &RowFacts,
+    repair: &Repair<'_>,
+) -> StoreResult<Vec<Problem>> {
+    let Ok(payload) = serde_json::from_str::<serde_json::Value>(repair.payload) else {
+        return Ok(vec![Problem::new("$", "must be JSON that can be stored")]);
+    };
+    let problems = outgoing::problems(facts, &payload);
+    if problems.is_empty() {
+        command(include_str!("repair.sql"))
+            .bind::<SqlUuid, _>(repair.event_id)
+            .bind::<SqlUuid, _>(Uuid::now_v7())
+            .bind::<Text, _>(repair.by)
+            .bind::<Nullable<Text>, _>(repair.reason)
+            .bind::<Jsonb, _>(payload)
+            .execute(connection)
+            .await?;
+    }
+    Ok(problems)
+}
 
 async fn repair_in(connection: &mut AsyncPgConnection, repair: &Repair<'_>) -> StoreResult<Repaired> {
     let Some(row) = lock(connection, repair.tenant, &[repair.event_id]).await?.pop() else {
         return Ok(Ok(Answered::Missing));
     };
     if row.is_quarantined {
-        let problems = outgoing::problems(&row.facts, repair.payload);
+        let problems = match &row.facts {
+            Some(facts) => repair_outbox_row(connection, facts, repair).await?,
+            None => own::repair(connection, repair).await?,
+        };
         if !problems.is_empty() {
             return Ok(Err(problems));
         }
-        command(include_str!("repair.sql"))
-            .bind::<SqlUuid, _>(row.event_id)
-            .bind::<SqlUuid, _>(Uuid::now_v7())
-            .bind::<Text, _>(repair.by)
-            .bind::<Nullable<Text>, _>(repair.reason)
-            .bind::<Jsonb, _>(repair.payload)
-            .execute(connection)
-            .await?;
     }
     let outcome = if row.is_quarantined { DONE } else { NOT_IN_QUARANTINE };
     let details = serde_json::json!({
-        "tenant": repair.tenant, "submission": row.facts.submission, "count": i32::from(row.is_quarantined),
+        "tenant": repair.tenant, "submission": row.facts.map(|facts| facts.submission), "count": i32::from(row.is_quarantined),
         "reason": repair.reason,
     });
     let target = row.event_id.to_string();
@@ -246,6 +274,7 @@ async fn skip_in(connection: &mut AsyncPgConnection, ids: &[Uuid], skip: &Skip<'
         .bind::<Text, _>(skip.reason)
         .execute(connection)
         .await?;
+    own::skip(connection, &done, skip).await?;
     let refusals: Vec<&str> = answers
         .iter()
         .filter_map(|answer| match answer {

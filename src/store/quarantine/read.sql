@@ -4,7 +4,12 @@
 --
 -- $4: event id
 
-select row_to_json(q)::text, (select payload from outbox_events p where p.event_id = q.event_id)
+select
+    row_to_json(q)::text,
+    coalesce(
+        (select payload from outbox_events p where p.event_id = q.event_id),
+        (select payload from own_events p where p.event_id = q.event_id)
+    )
 from (
     {matching}
 ) q

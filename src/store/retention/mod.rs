@@ -76,6 +76,8 @@ const KINDS: &[Kind] = &[
                   order by resolved_at limit $1))",
     },
     Kind { table: "results", days: |keep| keep.history, sql: include_str!("expire_results.sql") },
+    Kind { table: "own_events", days: |keep| keep.history, sql: include_str!("expire_own_events.sql") },
+    Kind { table: "restored_events", days: |keep| keep.history, sql: include_str!("expire_restored_events.sql") },
     Kind {
         table: "operator_actions",
         days: |keep| keep.actions,

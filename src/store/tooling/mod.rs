@@ -3,4 +3,5 @@
 
 pub mod baseline;
 pub mod histories;
+pub mod publish;
 pub mod totals;

@@ -18,6 +18,7 @@ mod many;
 mod openapi;
 mod operation;
 mod operators;
+mod own_events;
 mod quarantine;
 mod reports;
 mod rights;

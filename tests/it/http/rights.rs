@@ -194,6 +194,7 @@ impl Route {
     fn body(self, caller: Caller, id: Uuid) -> Value {
         match self.path.trim_start_matches("/v1/admin/") {
             "/v1/submissions" => submission(),
+            "/v1/events" => super::own_events::event(),
             "/v1/submissions:batch" => json!({"items": [super::with("/idempotency_key", json!(Uuid::new_v4()))]}),
             "dead-letters:redrive" => json!({"ids": [id]}),
             "dead-letters:dismiss" | "quarantine:skip" => json!({"ids": [id], "reason": "test"}),
@@ -296,7 +297,8 @@ async fn versions(database: &Client, id: Uuid) -> Vec<String> {
         .map(|table| format!("select xmin from {table} where id = '{id}';"));
     let rest = format!(
         "select xmin from outbox_events where aggregate_id = '{id}'; select xmin from api_tokens where name = '{DATA}-{id}';
-         select count(*) from operator_actions where tenant = 'judge'; select count(*) from submissions where tenant = 'judge'"
+         select count(*) from operator_actions where tenant = 'judge'; select count(*) from submissions where tenant = 'judge';
+         select count(*) from own_events where tenant = 'judge'"
     );
     rows(database, &(by_id.concat() + &rest)).await
 }

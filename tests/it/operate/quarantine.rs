@@ -56,7 +56,7 @@ fn payload(row: &quarantine::Quarantined, verdict: &str) -> Value {
 }
 
 async fn repair(relay: &Relay, event_id: Uuid, payload: &Value) -> quarantine::Repaired {
-    let repair = Repair { tenant: TENANT, by: "ann", event_id, payload, reason: Some("a bug") };
+    let repair = Repair { tenant: TENANT, by: "ann", event_id, payload: &payload.to_string(), reason: Some("a bug") };
     quarantine::repair(&relay.database.pool, &repair).await.unwrap()
 }
 
@@ -157,7 +157,7 @@ async fn an_intent_that_its_submission_waits_for_cannot_be_skipped_only_repaired
     let record = "select outcome, details ->> 'count' from operator_actions";
     assert!(database.row(record).await.ends_with("cancel the submission 0"));
 
-    let repair = Repair { tenant: TENANT, by: "ann", event_id: leased.event_id, payload: &json!({}), reason: None };
+    let repair = Repair { tenant: TENANT, by: "ann", event_id: leased.event_id, payload: "{}", reason: None };
     assert_eq!(quarantine::repair(&database.pool, &repair).await.unwrap(), Ok(Answered::Done(())));
     assert_eq!(claimed(&database).await.event_id, leased.event_id, "it is due in its place");
     let entry = database.entry(submission).await;
@@ -249,7 +249,7 @@ fn a_row_with_an_unknown_destination_is_quarantined_and_a_redrive_corrects_it() 
         assert_eq!(rows.iter().rev().map(|row| &*row.destination).collect::<Vec<_>>(), unknown);
         for row in rows {
             assert!(row.reason.unwrap().contains(&format!("destination \"{}\"", row.destination)));
-            relay.database.redrive(SubmissionId(row.submission_id)).await;
+            relay.database.redrive(SubmissionId(row.submission_id.unwrap())).await;
         }
         relay.reconcile().await;
         assert_eq!(relay.database.row(QUARANTINED).await, "0");

@@ -1,6 +1,6 @@
 //! Figures that depend on what other processes, schemas and roles do.
 
-use judge_relay::store::{gauges, statistics};
+use judge_relay::store::statistics;
 
 use super::until_contains;
 use crate::faults::service::Service;
@@ -22,14 +22,6 @@ async fn the_lease_of_a_dead_replica_counts_as_expired_and_a_released_one_does_n
     until(&client, "select count(published_at) from outbox_events", "3").await;
     let metrics = service.get("/metrics").await.unwrap().text;
     assert!(metrics.contains("judge_relay_outbox_lease_expired_total 2\n"), "{metrics}");
-}
-
-#[actix::test]
-async fn dead_rows_are_those_of_our_own_tables() {
-    let database = TestDatabase::fresh().await;
-    database.execute("create schema backend; create table backend.submissions (id int)").await;
-    let counts = gauges::counts(&database.pool).await.unwrap();
-    assert_eq!(counts.iter().filter(|(kind, table, _)| kind == "dead_rows" && table == "submissions").count(), 1);
 }
 
 #[actix::test]

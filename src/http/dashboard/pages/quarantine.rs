@@ -45,7 +45,7 @@ fn table(context: &PageContext, rows: &[Quarantined]) -> Markup {
         div.scroll { table {
             thead { tr {
                 @if context.may_operate() { th.tick { input type="checkbox" data-all aria-label=(context.label(L::ChooseAll)); } }
-                th { (context.label(L::Event)) } th { (context.label(L::Submission)) } th { (context.label(L::Reason)) } th { (context.label(L::Blocks)) }
+                th { (context.label(L::Event)) } th { (context.label(L::Aggregate)) } th { (context.label(L::Reason)) } th { (context.label(L::Blocks)) }
                 th { (context.label(L::Since)) }
             } }
             tbody { @for row in rows {
@@ -54,13 +54,20 @@ fn table(context: &PageContext, rows: &[Quarantined]) -> Markup {
                         td.tick { input type="checkbox" name="ids" data-kind="item" data-chosen value=(row.event_id) aria-label=(row.event_type); }
                     }
                     td { a href=(context.to(&format!("quarantine/{}", row.event_id))) { (row.event_type) } " " small { (row.destination) } }
-                    td { (submission_link(context, row.submission_id)) }
+                    td { (aggregate(context, row)) }
                     td.wide { (row.reason.as_deref().unwrap_or("–")) }
                     td { (blocks(context, row)) }
                     td { (time(context, row.quarantined_at)) }
                 }
             } }
         } }
+    }
+}
+
+fn aggregate(context: &PageContext, row: &Quarantined) -> Markup {
+    match row.submission_id {
+        Some(id) => submission_link(context, id),
+        None => html! { (row.aggregate_type) " " (row.aggregate_id) },
     }
 }
 
@@ -77,18 +84,20 @@ pub(super) async fn row(context: &PageContext, id: &str) -> Result<Page, ApiErro
     let found = whole(&context.api, &context.caller, id).await?;
     let row = &found.row;
     let payload = found.payload.to_string();
-    let redrive = Button::plain(
-        context,
-        format!("admin/submissions/{}:redrive", row.submission_id),
-        [L::SendAsItIs, L::RedriveOne, L::ReleaseAsks],
-        &row.submission_id.to_string(),
-    );
+    let redrive = row.submission_id.map(|id| {
+        Button::plain(
+            context,
+            format!("admin/submissions/{id}:redrive"),
+            [L::SendAsItIs, L::RedriveOne, L::ReleaseAsks],
+            &id.to_string(),
+        )
+    });
     let body = html! {
-        div.lead { div { h1 { (row.event_type) " " (blocks(context, row)) } p { (row.reason.as_deref().unwrap_or_default()) } } (redrive.of(context)) }
+        div.lead { div { h1 { (row.event_type) " " (blocks(context, row)) } p { (row.reason.as_deref().unwrap_or_default()) } } @if let Some(redrive) = redrive { (redrive.of(context)) } }
         section.sheet { dl.facts {
-            div { dt { (context.label(L::Submission)) } dd { (submission_link(context, row.submission_id)) } }
+            div { dt { (context.label(L::Aggregate)) } dd { (aggregate(context, row)) } }
             div { dt { (context.label(L::Destination)) } dd { (row.destination) } }
-            div { dt { (context.label(L::Generation)) } dd { (row.generation) } }
+            @if let Some(generation) = row.generation { div { dt { (context.label(L::Generation)) } dd { (generation) } } }
             div { dt { (context.label(L::Written)) } dd { (time(context, row.occurred_at)) } }
             div { dt { (context.label(L::Since)) } dd { (time(context, row.quarantined_at)) } }
         } }

@@ -42,7 +42,11 @@ fn outbox(context: &PageContext, waiting: &[Waiting]) -> Markup {
             thead { tr { th { (context.label(L::Destination)) } @for head in heads { th.number { (context.label(head)) } } th { (context.label(L::Oldest)) } } }
             tbody { @for one in waiting {
                 tr data-key=(one.destination) {
-                    td { a href=(context.to(&format!("relay/outbox?destination={}", one.destination))) { (one.destination) } @if one.paused { " " (badge(context, "paused")) } }
+                    td {
+                        @if one.destination == crate::store::own_events::OWN_EVENTS { (one.destination) }
+                        @else { a href=(context.to(&format!("relay/outbox?destination={}", one.destination))) { (one.destination) } }
+                        @if one.paused { " " (badge(context, "paused")) }
+                    }
                     td.number { (number(one.due)) @if one.has_more { "+" } }
                     @for count in [one.leased, one.later, one.held, one.quarantined] { td.number { (number(count)) } }
                     td { (maybe_time(context, one.oldest_at)) }

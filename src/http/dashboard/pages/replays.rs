@@ -35,6 +35,8 @@ fn new_replay(context: &PageContext) -> Markup {
         form.act.sheet.bar data-url=(context.api("admin/event-replays")) data-preview="events" data-ask=(context.label(L::ReplayAsks))
             data-confirm=(context.label(L::SendAgain)) data-then=(context.to("replays/")) {
             (field("text", "selection.problem_id", L::Problem, None))
+            (field("text", "selection.aggregate_type", L::AggregateType, None))
+            (field("text", "selection.aggregate_id", L::AggregateId, None))
             (field("datetime-local", "selection.from", L::PublishedFrom, Some("time")))
             (field("datetime-local", "selection.to", L::PublishedBefore, Some("time")))
             (field("text", "reason", L::Reason, None))
@@ -47,7 +49,7 @@ fn table(context: &PageContext, replays: &[Replay]) -> Markup {
     html! {
         div.scroll { table {
             thead { tr {
-                th { (context.label(L::Reason)) } th { (context.label(L::State)) } th.number { (context.label(L::Submissions)) } th.number { (context.label(L::EventsSent)) }
+                th { (context.label(L::Reason)) } th { (context.label(L::State)) } th.number { (context.label(L::Aggregates)) } th.number { (context.label(L::EventsSent)) }
                 th { (context.label(L::MadeBy)) } th { (context.label(L::Begun)) }
             } }
             tbody { @for replay in replays {
@@ -87,7 +89,7 @@ pub(super) async fn replay(context: &PageContext, id: &str) -> Result<Page, ApiE
         section.sheet.stack {
             progress max=(replay.submissions.max(1)) value=(over) aria-label=(context.label(L::Progress)) {}
             dl.facts {
-                div { dt { (context.label(L::Submissions)) } dd { (number(over)) " / " (number(replay.submissions)) } }
+                div { dt { (context.label(L::Aggregates)) } dd { (number(over)) " / " (number(replay.submissions)) } }
                 div { dt { (context.label(L::EventsSent)) } dd { (number(replay.events)) } }
                 div { dt { (context.label(L::MadeBy)) } dd { (replay.created_by) } }
                 div { dt { (context.label(L::Begun)) } dd { (time(context, replay.created_at)) } }

@@ -1,0 +1,51 @@
+//! OwnEventPublisher: copies own events from the event log to their Redis stream.
+//!
+//! Boundary: the event log → the stream `own-events`.
+//! Takes: the events after the cursor that Redis stores beside the stream.
+//! Leaves: their entries and the new cursor, in one script call.
+//! If it dies here: any replica continues from that cursor. If Redis loses entries, the cursor goes back with them.
+//! Poison: none; invalid events are quarantined before the log.
+
+use std::sync::Arc;
+use std::time::Duration;
+
+use super::Engine;
+use super::periodic::{Periodic, Schedule};
+use crate::kill_point::KillPoint;
+use crate::store::own_events::{self, OWN_EVENTS};
+use crate::supervision::Progress;
+use crate::telemetry::METRICS;
+
+/// The actor's name.
+pub const NAME: &str = "OwnEventPublisher";
+/// Events in one script call: at most 13 MB.
+const BATCH: u16 = 200;
+
+/// The actor.
+pub struct OwnEventPublisher(pub Arc<Engine>);
+
+impl Periodic for OwnEventPublisher {
+    /// EventLogWriter wakes it. The interval only matters after a crash or a loss.
+    const SCHEDULE: Schedule = Schedule::new(NAME, Duration::from_secs(10));
+
+    async fn pass(&mut self) -> anyhow::Result<Progress> {
+        pass(&self.0).await
+    }
+}
+
+/// One pass.
+pub async fn pass(engine: &Engine) -> anyhow::Result<Progress> {
+    let cursor = engine.streams.own_cursor().await?;
+    let events = own_events::logged(&engine.pool, cursor, engine.config.pace.events_age, BATCH).await?;
+    if events.is_empty() {
+        return Ok(Progress::Idle);
+    }
+    KillPoint::OwnRead.pass();
+    // If another replica was faster, that one continues.
+    if !engine.streams.append_own(cursor, &events).await? {
+        return Ok(Progress::Idle);
+    }
+    KillPoint::OwnAppended.pass();
+    METRICS.outbox_published_total.with_label_values(&[OWN_EVENTS]).inc_by(events.len() as u64);
+    Ok(Progress::More)
+}

@@ -1,0 +1,42 @@
+//! The stream of own events, and the cursor that says how much of the event log it holds.
+
+use super::error::classify;
+use super::{StreamResult, Streams, scripts};
+use crate::protocol::cursor::Cursor;
+use crate::store::event_log::LoggedEvent;
+use crate::store::own_events::OWN_EVENTS;
+
+impl Streams {
+    /// The last own event that was appended; none if the stream is new or was lost.
+    pub async fn own_cursor(&self) -> StreamResult<Option<Cursor>> {
+        Ok(Cursor::parse(&self.call_append_own("", &[]).await?))
+    }
+
+    /// Appends events if the stream's cursor is still `after`. Returns whether it was.
+    pub async fn append_own(&self, after: Option<Cursor>, events: &[LoggedEvent]) -> StreamResult<bool> {
+        let expected = after.map(|cursor| cursor.to_string()).unwrap_or_default();
+        Ok(self.patient().call_append_own(&expected, events).await? == expected)
+    }
+
+    async fn call_append_own(&self, expected: &str, events: &[LoggedEvent]) -> StreamResult<String> {
+        let key = self.key(OWN_EVENTS);
+        let mut call = scripts::APPEND_OWN.prepare_invoke();
+        call.key(&key).key(format!("{key}:cursor"));
+        if let Some(last) = events.last() {
+            call.arg(expected).arg(last.cursor().to_string()).arg(events.len());
+        }
+        for event in events {
+            call.arg(("event_id", event.id.to_string()))
+                .arg(("tenant", &event.tenant))
+                .arg(("aggregate_type", &event.aggregate_type))
+                .arg(("aggregate_id", &event.aggregate_id))
+                .arg(("sequence", event.sequence))
+                .arg(("event_type", &event.event_type))
+                .arg(("schema_version", event.schema_version))
+                .arg(("occurred_ms", event.occurred_at.timestamp_millis()))
+                .arg(("payload", event.payload.0.get()));
+        }
+        let mut connection = self.connection().await?;
+        call.invoke_async(&mut **connection).await.map_err(|error| classify(error, &key))
+    }
+}

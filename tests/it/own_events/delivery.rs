@@ -1,0 +1,83 @@
+//! From `own_events` through the event log to the stream, with several replicas and with losses.
+
+use judge_relay::actors::{event_log_writer, retention_sweeper};
+use judge_relay::store::own_events;
+use redis::AsyncCommands;
+
+use super::{deliver, delivered, entries, events};
+use crate::harness::database::{connect, rows};
+use crate::harness::engine::{Options, PATIENCE, on_relay};
+
+#[test]
+fn an_entry_has_the_exact_payload_and_the_other_stream_stays_empty() {
+    on_relay(Options::default(), async |relay| {
+        let payload = r#"{"n": 123456789012345678901234567890.10, "中": "😀"}"#;
+        let id = relay.database.row(&format!("select publish('order', 7, 'Paid', '{payload}', 'shop', 3)")).await;
+        deliver(relay).await;
+        relay.publish().await;
+        let fields =
+            ["event_id", "tenant", "aggregate_type", "aggregate_id", "event_type", "schema_version", "payload"];
+        assert_eq!(entries(relay, "own-events", &fields).await, [format!("{id}shoporder7Paid3{payload}")]);
+        assert!(entries(relay, "events", &[]).await.is_empty());
+    });
+}
+
+#[test]
+fn replicas_deliver_each_event_once_and_in_order_also_after_a_late_commit() {
+    on_relay(Options::default(), async |relay| {
+        let (engine, other) = (relay.engine(), connect(&relay.database.stores.database_url).await);
+        rows(&other, &format!("begin; {}", events("late", 1))).await;
+        relay.database.execute(&events("a", 3)).await;
+        // One replica is in the middle of forwarding.
+        relay.database.execute("begin; select forward_own_events(1)").await;
+        assert_eq!(delivered(relay).await, "");
+        relay.database.execute("commit").await;
+        // Another one has read a batch, and appends it too late.
+        event_log_writer::pass(engine, false).await.unwrap();
+        let stale = own_events::logged(&engine.pool, None, PATIENCE, 1).await.unwrap();
+        assert_eq!(delivered(relay).await, "a1 a2 a3");
+        assert!(!engine.streams.append_own(None, &stale).await.unwrap());
+        rows(&other, "commit").await;
+        assert_eq!(delivered(relay).await, "a1 a2 a3 late1");
+    });
+}
+
+#[test]
+fn what_redis_loses_returns_in_order_and_what_is_trimmed_does_not() {
+    on_relay(Options::default(), async |relay| {
+        let (mut redis, key) = (relay.raw_redis().await, relay.engine().streams.key("own-events"));
+        let keys = [key.clone(), format!("{key}:cursor")];
+        relay.database.execute(&events("a", 1)).await;
+        deliver(relay).await;
+        for key in &keys {
+            redis::cmd("COPY").arg(key).arg(format!("{key}:backup")).exec_async(&mut redis).await.unwrap();
+        }
+        relay.database.execute(&events("a", 1)).await;
+        deliver(relay).await;
+        for key in &keys {
+            let () = redis.rename(format!("{key}:backup"), key).await.unwrap();
+        }
+        relay.database.execute(&events("a", 1)).await;
+        assert_eq!(delivered(relay).await, "a1 a2 a3", "after a failover to a replica that was behind");
+        let () = redis.del(&key).await.unwrap();
+        let () = redis.xgroup_create_mkstream(&key, "consumer", "0").await.unwrap();
+        assert_eq!(delivered(relay).await, "a1 a2 a3", "after a consumer created the deleted stream");
+        relay.flush_redis().await;
+        let _: String = redis.xadd(&key, "1-1", &[("expired", "yes")]).await.unwrap();
+        retention_sweeper::pass(relay.engine()).await.unwrap();
+        relay.database.execute("update event_log set logged_at = '2000-01-01' where position = 1").await;
+        assert_eq!(delivered(relay).await, "a2 a3", "after a flush, without what has expired");
+        redis::cmd("XTRIM").arg(&key).arg(("MAXLEN", 0)).exec_async(&mut redis).await.unwrap();
+        assert_eq!(delivered(relay).await, "");
+    });
+}
+
+#[test]
+fn no_event_is_skipped_when_postgresql_gives_positions_again() {
+    on_relay(Options::default(), async |relay| {
+        relay.database.execute(&events("a", 2)).await;
+        deliver(relay).await;
+        relay.database.execute(&format!("delete from event_log where position = 2; {}", events("b", 2))).await;
+        assert_eq!(delivered(relay).await, "a1 a2 a1 b1 b2");
+    });
+}
