@@ -359,6 +359,17 @@ tests:
         eval_time: 35m
         exp_samples:
           - { labels: '{alertname="JudgeRelayArchiveStalled"}', value: 1 }
+  - name: JudgeRelayOwnStreamFull
+    interval: 1m
+    input_series:
+      - { series: 'judge_relay_actor_up{actor="OutboxPoller", instance="a"}', values: '1x40' }
+      - { series: 'judge_relay_own_stream_full', values: '0x20 1x20' }
+    promql_expr_test:
+      - { expr: ALERTS, eval_time: 19m, exp_samples: [] }
+      - expr: count by (alertname) (ALERTS{alertstate="firing"})
+        eval_time: 35m
+        exp_samples:
+          - { labels: '{alertname="JudgeRelayOwnStreamFull"}', value: 1 }
   - name: JudgeRelayLedgerHole
     interval: 1m
     input_series:

@@ -82,7 +82,7 @@ groups:
         labels: { severity: page }
         annotations:
           summary: Events are not being published
-          action: Redis may be unavailable or refuse writes, or a row is in quarantine. See the log of StreamPublisher, or of EventLogWriter for own events.
+          action: Redis may be unavailable or refuse writes, or a row is in quarantine. See the log of StreamPublisher, or of OwnEventForwarder for own events.
 
       - alert: JudgeRelayConsumerLag
         expr: max by (kind, tenant, name) (judge_relay_event_consumer_lag_seconds) > 300
@@ -192,6 +192,14 @@ groups:
         annotations:
           summary: Orphaned submissions were found and requeued
           action: The service itself never orphans a submission. Check for manual changes to the tables or a restore of PostgreSQL. If there was neither, report it as a bug.
+
+      - alert: JudgeRelayOwnStreamFull
+        expr: max(judge_relay_own_stream_full) == 1
+        for: 2m
+        labels: { severity: page }
+        annotations:
+          summary: Own events wait because their Redis stream is full
+          action: Trim what your consumers have processed, or raise JUDGE_RELAY_OWN_STREAM_BYTES. Set it to 0 if nobody reads the stream.
 
       - alert: JudgeRelaySlotInactive
         expr: max by (slot) (judge_relay_slot_active) == 0

@@ -1,7 +1,7 @@
 //! EventLogWriter: appends committed events to the event log. It does not use Redis.
 //!
 //! Boundary: a committed event → its position in the log.
-//! Takes: the rows of `event_log_queue`, to which it first forwards pending own events.
+//! Takes: the rows of `event_log_queue`.
 //! Leaves: their events in `event_log`, in the same durable transaction.
 //! If it dies here: the rows are still queued, and the next pass of any replica takes them.
 //! Poison: an event that needs a repair is held back, with the later events of its submission.
@@ -13,9 +13,7 @@ use tokio::time::Instant;
 
 use super::Engine;
 use super::periodic::{Periodic, Schedule};
-use crate::kill_point::KillPoint;
 use crate::store::event_log::{self, feed};
-use crate::store::own_events;
 use crate::supervision::Progress;
 use crate::telemetry::METRICS;
 
@@ -59,19 +57,13 @@ impl Periodic for EventLogWriter {
 
 /// One pass.
 pub async fn pass(engine: &Engine, release_held: bool) -> anyhow::Result<Progress> {
-    // A failure here must not hold up the verdicts.
-    let forwarded = own_events::forward(&engine.pool, BATCH).await;
-    if matches!(forwarded, Ok(1..)) {
-        KillPoint::OwnForwarded.pass();
-    }
     let taken = event_log::append(&engine.pool, BATCH, release_held).await?;
     if taken > Some(0) {
         engine.signals.logged.notify_one();
         engine.signals.webhooks.wake();
         engine.signals.own_events.wake();
     }
-    let forwarded = forwarded?;
-    Ok(match taken.map(|taken| taken.max(forwarded)) {
+    Ok(match taken {
         Some(0) => Progress::Idle,
         Some(taken) if taken >= BATCH.into() => Progress::More,
         // Another writer's snapshot may be older than the event that woke this one.

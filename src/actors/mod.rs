@@ -39,6 +39,8 @@ pub mod gauge_collector;
 
 pub mod storage_monitor;
 
+pub mod own_event_forwarder;
+
 pub mod own_event_publisher;
 
 pub mod counter_keeper;

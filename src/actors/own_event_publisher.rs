@@ -35,11 +35,24 @@ impl Periodic for OwnEventPublisher {
 
 /// One pass.
 pub async fn pass(engine: &Engine) -> anyhow::Result<Progress> {
-    let cursor = engine.streams.own_cursor().await?;
-    let events = own_events::logged(&engine.pool, cursor, engine.config.pace.events_age, BATCH).await?;
-    if events.is_empty() {
+    let (limit, age) = (engine.config.own_stream_bytes, engine.config.pace.events_age);
+    if limit == 0 {
         return Ok(Progress::Idle);
     }
+    let cursor = engine.streams.own_cursor().await?;
+    let has_work = !own_events::logged(&engine.pool, cursor, age, 1).await?.is_empty();
+    // Judging needs the same Redis.
+    let is_full = has_work && engine.streams.own_bytes().await? >= limit;
+    METRICS.own_stream_full.set(is_full.into());
+    anyhow::ensure!(
+        !is_full,
+        "the stream own-events is full, and events wait in the event log; trim it, raise \
+         JUDGE_RELAY_OWN_STREAM_BYTES, or set that to 0 if nobody reads the stream"
+    );
+    if !has_work {
+        return Ok(Progress::Idle);
+    }
+    let events = own_events::logged(&engine.pool, cursor, age, BATCH).await?;
     KillPoint::OwnRead.pass();
     // If another replica was faster, that one continues.
     if !engine.streams.append_own(cursor, &events).await? {

@@ -15,6 +15,7 @@ use super::heartbeat::Heartbeat;
 use super::judge_dispatcher::{self, JudgeDispatcher};
 use super::loss_detector::LossDetector;
 use super::outbox_poller::OutboxPoller;
+use super::own_event_forwarder::OwnEventForwarder;
 use super::own_event_publisher::OwnEventPublisher;
 use super::pel_reaper::PelReaper;
 use super::periodic::{self, Periodic, PeriodicActor};
@@ -78,6 +79,7 @@ pub(crate) fn all(
     starter.periodic(&relay, HealthReporter)?;
     starter.periodic(&relay, GaugeCollector::new)?;
     starter.periodic(&relay, StorageMonitor)?;
+    starter.periodic(&relay, OwnEventForwarder)?;
     engine.signals.own_events.connect(starter.periodic(&relay, OwnEventPublisher)?);
     starter.periodic(&relay, CounterKeeper)?;
     starter.periodic(&relay, StatisticsKeeper::new)?;

@@ -64,6 +64,8 @@ pub struct Config {
     pub webhooks: WebhookConfig,
     /// Retention periods.
     pub keep: Keep,
+    /// The size limit of the stream of own events; 0 turns the stream off.
+    pub own_stream_bytes: u64,
     /// Where expired history is archived, if at all.
     pub archive_directory: Option<PathBuf>,
     /// The size of PostgreSQL's disk; 0: unknown.
@@ -332,6 +334,11 @@ pub const VARIABLES: &[Variable] = &[
     optional(keep::SUBMISSIONS, "0", "days to keep a finished submission; 0: for ever"),
     optional(keep::ACTIONS, "365", "days to keep the audit log; 0: for ever"),
     optional(
+        "JUDGE_RELAY_OWN_STREAM_BYTES",
+        "134217728",
+        "memory of the own-events stream at which appending pauses; 0: no such stream",
+    ),
+    optional(
         "JUDGE_RELAY_ARCHIVE_DIRECTORY",
         "",
         "existing directory to which expired history is written before its deletion",
@@ -422,6 +429,7 @@ impl Config {
             clock_offset_ms: reader.number("JUDGE_RELAY_CLOCK_OFFSET_MS", -DAY_MS, DAY_MS),
             hang_after: reader.duration("JUDGE_RELAY_HANG_AFTER_MS", 1_000, 600_000),
             drills: reader.boolean("JUDGE_RELAY_DRILLS"),
+            own_stream_bytes: reader.number("JUDGE_RELAY_OWN_STREAM_BYTES", 0, u64::MAX),
             archive_directory: Some(reader.text("JUDGE_RELAY_ARCHIVE_DIRECTORY"))
                 .filter(|path| !path.is_empty())
                 .map(PathBuf::from),

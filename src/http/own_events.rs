@@ -3,6 +3,7 @@
 use actix_web::{HttpRequest, HttpResponse, web};
 use serde::{Deserialize, Serialize};
 use serde_json::value::RawValue;
+use tokio::sync::Semaphore;
 use utoipa::ToSchema;
 use uuid::Uuid;
 
@@ -14,6 +15,9 @@ use super::error::{ApiError, InvalidField, ProblemDetails};
 use super::fields::Fields;
 use super::idempotency::{REPLAYED, required_key};
 use crate::store::own_events::{self, NewEvent, Written};
+
+/// Concurrent writes. They share their few connections with all reads and the dashboard.
+static WRITE_SLOTS: Semaphore = Semaphore::const_new(2);
 
 /// An own event.
 #[derive(Debug, Serialize, Deserialize, ToSchema)]
@@ -72,7 +76,11 @@ pub async fn publish_event(
     let body = read_json(&request, body, api.body_limits.single).await?;
     let event = parse(&request, &body).map_err(ApiError::Invalid)?;
     let mut response = HttpResponse::Accepted();
-    let committed = match api.store(own_events::write(&api.pool, &caller.tenant, &event)).await? {
+    let write = async {
+        let _slot = WRITE_SLOTS.acquire().await;
+        own_events::write(&api.pool, &caller.tenant, &event).await
+    };
+    let committed = match api.store(write).await? {
         Written::New(event) => event,
         Written::Repeated(event) => {
             response.insert_header((REPLAYED, "true"));

@@ -12,6 +12,20 @@ impl Streams {
         Ok(Cursor::parse(&self.call_append_own("", &[]).await?))
     }
 
+    /// The memory of the stream. Every node is counted, because payloads differ too much for a sample.
+    pub async fn own_bytes(&self) -> StreamResult<u64> {
+        let key = self.key(OWN_EVENTS);
+        let mut connection = self.connection().await?;
+        let bytes: Option<u64> = redis::cmd("MEMORY")
+            .arg("USAGE")
+            .arg(&key)
+            .arg(("SAMPLES", 0))
+            .query_async(&mut **connection)
+            .await
+            .map_err(|error| classify(error, &key))?;
+        Ok(bytes.unwrap_or(0))
+    }
+
     /// Appends events if the stream's cursor is still `after`. Returns whether it was.
     pub async fn append_own(&self, after: Option<Cursor>, events: &[LoggedEvent]) -> StreamResult<bool> {
         let expected = after.map(|cursor| cursor.to_string()).unwrap_or_default();

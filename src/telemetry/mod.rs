@@ -89,6 +89,8 @@ metrics! {
     outbox_held: Gauge,
     /// Entries in a stream.
     stream_length: IntGaugeVec ["stream"],
+    /// 1 while own events wait because their stream is at its size limit.
+    own_stream_full: IntGauge,
     /// Entries read and not acked.
     stream_pending: IntGaugeVec ["stream"],
     /// Age of a stream's oldest entry since it was appended.

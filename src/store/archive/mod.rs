@@ -97,6 +97,7 @@ pub async fn replay(
                 for batch in batches {
                     restore(connection, replay.id, &batch?).await?;
                 }
+                command(include_str!("log_again.sql")).bind::<SqlUuid, _>(replay.id).execute(connection).await?;
                 let row = event_replays::table.find(replay.id);
                 let selected_at = diesel::NullableExpressionMethods::nullable(clock_timestamp());
                 diesel::update(row).set(event_replays::selected_at.eq(selected_at)).execute(connection).await?;

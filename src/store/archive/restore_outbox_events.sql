@@ -1,5 +1,5 @@
 -- Inserts archived events of submissions and adds them to a replay. They are superseded until mark_published.sql has
--- run, so that the event log does not take them for new events.
+-- run, so that the event log does not take them in the order of the files.
 --
 -- $1: archived rows as JSON
 -- $2: replay id

@@ -67,9 +67,11 @@ pub enum Written {
     },
 }
 
-/// Commits one event.
+/// Commits one event. It waits only briefly for an aggregate that a transaction of the judge has locked.
 pub async fn write(pool: &Pool, tenant: &str, event: &NewEvent<'_>) -> StoreResult<Written> {
-    let row: String = statement::<Text>("select row_to_json(write_own_event($1, $2, $3, $4, $5, $6, $7))::text")
+    let sql = "select row_to_json(write_own_event($1, $2, $3, $4, $5, $6, $7))::text
+               from set_config('lock_timeout', '250ms', true)";
+    let row: String = statement::<Text>(sql)
         .bind::<Text, _>(&event.aggregate_type)
         .bind::<Text, _>(&event.aggregate_id)
         .bind::<Text, _>(&event.event_type)

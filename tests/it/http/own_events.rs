@@ -77,3 +77,19 @@ async fn only_its_tenant_sees_and_repairs_a_quarantined_event() {
         assert_eq!(scene.post("/v1/admin/event-replays", token, "k", &replay).await.json()["events"], events);
     }
 }
+
+#[actix::test]
+async fn requests_for_a_locked_aggregate_give_up_and_hold_at_most_two_connections() {
+    let scene = Scene::set().await;
+    let (judge, observer, body) = (scene.database().await, scene.database().await, event());
+    rows(&judge, "begin; select publish('order', '<7>', 'Paid', '{}', 'judge')").await;
+    let requests = futures_util::future::join_all((0..6).map(|_| scene.post("/v1/events", CLIENT, "k", &body)));
+    let is_bounded =
+        "select count(*) <= 2 from pg_stat_activity where datname = current_database() and wait_event_type = 'Lock'";
+    tokio::select! {
+        answers = requests => assert!(answers.iter().all(|answer| answer.status == 503), "{answers:?}"),
+        () = async { while rows(&observer, is_bounded).await == ["t"] {} } => panic!("more than two connections wait"),
+    }
+    rows(&judge, "commit").await;
+    assert_eq!(scene.post("/v1/events", CLIENT, "k", &body).await.json()["sequence"], 2);
+}

@@ -68,7 +68,7 @@ fn archived_events_return_with_their_ids_also_without_their_submission() {
             expire_all(relay).await.unwrap();
             assert_eq!(relay.database.row(left).await, "0");
         }
-        assert_eq!(relay.database.row("select count(*) from event_log where aggregatetype = 'submission'").await, "1");
+        assert_eq!(relay.database.row("select count(*) from event_log where aggregatetype = 'submission'").await, "3");
     });
     on_relay(Options::default(), async |new| {
         command(new, &replay, 0);

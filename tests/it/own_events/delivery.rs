@@ -1,6 +1,6 @@
 //! From `own_events` through the event log to the stream, with several replicas and with losses.
 
-use judge_relay::actors::{event_log_writer, retention_sweeper};
+use judge_relay::actors::{event_log_writer, own_event_publisher, retention_sweeper};
 use judge_relay::store::own_events;
 use redis::AsyncCommands;
 
@@ -79,5 +79,39 @@ fn no_event_is_skipped_when_postgresql_gives_positions_again() {
         deliver(relay).await;
         relay.database.execute(&format!("delete from event_log where position = 2; {}", events("b", 2))).await;
         assert_eq!(delivered(relay).await, "a1 a2 a1 b1 b2");
+    });
+}
+
+#[test]
+fn events_wait_in_the_log_while_the_stream_is_full() {
+    let variables = vec![("JUDGE_RELAY_OWN_STREAM_BYTES", "50000")];
+    on_relay(Options { variables, ..Options::default() }, async |relay| {
+        relay
+            .database
+            .execute("select publish('order', 'big', 'T', jsonb_build_object('a', repeat('x', 60000)))")
+            .await;
+        assert_eq!(delivered(relay).await, "big1");
+        relay
+            .database
+            .execute(&(events("a", 2) + "select forward_own_events(9); select append_event_log(9, false)"))
+            .await;
+        let error = own_event_publisher::pass(relay.engine()).await.unwrap_err();
+        assert!(error.to_string().contains("JUDGE_RELAY_OWN_STREAM_BYTES"));
+        let (mut redis, key) = (relay.raw_redis().await, relay.engine().streams.key("own-events"));
+        redis::cmd("XTRIM").arg(&key).arg(("MAXLEN", 0)).exec_async(&mut redis).await.unwrap();
+        assert_eq!(delivered(relay).await, "a1 a2");
+    });
+}
+
+#[test]
+fn the_log_needs_neither_the_stream_nor_the_table_of_own_events() {
+    let variables = vec![("JUDGE_RELAY_OWN_STREAM_BYTES", "0")];
+    on_relay(Options { variables, ..Options::default() }, async |relay| {
+        relay.database.execute(&events("a", 1)).await;
+        assert_eq!(delivered(relay).await, "");
+        relay.database.judged(crate::harness::seed::new_submission("k"), "Accepted").await;
+        relay.database.execute("begin; lock own_events").await;
+        event_log_writer::pass(relay.engine(), false).await.unwrap();
+        assert_eq!(relay.database.row("select count(*) from event_log").await, "2");
     });
 }

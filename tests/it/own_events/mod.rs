@@ -7,7 +7,7 @@ mod operate;
 mod publish;
 mod storage;
 
-use judge_relay::actors::{event_log_writer, own_event_publisher, rejudge_runner};
+use judge_relay::actors::{event_log_writer, own_event_forwarder, own_event_publisher, rejudge_runner};
 use judge_relay::embedded::stores::{PrivatePostgres, StoreOptions};
 use judge_relay::store::migrations;
 use judge_relay::supervision::Progress;
@@ -24,8 +24,9 @@ fn events(order: &str, count: usize) -> String {
     format!("select publish('order', '{order}', 'Changed', '{{}}', '{TENANT}') from generate_series(1, {count});")
 }
 
-/// Runs the two actors until they find nothing.
+/// Runs the three actors until they find nothing.
 async fn deliver(relay: &Relay) {
+    while !matches!(own_event_forwarder::pass(relay.engine()).await.unwrap(), Progress::Idle) {}
     while !matches!(event_log_writer::pass(relay.engine(), true).await.unwrap(), Progress::Idle) {}
     while !matches!(own_event_publisher::pass(relay.engine()).await.unwrap(), Progress::Idle) {}
 }
