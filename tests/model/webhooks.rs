@@ -108,7 +108,10 @@ impl Webhooks {
     /// `None`: the action is not possible, and nothing has changed.
     fn apply(&self, state: &mut State, action: Action) -> Option<()> {
         match action {
-            Action::Lease => state.events[self.next_head(state)?].lease = Some((state.health.start(), None)),
+            Action::Lease => {
+                let n = self.next_head(state)?;
+                state.events[n].lease = Some((state.health.start(n as i64), None));
+            }
             Action::Arrive(n) => {
                 let (start, None) = state.events[n].lease? else { return None };
                 state.events[n].lease = Some((start, Some(self.receive(state, n))));
@@ -180,8 +183,8 @@ impl Model for Webhooks {
         self.apply(&mut state, action)?;
         // Bounds the counters, so that the number of states is finite.
         let health = &mut state.health;
-        (health.failures, health.failed_events, health.probes) =
-            (health.failures.min(3), health.failed_events.min(2), health.probes % 12);
+        (health.failures, health.probes) = (health.failures.min(3), health.probes % 12);
+        health.first_failed.take_if(|_| health.several_fail);
         state.events.iter_mut().for_each(|event| event.tries.requests = event.tries.requests.min(1));
         Some(state)
     }

@@ -50,7 +50,8 @@ pub fn resolve(host: &str) -> Vec<IpAddr> {
 
 /// The client for all endpoints. It belongs to the thread that makes it.
 pub struct Client {
-    http: awc::Client,
+    http: RefCell<awc::Client>,
+    tls: Arc<rustls::ClientConfig>,
     policy: AddressPolicy,
     timeout: Duration,
     resolver: Resolver,
@@ -60,15 +61,8 @@ pub struct Client {
 impl Client {
     /// `timeout` covers a whole request, with the lookup.
     pub fn new(policy: AddressPolicy, timeout: Duration, tls: Arc<rustls::ClientConfig>, resolver: Resolver) -> Client {
-        let connector = awc::Connector::new()
-            .rustls_0_23(tls)
-            .timeout(timeout / 3)
-            .handshake_timeout(timeout / 3)
-            .conn_keep_alive(KEEP_ALIVE)
-            // Slow endpoints could exhaust a shared limit. Each endpoint has its own.
-            .limit(0);
-        let http = awc::Client::builder().connector(connector).disable_redirects().disable_timeout().finish();
-        Client { http, policy, timeout, resolver, resolved: RefCell::default() }
+        let http = RefCell::new(http_client(timeout, Arc::clone(&tls)));
+        Client { http, tls, policy, timeout, resolver, resolved: RefCell::default() }
     }
 
     /// Sends a request once.
@@ -99,6 +93,7 @@ impl Client {
         for address in allowed {
             let sending = self
                 .http
+                .borrow()
                 .post(url.as_str())
                 .address(SocketAddr::new(address, url.port_or_known_default().unwrap_or_default()))
                 .content_type("application/json")
@@ -109,6 +104,14 @@ impl Client {
                 .send_body(request.body.clone());
             let too_slow = |_| (Outcome::NoAnswer, format!("no answer within {:?}", self.timeout));
             match timeout_at(deadline, sending).await.map_err(too_slow)? {
+                Ok(answer) if answer.status().is_informational() => {
+                    // awc has put the connection back into its pool, where another event would get this one's final answer.
+                    self.http.replace(http_client(self.timeout, Arc::clone(&self.tls)));
+                    return Err((
+                        Outcome::NoAnswer,
+                        format!("HTTP {}; turn interim answers off for this URL", answer.status()),
+                    ));
+                }
                 Ok(mut answer) => {
                     let header = answer.headers().get(RETRY_AFTER).and_then(|value| value.to_str().ok());
                     let wait = header.and_then(|value| retry_after(value, request.at + began.elapsed()));
@@ -135,4 +138,15 @@ impl Client {
         self.resolved.borrow_mut().insert(host.to_owned(), (Instant::now(), addresses.clone()));
         Some(addresses)
     }
+}
+
+fn http_client(timeout: Duration, tls: Arc<rustls::ClientConfig>) -> awc::Client {
+    let connector = awc::Connector::new()
+        .rustls_0_23(tls)
+        .timeout(timeout / 3)
+        .handshake_timeout(timeout / 3)
+        .conn_keep_alive(KEEP_ALIVE)
+        // Slow endpoints could exhaust a shared limit. Each endpoint has its own.
+        .limit(0);
+    awc::Client::builder().connector(connector).disable_redirects().disable_timeout().finish()
 }

@@ -34,6 +34,8 @@ use crate::telemetry::METRICS;
 pub const NAME: &str = "WebhookSender";
 /// The longest wait for work that does not wake this replica.
 const POLL: Duration = Duration::from_secs(1);
+/// The same while no endpoint exists.
+const POLL_UNUSED: Duration = Duration::from_secs(3);
 /// A lease outlasts the request's timeout by this: half to read the events, half to record the result.
 const LEASE_MARGIN: Duration = Duration::from_secs(10);
 
@@ -60,7 +62,7 @@ impl Periodic for WebhookSender {
         }
         let schedule = sending::schedule(&self.engine.pool).await?;
         if schedule.is_empty() {
-            self.unused_until = Instant::now() + POLL;
+            self.unused_until = Instant::now() + POLL_UNUSED;
         }
         while let Some(ended) = self.requests.try_join_next() {
             // A panic in a request restarts the actor.

@@ -63,7 +63,10 @@ class Handler(BaseHTTPRequestHandler):
         except WebhookVerificationError:
             query("insert into judge.ignored (reason) values ('signature')")
             return self.answer(401)
-        # The drill's faults: some requests fail before the commit, and as many after it.
+        # The drill's faults. A slow second verdict would be overtaken by a third that is sent too early.
+        if event["data"].get("generation") == 2:
+            time.sleep(0.5)
+        # Some requests fail before the commit, and as many after it.
         chance = random.random() / SETTINGS["failure_rate"]
         if chance >= 0.5:
             apply(event)

@@ -132,8 +132,9 @@ pub(super) async fn run(course: &Course<'_>) -> anyhow::Result<DrillReport> {
                 until("exists (select from webhook_deliveries where state = 'delivered')").await?;
                 (course.say)("SIGKILL of the judge; rejudges while it is down");
                 drop(judge);
-                // Several verdicts of each of these submissions then wait at once.
-                let ids = ask("select id from submissions where state = 'judged' order by id desc limit 20").await?;
+                // Several verdicts of each of these submissions then wait at once, close together in the log.
+                until("not exists (select from submissions where state = 'pending')").await?;
+                let ids = ask("select id from submissions where state = 'judged' order by id desc limit 8").await?;
                 for _ in 0..3 {
                     futures_util::future::try_join_all(ids.iter().map(|id| client.rejudge(id))).await?;
                     let ids = ids.join(",");

@@ -27,14 +27,6 @@ const ENDPOINT: &str = "webhook endpoint";
 const BOOLEAN: &str = "must be true or false";
 
 #[derive(IntoParams)]
-#[into_params(parameter_in = Path)]
-#[expect(dead_code, reason = "only for the OpenAPI document")]
-struct Name {
-    /// The endpoint's name
-    name: String,
-}
-
-#[derive(IntoParams)]
 #[into_params(parameter_in = Query)]
 #[expect(dead_code, reason = "only for the OpenAPI document")]
 struct Tenant {
@@ -146,7 +138,7 @@ pub async fn list(api: web::Data<Api>, request: HttpRequest) -> Answer {
 /// Reads an endpoint with its state and lag.
 #[utoipa::path(
     get, path = "/v1/admin/webhooks/{name}", tag = "webhooks", security(("bearer" = [])),
-    params(Name, Tenant),
+    params(("name" = String, Path, description = "The endpoint's name"), Tenant),
     responses(
         (status = 200, description = "The endpoint", body = WebhookEndpoint),
         NoSuchEndpoint, ForOperators,
@@ -160,7 +152,7 @@ pub async fn read(api: web::Data<Api>, request: HttpRequest, name: web::Path<Str
 /// Changes an endpoint. New event types apply to new events; the other settings also apply to pending deliveries.
 #[utoipa::path(
     patch, path = "/v1/admin/webhooks/{name}", tag = "webhooks", security(("bearer" = [])),
-    params(Name, Tenant),
+    params(("name" = String, Path, description = "The endpoint's name"), Tenant),
     request_body(content = WebhookSettings),
     responses(
         (status = 200, description = "The endpoint", body = WebhookEndpoint),
@@ -178,7 +170,7 @@ pub async fn update(api: web::Data<Api>, request: HttpRequest, name: web::Path<S
 /// Deletes an endpoint with its deliveries.
 #[utoipa::path(
     delete, path = "/v1/admin/webhooks/{name}", tag = "webhooks", security(("bearer" = [])),
-    params(Name, Tenant),
+    params(("name" = String, Path, description = "The endpoint's name"), Tenant),
     responses(
         (status = 204, description = "It is deleted"),
         NoSuchEndpoint, ForOperators,
@@ -193,7 +185,7 @@ pub async fn delete(api: web::Data<Api>, request: HttpRequest, name: web::Path<S
 /// Enables an endpoint, and ends any wait for a retry. It continues with its oldest pending delivery.
 #[utoipa::path(
     post, path = "/v1/admin/webhooks/{name}:enable", tag = "webhooks", security(("bearer" = [])),
-    params(Name, Tenant),
+    params(("name" = String, Path, description = "The endpoint's name"), Tenant),
     responses(
         (status = 200, description = "The endpoint", body = WebhookEndpoint),
         NoSuchEndpoint, ForOperators,
@@ -207,7 +199,7 @@ pub async fn enable(api: web::Data<Api>, request: HttpRequest, name: web::Path<S
 /// Stops sending to an endpoint. Its events wait until retention deletes them.
 #[utoipa::path(
     post, path = "/v1/admin/webhooks/{name}:disable", tag = "webhooks", security(("bearer" = [])),
-    params(Name, Tenant),
+    params(("name" = String, Path, description = "The endpoint's name"), Tenant),
     responses(
         (status = 200, description = "The endpoint", body = WebhookEndpoint),
         NoSuchEndpoint, ForOperators,
@@ -221,7 +213,7 @@ pub async fn disable(api: web::Data<Api>, request: HttpRequest, name: web::Path<
 /// Sends one `WebhookTest` event, also to a disabled endpoint. It is not retried.
 #[utoipa::path(
     post, path = "/v1/admin/webhooks/{name}:test", tag = "webhooks", security(("bearer" = [])),
-    params(Name, Tenant),
+    params(("name" = String, Path, description = "The endpoint's name"), Tenant),
     responses(
         (status = 202, description = "The endpoint; read it again for `test_result`", body = WebhookEndpoint),
         NoSuchEndpoint, ForOperators,
@@ -235,7 +227,7 @@ pub async fn send_test(api: web::Data<Api>, request: HttpRequest, name: web::Pat
 /// Adds a secret. Until the older ones expire, each request has a signature for each secret.
 #[utoipa::path(
     post, path = "/v1/admin/webhooks/{name}:rotate", tag = "webhooks", security(("bearer" = [])),
-    params(Name, Tenant),
+    params(("name" = String, Path, description = "The endpoint's name"), Tenant),
     request_body(content = Option<WebhookRotation>),
     responses(
         (status = 200, description = "The endpoint with its new secret, which is not shown again", body = WebhookEndpoint),
@@ -264,7 +256,7 @@ pub async fn rotate(api: web::Data<Api>, request: HttpRequest, name: web::Path<S
 #[utoipa::path(
     get, path = "/v1/admin/webhooks/{name}/deliveries", tag = "webhooks", security(("bearer" = [])),
     params(
-        Name, Tenant,
+        ("name" = String, Path, description = "The endpoint's name"), Tenant,
         ("state" = Option<String>, Query, description = "pending, delivered or parked"),
         ("event_id" = Option<Uuid>, Query, description = "Of this event"),
         ("aggregate_id" = Option<String>, Query, description = "Of this submission or other aggregate"),
@@ -288,7 +280,7 @@ pub async fn list_deliveries(api: web::Data<Api>, request: HttpRequest, name: we
 /// Sends deliveries again with the same event ids, 1,000 at a time, the oldest first.
 #[utoipa::path(
     post, path = "/v1/admin/webhooks/{name}:repeat", tag = "webhooks", security(("bearer" = [])),
-    params(Name, Tenant),
+    params(("name" = String, Path, description = "The endpoint's name"), Tenant),
     request_body(content = WebhookRepeat),
     responses(
         (status = 200, description = "How many, and where to continue", body = RepeatedDeliveries),

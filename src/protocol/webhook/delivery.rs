@@ -1,7 +1,7 @@
 //! What follows from the answer to a webhook request: is the event at fault, or the endpoint?
 //!
-//! A failure counts against an event only after the endpoint has accepted another event since this one was tried. When several events
-//! fail without such evidence, the endpoint is *down*: it gets one probe at a time, and no failure counts.
+//! A failure counts against an event only if another event has succeeded since it was first sent, and no other has failed since the
+//! last success. When several events fail in a row, the endpoint is *down*: it gets one probe at a time, and no failure counts.
 
 use std::time::Duration;
 
@@ -51,10 +51,12 @@ pub struct Health {
     pub paused_until: Option<DateTime<Utc>>,
     /// Failures that may be the endpoint's fault.
     pub failures: u32,
-    /// How many different events they hit.
-    pub failed_events: u32,
     /// The time of the first of them.
     pub failing_since: Option<DateTime<Utc>>,
+    /// The position of the first event that has failed since the last success.
+    pub first_failed: Option<i64>,
+    /// Another event has failed too.
+    pub several_fail: bool,
     /// The time of the next probe; set while the endpoint is down.
     pub probe_at: Option<DateTime<Utc>>,
     /// Failed probes.
@@ -77,6 +79,7 @@ pub struct Tries {
 /// The state of the endpoint when a request began.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub struct Start {
+    position: i64,
     successes: i64,
     is_probe: bool,
 }
@@ -117,9 +120,9 @@ impl Health {
         *self = Health { successes: self.successes, paused_until: self.paused_until, ..Health::default() };
     }
 
-    /// Call it when a request begins.
-    pub fn start(&self) -> Start {
-        Start { successes: self.successes, is_probe: self.probe_at.is_some() }
+    /// Call it when a request for the event at this position begins.
+    pub fn start(&self, position: i64) -> Start {
+        Start { position, successes: self.successes, is_probe: self.probe_at.is_some() }
     }
 
     /// What to send now.
@@ -163,23 +166,21 @@ impl Health {
         let probing = rules.backoff.capped(PROBE_INTERVAL_MAX);
         self.is_unreachable = outcome == Outcome::NotSent;
 
+        self.several_fail |= *self.first_failed.get_or_insert(start.position) != start.position;
         let others_succeed = tries.attempts_used > 0 || seen.is_some_and(|seen| seen < self.successes);
-        let looks_like_outage = !matches!(outcome, Outcome::Answered(status, _) if !matches!(status, 429 | 502..=504));
-        if !others_succeed || looks_like_outage || self.probe_at.is_some() {
+        let is_down = self.probe_at.is_some() || self.is_unreachable;
+        if !others_succeed || self.several_fail || is_down {
             self.failures += 1;
-            self.failed_events += u32::from(seen != Some(self.successes));
             let since = *self.failing_since.get_or_insert(now);
             let is_repeated = self.failures >= FAILURES_MIN;
             if is_repeated && now >= since + rules.disable_after {
                 return Decision::Disable("failing");
             }
-            if self.probe_at.is_some() || self.is_unreachable || (is_repeated && self.failed_events > 1) {
+            if is_down || (is_repeated && self.several_fail) {
                 self.probes += u32::from(start.is_probe);
                 self.probe_at = Some(after(probing, self.probes + 1));
                 return Decision::Retry(now);
             }
-        }
-        if !others_succeed {
             return Decision::Retry(after(probing, tries.requests));
         }
         // The failure before the evidence counts too.

@@ -229,7 +229,8 @@ impl Step {
     }
 
     fn lease(&mut self, sender: &Sender<'_>, event_id: Uuid, head: Option<Head>) {
-        let (until, start) = (self.endpoint.now + sender.lease, self.endpoint.health.start());
+        let position = head.as_ref().map_or(0, |head| head.position);
+        let (until, start) = (self.endpoint.now + sender.lease, self.endpoint.health.start(position));
         let lease = Lease { id: Uuid::new_v4(), event_id, head, owner: sender.instance, until, start };
         self.endpoint.leases.push(lease.clone());
         self.leased.push(lease);

@@ -11,6 +11,7 @@ use judge_relay::protocol::webhook::delivery::{Outcome, retry_after};
 use judge_relay::protocol::webhook::parse_url;
 use proptest::prelude::*;
 use proptest::test_runner::RngSeed;
+use tokio::io::AsyncWriteExt;
 
 use super::receiver::Receiver;
 use crate::harness::engine::PATIENCE;
@@ -117,4 +118,18 @@ async fn the_client_reports_a_refused_address_an_unknown_name_and_a_timeout() {
         open
     };
     assert_eq!(tokio::join!(client.send(&request), silence).0.0, Outcome::NoAnswer);
+}
+
+#[actix::test]
+async fn a_connection_that_still_owes_its_final_answer_is_not_reused() {
+    let receiver = Receiver::start().await;
+    let (client, request) = (client("loopback", PATIENCE, |_| addresses("127.0.0.1")), request(&receiver));
+    let interim = async {
+        let mut open = receiver.next().await;
+        open.stream.write_all(b"HTTP/1.1 103 Early Hints\r\n\r\n").await.unwrap();
+        open
+    };
+    let ((first, _), _open) = tokio::join!(client.send(&request), interim);
+    let ((second, _), _) = tokio::join!(client.send(&request), receiver.answer(500));
+    assert_eq!([first, second], [Outcome::NoAnswer, Outcome::Answered(500, None)]);
 }

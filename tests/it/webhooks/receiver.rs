@@ -15,7 +15,7 @@ pub struct Received {
     pub headers: HashMap<String, String>,
     pub body: String,
     pub event: Value,
-    stream: BufReader<TcpStream>,
+    pub stream: BufReader<TcpStream>,
 }
 
 impl Receiver {

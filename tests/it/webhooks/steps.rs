@@ -219,3 +219,16 @@ async fn deliveries_expire_with_their_events_and_the_rest_continues() {
     assert_eq!(deliveries::sweep(&pool).await.unwrap(), 1);
     assert_eq!(endpoint.database.row("select count(*) from webhook_endpoints").await, "0");
 }
+
+#[actix::test]
+async fn a_late_success_at_the_start_of_an_outage_parks_nothing() {
+    let mut endpoint = Endpoint::with_events("a1 b1 c1").await;
+    endpoint.play(&[("", "a1 b1 c1"), ("a1=500 b1=500 c1=200", "a1 b1"), ("a1=500 b1=500", "a1 b1")]).await;
+    let mut probe = endpoint.step("a1=500 b1=500").await;
+    for _ in 0..15 {
+        assert!(["a1", "b1"].contains(&&*probe), "{probe:?}");
+        probe = endpoint.step(&format!("{probe}=500")).await;
+    }
+    let read = endpoint.read().await;
+    assert_eq!((&*read.state, read.pending, read.parked), ("failing", 2, 0));
+}
