@@ -55,7 +55,7 @@ pub struct ControllerMonitor {
 }
 
 impl Periodic for ControllerMonitor {
-    const SCHEDULE: Schedule = Schedule::new(NAME, EVERY).essential();
+    const SCHEDULE: Schedule = Schedule::new(NAME, EVERY).idle_up_to(Duration::from_secs(3)).essential();
 
     async fn pass(&mut self) -> anyhow::Result<Progress> {
         // The check and its log line do not need PostgreSQL.
@@ -67,7 +67,14 @@ impl Periodic for ControllerMonitor {
         }
         synced?;
         self.poll().await?;
-        Ok(if self.checking.is_some() { Progress::More } else { Progress::Rest(EVERY) })
+        let is_watching = self.logged.is_some() || self.engine.config.controller.observer.is_some();
+        Ok(if self.checking.is_some() {
+            Progress::More
+        } else if is_watching || self.engine.signals.lock().has_jobs {
+            Progress::Rest(EVERY)
+        } else {
+            Progress::Idle
+        })
     }
 }
 

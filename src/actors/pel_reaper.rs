@@ -56,6 +56,7 @@ pub struct PelReaper {
     dispatcher: Addr<JudgeDispatcher>,
     applier: Addr<ResultApplier>,
     consumer_idle: Duration,
+    reaped_at: Option<Instant>,
 }
 
 /// The scan of one stream in one pass.
@@ -75,14 +76,24 @@ impl Periodic for PelReaper {
     const SCHEDULE: Schedule = Schedule::new(NAME, EVERY).idle_up_to(EVERY_IDLE);
 
     async fn pass(&mut self) -> anyhow::Result<Progress> {
-        self.reap_all().await
+        // An acknowledgement deletes its entry, so with empty streams only old consumers are left to delete.
+        if self.reaped_at.is_some_and(|at| at.elapsed() < self.consumer_idle) {
+            let lanes = lanes::list(&self.engine.pool).await?.into_iter().map(|lane| format!("judge:{}", lane.name));
+            let lengths = self.engine.streams.lengths(&lanes.chain([RESULTS.to_owned()]).collect::<Vec<_>>()).await;
+            if lengths.is_ok_and(|lengths| lengths.iter().all(|length| *length == 0)) {
+                return Ok(Progress::Idle);
+            }
+        }
+        let progress = self.reap_all().await;
+        self.reaped_at = matches!(progress, Ok(Progress::Idle)).then(Instant::now);
+        progress
     }
 }
 
 impl PelReaper {
     /// An actor that hands entries over to the two that handle them.
     pub fn new(engine: Arc<Engine>, dispatcher: Addr<JudgeDispatcher>, applier: Addr<ResultApplier>) -> PelReaper {
-        PelReaper { engine, dispatcher, applier, consumer_idle: CONSUMER_IDLE }
+        PelReaper { engine, dispatcher, applier, consumer_idle: CONSUMER_IDLE, reaped_at: None }
     }
 
     /// The same, but an empty consumer is deleted when it has idled for this long.

@@ -43,7 +43,7 @@ impl StatisticsKeeper {
 }
 
 impl Periodic for StatisticsKeeper {
-    const SCHEDULE: Schedule = Schedule::new(NAME, EVERY).rest_up_to(REST_MAX);
+    const SCHEDULE: Schedule = Schedule::new(NAME, EVERY).idle_up_to(Duration::from_secs(15)).rest_up_to(REST_MAX);
 
     async fn pass(&mut self) -> anyhow::Result<Progress> {
         let pool = &self.engine.pool;
@@ -58,7 +58,8 @@ impl Periodic for StatisticsKeeper {
         Ok(match tables {
             TableState::Filling => Progress::Little(FILLING),
             _ if has_more => Progress::More,
-            _ => Progress::Done,
+            _ if self.engine.signals.lock().has_jobs => Progress::Done,
+            _ => Progress::Idle,
         })
     }
 }

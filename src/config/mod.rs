@@ -274,7 +274,7 @@ pub const VARIABLES: &[Variable] = &[
     optional("JUDGE_RELAY_BATCH", "200", "rows per claim, script call and transaction (1..500)"),
     optional("JUDGE_RELAY_LEASE_MS", "10000", "how long a claim on outbox rows lasts"),
     optional("JUDGE_RELAY_DEDUP_TTL_MS", "600000", "how long a stream entry's deduplication key lives"),
-    optional("JUDGE_RELAY_POLL_MS", "200", "interval between polls of the outbox; one second in idle mode"),
+    optional("JUDGE_RELAY_POLL_MS", "200", "interval between polls of the outbox; grows to 700 ms while it is empty"),
     optional("JUDGE_RELAY_IN_FLIGHT_CAP", "512", "most jobs at the controller, started or not, all replicas together"),
     optional(
         "JUDGE_RELAY_RESERVE_MIN",

@@ -18,7 +18,9 @@ const BATCH_MAX: usize = 64;
 /// One pass of the loop: reads a batch and queues it, to be handled concurrently with the next pass.
 pub(super) async fn pass(state: &DispatcherState, batches: &mpsc::Sender<Batch>) -> anyhow::Result<Progress> {
     let Some(batch) = state.take().await? else {
-        return Ok(if state.engine.signals.lock().has_jobs { Progress::Done } else { Progress::Idle });
+        // Nothing wakes the dispatcher when a lane is resumed.
+        let is_paused = state.capacity.borrow().lanes.iter().any(|lane| lane.paused);
+        return Ok(if state.engine.signals.lock().has_jobs || is_paused { Progress::Done } else { Progress::Idle });
     };
     batches.send(batch).await.map_err(|_| anyhow::anyhow!("the batch handler has stopped"))?;
     Ok(Progress::More)

@@ -39,7 +39,7 @@ pub fn supervised(poll: Duration) -> Result<CheckedPolicy, PolicyError> {
     let mut policy = policy(NAME, Escalation::EndProcess);
     policy.passes.idle = poll;
     // The StreamPublisher of this replica wakes it. Polling finds what another replica published and left.
-    policy.passes.idle_max = Duration::from_secs(3);
+    policy.passes.idle_max = Duration::from_secs(5);
     policy.checked()
 }
 

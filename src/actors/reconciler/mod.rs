@@ -33,7 +33,7 @@ pub const NAME: &str = "Reconciler";
 /// The interval between passes without a wake-up.
 const EVERY: Duration = Duration::from_secs(1);
 /// The same while no job is in flight and nothing is found.
-const EVERY_IDLE: Duration = Duration::from_secs(10);
+const EVERY_IDLE: Duration = Duration::from_secs(20);
 /// The time that a published row may need to be marked, read and given an attempt.
 const TRANSIT_TIME: Duration = Duration::from_secs(10);
 /// The page size for published rows, and the number of pages per pass.

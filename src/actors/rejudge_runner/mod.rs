@@ -45,7 +45,7 @@ const WITHDRAWN_TOGETHER: i32 = 500;
 pub struct RejudgeRunner(pub Arc<Engine>);
 
 impl Periodic for RejudgeRunner {
-    const SCHEDULE: Schedule = Schedule::new(NAME, EVERY);
+    const SCHEDULE: Schedule = Schedule::new(NAME, EVERY).idle_up_to(Duration::from_secs(2));
 
     async fn pass(&mut self) -> anyhow::Result<Progress> {
         pass(&self.0).await

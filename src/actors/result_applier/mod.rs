@@ -46,7 +46,7 @@ const START: &str = "0";
 pub fn supervised() -> Result<CheckedPolicy, PolicyError> {
     let mut policy = policy(NAME, Escalation::EndProcess);
     policy.passes.idle = BUFFER_POLL;
-    policy.passes.idle_max = Duration::from_secs(1);
+    policy.passes.idle_max = Duration::from_secs(2);
     // Enough for one body of 10 MiB: 5 s to read it, 15 s to apply it, and a test write after a timeout.
     policy.passes.limit = Duration::from_secs(30);
     policy.passes.back_off_max = Duration::from_secs(1);

@@ -18,6 +18,7 @@ use judge_relay::actors::Engine;
 use judge_relay::actors::callback_verifier::{self, CallbackVerifier};
 use judge_relay::actors::controller_monitor::ControllerMonitor;
 use judge_relay::actors::counter_keeper::CounterKeeper;
+use judge_relay::actors::event_log_writer::EventLogWriter;
 use judge_relay::actors::gauge_collector::GaugeCollector;
 use judge_relay::actors::heartbeat::Heartbeat;
 use judge_relay::actors::judge_dispatcher::{self, JudgeDispatcher};
@@ -168,6 +169,7 @@ impl Replica {
         nursery.periodic(&engine, Reconciler::new);
         nursery.periodic(&engine, RejudgeRunner);
         nursery.periodic(&engine, CounterKeeper);
+        nursery.periodic(&engine, EventLogWriter::new);
         nursery.periodic(&engine, RetentionSweeper);
         nursery.periodic(&engine, |engine| Heartbeat::new(engine.instance, engine.pool.clone()));
         nursery.periodic(&engine, GaugeCollector::new);

@@ -6,8 +6,9 @@ use std::time::Instant;
 
 use actix_web::test::TestRequest;
 use judge_relay::actors::{
-    callback_verifier, controller_monitor, counter_keeper, gauge_collector, heartbeat, judge_dispatcher, outbox_poller,
-    pel_reaper, reconciler, rejudge_runner, result_applier, retention_sweeper, steward, stream_publisher,
+    callback_verifier, controller_monitor, counter_keeper, event_log_writer, gauge_collector, heartbeat,
+    judge_dispatcher, outbox_poller, pel_reaper, reconciler, rejudge_runner, result_applier, retention_sweeper,
+    steward, stream_publisher,
 };
 use judge_relay::embedded::fake_controller::Random;
 use judge_relay::jitter;
@@ -31,7 +32,7 @@ const ROUNDS: usize = 20;
 
 /// Everything that can be cut, as cuts are counted, and how many steps it may take. Beside the actors: a submitting
 /// client, an operator, and a callback.
-pub const PLACES: [(&str, usize); 17] = [
+pub const PLACES: [(&str, usize); 18] = [
     (outbox_poller::NAME, 4),
     (stream_publisher::NAME, 2),
     (judge_dispatcher::NAME, 8),
@@ -42,6 +43,7 @@ pub const PLACES: [(&str, usize); 17] = [
     (reconciler::NAME, 40),
     (rejudge_runner::NAME, 12),
     (counter_keeper::NAME, 1),
+    (event_log_writer::NAME, 1),
     (retention_sweeper::NAME, 16),
     (heartbeat::NAME, 1),
     (gauge_collector::NAME, 16),
@@ -64,7 +66,7 @@ pub fn cuts_publishing_of_events(seed: u64) -> bool {
 }
 
 /// Whose pauses end, and how often beside the others'.
-const LOOPS: [(&str, u64); 13] = [
+const LOOPS: [(&str, u64); 14] = [
     (outbox_poller::NAME, 12),
     (judge_dispatcher::NAME, 12),
     (result_applier::NAME, 4),
@@ -74,6 +76,7 @@ const LOOPS: [(&str, u64); 13] = [
     (reconciler::NAME, 6),
     (rejudge_runner::NAME, 6),
     (counter_keeper::NAME, 4),
+    (event_log_writer::NAME, 4),
     (retention_sweeper::NAME, 2),
     (heartbeat::NAME, 2),
     (gauge_collector::NAME, 1),
