@@ -1,7 +1,7 @@
-//! The `outbox_events` table: intents that must leave PostgreSQL, and who may publish them until when.
+//! The outbox (`outbox_events`): intents and events that must reach Redis, and their leases.
 //!
-//! A row's life: inserted beside the change that it tells of → leased (`claim`) → published (`mark_published`), or back
-//! (`release`), superseded, or quarantined. Nothing here talks to Redis.
+//! A row is inserted in the transaction of the change that it reports. It is then leased, and finally published,
+//! released, superseded or quarantined.
 
 mod heads;
 
@@ -27,15 +27,15 @@ pub struct Leased {
     pub event_id: Uuid,
     /// Names the lease in every write-back.
     pub fence: Fence,
-    /// What it tells of.
+    /// The aggregate that it belongs to.
     pub aggregate_id: Uuid,
-    /// Its place among the aggregate's events.
+    /// Its sequence number within the aggregate.
     pub aggregate_sequence: i64,
-    /// Which work of the aggregate.
+    /// The aggregate's generation.
     pub generation: Generation,
     /// `judge:<lane>` or `events`.
     pub destination: String,
-    /// What happened or is wanted.
+    /// The type of the event or intent.
     pub event_type: String,
     /// Version of the payload's form.
     pub schema_version: i16,
@@ -45,7 +45,7 @@ pub struct Leased {
     pub payload: serde_json::Value,
     /// When it happened, milliseconds since 1970.
     pub occurred_ms: i64,
-    /// Which sending of it: 0 for the first, one more each time that it is sent again on purpose.
+    /// How often it was replayed; 0 for the first publication.
     pub replay: i32,
 }
 
@@ -126,20 +126,9 @@ pub struct Published {
     pub stream_id: String,
 }
 
-/// What belongs to a row is looked up by its place in the list. Joined with the list, each row would be compared with all of it: PostgreSQL
-/// expects ten. Nobody waits for the disk: a mark that a crash of PostgreSQL takes back is one that was never made, and its event is then
-/// found in its stream.
-const MARK_PUBLISHED: &str = "
-    update outbox_events o
-    set published_at = clock_timestamp(), stream_id = ($3::text[])[array_position($1::uuid[], o.event_id)],
-        claimed_by = null, claim_until = null, last_error = null
-    where o.event_id = any($1) and o.claim_fence = ($2::bigint[])[array_position($1::uuid[], o.event_id)]
-      and o.published_at is null and o.superseded_at is null
-      and (select set_config('synchronous_commit', 'off', true)) is not null";
-
-/// Marks rows as published and returns how many it marked: a row whose fence has moved on belongs to somebody else.
+/// Marks rows as published and returns their number. A row whose fence has changed has another owner and is skipped.
 pub async fn mark_published(pool: &Pool, published: &[Published]) -> StoreResult<usize> {
-    let marked = command(MARK_PUBLISHED)
+    let marked = command(include_str!("mark_published.sql"))
         .bind::<Array<SqlUuid>, _>(published.iter().map(|row| row.event_id).collect::<Vec<_>>())
         .bind::<Array<BigInt>, _>(published.iter().map(|row| row.fence.0).collect::<Vec<_>>())
         .bind::<Array<Text>, _>(published.iter().map(|row| &*row.stream_id).collect::<Vec<_>>())
@@ -161,20 +150,9 @@ pub struct Unpublished {
     pub is_poison: bool,
 }
 
-/// The rows are named twice, here and wherever rows are changed by a list: a plan made while the table was small would otherwise read
-/// all of it to join it with the list, and be kept.
-const RELEASE: &str = "
-    update outbox_events o
-    set claimed_by = null, claim_until = null, last_error = r.error,
-        available_at = case when r.poison then o.available_at else clock_timestamp() + $5 * interval '1 ms' end,
-        quarantined_at = case when r.poison then clock_timestamp() end
-    from unnest($1::uuid[], $2::bigint[], $3::text[], $4::bool[]) as r (event_id, fence, error, poison)
-    where o.event_id = any($1) and o.event_id = r.event_id and o.claim_fence = r.fence and o.published_at is null
-      and o.superseded_at is null";
-
 /// Gives leases up: rows are due again after `delay`, or quarantined when they are poison.
 pub async fn release(pool: &Pool, rows: &[Unpublished], delay: Duration) -> StoreResult<usize> {
-    let released = command(RELEASE)
+    let released = command(include_str!("release.sql"))
         .bind::<Array<SqlUuid>, _>(rows.iter().map(|row| row.event_id).collect::<Vec<_>>())
         .bind::<Array<BigInt>, _>(rows.iter().map(|row| row.fence.0).collect::<Vec<_>>())
         .bind::<Array<Text>, _>(rows.iter().map(|row| &*row.error).collect::<Vec<_>>())
