@@ -63,8 +63,11 @@ impl Periodic for OutboxPoller {
         if let Some(instant) = self.not_before.take().filter(|instant| Instant::now() < *instant) {
             tokio::time::sleep_until(instant).await;
         }
+        let began = Instant::now();
         let progress = self.publish_due().await?;
-        self.not_before = (progress == Progress::Done).then(|| Instant::now() + GATHER_MAX);
+        // A pass is slow if thousands of rows are not due.
+        let pause = (3 * began.elapsed()).clamp(GATHER_MAX, EVERY_IDLE);
+        self.not_before = (progress == Progress::Done).then(|| Instant::now() + pause);
         Ok(progress)
     }
 }

@@ -140,12 +140,18 @@ impl DispatcherState {
                 Err(StoreError::Refused(why)) => {
                     self.write_dead_letter(entry, "attempt_refused", why, Some(request)).await
                 }
-                Err(_) => {
+                Err(error) => {
+                    log::warn!("{NAME}: entry {} stays pending: {error}", entry.id);
                     self.leaves();
+                    // Attempts that are committed must be sent before more time goes into waiting for locks.
+                    if error.is_outage() || all.iter().any(Option::is_some) {
+                        break;
+                    }
                     None
                 }
             });
         }
+        all.resize(batch.len(), None);
         all
     }
 

@@ -118,7 +118,6 @@ fn found(kind: &str, count: usize) {
 /// others. Returns how much was found.
 async fn restore_streams(engine: &Engine) -> anyhow::Result<usize> {
     outbox::quarantine_unknown(engine).await?;
-    outbox::rescan(engine).await?;
     let (mut count, mut failure) = (0, None);
     let mut note = |destination: &str, result: anyhow::Result<()>| {
         if let Err(error) = result {
@@ -155,6 +154,7 @@ async fn restore_streams(engine: &Engine) -> anyhow::Result<usize> {
         }
     }
     note("of an attempt", orphaned::rescue(engine).await.map(|orphaned| count += orphaned));
+    outbox::rescan(engine).await;
     failure.map_or(Ok(count), Err)
 }
 

@@ -16,9 +16,10 @@ pub(super) async fn quarantine_unknown(engine: &Engine) -> StoreResult<()> {
 
 /// Scans the outbox from its start for the OutboxPoller, which reads only changes. A crash or failover of PostgreSQL can undo a mark
 /// or repeat transaction ids, and neither shows as a change. The scan can be slow, so the poller does not do it itself.
-pub(super) async fn rescan(engine: &Engine) -> StoreResult<()> {
+pub(super) async fn rescan(engine: &Engine) {
     let mut heads = Heads::default();
-    heads.refresh(&engine.pool, engine.config.pace.batch).await?;
-    engine.signals.lock().rescanned = Some(heads);
-    Ok(())
+    match heads.refresh(&engine.pool, engine.config.pace.batch).await {
+        Ok(()) => engine.signals.lock().rescanned = Some(heads),
+        Err(error) => log::warn!("{}: the scan of the outbox failed and will be repeated: {error}", super::NAME),
+    }
 }

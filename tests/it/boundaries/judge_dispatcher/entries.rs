@@ -164,3 +164,24 @@ fn an_outcome_that_postgresql_does_not_take_leaves_its_entry_pending_and_its_nei
         settles_as(relay, good, "judged 2 accepted").await;
     });
 }
+
+#[test]
+fn a_temporary_refusal_of_one_attempt_parks_nothing_and_its_neighbours_are_judged() {
+    on_relay(Options::default(), async |relay| {
+        let source = "// verdict: ac";
+        let (first, locked, last) =
+            (relay.submit(source).await, relay.submit(source).await, relay.submit(source).await);
+        let condition = format!("new.submission_id = '{}'", locked.0);
+        crate::boundaries::result_applier::raise(relay, "judge_attempts", "55P03", &condition).await;
+        relay.publish().await;
+        for jobs in [1, 2, 2] {
+            relay.process.dispatcher_state.pass().await.unwrap();
+            assert_eq!(relay.jobs(), jobs);
+        }
+        assert_eq!(relay.standing(locked).await, "pending 0 ∅");
+        relay.database.execute("drop trigger fails on judge_attempts").await;
+        for id in [first, locked, last] {
+            settles_as(relay, id, "judged 1 accepted").await;
+        }
+    });
+}
