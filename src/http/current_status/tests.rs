@@ -144,7 +144,7 @@ fn a_judged_submission_shows_whether_its_event_has_left() {
     assert!(current_status(&journey).next.contains("is published"));
     (journey.intents[0].published_at, journey.intents[0].stream_id) = (Some(later(0)), Some("1-0".to_owned()));
     let place = current_status(&journey);
-    assert!(place.holder.contains("accepted stands"), "{}", place.holder);
+    assert!(place.holder.contains("accepted is the verdict"), "{}", place.holder);
     assert!(place.next.starts_with("Nothing"));
 }
 

@@ -2,6 +2,7 @@
 
 use std::process::Command;
 
+use diesel_async::SimpleAsyncConnection;
 use judge_relay::embedded::ports::free_port;
 use judge_relay::embedded::stores::{PrivatePostgres, PrivateRedis};
 use judge_relay::store::connect::{Cause, Connector};
@@ -75,10 +76,13 @@ async fn every_sslmode_verifies_what_it_should_and_errors_name_the_fix() {
         let file = if file.is_empty() { String::new() } else { files.path(file) };
         let url =
             format!("{}?sslmode={mode}&sslrootcert={file}&connect_timeout=60", server.url().replace("127.0.0.1", host));
-        match (Connector::new(&url).unwrap().single().await.err(), refusal) {
-            (None, None) => {}
-            (Some(error), Some(words)) if error.cause == Cause::Rejected && error.text.contains(words) => {}
-            (error, _) => panic!("{url}: {error:?}"),
+        match (Connector::new(&url).unwrap().single().await, refusal) {
+            (Ok(mut session), None) => {
+                let error = session.batch_execute("select 1 / 0").await.unwrap_err().to_string();
+                assert!(error.ends_with("(SQLSTATE 22012)"), "{url}: {error}");
+            }
+            (Err(error), Some(words)) if error.cause == Cause::Rejected && error.text.contains(words) => {}
+            (result, _) => panic!("{url}: {:?}", result.err()),
         }
     }
 }

@@ -166,3 +166,15 @@ async fn parked_deliveries_and_disabled_endpoints_are_reported() {
         ["a1", "a2"]
     );
 }
+
+#[actix::test]
+async fn own_events_arrive_signed_and_in_order() {
+    let ((service, database), receiver) = (start().await, Receiver::start().await);
+    let endpoint = run(&service, &format!("webhooks create hook --url {}", receiver.url()), 0).await;
+    let publish = "select publish('contest', 42, 'Opened', '{}'); select publish('contest', 42, 'Closed', '{}')";
+    for id in rows(&database, publish).await {
+        let received = receiver.answer(200).await;
+        assert_eq!([&received.event["id"], &received.event["aggregate_id"]], [id.as_str(), "42"]);
+        assert!(verifies(&received, &endpoint));
+    }
+}
