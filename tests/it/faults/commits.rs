@@ -97,13 +97,32 @@ fn thousands_of_rows_of_one_transaction_are_published_once_by_three_processes_at
 }
 
 #[test]
-fn no_order_rests_on_a_sequence_a_transaction_number_or_a_notification() {
+fn transaction_numbers_from_another_server_hide_no_row() {
     on_relay(Options::default(), async |relay| {
-        let sequences = "select count(*) from pg_class where relkind = 'S'";
-        assert_eq!(relay.database.row(sequences).await, "0");
-        let numbers = "select count(*) from information_schema.columns
-                       where table_schema = 'public' and (is_identity = 'YES' or udt_name in ('xid', 'xid8', 'pg_lsn'))";
-        assert_eq!(relay.database.row(numbers).await, "0");
+        for (judged, number) in [("1", 3_i64), ("2", 1 << 40)] {
+            relay.send("// verdict: ac").await;
+            relay.until("select count(verdict) from submissions", judged).await;
+            let restored = format!(
+                "update outbox_events set written_by = {number}; update event_log_queue set transaction_id = {number}"
+            );
+            relay.database.execute(&restored).await;
+            relay.run_until_settled().await;
+            // A restored server has only new sessions.
+            let session = crate::harness::database::pool(&relay.database.stores.database_url, 1);
+            judge_relay::store::event_log::append(&session, 100, false).await.unwrap();
+            assert_eq!(relay.database.row("select count(*) from event_log").await, judged);
+        }
+    });
+}
+
+#[test]
+fn no_order_rests_on_a_cached_sequence_or_a_notification() {
+    on_relay(Options::default(), async |relay| {
+        // Numbers are drawn under an aggregate's lock. With a cache for each session, they would not rise in that order.
+        assert_eq!(relay.database.row("select count(*) from pg_sequences where cache_size > 1").await, "0");
+        let cursors = "select count(*) from information_schema.columns
+                       where table_name in ('outbox_events', 'event_log') and (is_identity = 'YES' or column_default like 'nextval%')";
+        assert_eq!(relay.database.row(cursors).await, "0");
         // Everything was submitted by SQL, nobody was told, and it is judged anyway.
         for _ in 0..3 {
             relay.database.execute(&by_sql(new_id(), "// verdict: ac")).await;

@@ -259,7 +259,9 @@ async fn nothing_secret_is_in_any_answer() {
     for answer in answers {
         let whole = format!("{} {:?}", answer.text, answer.headers);
         let hash = hex::encode(judge_relay::http::hash_of(ADMIN));
-        for secret in ["secret", SOURCE, "int main", "postgres://", &hash] {
+        // Every token of this test contains the word. So does the description of the webhook routes.
+        assert!(!whole.contains("secret") || whole.contains(r#""openapi":"3"#), "{whole}");
+        for secret in [ADMIN, CLIENT, STRANGER, SOURCE, "int main", "postgres://", &hash] {
             assert!(!whole.contains(secret), "{secret} is in {whole}");
         }
     }
