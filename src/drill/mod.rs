@@ -113,7 +113,7 @@ async fn one(drill: &'static Drill, options: &Options, say: &dyn Fn(&str, &str))
     (report.drill, report.boundary, report.what) = (drill.name, drill.boundary, drill.what);
     (report.seed, report.replicas) = (options.seed, size.replicas);
     report.logs = logs.keep(report.ok);
-    say(if report.ok { "clean" } else { "FAILED" });
+    say(&report.violations.first().map_or_else(|| "clean".to_owned(), |first| format!("FAILED: {first}")));
     Ok(report)
 }
 

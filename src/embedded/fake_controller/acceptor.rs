@@ -173,6 +173,7 @@ impl World {
     fn restarted(&mut self, restart: Restart) -> Vec<Run> {
         self.journal.counters.restarts += 1;
         self.workers.clear();
+        self.break_callbacks();
         let mut held = self.abort_runs();
         self.judgers.disconnect(restart.lose_held);
         if restart.flush {

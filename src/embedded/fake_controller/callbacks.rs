@@ -47,6 +47,8 @@ pub(super) struct Backup {
     /// When its worker began to wait for it; its age counts from there.
     began: Instant,
     callback: Callback,
+    /// Its worker still waits for the answer.
+    is_in_flight: bool,
 }
 
 /// What a worker does next.
@@ -128,7 +130,7 @@ impl World {
                 continue;
             }
             let backup = self.number();
-            self.backups.insert(backup, Backup { began, callback: callback.clone() });
+            self.backups.insert(backup, Backup { began, callback: callback.clone(), is_in_flight: true });
             return Next::Send { backup, callback, orders: self.orders() };
         }
         Next::Wait
@@ -154,9 +156,18 @@ impl World {
         });
     }
 
+    /// A restart has ended the workers. Their callbacks may have arrived, so the journal must have them.
+    pub(super) fn break_callbacks(&mut self) {
+        let take = |backup: &mut Backup| std::mem::take(&mut backup.is_in_flight).then(|| backup.callback.clone());
+        for callback in self.backups.values_mut().filter_map(take).collect::<Vec<_>>() {
+            self.record(&callback, Outcome::Broken);
+        }
+    }
+
     /// An attempt has ended.
     fn settle(&mut self, backup: u64, callback: Callback, outcome: Outcome) {
         self.record(&callback, outcome);
+        self.backups.entry(backup).and_modify(|backup| backup.is_in_flight = false);
         callback.job.tried.notify_one();
         let is_finish = callback.kind == CallbackKind::Finish;
         if outcome.is_delivered() {

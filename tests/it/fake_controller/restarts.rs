@@ -58,6 +58,7 @@ async fn a_callback_in_flight_is_sent_again_after_a_restart() {
     assert_eq!(sink.next().await.body(), ACCEPTED);
     controller.wait_until(PATIENCE, Journal::is_quiet).await.unwrap();
     assert_eq!(controller.journal().counters.finishes_delivered, 1);
+    assert_eq!(controller.journal().callbacks().count(), 2, "the interrupted attempt has arrived too");
 }
 
 #[actix_web::test]
