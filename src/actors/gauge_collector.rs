@@ -67,7 +67,7 @@ pub async fn collect(engine: &Engine, metrics: &Metrics) -> anyhow::Result<Progr
     lags?;
     metrics.collector_up.set(1);
     // Not in the schedule, where the time of a hanging self-test would count too.
-    Ok(Progress::Rest(rest_after(began.elapsed()).min(REST_MAX)))
+    Ok(Progress::Rest(rest_after(began.elapsed()).clamp(EVERY, REST_MAX)))
 }
 
 /// Shows the oldest open transaction and its owner, if it is a long one.

@@ -11,10 +11,9 @@ use tokio_postgres::Client;
 use crate::harness::database::{connect, rows};
 use crate::harness::seed::request_text;
 
-/// Heartbeats during which questions are counted; a busy machine slows both alike.
-const BEATS: u64 = 6;
-/// Questions to both stores together for each beat, of which there is one in up to two seconds. Ordinary are 15; a whole pass of everybody may
-/// fall into the time. Without the quiet it would be well over a hundred.
+/// Heartbeats during which queries are counted; a busy machine slows both alike. They span the longest idle wait.
+const BEATS: u64 = 24;
+/// Queries of both stores per heartbeat, which comes every 1.5 s on average. About 32 are usual, and over 100 without idle waits.
 const PER_BEAT_MAX: u64 = 40;
 
 /// What the stores have been asked since they were started.
@@ -49,8 +48,8 @@ fn a_process_with_nothing_to_do_asks_the_stores_rarely_and_wakes_for_what_others
         let postgres = connect(&stack.postgres.url()).await;
         let client = redis::Client::open(stack.redis.url()).unwrap();
         let mut redis = client.get_multiplexed_async_connection().await.unwrap();
-        // It looks around for five seconds after its start, and PostgreSQL may count that ten seconds later.
-        beats(&postgres, 12).await;
+        // The idle waits grow for half a minute, and PostgreSQL may count a query ten seconds late.
+        beats(&postgres, 28).await;
         let before = questions(&postgres, &mut redis).await;
         let own = beats(&postgres, BEATS).await;
         let asked = questions(&postgres, &mut redis).await.saturating_sub(before + own);
