@@ -76,6 +76,7 @@ pub mod reports;
 
 pub mod outbox_reads;
 
+pub mod names;
 pub mod selection;
 
 pub mod gauges;

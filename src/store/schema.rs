@@ -386,6 +386,17 @@ diesel::table! {
 }
 
 diesel::table! {
+    names (tenant, kind, id, version) {
+        tenant -> Text,
+        kind -> Text,
+        id -> Text,
+        version -> Int8,
+        name -> Nullable<Text>,
+        search_text -> Nullable<Text>,
+    }
+}
+
+diesel::table! {
     operator_actions (id) {
         id -> Uuid,
         actor -> Text,
@@ -766,6 +777,7 @@ diesel::allow_tables_to_appear_in_same_query!(
     ledger,
     ledger_moves,
     missing_submissions,
+    names,
     operator_actions,
     outbox_events,
     outbox_repairs,

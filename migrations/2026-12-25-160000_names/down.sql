@@ -1,0 +1,3 @@
+drop function note_names;
+drop view display_names;
+drop table names;
