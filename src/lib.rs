@@ -40,6 +40,8 @@ pub mod cli;
 
 pub mod table;
 
+pub mod tabular;
+
 pub mod telemetry;
 
 pub mod tls;

@@ -7,3 +7,8 @@ pub mod protocol;
 pub mod stream;
 
 pub mod checks;
+
+#[path = "../../src/tabular/mod.rs"]
+pub mod tabular;
+
+pub mod table;

@@ -49,6 +49,7 @@ mod store;
 mod stream;
 mod supervision;
 mod system_errors;
+mod tabular;
 mod terminal;
 mod upgrade;
 mod webhooks;

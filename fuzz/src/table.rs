@@ -1,0 +1,27 @@
+//! The properties of the reader of exported tables.
+
+use super::tabular::{Column, Options, Reader, Row, StatusCodes};
+
+const COLUMNS: &[Column] = &[Column::required("id", &[]), Column::optional("name", &[]), Column::optional("at", &[])];
+
+/// Any file ends without a panic, its lines ascend, and its rows survive a file of refused rows.
+pub fn table(data: &[u8]) {
+    let (time_zone, status_codes) = ("Europe/Berlin".parse().ok(), Some(StatusCodes::Leverage));
+    let options = Options { time_zone, status_codes, ..Options::default() };
+    let Ok(mut reader) = Reader::new(data, COLUMNS, &options) else { return };
+    let mut rows: Vec<Row> = reader.by_ref().flatten().collect();
+    assert!(rows.is_sorted_by_key(|row| row.line));
+    rows.retain(|row| row.problem.is_none());
+    for (row, column) in rows.iter().flat_map(|row| COLUMNS.iter().map(move |column| (row, column.name))) {
+        let Some(value) = row.get(column) else { continue };
+        assert!(row.id(column).ok().is_none_or(|id| id == Some(value)));
+        assert!(row.number(column, &["ms"]).ok().flatten().is_none_or(|number| number >= 0.0));
+        assert!(options.time(value).ok().is_none_or(|at| at.timestamp() > 0));
+        assert!(options.status(value).err().is_none_or(|message| !message.contains('\n')));
+    }
+    let file = rows.iter().fold(reader.refused_file().1, |file, row| file + &row.refused("a, \"reason\""));
+    let again: Vec<Row> = Reader::new(file.as_bytes(), COLUMNS, &options).expect("our own file").flatten().collect();
+    // Nested JSON loses its line breaks.
+    let values = |row: &Row| ["id", "name", "at"].map(|name| row.get(name).map(|text| text.replace(['\r', '\n'], " ")));
+    assert_eq!(rows.iter().map(values).collect::<Vec<_>>(), again.iter().map(values).collect::<Vec<_>>(), "{file}");
+}

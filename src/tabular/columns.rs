@@ -1,0 +1,102 @@
+//! Matches the names in a file to the columns that a command needs.
+
+use std::collections::HashMap;
+
+use super::{Error, Options, folded, quoted};
+
+/// A column that a command reads. Names match regardless of case, spaces and punctuation.
+#[derive(Clone, Copy, Debug)]
+pub struct Column {
+    /// Its name in the manual, in messages and in `--column`.
+    pub name: &'static str,
+    /// Other names, in order of preference.
+    pub aliases: &'static [&'static str],
+    /// Must a header have it? A row may still lack a value.
+    pub required: bool,
+}
+
+impl Column {
+    /// A column that the file must have.
+    pub const fn required(name: &'static str, aliases: &'static [&'static str]) -> Column {
+        Column { name, aliases, required: true }
+    }
+
+    /// A column that the file may have.
+    pub const fn optional(name: &'static str, aliases: &'static [&'static str]) -> Column {
+        Column { name, aliases, required: false }
+    }
+}
+
+/// A command's columns with the user's options.
+pub(super) struct Columns {
+    pub(super) all: &'static [Column],
+    pub(super) verbatim_ids: bool,
+    /// For each folded name: the columns that it stands for, and its rank among their names.
+    by_name: HashMap<String, Vec<(usize, usize)>>,
+    /// For each column: the header that `--column` gives it.
+    mapped: Vec<Option<String>>,
+}
+
+/// Where the columns are among the names of a header or an object.
+pub(super) struct Positions {
+    pub(super) of_columns: Vec<Option<usize>>,
+    /// The problem, if a name that is used occurs twice.
+    pub(super) duplicate: Option<String>,
+}
+
+impl Columns {
+    pub(super) fn new(all: &'static [Column], options: &Options) -> Result<Columns, Error> {
+        let mut mapped = vec![None; all.len()];
+        for (name, header) in &options.column {
+            let Some(at) = all.iter().position(|column| folded(column.name) == folded(name)) else {
+                let names = all.iter().map(|column| column.name).collect::<Vec<_>>().join(", ");
+                return Err(Error::Format(format!("--column: {} before the = must be one of {names}", quoted(name))));
+            };
+            mapped[at] = Some(header.clone());
+        }
+        let is_free = |alias: &&str| !mapped.iter().flatten().any(|header| folded(header) == folded(alias));
+        let mut by_name: HashMap<_, Vec<_>> = HashMap::new();
+        for (at, column) in all.iter().enumerate() {
+            let names: Vec<&str> = match &mapped[at] {
+                Some(header) => vec![header],
+                None => [column.name].into_iter().chain(column.aliases.iter().copied().filter(is_free)).collect(),
+            };
+            for (rank, name) in names.into_iter().enumerate().filter(|(_, name)| !name.is_empty()) {
+                by_name.entry(folded(name)).or_default().push((at, rank));
+            }
+        }
+        Ok(Columns { all, verbatim_ids: options.verbatim_ids, by_name, mapped })
+    }
+
+    pub(super) fn knows(&self, name: &str) -> bool {
+        self.by_name.contains_key(&folded(name))
+    }
+
+    pub(super) fn locate(&self, names: &[String]) -> Positions {
+        // For each column: the best rank, its position, and whether it occurs again.
+        let mut best = vec![(usize::MAX, None, false); self.all.len()];
+        for (position, name) in names.iter().enumerate() {
+            for &(column, rank) in self.by_name.get(&folded(name)).into_iter().flatten() {
+                best[column].2 |= rank == best[column].0;
+                if rank < best[column].0 {
+                    best[column] = (rank, Some(position), false);
+                }
+            }
+        }
+        let duplicate = best.iter().find_map(|(_, position, is_repeated)| position.filter(|_| *is_repeated));
+        Positions {
+            duplicate: duplicate.map(|at| format!("two columns are named {}; rename one", quoted(&names[at]))),
+            of_columns: best.into_iter().map(|(_, position, _)| position).collect(),
+        }
+    }
+
+    /// The required and the mapped columns that a header lacks.
+    pub(super) fn missing(&self, positions: &Positions) -> Vec<&str> {
+        let absent = (0..self.all.len()).filter(|at| positions.of_columns[*at].is_none());
+        let needed = |at: usize| {
+            let header = self.mapped[at].as_deref().filter(|header| !header.is_empty());
+            header.or(self.all[at].required.then_some(self.all[at].name))
+        };
+        absent.filter_map(needed).collect()
+    }
+}

@@ -1,0 +1,116 @@
+//! JSON objects, one per line or in an array. Numbers keep their text, so large ids stay exact.
+
+use std::fmt;
+
+use serde::de::{Deserialize, Deserializer, MapAccess, Visitor};
+use serde_json::value::RawValue;
+
+use super::columns::Columns;
+use super::row::Original;
+use super::text::{TOO_LONG, Text};
+use super::{Error, Notes, Row};
+
+/// The fields of an object in their order, repeated ones included.
+#[derive(Default)]
+struct Fields(Vec<(String, Box<RawValue>)>);
+
+impl<'de> Deserialize<'de> for Fields {
+    fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
+        deserializer.deserialize_map(Fields::default())
+    }
+}
+
+impl<'de> Visitor<'de> for Fields {
+    type Value = Fields;
+
+    fn expecting(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str("an object")
+    }
+
+    fn visit_map<A: MapAccess<'de>>(mut self, mut map: A) -> Result<Fields, A::Error> {
+        while let Some(field) = map.next_entry()? {
+            self.0.push(field);
+        }
+        Ok(self)
+    }
+}
+
+fn without_punctuation(text: &str) -> &str {
+    text.trim_start_matches(|c: char| c.is_whitespace() || "[],\u{1a}\u{feff}".contains(c))
+}
+
+fn is_comment(text: &str) -> bool {
+    ["//", "#", "```"].iter().any(|start| text.starts_with(start))
+}
+
+pub(super) fn is_json(text: &str) -> bool {
+    let mut lines = text.split(['\r', '\n']).map(without_punctuation);
+    let first = lines.find(|line| !line.is_empty() && !is_comment(line));
+    // A GUID in braces is not JSON.
+    let opens_object = |rest: &str| rest.trim_start().chars().next().is_none_or(|next| "\"'}".contains(next));
+    first.map_or(text.starts_with('['), |line| line.strip_prefix('{').is_some_and(opens_object))
+}
+
+pub(super) fn next(text: &mut Text<'_>, columns: &Columns, notes: &mut Notes) -> Result<Option<Row>, Error> {
+    loop {
+        match text.rest().len() - without_punctuation(text.rest()).len() {
+            0 if is_comment(text.rest()) => {
+                notes.skip(text.line);
+                text.skip_line()?;
+            }
+            0 => break,
+            bytes => text.advance(bytes)?,
+        }
+    }
+    let (line, mut objects) = (text.line, serde_json::Deserializer::from_str(text.rest()).into_iter::<Fields>());
+    match objects.next() {
+        None => Ok(None),
+        Some(Ok(fields)) => {
+            text.advance(objects.byte_offset())?;
+            Ok(Some(row(line, fields, columns, notes)))
+        }
+        Some(Err(error)) => {
+            let problem = if error.is_eof() && !text.is_complete {
+                TOO_LONG.to_owned()
+            } else if error.is_data() {
+                "the line must be a JSON object".to_owned()
+            } else {
+                format!("the row is not valid JSON: {error} of the row")
+            };
+            let original = Original::Damaged(text.first_line().trim_end().to_owned());
+            text.skip_line()?;
+            Ok(Some(Row::new(line, columns, Vec::new(), original, Some(problem))))
+        }
+    }
+}
+
+fn row(line: u64, Fields(fields): Fields, columns: &Columns, notes: &mut Notes) -> Row {
+    let (mut names, mut texts) = (Vec::new(), Vec::new());
+    let mut add = |name: String, raw: &RawValue| {
+        names.push(name);
+        texts.push(value(raw.get()));
+    };
+    for (name, raw) in &fields {
+        // The fields of a nested object are columns such as `scope.contest`.
+        let nested = (raw.get().starts_with('{') && !columns.knows(name)).then(|| serde_json::from_str(raw.get()));
+        match nested {
+            Some(Ok(Fields(nested))) => nested.iter().for_each(|(inner, raw)| add(format!("{name}.{inner}"), raw)),
+            _ => add(name.clone(), raw),
+        }
+    }
+    let positions = columns.locate(&names);
+    for (_, name) in names.iter().enumerate().filter(|(at, _)| !positions.of_columns.contains(&Some(*at))) {
+        notes.ignore(name);
+    }
+    let values = positions.of_columns.iter().map(|position| texts[(*position)?].clone()).collect();
+    Row::new(line, columns, values, Original::Fields(fields), positions.duplicate)
+}
+
+fn value(raw: &str) -> Option<String> {
+    if !raw.starts_with('"') {
+        return (raw != "null").then(|| raw.to_owned());
+    }
+    // This fails for half of a surrogate pair.
+    let text = serde_json::from_str(raw).unwrap_or_else(|_| super::text::INVALID.to_string());
+    Some(text.trim().to_owned()).filter(|text| !text.is_empty())
+}
