@@ -61,7 +61,7 @@ pub(super) fn place_of(query: &Query) -> Result<(Option<Uuid>, i64), Vec<Invalid
 }
 
 /// The unescaped plus sign of an offset such as `+08:00` arrives as a space.
-fn time_of(text: &str) -> Option<DateTime<Utc>> {
+pub(super) fn time_of(text: &str) -> Option<DateTime<Utc>> {
     let with_plus = || text.rsplit_once(' ').and_then(|(time, offset)| format!("{time}+{offset}").parse().ok());
     text.parse().ok().or_else(with_plus)
 }

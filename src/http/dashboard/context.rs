@@ -1,16 +1,16 @@
 //! The context of one page request: caller, query and language, and helpers for links.
 
-use std::borrow::Cow;
-
 use actix_web::{HttpRequest, web};
-use chrono::{DateTime, Utc};
+use chrono::{DateTime, SecondsFormat, Utc};
+use chrono_tz::Tz;
 use url::form_urlencoded::{Serializer, parse};
 
 use super::super::auth::{Caller, Permission, caller};
 use super::super::error::ApiError;
 use super::super::query::Query;
 use super::labels::{Label, fill};
-use super::preferences::Preferences;
+use super::preferences::{Preferences, zone_of};
+use super::zone::parse_local;
 use super::{Api, session};
 use crate::store::clock;
 
@@ -20,7 +20,7 @@ pub(super) struct PageContext {
     pub(super) api: web::Data<Api>,
     /// The authenticated caller.
     pub(super) caller: Caller,
-    /// Language and colours.
+    /// Language, colours and time zone.
     pub(super) preferences: Preferences,
     /// The path below `/dashboard/`.
     pub(super) page: String,
@@ -40,18 +40,14 @@ impl PageContext {
     /// Errors: the caller may not see the dashboard, or PostgreSQL does not answer.
     pub(super) async fn open(api: &web::Data<Api>, request: &HttpRequest, page: &str) -> Result<PageContext, ApiError> {
         let caller = caller(api, request, Permission::ReadStatus).await?;
-        let given = parse(request.query_string().as_bytes()).filter(|(_, value)| !value.is_empty());
-        let given = given.map(|(name, value)| {
-            let value = in_utc(&name, value);
-            (name, value)
-        });
-        let query_text = Serializer::new(String::new()).extend_pairs(given).finish();
+        let preferences = Preferences::of(request);
+        let query_text = normalized(request.query_string(), preferences.zone)?;
         let query = Query::parse(&query_text);
         let tenant = query.single("tenant").ok().flatten().map(str::to_owned);
         Ok(PageContext {
             api: api.clone(),
             caller,
-            preferences: Preferences::of(request),
+            preferences,
             page: page.to_owned(),
             query,
             query_text,
@@ -69,6 +65,11 @@ impl PageContext {
     /// The same, with the name of an object filled in.
     pub(super) fn named(&self, label: Label, object: &str) -> String {
         fill(self.label(label), &[object])
+    }
+
+    /// A message of the service in the reader's language.
+    pub(super) fn message(&self, text: &str) -> String {
+        self.preferences.message(text)
     }
 
     /// Whether the reader is an operator. Others see no buttons, sources or payloads.
@@ -112,13 +113,16 @@ impl PageContext {
     }
 }
 
-/// Browsers send the times of a form without an offset. On the pages they are in UTC.
-fn in_utc<'a>(name: &str, value: Cow<'a, str>) -> Cow<'a, str> {
-    match (name, value.len()) {
-        ("from" | "to", 16) => format!("{value}:00Z").into(),
-        ("from" | "to", 19) => format!("{value}Z").into(),
-        _ => value,
-    }
+/// Drops empty fields and converts times to UTC. Browsers send times without an offset, so forms add the parameter `zone`:
+/// their URLs then mean the same to a reader in another zone.
+fn normalized(query: &str, readers_zone: Tz) -> Result<String, ApiError> {
+    let given = || parse(query.as_bytes()).filter(|(_, value)| !value.is_empty());
+    let zone = given().find(|(name, _)| name == "zone").map_or(Ok(readers_zone), |(_, name)| zone_of(&name))?;
+    let pairs = given().filter(|(name, _)| name != "zone").map(|(name, value)| {
+        let time = parse_local(&value, zone).filter(|_| matches!(&*name, "from" | "to" | "since"));
+        (name, time.map_or(value, |at| at.to_rfc3339_opts(SecondsFormat::AutoSi, true).into()))
+    });
+    Ok(Serializer::new(String::new()).extend_pairs(pairs).finish())
 }
 
 /// The relative link from a page to `/dashboard/`.

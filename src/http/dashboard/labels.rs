@@ -1,9 +1,39 @@
-//! Languages and label look-up. The table is in `translations`; a label that lacks a language does not compile.
-//!
-//! Descriptions of individual submissions (status, errors) are always English, as in the API and the logs.
+//! Languages and labels. The tables are in `translations`; a label that lacks a language does not compile.
 
 use super::super::timeline::Happened;
-pub(super) use super::translations::Label;
+
+/// A text of the pages, in every language.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) struct Label {
+    english: &'static str,
+    chinese: &'static str,
+}
+
+impl Label {
+    /// Labels are constants, so the compiler runs these checks.
+    pub(super) const fn new(english: &'static str, chinese: &'static str) -> Label {
+        assert!(placeholders(english) == placeholders(chinese), "the languages have different placeholders");
+        assert!(!chinese.is_ascii(), "the Chinese text is not translated");
+        Label { english, chinese }
+    }
+
+    /// The text in a language.
+    pub(super) const fn text(self, language: Language) -> &'static str {
+        match language {
+            Language::English => self.english,
+            Language::Chinese => self.chinese,
+        }
+    }
+}
+
+const fn placeholders(text: &str) -> usize {
+    let (mut bytes, mut count) = (text.as_bytes(), 0);
+    while let [_, rest @ ..] = bytes {
+        count += matches!(bytes, [b'{', b'}', ..]) as usize;
+        bytes = rest;
+    }
+    count
+}
 
 /// A language of the labels.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -167,6 +197,24 @@ pub(super) fn script_labels(language: Language) -> String {
         ("failed", Label::NothingWasDone),
         ("unreachable", Label::Unreachable),
         ("choose", Label::ChooseFirst),
+        ("palette", Label::PaletteTitle),
+        ("paletteSubmissions", Label::PaletteSubmissions),
+        ("paletteAudit", Label::PaletteAudit),
+        ("paletteKeys", Label::PaletteKeys),
+        ("actions", Label::Actions),
+        ("search", Label::Search),
+        ("browserZone", Label::UseBrowserZone),
+        ("copy", Label::CopyText),
+        ("copied", Label::CopiedText),
+        ("copyFailed", Label::CopyFailed),
+        ("loadedAt", Label::LoadedAt),
+        ("polling", Label::Polling),
+        ("lost", Label::ConnectionLost),
+        ("sessionEnded", Label::SessionEnded),
+        ("sessionEndedHelp", Label::SessionEndedHelp),
+        ("signedIn", Label::SignedInAgain),
+        ("signIn", Label::SignIn),
+        ("token", Label::Token),
     ];
     let words = words.map(|(name, label)| (name.to_owned(), label.text(language).into()));
     serde_json::Value::Object(words.into_iter().collect()).to_string()
@@ -175,19 +223,6 @@ pub(super) fn script_labels(language: Language) -> String {
 #[cfg(test)]
 mod tests {
     use super::*;
-
-    #[test]
-    fn every_label_has_all_languages_and_the_same_placeholders() {
-        // Names and units that Chinese readers know as they are.
-        let shared = ["SLA", "ms", "{}?"];
-        for label in Label::ALL {
-            let (english, chinese) = (label.text(Language::English), label.text(Language::Chinese));
-            assert!(!english.is_empty() && !chinese.is_empty(), "{label:?}");
-            assert_eq!(english.matches("{}").count(), chinese.matches("{}").count(), "{label:?}");
-            let is_chinese = chinese.chars().any(|dead_letter| ('\u{4e00}'..='\u{9fff}').contains(&dead_letter));
-            assert!(is_chinese || shared.contains(&english), "{label:?} has no Chinese: {chinese}");
-        }
-    }
 
     #[test]
     fn placeholders_are_filled_in_order() {

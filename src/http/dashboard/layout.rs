@@ -11,7 +11,8 @@ use super::assets::address;
 use super::context::{PageContext, root};
 use super::labels::{Label as L, Language, script_labels};
 use super::preferences::Preferences;
-use crate::http::auth::Permission;
+use super::navigation::{self, icon};
+use super::parts::verbatim;
 
 /// The content security policy: no inline code, no other origins, no framing.
 const POLICY: &str = "default-src 'none'; script-src 'self'; style-src 'self'; img-src 'self'; connect-src 'self'; \
@@ -38,23 +39,6 @@ impl Page {
         Page { title: title.into(), body, is_live: true }
     }
 }
-
-/// The navigation entries, and who may see them.
-const PLACES: &[(&str, L, Permission)] = &[
-    ("", L::Overview, Permission::ReadStatus),
-    ("submissions", L::Submissions, Permission::ReadStatus),
-    ("charts", L::Charts, Permission::ReadStatus),
-    ("dead-letters", L::DeadLetters, Permission::ReadStatus),
-    ("quarantine", L::Quarantine, Permission::ReadStatus),
-    ("rejudges", L::Rejudges, Permission::ReadStatus),
-    ("replays", L::EventReplays, Permission::ReadStatus),
-    ("lanes", L::Lanes, Permission::ReadStatus),
-    ("actors", L::Actors, Permission::ReadStatus),
-    ("relay", L::Relay, Permission::ReadStatus),
-    ("audit", L::Audit, Permission::ReadStatus),
-    ("webhooks", L::Webhooks, Permission::ManageTokens),
-    ("tokens", L::Tokens, Permission::ManageTokens),
-];
 
 /// The security headers of everything below `/dashboard`.
 pub(super) async fn guarded(
@@ -84,35 +68,48 @@ fn head(preferences: Preferences, page: &str, title: &str) -> Markup {
     }
 }
 
-/// The full document for a signed-in user.
+/// The full document for a signed-in user. The wall screen has no navigation.
 pub(super) fn document(context: &PageContext, page: &Page) -> Markup {
-    let preferences = context.preferences;
-    let here = context.page.split('/').next().unwrap_or_default();
+    let (preferences, is_wall) = (context.preferences, context.page == "wall");
     html! {
         (DOCTYPE)
-        html lang=(preferences.language.word()) data-colours=[preferences.colours] {
+        html.wall[is_wall] lang=(preferences.language.word()) data-colours=[preferences.colours] {
             (head(preferences, &context.page, &page.title))
-            body data-form=(context.form_token) {
+            body.frame data-form=(context.form_token) data-root=(root(&context.page)) data-zone=(preferences.zone.name())
+                data-now=(context.now.timestamp_millis()) {
                 a.skip href="#main" { (context.label(L::SkipToContent)) }
-                div.frame {
-                    header.side {
-                        a.brand href=(context.to("")) { img src={ (root(&context.page)) (address("icon.svg")) } alt="" width="22" height="22"; "judge-relay" }
-                        nav aria-label=(context.label(L::Pages)) {
-                            @for (place, label, permission) in PLACES {
-                                @if context.caller.may(*permission) {
-                                    a href=(context.to(place)) aria-current=[(here == *place).then_some("page")] { (context.label(*label)) }
-                                }
-                            }
+                header.top {
+                    @if !is_wall { button.plain.menu popovertarget="menu" aria-label=(context.label(L::Menu)) { (icon("menu")) } }
+                    a.brand href=(context.to("")) { img src={ (root(&context.page)) (address("icon.svg")) } alt="" width="22" height="22"; "judge-relay" }
+                    @if !is_wall {
+                        a #palette href=(context.to("submissions")) data-audit=(context.to("audit")) aria-keyshortcuts="Control+K Meta+K" {
+                            (icon("search")) span { (context.label(L::PaletteTitle)) } kbd aria-hidden="true" { "Ctrl K" }
                         }
-                        (account(context))
                     }
-                    div.work {
-                        @if page.is_live { p.live #live data-state="on" { span { (context.label(L::Live)) } } }
-                        main #main tabindex="-1" data-live=[page.is_live.then_some("")] { (page.body) }
-                        (foot(preferences, &context.page, &context.query_text))
-                    }
+                    (status(context, page))
                 }
+                @if !is_wall { aside.side #menu popover aria-label=(context.label(L::Menu)) { (navigation::links(context)) (account(context)) } }
+                div.work {
+                    main #main tabindex="-1" data-live=[page.is_live.then_some("")] { (page.body) }
+                    @if !is_wall { (foot(preferences, &context.page, &context.query_text)) }
+                }
+                div #outdated role="alert" {}
+                div #said role="status" {}
             }
+        }
+    }
+}
+
+/// How fresh the page is, and the time zone.
+fn status(context: &PageContext, page: &Page) -> Markup {
+    let preferences = context.preferences;
+    let settings = context.to(&format!("settings?back={}", encoded(&context.page, &context.query_text)));
+    html! {
+        p.live #live data-state=(if page.is_live { "on" } else { "still" }) {
+            @if page.is_live { (context.label(L::Live)) } @else { (context.named(L::LoadedAt, &preferences.time_as(context.now, "%H:%M:%S"))) }
+        }
+        a #zone href=(settings) data-command=(context.label(L::DisplaySettings)) title=(context.label(L::DisplaySettings)) {
+            (icon("clock")) span.skip { (context.label(L::TimeZone)) " " } (preferences.offset(context.now))
         }
     }
 }
@@ -120,7 +117,7 @@ pub(super) fn document(context: &PageContext, page: &Page) -> Markup {
 fn account(context: &PageContext) -> Markup {
     html! {
         div.account {
-            div.who { b { (context.caller.name) } span { (context.caller.role.as_str()) " · " (context.caller.tenant) } }
+            div.who { b { (verbatim(&context.caller.name)) } span { (context.message(context.caller.role.as_str())) " · " (verbatim(&context.caller.tenant)) } }
             @if context.caller.is_environment_admin {
                 form method="get" {
                     label { span.quiet { (context.label(L::Tenant)) } input name="tenant" value=(context.caller.tenant) maxlength="128"; }
@@ -139,15 +136,20 @@ pub(super) fn plain(preferences: &Preferences, page: &str, body: &Markup) -> Mar
     html! {
         (DOCTYPE)
         html lang=(preferences.language.word()) data-colours=[preferences.colours] {
-            (head(*preferences, page, "dashboard"))
+            (head(*preferences, page, preferences.label(L::DashboardTitle)))
             body { div.alone { main #main { (body) } (foot(*preferences, page, "")) } }
         }
     }
 }
 
-fn foot(preferences: Preferences, page: &str, query: &str) -> Markup {
+/// The page and its query, encoded as the value of a parameter.
+fn encoded(page: &str, query: &str) -> String {
     let sign = if query.is_empty() { "" } else { "?" };
-    let here: String = byte_serialize(format!("{page}{sign}{query}").as_bytes()).collect();
+    byte_serialize(format!("{page}{sign}{query}").as_bytes()).collect()
+}
+
+fn foot(preferences: Preferences, page: &str, query: &str) -> Markup {
+    let here = encoded(page, query);
     let to = |choice: &str| format!("{}look?{choice}&to={here}", root(page));
     html! {
         footer {
@@ -155,7 +157,7 @@ fn foot(preferences: Preferences, page: &str, query: &str) -> Markup {
             span {
                 @for language in Language::ALL {
                     @if language == preferences.language { b { (language.name()) } } @else {
-                        a href=(to(&format!("language={}", language.word()))) lang=(language.word()) { (language.name()) }
+                        a href=(to(&format!("language={}", language.word()))) lang=(language.word()) data-command=(preferences.label(L::DisplayLanguage)) { (language.name()) }
                     }
                     " "
                 }
@@ -163,7 +165,7 @@ fn foot(preferences: Preferences, page: &str, query: &str) -> Markup {
             span {
                 @for (word, label) in [("light", L::Light), ("dark", L::Dark), ("system", L::AsTheSystem)] {
                     @if preferences.colours.unwrap_or("system") == word { b { (preferences.label(label)) } } @else {
-                        a href=(to(&format!("colours={word}"))) { (preferences.label(label)) }
+                        a href=(to(&format!("colours={word}"))) data-command=(preferences.label(L::Theme)) { (preferences.label(label)) }
                     }
                     " "
                 }

@@ -1,4 +1,5 @@
 //! Live updates: sends a page as a server-sent event whenever it changes, until the reader leaves or the process drains.
+//! Otherwise it sends `unchanged`, so that both sides notice a broken connection.
 
 use std::convert::Infallible;
 use std::time::{Duration, Instant};
@@ -17,8 +18,6 @@ use super::{Api, pages, rendered};
 pub(super) const EVENT_STREAM: &str = "text/event-stream";
 /// The interval between renderings.
 const EVERY: Duration = Duration::from_secs(2);
-/// The interval between keep-alive messages, which detect closed connections.
-const SIGN_OF_LIFE: Duration = Duration::from_secs(15);
 
 struct Reader {
     api: web::Data<Api>,
@@ -26,7 +25,6 @@ struct Reader {
     page: String,
     next_look: Instant,
     last: String,
-    sent_at: Instant,
     _place: Place,
 }
 
@@ -40,7 +38,7 @@ pub(super) async fn follow(api: web::Data<Api>, request: HttpRequest, page: Stri
         return HttpResponse::ServiceUnavailable().insert_header((RETRY_AFTER, "15")).finish();
     };
     let now = Instant::now();
-    let reader = Reader { api, request, page, next_look: now, last: String::new(), sent_at: now, _place: place };
+    let reader = Reader { api, request, page, next_look: now, last: String::new(), _place: place };
     let events = stream::unfold(Some(reader), |reader| async move {
         let (event, reader) = reader?.next().await?;
         Some((Ok::<_, Infallible>(web::Bytes::from(event)), reader))
@@ -55,28 +53,25 @@ pub(super) async fn follow(api: web::Data<Api>, request: HttpRequest, page: Stri
 impl Reader {
     /// The next event and the state for the one after it, which is absent after a sign-out. `None` when the process drains.
     async fn next(mut self) -> Option<(String, Option<Reader>)> {
-        loop {
-            let registry = self.api.registry.clone();
-            tokio::select! {
-                () = registry.drain_begins() => return None,
-                () = tokio::time::sleep_until(self.next_look.into()) => {}
-            }
-            let body = match rendered(&self.api, &self.request, &self.page).await {
-                Ok((_, page)) => page.body.into_string(),
-                Err(ApiError::Unauthenticated) => return Some((event("signed-out", ""), None)),
-                Err(error) => pages::problem(&Preferences::of(&self.request), &self.page, &error).into_string(),
-            };
-            self.next_look = Instant::now() + EVERY;
-            if body != self.last {
-                let page = event("page", &body);
-                (self.last, self.sent_at) = (body, Instant::now());
-                return Some((page, Some(self)));
-            }
-            if self.sent_at.elapsed() > SIGN_OF_LIFE {
-                self.sent_at = Instant::now();
-                return Some((":\n\n".to_owned(), Some(self)));
-            }
+        let registry = self.api.registry.clone();
+        tokio::select! {
+            () = registry.drain_begins() => return None,
+            () = tokio::time::sleep_until(self.next_look.into()) => {}
         }
+        let (name, body) = match rendered(&self.api, &self.request, &self.page).await {
+            Ok((_, page)) if page.body.0 == self.last => ("unchanged", None),
+            Ok((_, page)) => {
+                self.last.clone_from(&page.body.0);
+                ("page", Some(page.body))
+            }
+            Err(ApiError::Unauthenticated) => return Some((event("signed-out", ""), None)),
+            Err(error) => {
+                self.last.clear();
+                ("page", Some(pages::problem(&Preferences::of(&self.request), &self.page, &error)))
+            }
+        };
+        self.next_look = Instant::now() + EVERY;
+        Some((event(name, &body.unwrap_or_default().0), Some(self)))
     }
 }
 

@@ -9,6 +9,8 @@ mod context;
 mod labels;
 mod layout;
 mod live;
+mod messages;
+mod navigation;
 mod pages;
 mod panels;
 mod parts;
@@ -18,6 +20,7 @@ mod session;
 mod storage_problems;
 mod store_problems;
 mod translations;
+mod zone;
 
 use actix_web::http::header::{ACCEPT, CONTENT_TYPE, LOCATION};
 use actix_web::middleware::from_fn;
@@ -54,6 +57,7 @@ fn pages_and_actions() -> Scope<
         .route("/sign-in", web::post().to(session::sign_in))
         .route("/sign-out", web::post().to(session::sign_out))
         .route("/look", web::get().to(preferences::choose))
+        .route("/translate", web::post().to(messages::translate))
         .service(actions)
         .service(page())
         .wrap(from_fn(session::as_bearer))
@@ -76,16 +80,17 @@ async fn show(api: web::Data<Api>, request: HttpRequest, page: web::Path<String>
     if session::lost_its_cookie_on_the_way(&request) {
         return html(HttpResponse::Ok(), layout::reload_page().into_string());
     }
-    let preferences = preferences::Preferences::of(&request);
     match rendered(&api, &request, &page).await {
         Ok((context, page)) => html(HttpResponse::Ok(), layout::document(&context, &page).into_string()),
         Err(ApiError::Unauthenticated) => session::sign_in_page(&request, &page, None),
-        Err(error) => {
-            let mut status = HttpResponse::build(error.status());
-            let document = layout::plain(&preferences, &page, &pages::problem(&preferences, &page, &error));
-            html(std::mem::replace(&mut status, HttpResponse::Ok()), document.into_string())
-        }
+        Err(error) => error_page(&request, &page, &error),
     }
+}
+
+fn error_page(request: &HttpRequest, page: &str, error: &ApiError) -> HttpResponse {
+    let preferences = preferences::Preferences::of(request);
+    let document = layout::plain(&preferences, page, &pages::problem(&preferences, page, error));
+    html(HttpResponse::build(error.status()), document.into_string())
 }
 
 /// Renders a page. All its queries share the timeout of one API call.

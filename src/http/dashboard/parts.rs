@@ -1,18 +1,19 @@
 //! Small components of pages: times, badges, buttons, empty tables and pagers.
 
-use chrono::{DateTime, SecondsFormat, TimeDelta, Utc};
+use chrono::{DateTime, SecondsFormat, TimeDelta, Timelike, Utc};
 use maud::{Markup, html};
 
 use super::context::PageContext;
-use super::labels::{Label as L, fill, state_label};
+use super::labels::{Label as L, fill};
 use super::preferences::Preferences;
+use crate::http::paging::time_of;
 
 /// A time with its zone, and how long ago that was or how far off it is.
 pub(super) fn time(context: &PageContext, at: DateTime<Utc>) -> Markup {
-    let is_today = at.date_naive() == context.now.date_naive();
-    let clock = at.format(if is_today { "%H:%M:%S UTC" } else { "%Y-%m-%d %H:%M UTC" });
+    let is_today = context.preferences.local(at).date_naive() == context.preferences.local(context.now).date_naive();
+    let clock = context.preferences.time_as(at, if is_today { "%H:%M:%S" } else { "%Y-%m-%d %H:%M" });
     html! {
-        time datetime=(at.to_rfc3339_opts(SecondsFormat::Millis, true)) {
+        time datetime=(at.to_rfc3339_opts(SecondsFormat::Millis, true)) title=(context.preferences.time(at)) {
             (clock) " " small { (relative(context.preferences, context.now, at)) }
         }
     }
@@ -70,7 +71,7 @@ pub(super) fn badge(context: &PageContext, word: &str) -> Markup {
         | "unknown" | "excluded" => "warn",
         _ => "",
     };
-    let text = state_label(word).map_or_else(|| word.replace('_', " "), |label| context.label(label).to_owned());
+    let text = context.preferences.word(word);
     html! { span.badge.(colour) { (text) } }
 }
 
@@ -81,7 +82,30 @@ pub(super) fn verdict(context: &PageContext, verdict: Option<&str>) -> Markup {
 
 /// A shortened id that links to the submission's page.
 pub(super) fn submission_link(context: &PageContext, id: uuid::Uuid) -> Markup {
-    html! { a.code href=(context.to(&format!("submissions/{id}"))) { (id) } }
+    let id = id.to_string();
+    // The start of an id is a time, so its end tells ids apart.
+    let end = id.rsplit('-').next().unwrap_or_default();
+    html! { span.nowrap { a.code href=(context.to(&format!("submissions/{id}"))) title=(id) { "…" (end) } (copy(context, &id)) } }
+}
+
+/// Text of users, which is never translated and cannot change the direction of the text around it.
+pub(super) fn verbatim(text: &str) -> Markup {
+    html! { bdi translate="no" { (text) } }
+}
+
+/// A button that copies a value to the clipboard.
+pub(super) fn copy(context: &PageContext, value: &str) -> Markup {
+    html! { button.copy type="button" data-copy=(value) title=(context.label(L::CopyText)) aria-label=(context.named(L::CopyValue, value)) {} }
+}
+
+/// An id with its copy button.
+pub(super) fn copyable(context: &PageContext, value: &str) -> Markup {
+    html! { span.copyable { code { (value) } (copy(context, value)) } }
+}
+
+/// Keeps the selected tenant when a filter form is sent.
+pub(super) fn tenant_field(context: &PageContext) -> Markup {
+    html! { @if !context.given("tenant").is_empty() { input type="hidden" name="tenant" value=(context.given("tenant")); } }
 }
 
 /// A button that calls the API. Only operators see it.
@@ -155,10 +179,25 @@ pub(super) fn condition(context: &PageContext, name: &str, label: L) -> Markup {
     html! { label { span { (context.label(label)) } input name=(name) value=(context.given(name)) maxlength="128" autocomplete="off"; } }
 }
 
-/// A time field of a filter form, in UTC.
+/// A time field of a filter form, in the reader's zone.
 pub(super) fn time_input(context: &PageContext, name: &str, label: L) -> Markup {
-    let given = context.given(name).trim_end_matches('Z');
-    html! { label { span { (context.label(label)) } input type="datetime-local" name=(name) value=(given); } }
+    let given = time_of(context.given(name)).map(|at| context.preferences.local(at));
+    let has_seconds = given.is_some_and(|at| at.second() != 0);
+    let value = given.map(|at| at.format(if has_seconds { "%Y-%m-%dT%H:%M:%S" } else { "%Y-%m-%dT%H:%M" }).to_string());
+    html! {
+        label.time { (with_zone(context, label)) input type="datetime-local" name=(name) value=[value] step=[has_seconds.then_some(1)]; }
+        // Once for each range.
+        @if name != "to" { input type="hidden" name="zone" value=(context.preferences.zone.name()); }
+    }
+}
+
+/// A time field of an action, in the reader's zone. The script converts it.
+pub(super) fn time_field(context: &PageContext, name: &str, label: L) -> Markup {
+    html! { label.time { (with_zone(context, label)) input type="datetime-local" name=(name) data-kind="time" max="9998-12-31T23:59"; } }
+}
+
+fn with_zone(context: &PageContext, label: L) -> Markup {
+    html! { span { (context.label(label)) " (" (verbatim(context.preferences.zone.name())) ")" } }
 }
 
 /// A drop-down filter whose default is "any".
@@ -169,14 +208,15 @@ pub(super) fn choice(context: &PageContext, name: &str, label: L, words: &[&str]
 /// A drop-down list whose default is its first option.
 pub(super) fn one_of(context: &PageContext, name: &str, label: L, words: &[&str]) -> Markup {
     let given = context.given(name);
+    let has_names = matches!(name, "lane" | "destination" | "language");
     html! {
         label {
             span { (context.label(label)) }
-            select name=(name) {
+            select name=(name) translate=[has_names.then_some("no")] {
                 @for word in words {
                     option value=(word) selected[!word.is_empty() && *word == given] {
                         @if word.is_empty() { (context.label(L::Any)) } @else {
-                            @if let Some(label) = state_label(word) { (context.label(label)) } @else { (word.replace('_', " ")) }
+                            @if has_names { (word) } @else { (context.preferences.word(word)) }
                         }
                     }
                 }
@@ -188,9 +228,8 @@ pub(super) fn one_of(context: &PageContext, name: &str, label: L, words: &[&str]
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::http::dashboard::labels::Language;
 
-    const LOOK: Preferences = Preferences { language: Language::English, colours: None };
+    const LOOK: Preferences = Preferences::DEFAULT;
 
     #[test]
     fn times_are_shown_in_their_largest_unit() {

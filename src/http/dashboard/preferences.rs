@@ -1,13 +1,16 @@
-//! Language and colour scheme, stored in cookies that hold nothing else.
+//! Language, colour scheme and time zone, stored in cookies that hold nothing else.
 
 use actix_web::http::header::{ACCEPT_LANGUAGE, COOKIE, LOCATION, SET_COOKIE};
 use actix_web::{HttpRequest, HttpResponse};
+use chrono_tz::Tz;
 
-use super::super::query::Query;
+use super::super::error::ApiError;
+use super::super::query::{Query, problem};
 use super::labels::{Label, Language};
 
 const LANGUAGE: &str = "judge-relay-language";
 const COLOURS: &str = "judge-relay-colours";
+const ZONE: &str = "judge-relay-zone";
 
 /// The display preferences of a browser.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -16,9 +19,14 @@ pub(super) struct Preferences {
     pub(super) language: Language,
     /// `dark` or `light`; `None` follows the system.
     pub(super) colours: Option<&'static str>,
+    /// The zone in which times are shown and entered.
+    pub(super) zone: Tz,
 }
 
 impl Preferences {
+    /// For the API and the command line.
+    pub(super) const DEFAULT: Preferences = Preferences { language: Language::English, colours: None, zone: Tz::UTC };
+
     /// Reads the cookies, falling back to the browser's preferences.
     pub(super) fn of(request: &HttpRequest) -> Preferences {
         let chosen = cookie(request, LANGUAGE).and_then(|word| Language::of(&word));
@@ -27,7 +35,8 @@ impl Preferences {
             Language::of(accepted.get(..2)?)
         };
         let colours = cookie(request, COLOURS).and_then(|word| colours_of(&word));
-        Preferences { language: chosen.or_else(preferred).unwrap_or(Language::English), colours }
+        let zone = cookie(request, ZONE).and_then(|name| name.parse().ok()).unwrap_or(Tz::UTC);
+        Preferences { language: chosen.or_else(preferred).unwrap_or(Language::English), colours, zone }
     }
 
     /// A label in the language.
@@ -38,6 +47,11 @@ impl Preferences {
 
 fn colours_of(word: &str) -> Option<&'static str> {
     ["dark", "light"].into_iter().find(|colours| *colours == word)
+}
+
+/// Parses the parameter `zone`.
+pub(super) fn zone_of(name: &str) -> Result<Tz, ApiError> {
+    name.parse().map_err(|_| ApiError::Invalid(vec![problem("zone", "must be a time zone, such as Asia/Shanghai or UTC")]))
 }
 
 /// The value of a cookie.
@@ -61,6 +75,11 @@ pub(super) async fn choose(request: HttpRequest) -> HttpResponse {
     }
     if let Some(word) = asked("colours") {
         keep(COLOURS, colours_of(word).unwrap_or("system"));
+    }
+    match asked("zone").map(zone_of) {
+        Some(Ok(zone)) => keep(ZONE, zone.name()),
+        Some(Err(error)) => return super::error_page(&request, "", &error),
+        None => {}
     }
     response.insert_header((LOCATION, return_path(asked("to").unwrap_or_default()))).finish()
 }

@@ -9,7 +9,7 @@ use serde::Serialize;
 use utoipa::ToSchema;
 
 use super::context::PageContext;
-use super::labels::{Label as L, Language, fill};
+use super::labels::{Label as L, fill};
 use super::panels::Panel;
 use super::parts::{number, span};
 use super::preferences::Preferences;
@@ -106,7 +106,7 @@ impl Facts {
 
     /// Everything that is wrong, in English.
     pub fn problems(&self) -> Vec<Problem> {
-        self.problems_for(Preferences { language: Language::English, colours: None })
+        self.problems_for(Preferences::DEFAULT)
     }
 
     /// Everything that is wrong.

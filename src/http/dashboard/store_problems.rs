@@ -6,7 +6,7 @@ use std::time::Duration;
 use chrono::{DateTime, SecondsFormat, Utc};
 
 use super::super::{Api, Caller};
-use super::labels::{Label as L, Language, fill};
+use super::labels::{Label as L, fill};
 use super::preferences::Preferences;
 use super::problems::Problem;
 use crate::health::{Cause, Report, Trouble};
@@ -84,7 +84,7 @@ impl StoreFacts {
 
     /// The problems in English.
     pub fn problems(&self) -> Vec<Problem> {
-        self.problems_for(Preferences { language: Language::English, colours: None })
+        self.problems_for(Preferences::DEFAULT)
     }
 
     /// One problem for each cause, with the hosts that report it, and one for each open loss.

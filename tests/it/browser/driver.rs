@@ -1,6 +1,7 @@
 //! A headless Chromium, driven by chromedriver over W3C WebDriver: the handful of its requests that the tests need. A client crate for it
 //! would bring thirty others.
 
+use std::cell::Cell;
 use std::io::{BufRead, BufReader};
 use std::process::{Child, Command, Stdio};
 use std::time::{Duration, Instant};
@@ -20,6 +21,7 @@ pub struct Browser {
     driver: Child,
     client: awc::Client,
     session: String,
+    clicks: Cell<u32>,
 }
 
 impl Drop for Browser {
@@ -56,7 +58,7 @@ impl Browser {
         let (driver, port) = (0..STARTS_MAX).find_map(|_| start()).expect("chromedriver says where it listens");
         let connector = awc::Connector::new().timeout(PATIENCE);
         let client = awc::Client::builder().connector(connector).timeout(PATIENCE).finish();
-        let mut browser = Browser { driver, client, session: format!("http://127.0.0.1:{port}/session") };
+        let mut browser = Browser { driver, client, clicks: Cell::new(0), session: format!("http://127.0.0.1:{port}/session") };
         // As root Chromium runs without its sandbox only; containers have little shared memory.
         let arguments =
             ["--headless=new", "--no-sandbox", "--disable-dev-shm-usage", "--disable-gpu", "--remote-debugging-pipe"];
@@ -105,17 +107,24 @@ impl Browser {
 
     /// Clicks what a selector finds, as a user would: it must be there and not be covered.
     pub async fn press(&self, selector: &str) {
+        self.clicks.update(|clicks| clicks + 1);
         let element = self.until(&format!("document.querySelector({})", json!(selector))).await;
         self.ask(&format!("/element/{}/click", element[ELEMENT].as_str().unwrap()), &json!({})).await;
     }
 
     /// Types into a field.
     pub async fn write(&self, selector: &str, text: &str) {
+        self.clicks.update(|clicks| clicks + 1);
         let element = self.until(&format!("document.querySelector({})", json!(selector))).await;
         self.ask(&format!("/element/{}/value", element[ELEMENT].as_str().unwrap()), &json!({ "text": text })).await;
     }
 
-    async fn devtools(&self, command: &str, parameters: Value) -> Value {
+    /// The clicks since the last call. Typing counts as one click into its field.
+    pub fn clicks(&self) -> u32 {
+        self.clicks.take()
+    }
+
+    pub async fn devtools(&self, command: &str, parameters: Value) -> Value {
         self.ask("/goog/cdp/execute", &json!({ "cmd": command, "params": parameters })).await
     }
 

@@ -1,6 +1,6 @@
 //! The dashboard as people use it: a real browser, the whole service, real stores. What it answers to whom is in `http/dashboard`.
 //!
-//! Pictures of every page are left in `target/tmp/dashboard`, for manual review.
+//! Pictures of every page are left in `target/dashboard`, for manual review.
 
 mod driver;
 mod polling;
@@ -52,6 +52,10 @@ impl Dashboard {
         self.browser.until("document.querySelector('h1')?.innerText === 'Lanes'").await;
     }
 
+    async fn keep_picture(&self, name: &str) {
+        std::fs::write(pictures().join(format!("{name}.png")), self.browser.picture().await).unwrap();
+    }
+
     async fn go(&self, page: &str) {
         self.browser.go(&format!("{}/dashboard/{page}", self.dashboard_url)).await;
     }
@@ -90,6 +94,11 @@ impl Dashboard {
         }
         ids
     }
+}
+
+fn on_dashboard(test: impl AsyncFnOnce(&Dashboard)) {
+    let stack = stack();
+    actix::System::new().block_on(async { test(&Dashboard::open(stack, ADMIN_TOKEN).await).await });
 }
 
 fn stack() -> Stack {
@@ -289,8 +298,10 @@ fn behind_a_proxy_that_adds_a_prefix_everything_leads_on_and_is_live() {
         let dashboard_url = proxy::before(stack.base_url());
         let dashboard = Dashboard::open_at(dashboard_url, stack, ADMIN_TOKEN).await;
         let browser = &dashboard.browser;
+        browser.clicks();
         browser.press("tr[data-key=default] button").await;
         browser.press("dialog button[value=yes]").await;
+        assert_eq!(browser.clicks(), 2);
         browser.until("document.querySelector('tr[data-key=default]').innerText.includes('Paused')").await;
         browser.press("nav a").await;
         browser.until("location.pathname === '/judge/dashboard/'").await;
@@ -317,7 +328,7 @@ const QUARANTINED: &str = "
     from submission limit 1 returning event_id::text";
 
 fn pictures() -> PathBuf {
-    let folder = Path::new(env!("CARGO_TARGET_TMPDIR")).join("dashboard");
+    let folder = Path::new(env!("CARGO_TARGET_TMPDIR")).with_file_name("dashboard");
     std::fs::create_dir_all(&folder).unwrap();
     folder
 }
@@ -385,6 +396,7 @@ fn every_page_can_be_read_at_both_widths_in_both_colours_and_a_viewer_has_no_but
         }
         assert!(problems.is_empty(), "{}", problems.join("\n"));
 
+        browser.size(1280, 900).await;
         let token = json!({ "name": "a viewer", "tenant": "default", "role": "viewer" });
         let made = dashboard.call("/v1/admin/tokens", &token).await;
         browser.press("form[action$=sign-out] button").await;
@@ -393,7 +405,7 @@ fn every_page_can_be_read_at_both_widths_in_both_colours_and_a_viewer_has_no_but
         for (name, page) in &pages {
             dashboard.go(page).await;
             let buttons =
-                browser.run("return [...document.querySelectorAll('main button')].map((one) => one.innerText)").await;
+                browser.run("return [...document.querySelectorAll('main button:not(.copy)')].map((one) => one.innerText)").await;
             let is_search = |button: &Value| button == "Search";
             assert!(buttons.as_array().unwrap().iter().all(is_search), "{name} has {buttons} for a viewer");
             browser.until("!document.body.innerText.includes('int main')").await;

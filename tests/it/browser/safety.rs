@@ -1,22 +1,12 @@
 //! Nothing moves under the pointer, a confirmation does what it says, and one slow query costs one panel.
 
-use judge_relay::embedded::stack::ADMIN_TOKEN;
 use serde_json::{Value, json};
 
-use super::{ACCEPTED, Dashboard, pictures, stack};
+use super::{ACCEPTED, Dashboard, on_dashboard};
 use crate::harness::database::{connect, until};
 use crate::journey::read_until;
 
-fn on_dashboard(test: impl AsyncFnOnce(&Dashboard)) {
-    let stack = stack();
-    actix::System::new().block_on(async { test(&Dashboard::open(stack, ADMIN_TOKEN).await).await });
-}
-
 impl Dashboard {
-    async fn keep_picture(&self, name: &str) {
-        std::fs::write(pictures().join(format!("{name}.png")), self.browser.picture().await).unwrap();
-    }
-
     /// Where the buttons of the lanes are, in three widths of the window.
     async fn button_positions(&self) -> Vec<Value> {
         let tops = "return [...document.querySelectorAll('#lanes button')].map((one) => one.getBoundingClientRect().top + scrollY)";

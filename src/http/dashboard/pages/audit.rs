@@ -8,7 +8,7 @@ use super::super::super::paging::next_cursor;
 use super::super::context::PageContext;
 use super::super::labels::Label as L;
 use super::super::layout::Page;
-use super::super::parts::{badge, condition, empty, pager, time};
+use super::super::parts::{badge, condition, empty, pager, tenant_field, time};
 use super::json;
 use crate::store::operator::audit::{self as store, RecordedAction};
 
@@ -24,7 +24,7 @@ pub(super) async fn page(context: &PageContext) -> Result<Page, ApiError> {
             (condition(context, "actor", L::Who))
             (condition(context, "action", L::What))
             (condition(context, "target", L::ToWhat))
-            @if !context.given("tenant").is_empty() { input type="hidden" name="tenant" value=(context.given("tenant")); }
+            (tenant_field(context))
             button { (context.label(L::Search)) }
         }
         section.sheet.bare {

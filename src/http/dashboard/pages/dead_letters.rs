@@ -8,7 +8,7 @@ use super::super::super::paging::next_cursor;
 use super::super::context::PageContext;
 use super::super::labels::Label as L;
 use super::super::layout::Page;
-use super::super::parts::{Button, badge, condition, empty, maybe_time, number, pager, submission_link, time};
+use super::super::parts::{Button, badge, condition, empty, maybe_time, number, pager, submission_link, tenant_field, time};
 use super::json;
 use crate::http::admin::dead_letter_reads::Payload;
 use crate::store::dead_letters::{self, DeadLetter, Group};
@@ -28,7 +28,7 @@ pub(super) async fn page(context: &PageContext) -> Result<Page, ApiError> {
             (condition(context, "cause_class", L::Cause))
             (condition(context, "boundary", L::Actor))
             (condition(context, "problem_id", L::Problem))
-            @if !context.given("tenant").is_empty() { input type="hidden" name="tenant" value=(context.given("tenant")); }
+            (tenant_field(context))
             button { (context.label(L::Search)) }
         }
         @if rows.is_empty() { section.sheet.bare { (empty(context, L::NoDeadLetters)) (pager(context, None)) } } @else {

@@ -13,6 +13,7 @@ mod quarantine;
 mod rejudges;
 mod relay;
 mod replays;
+mod settings;
 mod sign_in;
 mod submission;
 mod submissions;
@@ -50,6 +51,7 @@ pub(super) async fn page(context: &PageContext) -> Result<Page, ApiError> {
         ["relay", "outbox"] => outbox::page(context).await,
         ["relay", "outbox", id] => outbox::row(context, id).await,
         ["audit"] => audit::page(context).await,
+        ["settings"] => Ok(settings::page(context)),
         ["tokens"] => tokens::page(context).await,
         ["webhooks"] => webhooks::page(context).await,
         ["webhooks", name] => webhooks::endpoint(context, name).await,

@@ -9,7 +9,7 @@ use super::super::super::query::Query;
 use super::super::context::PageContext;
 use super::super::labels::Label as L;
 use super::super::layout::Page;
-use super::super::parts::{badge, choice, empty, maybe_time, one_of, pager, submission_link, time};
+use super::super::parts::{badge, choice, empty, maybe_time, one_of, pager, submission_link, tenant_field, time};
 use super::json;
 use crate::store::outbox_reads::{OutboxRow, WAITING};
 
@@ -31,7 +31,7 @@ pub(super) async fn page(context: &PageContext) -> Result<Page, ApiError> {
         form.sheet.bar method="get" role="search" {
             (one_of(context, "destination", L::Destination, &destinations))
             (choice(context, "state", L::State, &WAITING))
-            @if !context.given("tenant").is_empty() { input type="hidden" name="tenant" value=(context.given("tenant")); }
+            (tenant_field(context))
             button { (context.label(L::Search)) }
         }
         section.sheet.bare {

@@ -8,7 +8,7 @@ use super::super::super::paging::next_cursor;
 use super::super::context::PageContext;
 use super::super::labels::{Label as L, fill};
 use super::super::layout::Page;
-use super::super::parts::{Button, condition, empty, number, pager, submission_link, time};
+use super::super::parts::{Button, condition, empty, number, pager, submission_link, tenant_field, time};
 use super::json;
 use crate::store::quarantine::{self as store, Quarantined};
 
@@ -22,7 +22,7 @@ pub(super) async fn page(context: &PageContext) -> Result<Page, ApiError> {
         div.lead { div { h1 { (context.label(L::Quarantine)) } p.quiet { (context.label(L::QuarantineHelp)) } } }
         form.sheet.bar method="get" role="search" {
             (condition(context, "problem_id", L::Problem))
-            @if !context.given("tenant").is_empty() { input type="hidden" name="tenant" value=(context.given("tenant")); }
+            (tenant_field(context))
             button { (context.label(L::Search)) }
         }
         section.sheet.bare {

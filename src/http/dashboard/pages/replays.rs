@@ -8,7 +8,7 @@ use super::super::super::paging::{next_cursor, place_of};
 use super::super::context::PageContext;
 use super::super::labels::Label as L;
 use super::super::layout::Page;
-use super::super::parts::{Button, badge, empty, maybe_time, number, pager, time};
+use super::super::parts::{Button, badge, copyable, empty, maybe_time, number, pager, time, time_field, verbatim};
 use crate::store::event_replays::{self as store, Replay};
 
 /// Renders the page.
@@ -28,18 +28,18 @@ pub(super) async fn page(context: &PageContext) -> Result<Page, ApiError> {
 }
 
 fn new_replay(context: &PageContext) -> Markup {
-    let field = |kind, name, label, as_json: Option<&str>| {
-        html! { label { span { (context.label(label)) } input type=(kind) name=(name) data-kind=[as_json] maxlength="128"; } }
+    let field = |name, label| {
+        html! { label { span { (context.label(label)) } input name=(name) maxlength="128"; } }
     };
     html! {
         form.act.sheet.bar data-url=(context.api("admin/event-replays")) data-preview="events" data-ask=(context.label(L::ReplayAsks))
             data-confirm=(context.label(L::SendAgain)) data-then=(context.to("replays/")) {
-            (field("text", "selection.problem_id", L::Problem, None))
-            (field("text", "selection.aggregate_type", L::AggregateType, None))
-            (field("text", "selection.aggregate_id", L::AggregateId, None))
-            (field("datetime-local", "selection.from", L::PublishedFrom, Some("time")))
-            (field("datetime-local", "selection.to", L::PublishedBefore, Some("time")))
-            (field("text", "reason", L::Reason, None))
+            (field("selection.problem_id", L::Problem))
+            (field("selection.aggregate_type", L::AggregateType))
+            (field("selection.aggregate_id", L::AggregateId))
+            (time_field(context, "selection.from", L::PublishedFrom))
+            (time_field(context, "selection.to", L::PublishedBefore))
+            (field("reason", L::Reason))
             button { (context.label(L::Preview)) }
         }
     }
@@ -58,7 +58,7 @@ fn table(context: &PageContext, replays: &[Replay]) -> Markup {
                     td { (badge(context, &replay.state)) }
                     td.number { (number(replay.submissions)) }
                     td.number { (number(replay.events)) }
-                    td { (replay.created_by) }
+                    td { (verbatim(&replay.created_by)) }
                     td { (time(context, replay.created_at)) }
                 }
             } }
@@ -89,9 +89,10 @@ pub(super) async fn replay(context: &PageContext, id: &str) -> Result<Page, ApiE
         section.sheet.stack {
             progress max=(replay.submissions.max(1)) value=(over) aria-label=(context.label(L::Progress)) {}
             dl.facts {
+                div { dt { (context.message("ID")) } dd { (copyable(context, &replay.id.to_string())) } }
                 div { dt { (context.label(L::Aggregates)) } dd { (number(over)) " / " (number(replay.submissions)) } }
                 div { dt { (context.label(L::EventsSent)) } dd { (number(replay.events)) } }
-                div { dt { (context.label(L::MadeBy)) } dd { (replay.created_by) } }
+                div { dt { (context.label(L::MadeBy)) } dd { (verbatim(&replay.created_by)) } }
                 div { dt { (context.label(L::Begun)) } dd { (time(context, replay.created_at)) } }
                 div { dt { (context.label(L::Finished)) } dd { (maybe_time(context, replay.finished_at)) } }
             }

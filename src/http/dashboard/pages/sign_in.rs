@@ -19,7 +19,7 @@ pub(in super::super) fn sign_in(preferences: &Preferences, page: &str, to: &str,
                 input type="password" name="token" required autofocus autocomplete="current-password"
                     aria-describedby=[problem.map(|_| "problem")];
             }
-            @if let Some(problem) = problem { p.badge.bad #problem role="alert" { (preferences.label(problem)) } }
+            @if let Some(problem) = problem { p.alarm #problem role="alert" { (preferences.label(problem)) } }
             button { (preferences.label(L::SignIn)) }
         }
     }
@@ -34,10 +34,10 @@ pub(in super::super) fn problem(preferences: &Preferences, page: &str, error: &A
     };
     html! {
         section.sheet role="alert" data-status=(details.status) {
-            h1 { (details.title) }
-            p { @if let Some(advice) = advice { (preferences.label(advice)) } @else { (details.detail) } }
+            h1 { (preferences.message(&details.title)) }
+            p { @if let Some(advice) = advice { (preferences.label(advice)) } @else { (preferences.message(&details.detail)) } }
             @if !details.problems.is_empty() {
-                ul { @for problem in &details.problems { li { span.code { (problem.path) } " " (problem.rule) } } }
+                ul { @for problem in &details.problems { li { span.code { (problem.path) } " " (preferences.message(&problem.rule)) } } }
             }
             p { a href="" { (preferences.label(L::TryAgain)) } " · " a href=(root(page)) { (preferences.label(L::Overview)) } }
         }

@@ -8,7 +8,7 @@ use super::super::super::error::ApiError;
 use super::super::context::PageContext;
 use super::super::labels::Label as L;
 use super::super::layout::Page;
-use super::super::parts::{empty, maybe_time, time};
+use super::super::parts::{empty, maybe_time, time, time_field, verbatim};
 use crate::store::tokens::{self as store, TokenReport};
 
 /// Renders the page.
@@ -20,7 +20,7 @@ pub(super) async fn page(context: &PageContext) -> Result<Page, ApiError> {
         form.act.sheet.bar data-url=(context.api("admin/tokens")) data-reveal="token" {
             label { span { (context.label(L::Name)) } input name="name" required maxlength="128" autocomplete="off"; }
             label { span { (context.label(L::Role)) } select name="role" { @for role in Role::ALL { option value=(role.as_str()) { (role.as_str()) } } } }
-            label { span { (context.label(L::Expires)) } input type="datetime-local" name="expires_at" data-kind="time"; }
+            (time_field(context, "expires_at", L::Expires))
             input type="hidden" name="tenant" value=(context.caller.tenant);
             button { (context.label(L::NewToken)) }
         }
@@ -39,7 +39,7 @@ fn table(context: &PageContext, tokens: &[TokenReport]) -> Markup {
             } }
             tbody { @for token in tokens {
                 tr data-key={ (token.name) " " (token.created_at) } {
-                    td { (token.name) @if token.is_replaced { " " span.badge.warn { (context.label(L::Replaced)) } } }
+                    td { (verbatim(&token.name)) @if token.is_replaced { " " span.badge.warn { (context.label(L::Replaced)) } } }
                     td { (token.role) @if token.shared_controls { " " span.badge { (context.label(L::SharedControls)) } } }
                     td { (time(context, token.created_at)) }
                     td { (maybe_time(context, token.last_used_at)) }

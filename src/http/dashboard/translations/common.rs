@@ -1,29 +1,4 @@
-//! The table of labels: name, English, Chinese. Short sentences; the terms of the manual.
-
-use super::labels::Language;
-
-macro_rules! labels {
-    ($($name:ident $english:literal $chinese:literal)+) => {
-        /// A text of the pages.
-        #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-        pub(super) enum Label {
-            $($name,)+
-        }
-
-        impl Label {
-            /// All labels.
-            #[cfg(test)]
-            pub(super) const ALL: &[Label] = &[$(Label::$name),+];
-
-            /// The text in a language.
-            pub(super) const fn text(self, language: Language) -> &'static str {
-                match (self, language) {
-                    $((Label::$name, Language::English) => $english, (Label::$name, Language::Chinese) => $chinese,)+
-                }
-            }
-        }
-    };
-}
+//! Labels that many pages share, and those of the smaller pages.
 
 labels! {
     // Around every page.
@@ -53,7 +28,7 @@ labels! {
     OriginIsForeign "The form came from another host. Behind a proxy, forward the Host header or set JUDGE_RELAY_DASHBOARD_HOSTS." "表单来自其他主机。如果使用了代理，请转发 Host 请求头，或设置 JUDGE_RELAY_DASHBOARD_HOSTS。"
     SharedControls "Controls lanes and actors" "可控制通道和执行者"
     NeedsSharedControls "These controls affect all tenants, so your token needs a right for them: judge-relay tokens set NAME --shared-controls" "这些操作会影响所有租户，令牌需要单独授权：judge-relay tokens set NAME --shared-controls"
-    Expires "Expires (UTC)" "过期时间（UTC）"
+    Expires "Expires" "过期时间"
     Expired "Expired" "已过期"
     SearchStopped "The search stopped at its limit. Continue with the older submissions, or enter more digits." "搜索已达到上限。请继续查找更早的提交，或输入更多位编号。"
     TokenIsAClients "This token is for the judge's back end. Use one of the role viewer, operator or admin." "这个令牌供评测后端使用。请使用 viewer、operator 或 admin 角色的令牌。"
@@ -364,8 +339,8 @@ labels! {
     // Rejudges and replays.
     RejudgesHelp "Rejudge many submissions with one command. Their current verdicts stay until the new ones arrive." "用一条命令重判多个提交。在新结果出现之前，现有结果保持不变。"
     NewRejudge "New batch" "新建批次"
-    SubmittedFrom "Submitted from (UTC)" "提交时间起（UTC）"
-    SubmittedBefore "Submitted before (UTC)" "提交时间止（UTC）"
+    SubmittedFrom "Submitted from" "提交时间起"
+    SubmittedBefore "Submitted before" "提交时间止"
     PatchRequest "Rejudge with changes" "修改后重判"
     PatchHelp "JSON with data, dynamicFiles, test or limits; the programs stay." "JSON，可含 data、dynamicFiles、test 或 limits；程序不变。"
     NoRejudges "No batch yet." "还没有批次。"
@@ -402,8 +377,8 @@ labels! {
     FirstPage "First" "第一页"
     ReplaysHelp "Published events sent to your consumers again, with their original ids." "将已发布的事件以原有编号再次发送给消费者。"
     NoReplays "No replay yet." "还没有重放。"
-    PublishedFrom "Published from (UTC)" "发布时间起（UTC）"
-    PublishedBefore "Published before (UTC)" "发布时间止（UTC）"
+    PublishedFrom "Published from" "发布时间起"
+    PublishedBefore "Published before" "发布时间止"
     SendAgain "Replay 1 event|Replay {} events" "重放 {} 个事件"
     EventsSent "Events" "事件数"
     ReplayAsks "They are sent again in their order, with later events of the same submissions or aggregates." "它们将按顺序再次发送，并包含同一提交或聚合的后续事件。"
@@ -476,7 +451,7 @@ labels! {
     KeepIt "Keep it|Keep them" "保留"
     StillQueued "Still queued with the old tests: {}." "仍按旧测试数据排队的提交：{}。"
     IncludeQueued "Rejudge these, too" "一并重判这些提交"
-    PageIsOutdated "This page has not been updated since {} UTC." "此页面自 {} UTC 起未更新。"
+    PageIsOutdated "This page has not been updated since {}." "此页面自 {} 起未更新。"
     Close "Close" "关闭"
     Matching "{} match." "匹配 {} 项。"
     About "about {}" "约 {}"
@@ -515,7 +490,7 @@ labels! {
     Process "Process" "进程"
     Version "Version" "版本"
     Troubled "Unhealthy actors" "异常执行者"
-    Audit "Audit" "审计"
+    Audit "Audit log" "审计"
     AuditHelp "Operator actions, including refused ones." "人工操作记录，包括未能执行的操作。"
     NoAudit "No operator action matches." "没有匹配的人工操作。"
     Who "Who" "操作者"

@@ -1,0 +1,125 @@
+// Runs the forms of class `act`: a dry run, a confirmation, and then the action.
+
+/** @type {WeakMap<HTMLFormElement, string>} Reasons typed into confirmations, kept until the action succeeds. */
+const typedReasons = new WeakMap();
+/** @type {WeakSet<HTMLFormElement>} A live update may enable a button again, so its state is not enough. */
+const busyForms = new WeakSet();
+
+/**
+ * Names the action, its object and its effect. Adds to `body` what is chosen in the dialog.
+ * @param {HTMLFormElement} form
+ * @param {HTMLButtonElement} button
+ * @param {RequestBody} body
+ * @returns {Promise<string | null>} The action, if it is confirmed.
+ */
+async function confirmAction(form, button, body) {
+  // A box that changes what the command means has a sentence of its own.
+  const effect = make("p", {}, (all(form, "input", "[data-ask]:checked")[0] ?? form).dataset.ask ?? "");
+  const reason = make("input", { name: "reason", maxlength: "128", value: typedReasons.get(form) ?? "" });
+  /** @type {(Node | string)[]} */
+  const content = [effect, valuesOf(form)];
+  if (button.matches(".with-reason")) content.push(make("label", {}, make("span", {}, words.reason), reason));
+  let action = form.dataset.confirm ?? "";
+  /** @type {string | number} */
+  let number = 1;
+  if (form.dataset.changes !== undefined) {
+    effect.prepend(make("b", {}, fill(words.changes, Number(form.dataset.changes) - leftOut().size)), " ");
+  }
+  if (form.dataset.preview !== undefined) {
+    const response = await callApi(form, { ...body, dry_run: "true" });
+    number = counted({ ...response, count: response[form.dataset.preview] ?? 0 });
+    action = fill(action, number);
+    effect.prepend(make("b", {}, fill(words.matching, number)), " ");
+    content.push(...previewOf(response, body));
+    document.dispatchEvent(new CustomEvent("previewed", { detail: { form, response, content } }));
+  }
+  const isDestructive = button.matches(".danger");
+  const yes = number ? make("button", { value: "yes", class: isDestructive ? "danger" : "" }, action) : "";
+  const no = isDestructive && yes ? fill(words.keep, number) : words.back;
+  const answer = await ask(fill(words.question, action), content, no, yes);
+  typedReasons.set(form, reason.value);
+  if (answer === "again") return confirmAction(form, button, body);
+  const reasonText = textOf(reason);
+  if (reasonText) body.reason = reasonText;
+  return answer === "yes" ? action : null;
+}
+
+/**
+ * Repeats a bulk command while its response has a remainder or a cursor. Returns the last response and all refusals.
+ * @param {HTMLFormElement} form
+ * @param {RequestBody} body
+ */
+async function execute(form, body) {
+  const refused = [];
+  for (;;) {
+    const done = await callApi(form, body);
+    // The `items` of a batch are its counts.
+    if (Array.isArray(done.items)) refused.push(...done.items.filter((item) => item.outcome === "refused"));
+    if (Array.isArray(done.refused)) refused.push(...done.refused);
+    if (done.next) body.after = JSON.stringify(done.next);
+    else if (!done.left || !(done.redriven ?? done.dismissed)) return { done, refused };
+    if (done.left) toast(fill(words.left, done.left));
+  }
+}
+
+/** @param {string} secret */
+function revealSecret(secret) {
+  const copy = make("button", { type: "button", "data-copy": secret }, words.copy);
+  return ask(words.once, [make("p", { class: "code secret" }, secret)], words.close, copy);
+}
+
+/**
+ * @param {HTMLFormElement} form
+ * @param {HTMLButtonElement} button
+ */
+async function act(form, button) {
+  const body = bodyOf(form);
+  if (form.dataset.withChosen !== undefined && !main.querySelector("[data-chosen]:checked")) return toast(words.choose);
+  const title = form.dataset.confirm ? await confirmAction(form, button, body) : button.textContent;
+  if (!title) return;
+  const { done, refused } = await execute(form, body);
+  typedReasons.delete(form);
+  if (form.dataset.reveal) await revealSecret(String(done[form.dataset.reveal]));
+  if (form.dataset.then) {
+    // The tenant follows the id, if another one was named.
+    const [place, query] = form.dataset.then.split("?");
+    return location.assign(`${place}${done.id}${query ? `?${query}` : ""}`);
+  }
+  if (refused.length) await ask(words.refused, [tableOf(refused)]);
+  else toast(`${title}: ${words.done}`);
+  await refresh();
+}
+
+/** @param {unknown} error */
+async function showFailure(error) {
+  if (isSignedOut) return askToSignIn();
+  /** @type {ApiObject} */
+  const { type, title, detail, problems } = error instanceof ApiError ? error.details : { title: String(error) };
+  if (type === "urn:judge-relay:not-from-our-pages") {
+    // Another tab may have signed in with a new token. Reloading, as the error advises, would lose typed text.
+    const before = document.body.dataset.form;
+    await refresh();
+    connect();
+    if (document.body.dataset.form !== before) return toast(words.signedIn);
+  }
+  const content = [title, detail].filter(Boolean).map((text) => make("p", {}, apiText(text)));
+  for (const { path, rule } of problems ?? []) content.push(make("p", {}, make("code", {}, path), " ", apiText(rule)));
+  await ask(words.failed, content);
+}
+
+document.addEventListener("submit", async (event) => {
+  const form = event.target;
+  if (!(form instanceof HTMLFormElement) || !form.matches(".act")) return;
+  event.preventDefault();
+  if (busyForms.has(form)) return;
+  const button = event.submitter instanceof HTMLButtonElement ? event.submitter : all(form, "button")[0];
+  busyForms.add(form);
+  // Unlike `disabled`, this lets the focus return to the button after a dialog.
+  button.ariaDisabled = "true";
+  try {
+    await act(form, button).catch(showFailure);
+  } finally {
+    busyForms.delete(form);
+    button.ariaDisabled = null;
+  }
+});

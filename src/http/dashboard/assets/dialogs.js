@@ -1,0 +1,49 @@
+// Modal dialogs.
+
+/**
+ * English text of the API, which `ask` translates.
+ * @param {string} text
+ */
+function apiText(text) {
+  return make("span", { "data-translate": "" }, text);
+}
+
+/** @param {HTMLElement} parent */
+async function translateTexts(parent) {
+  const spans = all(parent, "span", "[data-translate]");
+  if (!spans.length) return;
+  const body = new URLSearchParams([...new Set(spans.map((span) => span.textContent))].map((text) => ["text", text]));
+  // If this fails, the English is better than no dialog.
+  const response = fetch(`${root}translate`, { method: "POST", body, signal: AbortSignal.timeout(10_000) });
+  const texts = new Map(Object.entries(await response.then((answer) => answer.json()).catch(() => ({}))));
+  for (const span of spans) span.textContent = texts.get(span.textContent) ?? span.textContent;
+}
+
+/**
+ * @param {HTMLDialogElement} dialog
+ * @returns {Promise<string>} The value of the button that closed it.
+ */
+function showDialog(dialog) {
+  document.body.append(dialog);
+  dialog.showModal();
+  return new Promise((resolve) => {
+    dialog.addEventListener("close", () => {
+      dialog.remove();
+      resolve(dialog.returnValue);
+    });
+  });
+}
+
+/**
+ * Shows a message or a question. The button that does nothing has the focus.
+ * @param {string} title
+ * @param {(Node | string)[]} content
+ * @param {Node | string} confirm
+ */
+async function ask(title, content, decline = words.close, confirm = "") {
+  const no = make("button", { class: "plain", value: "", autofocus: "" }, decline);
+  const dialog = make("dialog", { "aria-label": title }, make("h2", {}, title), make("div", {}, ...content));
+  dialog.append(make("form", { method: "dialog", class: "bar" }, no, confirm));
+  await translateTexts(dialog);
+  return showDialog(dialog);
+}

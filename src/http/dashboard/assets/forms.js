@@ -1,0 +1,85 @@
+// Turns a form into a request to the API.
+
+/** @typedef {HTMLInputElement | HTMLSelectElement | HTMLTextAreaElement} Field */
+/** @typedef {{[name: string]: string | string[] | RequestBody}} RequestBody Its strings are JSON texts. */
+/** @typedef {Record<string, any>} ApiObject An object in a response of the API. */
+
+/**
+ * The value of a field as JSON text. It is never parsed, which would change a number of twenty digits.
+ * @param {Field} field
+ */
+function textOf(field) {
+  const value = field.value.trim();
+  if (value === "") return field.dataset.empty;
+  if (field.dataset.kind === "json") return value;
+  if (field.dataset.kind === "list") return JSON.stringify(value.split(/\s*[,，]\s*/).filter(Boolean));
+  if (field.dataset.kind === "number" && /^-?\d+$/.test(value)) return value;
+  return JSON.stringify(field.dataset.kind === "time" ? localToUtc(value) : value);
+}
+
+/** @param {HTMLFormElement} form */
+function bodyOf(form) {
+  /** @type {RequestBody} */
+  const body = {};
+  const chosen = form.dataset.withChosen === undefined ? [] : all(main, "input", "[data-chosen]:checked");
+  for (const field of /** @type {Field[]} */ ([...form.elements, ...chosen])) {
+    if (!field.name || field.matches(":disabled, :is([type=checkbox], [type=radio]):not(:checked)")) continue;
+    const text = textOf(field);
+    if (text === undefined) continue;
+    const path = field.name.split(".");
+    const name = path.pop() ?? "";
+    let place = body;
+    for (const step of path) {
+      place[step] ??= {};
+      place = /** @type {RequestBody} */ (place[step]);
+    }
+    const earlier = place[name];
+    place[name] = field.dataset.kind === "item" ? [...(Array.isArray(earlier) ? earlier : []), text] : text;
+  }
+  // Includes rows on other pages of the differences.
+  if (form.dataset.changes !== undefined && leftOut().size)
+    body.except = [...leftOut()].map((id) => JSON.stringify(id));
+  return body;
+}
+
+/**
+ * @param {RequestBody[string]} part
+ * @returns {string}
+ */
+function serialize(part) {
+  if (typeof part === "string") return part;
+  if (Array.isArray(part)) return `[${part.join(",")}]`;
+  const fields = Object.entries(part).map(([name, value]) => `${JSON.stringify(name)}:${serialize(value)}`);
+  return `{${fields.join(",")}}`;
+}
+
+class ApiError extends Error {
+  /** @param {ApiObject} details The problem details of the response. */
+  constructor(details) {
+    super(details.title);
+    this.details = details;
+  }
+}
+
+/**
+ * @param {HTMLFormElement} form
+ * @param {RequestBody} body
+ * @returns {Promise<ApiObject>}
+ */
+async function callApi(form, body) {
+  const key = crypto.getRandomValues(new Uint32Array(4)).join("-");
+  const headers = new Headers({ "X-Judge-Relay-Form": document.body.dataset.form ?? "", "Idempotency-Key": key });
+  const hasBody = Object.keys(body).length > 0;
+  if (hasBody) headers.set("Content-Type", "application/json");
+  const request = { method: form.dataset.method ?? "POST", headers, body: hasBody ? serialize(body) : undefined };
+  const response = await fetch(form.dataset.url ?? "", request).catch(() => {
+    markOutdated(words.lost);
+    throw new ApiError({ title: words.unreachable });
+  });
+  // The reader may have signed in on another tab.
+  isSignedOut = response.status === 401;
+  // A proxy may answer with its own error page.
+  const answer = await response.json().catch(() => ({ title: `${response.status} ${response.statusText}` }));
+  if (!response.ok) throw new ApiError(answer);
+  return answer;
+}

@@ -1,0 +1,93 @@
+// The content of a confirmation: the values that it sends, and the preview of a dry run.
+
+const ITEMS_SHOWN = 100;
+
+/**
+ * Translates the service's own values. Ids and names stay as they are.
+ * @param {string} name
+ * @param {string} value
+ */
+function shownValue(name, value) {
+  if (["from", "to"].includes(name) && Date.parse(value)) return formatTime(Date.parse(value));
+  const isOwn = /^(state|verdict.*|outcome|reason|cause_class)$/.test(name);
+  return isOwn && value ? apiText(value) : make("bdi", { translate: "no" }, value);
+}
+
+/** @param {ApiObject[] | undefined} items */
+function tableOf(items) {
+  if (!items?.length) return "";
+  const columns = [...new Set(items.flatMap(Object.keys))].filter((name) => items.some((item) => item[name] != null));
+  const heads = columns.map((name) => make("th", { scope: "col" }, apiText(name)));
+  const rows = items.slice(0, ITEMS_SHOWN).map((item) => {
+    return make("tr", {}, ...columns.map((name) => make("td", {}, shownValue(name, String(item[name] ?? "")))));
+  });
+  const table = make("table", {}, make("thead", {}, make("tr", {}, ...heads)), make("tbody", {}, ...rows));
+  return make("div", { class: "scroll", tabindex: "0" }, table);
+}
+
+/** @param {ApiObject} submission */
+function inShort(submission) {
+  return {
+    submission: submission.external_id ?? submission.id,
+    state: submission.state,
+    verdict: submission.verdict,
+    problem: submission.problem_name ?? submission.problem_id,
+    user: submission.user_name ?? submission.user_id,
+  };
+}
+
+/**
+ * @param {ApiObject} total
+ * @returns {string | number}
+ */
+function counted({ count, is_exact }) {
+  return is_exact === false ? fill(words.about, count) : count;
+}
+
+/**
+ * The conditions and values that a form sends, under their labels.
+ * @param {HTMLFormElement} form
+ */
+function valuesOf(form) {
+  const inputs = all(form, "input", ":not([type=checkbox], [type=radio], [data-kind=item])");
+  const fields = [...inputs, ...all(form, "select")].filter((field) => textOf(field) !== undefined);
+  const facts = fields.map((field) => {
+    const name = field.name.split(".").pop() ?? "";
+    const label = field.labels?.[0]?.firstChild?.cloneNode(true) ?? apiText(name);
+    const text = field instanceof HTMLSelectElement ? field.selectedOptions[0].text : field.value || "–";
+    return make(
+      "div",
+      {},
+      make("dt", {}, label),
+      make("dd", {}, shownValue(field.type === "hidden" ? name : "", text)),
+    );
+  });
+  return make("dl", { class: "facts" }, ...facts);
+}
+
+/**
+ * Queued submissions that the verdict filter of a rejudge misses. Changing the box repeats the preview.
+ * @param {ApiObject | undefined} queued
+ * @param {RequestBody} body
+ */
+function queuedOf(queued, body) {
+  if (!queued?.count) return [];
+  const box = make("input", { type: "checkbox", name: "include_queued" });
+  box.checked = queued.included;
+  box.addEventListener("change", () => {
+    body.include_queued = String(box.checked);
+    box.closest("dialog")?.close("again");
+  });
+  const label = make("span", {}, make("b", {}, fill(words.queued, counted(queued))), " ", words.includeQueued);
+  return [make("label", { class: "check" }, box, label), tableOf(queued.examples.map(inShort))];
+}
+
+/**
+ * @param {ApiObject} response
+ * @param {RequestBody} body
+ */
+function previewOf(response, body) {
+  const content = [tableOf(response.items ?? response.by), ...queuedOf(response.queued, body)];
+  if (response.examples?.length) content.push(make("p", {}, words.newest), tableOf(response.examples.map(inShort)));
+  return content;
+}
