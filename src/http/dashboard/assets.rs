@@ -62,6 +62,9 @@ pub(super) async fn asset(request: HttpRequest, name: web::Path<String>) -> Http
     HttpResponse::Ok()
         .insert_header((CONTENT_TYPE, *kind))
         .insert_header((X_CONTENT_TYPE_OPTIONS, "nosniff"))
-        .insert_header((CACHE_CONTROL, if is_other_version { "no-store" } else { "public, max-age=31536000, immutable" }))
+        .insert_header((
+            CACHE_CONTROL,
+            if is_other_version { "no-store" } else { "public, max-age=31536000, immutable" },
+        ))
         .body(*text)
 }

@@ -10,9 +10,9 @@ use url::form_urlencoded::byte_serialize;
 use super::assets::address;
 use super::context::{PageContext, root};
 use super::labels::{Label as L, Language, script_labels};
-use super::preferences::Preferences;
 use super::navigation::{self, icon};
 use super::parts::verbatim;
+use super::preferences::Preferences;
 
 /// The content security policy: no inline code, no other origins, no framing.
 const POLICY: &str = "default-src 'none'; script-src 'self'; style-src 'self'; img-src 'self'; connect-src 'self'; \
@@ -73,7 +73,7 @@ pub(super) fn document(context: &PageContext, page: &Page) -> Markup {
     let (preferences, is_wall) = (context.preferences, context.page == "wall");
     html! {
         (DOCTYPE)
-        html.wall[is_wall] lang=(preferences.language.word()) data-colours=[preferences.colours] {
+        html lang=(preferences.language.word()) data-wall[is_wall] data-colours=[preferences.colours] {
             (head(preferences, &context.page, &page.title))
             body.frame data-form=(context.form_token) data-root=(root(&context.page)) data-zone=(preferences.zone.name())
                 data-now=(context.now.timestamp_millis()) {

@@ -24,7 +24,8 @@ const TEXTS_MAX: usize = 200;
 
 /// The longest pattern comes first, because it is the most specific.
 static ENTRIES: LazyLock<Vec<Entry>> = LazyLock::new(|| {
-    let mut lines: Vec<_> = CATALOGUES.iter().flat_map(|text| text.lines()).filter_map(|line| line.split_once('\t')).collect();
+    let mut lines: Vec<_> =
+        CATALOGUES.iter().flat_map(|text| text.lines()).filter_map(|line| line.split_once('\t')).collect();
     lines.sort_by_key(|(english, _)| Reverse(english.len()));
     lines.into_iter().map(Entry::parse).collect()
 });

@@ -10,27 +10,33 @@ use crate::http::auth::Permission;
 type Place = (&'static str, L, Permission);
 
 const PLACES: &[(L, &[Place])] = &[
-    (L::GroupContest, &[
-        ("", L::Overview, Permission::ReadStatus),
-        ("submissions", L::Submissions, Permission::ReadStatus),
-        ("rejudges", L::Rejudges, Permission::ReadStatus),
-        ("lanes", L::Lanes, Permission::ReadStatus),
-        ("charts", L::Charts, Permission::ReadStatus),
-    ]),
-    (L::GroupRecovery, &[
-        ("dead-letters", L::DeadLetters, Permission::ReadStatus),
-        ("quarantine", L::Quarantine, Permission::ReadStatus),
-        ("replays", L::EventReplays, Permission::ReadStatus),
-    ]),
-    (L::GroupSystem, &[
-        ("actors", L::Actors, Permission::ReadStatus),
-        ("relay", L::Relay, Permission::ReadStatus),
-    ]),
-    (L::GroupAdministration, &[
-        ("audit", L::Audit, Permission::ReadStatus),
-        ("webhooks", L::Webhooks, Permission::ManageTokens),
-        ("tokens", L::Tokens, Permission::ManageTokens),
-    ]),
+    (
+        L::GroupContest,
+        &[
+            ("", L::Overview, Permission::ReadStatus),
+            ("submissions", L::Submissions, Permission::ReadStatus),
+            ("rejudges", L::Rejudges, Permission::ReadStatus),
+            ("lanes", L::Lanes, Permission::ReadStatus),
+            ("charts", L::Charts, Permission::ReadStatus),
+        ],
+    ),
+    (
+        L::GroupRecovery,
+        &[
+            ("dead-letters", L::DeadLetters, Permission::ReadStatus),
+            ("quarantine", L::Quarantine, Permission::ReadStatus),
+            ("replays", L::EventReplays, Permission::ReadStatus),
+        ],
+    ),
+    (L::GroupSystem, &[("actors", L::Actors, Permission::ReadStatus), ("relay", L::Relay, Permission::ReadStatus)]),
+    (
+        L::GroupAdministration,
+        &[
+            ("audit", L::Audit, Permission::ReadStatus),
+            ("webhooks", L::Webhooks, Permission::ManageTokens),
+            ("tokens", L::Tokens, Permission::ManageTokens),
+        ],
+    ),
 ];
 
 /// The links to the pages that the reader may see.

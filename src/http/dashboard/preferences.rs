@@ -51,7 +51,8 @@ fn colours_of(word: &str) -> Option<&'static str> {
 
 /// Parses the parameter `zone`.
 pub(super) fn zone_of(name: &str) -> Result<Tz, ApiError> {
-    name.parse().map_err(|_| ApiError::Invalid(vec![problem("zone", "must be a time zone, such as Asia/Shanghai or UTC")]))
+    name.parse()
+        .map_err(|_| ApiError::Invalid(vec![problem("zone", "must be a time zone, such as Asia/Shanghai or UTC")]))
 }
 
 /// The value of a cookie.

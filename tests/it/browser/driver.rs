@@ -58,7 +58,8 @@ impl Browser {
         let (driver, port) = (0..STARTS_MAX).find_map(|_| start()).expect("chromedriver says where it listens");
         let connector = awc::Connector::new().timeout(PATIENCE);
         let client = awc::Client::builder().connector(connector).timeout(PATIENCE).finish();
-        let mut browser = Browser { driver, client, clicks: Cell::new(0), session: format!("http://127.0.0.1:{port}/session") };
+        let mut browser =
+            Browser { driver, client, clicks: Cell::new(0), session: format!("http://127.0.0.1:{port}/session") };
         // As root Chromium runs without its sandbox only; containers have little shared memory.
         let arguments =
             ["--headless=new", "--no-sandbox", "--disable-dev-shm-usage", "--disable-gpu", "--remote-debugging-pipe"];

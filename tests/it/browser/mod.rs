@@ -404,8 +404,9 @@ fn every_page_can_be_read_at_both_widths_in_both_colours_and_a_viewer_has_no_but
         dashboard.sign_in(made["token"].as_str().unwrap()).await;
         for (name, page) in &pages {
             dashboard.go(page).await;
-            let buttons =
-                browser.run("return [...document.querySelectorAll('main button:not(.copy)')].map((one) => one.innerText)").await;
+            let buttons = browser
+                .run("return [...document.querySelectorAll('main button:not(.copy)')].map((one) => one.innerText)")
+                .await;
             let is_search = |button: &Value| button == "Search";
             assert!(buttons.as_array().unwrap().iter().all(is_search), "{name} has {buttons} for a viewer");
             browser.until("!document.body.innerText.includes('int main')").await;

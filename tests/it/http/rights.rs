@@ -351,6 +351,7 @@ async fn callbacks_and_sessions_follow_the_manual_whatever_token_is_sent() {
             }
             (needs, "/dashboard/sign-in") => vec![(path, if caller.may(needs) { 303 } else { 401 })],
             ("nothing", "/dashboard") => vec![(path, 308)],
+            ("nothing", "/dashboard/translate") => vec![(path, 200)],
             ("nothing", "/dashboard/look" | "/dashboard/sign-out") => vec![(path, 303)],
             ("nothing", "/dashboard/assets/{name}") => vec![(path.replace("{name}", "icon.svg"), 200)],
             ("nothing", "/heng/proof/{key_id}/{question}") => {

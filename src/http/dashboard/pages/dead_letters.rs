@@ -8,7 +8,9 @@ use super::super::super::paging::next_cursor;
 use super::super::context::PageContext;
 use super::super::labels::Label as L;
 use super::super::layout::Page;
-use super::super::parts::{Button, badge, condition, empty, maybe_time, number, pager, submission_link, tenant_field, time};
+use super::super::parts::{
+    Button, badge, condition, empty, maybe_time, number, pager, submission_link, tenant_field, time,
+};
 use super::json;
 use crate::http::admin::dead_letter_reads::Payload;
 use crate::store::dead_letters::{self, DeadLetter, Group};

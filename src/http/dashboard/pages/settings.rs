@@ -9,12 +9,15 @@ use super::super::layout::Page;
 use super::super::preferences::Preferences;
 
 /// The other names of the time zone database are aliases and fixed offsets.
-const REGIONS: [&str; 9] = ["Africa/", "America/", "Antarctica/", "Asia/", "Atlantic/", "Australia/", "Europe/", "Indian/", "Pacific/"];
+const REGIONS: [&str; 9] =
+    ["Africa/", "America/", "Antarctica/", "Asia/", "Atlantic/", "Australia/", "Europe/", "Indian/", "Pacific/"];
 
 /// Renders the page. Saving returns to the page in the parameter `back`.
 pub(super) fn page(context: &PageContext) -> Page {
     let current = context.preferences;
-    let is_offered = |zone: &&Tz| [Tz::UTC, current.zone].contains(zone) || REGIONS.iter().any(|region| zone.name().starts_with(region));
+    let is_offered = |zone: &&Tz| {
+        [Tz::UTC, current.zone].contains(zone) || REGIONS.iter().any(|region| zone.name().starts_with(region))
+    };
     let offset = |zone| Preferences { zone, ..current }.offset(context.now);
     let body = html! {
         div.lead { div { h1 { (context.label(L::DisplaySettings)) } p.quiet { (context.label(L::DisplaySettingsHelp)) } } }

@@ -21,7 +21,7 @@ labels! {
     NotLive "Not connected" "未连接"
     // Sign-in.
     SignInTo "Sign in to judge-relay" "登录 judge-relay"
-    SignInHelp "Use a token of the role viewer, operator or admin. It is kept in this browser until you sign out or it is revoked." "请使用 viewer、operator 或 admin 角色的令牌。它只保存在本浏览器中，直到您退出登录或令牌被吊销。"
+    SignInHelp "Use a token of the role viewer, operator or admin. It is kept in this browser until you sign out or it is revoked." "请使用只读用户、操作员或管理员角色的令牌。它只保存在本浏览器中，直到您退出登录或令牌被吊销。"
     SignIn "Sign in" "登录"
     Token "Token" "令牌"
     TokenIsUnknown "No such token, or it was revoked or has expired." "没有这个令牌，或者它已被吊销或已过期。"
@@ -31,7 +31,7 @@ labels! {
     Expires "Expires" "过期时间"
     Expired "Expired" "已过期"
     SearchStopped "The search stopped at its limit. Continue with the older submissions, or enter more digits." "搜索已达到上限。请继续查找更早的提交，或输入更多位编号。"
-    TokenIsAClients "This token is for the judge's back end. Use one of the role viewer, operator or admin." "这个令牌供评测后端使用。请使用 viewer、operator 或 admin 角色的令牌。"
+    TokenIsAClients "This token is for the judge's back end. Use one of the role viewer, operator or admin." "这个令牌供评测后端使用。请使用只读用户、操作员或管理员角色的令牌。"
     TokenCannotBeChecked "The token cannot be checked: PostgreSQL does not answer. Try again in a moment." "无法验证令牌：PostgreSQL 没有响应。请稍后再试。"
     StoreIsAway "Nothing can be shown until it does. Submissions that were accepted are safe; results of the judge are kept until then. Check PostgreSQL and the network." "在它恢复之前无法显示任何内容。已接收的提交是安全的，评测结果会一直保留。请检查 PostgreSQL 及其网络连接。"
     TryAgain "Try again" "重试"

@@ -25,6 +25,6 @@ labels! {
     Polling "Updates every 5 s" "每 5 秒更新"
     ConnectionLost "Connection lost" "连接已断开"
     SessionEnded "Your session has ended" "会话已结束"
-    SessionEndedHelp "The token was revoked or has expired. What you typed is still on the page. Sign in to continue." "令牌已被撤销或已过期。已输入的内容仍保留在页面上，登录后即可继续。"
+    SessionEndedHelp "The token was revoked or has expired. What you typed is still on the page. Sign in to continue." "令牌已被吊销或已过期。已输入的内容仍保留在页面上，登录后即可继续。"
     SignedInAgain "Signed in. If an action was interrupted, repeat it." "已登录。如有操作被中断，请重新执行。"
 }
