@@ -299,6 +299,7 @@ impl<'a> Story<'a> {
     async fn round(&mut self) {
         self.calms_down().await;
         self.world.pass(200, &[self.replicas[0].engine.instance]).await;
+        self.world.age_pending_entries(200).await;
         let calm = "update lanes set paused = false";
         awake(self.world.database.execute(calm)).await;
         self.resubmit();

@@ -13,6 +13,7 @@ use judge_relay::embedded::stack::variables_for;
 use judge_relay::store::instances;
 use redis::AsyncConnectionConfig;
 use redis::aio::MultiplexedConnection;
+use redis::streams::StreamPendingCountReply;
 use uuid::Uuid;
 
 use super::wire::{Wire, awake};
@@ -151,6 +152,24 @@ impl World {
         tokio::time::advance(Duration::from_secs(seconds.into())).await;
         self.wire.settle().await;
         true
+    }
+
+    /// Ages the pending entries, which follow Redis's own clock. A live process keeps an entry until it is old, so the number of
+    /// rounds would otherwise depend on the speed of the machine.
+    pub async fn age_pending_entries(&mut self, seconds: u32) {
+        for key in STREAMS.map(|stream| self.engines[0].streams.key(stream)) {
+            let mut list = redis::cmd("XPENDING");
+            list.arg((&key, "judge-relay", "-", "+", 1_000));
+            let pending: StreamPendingCountReply = match awake(list.query_async(&mut self.redis)).await {
+                Err(error) if error.code() == Some("NOGROUP") => continue,
+                pending => pending.expect("Redis is there"),
+            };
+            for entry in pending.ids {
+                let mut claim = redis::cmd("XCLAIM");
+                claim.arg((&key, "judge-relay", entry.consumer, 0, entry.id, "IDLE", seconds * 1_000, "JUSTID"));
+                awake(claim.exec_async(&mut self.redis)).await.expect("Redis is there");
+            }
+        }
     }
 
     /// A little time passes for the processes: enough for most pauses that they make.
