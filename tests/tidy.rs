@@ -32,8 +32,13 @@ const ONLY_IN: &[(&str, &[&str], &str)] = &[
         &["src/store/connect/", "src/embedded/stores/", "src/drill/oracle/"],
         "connections are made in one place",
     ),
-    // A module of the private stores is called redis, too. The oracle must not use the streams that it judges.
-    ("redis::", &["src/stream/", "src/embedded/stores/", "src/drill/oracle/"], "Redis is spoken in the streams only"),
+    // A module of the private stores is called redis, too. The oracle must not use the streams that it judges, and
+    // the imitation of Bull is another program.
+    (
+        "redis::",
+        &["src/stream/", "src/embedded/stores/", "src/drill/oracle/", "src/drill/cutover/bull.rs"],
+        "Redis is spoken in the streams only",
+    ),
     ("bb8_redis::", &["src/stream/"], "Redis is spoken in the streams only"),
     // The self-test, the demo, the bench and the drills are clients of this service.
     (

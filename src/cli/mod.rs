@@ -9,6 +9,7 @@ mod audit;
 mod bench;
 mod cancel;
 mod conditions;
+mod cutover;
 mod data_loss;
 mod dead_letters;
 mod demo;
@@ -66,6 +67,8 @@ enum Command {
     Exclude(exclusions::Arguments),
     /// Count excluded submissions again.
     Include(exclusions::Arguments),
+    /// Move a judge here from another pipeline: shadow, compare, go live, roll back.
+    Cutover(cutover::Arguments),
     /// List, group, show and dismiss dead letters.
     DeadLetters(dead_letters::Arguments),
     /// List, repair or skip outbox rows that cannot be published.
@@ -134,6 +137,7 @@ fn execute(command: Command) -> ExitCode {
         Command::Cancel(arguments) => cancel::cancel(&arguments),
         Command::Exclude(arguments) => exclusions::change(&arguments, exclusions::Change::Exclude),
         Command::Include(arguments) => exclusions::change(&arguments, exclusions::Change::Include),
+        Command::Cutover(arguments) => cutover::cutover(&arguments),
         Command::DeadLetters(arguments) => dead_letters::dead_letters(&arguments),
         Command::Quarantine(arguments) => quarantine::quarantine(&arguments),
         Command::Archive(arguments) => archive::archive(&arguments),

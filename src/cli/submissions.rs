@@ -14,7 +14,7 @@ use crate::http::{CurrentStatus, SubmissionSummary, TimelineEvent, current_statu
 use crate::protocol::SubmissionId;
 use crate::store::reports::{self, SubmissionRow};
 use crate::store::selection::{self, Selection};
-use crate::store::submissions::{self, Submitted};
+use crate::store::submissions::{self, Mode, Submitted};
 use crate::store::{Pool, StoreResult, lanes, rejudge};
 
 /// The arguments of the command.
@@ -106,13 +106,17 @@ async fn submit(pool: &Pool, tenant: &str, file: &Path, key: &str) -> StoreResul
     };
     let items = [new];
     let became = operation::again(async || submissions::submit(pool, tenant, &items).await).await?;
-    let made = |id: SubmissionId, is_new: bool| {
-        let text = format!("submission {id}{}", if is_new { "" } else { ", created earlier with this key" });
-        CommandOutput { json: json!({ "id": id, "replayed": !is_new }), text, is_done: true }
+    let made = |id: SubmissionId, mode: Mode| {
+        let is_new = id == items[0].id;
+        let kind = if mode == Mode::Shadow { "shadow submission" } else { "submission" };
+        let text = format!("{kind} {id}{}", if is_new { "" } else { ", created earlier with this key" });
+        CommandOutput { json: json!({ "id": id, "replayed": !is_new, "mode": mode }), text, is_done: true }
     };
     Ok(match became.first() {
-        Some(Submitted::New) => made(items[0].id, true),
-        Some(Submitted::Known(id)) => made(*id, *id == items[0].id),
+        Some(Submitted::New) => made(items[0].id, Mode::Live),
+        Some(Submitted::Known(id)) => made(*id, Mode::Live),
+        Some(Submitted::Shadow(id)) => made(*id, Mode::Shadow),
+        Some(Submitted::KeyCancelled) => refused(format!("key {key} was cancelled; use a new key")),
         Some(Submitted::KeyTaken(id)) => {
             refused(format!("key {key} belongs to submission {id}, which has different content"))
         }

@@ -38,6 +38,8 @@ pub(super) enum Kind {
     OwnEvents,
     /// A judge on MariaDB that receives webhooks.
     Webhooks,
+    /// A judge that moves here from another pipeline, and back.
+    Cutover,
     /// Load, and actors that fail one after the other.
     Restart,
     /// Scripted scenarios of the controller side.
@@ -225,6 +227,7 @@ pub const DRILLS: &[Drill] = &[
     scenarios::BROKEN_JUDGERS,
     scenarios::RECOVERY,
     super::own_events::DRILL,
+    super::cutover::DRILL,
     failover::POSTGRES,
     failover::REDIS,
     drill(

@@ -178,7 +178,8 @@ impl Client {
         }
     }
 
-    async fn send_once(&self, path: &str, key: Option<&str>, body: &Value) -> anyhow::Result<(u16, Value)> {
+    /// Sends once, and returns the answer's status and body.
+    pub(super) async fn send_once(&self, path: &str, key: Option<&str>, body: &Value) -> anyhow::Result<(u16, Value)> {
         // Each try goes to the next replica, so that a repetition does not meet the same one.
         let turn = self.turn.replace(self.turn.get() + 1) % self.replicas.len();
         let mut request = self.http.post(format!("{}{path}", self.replicas[turn])).bearer_auth(ADMIN_TOKEN);

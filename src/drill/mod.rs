@@ -7,6 +7,7 @@ mod callbacks;
 mod catalogue;
 mod client;
 mod controller_faults;
+mod cutover;
 mod environment;
 mod failover;
 mod fairness;
@@ -24,6 +25,7 @@ mod restart;
 mod run;
 mod scenarios;
 pub mod trace;
+mod waiting;
 mod watch;
 mod webhooks;
 
@@ -100,6 +102,7 @@ async fn one(drill: &'static Drill, options: &Options, say: &dyn Fn(&str, &str))
         Kind::Faults(plan) => run::run(&plan(&size, &mut Random::new(options.seed)), &course).await,
         Kind::Fairness => fairness::run(&course).await,
         Kind::Webhooks => Box::pin(webhooks::run(&course)).await,
+        Kind::Cutover => Box::pin(cutover::run(&course)).await,
         Kind::OwnEvents => own_events::run(&course).await,
         Kind::Scenarios(variants) => scenarios::run(variants, &course).await,
         Kind::Failover(store) => failover::run(store, &course).await,

@@ -49,6 +49,8 @@ pub enum ApiError {
     BodyTooSlow,
     /// 409: the idempotency key belongs to another request of the same tenant.
     KeyTaken(SubmissionId),
+    /// 409: the idempotency key was cancelled.
+    KeyCancelled,
     /// 409: the idempotency key belongs to another command of the same tenant; holds that command's kind and id.
     CommandKeyTaken(&'static str, Uuid),
     /// 409: the resource's current state does not allow it. The text says why.
@@ -148,9 +150,11 @@ impl ApiError {
             ApiError::UrlInvalid => StatusCode::NOT_FOUND,
             ApiError::UrlExpired | ApiError::CursorExpired(_) => StatusCode::GONE,
             ApiError::BodyTooSlow => StatusCode::REQUEST_TIMEOUT,
-            ApiError::KeyTaken(_) | ApiError::CommandKeyTaken(..) | ApiError::NotNow(_) | ApiError::TokenNameTaken => {
-                StatusCode::CONFLICT
-            }
+            ApiError::KeyTaken(_)
+            | ApiError::CommandKeyTaken(..)
+            | ApiError::KeyCancelled
+            | ApiError::NotNow(_)
+            | ApiError::TokenNameTaken => StatusCode::CONFLICT,
             ApiError::BodyTooLarge(_) => StatusCode::PAYLOAD_TOO_LARGE,
             ApiError::NotJson | ApiError::Compressed => StatusCode::UNSUPPORTED_MEDIA_TYPE,
             ApiError::Invalid(_) => StatusCode::UNPROCESSABLE_ENTITY,
@@ -184,6 +188,7 @@ impl ApiError {
             ApiError::KeyTaken(_) | ApiError::CommandKeyTaken(..) => {
                 ("idempotency-key-taken", "The idempotency key belongs to another request")
             }
+            ApiError::KeyCancelled => ("key-cancelled", "The idempotency key was cancelled"),
             ApiError::NotNow(_) => ("not-now", "Its state does not allow this"),
             ApiError::TokenNameTaken => ("token-name-taken", "A token of this name exists"),
             ApiError::BodyTooLarge(_) => ("body-too-large", "The body is too large"),
@@ -240,6 +245,9 @@ impl ApiError {
                 "{what} {id} was made with this key and another body. If that is the one that you mean, read it; otherwise \
                  send this one with a fresh key."
             ),
+            ApiError::KeyCancelled => {
+                "Whoever cancelled it has the submission judged elsewhere. To have it judged here, use a new key.".to_owned()
+            }
             ApiError::NotNow(reason) => format!("Nothing was changed: {reason}."),
             ApiError::TokenNameTaken => "Choose another name, or delete the token of this name first.".to_owned(),
             ApiError::BodyTooLarge(limit) => format!(

@@ -5,6 +5,7 @@
 use std::collections::HashMap;
 use std::fmt;
 
+use chrono::{DateTime, Datelike, Utc};
 use serde::de::{Deserialize, Deserializer, MapAccess, Visitor};
 use serde_json::value::RawValue;
 
@@ -100,6 +101,12 @@ impl<'a> Fields<'a> {
         self.problems.extend(problems);
     }
 
+    /// Returns the value unless a problem was recorded.
+    pub(super) fn checked<T>(self, value: T) -> Result<T, Vec<InvalidField>> {
+        let problems = self.into_problems();
+        if problems.is_empty() { Ok(value) } else { Err(problems) }
+    }
+
     /// All recorded problems.
     pub(super) fn into_problems(self) -> Vec<InvalidField> {
         self.problems
@@ -150,10 +157,30 @@ impl<'a> Fields<'a> {
         }
     }
 
+    /// A text that `parse` accepts. Its error is the broken rule.
+    pub(super) fn parsed<T, E: Into<String>>(
+        &mut self,
+        name: &str,
+        parse: impl FnOnce(&str) -> Result<T, E>,
+    ) -> Option<T> {
+        parse(&self.text(name)?).map_err(|rule| self.report(name, rule)).ok()
+    }
+
+    /// A time with its offset.
+    pub(super) fn time(&mut self, name: &str) -> Option<DateTime<Utc>> {
+        self.parsed(name, parse_time)
+    }
+
     /// An id that must be there.
     pub(super) fn required_id(&mut self, name: &str) -> Option<String> {
         self.required_raw(name).and_then(|_| self.id(name))
     }
+}
+
+/// Parses a time with its offset. The range refuses the zero dates that stand for "unknown" in some languages.
+pub(crate) fn parse_time(text: &str) -> Result<DateTime<Utc>, &'static str> {
+    let time = text.parse::<DateTime<Utc>>().ok().filter(|time| (1970..9999).contains(&time.year()));
+    time.ok_or("must be a time after 1970 with its offset: 2030-01-31T20:00:00+08:00")
 }
 
 /// The rule that an id breaks.

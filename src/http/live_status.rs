@@ -24,6 +24,7 @@ use super::waits::{Outcome, Place, Seen};
 use crate::protocol::SubmissionId;
 use crate::store::clock;
 use crate::store::live_status::{self, LiveStatus};
+use crate::store::rejudge_batches::shadows::tenant_of_shadows;
 
 /// How long a signed URL is valid, by the database's clock.
 const URL_LIFETIME: Duration = Duration::from_secs(600);
@@ -33,7 +34,8 @@ const KEEP_ALIVE: Duration = Duration::from_secs(15);
 async fn own_status(api: &Api, caller: &Caller, id: &str) -> Result<LiveStatus, ApiError> {
     let missing = || ApiError::NotFound("submission");
     let found = api.store(live_status::read(&api.pool, id.parse().map_err(|_| missing())?)).await?;
-    found.filter(|(tenant, _)| *tenant == caller.tenant).map(|(_, status)| status).ok_or_else(missing)
+    let is_own = |tenant: &str| tenant == caller.tenant || tenant == tenant_of_shadows(&caller.tenant);
+    found.filter(|(tenant, _)| is_own(tenant)).map(|(_, status)| status).ok_or_else(missing)
 }
 
 /// Returns when the submission no longer has `version`. Without one: when it changes, or at once if it is final.

@@ -23,6 +23,7 @@ use super::waits::SECONDS_MAX;
 use crate::protocol::SubmissionId;
 use crate::store::live_status::LiveStatus;
 use crate::store::reports::{self, Journey, SubmissionRow};
+use crate::store::submissions::Mode;
 
 /// The URL of a submission.
 pub(super) fn url_of(id: SubmissionId) -> String {
@@ -105,6 +106,10 @@ pub struct SubmissionAnswer {
     pub summary: SubmissionSummary,
     /// Opaque. Pass it as `version` together with `wait`, so that a change between two requests is not missed.
     pub version: String,
+    /// Whether its verdict counts.
+    pub mode: Mode,
+    /// The order, highest first, by which a failing case was chosen for the verdict. Null: the first one decided.
+    pub verdict_order: Option<Vec<String>>,
     /// Attempts of the current generation that count against its budget.
     pub attempts_used: i32,
     /// The cases of the current verdict; without the judger's messages for viewers.
@@ -133,6 +138,8 @@ impl SubmissionAnswer {
         };
         let mut answer = SubmissionAnswer {
             version: status.version(),
+            mode: if journey.is_shadow { Mode::Shadow } else { Mode::Live },
+            verdict_order: journey.report.as_ref().and_then(|report| report.verdict_order.clone()),
             cases: report.cases,
             compile_message: report.compile_message,
             report_truncated: report.is_truncated,

@@ -74,7 +74,7 @@ pub(super) async fn whole(api: &Api, journey: &Journey) -> Result<Excerpt, ApiEr
 
 /// The same, truncated if the report is large.
 pub(super) async fn bounded(api: &Api, journey: &Journey) -> Result<Excerpt, ApiError> {
-    let Some(StoredReport { id, bytes, content: None }) = journey.report else { return whole(api, journey).await };
+    let Some(StoredReport { id, bytes, content: None, .. }) = journey.report else { return whole(api, journey).await };
     if let Some((_, excerpt)) = api.excerpts.entries().iter().find(|(cached, _)| *cached == id) {
         return Ok(excerpt.clone());
     }

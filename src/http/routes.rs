@@ -44,6 +44,11 @@ pub fn endpoints() -> Vec<Endpoint> {
             mount: |route| route.to(live_status::preflight),
         },
         get("/v1/events", |route| route.to(feed::list_events)),
+        post("/v1/keys:cancel", |route| route.to(super::cutover::cancel_key)),
+        post("/v1/old-verdicts", |route| route.to(super::cutover::attach)),
+        get("/v1/admin/cutover", |route| route.to(admin::cutover::read)),
+        Endpoint { method: Method::PATCH, path: "/v1/admin/cutover", mount: |route| route.to(admin::cutover::update) },
+        get("/v1/admin/cutover/differences", |route| route.to(admin::cutover::differences)),
         get("/v1/admin/readers", |route| route.to(admin::readers::list)),
         Endpoint {
             method: Method::DELETE,

@@ -2,6 +2,7 @@
 //!
 //! The rules for a judge request are in `protocol`.
 
+use chrono::{DateTime, Utc};
 use serde::{Deserialize, Serialize};
 use serde_json::value::RawValue;
 use utoipa::ToSchema;
@@ -13,7 +14,7 @@ use super::limits::lists::first_items;
 use crate::protocol::SubmissionId;
 use crate::protocol::heng::json::PROBLEMS_MAX;
 use crate::protocol::heng::request::JudgeRequest;
-use crate::store::submissions::NewSubmission;
+use crate::store::submissions::{Mode, NewSubmission, SubmitOptions};
 
 /// Most items of a batch.
 pub const BATCH_ITEMS_MAX: usize = 500;
@@ -24,8 +25,25 @@ const ITEM_PROBLEMS_MAX: usize = 50;
 /// The longest idempotency key, in characters.
 const KEY_CHARACTERS_MAX: usize = 255;
 
-const SINGLE_FIELDS: &[&str] = &["problem_id", "user_id", "scope", "lane", "external_id", "request"];
-const ITEM_FIELDS: &[&str] = &["idempotency_key", "problem_id", "user_id", "scope", "lane", "external_id", "request"];
+/// The longest display name, in characters.
+const NAME_CHARACTERS_MAX: usize = 200;
+
+const ITEM_FIELDS: &[&str] = &[
+    "idempotency_key",
+    "problem_id",
+    "user_id",
+    "scope",
+    "lane",
+    "external_id",
+    "request",
+    "submitted_at",
+    "mode",
+    "user_name",
+    "problem_name",
+    "contest_name",
+];
+/// A single submission has its key in a header.
+const SINGLE_FIELDS: &[&str] = ITEM_FIELDS.split_at(1).1;
 
 /// A new submission. All its problems are reported at once.
 // Used only for the OpenAPI document.
@@ -47,6 +65,19 @@ pub struct SubmissionBody {
     /// A judge request as heng-controller takes it, without `callbackUrls`.
     #[schema(value_type = super::openapi::JudgeRequest)]
     pub request: Box<RawValue>,
+    /// When the user submitted it, with an offset. Only the cutover rule and its report use it; the default is now.
+    pub submitted_at: Option<DateTime<Utc>>,
+    /// Overrides the cutover rule. `live` also submits the key of a shadow live; a live key stays live.
+    pub mode: Option<Mode>,
+    /// The user's name, for the dashboard. A retry may differ in it.
+    #[schema(max_length = 200)]
+    pub user_name: Option<String>,
+    /// The problem's name, for the dashboard. A retry may differ in it.
+    #[schema(max_length = 200)]
+    pub problem_name: Option<String>,
+    /// The contest's name, for the dashboard. A retry may differ in it.
+    #[schema(max_length = 200)]
+    pub contest_name: Option<String>,
 }
 
 /// Where a submission counts.
@@ -150,7 +181,7 @@ fn item(raw: &RawValue, path: &str, lanes: &[String]) -> Checked {
 }
 
 /// The rule that an idempotency key breaks.
-pub(super) fn key_problem(key: &str) -> Option<&'static str> {
+pub(crate) fn key_problem(key: &str) -> Option<&'static str> {
     let is_sound = (1..=KEY_CHARACTERS_MAX).contains(&key.len()) && key.bytes().all(|byte| byte.is_ascii_graphic());
     (!is_sound).then_some("must be 1 to 255 visible ASCII characters")
 }
@@ -165,6 +196,7 @@ fn submission(mut fields: Fields<'_>, key: Option<String>, lanes: &[String]) -> 
     let course_id = scope.and_then(|scope| scope.course);
     let lane = lane(&mut fields, contest_id.is_some(), lanes);
     let request = request(&mut fields);
+    let options = options(&mut fields, contest_id.is_some());
     let problems = fields.into_problems();
     match (problems.is_empty(), key, problem_id, user_id, request) {
         (true, Some(idempotency_key), Some(problem_id), Some(user_id), Some(request)) => {
@@ -184,12 +216,37 @@ fn submission(mut fields: Fields<'_>, key: Option<String>, lanes: &[String]) -> 
                 case_count: saturated(request.facts.cases),
                 cpu_time_ms: saturated(request.facts.cpu_time_ms),
                 compile_time_ms: saturated(request.facts.compile_time_ms),
+                options,
             };
             new.body_hash = new.hash_with(&new.request);
             new.content_hash = new.hash_with(&request.sorted);
             Ok(new)
         }
         _ => Err(problems),
+    }
+}
+
+fn options(fields: &mut Fields<'_>, is_of_contest: bool) -> SubmitOptions {
+    let options = SubmitOptions {
+        submitted_at: fields.time("submitted_at"),
+        mode: fields.parsed("mode", |text| Mode::of(text).ok_or("must be live or shadow")),
+        user_name: fields.parsed("user_name", display_name).flatten(),
+        problem_name: fields.parsed("problem_name", display_name).flatten(),
+        contest_name: fields.parsed("contest_name", display_name).flatten(),
+    };
+    if options.contest_name.is_some() && !is_of_contest {
+        fields.report("contest_name", "must come with the id of the contest");
+    }
+    options
+}
+
+/// An empty name counts as none: many judges store that for a user without one.
+fn display_name(text: &str) -> Result<Option<String>, &'static str> {
+    match text.trim_matches(' ') {
+        "" => Ok(None),
+        name if name.chars().count() > NAME_CHARACTERS_MAX => Err("must have at most 200 characters"),
+        name if name.chars().any(char::is_control) => Err("must not hold control characters"),
+        name => Ok(Some(name.to_owned())),
     }
 }
 
@@ -265,6 +322,7 @@ mod tests {
             case_count: 1,
             cpu_time_ms: 1,
             compile_time_ms: 1,
+            options: SubmitOptions::default(),
         }
     }
 

@@ -20,7 +20,7 @@ use super::{Api, reads};
 use crate::kill_point::KillPoint;
 use crate::protocol::submission::State;
 use crate::protocol::{Generation, SubmissionId};
-use crate::store::submissions::{NewSubmission, Submitted, states, submit_all, tenant_problem};
+use crate::store::submissions::{Mode, NewSubmission, Submitted, states, submit_all, tenant_problem};
 use crate::telemetry::METRICS;
 
 /// The answer to a submission that is committed, now or by an earlier request with the same key and content.
@@ -37,12 +37,14 @@ pub struct AcceptedSubmission {
     pub state: String,
     /// The URL of the submission.
     pub status_url: String,
+    /// Decided once for the key. It is `live` unless the tenant has a cutover rule or the request asks for a shadow.
+    pub mode: Mode,
 }
 
 impl AcceptedSubmission {
-    fn of(id: SubmissionId) -> Self {
+    fn of(id: SubmissionId, mode: Mode) -> Self {
         let status_url = reads::url_of(id);
-        Self { id, generation: Generation(1), state: State::Pending.as_str().to_owned(), status_url }
+        Self { id, generation: Generation(1), state: State::Pending.as_str().to_owned(), status_url, mode }
     }
 }
 
@@ -75,6 +77,7 @@ pub struct BatchItemAnswer {
 enum Outcome {
     Committed { submission: AcceptedSubmission, is_replay: bool },
     KeyTaken(SubmissionId),
+    KeyCancelled,
     Invalid(Vec<InvalidField>),
 }
 
@@ -93,7 +96,7 @@ enum Outcome {
         )),
         (status = 401, description = "No valid token", body = ProblemDetails, content_type = "application/problem+json"),
         (status = 403, description = "The role may not submit", body = ProblemDetails, content_type = "application/problem+json"),
-        (status = 409, description = "The key belongs to another body", body = ProblemDetails, content_type = "application/problem+json"),
+        (status = 409, description = "The key belongs to another body, or was cancelled", body = ProblemDetails, content_type = "application/problem+json"),
         (status = 422, description = "The body is invalid; all problems are listed", body = ProblemDetails, content_type = "application/problem+json"),
         (status = 503, description = "PostgreSQL does not answer; send it again", body = ProblemDetails, content_type = "application/problem+json"),
         WithBody,
@@ -108,6 +111,7 @@ pub async fn submit(api: web::Data<Api>, request: HttpRequest, body: web::Payloa
     match outcomes.pop() {
         Some(Outcome::Committed { submission, is_replay }) => Ok(accepted(&submission, is_replay)),
         Some(Outcome::KeyTaken(owner)) => Err(ApiError::KeyTaken(owner)),
+        Some(Outcome::KeyCancelled) => Err(ApiError::KeyCancelled),
         Some(Outcome::Invalid(problems)) => Err(ApiError::Invalid(problems)),
         None => Err(ApiError::Internal),
     }
@@ -147,9 +151,11 @@ fn counted(outcomes: Result<Vec<Outcome>, ApiError>) -> Result<Vec<Outcome>, Api
     match &outcomes {
         Ok(outcomes) => outcomes.iter().for_each(|outcome| {
             count(match outcome {
+                Outcome::Committed { is_replay: false, submission } if submission.mode == Mode::Shadow => "shadow",
                 Outcome::Committed { is_replay: false, .. } => "accepted",
                 Outcome::Committed { is_replay: true, .. } => "replayed",
                 Outcome::KeyTaken(_) => "key_taken",
+                Outcome::KeyCancelled => "key_cancelled",
                 Outcome::Invalid(_) => "invalid",
             });
         }),
@@ -174,6 +180,7 @@ fn item_answer(outcome: Outcome) -> BatchItemAnswer {
             return BatchItemAnswer { status: 202, submission, replayed: Some(is_replay), problem: None };
         }
         Outcome::KeyTaken(owner) => ApiError::KeyTaken(owner),
+        Outcome::KeyCancelled => ApiError::KeyCancelled,
         Outcome::Invalid(problems) => ApiError::Invalid(problems),
     };
     let problem = Some(error.problem_details());
@@ -209,7 +216,7 @@ async fn store(api: &Api, tenant: &str, checked: Vec<Checked>) -> Result<Vec<Out
     KillPoint::Checked.pass();
     let became = commit(api, tenant, &distinct).await?;
     KillPoint::Submitted.pass();
-    if became.contains(&Submitted::New) {
+    if became.iter().any(|one| matches!(one, Submitted::New | Submitted::Shadow(_))) {
         (api.wake)();
     }
     let outcome = |item: Result<Planned, Vec<InvalidField>>| match item {
@@ -257,20 +264,20 @@ struct Planned {
 fn outcome_of(plan: &Planned, stored: &NewSubmission, became: &Submitted) -> Outcome {
     let owner = match became {
         Submitted::New => stored.id,
-        Submitted::Known(owner) | Submitted::KeyTaken(owner) => *owner,
+        Submitted::Known(owner) | Submitted::Shadow(owner) | Submitted::KeyTaken(owner) => *owner,
+        Submitted::KeyCancelled => return Outcome::KeyCancelled,
         // The lane was deleted between the check and the insert.
         Submitted::NoLane => {
             let rule = format!("must be one of the lanes; {:?} was deleted just now", stored.lane);
             return Outcome::Invalid(vec![InvalidField::new("$.lane", rule)]);
         }
     };
-    match became {
-        Submitted::New if plan.has_same_body => {
-            Outcome::Committed { submission: AcceptedSubmission::of(owner), is_replay: !plan.is_first }
-        }
-        Submitted::Known(_) if plan.has_same_body => {
-            Outcome::Committed { submission: AcceptedSubmission::of(owner), is_replay: true }
-        }
-        _ => Outcome::KeyTaken(owner),
+    if !plan.has_same_body || matches!(became, Submitted::KeyTaken(_)) {
+        return Outcome::KeyTaken(owner);
+    }
+    let mode = if matches!(became, Submitted::Shadow(_)) { Mode::Shadow } else { Mode::Live };
+    Outcome::Committed {
+        submission: AcceptedSubmission::of(owner, mode),
+        is_replay: !plan.is_first || owner != stored.id,
     }
 }

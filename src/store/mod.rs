@@ -61,6 +61,8 @@ pub mod consumer_lag;
 
 pub mod live_status;
 
+pub mod cutover;
+
 pub mod retention;
 
 pub mod archive;

@@ -97,6 +97,17 @@ diesel::table! {
 }
 
 diesel::table! {
+    cutover_rules (tenant) {
+        tenant -> Text,
+        live_from -> Nullable<Timestamptz>,
+        contests -> Array<Text>,
+        percent -> Int4,
+        verdict_order -> Array<Text>,
+        rolled_back_at -> Nullable<Timestamptz>,
+    }
+}
+
+diesel::table! {
     data_losses (id) {
         id -> Uuid,
         after_number -> Int8,
@@ -571,6 +582,7 @@ diesel::table! {
         via -> Text,
         received_at -> Timestamptz,
         applied_at -> Timestamptz,
+        verdict_order -> Nullable<Array<Text>>,
     }
 }
 
@@ -613,6 +625,20 @@ diesel::table! {
         history -> Nullable<Text>,
         history_seen_at -> Nullable<Timestamptz>,
         replaced_histories -> Jsonb,
+    }
+}
+
+diesel::table! {
+    submission_keys (tenant, idempotency_key) {
+        tenant -> Text,
+        idempotency_key -> Text,
+        mode -> Text,
+        submitted_at -> Nullable<Timestamptz>,
+        cancelled_at -> Nullable<Timestamptz>,
+        old_verdict -> Nullable<Text>,
+        old_time_ms -> Nullable<Int8>,
+        old_memory_bytes -> Nullable<Int8>,
+        old_judged_at -> Nullable<Timestamptz>,
     }
 }
 
@@ -754,6 +780,7 @@ diesel::allow_tables_to_appear_in_same_query!(
     controller_reports,
     controller_state,
     counter_moves,
+    cutover_rules,
     data_losses,
     dead_letters,
     enqueue_bindings,
@@ -794,6 +821,7 @@ diesel::allow_tables_to_appear_in_same_query!(
     storage_samples,
     stream_losses,
     stream_marks,
+    submission_keys,
     submissions,
     sweeps,
     uncounted_submissions,

@@ -1,14 +1,18 @@
 //! Stores new submissions with their requests, once per idempotency key. Their later changes of state are in
 //! `transitions`.
 
-use std::collections::{HashMap, HashSet};
+use std::collections::HashMap;
 
+use chrono::{DateTime, Utc};
 use diesel::sql_types::{Array, Binary, Nullable, Text, Uuid as SqlUuid};
 use diesel::{ExpressionMethods, QueryDsl};
 use diesel_async::RunQueryDsl;
+use serde::{Deserialize, Serialize};
 use sha2::{Digest, Sha256};
+use utoipa::ToSchema;
 use uuid::Uuid;
 
+use super::rejudge_batches::shadows::tenant_of_shadows;
 use super::schema::submissions;
 use super::statement::statement;
 use super::{Pool, StoreResult, transitions};
@@ -46,6 +50,49 @@ pub struct NewSubmission {
     pub cpu_time_ms: i32,
     /// CPU limit of its compiler, milliseconds.
     pub compile_time_ms: i32,
+    /// What a retry need not repeat.
+    pub options: SubmitOptions,
+}
+
+/// The fields of a submission that are not part of its hashes.
+#[derive(Clone, Debug, Default)]
+pub struct SubmitOptions {
+    /// When the user submitted it, for the cutover rule.
+    pub submitted_at: Option<DateTime<Utc>>,
+    /// Overrides the cutover rule.
+    pub mode: Option<Mode>,
+    /// The user's display name.
+    pub user_name: Option<String>,
+    /// The problem's display name.
+    pub problem_name: Option<String>,
+    /// The contest's display name.
+    pub contest_name: Option<String>,
+}
+
+/// Whose verdict counts: that of judge-relay (`live`), or that of the old pipeline (`shadow`).
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+#[serde(rename_all = "snake_case")]
+#[schema(as = SubmissionMode)]
+pub enum Mode {
+    /// It is counted, and has events.
+    Live,
+    /// It is judged only for comparison.
+    Shadow,
+}
+
+impl Mode {
+    /// The name in the database and the API.
+    pub const fn as_str(self) -> &'static str {
+        match self {
+            Mode::Live => "live",
+            Mode::Shadow => "shadow",
+        }
+    }
+
+    /// Parses the name.
+    pub fn of(name: &str) -> Option<Mode> {
+        [Mode::Live, Mode::Shadow].into_iter().find(|mode| mode.as_str() == name)
+    }
 }
 
 impl NewSubmission {
@@ -104,6 +151,10 @@ pub enum Submitted {
     Known(SubmissionId),
     /// The key is known with another body.
     KeyTaken(SubmissionId),
+    /// The key belongs to this shadow, which has the same body. It is new if the id is the item's.
+    Shadow(SubmissionId),
+    /// The caller has cancelled the key.
+    KeyCancelled,
     /// No such lane.
     NoLane,
 }
@@ -125,33 +176,37 @@ pub async fn submit(pool: &Pool, tenant: &str, items: &[NewSubmission]) -> Store
 /// Like [`submit`], with a tenant for each item.
 pub async fn submit_all(pool: &Pool, items: &[(&str, &NewSubmission)]) -> StoreResult<Vec<Submitted>> {
     let mut connection = pool.get().await?;
-    let added = transitions::submit(&mut connection, items).await?;
-    if added.len() == items.len() {
-        return Ok(vec![Submitted::New; items.len()]);
-    }
-    let added: HashSet<Uuid> = added.into_iter().collect();
-    let all = || items.iter().copied();
-    let (of, rest): (Vec<&str>, Vec<&str>) = all()
-        .filter(|(_, item)| !added.contains(&item.id.0))
-        .map(|(tenant, item)| (tenant, &*item.idempotency_key))
-        .unzip();
-    let known: Vec<Known> = statement::<(Text, Text, SqlUuid, Binary, Nullable<Binary>, Nullable<Text>)>(KNOWN)
-        .bind::<Array<Text>, _>(of)
-        .bind::<Array<Text>, _>(rest)
-        .load(&mut connection)
-        .await?;
-    let known: HashMap<(&str, &str), &Known> = known.iter().map(|row| ((&*row.0, &*row.1), row)).collect();
-    let outcome = |(tenant, item): (&str, &NewSubmission)| {
-        if added.contains(&item.id.0) {
-            return Submitted::New;
-        }
-        match known.get(&(tenant, &*item.idempotency_key)) {
-            Some(row @ (_, _, id, ..)) if item.repeats(row) => Submitted::Known(SubmissionId(*id)),
-            Some((_, _, id, ..)) => Submitted::KeyTaken(SubmissionId(*id)),
-            None => Submitted::NoLane,
-        }
+    let decided = transitions::submit(&mut connection, items).await?;
+    let all = || items.iter().copied().zip(decided.iter().copied());
+    let stored_under = |tenant: &str, mode| match mode {
+        Some(Mode::Shadow) => tenant_of_shadows(tenant),
+        _ => tenant.to_owned(),
     };
-    Ok(all().map(outcome).collect())
+    let (tenants, keys): (Vec<String>, Vec<&str>) = all()
+        .filter(|(_, (_, is_new))| !is_new)
+        .map(|((tenant, item), (mode, _))| (stored_under(tenant, mode), &*item.idempotency_key))
+        .unzip();
+    let mut known: Vec<Known> = Vec::new();
+    if !keys.is_empty() {
+        known = statement::<(Text, Text, SqlUuid, Binary, Nullable<Binary>, Nullable<Text>)>(KNOWN)
+            .bind::<Array<Text>, _>(tenants)
+            .bind::<Array<Text>, _>(keys)
+            .load(&mut connection)
+            .await?;
+    }
+    let known: HashMap<(&str, &str), &Known> = known.iter().map(|row| ((&*row.0, &*row.1), row)).collect();
+    let outcomes = all().map(|((tenant, item), (mode, is_new))| match mode {
+        None => Submitted::KeyCancelled,
+        Some(Mode::Live) if is_new => Submitted::New,
+        Some(Mode::Shadow) if is_new => Submitted::Shadow(item.id),
+        _ => match known.get(&(&*stored_under(tenant, mode), &*item.idempotency_key)) {
+            Some(row @ (_, _, id, ..)) if !item.repeats(row) => Submitted::KeyTaken(SubmissionId(*id)),
+            Some((_, _, id, ..)) if mode == Some(Mode::Shadow) => Submitted::Shadow(SubmissionId(*id)),
+            Some((_, _, id, ..)) => Submitted::Known(SubmissionId(*id)),
+            None => Submitted::NoLane,
+        },
+    });
+    Ok(outcomes.collect())
 }
 
 /// The current generation and state of each of these submissions.

@@ -20,6 +20,7 @@ mod connections;
 mod control_characters;
 mod controller_drills;
 mod corpus;
+mod cutover;
 mod demo;
 mod drill;
 mod enqueue;

@@ -53,8 +53,11 @@ pub async fn settled(database_url: &str, redis: Option<(&str, &str)>) -> anyhow:
 /// PostgreSQL does not answer.
 pub async fn violations(client: &Client) -> anyhow::Result<Vec<String>> {
     let mut found = Vec::new();
-    for rule in tables::RULES.iter().chain(tables::COUNTERS) {
+    for rule in tables::RULES {
         found.extend(sentences(client, rule).await?);
+    }
+    for rule in tables::COUNTERS {
+        found.extend(sentences(client, &tables::without_shadows(rule)).await?);
     }
     Ok(found)
 }

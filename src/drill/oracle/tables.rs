@@ -105,6 +105,23 @@ pub(super) const RULES: &[&str] = &[
        and string_to_array(later.stream_id, '-')::bigint[] <= string_to_array(earlier.stream_id, '-')::bigint[]",
 ];
 
+/// Hides shadows from a rule about counters. They are not counted, but a database of an earlier version has counters of theirs.
+pub(super) fn without_shadows(rule: &str) -> String {
+    let tables = [
+        "submissions",
+        "problem_stats_now",
+        "user_stats_now",
+        "scope_user_stats_now",
+        "first_accepts_now",
+        "first_solves_now",
+    ];
+    let filtered = |table, tenant| {
+        format!("{table} as not materialized (select * from {table} where {tenant} not like '~shadow:%')")
+    };
+    let events = filtered("outbox_events", "coalesce(payload ->> 'tenant', '')");
+    format!("with {}, {events} select * from ({rule}) found", tables.map(|table| filtered(table, "tenant")).join(", "))
+}
+
 /// The counters, computed again from what is counted of every submission. A missing row is as good as one of zeros. Once submissions were
 /// removed as wholes, which leaves the counters as they are, only the sums can be compared.
 pub(super) const COUNTERS: &[&str] = &[

@@ -5,7 +5,7 @@ use std::collections::{HashMap, HashSet};
 use std::fs::File;
 use std::path::{Path, PathBuf};
 use std::process::{Child, Stdio};
-use std::time::{Duration, Instant, SystemTime};
+use std::time::SystemTime;
 
 use anyhow::{Context, bail, ensure};
 use serde::Deserialize;
@@ -19,6 +19,7 @@ use super::oracle::{self, Evidence};
 use super::report::{DrillReport, Figure};
 use super::run::{Course, note_deadlocks, summary};
 use super::scenarios::body;
+use super::waiting::{PATIENCE, eventually};
 use super::watch::jobs_of;
 use crate::embedded::ports::free_port;
 use crate::embedded::stack::ADMIN_TOKEN;
@@ -33,8 +34,6 @@ pub(super) const DRILL: Drill = Drill {
     kind: Kind::Webhooks,
 };
 
-/// The longest wait for one condition, beyond the duration of the load.
-const PATIENCE: Duration = Duration::from_secs(180);
 /// In the judge's format. The fake controller reports one case for each of these submissions.
 const VERDICTS: &str = "
     select concat_ws(' ', payload ->> 'external_id', generation, payload ->> 'verdict', 1) from outbox_events
@@ -81,17 +80,6 @@ fn python() -> anyhow::Result<PathBuf> {
         }
     }
     bail!("the judge needs python3 with the packages pymysql and standardwebhooks; run scripts/install --tests")
-}
-
-/// Retries `check` until it succeeds. Returns its last error when time is up.
-async fn eventually<T>(course: &Course<'_>, check: impl AsyncFn() -> anyhow::Result<T>) -> anyhow::Result<T> {
-    let deadline = Instant::now() + PATIENCE + Duration::from_secs_f64(course.size.seconds);
-    loop {
-        match check().await {
-            Err(_) if Instant::now() < deadline => tokio::time::sleep(Duration::from_millis(200)).await,
-            result => return result,
-        }
-    }
 }
 
 pub(super) async fn run(course: &Course<'_>) -> anyhow::Result<DrillReport> {

@@ -5,6 +5,7 @@
 pub(super) mod actors;
 pub(super) mod audit;
 pub(super) mod batches;
+pub(super) mod cutover;
 pub(super) mod data_losses;
 pub(super) mod dead_letter_reads;
 pub(super) mod dead_letter_redrives;
@@ -51,7 +52,7 @@ pub(super) fn id_in(address: &str, what: &'static str) -> Result<Uuid, ApiError>
 }
 
 /// Converts the outcome of an operator command into the API's result.
-fn done<T>(answered: Answered<T>, what: &'static str) -> Result<T, ApiError> {
+pub(super) fn done<T>(answered: Answered<T>, what: &'static str) -> Result<T, ApiError> {
     match answered {
         Answered::Done(done) => Ok(done),
         Answered::Refused(reason) => Err(ApiError::NotNow(reason)),
@@ -60,7 +61,7 @@ fn done<T>(answered: Answered<T>, what: &'static str) -> Result<T, ApiError> {
 }
 
 /// Deserialises a field. `rule` is the error for a value of another type.
-fn typed<T: DeserializeOwned>(fields: &mut Fields<'_>, name: &str, rule: &str) -> Option<T> {
+pub(super) fn typed<T: DeserializeOwned>(fields: &mut Fields<'_>, name: &str, rule: &str) -> Option<T> {
     let raw = fields.raw(name)?;
     let value = serde_json::from_str(raw.get()).ok();
     if value.is_none() {

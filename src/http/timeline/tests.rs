@@ -35,6 +35,7 @@ pub(in crate::http) fn journey(state: &str) -> Journey {
     };
     let (intents, attempts, results, dead_letters) = (Vec::new(), Vec::new(), Vec::new(), Vec::new());
     Journey {
+        is_shadow: false,
         now: later(0),
         lane_paused: false,
         blocked_by: None,

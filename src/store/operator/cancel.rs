@@ -74,7 +74,7 @@ pub async fn cancel_many(
 }
 
 /// Decides and writes under the submissions' locks. The result omits ids that the tenant does not have.
-async fn withdraw(
+pub(in crate::store) async fn withdraw(
     connection: &mut AsyncPgConnection,
     tenant: &str,
     ids: &[SubmissionId],

@@ -19,7 +19,7 @@ use uuid::Uuid;
 use crate::protocol::heng::request::JudgeRequest;
 use crate::protocol::heng::result::parse_finish;
 use crate::protocol::submission::Applied;
-use crate::protocol::{Generation, JudgeId, SubmissionId};
+use crate::protocol::{Generation, JudgeId, SubmissionId, Verdict};
 use crate::store::operator::Answered;
 use crate::store::operator::audit::{self, Action, DONE};
 use crate::store::rejudge::{self, Command, RejudgeItem};
@@ -27,7 +27,7 @@ use crate::store::results::{self, Incoming, Rules, Via};
 use crate::store::schema::{rejudge_batches, submissions};
 use crate::store::sql::clock_timestamp;
 use crate::store::statement::{command, statement};
-use crate::store::{Pool, StoreError, StoreResult, cancel};
+use crate::store::{Pool, StoreError, StoreResult, cancel, cutover};
 
 /// The hidden tenant of a tenant's shadows. The statements that write events check for the same prefix.
 pub fn tenant_of_shadows(tenant: &str) -> String {
@@ -130,6 +130,7 @@ struct Judged {
     judge_id: Uuid,
     body: Vec<u8>,
     request: String,
+    verdict_order: Vec<Verdict>,
 }
 
 /// Applies the next verdicts of a batch. One transaction starts a new generation of each submission, applies the
@@ -149,18 +150,20 @@ pub async fn apply_next(pool: &Pool, batch: Uuid, rules: &Rules, limit: i32) -> 
                 .load(connection)
                 .await?;
             let Some((tenant, lane, by)) = found.into_iter().next() else { return Ok(None) };
-            type Types = (SqlUuid, Integer, SqlUuid, Binary, Text);
-            let rows: Vec<(Uuid, i32, Uuid, Vec<u8>, String)> = statement::<Types>(include_str!("judged_shadows.sql"))
+            type Types = (SqlUuid, Integer, SqlUuid, Binary, Text, Nullable<Array<Text>>);
+            type Row = (Uuid, i32, Uuid, Vec<u8>, String, Option<Vec<String>>);
+            let rows: Vec<Row> = statement::<Types>(include_str!("judged_shadows.sql"))
                 .bind::<SqlUuid, _>(batch)
                 .bind::<Integer, _>(limit)
                 .load(connection)
                 .await?;
-            let judged = |(id, from, judge_id, body, request)| Judged {
+            let judged = |(id, from, judge_id, body, request, order)| Judged {
                 submission: SubmissionId(id),
                 from: Generation(from),
                 judge_id,
                 body,
                 request,
+                verdict_order: cutover::stored_order(order),
             };
             let rows: Vec<Judged> = rows.into_iter().map(judged).collect();
             let command = Command { tenant: &tenant, lane: &lane, by: &by };
@@ -210,7 +213,8 @@ async fn apply_these(
         })
     };
     let incoming: Vec<Incoming> = rows.iter().filter_map(finish).collect();
-    let done = results::apply_in(connection, &incoming, rules, 0.0).await?;
+    let orders = rows.iter().map(|row| (row.submission.0, row.verdict_order.clone())).collect();
+    let done = results::apply_in(connection, &incoming, orders, rules, 0.0).await?;
     if let Some(other) = done.applied.iter().find(|applied| !matches!(applied, Applied::Verdict(_))) {
         return Err(StoreError::Refused(format!("a shadow's verdict could not be applied: {}", other.disposition())));
     }

@@ -4,7 +4,7 @@
 -- Each list uses an index and has a limit.
 --
 -- $1: submission id
--- $2: tenant
+-- $2: tenant; its shadows are found too
 
 select json_build_object(
     'now', clock_timestamp(),
@@ -18,6 +18,7 @@ select json_build_object(
             and actor ->> 'hindrance' is not null
         limit 1
     ),
+    'is_shadow', s.tenant like '~shadow:%',
     'submission', row_to_json(s),
     'intents', coalesce(
         (
@@ -88,6 +89,7 @@ select json_build_object(
     'report', (
         select json_build_object(
             'id', id,
+            'verdict_order', verdict_order,
             'bytes', octet_length(body),
             'content', case when octet_length(body) <= 32768 then report end
         )
@@ -100,4 +102,4 @@ select json_build_object(
     )
 )::text
 from submissions s
-where s.id = $1 and s.tenant = $2
+where s.id = $1 and s.tenant in ($2, '~shadow:' || $2)

@@ -184,6 +184,9 @@ pub struct DeadLetterRow {
 pub struct Journey {
     /// The database's time of the snapshot.
     pub now: DateTime<Utc>,
+    /// Is it judged only for comparison?
+    #[serde(default)]
+    pub is_shadow: bool,
     /// Is its lane paused?
     pub lane_paused: bool,
     /// Why nothing can be sent to the controller, if a live replica reports a reason.
@@ -207,6 +210,8 @@ pub struct Journey {
 pub struct StoredReport {
     /// The id of the result, whose report never changes.
     pub id: Uuid,
+    /// The order by which a failing case was chosen; none: the first one decided.
+    pub verdict_order: Option<Vec<String>>,
     /// Its size as it was received.
     pub bytes: usize,
     /// The report itself, if it is small. A large one is read with [`report`].
@@ -234,7 +239,7 @@ pub async fn report(pool: &Pool, result: Uuid) -> StoreResult<Option<serde_json:
 pub async fn report_text(pool: &Pool, tenant: &str, id: Uuid) -> StoreResult<Option<String>> {
     let sql = "select r.report::text from submissions s
                join results r on r.judge_id = s.verdict_judge_id and r.submission_id = s.id and r.disposition = 'applied'
-               where s.id = $1 and s.tenant = $2 and r.report is not null
+               where s.id = $1 and s.tenant in ($2, '~shadow:' || $2) and r.report is not null
                order by r.applied_at desc limit 1";
     let rows: Vec<String> =
         statement::<Text>(sql).bind::<SqlUuid, _>(id).bind::<Text, _>(tenant).load(&mut pool.get().await?).await?;

@@ -70,7 +70,7 @@ pub(super) async fn write_verdicts(
     let (attempts, results, verdicts, counters) = tokio::join!(
         biased;
         write_attempts(shared, decided),
-        write_results(shared, decided),
+        write_results(shared, decided, rows),
         transitions::judge(shared, &verdicts),
         write_counter_deltas(shared, decided, rows, before),
     );
@@ -121,7 +121,11 @@ async fn write_attempts(connection: &AsyncPgConnection, decided: &[Decided<'_>])
 }
 
 /// Stores the finishes, except duplicates and those beyond an attempt's limit, which are only counted.
-async fn write_results(connection: &AsyncPgConnection, decided: &[Decided<'_>]) -> StoreResult<()> {
+async fn write_results(
+    connection: &AsyncPgConnection,
+    decided: &[Decided<'_>],
+    rows: &HashMap<Uuid, Row>,
+) -> StoreResult<()> {
     let kept: Vec<&Decided<'_>> = decided.iter().filter(|one| one.is_kept).collect();
     if kept.is_empty() {
         return Ok(());
@@ -129,6 +133,10 @@ async fn write_results(connection: &AsyncPgConnection, decided: &[Decided<'_>]) 
     let reason = |one: &&Decided<'_>| match &one.applied {
         Applied::Retry(reason) | Applied::Park(reason) | Applied::Held(reason) => Some(reason.clone()),
         _ => None,
+    };
+    let order = |one: &&Decided<'_>| {
+        let order = &rows.get(&one.incoming.submission.0)?.verdict_order;
+        Some(order.iter().map(|verdict| verdict.as_str()).collect::<Vec<_>>().join(","))
     };
     command(include_str!("insert.sql"))
         .bind::<Array<SqlUuid>, _>(kept.iter().map(|_| Uuid::now_v7()).collect::<Vec<_>>())
@@ -143,6 +151,7 @@ async fn write_results(connection: &AsyncPgConnection, decided: &[Decided<'_>]) 
         .bind::<Array<Bool>, _>(kept.iter().map(|one| one.incoming.report.sanitised_changed).collect::<Vec<_>>())
         .bind::<Array<Text>, _>(kept.iter().map(|one| one.incoming.via.as_str()).collect::<Vec<_>>())
         .bind::<Array<Integer>, _>(kept.iter().map(|one| milliseconds(one.incoming.age)).collect::<Vec<_>>())
+        .bind::<Array<Nullable<Text>>, _>(kept.iter().map(order).collect::<Vec<_>>())
         .execute(&mut &*connection)
         .await?;
     Ok(())
@@ -162,7 +171,7 @@ async fn write_counter_deltas(
 ) -> StoreResult<()> {
     let moved = |one: &Decided<'_>| {
         let Applied::Verdict(verdict) = one.applied else { return None };
-        let row = rows.get(&one.incoming.submission.0)?;
+        let row = rows.get(&one.incoming.submission.0).filter(|row| !row.tenant.starts_with("~shadow:"))?;
         let counted = before.get(&one.incoming.submission.0).copied().flatten();
         let deltas = deltas(counted, verdict);
         (deltas != Deltas::default()).then_some((row, deltas))

@@ -148,14 +148,17 @@ async fn apply_as(
     Ok(batch.done(not_kept))
 }
 
-/// Applies finishes inside the caller's transaction.
+/// Applies the finishes of shadows inside the caller's transaction. `orders` has, by submission, the verdict order under which its
+/// shadow was judged, so that the verdict is the one that the operator has compared.
 pub(super) async fn apply_in(
     connection: &mut AsyncPgConnection,
     incoming: &[Incoming],
+    mut orders: HashMap<Uuid, Vec<Verdict>>,
     rules: &Rules,
     random: f64,
 ) -> StoreResult<Done> {
-    let read = lock_and_read(connection, incoming).await?;
+    let mut read = lock_and_read(connection, incoming).await?;
+    read.0.iter_mut().for_each(|(id, row)| row.verdict_order = orders.remove(id).unwrap_or_default());
     let mut batch = decide_all(connection, incoming, read, rules).await?;
     let not_kept = write_step_by_step(connection, &mut batch, rules, random).await?;
     Ok(batch.done(not_kept))
@@ -191,9 +194,7 @@ async fn decide_all<'a>(
     (mut rows, mut attempts, model, starts): Read,
     rules: &Rules,
 ) -> StoreResult<Batch<'a>> {
-    let is_failure = |one: &&Incoming| {
-        matches!(one.report.outcome(case_count(rows.get(&one.submission.0))), Outcome::SystemError(_))
-    };
+    let is_failure = |one: &&Incoming| matches!(outcome(one, rows.get(&one.submission.0)), Outcome::SystemError(_));
     let failed: Vec<Uuid> = incoming.iter().filter(is_failure).map(|one| one.submission.0).collect();
     let is_ordinary = failed.is_empty() && !model.needs_verdict();
     let mut blame = if is_ordinary { None } else { Some(Blame::lock(connection, &failed).await?) };
@@ -235,8 +236,11 @@ async fn write_step_by_step(
     Ok(not_kept)
 }
 
-fn case_count(row: Option<&Row>) -> u32 {
-    row.map_or(u32::MAX, |row| row.case_count)
+fn outcome(incoming: &Incoming, row: Option<&Row>) -> Outcome {
+    match row {
+        Some(row) => incoming.report.outcome_by(&row.verdict_order, row.case_count),
+        None => incoming.report.outcome(u32::MAX),
+    }
 }
 
 /// Decides one finish and updates the in-memory rows, so that later finishes of the batch see its effect.
@@ -251,7 +255,7 @@ fn decide_one<'a>(
     let attempt = attempts.get(&incoming.judge_id.0);
     let finish = Finish {
         generation: incoming.generation,
-        outcome: incoming.report.outcome(case_count(row.as_deref())),
+        outcome: outcome(incoming, row.as_deref()),
         attempt: attempt.map(|attempt| attempt.state),
         same_body_as_before: attempt
             .is_some_and(|attempt| attempt.finish_hash.as_deref() == Some(&incoming.body_hash[..])),

@@ -15,7 +15,7 @@ use crate::protocol::heng::request::JudgeRequest;
 use crate::protocol::submission::{AttemptState, Standing};
 use crate::protocol::{Generation, Verdict};
 use crate::store::statement::{command, statement};
-use crate::store::{StoreError, StoreResult, controller};
+use crate::store::{StoreError, StoreResult, controller, cutover};
 
 /// The fields of a locked submission that its verdict needs.
 pub(in crate::store) struct Row {
@@ -32,6 +32,8 @@ pub(in crate::store) struct Row {
     pub is_excluded: bool,
     /// Does it have an open dead letter or a quarantined row?
     pub needs_operator: bool,
+    /// Which failing case decides; empty: the first.
+    pub verdict_order: Vec<Verdict>,
 }
 
 pub(super) struct AttemptRow {
@@ -46,12 +48,12 @@ const LOCK: &str = "select judged.id from submissions judged where judged.id = a
 type SubmissionTypes = (
     (SqlUuid, Text, Nullable<Text>, Text, Text, Nullable<Text>, Nullable<Text>),
     (Text, Integer, Integer, Integer, Integer, Nullable<Text>, diesel::sql_types::BigInt),
-    (Nullable<Integer>, Nullable<Text>, Bool, Bool),
+    (Nullable<Integer>, Nullable<Text>, Bool, Bool, Nullable<Array<Text>>),
 );
 type SubmissionRow = (
     (Uuid, String, Option<String>, String, String, Option<String>, Option<String>),
     (String, i32, i32, i32, i32, Option<String>, i64),
-    (Option<i32>, Option<String>, bool, bool),
+    (Option<i32>, Option<String>, bool, bool, Option<Vec<String>>),
 );
 
 const READ_ATTEMPTS: &str = "
@@ -100,7 +102,7 @@ fn submission_row(row: SubmissionRow) -> StoreResult<(Uuid, Row)> {
     let (
         (id, tenant, external_id, user_id, problem_id, contest_id, course_id),
         (state, generation, last_generation, attempts_used, rescues_used, counted, last_sequence),
-        (case_count, body, needs_operator, is_excluded),
+        (case_count, body, needs_operator, is_excluded, verdict_order),
     ) = row;
     let unknown =
         || StoreError::Refused(format!("submission {id} has a state or verdict that this version does not know"));
@@ -129,6 +131,7 @@ fn submission_row(row: SubmissionRow) -> StoreResult<(Uuid, Row)> {
         case_count,
         is_excluded,
         needs_operator,
+        verdict_order: cutover::stored_order(verdict_order),
     };
     Ok((id, row))
 }

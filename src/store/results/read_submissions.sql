@@ -14,7 +14,13 @@ select
         where l.submission_id = s.id and l.resolved_by is null
     )
         or s.id in (select aggregate_id from outbox_events where quarantined_at is not null),
-    s.excluded_at is not null
+    s.excluded_at is not null,
+    -- A shadow follows the order of its real tenant.
+    (
+        select c.verdict_order
+        from cutover_rules c
+        where c.tenant = case when s.tenant like '~shadow:%' then substr(s.tenant, 9) else s.tenant end
+    )
 from submissions s
 left join judge_requests r on r.submission_id = s.id and r.generation = s.generation
 where s.id = any($1)

@@ -47,7 +47,16 @@ results as (
 deleted as (
     delete from submissions
     where id = any(array(select id from deletable))
-    returning 1
+    returning tenant, idempotency_key
+),
+
+-- A key that was a shadow's and then became live stays as long as its live submission.
+keys as (
+    delete from submission_keys k
+    using deleted d
+    where k.tenant = regexp_replace(d.tenant, '^~shadow:', '')
+        and k.idempotency_key = d.idempotency_key
+        and (k.mode = 'shadow') = (d.tenant like '~shadow:%')
 ),
 
 -- Update the totals of deleted rows, and advance the cursor. It returns to the start after the last page.
@@ -56,7 +65,7 @@ counted as (
     set
         removed = removed + case w.kind
             when 'submissions' then (select count(*) from deletable)
-            when 'verdicts' then (select count(counted_verdict) from deletable where excluded_at is null)
+            when 'verdicts' then (select count(counted_verdict) from deletable where excluded_at is null and not is_shadow)
             else (select count(*) from results where disposition in ('applied', 'system_error'))
         end,
         cursor_id = case

@@ -1,22 +1,27 @@
 //! Submit: a new submission is pending, with its request and its first intent.
 //!
-//! The statement is the PostgreSQL function `add_submissions`, so that `enqueue()` and shadow rejudges can call it too.
+//! It is written as PostgreSQL functions, so that `enqueue()` can call it too. `accept_submissions` applies the cutover rule,
+//! and `add_submissions` writes the rows.
 
-use diesel::sql_types::{Array, Binary, Integer, Nullable, Text, Uuid as SqlUuid};
+use diesel::sql_types::{Array, Binary, Bool, Integer, Nullable, Text, Timestamptz, Uuid as SqlUuid};
 use diesel_async::{AsyncPgConnection, RunQueryDsl};
 use uuid::Uuid;
 
 use crate::store::StoreResult;
 use crate::store::statement::statement;
-use crate::store::submissions::NewSubmission;
+use crate::store::submissions::{Mode, NewSubmission};
 
-/// Writes submissions, each of its tenant, in one statement. Returns the ids of those whose key was free and whose lane exists.
-pub async fn submit(connection: &mut AsyncPgConnection, all: &[(&str, &NewSubmission)]) -> StoreResult<Vec<Uuid>> {
+/// Writes submissions, each of its tenant, in one statement. Returns for each the mode of its key, or none if the key is
+/// cancelled, and whether it was written.
+pub async fn submit(
+    connection: &mut AsyncPgConnection,
+    all: &[(&str, &NewSubmission)],
+) -> StoreResult<Vec<(Option<Mode>, bool)>> {
     let items = || all.iter().map(|(_, item)| *item);
     let texts = |pick: fn(&NewSubmission) -> &str| items().map(pick).collect::<Vec<_>>();
     let optional = |pick: fn(&NewSubmission) -> Option<&str>| items().map(pick).collect::<Vec<_>>();
     let numbers = |pick: fn(&NewSubmission) -> i32| items().map(pick).collect::<Vec<_>>();
-    let added = statement::<SqlUuid>(include_str!("submit.sql"))
+    let rows: Vec<(String, bool)> = statement::<(Text, Bool)>(include_str!("submit.sql"))
         .bind::<Array<SqlUuid>, _>(items().map(|item| item.id.0).collect::<Vec<_>>())
         .bind::<Array<SqlUuid>, _>(items().map(|_| Uuid::now_v7()).collect::<Vec<_>>())
         .bind::<Array<Text>, _>(all.iter().map(|(tenant, _)| *tenant).collect::<Vec<_>>())
@@ -33,7 +38,12 @@ pub async fn submit(connection: &mut AsyncPgConnection, all: &[(&str, &NewSubmis
         .bind::<Array<Integer>, _>(numbers(|item| item.case_count))
         .bind::<Array<Integer>, _>(numbers(|item| item.cpu_time_ms))
         .bind::<Array<Integer>, _>(numbers(|item| item.compile_time_ms))
+        .bind::<Array<Nullable<Timestamptz>>, _>(items().map(|item| item.options.submitted_at).collect::<Vec<_>>())
+        .bind::<Array<Nullable<Text>>, _>(optional(|item| item.options.mode.map(Mode::as_str)))
+        .bind::<Array<Nullable<Text>>, _>(optional(|item| item.options.user_name.as_deref()))
+        .bind::<Array<Nullable<Text>>, _>(optional(|item| item.options.problem_name.as_deref()))
+        .bind::<Array<Nullable<Text>>, _>(optional(|item| item.options.contest_name.as_deref()))
         .load(connection)
         .await?;
-    Ok(added)
+    Ok(rows.into_iter().map(|(mode, is_new)| (Mode::of(&mode), is_new)).collect())
 }

@@ -16,6 +16,7 @@ const SIGNATURE: &str = "enqueue(text, text, text, text, text, text, text, text,
 
 /// Puts back the `enqueue()` that knew no content hash.
 pub async fn downgrade(client: &tokio_postgres::Client) {
+    client.batch_execute(include_str!("../../../migrations/2026-12-25-140200_accept/down.sql")).await.unwrap();
     client.batch_execute(include_str!("../../../migrations/2026-12-25-100100_submit/down.sql")).await.unwrap();
     client.batch_execute(include_str!("../../../migrations/2026-12-25-010200_enqueue_types/down.sql")).await.unwrap();
     client.batch_execute(include_str!("../../../migrations/2026-12-25-010100_enqueue/down.sql")).await.unwrap();
@@ -25,6 +26,7 @@ pub async fn upgrade(client: &tokio_postgres::Client) {
     client.batch_execute(include_str!("../../../migrations/2026-12-25-010100_enqueue/up.sql")).await.unwrap();
     client.batch_execute(include_str!("../../../migrations/2026-12-25-010200_enqueue_types/up.sql")).await.unwrap();
     client.batch_execute(include_str!("../../../migrations/2026-12-25-100100_submit/up.sql")).await.unwrap();
+    client.batch_execute(include_str!("../../../migrations/2026-12-25-140200_accept/up.sql")).await.unwrap();
 }
 
 /// A call with a request as a JSON library may write it: with spaces and escapes of its own.

@@ -64,6 +64,7 @@ pub fn new_submission(key: &str) -> NewSubmission {
         case_count: number(request.facts.cases),
         cpu_time_ms: number(request.facts.cpu_time_ms),
         compile_time_ms: number(request.facts.compile_time_ms),
+        options: submissions::SubmitOptions::default(),
     }
 }
 

@@ -6,6 +6,7 @@ mod admin_lists;
 mod batches;
 mod commands;
 mod corrections;
+mod cutover;
 mod dashboard;
 mod dead_letters;
 mod encodings;

@@ -201,6 +201,9 @@ impl Route {
             "quarantine/{id}:repair" => json!({"payload": {
                 "tenant": "judge", "submission_id": id, "generation": 2, "sequence": 1, "cause": "c", "message": "m",
             }}),
+            "/v1/keys:cancel" => json!({"idempotency_key": Uuid::new_v4()}),
+            "/v1/old-verdicts" => json!({"items": [{"idempotency_key": id, "verdict": "accepted"}]}),
+            "cutover" => json!({"percent": 100}),
             "lanes/{name}" => json!({"weight": 2}),
             "webhooks" => json!({"name": Uuid::new_v4(), "url": "https://judge.example/"}),
             "webhooks/{name}" if self.method == "PATCH" => json!({"details": true}),
@@ -216,6 +219,13 @@ impl Route {
     /// Brings the objects into the state in which the route acts.
     async fn prepare(self, database: &Client) -> Uuid {
         let id = objects(database).await;
+        if self.path == "/v1/old-verdicts" {
+            let shadow = format!(
+                "update submissions set tenant = '~shadow:judge' where id = '{id}';
+                 insert into submission_keys (tenant, idempotency_key, mode) values ('judge', '{id}', 'shadow')"
+            );
+            rows(database, &shadow).await;
+        }
         let change = match self.path.trim_start_matches("/v1/admin/") {
             "rejudge-batches/{id}:resume" => "rejudge_batches set state = 'paused'",
             "rejudge-batches/{id}:apply" => "rejudge_batches set state = 'compared', is_shadow = true",
@@ -298,7 +308,7 @@ async fn versions(database: &Client, id: Uuid) -> Vec<String> {
     let rest = format!(
         "select xmin from outbox_events where aggregate_id = '{id}'; select xmin from api_tokens where name = '{DATA}-{id}';
          select count(*) from operator_actions where tenant = 'judge'; select count(*) from submissions where tenant = 'judge';
-         select count(*) from own_events where tenant = 'judge'"
+         select count(*) from own_events where tenant = 'judge'; select count(old_verdict) from submission_keys"
     );
     rows(database, &(by_id.concat() + &rest)).await
 }

@@ -36,6 +36,10 @@ pub enum Outcome {
 pub struct Report {
     /// What the cases say.
     pub decision: Decision,
+    /// The distinct verdicts of the failing cases, in the order of their first case.
+    pub failures: Vec<Verdict>,
+    /// The first failure of the judge in any case that it ran.
+    pub judge_failure: Option<String>,
     /// Does a case say that the problem's checker or interactor failed?
     pub checker_failed: bool,
     /// How many cases were reported.
@@ -53,6 +57,18 @@ pub struct Report {
 }
 
 impl Report {
+    /// Like [`Report::outcome`], but the failing case that is highest in `order` decides. The first entry is the highest; among
+    /// verdicts that are not listed, the first case decides. Every case matters then, so none may have a failure of the judge.
+    pub fn outcome_by(&self, order: &[Verdict], cases_expected: u32) -> Outcome {
+        match self.outcome(cases_expected) {
+            Outcome::Verdict(first) if !order.is_empty() => match &self.judge_failure {
+                Some(reason) => Outcome::SystemError(reason.clone()),
+                None => Outcome::Verdict(*order.iter().find(|one| self.failures.contains(one)).unwrap_or(&first)),
+            },
+            outcome => outcome,
+        }
+    }
+
     /// What the result is, given how many cases the request has. A judger reports one case for a request without any.
     pub fn outcome(&self, cases_expected: u32) -> Outcome {
         let (reported, expected) = (self.cases_reported, cases_expected.max(1));
@@ -81,8 +97,11 @@ pub fn parse_finish(body: &[u8]) -> Report {
     let cases = result.and_then(|result| result.get("cases")).and_then(Value::as_array);
     let listed = cases.unwrap_or_default();
     let times = measured(listed, "time");
+    let (failures, judge_failure) = failures(listed);
     Report {
         decision: decide(result, cases),
+        failures,
+        judge_failure,
         checker_failed: listed.iter().filter_map(|case| case.get("kind")?.as_str()).any(is_of_checker),
         cases_reported: u32::try_from(listed.len()).unwrap_or(u32::MAX),
         time_max_ms: times.clone().max(),
@@ -96,6 +115,8 @@ pub fn parse_finish(body: &[u8]) -> Report {
 fn unreadable(error: &json::ParseError) -> Report {
     Report {
         decision: Decision::SystemError(format!("the result is not JSON: {error}")),
+        failures: Vec::new(),
+        judge_failure: None,
         checker_failed: false,
         cases_reported: 0,
         time_max_ms: None,
@@ -126,6 +147,20 @@ fn decide(result: Option<&Value>, cases: Option<&[Value]>) -> Decision {
         }
     }
     Decision::AllAccepted
+}
+
+fn failures(cases: &[Value]) -> (Vec<Verdict>, Option<String>) {
+    let (mut verdicts, mut of_judge) = (Vec::new(), None);
+    for (at, case) in cases.iter().enumerate() {
+        let word = case.get("kind").and_then(Value::as_str);
+        match word.map_or(Kind::System, kind_of) {
+            Kind::User(verdict) if !verdicts.contains(&verdict) => verdicts.push(verdict),
+            // A judger may skip the cases after a failing one.
+            Kind::System if word != Some("Unjudged") && of_judge.is_none() => of_judge = Some(system_reason(at, case)),
+            _ => {}
+        }
+    }
+    (verdicts, of_judge)
 }
 
 fn has_compile_message(result: Option<&Value>) -> bool {

@@ -1,0 +1,64 @@
+-- Compares shadows with their old verdicts, newest first, as JSON for `Comparison`.
+--
+-- $1: tenant
+-- $2: only ids below this one
+-- $3: the most shadows to scan
+-- $4: the most differences to list
+-- $5, $6: optional range of the time of submission
+-- $7: optional problem
+
+with scanned as materialized (
+    select
+        id, idempotency_key, external_id, problem_id, user_id, created_at, state, verdict, time_max_ms, time_total_ms,
+        memory_max_bytes, judged_at
+    from submissions
+    -- A range, so that the planner cannot follow the primary key through the submissions of all tenants.
+    where tenant between '~shadow:' || $1 and '~shadow:' || $1 and id < $2
+    order by tenant, id desc
+    limit $3
+),
+
+compared as materialized (
+    select
+        s.*, k.*,
+        case
+            when state in ('pending', 'judging') then 'open'
+            when state <> 'judged' then state
+            when old_verdict is null then 'without_old_verdict'
+            -- Other judges have one status, or none, for the compiler's three limits.
+            when old_verdict = verdict or (old_verdict like 'compile%' and verdict like 'compile%') then 'same'
+            else 'different'
+        end as outcome
+    from scanned s
+    cross join lateral (
+        select coalesce(submitted_at, s.created_at) as submitted_at, old_verdict, old_time_ms, old_memory_bytes, old_judged_at
+        from submission_keys
+        where tenant = $1 and idempotency_key = s.idempotency_key
+        offset 0
+    ) k
+    where submitted_at >= coalesce($5, '-infinity')
+        and submitted_at < coalesce($6, 'infinity')
+        and ($7 is null or problem_id = $7)
+),
+
+listed as materialized (
+    select * from compared where outcome in ('different', 'parked') order by id desc limit $4
+)
+
+select json_build_object(
+    'agreement', json_build_object(
+        'same', count(*) filter (where outcome = 'same'),
+        'different', count(*) filter (where outcome = 'different'),
+        'parked', count(*) filter (where outcome = 'parked'),
+        'open', count(*) filter (where outcome = 'open'),
+        'without_old_verdict', count(*) filter (where outcome = 'without_old_verdict'),
+        'cancelled', count(*) filter (where outcome = 'cancelled')
+    ),
+    'differences', array(select to_json(listed) from listed order by id desc),
+    'is_complete', (select count(*) < $3 from scanned),
+    'next', case
+        when count(*) filter (where outcome in ('different', 'parked')) > $4 then (select id from listed order by id limit 1)
+        when (select count(*) = $3 from scanned) then (select id from scanned order by id limit 1)
+    end
+)::text
+from compared

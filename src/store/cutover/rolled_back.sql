@@ -1,0 +1,27 @@
+-- Lists the live submissions that the rollback cancelled or that are open in the old pipeline, as JSON for `Listed`.
+--
+-- $1: tenant
+-- $2: keys that are open in the old pipeline
+-- $3: external ids that are open there
+
+with open_there as materialized (
+    select id from submissions where tenant = $1 and idempotency_key = any($2)
+    union
+    select id from submissions where tenant = $1 and external_id = any($3)
+)
+
+select to_json(listed)::text
+from (
+    select
+        id, idempotency_key, external_id, user_id, problem_id, created_at, state, verdict,
+        id in (select id from open_there) as is_open_there
+    from submissions s
+    where tenant = $1
+        and case
+            when state <> 'cancelled' then id in (select id from open_there)
+            -- A caller that has cancelled the key has handed the submission over itself.
+            else updated_at >= (select rolled_back_at from cutover_rules where tenant = $1)
+                and (select cancelled_at from submission_keys where tenant = $1 and idempotency_key = s.idempotency_key) is null
+        end
+) listed
+order by id
