@@ -33,6 +33,7 @@ const PLACES: &[(L, &[Place])] = &[
         L::GroupAdministration,
         &[
             ("audit", L::Audit, Permission::ReadStatus),
+            ("cutover", L::Cutover, Permission::ReadStatus),
             ("webhooks", L::Webhooks, Permission::ManageTokens),
             ("tokens", L::Tokens, Permission::ManageTokens),
         ],
@@ -60,6 +61,7 @@ pub(super) fn icon(name: &str) -> Markup {
         "" => "M1.5 8h3l2-5 3 10 2-5h3",
         "submissions" => "M5 4.5 1.5 8 5 11.5M11 4.5 14.5 8 11 11.5M9 3 7 13",
         "rejudges" => "M13.5 8a5.5 5.5 0 1 1-2-4.2M12 1.5v3H9",
+        "cutover" => "M2 5h11M10 2l3 3-3 3M14 11H3M6 8l-3 3 3 3",
         "lanes" => "M2 4h12M2 8h12M2 12h12M5 2.5v3M11 6.5v3M7 10.5v3",
         "charts" => "M2 2v12h12M5.5 11V8M9 11V4M12.5 11V6",
         "wall" => "M1.5 2.5h13V11h-13zM5 14h6M8 11v3",

@@ -22,7 +22,7 @@ use crate::store::dead_letters::{self, Filter, Group, TenantScope};
 use crate::store::instances::actors::{self, ActorSnapshot, InstanceActors};
 use crate::store::lanes::{self, LaneReport};
 use crate::store::webhooks::endpoints::{self, WebhookEndpoint};
-use crate::store::{Pool, StoreResult, clock, quarantine};
+use crate::store::{Pool, StoreResult, clock, cutover, quarantine};
 
 /// A backlog is reported when its oldest submission has waited this long without being blocked.
 const SLOW_AFTER_SECONDS: f64 = 120.0;
@@ -62,6 +62,8 @@ pub struct Facts {
     pub(super) quarantined: i64,
     #[serde(skip)]
     webhooks: Vec<WebhookEndpoint>,
+    #[serde(skip)]
+    live_from: Option<DateTime<Utc>>,
     /// The controller, and the judgers behind it.
     pub controller: ControllerStatus,
     /// Every live process, with its actors.
@@ -85,6 +87,7 @@ impl Facts {
         Ok(Facts {
             now: clock::now(pool).await?,
             webhooks: endpoints::list(pool, Some(whose.tenant)).await?,
+            live_from: cutover::rule(pool, whose.tenant).await?.live_from,
             lanes: lanes::report(pool).await?,
             dead_letters: dead_letters::groups(pool, whose, &open).await?,
             quarantined: i64::try_from(quarantined).unwrap_or(i64::MAX),
@@ -118,6 +121,9 @@ impl Facts {
         self.backlog(&mut found);
         self.webhooks(&mut found);
         self.actors(&mut found);
+        if let Some(from) = self.live_from.filter(|from| *from > self.now) {
+            found.known(L::WatermarkIsFuture, &[&preferences.time(from)], L::WatermarkAdvice, "cutover");
+        }
         found.problems.sort_by_key(|problem| !problem.urgent);
         found.problems
     }

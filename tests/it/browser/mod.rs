@@ -2,6 +2,7 @@
 //!
 //! Pictures of every page are left in `target/dashboard`, for manual review.
 
+mod cutover;
 mod driver;
 mod polling;
 mod proxy;

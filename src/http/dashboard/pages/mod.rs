@@ -3,6 +3,7 @@
 mod actors;
 mod audit;
 mod charts;
+mod cutover;
 mod dead_letters;
 mod differences;
 mod json;
@@ -50,6 +51,7 @@ pub(super) async fn page(context: &PageContext) -> Result<Page, ApiError> {
         ["relay"] => relay::page(context).await,
         ["relay", "outbox"] => outbox::page(context).await,
         ["relay", "outbox", id] => outbox::row(context, id).await,
+        ["cutover"] => cutover::page(context).await,
         ["audit"] => audit::page(context).await,
         ["settings"] => Ok(settings::page(context)),
         ["tokens"] => tokens::page(context).await,

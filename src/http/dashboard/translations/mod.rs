@@ -11,4 +11,5 @@ macro_rules! labels {
 }
 
 mod common;
+mod cutover;
 mod layout;
