@@ -32,6 +32,8 @@ pub mod app;
 
 pub mod archive;
 
+pub mod import;
+
 pub mod pools;
 
 mod startup;

@@ -15,6 +15,7 @@ mod dispatch;
 mod end_to_end;
 mod idle;
 mod idle_latency;
+mod import;
 mod installation;
 mod load;
 mod machine;
@@ -65,6 +66,8 @@ pub enum Part {
     Waits,
     /// What `publish()` costs beside a plain insert.
     Publish,
+    /// Speed and peak memory of `submissions import`.
+    Import,
     /// How fast submissions get their verdict, under load.
     EndToEnd,
     /// The latency of one submission on an idle system.
@@ -114,6 +117,8 @@ pub struct Options {
     pub finished: usize,
     /// Jobs at the controller whose memory is measured.
     pub in_flight: usize,
+    /// Rows of the imported file.
+    pub imported: usize,
     /// How long a transaction is held open.
     pub held_seconds: u64,
     /// How long an idle replica is watched.
@@ -134,6 +139,7 @@ impl Default for Options {
             pending: 1_000_000,
             finished: 10_000_000,
             in_flight: 100_000,
+            imported: 1_000_000,
             held_seconds: 600,
             idle_seconds: 60,
         }
@@ -199,6 +205,7 @@ async fn measure(part: Part, options: &Options, progress: Progress<'_>) -> anyho
         Part::Submit => submit::measure(options, progress).await,
         Part::Waits => waits::measure(options, progress).await,
         Part::Publish => publish::measure(options, progress).await,
+        Part::Import => import::measure(options, progress).await,
         Part::EndToEnd => end_to_end::measure(options, progress).await,
         Part::IdleLatency => idle_latency::measure(options, progress).await,
         Part::Idle => idle::measure(options, progress).await,

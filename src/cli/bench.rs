@@ -28,6 +28,7 @@ Each figure has a baseline (`floor` in the output): the same work done in the si
   submit        an HTTP server that inserts a row a request and checks nothing; batches: 100 rows a statement, 4 connections
   waits         the service itself without open waits
   publish       an insert into a table with only a primary key; one row per transaction, 4 connections
+  import        inserts into a copy of the table submissions with its indexes, 1,000 rows a statement; one round
   end-to-end    the SQL of a submission's life alone, 100 rows a statement, 4 connections
   idle-latency  the same SQL, a row a statement
   backlog       the service's own statements in empty tables
@@ -58,7 +59,7 @@ pub(super) struct Arguments {
     /// measured unless parts are given.
     #[arg(long, value_enum, value_name = "CURVE", num_args = 0.., require_equals = true, value_delimiter = ',')]
     curves: Option<Vec<Axis>>,
-    /// Events or submissions per round [default: 20000 events, 10000 submissions]. Sequential measurements send at most 500.
+    /// Events or submissions per round [default: 20000 events, 10000 submissions, 1000000 imported rows]. Sequential measurements send at most 500.
     #[arg(long, value_parser = clap::value_parser!(u32).range(1..=1_000_000))]
     count: Option<u32>,
     /// Number of rounds, each with its baseline. The medians are reported.
@@ -128,6 +129,7 @@ impl Arguments {
             pending: self.pending as usize,
             finished: self.finished as usize,
             in_flight: self.in_flight as usize,
+            imported: size(1_000_000),
             held_seconds: self.held.into(),
             idle_seconds: self.watched.into(),
         }

@@ -17,6 +17,7 @@ mod drill;
 mod events;
 mod exclusions;
 mod fake_controller;
+mod import;
 mod known_server;
 mod lanes;
 mod migrate;
@@ -55,7 +56,7 @@ enum Command {
     Migrate(migrate::Arguments),
     /// Show problems that need an operator, what to do about them, and the submission counts.
     Status(status::Arguments),
-    /// List, count, find, show and create submissions.
+    /// List, count, find, show, create and import submissions.
     Submissions(submissions::Arguments),
     /// Send parked submissions again: same generation, fresh budget.
     Redrive(redrive::Arguments),

@@ -182,7 +182,7 @@ async fn one(pool: &Pool, tenant: &str, id: SubmissionId, how: &How, key: Option
     let Some((from, text)) = single::request(pool, tenant, id).await? else {
         return Ok(refused(format!("tenant {tenant} has no submission {id}")));
     };
-    let Some(text) = text else { return Ok(refused(format!("submission {id} has no request text"))) };
+    let Some(text) = text else { return Ok(refused(format!("submission {id}: {}", single::NO_REQUEST))) };
     let request = match patch.as_ref().map(|patch| patch.apply(&text)).transpose() {
         Ok(request) => request,
         Err(problems) => return Ok(refused(in_words(problems))),
@@ -248,6 +248,11 @@ async fn make(pool: &Pool, tenant: &str, batch: &BatchArguments) -> StoreResult<
 async fn preview(pool: &Pool, tenant: &str, selection: &Selection, included: bool) -> StoreResult<CommandOutput> {
     let (found, queued) = queued::preview_batch(pool, tenant, selection, included).await?;
     let mut said = conditions::preview(&found, "rejudged");
+    said.json["cannot_be_rejudged"] = found.without_request.into();
+    if let Some(count @ 1..) = found.without_request {
+        let bound = if found.total.is_exact { "" } else { "At least " };
+        said.text += &format!("\n{bound}{count} of them cannot be rejudged: they were imported without a request.");
+    }
     let Some(queued) = queued else { return Ok(said) };
     let ids: Vec<Uuid> = queued.examples.iter().map(|row| row.id).collect();
     said.json["queued"] = serde_json::json!({

@@ -58,6 +58,9 @@ enum Verb {
         #[arg(long)]
         key: String,
     },
+    /// Import submissions that another system has judged. They count like live ones, but create no events.
+    #[command(after_help = super::import::help())]
+    Import(Box<super::import::Arguments>),
     /// Show a submission: its verdict, current status, next step and history.
     Show {
         /// The submission.
@@ -82,6 +85,7 @@ pub(super) fn submissions(arguments: &Arguments) -> ExitCode {
         }
         Verb::Find { text, after } => find(pool, tenant, text, *after).await,
         Verb::Submit { file, key } => submit(pool, tenant, file, key).await,
+        Verb::Import(import) => super::import::import(pool, tenant, import).await,
         Verb::Show { id, request, report } => show(pool, tenant, *id, (*request, *report)).await,
     })
 }
@@ -177,6 +181,8 @@ async fn show(pool: &Pool, tenant: &str, id: Uuid, (request, report): (bool, boo
     let attempts_used = journey.submission.attempts_used;
     let story = Story { summary: journey.submission.into(), attempts_used, place, timeline };
     let mut said = CommandOutput::of(&story, story.text(), true);
+    said.json["imported_at"] = json!(journey.imported_at);
+    said.json["can_be_rejudged"] = json!(journey.has_request);
     if request && let Some((_, Some(text))) = rejudge::request(pool, tenant, SubmissionId(id)).await? {
         said.text.push_str(&format!("\n\nrequest:\n{text}"));
         said.json["request"] = serde_json::from_str(&text).unwrap_or_default();

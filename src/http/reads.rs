@@ -112,6 +112,10 @@ pub struct SubmissionAnswer {
     pub verdict_order: Option<Vec<String>>,
     /// Attempts of the current generation that count against its budget.
     pub attempts_used: i32,
+    /// When it was imported; null if it was submitted here. An imported verdict has no cases.
+    pub imported_at: Option<DateTime<Utc>>,
+    /// False if it was imported without a request.
+    pub can_be_rejudged: bool,
     /// The cases of the current verdict; without the judger's messages for viewers.
     pub cases: Vec<ReportedCase>,
     /// The compiler's output for the current verdict. It quotes the program, so it is null for viewers.
@@ -140,6 +144,8 @@ impl SubmissionAnswer {
             version: status.version(),
             mode: if journey.is_shadow { Mode::Shadow } else { Mode::Live },
             verdict_order: journey.report.as_ref().and_then(|report| report.verdict_order.clone()),
+            imported_at: journey.imported_at,
+            can_be_rejudged: journey.has_request,
             cases: report.cases,
             compile_message: report.compile_message,
             report_truncated: report.is_truncated,

@@ -22,6 +22,8 @@ pub mod cursor;
 
 pub mod histogram;
 
+pub mod import;
+
 pub mod model;
 
 pub mod heng;

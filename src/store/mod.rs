@@ -62,6 +62,7 @@ pub mod consumer_lag;
 pub mod live_status;
 
 pub mod cutover;
+pub mod imports;
 
 pub mod retention;
 

@@ -13,6 +13,7 @@ diesel::table! {
         accepted_at -> Timestamptz,
         counts -> Bool,
         is_reconstructed -> Bool,
+        is_imported -> Bool,
     }
 }
 
@@ -237,6 +238,14 @@ diesel::table! {
 }
 
 diesel::table! {
+    expired_periods (tenant) {
+        tenant -> Text,
+        first_at -> Timestamptz,
+        last_at -> Timestamptz,
+    }
+}
+
+diesel::table! {
     feed_readers (tenant, name) {
         tenant -> Text,
         name -> Text,
@@ -254,6 +263,18 @@ diesel::table! {
         problem_id -> Text,
         accepted_count -> Int4,
         first_accepted_at -> Timestamptz,
+    }
+}
+
+diesel::table! {
+    imported_submissions (tenant, external_id) {
+        tenant -> Text,
+        external_id -> Text,
+        submission_id -> Uuid,
+        identity_hash -> Int8,
+        result_hash -> Int8,
+        request_hash -> Nullable<Int8>,
+        imported_at -> Timestamptz,
     }
 }
 
@@ -685,6 +706,8 @@ diesel::table! {
         cursor_at -> Nullable<Timestamptz>,
         cursor_id -> Nullable<Uuid>,
         removed -> Int8,
+        keep_days -> Nullable<Int4>,
+        swept_at -> Nullable<Timestamptz>,
     }
 }
 
@@ -790,8 +813,10 @@ diesel::allow_tables_to_appear_in_same_query!(
     event_log_start,
     event_replay_items,
     event_replays,
+    expired_periods,
     feed_readers,
     first_accepts,
+    imported_submissions,
     instance_actors,
     instances,
     journey_statistics,

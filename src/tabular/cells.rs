@@ -27,16 +27,19 @@ pub(super) fn can_separate(byte: u8) -> bool {
 impl Dialect {
     /// The record at the start of the text.
     pub(super) fn split(self, text: &str) -> Record {
-        let (mut record, mut rest) = (Record::default(), text);
+        let (mut record, mut rest, mut has_quoted_cell) = (Record::default(), text, false);
         loop {
             let opened = rest.trim_start_matches([' ', '\u{feff}']).strip_prefix('"');
             let closed = opened.and_then(|inner| self.quoted(inner));
             // Database clients write tabs and bars without quoting, so a value may start with a quote there.
             record.has_stray_quote |= opened.is_some() && closed.is_none() && !b"\t|".contains(&self.separator);
+            has_quoted_cell |= closed.is_some();
             let (cell, after) = closed.unwrap_or_else(|| self.until(rest, [self.separator, self.line_end]));
             record.cells.push(cell.trim_matches(|c: char| c.is_whitespace() || "\0\u{1a}\u{feff}".contains(c)).into());
             rest = after.get(1..).unwrap_or_default();
             if after.as_bytes().first() != Some(&self.separator) {
+                // INTO OUTFILE without ENCLOSED BY quotes nothing either.
+                record.has_stray_quote &= has_quoted_cell || self.escapes != Some(Escapes::Backslash);
                 return Record { length: text.len() - rest.len(), ..record };
             }
         }

@@ -14,7 +14,7 @@ const HEADER_LINES: usize = 50;
 const TOTALS: &[&str] =
     &["total", "totals", "grandtotal", "subtotal", "sum", "summe", "gesamt", "合计", "总计", "汇总"];
 /// Missing values besides `NULL` and `\N`. In a required column they are text: a user may be called null.
-const OPTIONAL_NULLS: &[&str] = &["null", "(null)", "(NULL)", "<null>", "[NULL]", "NaN"];
+const OPTIONAL_NULLS: &[&str] = &["null", "(null)", "(NULL)", "<null>", "[NULL]", "NaN", "nan", "None", "N/A", "-"];
 
 pub(super) struct Table {
     dialect: Dialect,

@@ -39,13 +39,23 @@ fn without_punctuation(text: &str) -> &str {
     text.trim_start_matches(|c: char| c.is_whitespace() || "[],\u{1a}\u{feff}".contains(c))
 }
 
+/// Also the rule and the row count of psql.
 fn is_comment(text: &str) -> bool {
-    ["//", "#", "```"].iter().any(|start| text.starts_with(start))
+    ["//", "#", "```", "--", "("].iter().any(|start| text.starts_with(start))
+}
+
+fn is_title(text: &Text<'_>) -> bool {
+    text.line == 1 && text.rest().starts_with(char::is_alphabetic) && !text.first_line().contains('}')
 }
 
 pub(super) fn is_json(text: &str) -> bool {
-    let mut lines = text.split(['\r', '\n']).map(without_punctuation);
-    let first = lines.find(|line| !line.is_empty() && !is_comment(line));
+    let mut lines =
+        text.split(['\r', '\n']).map(without_punctuation).filter(|line| !line.is_empty() && !is_comment(line));
+    let first = lines.next();
+    // Database clients print the column's name first.
+    if lines.next().is_some_and(|second| serde_json::from_str::<Fields>(second).is_ok()) {
+        return true;
+    }
     // A GUID in braces is not JSON.
     let opens_object = |rest: &str| rest.trim_start().chars().next().is_none_or(|next| "\"'}".contains(next));
     first.map_or(text.starts_with('['), |line| line.strip_prefix('{').is_some_and(opens_object))
@@ -54,7 +64,7 @@ pub(super) fn is_json(text: &str) -> bool {
 pub(super) fn next(text: &mut Text<'_>, columns: &Columns, notes: &mut Notes) -> Result<Option<Row>, Error> {
     loop {
         match text.rest().len() - without_punctuation(text.rest()).len() {
-            0 if is_comment(text.rest()) => {
+            0 if is_comment(text.rest()) || is_title(text) => {
                 notes.skip(text.line);
                 text.skip_line()?;
             }

@@ -17,7 +17,7 @@ pub struct Options {
     /// How to read dates such as 01/02/2024.
     #[arg(long, value_enum, value_name = "ORDER", help_heading = HEADING)]
     pub date_order: Option<DateOrder>,
-    /// Take a column from another header, as in user_id=author. Without a header, ignore the column. Repeatable.
+    /// Take a column from another header, as in user_id=author. NAME= ignores the column. Repeatable.
     #[arg(long, value_name = "NAME=HEADER", value_parser = pair, help_heading = HEADING)]
     pub column: Vec<(String, String)>,
     /// The names of the columns, for a file without a header row.

@@ -32,7 +32,8 @@ pub(super) struct Text<'a> {
     input: Box<dyn Read + 'a>,
     /// `None` while the input has been ASCII, which may last for most of a file.
     decoder: Option<Decoder>,
-    is_guessed: bool,
+    /// If the encoding is a guess: the first text that depends on it.
+    guessed_sample: Option<String>,
     window: String,
     start: usize,
     /// Does the window reach the end of the input?
@@ -49,7 +50,7 @@ impl<'a> Text<'a> {
         let mut text = Text {
             input,
             decoder: None,
-            is_guessed: false,
+            guessed_sample: None,
             window: String::new(),
             start: 0,
             is_complete: false,
@@ -76,7 +77,10 @@ impl<'a> Text<'a> {
 
     pub(super) fn describe(&self) -> String {
         let name = self.decoder.as_ref().map_or(UTF_8, Decoder::encoding).name();
-        if self.is_guessed { format!("{name} (a guess; --encoding overrides it)") } else { name.to_owned() }
+        match &self.guessed_sample {
+            Some(sample) => format!("{name} (a guess; pass --encoding if {sample:?} looks wrong)"),
+            None => name.to_owned(),
+        }
     }
 
     /// The text that is not consumed yet. It is empty only at the end of the input.
@@ -131,7 +135,7 @@ impl<'a> Text<'a> {
             // The first such byte may be the last of its chunk.
             bytes.extend(self.read()?);
             let encoding = guess(&bytes, self.is_complete);
-            self.is_guessed = encoding != UTF_8;
+            self.guessed_sample = (encoding != UTF_8).then(|| sample(&bytes, encoding));
             self.decoder = Some(encoding.new_decoder_without_bom_handling());
         }
         let Some(decoder) = &mut self.decoder else {
@@ -174,4 +178,11 @@ fn guess(bytes: &[u8], is_last: bool) -> &'static Encoding {
     let mut detector = chardetng::EncodingDetector::new();
     detector.feed(bytes, is_last);
     detector.guess(None, false)
+}
+
+/// The first word that is not ASCII.
+fn sample(bytes: &[u8], encoding: &'static Encoding) -> String {
+    let (text, _) = encoding.decode_without_bom_handling(bytes);
+    let mut words = text.split(|c: char| c.is_ascii() && !c.is_alphanumeric());
+    words.find(|word| !word.is_ascii()).unwrap_or_default().chars().take(20).collect()
 }

@@ -61,7 +61,7 @@ fn measured(parts: &[&str]) -> BTreeMap<String, Value> {
 /// Every target refers to a measured figure. The parts are split among the tests so that they run in parallel.
 const SHARES: [&[&str]; 3] = [
     &["relay", "dispatch", "callbacks", "idle", "waits"],
-    &["apply", "submit", "publish", "end-to-end", "memory"],
+    &["apply", "submit", "publish", "import", "end-to-end", "memory"],
     &["idle-latency", "backlog", "bloat", "desk"],
 ];
 

@@ -31,6 +31,7 @@ mod faults;
 mod feed;
 mod http;
 mod idle;
+mod import;
 mod interleaving;
 mod journey;
 mod keeping;

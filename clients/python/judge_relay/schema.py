@@ -226,8 +226,10 @@ class JudgeLimits(TypedDict):
 
 class SubmissionAnswer(SubmissionSummary):
     attempts_used: int
+    can_be_rejudged: bool
     cases: list[ReportedCase]
     compile_message: NotRequired[str | None]
+    imported_at: NotRequired[str | None]
     report_truncated: bool
     timeline: list[TimelineEvent]
     version: str

@@ -325,8 +325,11 @@ export interface components {
         SubmissionAnswer: components["schemas"]["SubmissionSummary"] & {
             /** Format: int32 */
             attempts_used: number;
+            can_be_rejudged: boolean;
             cases: components["schemas"]["ReportedCase"][];
             compile_message?: string | null;
+            /** Format: date-time */
+            imported_at?: string | null;
             report_truncated: boolean;
             timeline: components["schemas"]["TimelineEvent"][];
             version: string;

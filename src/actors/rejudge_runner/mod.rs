@@ -177,7 +177,7 @@ fn count(outcome: &str, items: usize) {
 fn prepare(item: Next, patch: Option<&str>) -> Result<RejudgeItem, String> {
     let from = item.from.ok_or("the tenant has no such submission any more")?;
     if !item.has_request {
-        return Err("there is no request text to judge".to_owned());
+        return Err(crate::store::rejudge::NO_REQUEST.to_owned());
     }
     let request = match (patch, item.body) {
         (Some(patch), Some(body)) => {

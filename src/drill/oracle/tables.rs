@@ -7,9 +7,10 @@ pub(super) const RULES: &[&str] = &[
     "select format('submission %s is still %s', id, state) from submissions
      where state not in ('judged', 'parked', 'cancelled')",
     "select format('submission %s has no request of its generation %s', id, generation) from submissions s
-     where not exists (select 1 from judge_requests r where r.submission_id = s.id and r.generation = s.generation)",
+     where not exists (select 1 from judge_requests r where r.submission_id = s.id and r.generation = s.generation)
+       and not exists (select from imported_submissions i where i.submission_id = s.id and i.request_hash is null)",
     "select format('submission %s has no intent of its generation %s', id, generation) from submissions s
-     where swept_at is null
+     where swept_at is null and not (generation = 1 and exists (select from imported_submissions i where i.submission_id = s.id))
        and not exists (select 1 from outbox_events o where o.aggregate_id = s.id and o.generation = s.generation
                                                        and o.event_type = 'JudgeRequested')",
     "select format('the submit of submission %s left %s intents', aggregate_id, count(*)) from outbox_events
@@ -50,11 +51,13 @@ pub(super) const RULES: &[&str] = &[
      left join (select submission_id, max(generation) as newest from results where disposition = 'applied' group by 1) r
          on r.submission_id = s.id
      where s.verdict_generation is distinct from newest
+       and not (newest is null and s.verdict_generation = 1 and exists (select from imported_submissions i where i.submission_id = s.id))
        and not (newest is null and s.swept_at is not null and exists (select 1 from sweeps where kind = 'reports' and removed > 0))",
     "select format('submission %s stands by attempt %s, which was not applied', id, verdict_judge_id) from submissions s
      where verdict is not null and not exists (
          select 1 from results r where r.submission_id = s.id and r.generation = s.verdict_generation
                                    and r.disposition = 'applied' and r.judge_id = s.verdict_judge_id)
+       and not (s.verdict_generation = 1 and exists (select from imported_submissions i where i.submission_id = s.id))
        and not (s.swept_at is not null and exists (select 1 from sweeps where kind = 'reports' and removed > 0))",
     "select format('submission %s stands as %s, consumers were told %s', s.id, s.verdict, o.payload ->> 'verdict')
      from submissions s join outbox_events o on o.aggregate_id = s.id and o.generation = s.verdict_generation
@@ -133,7 +136,9 @@ pub(super) const COUNTERS: &[&str] = &[
           (select coalesce(sum(submits), 0) as users from user_stats_now) u,
           (select count(distinct aggregate_id) + (select removed from sweeps where kind = 'verdicts')
                   - (select count(excluded_at) from submissions)
-                  + (select count(*) from submissions s where swept_at is not null and counted_verdict is not null and not exists (
+                  + (select count(*) from submissions s
+                     where (swept_at is not null or exists (select from imported_submissions i where i.submission_id = s.id))
+                       and counted_verdict is not null and not exists (
                          select 1 from outbox_events e where e.aggregate_id = s.id and e.event_type = 'SubmissionJudged')) as told
            from outbox_events where event_type = 'SubmissionJudged') o
      where standing <> problems or standing <> users or standing <> told",

@@ -59,6 +59,9 @@ pub struct PreviewAnswer {
     pub is_exact: bool,
     /// Counts of the first 10,000 by state and current verdict, most frequent first.
     pub by: Vec<Group>,
+    /// Only for a rejudge batch: how many of the first 10,000 were imported without a request. Their items will fail.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub cannot_be_rejudged: Option<i64>,
     /// The newest few of them.
     pub examples: Vec<SubmissionSummary>,
     /// Only for a rejudge batch with a verdict filter.
@@ -86,6 +89,7 @@ impl PreviewAnswer {
             count: found.total.count,
             is_exact: found.total.is_exact,
             by: found.by,
+            cannot_be_rejudged: found.without_request,
             examples: found.examples.into_iter().map(SubmissionSummary::from).collect(),
             queued: queued.map(|queued| QueuedAnswer {
                 count: queued.total.count,

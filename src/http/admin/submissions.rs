@@ -148,7 +148,7 @@ pub async fn rejudge(
     let ((lane, patch), key) = both(asked, optional_key(&request)).map_err(ApiError::Invalid)?;
     let found = api.store(rejudge::request(&api.pool, &caller.tenant, id)).await?;
     let (from, text) = found.ok_or(ApiError::NotFound("submission"))?;
-    let text = text.ok_or_else(|| ApiError::NotNow("it has no request text that could be judged".to_owned()))?;
+    let text = text.ok_or_else(|| ApiError::NotNow(rejudge::NO_REQUEST.to_owned()))?;
     let patched = patch.as_ref().map(|patch| patch.apply(&text)).transpose();
     let patched = patched.map_err(|problems| ApiError::Invalid(below_patch(problems)))?;
     let command = rejudge::Command { tenant: &caller.tenant, lane: &lane, by: &caller.name };

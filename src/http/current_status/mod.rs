@@ -62,6 +62,8 @@ pub enum Stage {
     Cancelled,
 }
 
+const NO_REQUEST: &str = "Nothing. It cannot be rejudged: it was imported without a request.";
+
 /// Derives the current status from one snapshot of the submission's rows.
 pub fn current_status(journey: &Journey) -> CurrentStatus {
     match journey.submission.state.as_str() {
@@ -70,7 +72,8 @@ pub fn current_status(journey: &Journey) -> CurrentStatus {
         "cancelled" => CurrentStatus {
             stage: Stage::Cancelled,
             holder: format!("nobody: it was cancelled at {}", at_text(journey.submission.updated_at)),
-            next: "Nothing. An operator can still rejudge it.".to_owned(),
+            next: if journey.has_request { "Nothing. An operator can still rejudge it." } else { NO_REQUEST }
+                .to_owned(),
             next_at: None,
         },
         _ => match live_attempt(journey) {
@@ -97,6 +100,7 @@ fn judged(journey: &Journey) -> CurrentStatus {
             "The event for the judge's consumers cannot be published as it is; an operator must look at the outbox row."
         }
         Some(_) => "The event for the judge's consumers is published to the stream.",
+        None if !journey.has_request => NO_REQUEST,
         None => "Nothing. Only a rejudge changes the verdict.",
     };
     let generation = submission.generation;

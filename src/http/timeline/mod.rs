@@ -70,7 +70,8 @@ pub enum Happened {
 pub fn timeline(journey: &Journey) -> Vec<TimelineEvent> {
     let submission = &journey.submission;
     let mut events = Events(Vec::new());
-    events.add(submission.created_at, Happened::Submitted, format!("generation 1{}", first_lane(journey)));
+    let origin = journey.imported_at.map_or_else(|| first_lane(journey), |_| ", imported".to_owned());
+    events.add(submission.created_at, Happened::Submitted, format!("generation 1{origin}"));
     if let Some(at) = submission.swept_at {
         let detail = "its history up to here was removed after the retention period; the current verdict was kept";
         events.add(at, Happened::Swept, detail.to_owned());

@@ -38,6 +38,8 @@ pub(in crate::http) fn journey(state: &str) -> Journey {
         is_shadow: false,
         now: later(0),
         lane_paused: false,
+        imported_at: None,
+        has_request: true,
         blocked_by: None,
         submission,
         intents,

@@ -19,6 +19,10 @@ use crate::store::{Pool, StoreResult, transitions};
 /// The lane of rejudges unless another one is named.
 pub const LANE: &str = "rejudge";
 
+/// Why a submission without a request is refused.
+pub const NO_REQUEST: &str =
+    "it cannot be rejudged: it has no request text; add one with `submissions import --update`";
+
 /// How urgent a rejudge is. Each priority stands for one of the three standard lanes.
 #[derive(
     Clone, Copy, Debug, PartialEq, Eq, serde::Serialize, serde::Deserialize, utoipa::ToSchema, clap::ValueEnum,

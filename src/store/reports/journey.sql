@@ -8,6 +8,8 @@
 
 select json_build_object(
     'now', clock_timestamp(),
+    'imported_at', (select imported_at from imported_submissions where submission_id = $1),
+    'has_request', exists (select from judge_requests where submission_id = $1),
     'lane_paused', (select paused from lanes where name = s.lane),
     -- Why a live replica cannot send to the controller. `hindrance` is the stored name of that field.
     'blocked_by', (

@@ -189,6 +189,10 @@ pub struct Journey {
     pub is_shadow: bool,
     /// Is its lane paused?
     pub lane_paused: bool,
+    /// When it was imported, if another system has judged it.
+    pub imported_at: Option<DateTime<Utc>>,
+    /// Without a request it cannot be rejudged.
+    pub has_request: bool,
     /// Why nothing can be sent to the controller, if a live replica reports a reason.
     pub blocked_by: Option<String>,
     /// The submission.

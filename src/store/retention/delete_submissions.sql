@@ -47,7 +47,7 @@ results as (
 deleted as (
     delete from submissions
     where id = any(array(select id from deletable))
-    returning tenant, idempotency_key
+    returning id, tenant, idempotency_key, created_at, verdict
 ),
 
 -- A key that was a shadow's and then became live stays as long as its live submission.
@@ -59,10 +59,25 @@ keys as (
         and (k.mode = 'shadow') = (d.tenant like '~shadow:%')
 ),
 
+-- An import must not count these again.
+periods as (
+    insert into expired_periods as p (tenant, first_at, last_at)
+    select tenant, min(created_at), max(created_at)
+    from deleted
+    where verdict is not null and not exists (select from imported_submissions i where i.submission_id = deleted.id offset 0)
+    group by tenant
+    on conflict (tenant) do update
+    set
+        first_at = least(p.first_at, excluded.first_at),
+        last_at = greatest(p.last_at, excluded.last_at)
+),
+
 -- Update the totals of deleted rows, and advance the cursor. It returns to the start after the last page.
 counted as (
     update sweeps w
     set
+        keep_days = case when w.kind = 'submissions' then $1 end,
+        swept_at = case when w.kind = 'submissions' then clock_timestamp() end,
         removed = removed + case w.kind
             when 'submissions' then (select count(*) from deletable)
             when 'verdicts' then (select count(counted_verdict) from deletable where excluded_at is null and not is_shadow)

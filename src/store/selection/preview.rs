@@ -47,6 +47,8 @@ pub struct Preview {
     pub by: Vec<Group>,
     /// The newest few.
     pub examples: Vec<SubmissionRow>,
+    /// For a rejudge: how many of the counted submissions have no request.
+    pub without_request: Option<i64>,
 }
 
 /// Counts a tenant's submissions that match the selection.
@@ -60,7 +62,7 @@ pub async fn preview(pool: &Pool, tenant: &str, selection: &Selection) -> StoreR
     let mut examples = page(pool, tenant, selection, None, EXAMPLES * 4).await?.rows;
     examples.retain(|row| selection.commands(&row.state));
     examples.truncate(usize::try_from(EXAMPLES).unwrap_or(usize::MAX));
-    Ok(Preview { total, by, examples })
+    Ok(Preview { total, by, examples, without_request: None })
 }
 
 pub(super) async fn count_groups(
@@ -91,6 +93,17 @@ pub(super) async fn count_groups(
         .await?;
     let estimate = plan.as_slice().first().and_then(|line| rows_of(line)).unwrap_or(0);
     Ok((Count { count: estimate.max(count), is_exact: false }, by))
+}
+
+pub(super) async fn count_without_request(pool: &Pool, tenant: &str, selection: &Selection) -> StoreResult<i64> {
+    let mut connection = pool.get().await?;
+    let selection = with_open_ids(&mut connection, selection).await?;
+    let sql = selection.narrowest(for_each_index!("without_request.sql", SCAN_NEWEST));
+    Ok(bind_selection!(statement::<BigInt>(sql), tenant, selection, selection.id_range())
+        .bind::<BigInt, _>(SCANNED_MAX)
+        .bind::<BigInt, _>(COUNTED_MAX)
+        .get_result(&mut connection)
+        .await?)
 }
 
 /// The number of rows that a line of a plan expects.

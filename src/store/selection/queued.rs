@@ -6,7 +6,7 @@ use diesel_async::{AsyncPgConnection, RunQueryDsl};
 use uuid::Uuid;
 
 use super::pages::{page, with_open_ids};
-use super::preview::count_groups;
+use super::preview::{count_groups, count_without_request};
 use super::{Count, OPEN, Preview, SCAN_ALL, Selection, bind_selection, for_each_index};
 use crate::store::reports::SubmissionRow;
 use crate::store::sql::template;
@@ -47,6 +47,7 @@ pub async fn preview_batch(
     included: bool,
 ) -> StoreResult<(Preview, Option<Queued>)> {
     let mut all = super::preview(pool, tenant, selection).await?;
+    all.without_request = Some(count_without_request(pool, tenant, selection).await?);
     let Some(unfinished) = unfinished(selection) else { return Ok((all, None)) };
     let (mut total, groups) = count_groups(&mut *pool.get().await?, tenant, &unfinished, false).await?;
     // A submission that is being rejudged has a verdict, so the filter may match it already.

@@ -14,7 +14,8 @@ with noted as (
 observation as (
     select 'submit' as stage, lane, created_at as at, null::interval as took, true as has_passed
     from submissions
-    where created_at >= $1 and created_at < $2
+    -- Imported submissions have no outbox row.
+    where created_at >= $1 and created_at < $2 and last_sequence > 0
     union all
     -- Submissions from before the range whose transaction was still open when their range was counted.
     select 'submit', lane, created_at, null, true

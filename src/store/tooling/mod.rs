@@ -3,5 +3,6 @@
 
 pub mod baseline;
 pub mod histories;
+pub mod import;
 pub mod publish;
 pub mod totals;

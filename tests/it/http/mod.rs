@@ -177,7 +177,11 @@ impl Scene {
 
     /// A connection of the test's own.
     pub async fn database(&self) -> tokio_postgres::Client {
-        crate::harness::database::connect(&self._stores.as_ref().expect("stores").database_url).await
+        crate::harness::database::connect(self.database_url()).await
+    }
+
+    pub fn database_url(&self) -> &str {
+        &self._stores.as_ref().expect("stores").database_url
     }
 
     /// How often the relay was woken.

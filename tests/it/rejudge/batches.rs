@@ -237,7 +237,7 @@ fn an_item_that_cannot_be_begun_is_reported_and_the_others_continue() {
         let failed: Vec<String> = batch.failures.iter().map(|one| one.submission_id.to_string()).collect();
         assert_eq!(failed, ids[..3]);
         let messages: Vec<&str> = batch.failures.iter().map(|one| one.message.as_str()).collect();
-        assert_eq!(messages[0], "there is no request text to judge");
+        assert_eq!(messages[0], judge_relay::store::rejudge::NO_REQUEST);
         assert!(messages[1].contains("the stored request is no JSON object"), "{messages:?}");
         assert!(messages[2].contains("broken"), "{messages:?}");
         let begun = format!("select generation from submissions where id = '{}'", ids[3]);

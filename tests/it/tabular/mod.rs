@@ -133,3 +133,13 @@ fn a_huge_row_is_cut_off_and_the_encoding_is_still_detected_after_it() {
 fn written_cells_are_no_formulas() {
     assert_eq!(csv_line(["=1+1", "@a", "'-2", "a;=b", "it's \"x\""]), "'=1+1,'@a,''-2,\"a;=b\",\"it's \"\"x\"\"\"\r\n");
 }
+
+#[test]
+fn the_notes_show_what_was_guessed_and_left_out() {
+    let file = b"Results\nid;name;score\n1;Jos\xe9 M\xfcller;5\n;Total;5\n";
+    let mut reader = Reader::new(&file[..], COLUMNS, &Options::default()).unwrap();
+    assert_eq!(reader.by_ref().count(), 1);
+    let notes = reader.notes();
+    assert!(notes.format.contains("--encoding if \"José\"") && notes.ignored_columns.contains("score"), "{notes:?}");
+    assert_eq!(notes.skipped_lines, [1, 4]);
+}

@@ -1,0 +1,37 @@
+-- Returns what is stored about each row of a file, in their order: its earlier import, or else a submission with its
+-- key or external id.
+--
+-- $1: tenant
+-- $2: external ids
+-- $3: idempotency keys
+-- $4: user ids
+-- $5: problem ids
+
+select
+    earlier.submission_id, earlier.identity_hash, earlier.result_hash, earlier.request_hash,
+    coalesce((select last_generation = 1 from submissions s where s.id = earlier.submission_id), false),
+    other.id, other.is_same, other.is_cancelled
+from unnest($2, $3, $4, $5) with ordinality as item (external_id, key, user_id, problem_id, place)
+left join lateral (
+    select * from imported_submissions i where i.tenant = $1 and i.external_id = item.external_id offset 0
+) earlier
+    on true
+left join lateral (
+    select
+        s.id,
+        s.state = 'cancelled' as is_cancelled,
+        (s.user_id, s.problem_id) = (item.user_id, item.problem_id)
+            -- A file may have only the key.
+            and (coalesce(s.external_id, item.external_id) = item.external_id or item.key = item.external_id)
+            and not exists (select from imported_submissions i where i.submission_id = s.id offset 0) as is_same
+    from (
+        select * from submissions where tenant = $1 and idempotency_key = item.key
+        union all
+        select * from submissions where tenant = $1 and external_id = item.external_id
+    ) s
+    where earlier.submission_id is null
+    order by is_cancelled, is_same desc
+    limit 1
+) other
+    on true
+order by item.place

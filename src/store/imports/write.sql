@@ -1,0 +1,120 @@
+-- Inserts or updates imported submissions with their requests, accepts and counter deltas, and without outbox rows.
+-- Returns their ids. A row is left out if a live submission has just taken its key, or a rejudge has just started.
+--
+-- $1: tenant
+-- $2: id for the counter deltas
+-- $3 to $23: one array for each column of `item`
+
+with item as (
+    select *, case when verdict is null then 'cancelled' else 'judged' end as state
+    from unnest($3, $4, $5, $6, $7, $8, $9, $10, $11, $12, $13, $14, $15, $16, $17, $18, $19, $20, $21, $22, $23) as item (
+        id, key, external_id, user_id, problem_id, contest_id, course_id, verdict, submitted_at, judged_at, time_max_ms,
+        time_total_ms, memory_max_bytes, identity_hash, result_hash, request_hash, request, case_count, cpu_time_ms,
+        compile_time_ms, is_update
+    )
+),
+
+added as (
+    insert into submissions (
+        id, tenant, idempotency_key, body_hash, external_id, user_id, problem_id, contest_id, course_id, lane, state,
+        verdict, counted_verdict, verdict_generation, judged_at, time_max_ms, time_total_ms, memory_max_bytes,
+        last_sequence, created_at, updated_at
+    )
+    select
+        -- No body has this hash, so a live submission with the key is refused.
+        id, $1, key, decode(repeat('00', 32), 'hex'), external_id, user_id, problem_id, contest_id, course_id,
+        case when contest_id is null then 'default' else 'contest' end,
+        state, verdict, verdict,
+        case when state = 'judged' then 1 end,
+        case when state = 'judged' then judged_at end,
+        time_max_ms, time_total_ms, memory_max_bytes, 0, submitted_at, judged_at
+    from item
+    where not is_update
+    -- The order of add_submissions, so that the two cannot deadlock.
+    order by key collate "C"
+    on conflict (tenant, idempotency_key) do nothing
+    returning id, null::text as verdict_before
+),
+
+locked as materialized (
+    select id, verdict
+    from submissions
+    where id = any(array(select id from item where is_update)) and last_generation = 1
+    order by id
+    for update
+),
+
+updated as (
+    update submissions s
+    set
+        state = item.state,
+        verdict = item.verdict,
+        counted_verdict = item.verdict,
+        verdict_generation = case when item.state = 'judged' then 1 end,
+        judged_at = case when item.state = 'judged' then item.judged_at end,
+        time_max_ms = item.time_max_ms,
+        time_total_ms = item.time_total_ms,
+        memory_max_bytes = item.memory_max_bytes,
+        updated_at = greatest(s.updated_at, item.judged_at)
+    from locked
+    join item using (id)
+    where s.id = locked.id
+    returning s.id, locked.verdict
+),
+
+-- The planner expects ten items, and might join them in quadratic time. A full join cannot become a nested loop.
+joined as materialized (
+    select item.*, done.id is not null as is_written, verdict_before
+    from item
+    full join (table added union all table updated) done using (id)
+),
+
+written as not materialized (
+    select * from joined where is_written
+),
+
+recorded as (
+    insert into imported_submissions as i (tenant, external_id, submission_id, identity_hash, result_hash, request_hash)
+    select $1, external_id, id, identity_hash, result_hash, request_hash
+    from written
+    on conflict (tenant, external_id) do update
+    set
+        result_hash = excluded.result_hash,
+        request_hash = coalesce(excluded.request_hash, i.request_hash)
+),
+
+requests as (
+    insert into judge_requests (submission_id, generation, body, case_count, cpu_time_ms, compile_time_ms)
+    select id, 1, request, case_count, cpu_time_ms, compile_time_ms
+    from written
+    where request is not null
+    on conflict (submission_id, generation) do update
+    set (body, case_count, cpu_time_ms, compile_time_ms)
+        = (excluded.body, excluded.case_count, excluded.cpu_time_ms, excluded.compile_time_ms)
+),
+
+-- After an update, the trigger record_accept corrects `counts` of an existing row.
+accepts as (
+    insert into accepted_submissions
+        (tenant, problem_id, user_id, submitted_at, submission_id, contest_id, course_id, is_imported)
+    select $1, problem_id, user_id, submitted_at, id, contest_id, course_id, true
+    from written
+    where verdict = 'accepted'
+    on conflict do nothing
+),
+
+deltas as (
+    insert into counter_moves (id, tenants, user_ids, problem_ids, contest_ids, course_ids, submits, accepts, eligible)
+    select
+        $2, array_agg($1), array_agg(user_id), array_agg(problem_id), array_agg(contest_id), array_agg(course_id),
+        array_agg(sign),
+        array_agg(sign * (counted = 'accepted')::integer),
+        array_agg(sign * (not starts_with(counted, 'compile_'))::integer)
+    from written
+    cross join lateral (values (1, verdict), (-1, verdict_before)) delta (sign, counted)
+    where counted is not null
+    having count(*) > 0
+)
+
+select id
+from written
