@@ -17,6 +17,8 @@ from (
         id in (select id from open_there) as is_open_there
     from submissions s
     where tenant = $1
+        -- Imported verdicts are the old pipeline's own.
+        and not exists (select from imported_submissions i where i.submission_id = s.id)
         and case
             when state <> 'cancelled' then id in (select id from open_there)
             -- A caller that has cancelled the key has handed the submission over itself.

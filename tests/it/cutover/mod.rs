@@ -1,6 +1,7 @@
 //! Moving a tenant here from another pipeline, and back. The routes are tested in `http::cutover`.
 
 mod comparison;
+mod imports;
 mod modes;
 mod rollback;
 mod verdict_order;

@@ -16,7 +16,7 @@ use crate::harness::settled::violations;
 const HEADER: &str = "id,user_id,problem_id,contest_id,verdict,submitted_at\n";
 
 /// Imports a file and returns the report.
-fn import_file(database_url: &str, content: &str, options: &[&str]) -> Value {
+pub fn import_file(database_url: &str, content: &str, options: &[&str]) -> Value {
     let directory = tempfile::tempdir().unwrap();
     let path = directory.path().join("old.txt");
     std::fs::write(&path, content).unwrap();
@@ -32,7 +32,7 @@ fn import(database: &TestDatabase, rows: &str, options: &[&str]) -> Value {
 }
 
 /// The counts of a report that are not zero.
-fn outcome(report: &Value) -> String {
+pub fn outcome(report: &Value) -> String {
     let names = ["imported", "updated", "unchanged", "live", "refused"].into_iter().filter(|name| report[name] != 0);
     names.map(|name| format!("{} {name}", report[name])).collect::<Vec<_>>().join(", ")
 }
