@@ -37,6 +37,9 @@ pub struct Options {
     /// Replace the verdict, time, memory and request of submissions that were imported before and not rejudged here.
     #[arg(long)]
     update: bool,
+    /// What your back end puts before the external id in its idempotency keys, for rows without an idempotency_key.
+    #[arg(long, value_name = "TEXT")]
+    key_prefix: Option<String>,
     /// Import a row whose request is invalid or too large without that request. It cannot be rejudged.
     #[arg(long)]
     drop_invalid_requests: bool,
@@ -85,6 +88,7 @@ impl Import<'_> {
         let (keep_days, period) = imports::retention(self.pool, self.tenant).await?;
         let policy = Policy { update: options.update, expired_period: period.filter(|_| !options.never_live) };
         let mut report = Report::new(options.dry_run, options.keep_submissions_days.map_or(keep_days, i32::from));
+        report.live_without_external_id = imports::has_live_without_external_id(self.pool, self.tenant).await?;
         let ended = self.batches(&mut reader, &mut refused, &policy, &mut report).await;
         report.error = ended.err().map(|error| format!("{error:#}"));
         report.notes = reader.notes();
@@ -155,7 +159,7 @@ impl Import<'_> {
         let decisions = if items.is_empty() {
             Vec::new()
         } else if self.options.dry_run {
-            imports::plan(&mut *self.pool.get().await?, self.tenant, &items, policy).await?
+            imports::plan(&mut *self.pool.get().await?, self.tenant, &items, policy).await?.0
         } else {
             // With the first rows, so that an import that is killed is in the audit log too.
             let start = (self.written(report) == 0).then(|| self.action("submission.import_start", json!({})));

@@ -20,6 +20,7 @@ pub struct Report {
     first_submitted_at: Option<DateTime<Utc>>,
     last_submitted_at: Option<DateTime<Utc>>,
     retention: Retention,
+    pub(super) live_without_external_id: bool,
     refused_examples: Vec<RefusedRow>,
     pub(super) refused_file: Option<String>,
     #[serde(flatten)]
@@ -140,6 +141,12 @@ impl fmt::Display for Report {
         }
         if let (Some(first), Some(last)) = (self.first_submitted_at, self.last_submitted_at) {
             writeln!(f, "\nSubmitted from {} to {} UTC.\n{retention}", first.format("%F %T"), last.format("%F %T"))?;
+        }
+        if self.live_without_external_id && counts.imported > 0 {
+            f.write_str(
+                "\nWarning: some live submissions have no external_id. If they are in the file, they count twice unless \
+                 their rows have their keys (the column idempotency_key, or --key-prefix).\n",
+            )?;
         }
         for RefusedRow { line, reason } in &self.refused_examples {
             write!(f, "\nline {line}: {}", crate::visible::line(reason))?;

@@ -98,7 +98,9 @@ impl Values<'_> {
     }
 
     fn key(&mut self, external_id: Option<&str>) -> Option<String> {
-        let key = self.row.id("idempotency_key").unwrap_or_else(|problem| self.report(problem)).or(external_id)?;
+        let default = external_id.map(|id| self.options.key_prefix.clone().unwrap_or_default() + id);
+        let key =
+            self.row.id("idempotency_key").unwrap_or_else(|problem| self.report(problem)).or(default.as_deref())?;
         match key_problem(key) {
             Some(rule) => self.report(format!("idempotency_key {} (by default the external_id) {rule}", quoted(key))),
             None => Some(key.to_owned()),

@@ -24,17 +24,24 @@ pub async fn retention(pool: &Pool, tenant: &str) -> StoreResult<(i32, Option<[D
     Ok((days, first.zip(last).map(Into::into)))
 }
 
-/// What an import would do with each of these submissions, whose external ids must differ.
+/// Do recent live submissions lack an external id? An import can recognise them only by their keys.
+pub async fn has_live_without_external_id(pool: &Pool, tenant: &str) -> StoreResult<bool> {
+    let sql = "select count(*) > count(external_id)
+               from (select external_id from submissions where tenant between $1 and $1 order by tenant, id desc limit 10000) newest";
+    Ok(statement::<Bool>(sql).bind::<Text, _>(tenant).get_result(&mut pool.get().await?).await?)
+}
+
+/// What an import would do with each of these submissions, and the keys that they would get. Their external ids must differ.
 pub async fn plan(
     connection: &mut AsyncPgConnection,
     tenant: &str,
     items: &[&OldSubmission],
     policy: &Policy,
-) -> StoreResult<Vec<Decision>> {
+) -> StoreResult<(Vec<Decision>, Vec<String>)> {
     type Hash = Nullable<BigInt>;
     type Types = (Nullable<SqlUuid>, Hash, Hash, Hash, Bool, Nullable<SqlUuid>, Nullable<Bool>, Nullable<Bool>);
     type Row = (Option<Uuid>, Option<i64>, Option<i64>, Option<i64>, bool, Option<Uuid>, Option<bool>, Option<bool>);
-    let rows: Vec<Row> = statement::<Types>(include_str!("look_up.sql"))
+    let rows: Vec<(Row, Option<String>)> = statement::<(Types, Nullable<Text>)>(include_str!("look_up.sql"))
         .bind::<Text, _>(tenant)
         .bind::<Array<Text>, _>(column(items, |item| &*item.external_id))
         .bind::<Array<Text>, _>(column(items, |item| &*item.key))
@@ -42,14 +49,18 @@ pub async fn plan(
         .bind::<Array<Text>, _>(column(items, |item| &*item.problem_id))
         .load(connection)
         .await?;
-    let stored = rows.into_iter().map(|row| match row {
+    let stored = |row: Row| match row {
         (Some(id), Some(identity), Some(result), request, can_change, ..) => {
             Stored::Imported { id, hashes: Hashes { identity, result, request }, can_change }
         }
         (.., Some(id), Some(is_same), Some(is_cancelled)) => Stored::Other { id, is_same, is_cancelled },
         _ => Stored::Nothing,
-    });
-    Ok(items.iter().zip(stored).map(|(item, stored)| decide(item, &stored, policy)).collect())
+    };
+    Ok(items
+        .iter()
+        .zip(rows)
+        .map(|(item, (row, key))| (decide(item, &stored(row), policy), key.unwrap_or_else(|| item.key.clone())))
+        .unzip())
 }
 
 /// Executes the [`plan`]. If it writes anything, it also records `action`.
@@ -65,12 +76,12 @@ pub async fn import(
     connection
         .transaction(async |connection| {
             command(ONE_AT_A_TIME).bind::<Text, _>(tenant).execute(connection).await?;
-            let mut decisions = plan(connection, tenant, items, policy).await?;
+            let (mut decisions, keys) = plan(connection, tenant, items, policy).await?;
             let writes: Vec<Write<'_>> = items
                 .iter()
-                .zip(&decisions)
+                .zip(keys)
                 .enumerate()
-                .filter_map(|(place, (item, decision))| Write::of(place, item, *decision, tenant))
+                .filter_map(|(place, (item, key))| Write::of(place, item, key, decisions[place], tenant))
                 .collect();
             if !writes.is_empty() {
                 let written = write(connection, tenant, &writes).await?;
@@ -108,11 +119,11 @@ struct Write<'a> {
 }
 
 impl<'a> Write<'a> {
-    fn of(place: usize, item: &'a OldSubmission, decision: Decision, tenant: &str) -> Option<Write<'a>> {
+    fn of(place: usize, item: &'a OldSubmission, key: String, decision: Decision, tenant: &str) -> Option<Write<'a>> {
         let (id, key) = match decision {
-            Decision::Insert => (item.id(tenant), item.key.clone()),
+            Decision::Insert => (item.id(tenant), key),
             Decision::InsertBesideCancelled => (item.id(tenant), format!("imported:{}", item.id(tenant))),
-            Decision::Update(id) => (id, item.key.clone()),
+            Decision::Update(id) => (id, key),
             Decision::Unchanged | Decision::Live | Decision::Refuse(_) => return None,
         };
         Some(Write { place, id, key, item, hashes: item.hashes(), is_update: matches!(decision, Decision::Update(_)) })

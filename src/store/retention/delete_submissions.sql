@@ -62,8 +62,12 @@ keys as (
 -- An import must not count these again.
 periods as (
     insert into expired_periods as p (tenant, first_at, last_at)
-    select tenant, min(created_at), max(created_at)
+    select tenant, min(least(created_at, k.submitted_at)), max(created_at)
     from deleted
+    left join lateral (
+        select submitted_at from submission_keys where (tenant, idempotency_key) = (deleted.tenant, deleted.idempotency_key) offset 0
+    ) k
+        on true
     where verdict is not null and not exists (select from imported_submissions i where i.submission_id = deleted.id offset 0)
     group by tenant
     on conflict (tenant) do update

@@ -81,7 +81,8 @@ async fn retention_deletes_what_the_dry_run_names_and_nothing_counts_again() {
     let keep = Keep { history: 0, reports: 0, submissions: 30, actions: 0 };
     database.judged(live("3", "cy"), "WrongAnswer").await;
     database.publish_the_rest().await;
-    let aged = "update submissions set created_at = to_timestamp(1720000002), updated_at = to_timestamp(1720000003);
+    let aged = "update submissions set created_at = to_timestamp(1720003600), updated_at = to_timestamp(1720003600);
+                update submission_keys set submitted_at = to_timestamp(1720000002);
                 update outbox_events set published_at = to_timestamp(1720000003)";
     database.execute(aged).await;
     retention::sweep(&database.pool, &keep, 100).await.1.unwrap();
@@ -100,6 +101,17 @@ async fn retention_deletes_what_the_dry_run_names_and_nothing_counts_again() {
     assert_eq!(outcome(&import(&database, "4,cy,p,,WA,1710000000", &[])), "1 imported");
     assert_eq!(outcome(&import(&database, "5,cy,p,,WA,1720000000", &["--never-live"])), "1 imported");
     assert_consistent(&database).await;
+}
+
+#[tokio::test]
+async fn a_key_prefix_matches_the_keys_of_the_back_end() {
+    let database = TestDatabase::fresh().await;
+    assert_eq!(import(&database, &many(1), &[])["live_without_external_id"], false);
+    database.judged(live("s-1", "ann"), "Accepted").await;
+    let report = import(&database, "1,ann,p,,AC,1700000000\n2,ann,p,,AC,1700000000", &["--key-prefix", "s-"]);
+    assert_eq!((&*outcome(&report), &report["live_without_external_id"]), ("1 imported, 1 live", &json!(true)));
+    let resent = submissions::submit(&database.pool, TENANT, &[live("s-2", "ann")]).await.unwrap();
+    assert!(matches!(resent[..], [Submitted::KeyTaken(_)]), "{resent:?}");
 }
 
 fn start(database: &TestDatabase, file: &NamedTempFile) -> Child {
