@@ -99,9 +99,9 @@ impl<'a> Reader<'a> {
         self.table.as_ref().map_or(("jsonl", String::new()), |table| ("csv", write::refused_header(&table.header)))
     }
 
-    /// The number of bytes of the input that were read.
+    /// About how many bytes of the input the rows so far have taken.
     pub fn bytes_read(&self) -> u64 {
-        self.text.bytes_read
+        self.text.position()
     }
 }
 

@@ -42,7 +42,9 @@ pub(super) struct Text<'a> {
     pub(super) line_end: u8,
     /// The number of the line at the start of the window.
     pub(super) line: u64,
-    pub(super) bytes_read: u64,
+    bytes_read: u64,
+    /// Bytes of decoded text before the window.
+    consumed: u64,
 }
 
 impl<'a> Text<'a> {
@@ -57,6 +59,7 @@ impl<'a> Text<'a> {
             line_end: b'\n',
             line: 1,
             bytes_read: 0,
+            consumed: 0,
         };
         let bytes = text.read()?;
         if let Some((_, what)) = UNSUPPORTED.iter().find(|(magic, _)| bytes.starts_with(magic)) {
@@ -83,6 +86,12 @@ impl<'a> Text<'a> {
         }
     }
 
+    /// The offset of the window in the input. It is an estimate if decoding changes the length.
+    pub(super) fn position(&self) -> u64 {
+        let decoded = (self.consumed + self.rest().len() as u64).max(1);
+        (self.bytes_read as f64 / decoded as f64 * self.consumed as f64) as u64
+    }
+
     /// The text that is not consumed yet. It is empty only at the end of the input.
     pub(super) fn rest(&self) -> &str {
         &self.window[self.start..]
@@ -101,6 +110,7 @@ impl<'a> Text<'a> {
     pub(super) fn advance(&mut self, bytes: usize) -> io::Result<()> {
         self.line += self.rest()[..bytes].matches(char::from(self.line_end)).count() as u64;
         self.start += bytes;
+        self.consumed += bytes as u64;
         if self.start >= WINDOW_BYTES {
             self.window.drain(..std::mem::take(&mut self.start));
         }

@@ -143,3 +143,9 @@ fn the_notes_show_what_was_guessed_and_left_out() {
     assert!(notes.format.contains("--encoding if \"José\"") && notes.ignored_columns.contains("score"), "{notes:?}");
     assert_eq!(notes.skipped_lines, [1, 4]);
 }
+
+#[test]
+fn progress_follows_the_rows_and_not_the_read_ahead() {
+    let mut reader = Reader::new(&b"id\n1\n2\n"[..], COLUMNS, &Options::default()).unwrap();
+    assert_eq!([(); 2].map(|()| reader.next().map(|_| reader.bytes_read())), [Some(5), Some(7)]);
+}
