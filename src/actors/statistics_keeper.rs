@@ -1,9 +1,10 @@
-//! StatisticsKeeper: computes throughput, latency and failures per stage. No other work waits for it.
+//! StatisticsKeeper: computes throughput, latency and failures per stage, and updates the search index. No other work
+//! waits for it.
 //!
 //! Boundary: history → statistics.
-//! Takes: the rows that attempts, results and dead letters have left since the last time.
+//! Takes: the rows that attempts, results and dead letters have left since the last time; `submission_changes`.
 //! Leaves: counts and histograms by the minute, and their watermark, in one transaction. On a new installation also
-//! PostgreSQL's own statistics of the tables, as soon as there are rows.
+//! PostgreSQL's own statistics of the tables, as soon as there are rows. In further transactions, the search index.
 //! If it dies here: the next pass of any process continues where the last one that committed ended.
 //! Poison: none; what cannot be counted for a day is left out.
 
@@ -15,6 +16,7 @@ use tokio::time::Instant;
 use super::Engine;
 use super::periodic::{Periodic, Schedule};
 use crate::store::new_tables::{self, TableState};
+use crate::store::search::index;
 use crate::store::statistics;
 use crate::supervision::Progress;
 
@@ -33,12 +35,14 @@ pub struct StatisticsKeeper {
     /// PostgreSQL has statistics of the tables.
     is_analysed: bool,
     counted_at: Option<Instant>,
+    /// The search index has a backlog.
+    is_indexing: bool,
 }
 
 impl StatisticsKeeper {
     /// An actor that has not counted yet.
     pub fn new(engine: Arc<Engine>) -> StatisticsKeeper {
-        StatisticsKeeper { engine, is_analysed: false, counted_at: None }
+        StatisticsKeeper { engine, is_analysed: false, counted_at: None, is_indexing: false }
     }
 }
 
@@ -47,17 +51,24 @@ impl Periodic for StatisticsKeeper {
 
     async fn pass(&mut self) -> anyhow::Result<Progress> {
         let pool = &self.engine.pool;
+        let has_just_counted = self.counted_at.is_some_and(|at| at.elapsed() < EVERY);
+        if self.is_indexing && has_just_counted {
+            self.is_indexing = index::step(pool).await?;
+            return Ok(if self.is_indexing { Progress::More } else { Progress::Done });
+        }
         let tables = if self.is_analysed { TableState::Analysed } else { new_tables::analyse(pool).await? };
         self.is_analysed = tables == TableState::Analysed;
         // Counting as often as new tables are checked would delay the first submissions.
-        if tables == TableState::Filling && self.counted_at.is_some_and(|at| at.elapsed() < EVERY) {
+        if tables == TableState::Filling && has_just_counted {
             return Ok(Progress::Little(FILLING));
         }
-        let has_more = statistics::count(pool).await?;
+        let remaining = statistics::count(pool).await?;
         self.counted_at = Some(Instant::now());
+        self.is_indexing = remaining.has_search_work && index::step(pool).await?;
         Ok(match tables {
+            _ if self.is_indexing => Progress::More,
             TableState::Filling => Progress::Little(FILLING),
-            _ if has_more => Progress::More,
+            _ if remaining.has_range => Progress::More,
             _ if self.engine.signals.lock().has_jobs => Progress::Done,
             _ => Progress::Idle,
         })

@@ -126,11 +126,20 @@ pub(super) async fn each<Line>(
     }
 }
 
+/// An id with its display name, if it has one.
+pub(super) fn named(id: &str, name: Option<&str>) -> String {
+    name.map_or_else(|| id.to_owned(), |name| format!("{id} ({name})"))
+}
+
 /// Submissions as a table.
 pub(super) fn submissions(rows: &[SubmissionRow]) -> String {
     let row = |row: &SubmissionRow| {
         let verdict = row.verdict.clone().unwrap_or_default() + row.excluded_at.map_or("", |_| " (excluded)");
-        let mut cells = vec![row.id.to_string(), time(row.created_at), row.user_id.clone(), row.problem_id.clone()];
+        let mut cells = vec![row.id.to_string(), time(row.created_at)];
+        cells.extend([
+            named(&row.user_id, row.user_name.as_deref()),
+            named(&row.problem_id, row.problem_name.as_deref()),
+        ]);
         cells.extend([row.lane.clone(), row.state.clone(), verdict, row.generation.to_string()]);
         cells
     };

@@ -13,7 +13,9 @@ use crate::protocol::heng::json::Problem;
 use crate::protocol::heng::request::Patch;
 use crate::store::operator::{Answered, Creation};
 use crate::store::rejudge::{self as single, Priority, RejudgeItem};
-use crate::store::rejudge_batches::{self as batches, BatchRow, Control, Difference, NewBatch};
+use crate::store::rejudge_batches::differences::{self, Difference, Filter};
+use crate::store::rejudge_batches::repeats::REPEAT_MAX;
+use crate::store::rejudge_batches::{self as batches, BatchRow, Control, NewBatch, patch_check};
 use crate::store::selection::{Selection, queued};
 use crate::store::{Pool, StoreResult, lanes};
 
@@ -63,10 +65,12 @@ enum Verb {
         /// The batch.
         id: Uuid,
     },
-    /// List the submissions whose verdict a batch changed, or a shadow batch would change.
+    /// List the submissions whose verdict a batch changed, or a shadow batch would change or found to be unstable.
     Diff {
         /// The batch.
         id: Uuid,
+        #[command(flatten)]
+        filter: Filter,
     },
     /// Apply the verdicts of a compared shadow batch, each as a new generation.
     Apply {
@@ -118,10 +122,13 @@ struct BatchArguments {
     /// Rejudge without changing the current verdicts. `diff` then shows what would change; finish with `apply` or `cancel`.
     #[arg(long)]
     shadow: bool,
+    /// With --shadow: judge each submission N times, to find unstable verdicts. The last run's verdict is applied.
+    #[arg(long, value_name = "N", requires = "shadow", value_parser = clap::value_parser!(i32).range(1..=i64::from(REPEAT_MAX)))]
+    repeat: Option<i32>,
     /// With --verdict: also rejudge unfinished submissions that match the other conditions. True by default with --patch.
     #[arg(long, value_name = "BOOL", num_args = 0..=1, default_missing_value = "true")]
     include_queued: Option<bool>,
-    /// Only show which submissions would be rejudged.
+    /// Only show which submissions would be rejudged, and validate the patch.
     #[arg(long)]
     dry_run: bool,
 }
@@ -149,7 +156,7 @@ pub(super) fn rejudge(arguments: &Arguments) -> ExitCode {
         Verb::Pause { id } => control(pool, tenant, *id, Control::Pause).await,
         Verb::Resume { id } => control(pool, tenant, *id, Control::Resume).await,
         Verb::Cancel { id } => control(pool, tenant, *id, Control::Cancel).await,
-        Verb::Diff { id } => diff(pool, tenant, *id).await,
+        Verb::Diff { id, filter } => diff(pool, tenant, *id, filter).await,
         Verb::Apply { id, but } => match batches::shadows::apply(pool, tenant, *id, but, &actor()).await? {
             Answered::Refused(why) => Ok(refused(why)),
             Answered::Done(()) | Answered::Missing => show(pool, tenant, *id).await,
@@ -220,7 +227,8 @@ async fn make(pool: &Pool, tenant: &str, batch: &BatchArguments) -> StoreResult<
         Err(why) => return Ok(refused(why)),
     };
     if batch.dry_run {
-        return preview(pool, tenant, &selection, queued::are_included(batch.include_queued, patch.is_some())).await;
+        return preview(pool, tenant, &selection, queued::are_included(batch.include_queued, patch.is_some()), patch)
+            .await;
     }
     let new = NewBatch {
         id: Uuid::now_v7(),
@@ -232,6 +240,7 @@ async fn make(pool: &Pool, tenant: &str, batch: &BatchArguments) -> StoreResult<
         lane: batch.how.lane().to_owned(),
         open_max: batch.open_max,
         is_shadow: batch.shadow,
+        repeat: batch.repeat.unwrap_or(1),
         include_queued: batch.include_queued,
         idempotency_key: Some(batch.idempotency_key.clone().unwrap_or_else(|| Uuid::new_v4().to_string())),
     };
@@ -245,13 +254,34 @@ async fn make(pool: &Pool, tenant: &str, batch: &BatchArguments) -> StoreResult<
     }
 }
 
-async fn preview(pool: &Pool, tenant: &str, selection: &Selection, included: bool) -> StoreResult<CommandOutput> {
+async fn preview(
+    pool: &Pool,
+    tenant: &str,
+    selection: &Selection,
+    included: bool,
+    patch: Option<Patch>,
+) -> StoreResult<CommandOutput> {
     let (found, queued) = queued::preview_batch(pool, tenant, selection, included).await?;
     let mut said = conditions::preview(&found, "rejudged");
     said.json["cannot_be_rejudged"] = found.without_request.into();
     if let Some(count @ 1..) = found.without_request {
         let bound = if found.total.is_exact { "" } else { "At least " };
         said.text += &format!("\n{bound}{count} of them cannot be rejudged: they were imported without a request.");
+    }
+    if let Some(patch) = patch {
+        let check = patch_check::check(pool, tenant, selection, queued.as_ref(), patch).await?;
+        if check.fits_none() {
+            return Ok(refused(in_words(check.problems)));
+        }
+        let problems: Vec<_> =
+            check.problems.iter().map(|one| serde_json::json!({ "path": one.path, "rule": one.rule })).collect();
+        said.json["patch"] =
+            serde_json::json!({ "checked": check.checked, "failed": check.failed, "problems": problems });
+        said.text +=
+            &format!("\n\nThe patch fits {} of the {} newest requests.", check.checked - check.failed, check.checked);
+        if check.failed > 0 {
+            said.text += &format!(" The others would fail:\n{}", in_words(check.problems));
+        }
     }
     let Some(queued) = queued else { return Ok(said) };
     let ids: Vec<Uuid> = queued.examples.iter().map(|row| row.id).collect();
@@ -277,12 +307,12 @@ async fn control(pool: &Pool, tenant: &str, id: Uuid, what: Control) -> StoreRes
 }
 
 /// Lists all differences, page by page.
-async fn diff(pool: &Pool, tenant: &str, id: Uuid) -> StoreResult<CommandOutput> {
+async fn diff(pool: &Pool, tenant: &str, id: Uuid, filter: &Filter) -> StoreResult<CommandOutput> {
     const PAGE: i64 = 1_000;
     let mut found: Vec<Difference> = Vec::new();
     loop {
         let after = found.last().map(|row| row.submission_id);
-        let page = batches::differences(pool, tenant, id, after, PAGE).await?;
+        let page = differences::list(pool, tenant, id, filter, after, PAGE).await?;
         let is_last = page.len() < usize::try_from(PAGE).unwrap_or(usize::MAX);
         found.extend(page);
         if is_last {
@@ -295,9 +325,15 @@ async fn diff(pool: &Pool, tenant: &str, id: Uuid) -> StoreResult<CommandOutput>
             row.before.clone().unwrap_or_default(),
             row.after.clone(),
             row.state.clone(),
+            row.external_id.clone().unwrap_or_default(),
+            conditions::named(row.user_id.as_deref().unwrap_or_default(), row.user_name.as_deref()),
+            conditions::named(row.problem_id.as_deref().unwrap_or_default(), row.problem_name.as_deref()),
+            row.language.clone().unwrap_or_default(),
+            if row.unstable { row.runs.join(", ") } else { String::new() },
         ]
     };
-    let text = table(&["submission", "before", "after", "is"], &found.iter().map(row).collect::<Vec<_>>());
+    let head = ["submission", "before", "after", "is", "external id", "user", "problem", "language", "unstable runs"];
+    let text = table(&head, &found.iter().map(row).collect::<Vec<_>>());
     Ok(CommandOutput::of(&found, text, true))
 }
 
@@ -306,6 +342,9 @@ async fn show(pool: &Pool, tenant: &str, id: Uuid) -> StoreResult<CommandOutput>
         return Ok(refused(format!("tenant {tenant} has no batch {id}")));
     };
     let mut text = batch_table(std::slice::from_ref(&row));
+    if row.repeat > 1 {
+        text += &format!("\n\nUnstable verdicts in {} runs: {}", row.repeat, row.unstable.unwrap_or(0));
+    }
     if !row.changes.is_empty() {
         let changes = row.changes.iter().map(|change| {
             vec![change.before.clone().unwrap_or_default(), change.after.clone(), change.count.to_string()]

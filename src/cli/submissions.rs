@@ -2,6 +2,7 @@
 
 use std::path::{Path, PathBuf};
 use std::process::ExitCode;
+use std::time::Duration;
 
 use clap::{Args, Subcommand};
 use serde::Serialize;
@@ -12,7 +13,8 @@ use super::conditions::{self, Conditions, number};
 use super::operation::{self, CommandOutput, Operation, refused, table, time};
 use crate::http::{CurrentStatus, SubmissionSummary, TimelineEvent, current_status, read_submission, timeline};
 use crate::protocol::SubmissionId;
-use crate::store::reports::{self, SubmissionRow};
+use crate::store::reports;
+use crate::store::search::{Search, Terms};
 use crate::store::selection::{self, Selection};
 use crate::store::submissions::{self, Mode, Submitted};
 use crate::store::{Pool, StoreResult, lanes, rejudge};
@@ -33,6 +35,12 @@ enum Verb {
     List {
         #[command(flatten)]
         conditions: Box<Conditions>,
+        /// Any part of an external id, or of the id or name of a user, problem or contest. Case and spaces are ignored.
+        #[arg(long, value_name = "TEXT", help_heading = "Conditions")]
+        search: Option<String>,
+        /// In this language.
+        #[arg(long, help_heading = "Conditions")]
+        language: Option<String>,
         /// Maximum number of rows.
         #[arg(long, default_value_t = 50, value_parser = clap::value_parser!(i64).range(1..=10_000))]
         limit: i64,
@@ -78,7 +86,10 @@ enum Verb {
 pub(super) fn submissions(arguments: &Arguments) -> ExitCode {
     let tenant = &*arguments.operation.tenant;
     arguments.operation.run(async |pool| match &arguments.verb {
-        Verb::List { conditions, limit, after } => list(pool, tenant, &conditions.selection(), *limit, *after).await,
+        Verb::List { conditions, search, language, limit, after } => {
+            let terms = Terms { text: search.clone().filter(|text| !text.is_empty()), language: language.clone() };
+            list(pool, tenant, &conditions.selection(), &terms, *limit, *after).await
+        }
         Verb::Count(conditions) => {
             let count = selection::count(pool, tenant, &conditions.selection()).await?;
             Ok(CommandOutput::of(&count, number(count), true))
@@ -133,7 +144,8 @@ async fn find(pool: &Pool, tenant: &str, text: &str, after: Option<Uuid>) -> Sto
     if let Some(next) = found.next {
         err!("The search stopped at its limit. Continue it with --after {next}");
     }
-    list(pool, tenant, &Selection { ids: Some(found.ids), ..Selection::default() }, FOUND_MAX, None).await
+    list(pool, tenant, &Selection { ids: Some(found.ids), ..Selection::default() }, &Terms::default(), FOUND_MAX, None)
+        .await
 }
 
 /// Maximum number of search results.
@@ -144,19 +156,15 @@ async fn list(
     pool: &Pool,
     tenant: &str,
     selection: &Selection,
+    terms: &Terms,
     limit: i64,
-    mut before: Option<Uuid>,
+    before: Option<Uuid>,
 ) -> StoreResult<CommandOutput> {
-    let mut rows: Vec<SubmissionRow> = Vec::new();
-    loop {
-        let left = limit - i64::try_from(rows.len()).unwrap_or(limit);
-        let page = selection::page(pool, tenant, selection, before, left).await?;
-        rows.extend(page.rows);
-        before = page.next;
-        if before.is_none() || rows.len() >= usize::try_from(limit).unwrap_or(usize::MAX) {
-            break;
-        }
+    let search = Search::start(pool, tenant, terms, Duration::MAX).await?;
+    if search.is_indexing {
+        err!("The running replicas are still building the search index, so matches may be missing.");
     }
+    let rows = search.page(selection, before, limit, Duration::MAX).await?.rows;
     let text = conditions::submissions(&rows);
     let rows: Vec<SubmissionSummary> = rows.into_iter().map(SubmissionSummary::from).collect();
     Ok(CommandOutput::of(&rows, text, true))
@@ -204,9 +212,11 @@ impl Story {
             verdict += &format!(", excluded: {}", summary.exclusion_reason.as_deref().unwrap_or("no reason given"));
         }
         let next_at = place.next_at.map(|at| format!(" (at the latest {})", time(at))).unwrap_or_default();
+        let user = conditions::named(&summary.user_id, summary.user_name.as_deref());
+        let problem = conditions::named(&summary.problem_id, summary.problem_name.as_deref());
         let facts = [
             ("submission", summary.id.to_string()),
-            ("of", format!("user {}, problem {}, lane {}", summary.user_id, summary.problem_id, summary.lane)),
+            ("of", format!("user {user}, problem {problem}, lane {}", summary.lane)),
             ("state", format!("{}, generation {}, verdict {verdict}", summary.state, summary.generation)),
             ("held by", place.holder.clone()),
             ("next", format!("{}{next_at}", place.next)),

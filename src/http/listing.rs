@@ -1,5 +1,7 @@
 //! `GET /v1/submissions`: counts and paged lists, newest first. Concurrent submissions cause no gaps or repeats.
 
+use std::time::Duration;
+
 use actix_web::{HttpRequest, HttpResponse, web};
 use serde::{Deserialize, Serialize};
 use utoipa::{IntoParams, ToSchema};
@@ -14,6 +16,7 @@ use super::query::{Query, problem};
 use super::reads::SubmissionSummary;
 use crate::protocol::Verdict;
 use crate::store::live_status;
+use crate::store::search::{Search, Terms};
 use crate::store::selection::{self, Count, Selection};
 
 const EXTERNAL_IDS_MAX: usize = 100;
@@ -31,6 +34,8 @@ const PARAMETERS: &[&str] = &[
     "to",
     "stuck_seconds",
     "q",
+    "search",
+    "language",
     "limit",
     "after",
     "tenant",
@@ -48,6 +53,9 @@ pub struct SubmissionList {
     /// Present if the search by `q` stopped at its limit. The next page continues it.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub search_incomplete: bool,
+    /// Present while the index for `search` and `language` has a backlog, so that matches may be missing.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub indexing: bool,
 }
 
 /// Which submissions.
@@ -81,6 +89,10 @@ struct Conditions {
     stuck_seconds: Option<i32>,
     /// A complete external id, or the first six or more digits of a submission, attempt or event id.
     q: Option<String>,
+    /// The same, or any part of an external id or of the id or name of a user, problem or contest. Case and spaces are ignored.
+    search: Option<String>,
+    /// With this `environment.language` of the submitted program.
+    language: Option<String>,
     /// Another tenant; only for the environment's administrator token.
     tenant: Option<String>,
 }
@@ -101,12 +113,13 @@ struct Place {
 #[derive(Debug, Default)]
 pub(super) struct Asked {
     pub(super) selection: Selection,
-    /// The search text.
-    text: Option<String>,
+    pub(super) terms: Terms,
+    /// The value of `q`.
+    pub(super) text: Option<String>,
     pub(super) before: Option<Uuid>,
     pub(super) limit: i64,
     /// Where the search for the text stopped at its limit.
-    pub(super) search_next: Option<Uuid>,
+    search_next: Option<Uuid>,
 }
 
 /// Lists submissions of the tenant, newest first. All given conditions must match.
@@ -123,7 +136,9 @@ pub(super) struct Asked {
 pub async fn list(api: web::Data<Api>, request: HttpRequest) -> Result<HttpResponse, ApiError> {
     let caller = caller(&api, &request, Permission::Read).await?;
     let asked = with_external_ids(&api, &caller.tenant, &request).await?;
-    let found = selection::page(&api.pool, &caller.tenant, &asked.selection, asked.before, asked.limit);
+    let search = api.store(Search::start(&api.pool, &caller.tenant, &asked.terms, patience(&api))).await?;
+    let patience = if asked.terms.is_empty() { Duration::ZERO } else { patience(&api) };
+    let found = search.page(&asked.selection, asked.before, asked.limit, patience);
     let found = api.store(found).await?;
     let Paged { rows, next, next_url } = Paged::until(&request, found.rows, found.next.or(asked.search_next));
     let items = rows.into_iter().map(SubmissionSummary::from).collect();
@@ -132,6 +147,7 @@ pub async fn list(api: web::Data<Api>, request: HttpRequest) -> Result<HttpRespo
         next,
         next_url,
         search_incomplete: asked.search_next.is_some(),
+        indexing: search.is_indexing,
     }))
 }
 
@@ -149,13 +165,23 @@ pub async fn list(api: web::Data<Api>, request: HttpRequest) -> Result<HttpRespo
 pub async fn count(api: web::Data<Api>, request: HttpRequest) -> Result<HttpResponse, ApiError> {
     let caller = caller(&api, &request, Permission::Read).await?;
     let asked = with_external_ids(&api, &caller.tenant, &request).await?;
-    let mut count = api.store(selection::count(&api.pool, &caller.tenant, &asked.selection)).await?;
+    let mut count = if asked.terms.is_empty() {
+        api.store(selection::count(&api.pool, &caller.tenant, &asked.selection)).await?
+    } else {
+        let search = api.store(Search::start(&api.pool, &caller.tenant, &asked.terms, patience(&api))).await?;
+        api.store(search.count(&asked.selection, None, patience(&api))).await?.sum(|_| true)
+    };
     count.is_exact &= asked.search_next.is_none();
     Ok(HttpResponse::Ok().json(count))
 }
 
+/// How long each part of a search goes on, so that a page with several parts stays within its timeout.
+pub(super) fn patience(api: &Api) -> Duration {
+    api.store_limit / 4
+}
+
 /// Parses the conditions and resolves the search text to submissions.
-pub(super) async fn asked(api: &Api, tenant: &str, query: &Query) -> Result<Asked, ApiError> {
+async fn asked(api: &Api, tenant: &str, query: &Query) -> Result<Asked, ApiError> {
     let lanes = api.lane_names().await?;
     let mut asked = Asked::of(query, &lanes).map_err(ApiError::Invalid)?;
     if let Some(text) = &asked.text {
@@ -194,7 +220,7 @@ fn one_or_many_ids() -> utoipa::openapi::Schema {
 }
 
 impl Asked {
-    fn of(query: &Query, lanes: &[String]) -> Result<Asked, Vec<InvalidField>> {
+    pub(super) fn of(query: &Query, lanes: &[String]) -> Result<Asked, Vec<InvalidField>> {
         let mut parameters = Parameters::of(query, PARAMETERS);
         let selection = Selection {
             ids: None,
@@ -211,7 +237,8 @@ impl Asked {
             stuck_seconds: parameters.seconds("stuck_seconds"),
         };
         let (text, before, limit) = (parameters.text("q"), parameters.after(), parameters.limit());
-        parameters.checked(Asked { selection, text, before, limit, search_next: None })
+        let terms = Terms { text: parameters.text("search"), language: parameters.id("language") };
+        parameters.checked(Asked { selection, terms, text, before, limit, search_next: None })
     }
 }
 

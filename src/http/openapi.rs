@@ -65,6 +65,7 @@ pub(super) struct RequestPatch {}
         admin::submissions::rejudge,
         admin::submissions::cancel,
         admin::texts::request,
+        admin::texts::source,
         admin::texts::report,
         admin::dead_letter_redrives::redrive_dead_letters,
         admin::dismissals::dismiss,

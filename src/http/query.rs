@@ -22,6 +22,12 @@ impl Query {
         self.pairs.extract_if(.., |(key, _)| is_repeated && key == name).map(|(_, value)| value).collect()
     }
 
+    /// Removes a parameter.
+    pub(super) fn without(mut self, name: &str) -> Query {
+        self.pairs.retain(|(key, _)| key != name);
+        self
+    }
+
     pub(super) fn parse(text: &str) -> Query {
         let pairs = url::form_urlencoded::parse(text.as_bytes()).into_owned().collect();
         Query { pairs }

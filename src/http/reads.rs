@@ -43,6 +43,12 @@ pub struct SubmissionSummary {
     pub problem_id: String,
     /// In which contest or course it counts.
     pub scope: Scope,
+    /// The latest display name of the user.
+    pub user_name: Option<String>,
+    /// The latest display name of the problem.
+    pub problem_name: Option<String>,
+    /// The latest display name of the contest.
+    pub contest_name: Option<String>,
     /// Its lane.
     pub lane: String,
     /// pending, judging, judged, parked or cancelled.
@@ -81,6 +87,9 @@ impl From<SubmissionRow> for SubmissionSummary {
             user_id: row.user_id,
             problem_id: row.problem_id,
             scope: Scope { contest: row.contest_id, course: row.course_id },
+            user_name: row.user_name,
+            problem_name: row.problem_name,
+            contest_name: row.contest_name,
             lane: row.lane,
             state: row.state,
             generation: row.generation,

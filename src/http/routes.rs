@@ -65,6 +65,7 @@ pub fn endpoints() -> Vec<Endpoint> {
         post("/v1/admin/submissions/{id}:rejudge", |route| route.to(admin::submissions::rejudge)),
         post("/v1/admin/submissions/{id}:cancel", |route| route.to(admin::submissions::cancel)),
         get("/v1/admin/submissions/{id}/request", |route| route.to(admin::texts::request)),
+        get("/v1/admin/submissions/{id}/source", |route| route.to(admin::texts::source)),
         get("/v1/admin/submissions/{id}/report", |route| route.to(admin::texts::report)),
         post("/v1/admin/dead-letters:redrive", |route| route.to(admin::dead_letter_redrives::redrive_dead_letters)),
         post("/v1/admin/dead-letters:dismiss", |route| route.to(admin::dismissals::dismiss)),

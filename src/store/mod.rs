@@ -80,6 +80,8 @@ pub mod reports;
 pub mod outbox_reads;
 
 pub mod names;
+pub mod programs;
+pub mod search;
 pub mod selection;
 
 pub mod gauges;

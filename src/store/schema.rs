@@ -553,6 +553,7 @@ diesel::table! {
         idempotency_key -> Nullable<Text>,
         body_hash -> Nullable<Bytea>,
         is_shadow -> Bool,
+        repeat -> Int4,
     }
 }
 
@@ -567,6 +568,7 @@ diesel::table! {
         message -> Nullable<Text>,
         updated_at -> Timestamptz,
         shadow_id -> Nullable<Uuid>,
+        earlier_verdicts -> Array<Text>,
     }
 }
 
@@ -650,6 +652,30 @@ diesel::table! {
 }
 
 diesel::table! {
+    submission_changes (id) {
+        id -> Int8,
+        tenant -> Text,
+        day -> Timestamptz,
+        contest_id -> Text,
+        state -> Text,
+        verdict -> Text,
+        delta -> Int8,
+        submission_ids -> Array<Uuid>,
+    }
+}
+
+diesel::table! {
+    submission_counts (tenant, day, contest_id, state, verdict) {
+        tenant -> Text,
+        day -> Timestamptz,
+        contest_id -> Text,
+        state -> Text,
+        verdict -> Text,
+        total -> Int8,
+    }
+}
+
+diesel::table! {
     submission_keys (tenant, idempotency_key) {
         tenant -> Text,
         idempotency_key -> Text,
@@ -660,6 +686,19 @@ diesel::table! {
         old_time_ms -> Nullable<Int8>,
         old_memory_bytes -> Nullable<Int8>,
         old_judged_at -> Nullable<Timestamptz>,
+    }
+}
+
+diesel::table! {
+    submission_search (tenant, submission_id) {
+        tenant -> Text,
+        submission_id -> Uuid,
+        user_id -> Text,
+        problem_id -> Text,
+        contest_id -> Nullable<Text>,
+        language -> Nullable<Text>,
+        search_text -> Text,
+        tokens -> Array<Int4>,
     }
 }
 
@@ -846,7 +885,10 @@ diesel::allow_tables_to_appear_in_same_query!(
     storage_samples,
     stream_losses,
     stream_marks,
+    submission_changes,
+    submission_counts,
     submission_keys,
+    submission_search,
     submissions,
     sweeps,
     uncounted_submissions,

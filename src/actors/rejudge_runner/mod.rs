@@ -20,7 +20,7 @@ use crate::protocol::heng::json::Problem;
 use crate::protocol::heng::request::Patch;
 use crate::store::rejudge::RejudgeItem;
 use crate::store::rejudge_batches::work::{self, Next, Open};
-use crate::store::rejudge_batches::{NewBatch, shadows};
+use crate::store::rejudge_batches::{NewBatch, repeats, shadows};
 use crate::store::results::Rules;
 use crate::store::{Pool, StoreError};
 use crate::supervision::{Progress, catch_item};
@@ -82,6 +82,8 @@ async fn step(engine: &Engine, batch: &Open) -> Result<bool, StoreError> {
         apply_next(engine, batch).await?
     } else if !batch.is_running {
         false
+    } else if batch.is_repeated && repeats::start_next_runs(&engine.pool, batch.id, BEGUN_TOGETHER).await? > 0 {
+        true
     } else if batch.is_selected {
         begin_next(&engine.pool, batch.id, batch.patch.as_deref()).await? > 0
     } else {

@@ -11,6 +11,7 @@ use super::submissions::{lane_of, patch_of};
 use super::typed;
 use crate::protocol::heng::request::Patch;
 use crate::store::rejudge::Priority;
+use crate::store::rejudge_batches::repeats::REPEAT_MAX;
 use crate::store::selection::Selection;
 
 /// The default of `open_max`.
@@ -39,6 +40,9 @@ pub struct BatchBody {
     pub open_max: Option<i32>,
     /// Rejudge without changing the current verdicts. Review the differences, then apply or cancel the batch.
     pub shadow: Option<bool>,
+    /// With `shadow`: judge each submission this many times, to find unstable verdicts; default 1. The last run's verdict is applied.
+    #[schema(minimum = 1, maximum = 20)]
+    pub repeat: Option<i32>,
     /// With a `verdict` filter: also rejudge unfinished submissions that match the other conditions, so that none is judged with the old
     /// tests. True by default if there is a `patch`.
     pub include_queued: Option<bool>,
@@ -55,13 +59,25 @@ pub(super) struct Asked {
     pub reason: Option<String>,
     pub open_max: i32,
     pub is_shadow: bool,
+    pub repeat: i32,
     pub include_queued: Option<bool>,
     pub dry_run: bool,
 }
 
 /// Reads the body; lists everything that is wrong with it.
 pub(super) fn checked(raw: &RawValue, lanes: &[String]) -> Result<Asked, Vec<InvalidField>> {
-    let known = ["selection", "patch", "priority", "lane", "reason", "open_max", "shadow", "include_queued", "dry_run"];
+    let known = [
+        "selection",
+        "patch",
+        "priority",
+        "lane",
+        "reason",
+        "open_max",
+        "shadow",
+        "repeat",
+        "include_queued",
+        "dry_run",
+    ];
     let mut fields = Fields::of(raw, "$", &known).map_err(|problem| vec![problem])?;
     let selection = selection_of(&mut fields, lanes);
     let patch = patch_of(&mut fields);
@@ -73,12 +89,19 @@ pub(super) fn checked(raw: &RawValue, lanes: &[String]) -> Result<Asked, Vec<Inv
         fields.report("open_max", rule);
     }
     let is_shadow = typed(&mut fields, "shadow", "must be true or false").unwrap_or(false);
+    let rule = format!("must be a whole number between 1 and {REPEAT_MAX}");
+    let repeat: i32 = typed(&mut fields, "repeat", &rule).unwrap_or(1);
+    if !(1..=REPEAT_MAX).contains(&repeat) {
+        fields.report("repeat", rule);
+    } else if repeat > 1 && !is_shadow {
+        fields.report("repeat", "must be 1 unless the batch compares first; set shadow to true");
+    }
     let include_queued = typed(&mut fields, "include_queued", "must be true or false");
     let dry_run = typed(&mut fields, "dry_run", "must be true or false").unwrap_or(false);
     let problems = fields.into_problems();
     match (problems.is_empty(), selection) {
         (true, Some(selection)) => {
-            Ok(Asked { selection, patch, lane, reason, open_max, is_shadow, include_queued, dry_run })
+            Ok(Asked { selection, patch, lane, reason, open_max, is_shadow, repeat, include_queued, dry_run })
         }
         _ => Err(problems),
     }

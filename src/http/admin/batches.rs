@@ -17,11 +17,12 @@ use super::super::paging::{Paged, place_of};
 use super::super::query::Query;
 use super::batch_body::{self, BatchBody};
 use super::replays::both;
-use super::selection_body::PreviewAnswer;
+use super::selection_body::{PatchAnswer, PreviewAnswer};
+use super::submissions::below_patch;
 use super::{done, id_in, known_tenant};
 use crate::actors::rejudge_runner;
 use crate::store::operator::Creation;
-use crate::store::rejudge_batches::{self as store, BatchRow, Control, NewBatch};
+use crate::store::rejudge_batches::{self as store, BatchRow, Control, NewBatch, patch_check};
 use crate::store::selection::queued;
 
 /// A batch of rejudges.
@@ -36,6 +37,10 @@ pub struct BatchAnswer {
     pub state: String,
     /// Whether the current verdicts stay unchanged until the batch is applied.
     pub shadow: bool,
+    /// How often each submission is judged.
+    pub repeat: i32,
+    /// How many submissions got different verdicts in their runs; null in lists.
+    pub unstable: Option<i64>,
     /// The reason, as free text.
     pub reason: Option<String>,
     /// Who created it.
@@ -119,6 +124,8 @@ impl From<BatchRow> for BatchAnswer {
             id: row.id,
             state: row.state,
             shadow: row.is_shadow,
+            repeat: row.repeat,
+            unstable: row.unstable,
             reason: row.reason,
             created_by: row.created_by,
             created_at: row.created_at,
@@ -158,7 +165,7 @@ pub struct BatchList {
     pub next_url: Option<String>,
 }
 
-/// Rejudges many submissions. With `dry_run` it only counts them.
+/// Rejudges many submissions. With `dry_run` it only counts them and validates the patch.
 #[utoipa::path(
     post, path = "/v1/admin/rejudge-batches", tag = "operators", security(("bearer" = [])),
     params(
@@ -184,10 +191,7 @@ pub async fn make(api: web::Data<Api>, request: HttpRequest, body: web::Payload)
     let (asked, key) = both(batch_body::checked(&body, &lanes), optional_key(&request)).map_err(ApiError::Invalid)?;
     known_tenant(&api, &caller).await?;
     if asked.dry_run {
-        let included = queued::are_included(asked.include_queued, asked.patch.is_some());
-        let (found, queued) =
-            api.store(queued::preview_batch(&api.pool, &caller.tenant, &asked.selection, included)).await?;
-        return Ok(HttpResponse::Ok().json(PreviewAnswer::of(found, queued)));
+        return Ok(HttpResponse::Ok().json(preview(&api, &caller.tenant, asked).await?));
     }
     let batch = NewBatch {
         id: Uuid::now_v7(),
@@ -199,6 +203,7 @@ pub async fn make(api: web::Data<Api>, request: HttpRequest, body: web::Payload)
         lane: asked.lane,
         open_max: asked.open_max,
         is_shadow: asked.is_shadow,
+        repeat: asked.repeat,
         include_queued: asked.include_queued,
         idempotency_key: key,
     };
@@ -219,6 +224,18 @@ pub async fn make(api: web::Data<Api>, request: HttpRequest, body: web::Payload)
         response.insert_header((REPLAYED, "true"));
     }
     Ok(response.json(BatchAnswer::from(row)))
+}
+
+async fn preview(api: &Api, tenant: &str, asked: batch_body::Asked) -> Result<PreviewAnswer, ApiError> {
+    let included = queued::are_included(asked.include_queued, asked.patch.is_some());
+    let (found, queued) = api.store(queued::preview_batch(&api.pool, tenant, &asked.selection, included)).await?;
+    let Some(patch) = asked.patch else { return Ok(PreviewAnswer::of(found, queued)) };
+    let check = api.store(patch_check::check(&api.pool, tenant, &asked.selection, queued.as_ref(), patch)).await?;
+    if check.fits_none() {
+        return Err(ApiError::Invalid(below_patch(check.problems)));
+    }
+    let patch = PatchAnswer { checked: check.checked, failed: check.failed, problems: below_patch(check.problems) };
+    Ok(PreviewAnswer { patch: Some(patch), ..PreviewAnswer::of(found, queued) })
 }
 
 /// Lists the batches of the tenant, newest first.

@@ -6,7 +6,7 @@ use utoipa::ToSchema;
 use uuid::Uuid;
 
 use super::super::Api;
-use super::super::error::ApiError;
+use super::super::error::{ApiError, InvalidField};
 use super::super::fields::Fields;
 use super::super::paging::SECONDS_RULE;
 use super::super::reads::SubmissionSummary;
@@ -67,6 +67,20 @@ pub struct PreviewAnswer {
     /// Only for a rejudge batch with a verdict filter.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub queued: Option<QueuedAnswer>,
+    /// Only for a rejudge batch with a patch.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub patch: Option<PatchAnswer>,
+}
+
+/// The result of trying a patch on the newest 200 matches. If it fits none of them, the answer is a 422 instead.
+#[derive(Clone, Debug, Serialize, ToSchema)]
+pub struct PatchAnswer {
+    /// The number of requests that it was tried on.
+    pub checked: usize,
+    /// The number of those that it makes invalid. Their items would fail.
+    pub failed: usize,
+    /// The first distinct problems.
+    pub problems: Vec<InvalidField>,
 }
 
 /// Unfinished submissions that match all conditions but the verdict. Unless they are included, they are judged with the old tests.
@@ -86,6 +100,7 @@ impl PreviewAnswer {
     pub(super) fn of(found: selection::Preview, queued: Option<selection::queued::Queued>) -> PreviewAnswer {
         PreviewAnswer {
             dry_run: true,
+            patch: None,
             count: found.total.count,
             is_exact: found.total.is_exact,
             by: found.by,

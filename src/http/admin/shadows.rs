@@ -15,7 +15,9 @@ use super::super::paging::{Paged, Parameters};
 use super::super::query::Query;
 use super::batches::{self, BatchAnswer};
 use super::{done, id_in, optional_json, typed};
-use crate::store::rejudge_batches::{self as store, Difference, shadows};
+use crate::protocol::Verdict;
+use crate::store::rejudge_batches::differences::{CHANGES, Difference, Filter};
+use crate::store::rejudge_batches::{self as store, shadows};
 
 /// A page of differences.
 #[derive(Clone, Debug, Serialize, ToSchema)]
@@ -36,11 +38,12 @@ pub struct ApplyBody {
     pub except: Option<Vec<Uuid>>,
 }
 
-/// Lists the submissions whose verdict a batch changed, or a shadow batch would change.
+/// Lists the submissions whose verdict a batch changed, or a shadow batch would change or found to be unstable.
 #[utoipa::path(
     get, path = "/v1/admin/rejudge-batches/{id}/differences", tag = "operators", security(("bearer" = [])),
     params(
         ("id" = Uuid, Path, description = "The batch's id"),
+        Filter,
         ("limit" = Option<i64>, Query, description = "Page size, 1 to 200; default 50"),
         ("after" = Option<String>, Query, description = "`next` of the previous page"),
         ("tenant" = Option<String>, Query, description = "Another tenant; only for the environment's administrator token"),
@@ -59,14 +62,28 @@ pub async fn differences(
 ) -> Result<HttpResponse, ApiError> {
     let caller = caller(&api, &request, Permission::ReadStatus).await?;
     let id = id_in(&id, "batch")?;
-    let query = Query::parse(request.query_string());
-    let mut parameters = Parameters::of(&query, &["limit", "after", "tenant"]);
-    let (after, limit) = (parameters.after(), parameters.limit());
-    parameters.checked(()).map_err(ApiError::Invalid)?;
+    let (filter, after, limit) = requested_differences(&Query::parse(request.query_string()))?;
     api.store(store::read(&api.pool, &caller.tenant, id)).await?.ok_or(ApiError::NotFound("batch"))?;
-    let rows = api.store(store::differences(&api.pool, &caller.tenant, id, after, limit + 1)).await?;
+    let rows = api.store(store::differences::list(&api.pool, &caller.tenant, id, &filter, after, limit + 1)).await?;
     let Paged { rows: items, next, next_url } = Paged::of(&request, rows, limit, |row| row.submission_id);
     Ok(HttpResponse::Ok().json(DifferenceList { items, next, next_url }))
+}
+
+/// Parses the filter, cursor and page size of a list of differences.
+pub(in crate::http) fn requested_differences(query: &Query) -> Result<(Filter, Option<Uuid>, i64), ApiError> {
+    let known =
+        ["change", "old_verdict", "new_verdict", "user_id", "problem_id", "language", "limit", "after", "tenant"];
+    let (mut parameters, verdicts) = (Parameters::of(query, &known), Verdict::ALL.map(Verdict::as_str));
+    let filter = Filter {
+        change: parameters.word("change", &CHANGES),
+        old_verdict: parameters.word("old_verdict", &verdicts),
+        new_verdict: parameters.word("new_verdict", &verdicts),
+        user_id: parameters.id("user_id"),
+        problem_id: parameters.id("problem_id"),
+        language: parameters.id("language"),
+    };
+    let requested = (filter, parameters.after(), parameters.limit());
+    parameters.checked(requested).map_err(ApiError::Invalid)
 }
 
 /// Applies the verdicts of a compared shadow batch, each as a new generation. Submissions that were rejudged or

@@ -200,7 +200,7 @@ pub(super) fn patch_of(fields: &mut Fields<'_>) -> Option<Patch> {
     }
 }
 
-fn below_patch(problems: Vec<crate::protocol::heng::json::Problem>) -> Vec<InvalidField> {
+pub(super) fn below_patch(problems: Vec<crate::protocol::heng::json::Problem>) -> Vec<InvalidField> {
     problems.into_iter().map(|problem| InvalidField::below("$.patch", problem)).collect()
 }
 

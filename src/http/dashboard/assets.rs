@@ -22,6 +22,7 @@ const SCRIPTS: &str = concat!(
     include_str!("assets/actions.js"),
     include_str!("assets/copy.js"),
     include_str!("assets/tables.js"),
+    include_str!("assets/submissions.js"),
     include_str!("assets/palette.js"),
     include_str!("assets/charts.js"),
 );
@@ -29,6 +30,7 @@ const SCRIPTS: &str = concat!(
 const STYLES: &str = concat!(
     include_str!("assets/dashboard.css"),
     include_str!("assets/layout.css"),
+    include_str!("assets/submissions.css"),
     include_str!("assets/overview.css"),
     include_str!("assets/charts.css"),
 );

@@ -16,6 +16,7 @@ const CATALOGUES: &[&str] = &[
     // Values of enums and names of fields.
     include_str!("translations/words.tsv"),
     include_str!("translations/cutover.tsv"),
+    include_str!("translations/history.tsv"),
     include_str!("translations/messages.tsv"),
 ];
 /// How deep messages may quote each other.

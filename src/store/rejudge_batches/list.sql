@@ -15,6 +15,7 @@ select json_build_object(
     'open_max', b.open_max,
     'state', b.state,
     'is_shadow', b.is_shadow,
+    'repeat', b.repeat,
     'selected_at', b.selected_at,
     'item_count', b.item_count,
     'updated_at', b.updated_at,

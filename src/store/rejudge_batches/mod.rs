@@ -4,15 +4,17 @@
 //! a time, [`work::settle`] records how they ended, and [`work::finish`] ends the batch. The lock on the batch's row
 //! admits one replica at a time.
 
+pub mod differences;
+pub mod patch_check;
+pub mod repeats;
 pub mod shadows;
 pub mod work;
 
 use chrono::{DateTime, Utc};
-use diesel::sql_types::{BigInt, Nullable, Text, Uuid as SqlUuid};
+use diesel::sql_types::{BigInt, Text, Uuid as SqlUuid};
 use diesel::{ExpressionMethods, OptionalExtension, QueryDsl};
 use diesel_async::{AsyncConnection, AsyncPgConnection, RunQueryDsl};
 use serde::{Deserialize, Serialize};
-use utoipa::ToSchema;
 use uuid::Uuid;
 
 use super::operator::Answered;
@@ -47,6 +49,8 @@ pub struct NewBatch {
     pub open_max: i32,
     /// Judge shadow copies, and keep the current verdicts until an operator applies the differences.
     pub is_shadow: bool,
+    /// How often each shadow is judged.
+    pub repeat: i32,
     /// Also rejudge the queued submissions that a verdict filter misses; none: if there is a patch.
     pub include_queued: Option<bool>,
     /// The caller's idempotency key.
@@ -69,6 +73,9 @@ async fn create_in(connection: &mut AsyncPgConnection, batch: &NewBatch) -> Stor
     if batch.is_shadow {
         content["is_shadow"] = true.into();
     }
+    if batch.repeat > 1 {
+        content["repeat"] = batch.repeat.into();
+    }
     let include_queued = queued::are_included(batch.include_queued, batch.patch.is_some());
     if include_queued != queued::are_included(None, batch.patch.is_some()) {
         content["include_queued"] = include_queued.into();
@@ -87,6 +94,7 @@ async fn create_in(connection: &mut AsyncPgConnection, batch: &NewBatch) -> Stor
             rejudge_batches::idempotency_key.eq(&batch.idempotency_key),
             rejudge_batches::body_hash.eq(batch.idempotency_key.as_ref().map(|_| hash.to_vec())),
             rejudge_batches::is_shadow.eq(batch.is_shadow),
+            rejudge_batches::repeat.eq(batch.repeat),
         ))
         .on_conflict((rejudge_batches::tenant, rejudge_batches::idempotency_key))
         .do_nothing()
@@ -114,6 +122,7 @@ async fn create_in(connection: &mut AsyncPgConnection, batch: &NewBatch) -> Stor
     let details = serde_json::json!({
         "tenant": batch.tenant, "selection": selection, "patched": batch.patch.is_some(), "lane": batch.lane,
         "open_max": batch.open_max, "reason": batch.reason, "is_shadow": batch.is_shadow, "include_queued": include_queued,
+        "repeat": batch.repeat,
     });
     let target = batch.id.to_string();
     let action =
@@ -240,6 +249,8 @@ pub struct BatchRow {
     pub state: String,
     /// Does it judge shadows?
     pub is_shadow: bool,
+    /// How often each shadow is judged.
+    pub repeat: i32,
     /// When its selection was complete.
     pub selected_at: Option<DateTime<Utc>>,
     /// How many submissions were selected so far.
@@ -252,6 +263,8 @@ pub struct BatchRow {
     pub items: ItemCounts,
     /// The changed verdicts, most frequent first. Empty in lists.
     pub changes: Vec<Change>,
+    /// How many submissions got different verdicts in their runs. Not in lists.
+    pub unstable: Option<i64>,
     /// The first failed items. Empty in lists.
     pub failures: Vec<Failure>,
 }
@@ -274,43 +287,4 @@ pub async fn read(pool: &Pool, tenant: &str, id: Uuid) -> StoreResult<Option<Bat
     let rows: Vec<String> =
         statement::<Text>(sql).bind::<Text, _>(tenant).bind::<SqlUuid, _>(id).load(&mut pool.get().await?).await?;
     rows.into_iter().next().map(|text| decoded(&text)).transpose()
-}
-
-/// A submission whose verdict a batch changed, or would change.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
-pub struct Difference {
-    /// The submission.
-    pub submission_id: Uuid,
-    /// The verdict when the item started.
-    pub before: Option<String>,
-    /// The new verdict.
-    pub after: String,
-    /// `judged`: the new verdict is in effect or, in a shadow batch, not applied yet. After a shadow batch is applied:
-    /// `applied`, `excluded` or `overtaken`.
-    #[schema(example = "judged")]
-    pub state: String,
-}
-
-/// Lists the submissions whose verdict a batch changed or would change, in id order, starting after `after`.
-pub async fn differences(
-    pool: &Pool,
-    tenant: &str,
-    id: Uuid,
-    after: Option<Uuid>,
-    limit: i64,
-) -> StoreResult<Vec<Difference>> {
-    let sql = "select i.submission_id, i.verdict_before, i.verdict_after, i.state
-               from rejudge_batches b join rejudge_items i on i.batch_id = b.id
-               where b.id = $1 and b.tenant = $2 and i.submission_id > $3
-                 and i.verdict_after is not null and i.verdict_before is distinct from i.verdict_after
-               order by i.submission_id limit $4";
-    let rows: Vec<(Uuid, Option<String>, String, String)> = statement::<(SqlUuid, Nullable<Text>, Text, Text)>(sql)
-        .bind::<SqlUuid, _>(id)
-        .bind::<Text, _>(tenant)
-        .bind::<SqlUuid, _>(after.unwrap_or(Uuid::nil()))
-        .bind::<BigInt, _>(limit)
-        .load(&mut pool.get().await?)
-        .await?;
-    let difference = |(submission_id, before, after, state)| Difference { submission_id, before, after, state };
-    Ok(rows.into_iter().map(difference).collect())
 }

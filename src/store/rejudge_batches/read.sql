@@ -14,6 +14,7 @@ select json_build_object(
     'open_max', b.open_max,
     'state', b.state,
     'is_shadow', b.is_shadow,
+    'repeat', b.repeat,
     'selected_at', b.selected_at,
     'item_count', b.item_count,
     'updated_at', b.updated_at,
@@ -38,6 +39,11 @@ select json_build_object(
             group by 1, 2
             order by 3 desc, 1, 2
         ) c
+    ),
+    'unstable', (
+        select count(*)
+        from rejudge_items i
+        where b.repeat > 1 and i.batch_id = b.id and i.verdict_after <> any(i.earlier_verdicts)
     ),
     'failures', (
         select coalesce(json_agg(f), '[]')

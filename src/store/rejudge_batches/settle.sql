@@ -1,4 +1,5 @@
--- Records how started items ended, and returns the new state of each.
+-- Records how started items ended, and returns the new state of each. The trigger `rejudge_items_repeated` skips
+-- items that have runs left.
 --
 -- $1: batch id
 

@@ -27,6 +27,8 @@ pub struct Open {
     pub is_running: bool,
     /// Whether it judges shadow copies and keeps the current verdicts.
     pub is_shadow: bool,
+    /// Whether it judges each shadow several times.
+    pub is_repeated: bool,
     /// Are the verdicts of its shadows being applied?
     pub is_applying: bool,
     /// Whether the selection is complete.
@@ -38,17 +40,18 @@ pub struct Open {
 /// Lists unfinished batches, oldest first. Active ones come before the others, so that paused batches cannot starve
 /// them.
 pub async fn open(pool: &Pool, limit: i32) -> StoreResult<Vec<Open>> {
-    let sql = "select id, tenant, state, is_shadow, selected_at is not null, patch
+    let sql = "select id, tenant, state, is_shadow, repeat > 1, selected_at is not null, patch
                from rejudge_batches where finished_at is null order by state not in ('running', 'applying'), id limit $1";
-    type Types = (SqlUuid, Text, Text, Bool, Bool, Nullable<Text>);
-    let rows: Vec<(Uuid, String, String, bool, bool, Option<String>)> =
-        statement::<Types>(sql).bind::<Integer, _>(limit).load(&mut pool.get().await?).await?;
-    let open = |(id, tenant, state, is_shadow, is_selected, patch): (_, _, String, _, _, _)| Open {
+    type Types = (SqlUuid, Text, Text, Bool, Bool, Bool, Nullable<Text>);
+    type Row = (Uuid, String, String, bool, bool, bool, Option<String>);
+    let rows: Vec<Row> = statement::<Types>(sql).bind::<Integer, _>(limit).load(&mut pool.get().await?).await?;
+    let open = |(id, tenant, state, is_shadow, is_repeated, is_selected, patch): Row| Open {
         id,
         tenant,
         is_running: state == "running",
         is_applying: state == "applying",
         is_shadow,
+        is_repeated,
         is_selected,
         patch,
     };

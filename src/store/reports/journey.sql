@@ -21,7 +21,17 @@ select json_build_object(
         limit 1
     ),
     'is_shadow', s.tenant like '~shadow:%',
-    'submission', row_to_json(s),
+    'submission', (
+        select row_to_json(named)
+        from (
+            select
+                s.*,
+                (select name from display_names n where (n.tenant, n.kind, n.id) = (owner, 'user', s.user_id)) as user_name,
+                (select name from display_names n where (n.tenant, n.kind, n.id) = (owner, 'problem', s.problem_id)) as problem_name,
+                (select name from display_names n where (n.tenant, n.kind, n.id) = (owner, 'contest', s.contest_id)) as contest_name
+            from regexp_replace(s.tenant, '^~shadow:', '') as owner
+        ) named
+    ),
     'intents', coalesce(
         (
             select json_agg(o order by o.aggregate_sequence, o.replay)

@@ -23,6 +23,12 @@ pub struct SubmissionRow {
     pub problem_id: String,
     /// The contest.
     pub contest_id: Option<String>,
+    /// The latest display name of the user.
+    pub user_name: Option<String>,
+    /// The latest display name of the problem.
+    pub problem_name: Option<String>,
+    /// The latest display name of the contest.
+    pub contest_name: Option<String>,
     /// The course.
     pub course_id: Option<String>,
     /// The lane.

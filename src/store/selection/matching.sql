@@ -4,7 +4,7 @@
 -- before the other filters apply, or is empty.
 --
 -- $1: tenant
--- $2: submission ids
+-- $2: submission ids; if given, they are the `index_condition`
 -- $3: user id
 -- $4: problem id
 -- $5: contest id
@@ -28,8 +28,7 @@ from (
         and id > $14
         and id < $15 {scan_limit}
 ) s
-where ($2::uuid[] is null or s.id = any($2))
-    and ($3::text is null or s.user_id = $3)
+where ($3::text is null or s.user_id = $3)
     and ($4::text is null or s.problem_id = $4)
     and ($5::text is null or s.contest_id = $5)
     and ($6::text is null or s.course_id = $6)

@@ -7,6 +7,7 @@ mod pages;
 mod preview;
 pub mod queued;
 mod search;
+pub(super) mod windows;
 
 use chrono::{DateTime, TimeDelta, Utc};
 use diesel::sql_types::{Integer, Uuid as SqlUuid};

@@ -27,7 +27,7 @@ pub struct Count {
 }
 
 /// Submissions with the same state and current verdict.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, ToSchema)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, ToSchema, diesel::Queryable)]
 #[schema(as = PreviewGroup)]
 pub struct Group {
     /// The state.

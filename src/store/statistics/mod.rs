@@ -13,6 +13,8 @@ use diesel_async::{AsyncConnection, AsyncPgConnection, RunQueryDsl};
 use self::series::Cell;
 pub use self::series::{Bin, Figures, LaneFigures, Point, Stage, StageStatistics, Statistics};
 use super::schema::journey_statistics_mark as mark;
+use super::search::index;
+use super::sql::template;
 use super::statement::{command, statement};
 use super::{Pool, StoreResult};
 use crate::protocol::histogram;
@@ -54,24 +56,36 @@ impl Span {
 /// The longest range that one transaction counts, so that catching up after an outage takes small steps.
 const RANGE_MINUTES_MAX: i32 = 10;
 
-/// Counts the next time range, unless another replica is doing so. Returns whether another range is ready.
-pub async fn count(pool: &Pool) -> StoreResult<bool> {
+/// The work that is left after [`count`].
+#[derive(Clone, Copy, Debug, Default)]
+pub struct Remaining {
+    /// Another time range is ready.
+    pub has_range: bool,
+    /// The search indexer has work.
+    pub has_search_work: bool,
+}
+
+/// Counts the next time range, unless another replica is doing so.
+pub async fn count(pool: &Pool) -> StoreResult<Remaining> {
     let mut connection = pool.get().await?;
     connection.transaction(async |connection| count_in(connection).await).await
 }
 
-async fn count_in(connection: &mut AsyncPgConnection) -> StoreResult<bool> {
+async fn count_in(connection: &mut AsyncPgConnection) -> StoreResult<Remaining> {
     let locked: Vec<bool> = mark::table.select(mark::only_row).for_update().skip_locked().load(connection).await?;
     if locked.is_empty() {
-        return Ok(false);
+        return Ok(Remaining::default());
     }
     // A generic plan would expect the range to cover much of the tables, and would scan them fully.
     command("set local plan_cache_mode = force_custom_plan").execute(connection).await?;
-    let (since, until, has_more): (DateTime<Utc>, DateTime<Utc>, bool) =
-        statement::<(Timestamptz, Timestamptz, Bool)>(include_str!("next_range.sql"))
-            .bind::<Integer, _>(RANGE_MINUTES_MAX)
-            .get_result(connection)
-            .await?;
+    let (since, until, has_range, has_search_work): (DateTime<Utc>, DateTime<Utc>, bool, bool) =
+        statement::<(Timestamptz, Timestamptz, Bool, Bool)>(template!(
+            "next_range.sql",
+            has_search_work = index::HAS_WORK
+        ))
+        .bind::<Integer, _>(RANGE_MINUTES_MAX)
+        .get_result(connection)
+        .await?;
     command(include_str!("count.sql"))
         .bind::<Timestamptz, _>(since)
         .bind::<Timestamptz, _>(until)
@@ -83,7 +97,7 @@ async fn count_in(connection: &mut AsyncPgConnection) -> StoreResult<bool> {
         .set((mark::counted_until.eq(until), mark::noted_until.eq(until)))
         .execute(connection)
         .await?;
-    Ok(has_more)
+    Ok(Remaining { has_range, has_search_work })
 }
 
 /// The points of a span up to now: $1 seconds each, $2 of them.

@@ -1,4 +1,5 @@
--- Returns the start and end of the next time range to count, and whether another range follows.
+-- Returns the start and end of the next time range to count, whether another range follows, and whether the search
+-- indexer has work. Placeholder `has_search_work` asks that here, which saves an idle replica a query.
 --
 -- $1: maximum length of the range in minutes
 
@@ -22,5 +23,7 @@ due as (
     cross join settled
 )
 
-select since, least(until, since + $1 * interval '1 minute'), until > since + $1 * interval '1 minute'
+select since, least(until, since + $1 * interval '1 minute'), until > since + $1 * interval '1 minute', (
+    {has_search_work}
+)
 from due

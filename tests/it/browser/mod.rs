@@ -4,6 +4,7 @@
 
 mod cutover;
 mod driver;
+mod jury;
 mod polling;
 mod proxy;
 mod safety;
@@ -143,6 +144,7 @@ fn an_operator_finds_what_is_stuck_follows_it_redrives_a_group_and_rejudges() {
         dashboard.go("rejudges").await;
         browser.write("[name='selection.problem_id']", "1000").await;
         browser.write("[name=reason]", "new tests").await;
+        browser.press("[name=shadow]").await;
         browser.press("form.act button").await;
         browser.until_it_says("3 match.").await;
         browser.press("dialog button[value=yes]").await;
@@ -159,7 +161,6 @@ async fn compare_and_apply(dashboard: &Dashboard) {
     connect(&dashboard.stack.postgres.url()).await.batch_execute(other).await.unwrap();
     dashboard.go("rejudges").await;
     browser.write("[name='selection.problem_id']", "1000").await;
-    browser.press("[name=shadow]").await;
     browser.press("form.act button").await;
     browser.until_it_says("3 match. They are judged again for comparison.").await;
     browser.press("dialog button[value=yes]").await;
@@ -195,7 +196,7 @@ async fn search(browser: &Browser, fields: &[(&str, &str)]) {
     for (name, value) in fields {
         browser.run(&format!("document.querySelector('main form [name={name}]').value = '{value}'")).await;
     }
-    browser.press("form[role=search] button").await;
+    browser.press("main form[role=search] button").await;
     for (name, value) in fields {
         let kept = format!("new URLSearchParams(location.search).get('{name}') === '{value}'");
         browser

@@ -94,6 +94,7 @@ fn a_confirmation_names_its_object_and_does_what_it_says_although_the_page_chang
 
         dashboard.go("rejudges").await;
         browser.run("document.querySelector('[name=\"selection.verdict\"]').value = 'wrong_answer'").await;
+        browser.press("[name=shadow]").await;
         browser.press("form.act button").await;
         browser.until_it_says("Still queued with the old tests: 1.").await;
         browser.press("dialog [name=include_queued]").await;

@@ -21,6 +21,9 @@ use super::{ADMIN, CLIENT, SOURCE, STRANGER, Scene, submission, with};
 const BUDGET: Budget = Budget { attempts_max: 2, rescues_max: 2 };
 const SECOND: Duration = Duration::from_secs(1);
 const LEASE: Duration = Duration::from_secs(30);
+/// The error texts that these tests make up.
+const FOREIGN: &[&str] =
+    &["connection reset", "disk full", "SystemError", "test.cases.0.input should not be empty", "delivered five times"];
 
 /// A submission on its way, and the process that moves it.
 pub struct Tracked {
@@ -51,6 +54,7 @@ impl Tracked {
         let text = |name: &str| place[name].as_str().expect("a text").to_owned();
         assert!(text("holder").contains(holder), "{place}");
         assert!(text("next").contains(next), "{place}");
+        self.assert_translated(FOREIGN).await;
         text("stage")
     }
 

@@ -26,6 +26,7 @@ mod rights;
 mod roles;
 mod search;
 mod statistics;
+mod submission_pages;
 mod tenants;
 mod tokens;
 

@@ -22,6 +22,7 @@ const ADDRESSES: &[(&str, &str, Role, &str)] = &[
     ("POST", "/v1/admin/submissions/{id}:exclude", Role::Operator, "exclude"),
     ("POST", "/v1/admin/submissions/{id}:include", Role::Operator, "include"),
     ("GET", "/v1/admin/submissions/{id}/request", Role::Operator, "submissions show"),
+    ("GET", "/v1/admin/submissions/{id}/source", Role::Operator, "submissions show"),
     ("GET", "/v1/admin/submissions/{id}/report", Role::Operator, "submissions show"),
     ("POST", "/v1/admin/dead-letters:redrive", Role::Operator, "redrive"),
     ("POST", "/v1/admin/dead-letters:dismiss", Role::Operator, "dead-letters dismiss"),

@@ -49,7 +49,8 @@ async fn a_search_that_stops_at_its_limit_says_so_and_continues_without_gaps() {
     }
     let page =
         scene.send("GET", "/dashboard/submissions?q=0bbbbb", "", &[("Cookie", &session_of(ADMIN))], "").await.text;
-    assert!(page.contains("stopped at its limit") && page.contains("rel=\"next\""), "{page}");
+    // The dashboard continues by itself until the page is full.
+    assert!(page.matches("<tr data-key").count() == 50 && page.contains("rel=\"next\""), "{page}");
 }
 
 #[actix::test]

@@ -282,6 +282,7 @@ async fn operate(pool: &Pool, command: u64, id: SubmissionId) -> StoreResult<()>
                 lane: rejudge::LANE.to_owned(),
                 open_max: 2,
                 is_shadow: false,
+                repeat: 1,
                 include_queued: None,
                 idempotency_key: None,
             };

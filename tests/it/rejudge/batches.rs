@@ -32,6 +32,7 @@ async fn make(relay: &Relay, selection: Selection, patch: Option<&str>, open_max
         lane: "rejudge".to_owned(),
         open_max,
         is_shadow: false,
+        repeat: 1,
         include_queued: None,
         idempotency_key: None,
     };

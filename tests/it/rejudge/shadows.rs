@@ -5,11 +5,12 @@ use std::time::{Duration, Instant};
 use judge_relay::actors::rejudge_runner::pass;
 use judge_relay::protocol::SubmissionId;
 use judge_relay::store::operator::Answered;
-use judge_relay::store::rejudge_batches::{self as batches, BatchRow, Control, Difference, NewBatch, shadows};
+use judge_relay::store::rejudge_batches::{self as batches, BatchRow, Control, NewBatch, differences, shadows};
 use judge_relay::store::selection::Selection;
 use judge_relay::supervision::Progress;
 use uuid::Uuid;
 
+use crate::harness::command::json_of;
 use crate::harness::engine::{Options, PATIENCE, Relay, on_relay, with_source};
 use crate::harness::seed::TENANT;
 use crate::harness::sweep::{cut_points, polled};
@@ -46,6 +47,7 @@ async fn make(relay: &Relay, problem: &str) -> Uuid {
         lane: "rejudge".to_owned(),
         open_max: 100,
         is_shadow: true,
+        repeat: 1,
         include_queued: None,
         idempotency_key: None,
     };
@@ -105,13 +107,13 @@ fn nothing_that_stands_is_touched_until_an_operator_applies_the_differences() {
         assert_eq!((batch.changes[0].after.as_str(), batch.changes[0].count), ("accepted", 3));
         assert_eq!(what_stands(relay).await, before);
 
-        let differences = batches::differences(&relay.engine().pool, TENANT, id, None, 10).await.unwrap();
-        let expected = |id: &SubmissionId| Difference {
-            submission_id: id.0,
-            before: Some("wrong_answer".to_owned()),
-            after: "accepted".to_owned(),
-            state: "judged".to_owned(),
-        };
+        let differences =
+            differences::list(&relay.engine().pool, TENANT, id, &Default::default(), None, 10).await.unwrap();
+        let differences: Vec<_> = differences
+            .iter()
+            .map(|row| (row.submission_id, row.before.as_deref(), &*row.after, &*row.state))
+            .collect();
+        let expected = |id: &SubmissionId| (id.0, Some("wrong_answer"), "accepted", "judged");
         assert_eq!(differences, ids[..3].iter().map(expected).collect::<Vec<_>>());
 
         apply(relay, id, &[ids[0].0]).await;
@@ -205,5 +207,93 @@ fn a_discarded_batch_leaves_nothing_open_and_a_failing_judge_no_dead_letter() {
         assert_eq!((batch.items.parked, batch.items.cancelled), (1, 1), "{batch:#?}");
         assert_eq!(relay.database.row("select count(*) from dead_letters where resolved_at is null").await, "0");
         assert_eq!(what_stands(relay).await, before);
+    });
+}
+
+fn make_repeated(relay: &Relay) -> Uuid {
+    let (batch, _) = json_of(&relay.database, &["rejudge", "--json", "batch", "--problem=p", "--shadow", "--repeat=3"]);
+    batch["id"].as_str().unwrap().parse().unwrap()
+}
+
+/// Starts what the batch can start.
+async fn start_run(relay: &Relay) {
+    while pass(relay.engine()).await.unwrap() == Progress::More {}
+}
+
+#[test]
+fn repeated_runs_reveal_unstable_verdicts_and_the_last_run_is_applied() {
+    on_relay(Options::default(), async |relay| {
+        // Each user's verdict before the batch and in its three runs.
+        let plan =
+            [("same", "wa wa wa wa"), ("loses", "ac wa wa wa"), ("gains", "wa wa ac ac"), ("flickers", "ac ac tle ac")];
+        for (user, verdicts) in plan {
+            let mut item = with_source(&format!("// verdict: {}", &verdicts[..2]));
+            (item.problem_id, item.user_id, item.external_id) =
+                ("p".to_owned(), user.to_owned(), Some(user.to_owned()));
+            relay.submit_item(item).await;
+        }
+        relay.run_until_settled().await;
+        relay.database.execute("select note_names('{tenant}', '{user}', '{flickers}', '{Ann}')").await;
+        let (before, id) = (what_stands(relay).await, make_repeated(relay));
+        for run in 1..=3 {
+            start_run(relay).await;
+            assert_eq!(read(relay, id).await.items.begun, 4, "run {run}");
+            for (user, verdicts) in plan {
+                let verdict = verdicts.split(' ').nth(run).unwrap();
+                let sql = format!(
+                    "update judge_requests set body = regexp_replace(body, 'verdict: [a-z]+', 'verdict: {verdict}')
+                     where submission_id = (select id from submissions where user_id = '{user}' and tenant <> 'tenant')"
+                );
+                relay.database.execute(&sql).await;
+            }
+            relay.run_until_settled().await;
+        }
+        assert_eq!((run_until(relay, id, "compared").await.unstable, relay.jobs()), (Some(2), 16));
+        assert_eq!(what_stands(relay).await, before);
+
+        let diff = |filter| json_of(&relay.database, &["rejudge", "--json", "diff", &id.to_string(), filter]).0;
+        for (filter, expected) in [
+            ("--language=cpp", "loses gains flickers"),
+            ("--language=go", ""),
+            ("--problem=other", ""),
+            ("--change=loses_accepted", "loses"),
+            ("--change=gains_accepted", "gains"),
+            ("--change=unstable", "gains flickers"),
+            ("--old-verdict=wrong_answer", "gains"),
+            ("--new-verdict=wrong_answer", "loses"),
+        ] {
+            let rows = diff(filter);
+            let found: Vec<_> =
+                rows.as_array().unwrap().iter().map(|row| row["external_id"].as_str().unwrap()).collect();
+            assert_eq!(found.join(" "), expected, "{filter}");
+        }
+        let row = &diff("--user=flickers")[0];
+        assert_eq!(row["runs"], serde_json::json!(["accepted", "time_limit_exceeded", "accepted"]));
+        assert_eq!(row["user_name"], "Ann");
+        apply(relay, id, &[]).await;
+        run_until(relay, id, "done").await;
+        assert_eq!(relay.database.rows(VERDICTS).await, ["2 accepted 2", "2 wrong_answer 2"]);
+    });
+}
+
+#[test]
+fn a_repeated_batch_pauses_between_runs_and_can_be_discarded_during_one() {
+    on_relay(Options::default(), async |relay| {
+        judged(relay, "p", 1).await;
+        let (before, id) = (what_stands(relay).await, make_repeated(relay));
+        start_run(relay).await;
+        relay.run_until_settled().await;
+        for (control, shadow) in
+            [(Control::Pause, "1 judged"), (Control::Resume, "2 pending"), (Control::Cancel, "1 judged")]
+        {
+            batches::control(&relay.engine().pool, TENANT, id, control, "ann").await.unwrap();
+            start_run(relay).await;
+            assert_eq!(
+                relay.database.row("select generation, state from submissions where tenant <> 'tenant'").await,
+                shadow
+            );
+        }
+        run_until(relay, id, "cancelled").await;
+        assert_eq!((what_stands(relay).await, relay.jobs()), (before, 2));
     });
 }

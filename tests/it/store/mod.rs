@@ -12,6 +12,7 @@ mod outbox;
 mod pool;
 mod reads;
 mod results;
+mod search;
 mod selection;
 mod submissions;
 mod together;

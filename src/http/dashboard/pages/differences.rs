@@ -1,62 +1,97 @@
 //! The verdicts that a rejudge batch changes. For a shadow batch, also the decision and its outcome.
 
 use maud::{Markup, html};
-use uuid::Uuid;
 
-use super::super::super::admin::batches::BatchAnswer;
-use super::super::super::error::ApiError;
-use super::super::super::paging::{Parameters, next_cursor};
-use super::super::context::PageContext;
-use super::super::labels::{Label as L, fill};
-use super::super::parts::{number, pager_with_labels, submission_link, verdict};
-use crate::store::rejudge_batches::{self as store, Difference};
+use super::submission_parts::{active_filter, external_link, facet, name_and_id, name_link};
+use crate::http::admin::batches::{BatchAnswer, ChangeAnswer};
+use crate::http::admin::shadows::requested_differences;
+use crate::http::dashboard::context::PageContext;
+use crate::http::dashboard::labels::{Label as L, fill};
+use crate::http::dashboard::parts::{badge, empty, number, pager_with_labels, verdict};
+use crate::http::error::ApiError;
+use crate::http::paging::next_cursor;
+use crate::store::rejudge_batches::differences::{self as store, Difference};
 
-/// A page of differences, starting at the cursor in the URL.
-pub(super) struct Differences {
-    rows: Vec<Difference>,
-    next: Option<String>,
+/// The page of differences that the URL names. Until the batch is applied or discarded, operators can untick rows.
+pub(super) async fn section(context: &PageContext, batch: &BatchAnswer) -> Result<Markup, ApiError> {
+    let (filter, after, limit) = requested_differences(&context.query)?;
+    if batch.changes.is_empty() && batch.repeat == 1 {
+        return Ok(html! {});
+    }
+    let rows = store::list(&context.api.pool, &context.caller.tenant, batch.id, &filter, after, limit + 1);
+    let mut rows = context.api.store(rows).await?;
+    let next = next_cursor(&mut rows, limit, |row| row.submission_id);
+    let has_boxes = batch.state == "compared" && context.may_operate();
+    Ok(html! {
+        section.sheet.bare #differences {
+            h2 { (context.label(L::WhichChanged)) }
+            (filters(context, batch, rows.first()))
+            @if has_boxes { p.table-notice { (context.label(L::UntickToKeep)) } }
+            @if rows.is_empty() { (empty(context, L::NoMatchingDifference)) } @else {
+                div.scroll { table.cards.difference-rows {
+                    thead { tr {
+                        @if has_boxes { th.tick { label { input type="checkbox" checked data-all; span.skip { (context.label(L::ChooseAll)) } } } }
+                        @for head in [L::Submission, L::User, L::Problem, L::ProgramLanguage, L::Before, L::After] { th { (context.label(head)) } }
+                        @if batch.shadow { th { (context.label(L::Outcome)) } }
+                    } }
+                    tbody { @for row in &rows { (line(context, batch, row, has_boxes)) } }
+                } }
+            }
+            (pager_with_labels(context, next.as_deref(), L::FirstPage, L::NextPage))
+        }
+    })
 }
 
-impl Differences {
-    /// Errors: those of the API.
-    pub(super) async fn read(context: &PageContext, batch: Uuid) -> Result<Differences, ApiError> {
-        let mut parameters = Parameters::of(&context.query, &["limit", "after", "tenant"]);
-        let (after, limit) = (parameters.after(), parameters.limit());
-        parameters.checked(()).map_err(ApiError::Invalid)?;
-        let rows = store::differences(&context.api.pool, &context.caller.tenant, batch, after, limit + 1);
-        let mut rows = context.api.store(rows).await?;
-        let next = next_cursor(&mut rows, limit, |row| row.submission_id);
-        Ok(Differences { rows, next })
-    }
+/// The kinds of change with their numbers in the whole batch, and the other filters in effect. Any row has their names.
+fn filters(context: &PageContext, batch: &BatchAnswer, row: Option<&Difference>) -> Markup {
+    let sum =
+        |wanted: fn(&&ChangeAnswer) -> bool| Some(batch.changes.iter().filter(wanted).map(|change| change.count).sum());
+    let kind =
+        |value, label, count: Option<i64>| facet(context, "change", value, context.label(label), count.map(number));
+    let named = |filter, label, name| (filter, label, name_and_id(context.given(filter), name));
+    let word = |filter, label| (filter, label, html! { (context.preferences.word(context.given(filter))) });
+    let others = [
+        named("user_id", L::User, row.and_then(|row| row.user_name.as_deref())),
+        named("problem_id", L::Problem, row.and_then(|row| row.problem_name.as_deref())),
+        named("language", L::ProgramLanguage, None),
+        word("old_verdict", L::Before),
+        word("new_verdict", L::After),
+    ];
+    html! { div.facets.verdict-changes {
+        (kind("", L::EveryRow, None))
+        (kind("loses_accepted", L::LosesAccepted, sum(|change| change.before.as_deref() == Some("accepted"))))
+        (kind("gains_accepted", L::GainsAccepted, sum(|change| change.after == "accepted")))
+        @if batch.repeat > 1 { (kind("unstable", L::UnstableVerdict, batch.unstable)) }
+        @for (filter, label, value) in others { @if !context.given(filter).is_empty() { (active_filter(context, filter, label, &value)) } }
+    } }
+}
 
-    /// The table. Until the batch is applied or discarded, operators can deselect rows.
-    pub(super) fn shown(&self, context: &PageContext, batch: &BatchAnswer) -> Markup {
-        let has_boxes = batch.state == "compared" && context.may_operate();
-        html! {
-            @if !self.rows.is_empty() {
-                section.sheet.bare {
-                    h2 { (context.label(L::WhichChanged)) }
-                    div.scroll { table {
-                        thead { tr {
-                            @if has_boxes { th.tick { input type="checkbox" checked data-all aria-label=(context.label(L::ChooseAll)); } }
-                            th { (context.label(L::Submission)) } th { (context.label(L::Before)) } th { (context.label(L::After)) }
-                            @if batch.shadow { th { (context.label(L::Outcome)) } }
-                        } }
-                        tbody { @for row in &self.rows { tr data-key=(row.submission_id) {
-                            @if has_boxes {
-                                td.tick { input type="checkbox" checked data-applies value=(row.submission_id) aria-label={ (context.label(L::Apply)) " " (row.submission_id) }; }
-                            }
-                            td { (submission_link(context, row.submission_id)) }
-                            td { (verdict(context, row.before.as_deref())) }
-                            td { (verdict(context, Some(&row.after))) }
-                            @if batch.shadow { td { (context.label(outcome(&batch.state, &row.state))) } }
-                        } } }
-                    } }
-                    (pager_with_labels(context, self.next.as_deref(), L::FirstPage, L::NextPage))
-                }
+fn line(context: &PageContext, batch: &BatchAnswer, row: &Difference, has_boxes: bool) -> Markup {
+    let name = row.external_id.clone().unwrap_or_else(|| row.submission_id.to_string());
+    let linked = [
+        ("user_id", &row.user_id, &row.user_name),
+        ("problem_id", &row.problem_id, &row.problem_name),
+        ("language", &row.language, &None),
+    ];
+    let mut runs: Vec<&String> = row.runs.iter().collect();
+    runs.sort();
+    html! { tr data-key=(row.submission_id) {
+        // An unstable submission whose last run has the old verdict does not change.
+        @if has_boxes { td.tick { @if row.before.as_ref() != Some(&row.after) {
+            input type="checkbox" checked data-applies value=(row.submission_id) aria-label={ (context.label(L::Apply)) " " (name) } translate="no";
+        } } }
+        td { (external_link(context, row.submission_id, row.external_id.as_deref())) }
+        @for (filter, id, name) in linked { td { @if let Some(id) = id { (name_link(context, filter, id, name.as_deref())) } @else { "–" } } }
+        td { (verdict(context, row.before.as_deref())) }
+        td {
+            a.new-verdict href=(context.to(&format!("submissions/{}", row.shadow_id.unwrap_or(row.submission_id)))) { (badge(context, &row.after)) }
+            @if row.unstable {
+                " " span.badge.warn { (context.label(L::UnstableVerdict)) }
+                @for same in runs.chunk_by(PartialEq::eq) { small.below { (same.len()) " × " (context.preferences.word(same[0])) } }
             }
         }
-    }
+        @if batch.shadow { td { (context.label(outcome(&batch.state, &row.state))) } }
+    } }
 }
 
 /// The outcome for a shadow's verdict.
@@ -92,7 +127,8 @@ pub(super) fn decision(context: &PageContext, batch: &BatchAnswer, name: &str) -
         @if context.may_operate() {
             @if batch.state == "compared" {
                 form.act data-url=(call("apply")) data-changes=(changed) data-confirm=(context.named(L::ApplyBatch, name))
-                    data-ask=(context.label(L::ApplyAsks)) { button { (context.label(L::Apply)) } }
+                    data-ask={ (context.label(L::ApplyAsks)) @if let Some(unstable @ 1..) = batch.unstable { " " (context.named(L::UnstableAreApplied, &number(unstable))) } }
+                    { button { (context.label(L::Apply)) } }
             }
             @if matches!(&*batch.state, "running" | "paused" | "compared") {
                 form.act data-url=(call("cancel")) data-confirm=(context.named(L::DiscardBatch, name))

@@ -1,4 +1,4 @@
-//! Rejudge batches: the form with its preview, progress, and changed verdicts.
+//! Rejudge batches: their list, progress, and changed verdicts.
 
 use maud::{Markup, html};
 
@@ -7,14 +7,17 @@ use super::super::super::admin::id_in;
 use super::super::super::error::ApiError;
 use super::super::super::paging::{next_cursor, place_of};
 use super::super::context::PageContext;
-use super::super::labels::Label as L;
+use super::super::labels::{Label as L, fill};
 use super::super::layout::Page;
-use super::super::parts::{Button, badge, choice, empty, maybe_time, number, pager, submission_link, time, verdict};
-use super::differences::{Differences, decision, shadow_state_label};
-use crate::protocol::Verdict;
-use crate::protocol::submission::State;
-use crate::store::rejudge::Priority;
+use super::super::parts::{
+    Button, badge, copyable, empty, maybe_time, number, pager, submission_link, time, verbatim, verdict,
+};
+use super::differences::{self, decision, shadow_state_label};
+use super::rejudge_form::new_batch;
+use crate::store::names::{self, Kind, Names};
 use crate::store::rejudge_batches as store;
+use crate::store::search::choices;
+use crate::store::selection::Selection;
 
 /// Renders the page.
 pub(super) async fn page(context: &PageContext) -> Result<Page, ApiError> {
@@ -23,83 +26,79 @@ pub(super) async fn page(context: &PageContext) -> Result<Page, ApiError> {
     let next = next_cursor(&mut rows, limit, |row| row.id);
     let lanes = context.api.lane_names().await?;
     let batches: Vec<BatchAnswer> = rows.into_iter().map(BatchAnswer::from).collect();
+    let names = names_in(context, &batches).await?;
+    let recent = context.api.store(choices::recent(&context.api.pool, &context.caller.tenant)).await?;
     let body = html! {
         div.lead { div { h1 { (context.label(L::Rejudges)) } p.quiet { (context.label(L::RejudgesHelp)) } } }
-        @if context.may_operate() { (new_batch(context, &lanes)) }
+        @if context.may_operate() { (new_batch(context, &lanes, &recent)) }
         section.sheet.bare {
-            @if batches.is_empty() { (empty(context, L::NoRejudges)) } @else { (table(context, &batches)) }
+            @if batches.is_empty() { (empty(context, L::NoRejudges)) } @else { (table(context, &batches, &names)) }
             (pager(context, next.as_deref()))
         }
     };
     Ok(Page::live(context.label(L::Rejudges), body))
 }
 
-/// The lanes that priorities stand for, the default first.
-const PRIORITIES: [(&str, L); 3] = [
-    (Priority::Low.lane(), L::PriorityLow),
-    (Priority::Normal.lane(), L::PriorityNormal),
-    (Priority::High.lane(), L::PriorityHigh),
-];
-
-/// The options of a rejudge: patch, lane and, for a batch, concurrency.
-pub(super) fn otherwise(context: &PageContext, lanes: &[String], is_batch: bool, more: &Markup) -> Markup {
-    html! {
-        details {
-            summary { (context.label(L::PatchRequest)) }
-            label { span { (context.label(L::PatchHelp)) } textarea name="patch" data-kind="json" spellcheck="false" placeholder="{\"test\": …}" {} }
-            label { span { (context.label(L::Priority)) } select name="lane" {
-                @for (lane, label) in PRIORITIES { option value=(lane) { (context.label(label)) } }
-                @for lane in lanes.iter().filter(|lane| PRIORITIES.iter().all(|(standard, _)| standard != lane)) {
-                    option value=(lane) { (context.label(L::Lane)) " " (lane) }
-                }
-            } }
-            @if is_batch { label { span { (context.label(L::OpenMax)) } input type="number" name="open_max" min="1" data-kind="number"; } }
-            (more)
-        }
-    }
+fn selection_of(batch: &BatchAnswer) -> Selection {
+    serde_json::from_value(batch.selection.clone()).unwrap_or_default()
 }
 
-fn new_batch(context: &PageContext, lanes: &[String]) -> Markup {
-    let text = |name, label| html! { label { span { (context.label(label)) } input name=(name) maxlength="128" autocomplete="off"; } };
-    let time = |name, label| html! { label { span { (context.label(label)) } input type="datetime-local" name=(name) data-kind="time"; } };
-    html! {
-        form.act.sheet.stack data-url=(context.api("admin/rejudge-batches")) data-preview="count" data-ask=(context.label(L::RejudgeAsks))
-            data-confirm=(context.label(L::RejudgeMany)) data-then=(context.to("rejudges/")) {
-            h2 { (context.label(L::NewRejudge)) }
-            div.grid {
-                (text("selection.problem_id", L::Problem))
-                (text("selection.user_id", L::User))
-                (text("selection.scope.contest", L::Contest))
-                (choice(context, "selection.verdict", L::Verdict, &Verdict::ALL.map(Verdict::as_str)))
-                (choice(context, "selection.state", L::State, &State::ALL.map(State::as_str)))
-                (time("selection.from", L::SubmittedFrom))
-                (time("selection.to", L::SubmittedBefore))
-                (text("reason", L::Reason))
-            }
-            (otherwise(context, lanes, true, &html! {}))
-            label.check {
-                input type="checkbox" name="shadow" value="true" data-kind="json" data-ask=(context.label(L::OnlyCompareAsks));
-                span { (context.label(L::OnlyCompare)) " " small { (context.label(L::OnlyCompareHelp)) } }
-            }
-            div { button { (context.label(L::Preview)) } }
-        }
-    }
+/// The conditions whose values can have a name.
+fn named_conditions(selection: &Selection) -> impl Iterator<Item = (L, Kind, &str)> {
+    let Selection { problem_id, user_id, contest_id, .. } = selection;
+    let all = [
+        (L::Problem, Kind::Problem, problem_id),
+        (L::User, Kind::User, user_id),
+        (L::Contest, Kind::Contest, contest_id),
+    ];
+    all.into_iter().filter_map(|(label, kind, id)| Some((label, kind, id.as_deref()?)))
 }
 
-fn table(context: &PageContext, batches: &[BatchAnswer]) -> Markup {
+async fn names_in(context: &PageContext, batches: &[BatchAnswer]) -> Result<Names, ApiError> {
+    let selections: Vec<Selection> = batches.iter().map(selection_of).collect();
+    let ids = selections.iter().flat_map(named_conditions).map(|(_, kind, id)| (kind, id));
+    context.api.store(names::look_up(&context.api.pool, &context.caller.tenant, ids)).await
+}
+
+/// The selection of a batch in words.
+fn described(context: &PageContext, batch: &BatchAnswer, names: &Names) -> String {
+    let (selection, reader) = (selection_of(batch), context.preferences);
+    let named = named_conditions(&selection)
+        .map(|(label, kind, id)| (label, Some(names.get(kind, id).unwrap_or(id).to_owned())));
+    let others = [
+        (L::SelectedRows, selection.ids.as_ref().map(|ids| number(ids.len()))),
+        (L::Course, selection.course_id.clone()),
+        (L::ExternalId, selection.external_id.clone()),
+        (L::Lane, selection.lane.clone()),
+        (L::Verdict, selection.verdict.as_deref().map(|word| reader.word(word))),
+        (L::State, selection.state.as_deref().map(|word| reader.word(word))),
+        (L::StuckFor, selection.stuck_seconds.map(number)),
+        (L::SubmittedFrom, selection.from.map(|at| reader.time(at))),
+        (L::SubmittedBefore, selection.to.map(|at| reader.time(at))),
+    ];
+    let given = named
+        .chain(others)
+        .filter_map(|(label, value)| Some(fill(context.label(L::ConditionAndValue), &[context.label(label), &value?])));
+    Some(given.collect::<Vec<_>>().join(" · ")).filter(|text| !text.is_empty()).unwrap_or_else(|| batch.id.to_string())
+}
+
+fn table(context: &PageContext, batches: &[BatchAnswer], names: &Names) -> Markup {
     html! {
-        div.scroll { table {
+        div.scroll { table.cards {
             thead { tr {
-                th { (context.label(L::Reason)) } th { (context.label(L::State)) } th { (context.label(L::Progress)) } th.number { (context.label(L::Count)) }
+                th { (context.label(L::Rejudge)) } th { (context.label(L::State)) } th { (context.label(L::Progress)) }
                 th { (context.label(L::MadeBy)) } th { (context.label(L::Begun)) }
             } }
             tbody { @for batch in batches {
                 tr data-key=(batch.id) {
-                    td { a href=(context.to(&format!("rejudges/{}", batch.id))) { (batch.reason.clone().unwrap_or_else(|| batch.selection.to_string())) } }
-                    td { (badge(context, &batch.state)) @if batch.shadow { " " (mark(context)) } }
-                    td.wide { (progress(context, batch)) }
-                    td.number { (number(batch.count)) }
-                    td { (batch.created_by) }
+                    @let selection = described(context, batch, names);
+                    td.wide.batch-name {
+                        a href=(context.to(&format!("rejudges/{}", batch.id))) { (verbatim(batch.reason.as_ref().unwrap_or(&selection))) }
+                        @if batch.reason.is_some() { small.below { (verbatim(&selection)) } }
+                    }
+                    td { (badge(context, &batch.state)) (mark(context, batch)) }
+                    td { (progress(context, batch)) }
+                    td { (verbatim(&batch.created_by)) }
                     td { (time(context, batch.created_at)) }
                 }
             } }
@@ -107,8 +106,8 @@ fn table(context: &PageContext, batches: &[BatchAnswer]) -> Markup {
     }
 }
 
-fn mark(context: &PageContext) -> Markup {
-    html! { span.badge { (context.label(L::OnlyCompares)) } }
+fn mark(context: &PageContext, batch: &BatchAnswer) -> Markup {
+    html! { @if batch.shadow && matches!(&*batch.state, "running" | "paused") { " " span.badge { (context.label(L::OnlyCompares)) } } }
 }
 
 fn progress(context: &PageContext, batch: &BatchAnswer) -> Markup {
@@ -127,7 +126,8 @@ pub(super) async fn batch(context: &PageContext, id: &str) -> Result<Page, ApiEr
         .caller
         .view(context.api.store(store::read(&context.api.pool, &context.caller.tenant, id_in(id, "batch")?)).await?);
     let batch = BatchAnswer::from(found.ok_or(ApiError::NotFound("batch"))?);
-    let differences = Differences::read(context, batch.id).await?;
+    let differences = differences::section(context, &batch).await?;
+    let selection = described(context, &batch, &names_in(context, std::slice::from_ref(&batch)).await?);
     let items = batch.items;
     let mut numbers = vec![
         (L::Waiting, items.waiting),
@@ -141,34 +141,40 @@ pub(super) async fn batch(context: &PageContext, id: &str) -> Result<Page, ApiEr
     if batch.shadow {
         numbers.extend([(L::Applied, items.applied), (L::LeftOutByOperator, items.excluded)]);
     }
+    numbers.retain(|(_, count)| *count > 0);
+    if batch.repeat > 1 {
+        numbers.push((L::RunsOfItem, batch.repeat.into()));
+    }
     let title = batch.reason.clone().unwrap_or_else(|| context.label(L::Rejudge).to_owned());
     let body = html! {
-        div.lead { div { h1 { (title) " " (badge(context, &batch.state)) @if batch.shadow { " " (mark(context)) } }
-            @if batch.shadow { p { (context.label(shadow_state_label(&batch))) } } p.quiet.code { (batch.selection) } } (controls(context, &batch)) }
+        div.lead { div { h1 { (verbatim(&title)) " " (badge(context, &batch.state)) (mark(context, &batch)) }
+            p.quiet { (verbatim(&selection)) @if batch.patched { " · " (context.label(L::WithPatch)) } }
+            @if batch.shadow { p { (context.label(shadow_state_label(&batch))) } } }
+            (controls(context, &batch, batch.reason.as_ref().unwrap_or(&selection))) }
         section.sheet.stack {
             (progress(context, &batch))
             dl.facts {
                 @for (label, count) in numbers { div { dt { (context.label(label)) } dd { (number(count)) } } }
-                div { dt { (context.label(L::MadeBy)) } dd { (batch.created_by) } }
+                div { dt { (context.label(L::MadeBy)) } dd { (verbatim(&batch.created_by)) } }
                 div { dt { (context.label(L::Begun)) } dd { (time(context, batch.created_at)) } }
                 div { dt { (context.label(L::Finished)) } dd { (maybe_time(context, batch.finished_at)) } }
+                div { dt { (context.label(L::BatchId)) } dd { (copyable(context, &batch.id.to_string())) } }
             }
         }
         (changes(context, &batch))
-        (differences.shown(context, &batch))
+        (differences)
         (failures(context, &batch))
     };
     Ok(Page::live(title, body))
 }
 
-fn controls(context: &PageContext, batch: &BatchAnswer) -> Markup {
+fn controls(context: &PageContext, batch: &BatchAnswer, name: &str) -> Markup {
     let call = |verb| format!("admin/rejudge-batches/{}:{verb}", batch.id);
-    let name = batch.reason.clone().unwrap_or_else(|| batch.id.to_string());
     let button = |verb, labels @ [.., asks]: [L; 3], looks| {
         Button {
             looks,
             asks: context.named(asks, &number(batch.items.waiting)),
-            ..Button::plain(context, call(verb), labels, &name)
+            ..Button::plain(context, call(verb), labels, name)
         }
         .of(context)
     };
@@ -176,7 +182,7 @@ fn controls(context: &PageContext, batch: &BatchAnswer) -> Markup {
         div.bar {
             @if batch.state == "running" { (button("pause", [L::Pause, L::PauseBatch, L::PauseBatchAsks], "plain")) }
             @if batch.state == "paused" { (button("resume", [L::Resume, L::ResumeBatch, L::ResumeBatchAsks], "")) }
-            @if batch.shadow { (decision(context, batch, &name)) } @else if matches!(&*batch.state, "running" | "paused") {
+            @if batch.shadow { (decision(context, batch, name)) } @else if matches!(&*batch.state, "running" | "paused") {
                 (button("cancel", [L::Stop, L::CancelBatch, L::CancelBatchAsks], "danger"))
             }
         }
@@ -190,11 +196,11 @@ fn changes(context: &PageContext, batch: &BatchAnswer) -> Markup {
         section.sheet.bare {
             h2 { (context.label(title)) }
             @if batch.changes.is_empty() { (empty(context, none)) } @else {
-                div.scroll { table {
-                    thead { tr { th { (context.label(L::Before)) } th { (context.label(L::After)) } th.number { (context.label(L::Count)) } } }
-                    tbody { @for change in &batch.changes { tr {
-                        td { (verdict(context, change.before.as_deref())) } td { (verdict(context, Some(&change.after))) } td.number { (number(change.count)) }
-                    } } }
+                div.facets.verdict-changes { @for change in &batch.changes {
+                    @let old = change.before.as_deref().unwrap_or_default();
+                    a.facet href=(context.with(&[("old_verdict", old), ("new_verdict", &change.after), ("change", ""), ("after", "")])) {
+                        (verdict(context, change.before.as_deref())) " → " (badge(context, &change.after)) " " b { (number(change.count)) }
+                    }
                 } }
             }
         }
@@ -207,7 +213,7 @@ fn failures(context: &PageContext, batch: &BatchAnswer) -> Markup {
             section.sheet.bare {
                 h2 { (context.label(L::Failed)) }
                 div.scroll { table { tbody { @for one in &batch.failures { tr {
-                    td { (submission_link(context, one.submission_id)) } td.wide { (one.message) }
+                    td { (submission_link(context, one.submission_id)) } td.wide { (context.message(&one.message)) }
                 } } } } }
             }
         }

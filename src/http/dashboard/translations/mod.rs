@@ -13,3 +13,4 @@ macro_rules! labels {
 mod common;
 mod cutover;
 mod layout;
+mod submissions;

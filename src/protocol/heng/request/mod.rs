@@ -4,6 +4,7 @@
 
 mod intake;
 mod patch;
+mod program;
 mod rules;
 mod schema;
 #[cfg(test)]
@@ -14,6 +15,7 @@ pub use intake::{
     CALLBACK_URLS_BYTES_MAX, JudgeRequest, JudgeType, REQUEST_BYTES_MAX, RequestFacts, with_callback_urls,
 };
 pub use patch::Patch;
+pub use program::{Program, Source};
 pub use rules::{Expected, validate};
 pub use schema::schemas;
 pub use urls::{CALLBACK_BASE_BYTES_MAX, callback_host_problem, is_accepted_url};

@@ -38,3 +38,12 @@ pub(super) fn kind_of(word: &str) -> Kind {
 pub(super) fn is_of_checker(word: &str) -> bool {
     word.starts_with("System") && word != "SystemError"
 }
+
+/// The verdict of a case with this result; `None` if it was not run or the judge failed.
+pub fn case_verdict(word: &str) -> Option<Verdict> {
+    match kind_of(word) {
+        Kind::Accepted => Some(Verdict::Accepted),
+        Kind::User(verdict) => Some(verdict),
+        Kind::System => None,
+    }
+}

@@ -13,6 +13,7 @@ use std::fmt;
 
 use super::json::{self, Text, Value};
 
+pub use kinds::case_verdict;
 pub use report::{Decision, Outcome, Report, parse_finish};
 pub use sanitised::{DEPTH_MAX, LITERAL_BYTES_MAX};
 

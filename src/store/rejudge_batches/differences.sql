@@ -1,0 +1,49 @@
+-- Lists the changed and the unstable verdicts of a batch as JSON for `Difference`, in id order. A null filter matches all.
+--
+-- $1: batch id
+-- $2: tenant
+-- $3: only submissions with a higher id
+-- $4: page size
+-- $5: kind of change
+-- $6: old verdict
+-- $7: new verdict
+-- $8: user id
+-- $9: problem id
+-- $10: language
+
+select row_to_json(d)::text
+from (
+    select
+        i.submission_id, i.verdict_before as before, i.verdict_after as after, i.state, i.shadow_id,
+        i.earlier_verdicts || i.verdict_after as runs,
+        i.verdict_after <> any(i.earlier_verdicts) as unstable,
+        s.external_id, s.user_id, s.problem_id, r.language,
+        (select name from display_names n where (n.tenant, n.kind, n.id) = ($2, 'user', s.user_id)) as user_name,
+        (select name from display_names n where (n.tenant, n.kind, n.id) = ($2, 'problem', s.problem_id)) as problem_name
+    from (
+        select *
+        from rejudge_items
+        where batch_id = (select id from rejudge_batches where id = $1 and tenant = $2)
+            and submission_id > $3
+            and verdict_after is not null
+            and case $5::text
+                when 'loses_accepted' then verdict_before = 'accepted' and verdict_after <> 'accepted'
+                when 'gains_accepted' then verdict_before is distinct from 'accepted' and verdict_after = 'accepted'
+                when 'unstable' then verdict_after <> any(earlier_verdicts)
+                else verdict_before is distinct from verdict_after or verdict_after <> any(earlier_verdicts)
+            end
+            and ($6::text is null or verdict_before = $6)
+            and ($7::text is null or verdict_after = $7)
+        order by submission_id
+    ) i
+    -- Retention may have deleted the submission.
+    left join lateral (select * from submissions where id = i.submission_id offset 0) s on true
+    left join lateral (
+        select request_language(body) as language from judge_requests where submission_id = s.id limit 1
+    ) r on true
+    where ($8::text is null or s.user_id = $8)
+        and ($9::text is null or s.problem_id = $9)
+        and ($10::text is null or r.language = $10)
+    order by i.submission_id
+    limit $4
+) d

@@ -1,0 +1,168 @@
+//! Lists and counts submissions by parts of ids and names, and by language, on top of a [`Selection`].
+//!
+//! A rare term is resolved to submission ids through indexes. For a frequent one, a scan from the newest row soon has enough matches.
+//! Both proceed in windows of bounded size, until the result is complete or the caller's time is up.
+
+pub mod choices;
+mod counts;
+pub mod index;
+mod text;
+
+use std::collections::HashSet;
+use std::time::{Duration, Instant};
+
+use diesel::sql_types::{Array, BigInt, Bool, Integer, Nullable, Text, Uuid as SqlUuid};
+use diesel_async::RunQueryDsl;
+use uuid::Uuid;
+
+pub use self::counts::Counts;
+pub use self::text::fold;
+use super::selection::windows::{self, Range};
+use super::selection::{self, Found, Page, Selection};
+use super::sql::template;
+use super::statement::statement;
+use super::{Pool, StoreResult};
+
+/// A term with more matches is frequent. A count stops once it exceeds this.
+const MATCHES_MAX: u16 = 20_000;
+/// Matches in the first window of a list, which usually fill the page.
+const FIRST_WINDOW: u16 = 500;
+/// Rows of the index that one statement scans.
+const SCANNED_MAX: i64 = 200_000;
+
+/// What to search for. All given terms must match.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct Terms {
+    /// A part of an external id, or of the id or name of a user, problem or contest. Or what [`selection::look_up`] finds.
+    pub text: Option<String>,
+    /// The language of the program.
+    pub language: Option<String>,
+}
+
+impl Terms {
+    /// Whether no term is given.
+    pub const fn is_empty(&self) -> bool {
+        self.text.is_none() && self.language.is_none()
+    }
+}
+
+/// A search of one tenant.
+pub struct Search<'a> {
+    pool: &'a Pool,
+    tenant: &'a str,
+    terms: &'a Terms,
+    folded: String,
+    /// All matches, newest first, if the terms are rare.
+    probed: Option<Vec<Uuid>>,
+    /// The index has a backlog, so matches may be missing.
+    pub is_indexing: bool,
+}
+
+impl<'a> Search<'a> {
+    /// Updates the index, for at most `patience`, and looks the terms up. Without terms it makes no query.
+    pub async fn start(
+        pool: &'a Pool,
+        tenant: &'a str,
+        terms: &'a Terms,
+        patience: Duration,
+    ) -> StoreResult<Search<'a>> {
+        let typed = terms.text.as_deref().unwrap_or_default();
+        // A text of which nothing is left must not match everything.
+        let folded = Some(fold(typed)).filter(|folded| !folded.is_empty()).unwrap_or_else(|| typed.to_owned());
+        let mut search = Search { pool, tenant, terms, folded, probed: None, is_indexing: false };
+        if terms.is_empty() {
+            return Ok(search);
+        }
+        // A database that takes no writes can still be searched. StatisticsKeeper reports the error.
+        let is_current = matches!(tokio::time::timeout(patience, index::step(pool)).await, Ok(Ok(false)));
+        let mut connection = pool.get().await?;
+        let has_backlog = "select exists (select from submission_changes where tenant = $1 and submission_ids <> '{}')
+                               or exists (select from names where tenant = $1 and search_text is null)";
+        search.is_indexing = !is_current
+            && statement::<Bool>(has_backlog).bind::<Text, _>(tenant).get_result::<bool>(&mut connection).await?;
+        search.probed = statement::<Nullable<Array<SqlUuid>>>(include_str!("probe.sql"))
+            .bind::<Text, _>(tenant)
+            .bind::<Text, _>(&search.folded)
+            .bind::<Nullable<Text>, _>(&terms.language)
+            .bind::<Array<Integer>, _>(text::required_tokens(tenant, &search.folded, terms.language.as_deref()))
+            .bind::<BigInt, _>(i64::from(MATCHES_MAX))
+            .get_result(&mut connection)
+            .await?;
+        Ok(search)
+    }
+
+    /// Up to `limit` matches older than `before`, newest first. After `patience` it returns a short page that has a successor.
+    pub async fn page(
+        &self,
+        selection: &Selection,
+        before: Option<Uuid>,
+        limit: i64,
+        patience: Duration,
+    ) -> StoreResult<Page> {
+        let (started, mut size, mut wanted) = (Instant::now(), FIRST_WINDOW, limit);
+        let mut page = Page { rows: Vec::new(), next: before };
+        loop {
+            let (window, end) = self.window(selection, windows::range(selection, None, page.next), size).await?;
+            let part = selection::page(self.pool, self.tenant, &window, page.next, wanted).await?;
+            wanted -= i64::try_from(part.rows.len()).unwrap_or(wanted);
+            page.rows.extend(part.rows);
+            (page.next, size) = (part.next.or(end), MATCHES_MAX);
+            if page.next.is_none() || wanted == 0 || started.elapsed() >= patience {
+                return Ok(page);
+            }
+        }
+    }
+
+    /// Restricts a selection to about `size` of the newest matches in a range. Also returns where the next window begins.
+    async fn window(&self, selection: &Selection, range: Range, size: u16) -> StoreResult<(Selection, Option<Uuid>)> {
+        if self.terms.is_empty() {
+            return Ok((selection.clone(), None));
+        }
+        let mut found = match &self.probed {
+            Some(all) => {
+                let ids: Vec<Uuid> =
+                    all.iter().copied().filter(|id| range.0 < *id && *id < range.1).take(size.into()).collect();
+                Found { next: ids.get(usize::from(size) - 1).copied(), ids }
+            }
+            None if windows::has_index(selection) => {
+                let candidates = windows::ids(self.pool, self.tenant, selection, range).await?;
+                self.scan(&self.folded, Some(&candidates), range, size).await?
+            }
+            None => self.scan(&self.folded, None, range, size).await?,
+        };
+        if let Some(text) = &self.terms.text {
+            let mut by_id = selection::look_up(self.pool, self.tenant, text, Some(range.1)).await?;
+            if self.terms.language.is_some() {
+                by_id = self.scan("", Some(&by_id), range, size).await?;
+            }
+            found.ids.extend(by_id.ids);
+            found.next = found.next.max(by_id.next);
+        }
+        let selected: Option<HashSet<&Uuid>> = selection.ids.as_ref().map(|ids| ids.iter().collect());
+        found.ids.retain(|id| Some(*id) >= found.next && selected.as_ref().is_none_or(|ids| ids.contains(id)));
+        Ok((Selection { ids: Some(found.ids), ..selection.clone() }, found.next))
+    }
+
+    async fn scan(&self, folded: &str, among: Option<&Found>, range: Range, size: u16) -> StoreResult<Found> {
+        const IN_RANGE: &str = "select * from submission_search
+                                where tenant = $1 and submission_id > $5 and submission_id < $6 order by submission_id desc";
+        const BY_ID: &str = "select s.* from unnest($4::uuid[]) as id,
+                             lateral (select * from submission_search where tenant = $1 and submission_id = id offset 0) s";
+        let sql =
+            if among.is_some() { template!("scan.sql", rows = BY_ID) } else { template!("scan.sql", rows = IN_RANGE) };
+        let rows: Vec<(Uuid, bool, bool)> = statement::<(SqlUuid, Bool, Bool)>(sql)
+            .bind::<Text, _>(self.tenant)
+            .bind::<Text, _>(folded)
+            .bind::<Nullable<Text>, _>(&self.terms.language)
+            .bind::<Nullable<Array<SqlUuid>>, _>(among.map(|found| &*found.ids))
+            .bind::<SqlUuid, _>(range.0)
+            .bind::<SqlUuid, _>(range.1)
+            .bind::<BigInt, _>(SCANNED_MAX)
+            .bind::<BigInt, _>(i64::from(size))
+            .load(&mut self.pool.get().await?)
+            .await?;
+        let end = rows.last().filter(|(_, _, is_at_limit)| *is_at_limit || rows.len() == usize::from(size));
+        let next = end.map(|(id, ..)| *id).or(among.and_then(|found| found.next));
+        Ok(Found { ids: rows.into_iter().filter_map(|(id, is_match, _)| is_match.then_some(id)).collect(), next })
+    }
+}

@@ -1,0 +1,27 @@
+-- Removes deleted submissions from the index, and the ids and names that no submission uses any more.
+--
+-- $1: tenants
+-- $2: submission ids
+
+with removed as (
+    delete from submission_search
+    where (tenant, submission_id) in (select * from unnest($1::text[], $2::uuid[]))
+    returning *
+),
+
+unused (tenant, kind, id) as (
+    select tenant, 'user', user_id
+    from removed r
+    where not exists (select from submissions s where s.tenant = r.tenant and s.user_id = r.user_id offset 0)
+    union
+    select tenant, 'problem', problem_id
+    from removed r
+    where not exists (select from submissions s where s.tenant = r.tenant and s.problem_id = r.problem_id offset 0)
+    union
+    select tenant, 'contest', contest_id
+    from removed r
+    where not exists (select from submissions s where s.tenant = r.tenant and s.contest_id = r.contest_id offset 0)
+)
+
+delete from names
+where (tenant, kind, id) in (select * from unused)

@@ -1,0 +1,117 @@
+//! Two tasks of a jury that knows only names, with the number of clicks that each takes.
+
+use serde_json::json;
+
+use super::{ACCEPTED, Dashboard, on_dashboard};
+use crate::harness::database::{connect, rows, until};
+use crate::harness::seed::request_text;
+
+const USERS: [&str; 3] = ["欧阳 娜娜", "Émile Zola", "Ann Lee"];
+const PROBLEMS: [&str; 2] = ["Shortest Path", "Knapsack"];
+
+async fn submit(dashboard: &Dashboard, external_id: usize, user: usize, problem: usize, source: &str) {
+    let request = request_text(3).replace("int main(){}", source);
+    let sql = format!(
+        "select enqueue($${request}$$, '70{user}', '80{problem}', '{external_id}', external_id => '{external_id}'),
+                note_names('{{default,default}}', '{{user,problem}}', '{{70{user},80{problem}}}', array['{}', '{}'])",
+        USERS[user], PROBLEMS[problem]
+    );
+    rows(&connect(&dashboard.stack.postgres.url()).await, &sql).await;
+}
+
+/// Waits until the table has exactly the rows with these external ids.
+async fn until_rows(dashboard: &Dashboard, expected: &str) {
+    let ids = "[...document.querySelectorAll('tr[data-key] a.code')].map((one) => one.innerText).join(' ')";
+    dashboard.browser.until(&format!("{ids} === '{expected}'")).await;
+}
+
+#[test]
+fn a_hanging_submission_is_found_from_a_users_name_in_three_clicks() {
+    on_dashboard(async |dashboard| {
+        let (browser, database) = (&dashboard.browser, connect(&dashboard.stack.postgres.url()).await);
+        submit(dashboard, 1, 0, 0, ACCEPTED).await;
+        submit(dashboard, 2, 2, 0, ACCEPTED).await;
+        submit(dashboard, 3, 1, 0, "// verdict: ac, slow 1000000s").await;
+        until(&database, "select count(*) from judge_attempts where answered_at is not null", "3").await;
+        // The service indexes without being asked.
+        until(&database, "select count(*) from submission_search", "3").await;
+        dashboard.go("").await;
+        browser.clicks();
+
+        browser.press("nav a[href$=submissions]").await;
+        browser.write("main [name=q]", "EMILEzo\n").await;
+        until_rows(dashboard, "3").await;
+        browser.press("tr[data-key] a.code").await;
+        browser.until_it_says("The controller calls back with the result").await;
+        browser.until_it_says("Émile Zola").await;
+        assert_eq!(browser.clicks(), 3);
+        dashboard.keep_picture("task-hanging-submission").await;
+
+        // Only matching rows are announced, and none appears by itself.
+        dashboard.go("submissions?q=阳娜").await;
+        for (external_id, user) in [(4, 2), (5, 0), (6, 0)] {
+            submit(dashboard, external_id, user, 1, ACCEPTED).await;
+        }
+        browser.until("document.querySelector('#new-rows').innerText === '2 new'").await;
+        until_rows(dashboard, "1").await;
+        rows(&database, "select note_names('{default,default}', '{user,problem}', '{700,801}', array[repeat('阳娜', 100), repeat('W', 200)])").await;
+        browser.press("#new-rows button").await;
+        until_rows(dashboard, "6 5 1").await;
+        for width in [1440, 1024, 390] {
+            browser.size(width, 900).await;
+            let overflow = "return [...document.querySelectorAll('html, main .scroll')].map((one) => one.scrollWidth > one.clientWidth)";
+            assert_eq!(browser.run(overflow).await, json!([false, false]), "long names at {width} px");
+        }
+    });
+}
+
+#[test]
+fn a_problem_is_rejudged_compared_and_applied_but_for_one_in_seven_clicks() {
+    on_dashboard(async |dashboard| {
+        let (browser, database) = (&dashboard.browser, connect(&dashboard.stack.postgres.url()).await);
+        for (external_id, user, problem, source) in
+            [(1, 0, 0, ACCEPTED), (2, 1, 0, ACCEPTED), (3, 2, 0, "// verdict: tle"), (4, 0, 1, ACCEPTED)]
+        {
+            submit(dashboard, external_id, user, problem, source).await;
+        }
+        let verdicts = "select string_agg(left(coalesce(verdict, '-'), 1), '' order by external_id) from submissions where tenant = 'default'";
+        until(&database, verdicts, "aata").await;
+        rows(&database, "update judge_requests set body = regexp_replace(body, 'verdict: [a-z]+', 'verdict: wa')")
+            .await;
+        dashboard.go("").await;
+        browser.clicks();
+
+        browser.press("nav a[href$=rejudges]").await;
+        browser.write("[name='selection.problem_id']", "shortest path").await;
+        browser.press("form.act button").await;
+        browser.until_it_says("3 match. They are judged again for comparison.").await;
+        browser.press("dialog button[value=yes]").await;
+        browser.press("tr:has(a[title^='Émile']) [data-applies]").await;
+        let row =
+            browser.run("return document.querySelector('tr[data-key]').innerText.trim().replace(/\\s+/g, ' ')").await;
+        assert_eq!(row, "1 欧阳 娜娜 Shortest Path cpp Accepted Wrong answer Not applied");
+        assert_eq!(rows(&database, verdicts).await, ["aata"]);
+        dashboard.keep_picture("task-rejudge").await;
+        browser.press("form[data-url$=':apply'] button").await;
+        browser.until_it_says("2 verdicts will change.").await;
+        browser.press("dialog button[value=yes]").await;
+        browser.until_it_says("The new verdicts were applied").await;
+        assert_eq!(rows(&database, verdicts).await, ["wawa"]);
+        assert_eq!(browser.clicks(), 7);
+
+        browser.press("[data-facet='change=loses_accepted']").await;
+        until_rows(dashboard, "1 2").await;
+        browser.press("a.new-verdict").await;
+        browser.until_it_says("This is a shadow.").await;
+        browser.until("document.querySelector('#source pre') && !document.querySelector('main form.act')").await;
+
+        dashboard.go("rejudges").await;
+        browser.write("[name='selection.problem_id']", "800").await;
+        browser.press("form.act summary").await;
+        browser.write("[name=patch]", r#"{"test": {"cases": [{"input": "a", "output": "b"}], "policy": "all"}"#).await;
+        browser.until("document.querySelector('[name=patch]').validationMessage.startsWith('This is not JSON')").await;
+        browser.write("[name=patch]", "}").await;
+        browser.press("form.act button").await;
+        browser.until_it_says("The patch is valid for all 3 requests").await;
+    });
+}
