@@ -11,13 +11,6 @@ class AcceptedEvent(TypedDict):
     sequence: int
 
 
-class AcceptedSubmission(TypedDict):
-    generation: int
-    id: str
-    state: str
-    status_url: str
-
-
 class CancelAnswer(TypedDict):
     cancelled_generation: int
     id: str
@@ -147,7 +140,11 @@ Stage: TypeAlias = Literal[
 ]
 
 
+SubmissionMode: TypeAlias = Literal["live", "shadow"]
+
+
 class SubmissionSummary(TypedDict):
+    contest_name: NotRequired[str | None]
     created_at: str
     excluded_at: NotRequired[str | None]
     exclusion_reason: NotRequired[str | None]
@@ -158,12 +155,14 @@ class SubmissionSummary(TypedDict):
     lane: str
     memory_max_bytes: NotRequired[int | None]
     problem_id: str
+    problem_name: NotRequired[str | None]
     scope: Scope
     state: str
     time_max_ms: NotRequired[int | None]
     time_total_ms: NotRequired[int | None]
     updated_at: str
     user_id: str
+    user_name: NotRequired[str | None]
     verdict: NotRequired[str | None]
     verdict_generation: NotRequired[int | None]
 
@@ -184,6 +183,14 @@ class Whereabouts(TypedDict):
     next: str
     next_at: NotRequired[str | None]
     stage: Stage
+
+
+class AcceptedSubmission(TypedDict):
+    generation: int
+    id: str
+    mode: SubmissionMode
+    state: str
+    status_url: str
 
 
 class BatchItemAnswer(TypedDict):
@@ -230,13 +237,16 @@ class SubmissionAnswer(SubmissionSummary):
     cases: list[ReportedCase]
     compile_message: NotRequired[str | None]
     imported_at: NotRequired[str | None]
+    mode: SubmissionMode
     report_truncated: bool
     timeline: list[TimelineEvent]
+    verdict_order: NotRequired[list[str] | None]
     version: str
     where: Whereabouts
 
 
 class SubmissionList(TypedDict):
+    indexing: NotRequired[bool]
     items: list[SubmissionSummary]
     next: NotRequired[str | None]
     next_url: NotRequired[str | None]
@@ -268,12 +278,17 @@ class JudgeRequest(TypedDict):
 
 
 class SubmissionBody(TypedDict):
+    contest_name: NotRequired[str | None]
     external_id: NotRequired[str | None]
     lane: NotRequired[str | None]
+    mode: NotRequired[SubmissionMode | None]
     problem_id: str
+    problem_name: NotRequired[str | None]
     request: JudgeRequest
     scope: NotRequired[Scope | None]
+    submitted_at: NotRequired[str | None]
     user_id: str
+    user_name: NotRequired[str | None]
 
 
 class BatchItemBody(SubmissionBody):

@@ -147,6 +147,7 @@ export interface components {
             generation: number;
             /** Format: uuid */
             id: string;
+            mode: components["schemas"]["SubmissionMode"];
             state: string;
             status_url: string;
         };
@@ -330,26 +331,38 @@ export interface components {
             compile_message?: string | null;
             /** Format: date-time */
             imported_at?: string | null;
+            mode: components["schemas"]["SubmissionMode"];
             report_truncated: boolean;
             timeline: components["schemas"]["TimelineEvent"][];
+            verdict_order?: string[] | null;
             version: string;
             where: components["schemas"]["Whereabouts"];
         };
         SubmissionBody: {
+            contest_name?: string | null;
             external_id?: string | null;
             lane?: string | null;
+            mode?: components["schemas"]["SubmissionMode"] | null;
             problem_id: string;
+            problem_name?: string | null;
             request: components["schemas"]["JudgeRequest"];
             scope?: components["schemas"]["Scope"] | null;
+            /** Format: date-time */
+            submitted_at?: string | null;
             user_id: string;
+            user_name?: string | null;
         };
         SubmissionList: {
+            indexing?: boolean;
             items: components["schemas"]["SubmissionSummary"][];
             next?: string | null;
             next_url?: string | null;
             search_incomplete?: boolean;
         };
+        /** @enum {string} */
+        SubmissionMode: "live" | "shadow";
         SubmissionSummary: {
+            contest_name?: string | null;
             /** Format: date-time */
             created_at: string;
             /** Format: date-time */
@@ -366,6 +379,7 @@ export interface components {
             /** Format: int64 */
             memory_max_bytes?: number | null;
             problem_id: string;
+            problem_name?: string | null;
             scope: components["schemas"]["Scope"];
             state: string;
             /** Format: int64 */
@@ -375,6 +389,7 @@ export interface components {
             /** Format: date-time */
             updated_at: string;
             user_id: string;
+            user_name?: string | null;
             verdict?: string | null;
             /** Format: int32 */
             verdict_generation?: number | null;
@@ -587,6 +602,8 @@ export interface operations {
                 to?: string;
                 stuck_seconds?: number;
                 q?: string;
+                search?: string;
+                language?: string;
                 tenant?: string;
                 limit?: number;
                 after?: string;
@@ -1084,6 +1101,8 @@ export interface operations {
                 to?: string;
                 stuck_seconds?: number;
                 q?: string;
+                search?: string;
+                language?: string;
                 tenant?: string;
             };
             header?: never;
