@@ -1,7 +1,7 @@
 //! Cancels an idempotency key, so that a caller who got no answer can use its old pipeline instead.
 
 use diesel::sql_types::Text;
-use diesel::{ExpressionMethods, OptionalExtension, QueryDsl};
+use diesel::{ExpressionMethods, NullableExpressionMethods, OptionalExtension, QueryDsl};
 use diesel_async::{AsyncConnection, RunQueryDsl};
 use serde::Serialize;
 use utoipa::ToSchema;
@@ -12,6 +12,7 @@ use crate::store::operator::Answered;
 use crate::store::operator::audit::{self, Action, DONE};
 use crate::store::rejudge_batches::shadows::tenant_of_shadows;
 use crate::store::schema::{submission_keys, submissions};
+use crate::store::sql::clock_timestamp;
 use crate::store::statement::statement;
 use crate::store::{Pool, StoreResult, cancel};
 
@@ -56,7 +57,7 @@ pub async fn cancel(pool: &Pool, tenant: &str, key: &str, by: &str) -> StoreResu
             }
             let changed = diesel::update(submission_keys::table.find((tenant, key)))
                 .filter(submission_keys::cancelled_at.is_null())
-                .set(submission_keys::cancelled_at.eq(diesel::dsl::now))
+                .set(submission_keys::cancelled_at.eq(clock_timestamp().nullable()))
                 .execute(connection)
                 .await?;
             let submission_id = found.map(|(id, _)| id);
