@@ -185,7 +185,7 @@ impl Model for Webhooks {
         let health = &mut state.health;
         (health.failures, health.probes) = (health.failures.min(3), health.probes % 12);
         health.first_failed.take_if(|_| health.several_fail);
-        state.events.iter_mut().for_each(|event| event.tries.requests = event.tries.requests.min(1));
+        state.events.iter_mut().for_each(|event| event.tries.requests = event.tries.requests.min(2));
         Some(state)
     }
 

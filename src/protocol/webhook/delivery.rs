@@ -1,6 +1,6 @@
 //! What follows from the answer to a webhook request: is the event at fault, or the endpoint?
 //!
-//! A failure counts against an event only if another event has succeeded since it was first sent, and no other has failed since the
+//! A failure counts against an event only if another event has succeeded since its first retry, and no other has failed since the
 //! last success. When several events fail in a row, the endpoint is *down*: it gets one probe at a time, and no failure counts.
 
 use std::time::Duration;
@@ -167,7 +167,9 @@ impl Health {
         self.is_unreachable = outcome == Outcome::NotSent;
 
         self.several_fail |= *self.first_failed.get_or_insert(start.position) != start.position;
-        let others_succeed = tries.attempts_used > 0 || seen.is_some_and(|seen| seen < self.successes);
+        // A success beside the first request is no evidence: it may have been the last one before an outage.
+        let has_evidence = tries.requests > 2 && seen.is_some_and(|seen| seen < self.successes);
+        let others_succeed = tries.attempts_used > 0 || has_evidence;
         let is_down = self.probe_at.is_some() || self.is_unreachable;
         if !others_succeed || self.several_fail || is_down {
             self.failures += 1;
@@ -183,8 +185,8 @@ impl Health {
             }
             return Decision::Retry(after(probing, tries.requests));
         }
-        // The failure before the evidence counts too.
-        tries.attempts_used = tries.attempts_used.max(1) + 1;
+        // The two failures before the evidence count too.
+        tries.attempts_used = tries.attempts_used.max(2) + 1;
         if tries.attempts_used >= rules.attempts_max {
             Decision::Park
         } else {

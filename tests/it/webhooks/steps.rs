@@ -140,7 +140,18 @@ async fn the_only_event_is_not_parked_until_another_succeeds() {
     endpoint.play(&[("", "a1")]).await;
     endpoint.play(&[("a1=500", "a1"); 8]).await;
     super::log_events(&endpoint.database.client, "t", "b1").await;
-    endpoint.play(&[("", "b1"), ("b1=200 a1=500", "a1"), ("a1=500", "a2")]).await;
+    endpoint.play(&[("", "b1"), ("b1=200 a1=500", "a2")]).await;
+}
+
+#[actix::test]
+async fn the_only_event_that_is_in_flight_when_an_outage_begins_is_not_parked() {
+    for answers in ["b1=200 a1=502", "a1=502 b1=200"] {
+        let mut endpoint = Endpoint::with_events("a1 b1").await;
+        endpoint.play(&[("", "a1 b1"), (answers, "a1")]).await;
+        endpoint.play(&[("a1=502", "a1"); 8]).await;
+        let read = endpoint.read().await;
+        assert_eq!((&*read.state, read.pending, read.parked), ("failing", 1, 0), "{answers}");
+    }
 }
 
 #[actix::test]
