@@ -61,9 +61,17 @@ impl OldSubmission {
     /// A version 7 UUID of the submission time. Old times often have whole seconds, so the number at the end of the
     /// external id comes next: it decides the order in lists, and who solved a problem first.
     pub fn id(&self, tenant: &str) -> Uuid {
-        let hash = hash((tenant, &self.external_id)).cast_unsigned();
+        let hashed = |text: &str| hash((tenant, text)).cast_unsigned();
         let digits = self.external_id.rsplit(|c: char| !c.is_ascii_digit()).next().unwrap_or_default();
-        let order = digits.parse::<u64>().map_or(hash, |number| (number << 32) | (hash >> 32));
+        let order = match digits.parse::<u64>() {
+            Ok(number @ ..=0xffff_ffff) => (number << 32) | (hashed(&self.external_id) >> 32),
+            // A larger number leaves no room for the hash, so all ids of one form share an offset.
+            Ok(number) => {
+                let prefix = self.external_id.strip_suffix(&number.to_string()).unwrap_or_default();
+                number.wrapping_add(hashed(prefix) >> 2)
+            }
+            Err(_) => hashed(&self.external_id),
+        };
         let microseconds = u128::from(self.submitted_at.timestamp_micros().unsigned_abs());
         // These 74 bits go around the variant.
         let rest = ((microseconds % 1000) << 64) | u128::from(order);

@@ -90,6 +90,11 @@ impl Columns {
         }
     }
 
+    /// The names in the file that `--column` refers to.
+    pub(super) fn mapped(&self) -> impl Iterator<Item = &str> {
+        self.mapped.iter().flatten().map(String::as_str).filter(|header| !header.is_empty())
+    }
+
     /// The required and the mapped columns that a header lacks.
     pub(super) fn missing(&self, positions: &Positions) -> Vec<&str> {
         let absent = (0..self.all.len()).filter(|at| positions.of_columns[*at].is_none());

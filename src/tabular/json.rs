@@ -8,7 +8,7 @@ use serde_json::value::RawValue;
 use super::columns::Columns;
 use super::row::Original;
 use super::text::{TOO_LONG, Text};
-use super::{Error, Notes, Row};
+use super::{Error, Notes, Row, folded, quoted};
 
 /// The fields of an object in their order, repeated ones included.
 #[derive(Default)]
@@ -59,6 +59,23 @@ pub(super) fn is_json(text: &str) -> bool {
     // A GUID in braces is not JSON.
     let opens_object = |rest: &str| rest.trim_start().chars().next().is_none_or(|next| "\"'}".contains(next));
     first.map_or(text.starts_with('['), |line| line.strip_prefix('{').is_some_and(opens_object))
+}
+
+/// JSON has no header, and any object may leave a field out. A mistyped `--column` would silently drop its values, so
+/// its field must occur in the text that has been read ahead.
+pub(super) fn check_mapped(start: &str, columns: &Columns) -> Result<(), Error> {
+    let strings = || start.split('"').filter(|part| part.len() < 256).filter_map(|part| value(&format!("\"{part}\"")));
+    let occurs = |header: &str| {
+        let names = [header, header.rsplit('.').next().unwrap_or_default()].map(folded);
+        strings().any(|string| names.contains(&folded(&string)))
+    };
+    match columns.mapped().find(|header| start.contains('{') && !occurs(header)) {
+        Some(header) => Err(Error::Format(format!(
+            "--column: the first rows have no field {}. Correct the name, or add the field to the first row as null",
+            quoted(header)
+        ))),
+        None => Ok(()),
+    }
 }
 
 pub(super) fn next(text: &mut Text<'_>, columns: &Columns, notes: &mut Notes) -> Result<Option<Row>, Error> {

@@ -81,6 +81,7 @@ impl<'a> Reader<'a> {
         let columns = Columns::new(columns, options)?;
         let (mut text, mut notes) = (Text::new(Box::new(input), options.encoding)?, Notes::default());
         let table = if text.rest().trim().is_empty() || json::is_json(text.rest()) {
+            json::check_mapped(text.rest(), &columns)?;
             None
         } else {
             Some(Table::open(&mut text, &columns, options, &mut notes)?)

@@ -90,7 +90,8 @@ fn numeric(text: &str) -> Option<Written> {
         return None;
     }
     let microseconds = match whole.len() {
-        5 => {
+        // Without a fraction, a spreadsheet's number is only a date.
+        5 if whole != text => {
             let days = format!("{whole}.{fraction}").parse::<f64>().ok()? - SERIAL_EPOCH;
             return Some((DateTime::from_timestamp((days * 86_400.0).round() as i64, 0)?.naive_utc(), None));
         }

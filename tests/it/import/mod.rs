@@ -55,6 +55,16 @@ async fn assert_consistent(database: &TestDatabase) {
 }
 
 #[tokio::test]
+async fn ids_above_32_bits_keep_their_order_and_differ_between_tenants() {
+    let database = TestDatabase::fresh().await;
+    let rows = "4312250563166208,bob,p,c,AC,2024-03-15T10:00:00Z\n4312250143735808,ann,p,c,AC,2024-03-15T10:00:00Z\n";
+    for options in [&[][..], &["--tenant", "other"]] {
+        assert_eq!(outcome(&import(&database, rows, options)), "2 imported");
+    }
+    assert_eq!(database.rows("select user_id from first_solves_now where scope_id = 'c'").await, ["ann", "ann"]);
+}
+
+#[tokio::test]
 async fn an_unsorted_file_counts_and_sorts_by_its_original_times() {
     let database = TestDatabase::fresh().await;
     let rows = "11,cy,p,c,AC,2024-03-15T10:00:00Z\n3,bob,q,c,CE,2024-03-15T10:00:00.000001Z\n\

@@ -67,6 +67,7 @@ fn an_unusable_file_names_the_fix() {
         ("1,ann\n", "", "--header"),
         ("key;name\n", "", "lacks id; it has \"key\", \"name\""),
         ("id,name\n", "--column at=when", "lacks when"),
+        ("{\"id\": 1, \"whenever\": 2}", "--column at=when", "no field \"when\""),
         ("id,name\n", "--column when=at", "one of id, name, at"),
         ("id,name,ID\n", "", "two columns"),
         ("id\tname\n1\tLAB\\nick\n", "", "--escapes"),
@@ -88,6 +89,8 @@ fn options_and_aliases_choose_the_columns() {
         shown(r#"{"id":12345678901234567890123,"user":{"name":"NULL"}}"#, ""),
         ["1 12345678901234567890123 NULL"]
     );
+    let sparse = r#"[{"id": 1}, {"id": 2, "by": {"\u59d3\u540d": "ann"}}]"#;
+    assert_eq!(shown(sparse, "--column name=by.姓名"), ["1 1 ∅", "1 2 ann"]);
     assert_eq!(shown("id,name\nnull,null\nTotal,x", ""), ["2 null ∅", "3 Total x"]);
 }
 

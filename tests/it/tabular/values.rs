@@ -30,6 +30,7 @@ fn an_ambiguous_time_is_not_guessed() {
         ("2024-10-27 02:30", "--time-zone Europe/Berlin", "twice"),
         ("2024-03-31 02:30", "--time-zone Europe/Berlin", "skipped"),
         ("2024-03-15", "--time-zone UTC", "time of day"),
+        ("45366", "--time-zone UTC", "time of day"),
         ("05:00.0", "--time-zone UTC", "not a date"),
         ("1.71048E+12", "", "not a date"),
         ("0000-00-00 00:00:00", "--time-zone UTC", "not a date"),
