@@ -21,6 +21,9 @@ use crate::visible;
 const HELP: &str = "Works on the database directly. Changes of the rule, cancelled keys and rollbacks are in the audit log.\n\n\
                     Exit codes: 0 done, 1 something was refused or is incomplete, 2 invalid command line.";
 
+const REMOVES_WATERMARK: &str = "without the watermark, submissions are live at once. Add --percent to confirm that, \
+                                 or call the cutover off with `judge-relay cutover shadow`";
+
 /// The arguments of the command.
 #[derive(Args)]
 #[command(after_help = HELP)]
@@ -72,10 +75,10 @@ fn watermark(text: &str) -> Result<Watermark, &'static str> {
 #[derive(Args)]
 #[group(required = true, multiple = true)]
 struct Conditions {
-    /// Submissions before this time are shadows, whatever their contest and user. As the first condition, it sets --percent 100.
+    /// Submissions before this time are shadows, whatever their contest and user. If nothing else is live, it sets --percent 100.
     #[arg(long, value_name = "TIME|none", value_parser = watermark)]
     live_from: Option<Watermark>,
-    /// A contest that is live for all users. Repeat it for several; they replace the list. As the first condition, it sets --percent 0.
+    /// A contest that is live for all users. Repeat it for several; they replace the list.
     #[arg(long, value_name = "ID", value_parser = |id: &str| id_problem(id).map_or_else(|| Ok(id.to_owned()), Err))]
     contest: Vec<String>,
     /// Empty the list of contests.
@@ -100,6 +103,11 @@ pub(super) fn cutover(arguments: &Arguments) -> ExitCode {
             Verb::VerdictOrder { order } => Change { verdict_order: Some(order.0.clone()), ..Change::default() },
             Verb::Set(asked) if asked.contest.len() > CONTESTS_MAX => {
                 return Ok(refused(format!("--contest may be given at most {CONTESTS_MAX} times; use --percent")));
+            }
+            Verb::Set(Conditions { live_from: Some(Watermark(None)), percent: None, .. })
+                if store::rule(pool, tenant).await?.live_from_is_future =>
+            {
+                return Ok(refused(REMOVES_WATERMARK.to_owned()));
             }
             Verb::Set(asked) => Change {
                 live_from: asked.live_from.map(|Watermark(time)| time),

@@ -34,9 +34,9 @@ pub async fn read(api: web::Data<Api>, request: HttpRequest) -> Result<HttpRespo
 // Used only for the OpenAPI document.
 #[derive(Debug, Serialize, ToSchema)]
 pub struct CutoverBody {
-    /// Submissions before this time are shadows; null removes it. As the rule's first condition, it sets `percent` to 100.
+    /// Submissions before this time are shadows; null removes it. If nothing else is live, it sets `percent` to 100.
     pub live_from: Option<DateTime<Utc>>,
-    /// Replaces the contests that are live. As the rule's first condition, it sets `percent` to 0.
+    /// Replaces the contests that are live.
     #[schema(max_items = 1_000)]
     pub contests: Option<Vec<String>>,
     /// The percentage of users whose other submissions are live.

@@ -7,7 +7,7 @@ pub mod keys;
 pub mod rollback;
 
 use chrono::{DateTime, Utc};
-use diesel::sql_types::Text;
+use diesel::sql_types::{Array, Bool, Text, Uuid as SqlUuid};
 use diesel::{ExpressionMethods, QueryDsl};
 use diesel_async::{AsyncConnection, AsyncPgConnection, RunQueryDsl};
 use serde::{Deserialize, Serialize};
@@ -18,7 +18,7 @@ use super::reports::decoded;
 use super::schema::cutover_rules;
 use super::statement::{command, statement};
 use super::{Pool, StoreResult};
-use crate::protocol::Verdict;
+use crate::protocol::{SubmissionId, Verdict};
 
 /// The most contests that a rule may list.
 pub const CONTESTS_MAX: usize = 1_000;
@@ -62,16 +62,15 @@ impl CutoverRule {
     }
 
     fn apply(&mut self, change: &Change) {
-        // A first condition means what it says: only these contests, or everybody from that time.
-        let is_first = self.live_from.is_none() && self.contests.is_empty() && matches!(self.percent, 0 | 100);
+        let was_off = self.live_from.is_none() && self.is_none_live();
         self.live_from = change.live_from.unwrap_or(self.live_from);
         if let Some(contests) = &change.contests {
             self.contests.clone_from(contests);
         }
         self.percent = match change.percent {
             Some(percent) => percent,
-            None if is_first && !self.contests.is_empty() => 0,
-            None if is_first && self.live_from.is_some() => 100,
+            // A watermark alone means everybody from that time.
+            None if was_off && self.live_from.is_some() && self.contests.is_empty() => 100,
             None => self.percent,
         };
         if let Some(order) = &change.verdict_order {
@@ -139,6 +138,15 @@ async fn read(connection: &mut AsyncPgConnection, tenant: &str) -> StoreResult<C
     let text: String =
         statement::<Text>(include_str!("rule.sql")).bind::<Text, _>(tenant).get_result(connection).await?;
     decoded(&text)
+}
+
+/// Whether one of these submissions was cancelled so that another pipeline judges it.
+pub(super) async fn is_any_handed_over(
+    connection: &mut AsyncPgConnection,
+    ids: impl Iterator<Item = &SubmissionId>,
+) -> StoreResult<bool> {
+    let ids: Vec<_> = ids.map(|id| id.0).collect();
+    Ok(statement::<Bool>(include_str!("handed_over.sql")).bind::<Array<SqlUuid>, _>(ids).get_result(connection).await?)
 }
 
 /// Changes the rule for all replicas at once, writes the audit log, and returns the new rule.

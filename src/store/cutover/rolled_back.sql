@@ -24,6 +24,8 @@ from (
             -- A caller that has cancelled the key has handed the submission over itself.
             else updated_at >= (select rolled_back_at from cutover_rules where tenant = $1)
                 and (select cancelled_at from submission_keys where tenant = $1 and idempotency_key = s.idempotency_key) is null
+                -- Its verdict from the old pipeline has been imported since.
+                and not exists (select from imported_submissions i where i.tenant = $1 and i.external_id = s.external_id)
         end
 ) listed
 order by id

@@ -10,11 +10,11 @@ use uuid::Uuid;
 use super::audit::{self, Action, DONE};
 use super::{Answered, Creation, hash_of};
 use crate::protocol::heng::request::{JudgeRequest, Patch};
-use crate::protocol::submission::operator;
+use crate::protocol::submission::{State, operator};
 use crate::protocol::{Generation, SubmissionId};
 use crate::store::schema::{judge_requests, rejudge_keys, submissions};
 use crate::store::statement::statement;
-use crate::store::{Pool, StoreResult, transitions};
+use crate::store::{Pool, StoreError, StoreResult, cutover, transitions};
 
 /// The lane of rejudges unless another one is named.
 pub const LANE: &str = "rejudge";
@@ -22,6 +22,9 @@ pub const LANE: &str = "rejudge";
 /// Why a submission without a request is refused.
 pub const NO_REQUEST: &str =
     "it cannot be rejudged: it has no request text; add one with `submissions import --update`";
+
+/// Why a submission that another pipeline has taken over is refused.
+const HANDED_OVER: &str = "it was handed over to the old pipeline, so a verdict here would count it twice";
 
 /// How urgent a rejudge is. Each priority stands for one of the three standard lanes.
 #[derive(
@@ -71,7 +74,7 @@ pub struct Command<'a> {
 }
 
 /// Starts new generations in the caller's transaction and returns them. It skips submissions that belong to another
-/// tenant, have changed generation or have no request.
+/// tenant, have changed generation or have no request. Fails with `Refused` if one was handed over to another pipeline.
 pub(in crate::store) async fn start_generations(
     connection: &mut AsyncPgConnection,
     items: &[RejudgeItem],
@@ -80,6 +83,10 @@ pub(in crate::store) async fn start_generations(
 ) -> StoreResult<HashMap<SubmissionId, Generation>> {
     let ids: Vec<SubmissionId> = items.iter().map(|item| item.submission).collect();
     let found = super::lock(connection, command.tenant, &ids).await?;
+    let has_cancelled = found.values().any(|row| row.standing.state == State::Cancelled);
+    if has_cancelled && cutover::is_any_handed_over(connection, found.keys()).await? {
+        return Err(StoreError::Refused(HANDED_OVER.to_owned()));
+    }
     let planned: Vec<(&RejudgeItem, Generation)> = items
         .iter()
         .filter_map(|item| {
@@ -145,7 +152,11 @@ async fn rejudge_in(
 ) -> StoreResult<Answered<Generation>> {
     let is_patched = item.request.is_some();
     let (id, from) = (item.submission, item.from);
-    let Some(generation) = start_generations(connection, &[item], command, None).await?.remove(&id) else {
+    let mut started = match start_generations(connection, &[item], command, None).await {
+        Err(StoreError::Refused(why)) if why == HANDED_OVER => return Ok(Answered::Refused(why)),
+        started => started?,
+    };
+    let Some(generation) = started.remove(&id) else {
         let reason = "it changed while its request was read, or has no request text; try again".to_owned();
         return Ok(Answered::Refused(reason));
     };

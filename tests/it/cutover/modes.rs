@@ -19,6 +19,8 @@ async fn the_watermark_comes_first_then_the_contests_then_the_percentage() {
     for (command, expected) in [
         ("show", "live live live live"),
         ("verdict-order leverage", "live live live live"),
+        ("set --contest finals", "live live live live"),
+        ("shadow", "shadow shadow shadow shadow"),
         ("set --contest spring", "live live shadow shadow"),
         ("set --live-from 2020-01-31T12:00:00Z", "shadow live shadow shadow"),
         ("set --percent 100", "shadow live shadow live"),
@@ -39,6 +41,7 @@ async fn the_watermark_comes_first_then_the_contests_then_the_percentage() {
     assert_eq!(database.row(&enqueue("now", "")).await, "live");
     let output = run(&database, &["cutover", "set", "--live-from", "2999-01-01T00:00:00Z"]);
     assert!(String::from_utf8_lossy(&output.stdout).contains("Warning: --live-from is in the future"), "{output:?}");
+    assert_eq!(super::try_cutover(&database, "set --live-from none").1, 1);
     assert_eq!(database.row(&enqueue("too-early", "")).await, "shadow");
     assert_eq!(submissions::submit(&database.pool, "other", &[numbered("1")]).await.unwrap(), [Submitted::New]);
 }
