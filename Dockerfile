@@ -16,6 +16,7 @@ RUN mkdir src \
     && rm -r src
 
 # The migrations are compiled into the binary.
+COPY build.rs ./
 COPY migrations migrations
 COPY src src
 # The copied files may be older than the empty ones above; cargo goes by their times.

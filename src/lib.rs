@@ -68,3 +68,6 @@ pub mod bench;
 pub mod drill;
 
 pub mod kill_point;
+
+/// The version with the id of its sources, as replicas report it: `0.1.0+3fa9c1d2`.
+pub const VERSION: &str = concat!(env!("CARGO_PKG_VERSION"), "+", env!("SOURCE_ID"));

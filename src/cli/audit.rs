@@ -24,6 +24,9 @@ pub(super) struct Arguments {
     /// On this target: a submission id, a lane or an actor.
     #[arg(long)]
     target: Option<String>,
+    /// Words that are all part of the actor, action, target, outcome or reason: `pause contest`.
+    #[arg(long, value_name = "WORDS")]
+    search: Option<String>,
     /// At this time or later: 2030-01-31T12:00:00Z.
     #[arg(long)]
     from: Option<DateTime<Utc>>,
@@ -44,6 +47,8 @@ pub(super) fn audit(arguments: &Arguments) -> ExitCode {
         actor: arguments.actor.clone(),
         action: arguments.action.clone(),
         target: arguments.target.clone(),
+        search: arguments.search.clone(),
+        also_actions: Vec::new(),
         from: arguments.from,
         to: arguments.to,
         before: arguments.after,

@@ -768,6 +768,13 @@ diesel::table! {
 }
 
 diesel::table! {
+    version_changes (at) {
+        at -> Timestamptz,
+        version -> Text,
+    }
+}
+
+diesel::table! {
     watermarks (number) {
         number -> Int8,
         system -> Int8,
@@ -893,6 +900,7 @@ diesel::allow_tables_to_appear_in_same_query!(
     sweeps,
     uncounted_submissions,
     user_stats,
+    version_changes,
     watermarks,
     webhook_deliveries,
     webhook_endpoints,

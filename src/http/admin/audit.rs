@@ -30,6 +30,7 @@ pub struct AuditList {
         ("actor" = Option<String>, Query, description = "By this token or person"),
         ("action" = Option<String>, Query, description = "Of this kind: lane.pause, or lane for all actions on lanes"),
         ("target" = Option<String>, Query, description = "On this target: a submission id, a lane or an actor"),
+        ("search" = Option<String>, Query, description = "Words that are all part of the actor, action, target, outcome or reason: pause contest"),
         ("from" = Option<String>, Query, description = "At this time or later: 2030-01-31T12:00:00Z"),
         ("to" = Option<String>, Query, description = "Before this time"),
         ("limit" = Option<i64>, Query, description = "Page size, 1 to 200; default 50"),
@@ -44,20 +45,22 @@ pub struct AuditList {
 )]
 pub async fn list(api: web::Data<Api>, request: HttpRequest) -> Result<HttpResponse, ApiError> {
     let caller = caller(&api, &request, Permission::ReadStatus).await?;
-    let (filter, limit) = asked(&Query::parse(request.query_string())).map_err(ApiError::Invalid)?;
+    let (filter, limit) = asked(&Query::parse(request.query_string()), "search").map_err(ApiError::Invalid)?;
     let rows = api.store(store::list(&api.pool, &caller.tenant, &filter, limit + 1)).await?;
     let Paged { rows: items, next, next_url } = Paged::of(&request, rows, limit, |row| row.id);
     Ok(HttpResponse::Ok().json(AuditList { items, next, next_url }))
 }
 
-/// Parses the filter and the page size.
-pub(in super::super) fn asked(query: &Query) -> Result<(Filter, i64), Vec<InvalidField>> {
-    let known = ["actor", "action", "target", "from", "to", "limit", "after", "tenant"];
+/// Parses the filter and the page size. `search` names the parameter that has the search text.
+pub(in super::super) fn asked(query: &Query, search: &str) -> Result<(Filter, i64), Vec<InvalidField>> {
+    let known = ["actor", "action", "target", search, "from", "to", "limit", "after", "tenant"];
     let mut parameters = Parameters::of(query, &known);
     let filter = Filter {
         actor: parameters.id("actor"),
         action: parameters.id("action"),
         target: parameters.id("target"),
+        search: parameters.text(search),
+        also_actions: Vec::new(),
         from: parameters.time("from"),
         to: parameters.time("to"),
         before: parameters.after(),

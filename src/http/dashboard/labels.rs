@@ -136,9 +136,6 @@ pub(super) fn state_label(word: &str) -> Option<Label> {
         "open" => Label::Open,
         "resolved" => Label::Resolved,
         "all" => Label::All,
-        "hour" => Label::Hour,
-        "day" => Label::Day,
-        "month" => Label::Month,
         _ => return None,
     };
     Some(label)

@@ -153,7 +153,7 @@ fn foot(preferences: Preferences, page: &str, query: &str) -> Markup {
     let to = |choice: &str| format!("{}look?{choice}&to={here}", root(page));
     html! {
         footer {
-            span { "judge-relay " (env!("CARGO_PKG_VERSION")) }
+            span translate="no" { "judge-relay " (crate::VERSION) }
             span {
                 @for language in Language::ALL {
                     @if language == preferences.language { b { (language.name()) } } @else {

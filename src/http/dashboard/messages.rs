@@ -84,6 +84,14 @@ impl Preferences {
         }
     }
 
+    /// The English texts whose translation contains this text, so that a search finds what the reader sees.
+    pub(super) fn originals_of(self, text: &str) -> Vec<String> {
+        let is_searched = self.language == Language::Chinese && !text.is_empty();
+        let found =
+            ENTRIES.iter().filter(|entry| is_searched && entry.values.is_empty() && entry.chinese.contains(text));
+        found.map(|entry| entry.prefix.to_owned()).collect()
+    }
+
     /// The value of an enum or the name of a field, such as `wrong_answer`, in the reader's language.
     pub(super) fn word(self, word: &str) -> String {
         state_label(word).map_or_else(|| self.message(word).replace('_', " "), |label| self.label(label).to_owned())

@@ -5,6 +5,7 @@
 //! no configuration.
 
 mod assets;
+mod chart;
 mod context;
 mod labels;
 mod layout;

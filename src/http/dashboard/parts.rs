@@ -44,6 +44,25 @@ pub(super) fn span(preferences: Preferences, length: TimeDelta) -> String {
     fill(preferences.label(unit), &[&number.to_string()])
 }
 
+/// A measured duration in a suitable unit.
+pub(super) fn duration(preferences: Preferences, ms: f64) -> String {
+    match ms {
+        ..10.0 => format!("{ms:.1} ms"),
+        ..1_000.0 => format!("{ms:.0} ms"),
+        ..60_000.0 => fill(preferences.label(L::Seconds), &[&format!("{:.1}", ms / 1_000.0)]),
+        _ => span(preferences, TimeDelta::seconds((ms / 1_000.0) as i64)),
+    }
+}
+
+/// A rate. Only a small one has decimals.
+pub(super) fn rate(value: f64) -> String {
+    match value {
+        ..1.0 => ((value * 100.0).round() / 100.0).to_string(),
+        ..10.0 => ((value * 10.0).round() / 10.0).to_string(),
+        _ => number(value.round() as i64),
+    }
+}
+
 /// A number with thousands separators.
 pub(super) fn number(value: impl TryInto<i64>) -> String {
     let Ok(value) = value.try_into() else { return "–".to_owned() };

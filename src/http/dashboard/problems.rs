@@ -135,7 +135,7 @@ impl Facts {
             found.urgent(L::NobodyRuns, &[], L::NobodyRunsAdvice, Some("actors"));
         }
         let lasts = since(controller.since.unwrap_or(self.now));
-        let cause = controller.cause.as_deref().unwrap_or_default();
+        let cause = &preferences.message(controller.cause.as_deref().unwrap_or_default());
         match controller.state {
             Availability::Available => {}
             Availability::Unreachable => {
@@ -149,14 +149,14 @@ impl Facts {
         }
         if !matches!(controller.state, Availability::Unreachable | Availability::Rejecting) {
             for (host, why) in self.blocked_replicas() {
-                found.urgent(L::ReplicaIsBlocked, &[host, why], L::ReplicaAdvice, None);
+                found.urgent(L::ReplicaIsBlocked, &[host, &preferences.message(why)], L::ReplicaAdvice, None);
             }
             if let Some(why) = &controller.observer_error {
-                found.add(false, L::ObserverFails, &[why], L::ObserverAdvice, None);
+                found.add(false, L::ObserverFails, &[&preferences.message(why)], L::ObserverAdvice, None);
             }
         }
         if let Some(why) = &self.would_not_arrive {
-            found.known(L::WouldNotArrive, &[why], L::WouldNotArriveAdvice, "actors");
+            found.known(L::WouldNotArrive, &[&preferences.message(why)], L::WouldNotArriveAdvice, "actors");
         }
     }
 
@@ -252,7 +252,7 @@ impl Facts {
     fn actors(&self, found: &mut Found) {
         for process in &self.processes {
             for actor in process.actors.iter().filter(|actor| is_unhealthy(actor)) {
-                let values = [actor.name.as_str(), &process.hostname, last_error(actor)];
+                let values = [actor.name.as_str(), &process.hostname, &found.preferences.message(last_error(actor))];
                 match actor.state.as_str() {
                     "failing" | "stopped" => found.urgent(L::ActorFails, &values, L::ActorAdvice, Some("actors")),
                     _ => found.known(L::ActorFails, &values, L::ActorAdvice, "actors"),
@@ -293,7 +293,7 @@ impl Found {
 }
 
 /// Whether this actor should be reported.
-pub(super) fn is_unhealthy(actor: &ActorSnapshot) -> bool {
+fn is_unhealthy(actor: &ActorSnapshot) -> bool {
     matches!(actor.state.as_str(), "backing_off" | "failing" | "stopped") || actor.consecutive_errors >= ERRORS
 }
 
@@ -303,24 +303,28 @@ fn last_error(actor: &ActorSnapshot) -> &str {
     of_pass.or_else(|| actor.last_failure.as_ref().map(|failure| failure.text.as_str())).unwrap_or("–")
 }
 
-/// The panel. Its height is fixed, so that a new problem moves nothing; the heading says how many there are.
-pub(super) fn list(context: &PageContext, facts: &Panel<Facts>) -> Markup {
+/// The problems of the last facts, and those that this process knows without PostgreSQL.
+pub(super) fn of_panel(context: &PageContext, facts: &Panel<Facts>) -> Vec<Problem> {
     let mut stores = facts.last().map(|facts| facts.stores.clone()).unwrap_or_default();
     stores.add_own(&context.api, &context.caller);
-    let problems = match facts.last() {
+    match facts.last() {
         Some(facts) => Facts { stores, ..facts.clone() }.problems_for(context.preferences),
         None => stores.problems_for(context.preferences),
-    };
+    }
+}
+
+/// The panel. Its height is fixed, so that a new problem moves nothing; the heading says how many there are.
+pub(super) fn list(context: &PageContext, facts: &Panel<Facts>, problems: &[Problem]) -> Markup {
     let count = if problems.is_empty() { String::new() } else { format!(" ({})", problems.len()) };
     html! {
         (facts.heading(context, &format!("{}{count}", context.label(L::Problems))))
         ul.problems tabindex="0" aria-label=(context.label(L::Problems)) {
             @if problems.is_empty() && facts.current().is_none() { li { b { (context.label(L::ProblemsUnknown)) } p { (context.label(L::PanelIsSlow)) } } }
             @else if problems.is_empty() { li.good { b { (context.label(L::AllIsWell)) } p { (context.label(L::AllIsWellMore)) } } }
-            @for problem in &problems {
+            @for problem in problems {
                 li.bad[problem.urgent] {
                     b { @if let Some(place) = problem.place { a href=(context.to(place)) { (problem.text) } } @else { (problem.text) } }
-                    @if let Some(detail) = &problem.detail { p { (detail) } }
+                    @if let Some(detail) = &problem.detail { p { (context.message(detail)) } }
                     p { (problem.advice) }
                 }
             }

@@ -122,7 +122,10 @@ fn urgent(code: String, text: String, advice: &'static str) -> Problem {
 }
 
 fn lost(preferences: Preferences, loss: &DataLoss) -> Problem {
-    let time = |at: DateTime<Utc>| at.to_rfc3339_opts(SecondsFormat::Millis, true);
+    let time = |at: DateTime<Utc>| match preferences.zone {
+        chrono_tz::UTC => at.to_rfc3339_opts(SecondsFormat::Millis, true),
+        _ => preferences.time_as(at, "%Y-%m-%d %H:%M:%S%.3f"),
+    };
     let from = loss.lost_from.map_or_else(|| preferences.label(L::UnknownTime).to_owned(), time);
     let text = fill(preferences.label(L::DataWasLost), &[&from, &time(loss.lost_until), &loss.missing.to_string()]);
     urgent("data_loss".to_owned(), text, preferences.label(L::DataLossAdvice))

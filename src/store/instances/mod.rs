@@ -29,7 +29,7 @@ pub async fn heartbeat(pool: &Pool, instance: Uuid, hostname: &str) -> StoreResu
     command(sql)
         .bind::<SqlUuid, _>(instance)
         .bind::<Text, _>(hostname)
-        .bind::<Text, _>(env!("CARGO_PKG_VERSION"))
+        .bind::<Text, _>(crate::VERSION)
         .bind::<Integer, _>(GAP_SECONDS)
         .execute(&mut pool.get().await?)
         .await?;

@@ -83,6 +83,23 @@ pub async fn report(pool: &Pool) -> StoreResult<Vec<LaneReport>> {
     Ok(statement::<Types>(include_str!("report.sql")).load(&mut pool.get().await?).await?)
 }
 
+/// The submission that has waited longest for its first verdict.
+#[derive(Clone, Debug, PartialEq, Eq, diesel::Queryable)]
+pub struct OldestWaiting {
+    /// Its id.
+    pub id: uuid::Uuid,
+    /// Its tenant.
+    pub tenant: String,
+    /// When it was submitted.
+    pub created_at: DateTime<Utc>,
+}
+
+/// Finds it among the next 5,000 submissions of each lane, so that a backlog does not make the search slow.
+pub async fn oldest_waiting(pool: &Pool) -> StoreResult<Option<OldestWaiting>> {
+    let query = statement::<(diesel::sql_types::Uuid, Text, Timestamptz)>(include_str!("oldest_waiting.sql"));
+    Ok(query.bind::<BigInt, _>(5_000).load(&mut pool.get().await?).await?.pop())
+}
+
 /// The largest weight.
 pub const WEIGHT_MAX: i32 = 1_000;
 

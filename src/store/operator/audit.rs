@@ -2,7 +2,7 @@
 
 use chrono::{DateTime, Utc};
 use diesel::ExpressionMethods;
-use diesel::sql_types::{BigInt, Nullable, Text, Timestamptz, Uuid as SqlUuid};
+use diesel::sql_types::{Array, BigInt, Nullable, Text, Timestamptz, Uuid as SqlUuid};
 use diesel_async::{AsyncPgConnection, RunQueryDsl};
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
@@ -80,6 +80,10 @@ pub struct Filter {
     pub action: Option<String>,
     /// With this target.
     pub target: Option<String>,
+    /// Each word of this text is part of the actor, action, target, outcome or reason. The case of ASCII letters is ignored.
+    pub search: Option<String>,
+    /// Actions that match the search whatever their words, because their translation has its text.
+    pub also_actions: Vec<String>,
     /// At this time or later.
     pub from: Option<DateTime<Utc>>,
     /// Before this time.
@@ -114,6 +118,8 @@ pub async fn list(pool: &Pool, tenant: &str, filter: &Filter, limit: i64) -> Sto
         .bind::<Nullable<Timestamptz>, _>(filter.from)
         .bind::<Nullable<Timestamptz>, _>(filter.to)
         .bind::<BigInt, _>(limit)
+        .bind::<Array<Text>, _>(filter.search.iter().flat_map(|text| text.split_whitespace()).collect::<Vec<_>>())
+        .bind::<Array<Text>, _>(&filter.also_actions)
         .load(&mut pool.get().await?)
         .await?;
     rows.iter().map(|text| decoded(text)).collect()

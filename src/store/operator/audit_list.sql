@@ -11,38 +11,37 @@
 -- $6: earliest time, or null
 -- $7: end of the time range (exclusive), or null
 -- $8: page size
+-- $9: words that must all occur in an entry
+-- $10: actions that match without these words
+
+with matching as not materialized (
+    select id, at, actor, action, target, outcome, tenant, details
+    from operator_actions
+    where id < $2
+        and {index_condition}
+        and ($3::text is null or target = $3)
+        and ($4::text is null or actor = $4)
+        and ($5::text is null or action = $5 or starts_with(action, $5 || '.'))
+        and ($6::timestamptz is null or at >= $6)
+        and ($7::timestamptz is null or at < $7)
+        and (
+            action = any($10::text[])
+            or not exists (
+                select
+                from unnest($9::text[]) as word
+                where strpos(
+                    lower(concat_ws(' ', actor, action, target, outcome, details ->> 'reason') collate "C"),
+                    lower(word collate "C")
+                ) = 0
+            )
+        )
+)
 
 select row_to_json(a)::text
 from (
-    (
-        select id, at, actor, action, target, outcome, tenant, details
-        from operator_actions
-        where tenant = $1
-            and id < $2
-            and {index_condition}
-            and ($3::text is null or target = $3)
-            and ($4::text is null or actor = $4)
-            and ($5::text is null or action = $5 or starts_with(action, $5 || '.'))
-            and ($6::timestamptz is null or at >= $6)
-            and ($7::timestamptz is null or at < $7)
-        order by id desc
-        limit $8
-    )
+    (select * from matching where tenant = $1 order by id desc limit $8)
     union all
-    (
-        select id, at, actor, action, target, outcome, tenant, details
-        from operator_actions
-        where tenant is null
-            and id < $2
-            and {index_condition}
-            and ($3::text is null or target = $3)
-            and ($4::text is null or actor = $4)
-            and ($5::text is null or action = $5 or starts_with(action, $5 || '.'))
-            and ($6::timestamptz is null or at >= $6)
-            and ($7::timestamptz is null or at < $7)
-        order by id desc
-        limit $8
-    )
+    (select * from matching where tenant is null order by id desc limit $8)
 ) a
 order by a.id desc
 limit $8

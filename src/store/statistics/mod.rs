@@ -3,20 +3,23 @@
 //! They are computed every few seconds from the rows that the stages write anyway. The counts and their watermark
 //! commit together, so nothing is counted twice, and a crash loses nothing that is still in the tables.
 
+pub mod markers;
 mod series;
 
-use chrono::{DateTime, Utc};
-use diesel::sql_types::{Array, BigInt, Bool, Double, Integer, Text, Timestamptz};
+use std::ops::Range;
+
+use chrono::{DateTime, TimeDelta, Utc};
+use diesel::sql_types::{Array, Bool, Double, Integer, Timestamptz};
 use diesel::{ExpressionMethods, QueryDsl};
 use diesel_async::{AsyncConnection, AsyncPgConnection, RunQueryDsl};
 
 use self::series::Cell;
 pub use self::series::{Bin, Figures, LaneFigures, Point, Stage, StageStatistics, Statistics};
-use super::schema::journey_statistics_mark as mark;
+use super::schema::{journey_statistics as cells, journey_statistics_mark as mark};
 use super::search::index;
 use super::sql::template;
 use super::statement::{command, statement};
-use super::{Pool, StoreResult};
+use super::{Pool, StoreResult, clock};
 use crate::protocol::histogram;
 
 /// The period and resolution of a query.
@@ -49,6 +52,15 @@ impl Span {
             Span::Hour => (60, 60),
             Span::Day => (600, 144),
             Span::Month => (14_400, 180),
+        }
+    }
+
+    /// The finest resolution that `expire_journey_statistics.sql` keeps for this long.
+    pub fn finest_kept(age: TimeDelta) -> Span {
+        match age.num_hours() {
+            ..3 => Span::Hour,
+            3..72 => Span::Day,
+            _ => Span::Month,
         }
     }
 }
@@ -100,29 +112,38 @@ async fn count_in(connection: &mut AsyncPgConnection) -> StoreResult<Remaining> 
     Ok(Remaining { has_range, has_search_work })
 }
 
-/// The points of a span up to now: $1 seconds each, $2 of them.
-const CELLS: &str = "
-    select from_at, lane, stage, passed, failed, histogram from journey_statistics
-    where span_seconds = $1 and from_at > clock_timestamp() - ($1::bigint * $2) * interval '1 second' order by from_at";
-
 /// The statistics of the last hour, day or month, of all lanes together or of one.
 pub async fn read(pool: &Pool, span: Span, lane: Option<&str>) -> StoreResult<Statistics> {
-    type Types = (Timestamptz, Text, Text, BigInt, BigInt, Array<BigInt>);
+    let ((step, points), now) = (span.points(), clock::now(pool).await?);
+    let from = now - TimeDelta::seconds(step.into()) * (points - 1);
+    read_range(pool, span, from..now + TimeDelta::microseconds(1), lane).await
+}
+
+/// The statistics of the points that overlap a range, in the resolution of `span`.
+pub async fn read_range(
+    pool: &Pool,
+    span: Span,
+    range: Range<DateTime<Utc>>,
+    lane: Option<&str>,
+) -> StoreResult<Statistics> {
     type Row = (DateTime<Utc>, String, String, i64, i64, Vec<i64>);
-    let (step, points) = span.points();
+    let step = span.points().0;
+    // Every step divides a day, so this agrees with the bins of `count.sql`.
+    let first = range.start.timestamp() - range.start.timestamp().rem_euclid(step.into());
+    let begins = (0..).map_while(|point| DateTime::from_timestamp(first + point * i64::from(step), 0));
+    let begins: Vec<DateTime<Utc>> = begins.take_while(|at| *at < range.end).collect();
     let mut connection = pool.get().await?;
-    let (newest, counted_until): (DateTime<Utc>, DateTime<Utc>) = statement::<(Timestamptz, Timestamptz)>(
-        "select date_bin($1 * interval '1 second', clock_timestamp(), '2000-01-01 00:00:00+00'), counted_until
-         from journey_statistics_mark",
-    )
-    .bind::<Integer, _>(step)
-    .get_result(&mut connection)
-    .await?;
-    let rows: Vec<Row> =
-        statement::<Types>(CELLS).bind::<Integer, _>(step).bind::<Integer, _>(points).load(&mut connection).await?;
+    let counted_until = mark::table.select(mark::counted_until).get_result(&mut connection).await?;
+    let rows: Vec<Row> = cells::table
+        .select((cells::from_at, cells::lane, cells::stage, cells::passed, cells::failed, cells::histogram))
+        .filter(cells::span_seconds.eq(step))
+        .filter(cells::from_at.ge(DateTime::from_timestamp(first, 0).unwrap_or(range.start)))
+        .filter(cells::from_at.lt(range.end))
+        .load(&mut connection)
+        .await?;
     let cell = |(from_at, lane, stage, passed, failed, histogram): Row| {
         Some(Cell { from_at, lane, stage: Stage::of(&stage)?, passed, failed, histogram })
     };
     let cells: Vec<Cell> = rows.into_iter().filter_map(cell).collect();
-    Ok(series::arrange(span, lane, newest, counted_until, &cells))
+    Ok(series::arrange(span, lane, &begins, counted_until, &cells))
 }

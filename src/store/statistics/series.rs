@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use chrono::{DateTime, TimeDelta, Utc};
+use chrono::{DateTime, Utc};
 use serde::Serialize;
 use utoipa::ToSchema;
 
@@ -137,6 +137,20 @@ pub struct Statistics {
     pub stages: Vec<StageStatistics>,
 }
 
+impl Statistics {
+    /// The figures of one stage.
+    pub fn stage(&self, stage: Stage) -> Option<&StageStatistics> {
+        self.stages.iter().find(|one| one.stage == stage)
+    }
+
+    /// The count of some consecutive points as a rate, over the part of their time that is counted. `None` while that
+    /// part is so short that the rate would be noise.
+    pub fn per_minute(&self, from: DateTime<Utc>, points: usize, count: i64) -> Option<f64> {
+        let seconds = (self.counted_until - from).as_seconds_f64().min(f64::from(self.step_seconds) * points as f64);
+        (seconds >= f64::from(self.step_seconds) / 4.0).then(|| count as f64 * 60.0 / seconds)
+    }
+}
+
 #[derive(Default)]
 struct Sum {
     passed: i64,
@@ -169,20 +183,18 @@ impl Sum {
     }
 }
 
-/// Arranges cells; `newest` is the beginning of the point that is still growing.
+/// Arranges cells as the points that begin at these times.
 pub(super) fn arrange(
     span: Span,
     lane: Option<&str>,
-    newest: DateTime<Utc>,
+    begins: &[DateTime<Utc>],
     counted_until: DateTime<Utc>,
     cells: &[Cell],
 ) -> Statistics {
-    let (step_seconds, count) = span.points();
-    let begins: Vec<DateTime<Utc>> =
-        (0..count).rev().map(|back| newest - TimeDelta::seconds(i64::from(step_seconds) * i64::from(back))).collect();
+    let step_seconds = span.points().0;
     let stage = |stage: Stage| {
         let (mut whole, mut lanes, mut points) = (Sum::default(), BTreeMap::new(), BTreeMap::new());
-        for cell in cells.iter().filter(|cell| cell.stage == stage && begins.binary_search(&cell.from_at).is_ok()) {
+        for cell in cells.iter().filter(|cell| cell.stage == stage) {
             lanes.entry(cell.lane.clone()).or_insert_with(Sum::default).add(cell);
             if lane.is_none_or(|lane| lane == cell.lane) {
                 whole.add(cell);

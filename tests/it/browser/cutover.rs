@@ -29,6 +29,6 @@ fn an_operator_sets_a_watermark_and_sees_where_a_shadow_differs() {
         dashboard.go("cutover").await;
         browser.until_it_says("50 %").await;
         browser.until_it_says("777 ms").await;
-        dashboard.keep_picture("cutover-differences").await;
+        dashboard.check_in_all_views(&[("cutover", "cutover".to_owned())]).await;
     });
 }

@@ -120,6 +120,27 @@ impl Browser {
         self.ask(&format!("/element/{}/value", element[ELEMENT].as_str().unwrap()), &json!({ "text": text })).await;
     }
 
+    /// Presses keys wherever the focus is. WebDriver has a private-use character for each special key.
+    pub async fn keys(&self, text: &str) {
+        let strokes =
+            text.chars().flat_map(|key| ["keyDown", "keyUp"].map(|kind| json!({ "type": kind, "value": key })));
+        let actions = json!([{ "type": "key", "id": "keyboard", "actions": strokes.collect::<Vec<_>>() }]);
+        self.ask("/actions", &json!({ "actions": actions })).await;
+    }
+
+    /// Moves the `mouse` to the middle of an element, or taps there by `touch`.
+    pub async fn point_at(&self, selector: &str, kind: &str) {
+        let element = self.until(&format!("document.querySelector({})", json!(selector))).await;
+        self.run(&format!("document.querySelector({}).scrollIntoView({{ block: 'center' }})", json!(selector))).await;
+        let mut steps = vec![json!({ "type": "pointerMove", "origin": element, "x": 0, "y": 0 })];
+        if kind == "touch" {
+            steps.extend(["pointerDown", "pointerUp"].map(|step| json!({ "type": step, "button": 0 })));
+        }
+        let actions =
+            json!([{ "type": "pointer", "id": kind, "parameters": { "pointerType": kind }, "actions": steps }]);
+        self.ask("/actions", &json!({ "actions": actions })).await;
+    }
+
     /// The clicks since the last call. Typing counts as one click into its field.
     pub fn clicks(&self) -> u32 {
         self.clicks.take()

@@ -9,7 +9,7 @@ use crate::harness::seed::request_text;
 const USERS: [&str; 3] = ["欧阳 娜娜", "Émile Zola", "Ann Lee"];
 const PROBLEMS: [&str; 2] = ["Shortest Path", "Knapsack"];
 
-async fn submit(dashboard: &Dashboard, external_id: usize, user: usize, problem: usize, source: &str) {
+pub(super) async fn submit(dashboard: &Dashboard, external_id: usize, user: usize, problem: usize, source: &str) {
     let request = request_text(3).replace("int main(){}", source);
     let sql = format!(
         "select enqueue($${request}$$, '70{user}', '80{problem}', '{external_id}', external_id => '{external_id}'),
@@ -45,7 +45,7 @@ fn a_hanging_submission_is_found_from_a_users_name_in_three_clicks() {
         browser.until_it_says("The controller calls back with the result").await;
         browser.until_it_says("Émile Zola").await;
         assert_eq!(browser.clicks(), 3);
-        dashboard.keep_picture("task-hanging-submission").await;
+        dashboard.check("task-hanging-submission").await;
 
         // Only matching rows are announced, and none appears by itself.
         dashboard.go("submissions?q=阳娜").await;
@@ -91,7 +91,7 @@ fn a_problem_is_rejudged_compared_and_applied_but_for_one_in_seven_clicks() {
             browser.run("return document.querySelector('tr[data-key]').innerText.trim().replace(/\\s+/g, ' ')").await;
         assert_eq!(row, "1 欧阳 娜娜 Shortest Path cpp Accepted Wrong answer Not applied");
         assert_eq!(rows(&database, verdicts).await, ["aata"]);
-        dashboard.keep_picture("task-rejudge").await;
+        dashboard.check("task-rejudge").await;
         browser.press("form[data-url$=':apply'] button").await;
         browser.until_it_says("2 verdicts will change.").await;
         browser.press("dialog button[value=yes]").await;

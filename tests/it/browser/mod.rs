@@ -5,8 +5,12 @@
 mod cutover;
 mod driver;
 mod jury;
+mod on_call;
+mod overview;
+mod pages;
 mod polling;
 mod proxy;
+mod reader;
 mod safety;
 mod webhooks;
 
@@ -18,7 +22,7 @@ use judge_relay::embedded::stores::StoreOptions;
 use serde_json::{Value, json};
 
 use self::driver::Browser;
-use crate::harness::database::{connect, rows};
+use crate::harness::database::connect;
 use crate::harness::seed::request_text;
 use crate::journey::{read_until, submit};
 
@@ -56,6 +60,33 @@ impl Dashboard {
 
     async fn keep_picture(&self, name: &str) {
         std::fs::write(pictures().join(format!("{name}.png")), self.browser.picture().await).unwrap();
+    }
+
+    /// What axe and `checks.js` find wrong with the page as it is.
+    async fn faults(&self) -> Vec<String> {
+        if self.browser.run("return !window.axe").await == true {
+            let axe = concat!(env!("CARGO_MANIFEST_DIR"), "/tests/clients/node_modules/axe-core/axe.min.js");
+            self.browser.run(&std::fs::read_to_string(axe).expect("scripts/install --tests installs axe")).await;
+        }
+        serde_json::from_value(self.browser.run(include_str!("checks.js")).await).unwrap()
+    }
+
+    /// Keeps a picture of the page, which must have no faults.
+    async fn check(&self, name: &str) {
+        self.keep_picture(name).await;
+        assert_eq!(self.faults().await, [""; 0], "{name}");
+    }
+
+    /// Creates a token of the tenant `default`.
+    async fn token(&self, name: &str, role: &str) -> String {
+        let made = self.call("/v1/admin/tokens", &json!({ "name": name, "tenant": "default", "role": role })).await;
+        made["token"].as_str().unwrap().to_owned()
+    }
+
+    async fn switch_to(&self, token: &str) {
+        self.browser.press("form[action$=sign-out] button").await;
+        self.browser.until("document.querySelector('input[name=token]')").await;
+        self.sign_in(token).await;
     }
 
     async fn go(&self, page: &str) {
@@ -104,8 +135,13 @@ fn on_dashboard(test: impl AsyncFnOnce(&Dashboard)) {
 }
 
 fn stack() -> Stack {
+    stack_with(&[])
+}
+
+fn stack_with(variables: &[(&str, &str)]) -> Stack {
     let (stores, controller) = (StoreOptions::disposable(), FakeConfig::default());
-    Stack::start(StackOptions { stores, controller, variables: Vec::new() }).unwrap()
+    let variables = variables.iter().map(|(name, value)| (name.to_string(), value.to_string())).collect();
+    Stack::start(StackOptions { stores, controller, variables }).unwrap()
 }
 
 #[test]
@@ -167,11 +203,9 @@ async fn compare_and_apply(dashboard: &Dashboard) {
     browser.until_it_says("An operator applies the new verdicts or discards them.").await;
     let rows = "[...document.querySelectorAll('tr[data-key]')].map((row) => row.lastChild.innerText).sort().join()";
     browser.until(&format!("{rows} === 'Not applied,Not applied,Not applied'")).await;
-    let folder = pictures();
     for width in [390, 1280] {
         browser.size(width, 900).await;
-        assert_eq!(browser.run(include_str!("checks.js")).await, json!([]), "{width} px");
-        std::fs::write(folder.join(format!("comparison-{width}.png")), browser.picture().await).unwrap();
+        dashboard.check(&format!("comparison-{width}")).await;
     }
 
     // What is unticked on one page is left out from every page.
@@ -318,100 +352,8 @@ fn behind_a_proxy_that_adds_a_prefix_everything_leads_on_and_is_live() {
     });
 }
 
-/// A row that can never be published, as an operator finds it.
-const QUARANTINED: &str = "
-    with submission as (
-        update submissions set last_sequence = last_sequence + 1 where state = 'judged' returning id, generation, last_sequence
-    )
-    insert into outbox_events (event_id, aggregate_id, aggregate_sequence, generation, destination, event_type, cause, payload,
-                               quarantined_at, last_error)
-    select gen_random_uuid(), id, last_sequence, generation, 'events', 'SubmissionJudged', 'verdict', '{\"verdict\": 1}',
-           clock_timestamp(), 'the payload has no tenant'
-    from submission limit 1 returning event_id::text";
-
 fn pictures() -> PathBuf {
     let folder = Path::new(env!("CARGO_TARGET_TMPDIR")).with_file_name("dashboard");
     std::fs::create_dir_all(&folder).unwrap();
     folder
-}
-
-/// Every page, with something on it.
-async fn pages(dashboard: &Dashboard) -> Vec<(&'static str, String)> {
-    let judged = dashboard.submit("judged", ACCEPTED).await;
-    read_until(&dashboard.client, &dashboard.stack.base_url(), &judged, "judged").await;
-    let [parked, _] = dashboard.refuse_two().await;
-    let selection = json!({ "selection": { "problem_id": "1000", "verdict": "accepted" }, "reason": "new tests" });
-    let batch = dashboard.call("/v1/admin/rejudge-batches", &selection).await;
-    let replay = json!({ "selection": { "problem_id": "1000" }, "reason": "scoreboard restored" });
-    let replay = dashboard.call("/v1/admin/event-replays", &replay).await;
-    let id = |made: &Value| made["id"].as_str().unwrap().to_owned();
-    let same = [
-        "submissions",
-        "dead-letters",
-        "quarantine",
-        "rejudges",
-        "replays",
-        "lanes",
-        "actors",
-        "charts",
-        "relay",
-        "audit",
-        "tokens",
-    ];
-    let mut pages = vec![("overview", String::new())];
-    pages.extend(same.map(|page| (page, page.to_owned())));
-    pages.push(("submission-judged", format!("submissions/{judged}")));
-    pages.push(("submission-parked", format!("submissions/{parked}")));
-    pages.push(("outbox", "relay/outbox?destination=events".to_owned()));
-    pages.push(("request", format!("submissions/{judged}/request")));
-    pages.push(("report", format!("submissions/{judged}/report")));
-    let dead_letters = dashboard.read("/v1/admin/dead-letters").await;
-    pages.push(("dead-letter", format!("dead-letters/{}", id(&dead_letters["items"][0]))));
-    let row = rows(&connect(&dashboard.stack.postgres.url()).await, QUARANTINED).await.remove(0);
-    pages.push(("quarantined", format!("quarantine/{row}")));
-    pages.push(("rejudge", format!("rejudges/{}", id(&batch))));
-    pages.push(("replay", format!("replays/{}", id(&replay))));
-    pages
-}
-
-#[test]
-fn every_page_can_be_read_at_both_widths_in_both_colours_and_a_viewer_has_no_button() {
-    let folder = pictures();
-    let stack = stack();
-    actix::System::new().block_on(async {
-        let dashboard = Dashboard::open(stack, ADMIN_TOKEN).await;
-        let browser = &dashboard.browser;
-        let pages = pages(&dashboard).await;
-        let mut problems = Vec::new();
-        for (name, page) in &pages {
-            dashboard.go(page).await;
-            for (width, colours) in [(1280, "dark"), (1280, "light"), (390, "light")] {
-                browser.prefer(colours).await;
-                browser.size(width, 900).await;
-                let found = browser.run(include_str!("checks.js")).await;
-                let found = found.as_array().unwrap().iter().filter_map(Value::as_str);
-                problems.extend(found.map(|problem| format!("{name}, {width} px, {colours}: {problem}")));
-                if colours == "light" {
-                    std::fs::write(folder.join(format!("{name}-{width}.png")), browser.picture().await).unwrap();
-                }
-            }
-        }
-        assert!(problems.is_empty(), "{}", problems.join("\n"));
-
-        browser.size(1280, 900).await;
-        let token = json!({ "name": "a viewer", "tenant": "default", "role": "viewer" });
-        let made = dashboard.call("/v1/admin/tokens", &token).await;
-        browser.press("form[action$=sign-out] button").await;
-        browser.until("document.querySelector('input[name=token]')").await;
-        dashboard.sign_in(made["token"].as_str().unwrap()).await;
-        for (name, page) in &pages {
-            dashboard.go(page).await;
-            let buttons = browser
-                .run("return [...document.querySelectorAll('main button:not(.copy)')].map((one) => one.innerText)")
-                .await;
-            let is_search = |button: &Value| button == "Search";
-            assert!(buttons.as_array().unwrap().iter().all(is_search), "{name} has {buttons} for a viewer");
-            browser.until("!document.body.innerText.includes('int main')").await;
-        }
-    });
 }

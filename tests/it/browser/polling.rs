@@ -2,13 +2,11 @@
 
 use serde_json::Value;
 
-use super::{ADMIN_TOKEN, Dashboard, FakeConfig, Stack, StackOptions, StoreOptions};
+use super::{ADMIN_TOKEN, Dashboard, stack_with};
 
 #[test]
 fn a_page_without_a_place_for_live_updates_polls() {
-    let (stores, controller) = (StoreOptions::disposable(), FakeConfig::default());
-    let variables = vec![("JUDGE_RELAY_LIVE_PAGES_PER_TOKEN".to_owned(), "0".to_owned())];
-    let stack = Stack::start(StackOptions { stores, controller, variables }).unwrap();
+    let stack = stack_with(&[("JUDGE_RELAY_LIVE_PAGES_PER_TOKEN", "0")]);
     actix::System::new().block_on(async {
         let dashboard = Dashboard::open(stack, ADMIN_TOKEN).await;
         dashboard.browser.run("window.isTheSamePage = true").await;

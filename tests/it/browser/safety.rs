@@ -45,12 +45,13 @@ fn notices_move_no_button_and_panels_fail_one_by_one() {
         dashboard.refuse_two().await;
 
         database.batch_execute("begin; lock table journey_statistics").await.unwrap();
-        browser.until(&stale("journey")).await;
+        browser.until(&stale("throughput,journey")).await;
         for lane in ["contest", "default", "rejudge"] {
             dashboard.call(&format!("/v1/admin/lanes/{lane}:pause"), &Value::Null).await;
         }
         browser.until_it_says("Lane rejudge is paused").await;
         browser.until("/\\d s old/.test(document.querySelector('#journey .stale').innerText)").await;
+        browser.until("document.querySelector('.tile[data-key=verdicts] .big').innerText === '–'").await;
         assert_eq!(dashboard.button_positions().await, before);
         dashboard.keep_picture("overview-stale").await;
         database.batch_execute("rollback").await.unwrap();
@@ -88,7 +89,7 @@ fn a_confirmation_names_its_object_and_does_what_it_says_although_the_page_chang
             dashboard.go(&format!("look?language={language}&to=submissions/{id}")).await;
             browser.press("form[data-url$=':cancel'] button").await;
             dashboard.asks(expected).await;
-            dashboard.keep_picture(&format!("confirmation-{language}")).await;
+            dashboard.check(&format!("confirmation-{language}")).await;
             browser.press("dialog button:focus").await;
         }
 
@@ -99,7 +100,7 @@ fn a_confirmation_names_its_object_and_does_what_it_says_although_the_page_chang
         browser.until_it_says("Still queued with the old tests: 1.").await;
         browser.press("dialog [name=include_queued]").await;
         dashboard.asks("Rejudge 1 submission? / Go back / Rejudge 1 submission").await;
-        dashboard.keep_picture("confirmation-queued").await;
+        dashboard.check("confirmation-queued").await;
         browser.press("dialog button[value=yes]").await;
         browser.until("location.pathname.includes('rejudges/')").await;
         until(&database, "select generation from submissions", "2").await;

@@ -1,15 +1,11 @@
 //! The webhook pages, from the creation of an endpoint to its deletion.
 
-use super::{ACCEPTED, ADMIN_TOKEN, Dashboard, FakeConfig, Stack, StackOptions, StoreOptions, json, pictures};
+use super::{ACCEPTED, ADMIN_TOKEN, Dashboard, json, stack_with};
 use crate::webhooks::receiver::Receiver;
 
 #[test]
 fn an_administrator_creates_tests_enables_repeats_and_deletes_an_endpoint() {
-    let variables = [("JUDGE_RELAY_WEBHOOK_ALLOW", "127.0.0.1"), ("JUDGE_RELAY_WEBHOOK_TIMEOUT_MS", "600000")];
-    let variables = variables.map(|(name, value)| (name.to_owned(), value.to_owned())).to_vec();
-    let stack =
-        Stack::start(StackOptions { stores: StoreOptions::disposable(), controller: FakeConfig::default(), variables })
-            .unwrap();
+    let stack = stack_with(&[("JUDGE_RELAY_WEBHOOK_ALLOW", "127.0.0.1"), ("JUDGE_RELAY_WEBHOOK_TIMEOUT_MS", "600000")]);
     actix::System::new().block_on(async {
         let (dashboard, receiver) = (Dashboard::open(stack, ADMIN_TOKEN).await, Receiver::start().await);
         let browser = &dashboard.browser;
@@ -43,17 +39,13 @@ fn an_administrator_creates_tests_enables_repeats_and_deletes_an_endpoint() {
         confirm("data-url$=':rotate'").await;
         browser.until_it_says("whsec_").await;
 
-        for (number, page) in
-            ["webhooks", "webhooks/backend", "webhooks/backend/deliveries?from=2020-01-01T00:00"].iter().enumerate()
-        {
-            dashboard.go(page).await;
-            for width in [390, 1280] {
-                browser.size(width, 900).await;
-                std::fs::write(pictures().join(format!("webhooks-{number}-{width}.png")), browser.picture().await)
-                    .unwrap();
-                assert_eq!(browser.run(include_str!("checks.js")).await, json!([]), "{page}, {width} px");
-            }
-        }
+        let pages = [
+            ("webhooks", "webhooks"),
+            ("webhook", "webhooks/backend"),
+            ("webhook-deliveries", "webhooks/backend/deliveries?from=2020-01-01T00:00"),
+        ];
+        dashboard.check_in_all_views(&pages.map(|(name, page)| (name, page.to_owned()))).await;
+        dashboard.go(&format!("look?language=en&to={}", pages[2].1)).await;
         confirm("data-url$=':repeat'").await;
         assert_eq!(receiver.answer(200).await.body, first.body);
         dashboard.go("look?language=zh&to=webhooks").await;

@@ -2,7 +2,7 @@
 
 /** @param {Element} parent */
 function prepareTables(parent) {
-  for (const box of all(parent, "div", ".scroll")) box.tabIndex = 0;
+  for (const box of all(parent, "div", ":is(.scroll, .fixed)")) box.tabIndex = 0;
   for (const table of all(parent, "table", ".cards")) {
     const headings = [...(table.tHead?.rows[0].cells ?? [])].map((cell) =>
       cell.querySelector(".skip") ? "" : cell.textContent,

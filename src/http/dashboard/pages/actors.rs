@@ -6,8 +6,7 @@ use super::super::super::error::ApiError;
 use super::super::context::PageContext;
 use super::super::labels::Label as L;
 use super::super::layout::Page;
-use super::super::parts::{Button, badge, empty, maybe_time, number, time};
-use super::super::problems::is_unhealthy;
+use super::super::parts::{Button, badge, empty, maybe_time, number, time, verbatim};
 use crate::store::instances::actors::{self as store, ActorSnapshot, InstanceActors};
 
 /// Renders the page.
@@ -25,10 +24,10 @@ pub(super) async fn page(context: &PageContext) -> Result<Page, ApiError> {
 fn of_process(context: &PageContext, process: &InstanceActors, has_others: bool) -> Markup {
     html! {
         section.sheet.bare data-key=(process.instance_id) {
-            h2.panel { (process.hostname) " " small { (process.instance_id) " · " (context.label(L::Reported)) " " (maybe_time(context, process.reported_at)) } }
-            div.scroll { table {
+            h2.panel { (verbatim(&process.hostname)) " " small { code { (process.instance_id) } " · " (context.label(L::Reported)) " " (maybe_time(context, process.reported_at)) } }
+            div.scroll { table.cards {
                 thead { tr {
-                    th { (context.label(L::Actor)) } th { (context.label(L::State)) } th { (context.label(L::WaitsFor)) } th.number { (context.label(L::Restarts)) }
+                    th { (context.label(L::Actor)) } th { (context.label(L::State)) } th { (context.label(L::WaitsFor)) }
                     th { (context.label(L::LastPass)) } th { (context.label(L::LastFailure)) }
                     @if context.may_control() { th { span.skip { (context.label(L::Actions)) } } }
                 } }
@@ -51,13 +50,12 @@ fn row(context: &PageContext, process: &InstanceActors, actor: &ActorSnapshot, h
         Button::plain(context, call, [L::RestartEverywhere, L::RestartActorEverywhere, L::RestartAsks], &actor.name);
     html! {
         tr data-key=(actor.name) {
-            td { (actor.name) }
-            td { (badge(context, &actor.state)) }
-            td { div.fixed { @if let Some(why) = &actor.blocked_by { (why) } @else { (actor.waits_for) } } }
-            td.number { (number(i64::try_from(actor.restarts).unwrap_or(i64::MAX))) }
+            td { (verbatim(&actor.name)) }
+            td.short { (badge(context, &actor.state)) small.below { (context.named(L::Restarts, &number(actor.restarts))) } }
+            td { div.fixed { (context.message(actor.blocked_by.as_ref().unwrap_or(&actor.waits_for))) } }
             td { div.fixed { (maybe_time(context, actor.last_pass.as_ref().map(|pass| pass.at)))
-                @if let Some(error) = actor.last_pass.as_ref().and_then(|pass| pass.error.as_ref()) { " " span.alarm { (error) } } } }
-            td { div.fixed { @if let Some(failure) = &actor.last_failure { (time(context, failure.at)) " " (failure.text) } @else { "–" } } }
+                @if let Some(error) = actor.last_pass.as_ref().and_then(|pass| pass.error.as_ref()) { " " span.alarm { (context.message(error)) } } } }
+            td { div.fixed { @if let Some(failure) = &actor.last_failure { (time(context, failure.at)) " " (context.message(&failure.text)) } @else { "–" } } }
             @if context.may_control() { td { div.bar { (here.of(context)) @if has_others { (everywhere.of(context)) } @if process.drills { (failure(context, actor, &instance, &object)) } } } }
         }
     }
@@ -69,27 +67,8 @@ fn failure(context: &PageContext, actor: &ActorSnapshot, instance: &str, object:
         form.act.bar data-url=(context.api(&format!("admin/actors/{}:crash", actor.name)))
             data-confirm=(context.named(L::CrashActor, object)) data-ask=(context.label(L::MakeItFailAsks)) {
             input type="hidden" name="instance" value=(instance);
-            select name="how" aria-label=(context.label(L::MakeItFail)) { @for how in ["panic", "stop", "hang"] { option value=(how) { (how) } } }
+            select name="how" aria-label=(context.label(L::MakeItFail)) { @for how in ["panic", "stop", "hang"] { option value=(how) { (context.preferences.word(how)) } } }
             button.danger { (context.label(L::MakeItFail)) }
         }
     }
-}
-
-/// A summary of this process's actors.
-pub(super) fn short(context: &PageContext, actors: &[ActorSnapshot]) -> Markup {
-    html! {
-        div.scroll { table { tbody { @for actor in actors {
-            tr data-key=(actor.name) {
-                td { (actor.name) }
-                td { (state(context, actor)) }
-                td.number { (number(i64::try_from(actor.restarts).unwrap_or(i64::MAX))) " " small { (context.label(L::Restarts)) } }
-                td.wide { @if let Some(failure) = &actor.last_failure { (time(context, failure.at)) " " (failure.text) } }
-            }
-        } } } }
-    }
-}
-
-fn state(context: &PageContext, actor: &ActorSnapshot) -> Markup {
-    let is_unhealthy = actor.state == "running" && is_unhealthy(actor);
-    badge(context, if is_unhealthy { "failing" } else { &actor.state })
 }

@@ -2,30 +2,45 @@
 
 use maud::{Markup, html};
 
-use super::super::super::admin::audit::asked;
-use super::super::super::error::ApiError;
-use super::super::super::paging::next_cursor;
 use super::super::context::PageContext;
 use super::super::labels::Label as L;
 use super::super::layout::Page;
-use super::super::parts::{badge, condition, empty, pager, tenant_field, time};
+use super::super::parts::{badge, empty, pager, tenant_field, time, time_input, verbatim};
 use super::json;
-use crate::store::operator::audit::{self as store, RecordedAction};
+use super::submission_parts::{active_filter, filtered};
+use crate::http::admin::audit::asked;
+use crate::http::error::ApiError;
+use crate::http::paging::next_cursor;
+use crate::store::operator::audit::{self as store, DONE, RecordedAction};
+
+/// The filters that a click on a value sets.
+const EXACT: [(&str, L); 3] = [("actor", L::Who), ("action", L::What), ("target", L::ToWhat)];
 
 /// Renders the page.
 pub(super) async fn page(context: &PageContext) -> Result<Page, ApiError> {
-    let (filter, limit) = asked(&context.query).map_err(ApiError::Invalid)?;
+    let (mut filter, limit) = asked(&context.query, "q").map_err(ApiError::Invalid)?;
+    filter.also_actions = context.preferences.originals_of(filter.search.as_deref().unwrap_or_default());
     let mut rows =
         context.api.store(store::list(&context.api.pool, &context.caller.tenant, &filter, limit + 1)).await?;
     let next = next_cursor(&mut rows, limit, |row| row.id);
+    let active: Vec<_> = EXACT.into_iter().filter(|(name, _)| !context.given(name).is_empty()).collect();
     let body = html! {
         div.lead { div { h1 { (context.label(L::Audit)) } p.quiet { (context.label(L::AuditHelp)) } } }
-        form.sheet.bar method="get" role="search" {
-            (condition(context, "actor", L::Who))
-            (condition(context, "action", L::What))
-            (condition(context, "target", L::ToWhat))
-            (tenant_field(context))
-            button { (context.label(L::Search)) }
+        form.sheet.stack method="get" role="search" {
+            div.bar {
+                label.grow {
+                    span { (context.label(L::SearchAudit)) }
+                    input type="search" name="q" value=(context.given("q")) maxlength="80" autocomplete="off";
+                }
+                (time_input(context, "from", L::RangeFrom))
+                (time_input(context, "to", L::RangeTo))
+                (tenant_field(context))
+                button { (context.label(L::Search)) }
+            }
+            @if !active.is_empty() { div.facets { span { (context.label(L::FiltersInEffect)) } @for (name, label) in active {
+                input type="hidden" name=(name) value=(context.given(name));
+                (active_filter(context, name, label, &verbatim(context.given(name))))
+            } } }
         }
         section.sheet.bare {
             @if rows.is_empty() { (empty(context, L::NoAudit)) } @else { (table(context, &rows)) }
@@ -36,22 +51,31 @@ pub(super) async fn page(context: &PageContext) -> Result<Page, ApiError> {
 }
 
 fn table(context: &PageContext, rows: &[RecordedAction]) -> Markup {
+    let link = |name, value: &str, text: Markup| {
+        html! { @if !value.is_empty() { a href=(filtered(context, name, value)) { (text) } } }
+    };
     html! {
-        div.scroll { table {
-            thead { tr {
-                th { (context.label(L::When)) } th { (context.label(L::Who)) } th { (context.label(L::What)) } th { (context.label(L::ToWhat)) }
-                th { (context.label(L::Outcome)) } th { (context.label(L::Details)) }
-            } }
+        div.scroll { table.cards {
+            thead { tr { @for head in [L::When, L::Who, L::What, L::ToWhat, L::Outcome, L::Details] { th { (context.label(head)) } } } }
             tbody { @for row in rows {
                 tr data-key=(row.id) {
                     td { (time(context, row.at)) }
-                    td { (row.actor) }
-                    td { a href=(context.with(&[("action", &row.action), ("after", "")])) { (row.action) } }
-                    td { (row.target) }
-                    td { @if row.outcome == "done" { (badge(context, "done")) } @else { span.badge.warn { (context.label(L::NotDone)) } " " (row.outcome) } }
-                    td.wide { details { summary { (context.label(L::Details)) } (json::shown(row.details.to_string().as_bytes())) } }
+                    td { (link("actor", &row.actor, verbatim(&row.actor))) }
+                    td.short { (link("action", &row.action, html! { (context.message(&row.action)) })) }
+                    td { (link("target", &row.target, verbatim(&target(context, row)))) }
+                    td { @if row.outcome == DONE { (badge(context, DONE)) } @else { span.badge.warn { (context.label(L::NotDone)) } " " (context.message(&row.outcome)) } }
+                    td.wide { details {
+                        summary { @if let Some(reason) = row.details["reason"].as_str() { (verbatim(reason)) } @else { (context.label(L::Details)) } }
+                        (json::shown(row.details.to_string().as_bytes()))
+                    } }
                 }
             } }
         } }
     }
+}
+
+/// The target of a bulk action is a description by the service. Other targets are names, which stay as they are.
+fn target(context: &PageContext, row: &RecordedAction) -> String {
+    let is_bulk = ["dead_letters.", "submissions.", "outbox."].iter().any(|start| row.action.starts_with(start));
+    if is_bulk { context.message(&row.target) } else { row.target.clone() }
 }

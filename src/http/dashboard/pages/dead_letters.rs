@@ -9,7 +9,7 @@ use super::super::context::PageContext;
 use super::super::labels::Label as L;
 use super::super::layout::Page;
 use super::super::parts::{
-    Button, badge, condition, empty, maybe_time, number, pager, submission_link, tenant_field, time,
+    Button, badge, condition, copyable, empty, maybe_time, number, pager, submission_link, tenant_field, time, verbatim,
 };
 use super::json;
 use crate::http::admin::dead_letter_reads::Payload;
@@ -63,7 +63,7 @@ fn shows_some(context: &PageContext) -> bool {
 
 fn by_cause(context: &PageContext, groups: &[Group]) -> Markup {
     html! {
-        div.scroll { table {
+        div.scroll { table.cards {
             thead { tr {
                 th { (context.label(L::Cause)) } th.number { (context.label(L::Count)) } th { (context.label(L::FirstSeen)) }
                 th { (context.label(L::LastSeen)) } th { (context.label(L::Example)) }
@@ -86,11 +86,11 @@ fn group_row(context: &PageContext, group: &Group) -> Markup {
     };
     html! {
         tr data-key={ (group.cause_class) " " (group.boundary) } {
-            td { a href=(context.with(&[("cause_class", &group.cause_class), ("after", "")])) { (group.cause_class) } " " small { (group.boundary) } }
+            td { a href=(context.with(&[("cause_class", &group.cause_class), ("after", "")])) { (context.message(&group.cause_class)) } small.below { (verbatim(&group.boundary)) } }
             td.number { (number(group.count)) }
             td { (time(context, group.first_seen)) }
             td { (time(context, group.last_seen)) }
-            td.wide { a href=(context.to(&format!("dead-letters/{}", group.example.id))) { (group.example.message) } }
+            td.wide { a href=(context.to(&format!("dead-letters/{}", group.example.id))) { (context.message(&group.example.message)) } }
             @if acts_on_groups(context) { td { div.stack {
                 (redrive.of(context))
                 details { summary { (context.label(L::Dismiss)) } (dismissal(context, None, &sends)) }
@@ -113,7 +113,7 @@ fn dismissal(context: &PageContext, id: Option<&str>, sends: &[(&str, &str)]) ->
 
 fn one_by_one(context: &PageContext, rows: &[DeadLetter]) -> Markup {
     html! {
-        div.scroll { table {
+        div.scroll { table.cards {
             thead { tr {
                 @if context.may_operate() { th.tick { input type="checkbox" data-all aria-label=(context.label(L::ChooseAll)); } }
                 th { (context.label(L::Cause)) } th { (context.label(L::Message)) } th { (context.label(L::Submission)) }
@@ -128,14 +128,14 @@ fn dead_letter_row(context: &PageContext, dead_letter: &DeadLetter) -> Markup {
     html! {
         tr data-key=(dead_letter.id) {
             @if context.may_operate() {
-                td.tick { input type="checkbox" name="ids" data-kind="item" data-chosen value=(dead_letter.id) aria-label=(dead_letter.message); }
+                td.tick { input type="checkbox" name="ids" data-kind="item" data-chosen value=(dead_letter.id) aria-label=(context.message(&dead_letter.message)); }
             }
-            td { (dead_letter.cause_class) " " small { (dead_letter.boundary) } }
-            td.wide { a href=(context.to(&format!("dead-letters/{}", dead_letter.id))) { (dead_letter.message) } }
+            td { (context.message(&dead_letter.cause_class)) small.below { (verbatim(&dead_letter.boundary)) } }
+            td.wide { a href=(context.to(&format!("dead-letters/{}", dead_letter.id))) { (context.message(&dead_letter.message)) } }
             td { @if let Some(id) = dead_letter.submission_id { (submission_link(context, id)) } @else { "–" } }
-            td { (dead_letter.problem_id.as_deref().unwrap_or("–")) }
+            td { span.clip { (verbatim(dead_letter.problem_id.as_deref().unwrap_or("–"))) } }
             td { (time(context, dead_letter.created_at)) }
-            td { (maybe_time(context, dead_letter.resolved_at)) @if let Some(how) = &dead_letter.resolution { " " small { (how) } } }
+            td { (maybe_time(context, dead_letter.resolved_at)) @if let Some(how) = &dead_letter.resolution { " " small { (context.message(how)) } } }
         }
     }
 }
@@ -166,20 +166,21 @@ pub(super) async fn dead_letter(context: &PageContext, id: &str) -> Result<Page,
     let id = dead_letter.id.to_string();
     let ids = [("ids", id.as_str())];
     let body = html! {
-        div.lead { div { h1 { (dead_letter.cause_class) " " @if dead_letter.resolved_at.is_none() { span.badge.bad { (context.label(L::Open)) } } }
-            p { (dead_letter.message) } }
+        div.lead { div { h1 { (context.message(&dead_letter.cause_class)) " " @if dead_letter.resolved_at.is_none() { span.badge.bad { (context.label(L::Open)) } } }
+            p { (context.message(&dead_letter.message)) } }
             @if context.may_operate() && dead_letter.resolved_at.is_none() { div.bar { (dead_letter_actions(context, dead_letter, &ids)) } } }
         section.sheet { dl.facts {
-            div { dt { (context.label(L::Actor)) } dd { (dead_letter.boundary) } }
+            div { dt { (context.label(L::BatchId)) } dd { (copyable(context, &id)) } }
+            div { dt { (context.label(L::Actor)) } dd { (verbatim(&dead_letter.boundary)) } }
             div { dt { (context.label(L::Written)) } dd { (time(context, dead_letter.created_at)) } }
             @if let Some(id) = dead_letter.submission_id {
                 div { dt { (context.label(L::Submission)) } dd { (submission_link(context, id)) " "
                     @if let Some(state) = &dead_letter.submission_state { (badge(context, state)) } } }
             }
-            @if let Some(problem) = &dead_letter.problem_id { div { dt { (context.label(L::Problem)) } dd { (problem) } } }
+            @if let Some(problem) = &dead_letter.problem_id { div { dt { (context.label(L::Problem)) } dd { (verbatim(problem)) } } }
             @if let Some(at) = dead_letter.resolved_at {
-                div { dt { (context.label(L::Resolved)) } dd { (time(context, at)) " " (dead_letter.resolved_by.as_deref().unwrap_or_default()) ": "
-                    (dead_letter.resolution.as_deref().unwrap_or_default()) } }
+                div { dt { (context.label(L::Resolved)) } dd { (time(context, at)) " " (verbatim(dead_letter.resolved_by.as_deref().unwrap_or_default())) ": "
+                    (context.message(dead_letter.resolution.as_deref().unwrap_or_default())) } }
             }
         } }
         @if let Some(payload) = &found.payload {
@@ -188,7 +189,7 @@ pub(super) async fn dead_letter(context: &PageContext, id: &str) -> Result<Page,
         }
         @if found.payload_redacted { p.quiet { (context.label(L::NotForViewers)) } }
     };
-    Ok(Page::still(dead_letter.cause_class.clone(), body))
+    Ok(Page::still(context.message(&dead_letter.cause_class), body))
 }
 
 /// A dead letter that blocks a submission can be redriven; others can only be dismissed.

@@ -6,7 +6,7 @@ use super::super::super::error::ApiError;
 use super::super::context::PageContext;
 use super::super::labels::Label as L;
 use super::super::layout::Page;
-use super::super::parts::{Button, number, time};
+use super::super::parts::{Button, number, time, verbatim};
 use crate::store::lanes::{self as store, LaneReport, WEIGHT_MAX};
 
 /// Renders the page.
@@ -21,10 +21,10 @@ pub(super) async fn page(context: &PageContext) -> Result<Page, ApiError> {
     Ok(Page::live(context.label(L::Lanes), body))
 }
 
-/// All lanes, each with its pause or resume button.
-pub(super) fn table(context: &PageContext, lanes: &[LaneReport]) -> Markup {
+/// All lanes with their settings, each with its pause or resume button.
+fn table(context: &PageContext, lanes: &[LaneReport]) -> Markup {
     html! {
-        div.scroll { table {
+        div.scroll { table.cards.lanes {
             thead { tr {
                 th { (context.label(L::Lane)) } th { (context.label(L::State)) } th.number { (context.label(L::Waiting)) }
                 th.number { (context.label(L::AtTheController)) } th.number { (context.label(L::Weight)) } th.number { (context.label(L::Cap)) }
@@ -36,14 +36,36 @@ pub(super) fn table(context: &PageContext, lanes: &[LaneReport]) -> Markup {
     }
 }
 
+/// The lanes without their settings.
+pub(super) fn loads(context: &PageContext, lanes: &[LaneReport], has_buttons: bool) -> Markup {
+    html! {
+        div.scroll { table.cards.lanes {
+            thead { tr {
+                th { (context.label(L::Lane)) } th { (context.label(L::State)) } th.number { (context.label(L::Waiting)) }
+                th.number { (context.label(L::AtTheController)) }
+                @if has_buttons { th { span.skip { (context.label(L::Actions)) } } }
+            } }
+            tbody { @for lane in lanes {
+                tr data-key=(lane.name) { (load(context, lane)) @if has_buttons { td { (switch(context, lane)) } } }
+            } }
+        } }
+    }
+}
+
+fn load(context: &PageContext, lane: &LaneReport) -> Markup {
+    html! {
+        td.short { (verbatim(&lane.name)) }
+        td { @if lane.paused { span.badge.warn { (context.label(L::Paused)) } } @else { span.badge.good { (context.label(L::Open)) } } }
+        td.number { (number(lane.waiting)) }
+        td.number { (number(lane.in_flight)) }
+    }
+}
+
 fn row(context: &PageContext, lane: &LaneReport) -> Markup {
     let cap = lane.in_flight_cap.map_or_else(|| "–".to_owned(), number);
     html! {
         tr data-key=(lane.name) {
-            td.short { (lane.name) }
-            td { @if lane.paused { span.badge.warn { (context.label(L::Paused)) } } @else { span.badge.good { (context.label(L::Open)) } } }
-            td.number { (number(lane.waiting)) }
-            td.number { (number(lane.in_flight)) }
+            (load(context, lane))
             td.number { (lane.weight) }
             td.number { (cap) }
             td.number { (lane.reserve) }
@@ -77,7 +99,7 @@ fn settings(context: &PageContext, lane: &LaneReport) -> Markup {
     html! {
         form.act.sheet data-key={ "set " (lane.name) } data-method="PATCH" data-url=(context.api(&format!("admin/lanes/{}", lane.name)))
             data-confirm=(context.named(L::ChangeLane, &lane.name)) data-ask=(context.label(L::ChangeLaneAsks)) {
-            h2 { (lane.name) }
+            h2 { (verbatim(&lane.name)) }
             div.bar {
                 (field(L::Weight, "weight", lane.weight.to_string(), 1, Some(WEIGHT_MAX), None))
                 (field(L::Cap, "in_flight_cap", cap, 1, None, Some("null")))

@@ -34,7 +34,8 @@ use super::layout::Page;
 pub(super) async fn page(context: &PageContext) -> Result<Page, ApiError> {
     let parts: Vec<&str> = context.page.split('/').collect();
     match parts[..] {
-        [""] => overview::page(context).await,
+        [""] => Ok(overview::page(context, false).await),
+        ["wall"] => Ok(overview::page(context, true).await),
         ["submissions"] => submissions::page(context).await,
         ["submissions", id] => submission::page(context, id).await,
         ["submissions", id, "request"] => json::request(context, id).await,

@@ -9,7 +9,9 @@ use super::super::super::query::Query;
 use super::super::context::PageContext;
 use super::super::labels::Label as L;
 use super::super::layout::Page;
-use super::super::parts::{badge, choice, empty, maybe_time, one_of, pager, submission_link, tenant_field, time};
+use super::super::parts::{
+    badge, choice, empty, maybe_time, one_of, pager, submission_link, tenant_field, time, verbatim,
+};
 use super::json;
 use crate::store::outbox_reads::{OutboxRow, WAITING};
 
@@ -44,21 +46,21 @@ pub(super) async fn page(context: &PageContext) -> Result<Page, ApiError> {
 
 fn table(context: &PageContext, rows: &[OutboxRow]) -> Markup {
     html! {
-        div.scroll { table {
+        div.scroll { table.cards {
             thead { tr {
                 th { (context.label(L::Event)) } th { (context.label(L::State)) } th { (context.label(L::Submission)) } th { (context.label(L::Cause)) }
                 th { (context.label(L::Written)) } th { (context.label(L::Due)) } th { (context.label(L::Published)) } th { (context.label(L::Error)) }
             } }
             tbody { @for row in rows {
                 tr data-key=(row.event_id) {
-                    td { a href=(context.to(&format!("relay/outbox/{}", row.event_id))) { (row.event_type) } }
+                    td { a href=(context.to(&format!("relay/outbox/{}", row.event_id))) { (verbatim(&row.event_type)) } }
                     td { (badge(context, &row.state)) }
                     td { (submission_link(context, row.submission_id)) }
-                    td { (row.cause) }
+                    td { (context.preferences.word(&row.cause)) }
                     td { (time(context, row.occurred_at)) }
                     td { (time(context, row.available_at)) }
                     td { (maybe_time(context, row.published_at)) }
-                    td.wide { (row.last_error.as_deref().unwrap_or("–")) }
+                    td.wide { (context.message(row.last_error.as_deref().unwrap_or("–"))) }
                 }
             } }
         } }

@@ -8,7 +8,9 @@ use super::super::super::paging::next_cursor;
 use super::super::context::PageContext;
 use super::super::labels::{Label as L, fill};
 use super::super::layout::Page;
-use super::super::parts::{Button, condition, empty, number, pager, submission_link, tenant_field, time};
+use super::super::parts::{
+    Button, condition, copyable, empty, number, pager, submission_link, tenant_field, time, verbatim,
+};
 use super::json;
 use crate::store::quarantine::{self as store, Quarantined};
 
@@ -42,7 +44,7 @@ pub(super) async fn page(context: &PageContext) -> Result<Page, ApiError> {
 
 fn table(context: &PageContext, rows: &[Quarantined]) -> Markup {
     html! {
-        div.scroll { table {
+        div.scroll { table.cards {
             thead { tr {
                 @if context.may_operate() { th.tick { input type="checkbox" data-all aria-label=(context.label(L::ChooseAll)); } }
                 th { (context.label(L::Event)) } th { (context.label(L::Aggregate)) } th { (context.label(L::Reason)) } th { (context.label(L::Blocks)) }
@@ -51,11 +53,11 @@ fn table(context: &PageContext, rows: &[Quarantined]) -> Markup {
             tbody { @for row in rows {
                 tr data-key=(row.event_id) {
                     @if context.may_operate() {
-                        td.tick { input type="checkbox" name="ids" data-kind="item" data-chosen value=(row.event_id) aria-label=(row.event_type); }
+                        td.tick { input type="checkbox" name="ids" data-kind="item" data-chosen value=(row.event_id) aria-label=(row.event_type) translate="no"; }
                     }
-                    td { a href=(context.to(&format!("quarantine/{}", row.event_id))) { (row.event_type) } " " small { (row.destination) } }
+                    td { a href=(context.to(&format!("quarantine/{}", row.event_id))) { (verbatim(&row.event_type)) } small.below { (verbatim(&row.destination)) } }
                     td { (aggregate(context, row)) }
-                    td.wide { (row.reason.as_deref().unwrap_or("–")) }
+                    td.wide { (context.message(row.reason.as_deref().unwrap_or("–"))) }
                     td { (blocks(context, row)) }
                     td { (time(context, row.quarantined_at)) }
                 }
@@ -67,7 +69,7 @@ fn table(context: &PageContext, rows: &[Quarantined]) -> Markup {
 fn aggregate(context: &PageContext, row: &Quarantined) -> Markup {
     match row.submission_id {
         Some(id) => submission_link(context, id),
-        None => html! { (row.aggregate_type) " " (row.aggregate_id) },
+        None => html! { (verbatim(&row.aggregate_type)) " " (verbatim(&row.aggregate_id)) },
     }
 }
 
@@ -93,10 +95,12 @@ pub(super) async fn row(context: &PageContext, id: &str) -> Result<Page, ApiErro
         )
     });
     let body = html! {
-        div.lead { div { h1 { (row.event_type) " " (blocks(context, row)) } p { (row.reason.as_deref().unwrap_or_default()) } } @if let Some(redrive) = redrive { (redrive.of(context)) } }
+        div.lead { div { h1 { (verbatim(&row.event_type)) } p { (context.message(row.reason.as_deref().unwrap_or_default())) } } @if let Some(redrive) = redrive { (redrive.of(context)) } }
         section.sheet { dl.facts {
+            div { dt { (context.label(L::DeliveryEventId)) } dd { (copyable(context, &row.event_id.to_string())) } }
             div { dt { (context.label(L::Aggregate)) } dd { (aggregate(context, row)) } }
-            div { dt { (context.label(L::Destination)) } dd { (row.destination) } }
+            div { dt { (context.label(L::Blocks)) } dd { (blocks(context, row)) } }
+            div { dt { (context.label(L::Destination)) } dd { (verbatim(&row.destination)) } }
             @if let Some(generation) = row.generation { div { dt { (context.label(L::Generation)) } dd { (generation) } } }
             div { dt { (context.label(L::Written)) } dd { (time(context, row.occurred_at)) } }
             div { dt { (context.label(L::Since)) } dd { (time(context, row.quarantined_at)) } }

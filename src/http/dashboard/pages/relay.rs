@@ -9,7 +9,7 @@ use super::super::context::PageContext;
 use super::super::labels::Label as L;
 use super::super::layout::Page;
 use super::super::panels;
-use super::super::parts::{badge, empty, maybe_time, number, span, time};
+use super::super::parts::{badge, empty, maybe_time, number, span, time, verbatim};
 use crate::store::instances::{self, InstanceReport};
 use crate::store::outbox_reads::{self, Waiting};
 use crate::stream::StreamReport;
@@ -43,8 +43,8 @@ fn outbox(context: &PageContext, waiting: &[Waiting]) -> Markup {
             tbody { @for one in waiting {
                 tr data-key=(one.destination) {
                     td {
-                        @if one.destination == crate::store::own_events::OWN_EVENTS { (one.destination) }
-                        @else { a href=(context.to(&format!("relay/outbox?destination={}", one.destination))) { (one.destination) } }
+                        @if one.destination == crate::store::own_events::OWN_EVENTS { (verbatim(&one.destination)) }
+                        @else { a href=(context.to(&format!("relay/outbox?destination={}", one.destination))) { (verbatim(&one.destination)) } }
                         @if one.paused { " " (badge(context, "paused")) }
                     }
                     td.number { (number(one.due)) @if one.has_more { "+" } }
@@ -71,11 +71,11 @@ fn stream_table(context: &PageContext, streams: &[StreamReport]) -> Markup {
                 @for (at, group) in stream.groups.iter().enumerate() {
                     tr data-key={ (stream.name) " " (group.name) } {
                         @if at == 0 {
-                            td rowspan=(stream.groups.len()) { (stream.name) }
+                            td rowspan=(stream.groups.len()) { (verbatim(&stream.name)) }
                             td.number rowspan=(stream.groups.len()) { (number(i64::try_from(stream.length).unwrap_or(i64::MAX))) }
                             td rowspan=(stream.groups.len()) { (seconds(context, stream.oldest_seconds)) }
                         }
-                        td { (group.name) " " small { (group.consumers.len()) } }
+                        td { (verbatim(&group.name)) " " small { (group.consumers.len()) } }
                         td.number { (number(i64::try_from(group.pending).unwrap_or(i64::MAX))) }
                         td.number { (group.lag.and_then(|lag| i64::try_from(lag).ok()).map_or_else(|| "–".to_owned(), number)) }
                         td { (seconds(context, group.behind_seconds)) }
@@ -83,7 +83,7 @@ fn stream_table(context: &PageContext, streams: &[StreamReport]) -> Markup {
                 }
                 @if stream.groups.is_empty() {
                     tr data-key=(stream.name) {
-                        td { (stream.name) }
+                        td { (verbatim(&stream.name)) }
                         td.number { (number(i64::try_from(stream.length).unwrap_or(i64::MAX))) }
                         td { (seconds(context, stream.oldest_seconds)) }
                         td colspan="4" { @if stream.exists { "–" } @else { span.badge.warn { (context.label(L::Missing)) } } }
@@ -96,20 +96,20 @@ fn stream_table(context: &PageContext, streams: &[StreamReport]) -> Markup {
 
 fn process_table(context: &PageContext, processes: &[InstanceReport]) -> Markup {
     html! {
-        div.scroll { table {
+        div.scroll { table.cards {
             thead { tr {
                 th { (context.label(L::Process)) } th { (context.label(L::State)) } th { (context.label(L::Version)) } th { (context.label(L::Since)) }
                 th { (context.label(L::LastHeard)) } th.number { (context.label(L::BeingSent)) } th { (context.label(L::Troubled)) }
             } }
             tbody { @for process in processes {
                 tr data-key=(process.instance_id) {
-                    td { (process.hostname) " " small.code { (process.instance_id) } }
+                    td { (verbatim(&process.hostname)) " " small.code { (process.instance_id) } }
                     td { (badge(context, if process.is_alive { "running" } else { "stopped" })) }
-                    td { (process.version) }
+                    td.code { (process.version) }
                     td { (time(context, process.started_at)) }
                     td { (time(context, process.heartbeat_at)) }
                     td.number { (number(process.sending)) }
-                    td { @if process.troubled_actors.is_empty() { "–" } @else { (process.troubled_actors.join(", ")) } }
+                    td { @if process.troubled_actors.is_empty() { "–" } @else { (verbatim(&process.troubled_actors.join(", "))) } }
                 }
             } }
         } }

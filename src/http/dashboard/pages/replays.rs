@@ -47,14 +47,14 @@ fn new_replay(context: &PageContext) -> Markup {
 
 fn table(context: &PageContext, replays: &[Replay]) -> Markup {
     html! {
-        div.scroll { table {
+        div.scroll { table.cards {
             thead { tr {
                 th { (context.label(L::Reason)) } th { (context.label(L::State)) } th.number { (context.label(L::Aggregates)) } th.number { (context.label(L::EventsSent)) }
                 th { (context.label(L::MadeBy)) } th { (context.label(L::Begun)) }
             } }
             tbody { @for replay in replays {
                 tr data-key=(replay.id) {
-                    td { a href=(context.to(&format!("replays/{}", replay.id))) { (name(replay)) } }
+                    td { a href=(context.to(&format!("replays/{}", replay.id))) { (verbatim(&name(replay))) } }
                     td { (badge(context, &replay.state)) }
                     td.number { (number(replay.submissions)) }
                     td.number { (number(replay.events)) }
@@ -85,7 +85,7 @@ pub(super) async fn replay(context: &PageContext, id: &str) -> Result<Page, ApiE
         )
     };
     let body = html! {
-        div.lead { h1 { (name(&replay)) " " (badge(context, &replay.state)) } @if replay.state == "running" { (cancel.of(context)) } }
+        div.lead { h1 { (verbatim(&name(&replay))) " " (badge(context, &replay.state)) } @if replay.state == "running" { (cancel.of(context)) } }
         section.sheet.stack {
             progress max=(replay.submissions.max(1)) value=(over) aria-label=(context.label(L::Progress)) {}
             dl.facts {

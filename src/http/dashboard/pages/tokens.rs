@@ -19,7 +19,9 @@ pub(super) async fn page(context: &PageContext) -> Result<Page, ApiError> {
         div.lead { div { h1 { (context.label(L::Tokens)) } p.quiet { (context.label(L::TokensHelp)) } } }
         form.act.sheet.bar data-url=(context.api("admin/tokens")) data-reveal="token" {
             label { span { (context.label(L::Name)) } input name="name" required maxlength="128" autocomplete="off"; }
-            label { span { (context.label(L::Role)) } select name="role" { @for role in Role::ALL { option value=(role.as_str()) { (role.as_str()) } } } }
+            label { span { (context.label(L::Role)) } select name="role" { @for role in Role::ALL {
+                option value=(role.as_str()) selected[role == Role::Viewer] { (context.preferences.word(role.as_str())) }
+            } } }
             (time_field(context, "expires_at", L::Expires))
             input type="hidden" name="tenant" value=(context.caller.tenant);
             button { (context.label(L::NewToken)) }
@@ -31,7 +33,7 @@ pub(super) async fn page(context: &PageContext) -> Result<Page, ApiError> {
 
 fn table(context: &PageContext, tokens: &[TokenReport]) -> Markup {
     html! {
-        div.scroll { table {
+        div.scroll { table.cards {
             thead { tr {
                 th { (context.label(L::Name)) } th { (context.label(L::Role)) } th { (context.label(L::Begun)) } th { (context.label(L::LastUsed)) }
                 th { (context.label(L::Expires)) }
@@ -40,7 +42,7 @@ fn table(context: &PageContext, tokens: &[TokenReport]) -> Markup {
             tbody { @for token in tokens {
                 tr data-key={ (token.name) " " (token.created_at) } {
                     td { (verbatim(&token.name)) @if token.is_replaced { " " span.badge.warn { (context.label(L::Replaced)) } } }
-                    td { (token.role) @if token.shared_controls { " " span.badge { (context.label(L::SharedControls)) } } }
+                    td { (context.preferences.word(&token.role)) @if token.shared_controls { " " span.badge { (context.label(L::SharedControls)) } } }
                     td { (time(context, token.created_at)) }
                     td { (maybe_time(context, token.last_used_at)) }
                     td { (maybe_time(context, token.expires_at))

@@ -6,7 +6,9 @@ use maud::{Markup, html};
 use super::super::context::PageContext;
 use super::super::labels::Label as L;
 use super::super::layout::Page;
-use super::super::parts::{badge, condition, empty, maybe_time, number, pager, span, time, time_input};
+use super::super::parts::{
+    badge, condition, copyable, empty, maybe_time, number, pager, span, time, time_input, verbatim,
+};
 use crate::http::admin::webhooks::{find, find_deliveries};
 use crate::http::auth::Permission;
 use crate::http::error::ApiError;
@@ -28,11 +30,11 @@ pub(super) async fn page(context: &PageContext) -> Result<Page, ApiError> {
             button { (context.label(L::NewEndpoint)) }
         }
         section.sheet.bare { @if all.is_empty() { (empty(context, L::NoEndpoints)) } @else {
-            div.scroll { table {
+            div.scroll { table.cards {
                 (heading(context, &[L::Name, L::State, L::EndpointUrl, L::Waiting, L::Behind, L::Parked]))
                 tbody { @for endpoint in &all {
                     tr data-key=(endpoint.name) {
-                        td { a href=(context.to(&format!("webhooks/{}", endpoint.name))) { (endpoint.name) } }
+                        td { a href=(context.to(&format!("webhooks/{}", endpoint.name))) { (verbatim(&endpoint.name)) } }
                         td { (badge(context, &endpoint.state)) }
                         td.code { (endpoint.url) }
                         td { (number(endpoint.pending)) }
@@ -60,7 +62,7 @@ pub(super) async fn endpoint(context: &PageContext, name: &str) -> Result<Page, 
     });
     let body = html! {
         div.lead {
-            h1 { (name) " " (badge(context, &endpoint.state)) }
+            h1 { (verbatim(name)) " " (badge(context, &endpoint.state)) }
             div.bar {
                 a href=(context.to(&format!("webhooks/{name}/deliveries"))) { (context.label(L::WebhookDeliveries)) }
                 (action(context, &endpoint, ":test", [L::SendTestEvent, L::SendTestEventNamed, L::SendTestEventEffect]))
@@ -110,7 +112,7 @@ pub(super) async fn deliveries(context: &PageContext, name: &str) -> Result<Page
     selection.retain(|(_, value)| !value.is_empty());
     let body = html! {
         div.lead {
-            h1 { a href=(context.to(&format!("webhooks/{name}"))) { (name) } " · " (context.label(L::WebhookDeliveries)) }
+            h1 { a href=(context.to(&format!("webhooks/{name}"))) { (verbatim(name)) } " · " (context.label(L::WebhookDeliveries)) }
             @if !selection.is_empty() { (repeat(context, name, L::RepeatMatching, &selection)) }
         }
         form.sheet.bar {
@@ -130,7 +132,7 @@ pub(super) async fn deliveries(context: &PageContext, name: &str) -> Result<Page
         }
         section.sheet.bare {
             @if rows.is_empty() { (empty(context, L::NoDeliveries)) } @else {
-                div.scroll { table {
+                div.scroll { table.cards {
                     (heading(context, &[L::DeliveryEventId, L::DeliveryAggregate, L::State, L::LastWebhookRequest, L::NextWebhookRequest]))
                     tbody { @for row in &rows { (delivery(context, name, row)) } }
                 } }
@@ -144,11 +146,11 @@ pub(super) async fn deliveries(context: &PageContext, name: &str) -> Result<Page
 fn delivery(context: &PageContext, name: &str, row: &WebhookDelivery) -> Markup {
     html! {
         tr data-key=(row.position) {
-            td { span.code { (row.event_id) } br; (row.event_type) " " (time(context, row.logged_at)) }
-            td { span.code { (row.aggregate_id) } br; (row.aggregate_type) }
+            td { (copyable(context, &row.event_id.to_string())) br; (verbatim(&row.event_type)) " " (time(context, row.logged_at)) }
+            td { (copyable(context, &row.aggregate_id)) br; (verbatim(&row.aggregate_type)) }
             td { @if row.state == "pending" { span.badge { (context.label(L::Waiting)) } } @else { (badge(context, &row.state)) } }
             td { @if let Some(last) = row.history.first() {
-                details { summary { (last.summary()) } @for one in &row.history { p { (attempt(context, one)) } } }
+                details { summary { (context.message(&last.summary())) } @for one in &row.history { p { (attempt(context, one)) } } }
             } @else { "–" } }
             td { (maybe_time(context, row.due_at)) }
             td { (repeat(context, name, L::RepeatDelivery, &[("event_id", &row.event_id.to_string())])) }
@@ -200,5 +202,5 @@ fn lag(context: &PageContext, endpoint: &WebhookEndpoint) -> String {
 }
 
 fn attempt(context: &PageContext, attempt: &WebhookAttempt) -> Markup {
-    html! { (attempt.summary()) " · " (attempt.duration_ms) " ms · " (time(context, attempt.at)) }
+    html! { (context.message(&attempt.summary())) " · " (attempt.duration_ms) " ms · " (time(context, attempt.at)) }
 }

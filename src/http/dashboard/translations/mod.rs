@@ -13,4 +13,5 @@ macro_rules! labels {
 mod common;
 mod cutover;
 mod layout;
+mod overview;
 mod submissions;

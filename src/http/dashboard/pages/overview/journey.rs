@@ -1,21 +1,12 @@
-//! The overview: problems with advice, then the processing stages, lanes, controller and actors.
+//! The stages of the journey, each with its queue, rate and latency.
 
 use maud::{Markup, html};
 
-use super::super::super::admin::dead_letter_reads::whose;
-use super::super::super::error::ApiError;
-use super::super::context::PageContext;
-use super::super::labels::Label as L;
-use super::super::layout::Page;
-use super::super::panels;
-use super::super::parts::{maybe_time, number, span};
-use super::super::problems::{self, Facts};
-use super::{actors, charts, lanes};
-use crate::actors::steward::snapshot_of;
-use crate::protocol::controller::Availability;
-use crate::store::controller::status::{self, ControllerStatus};
-use crate::store::statistics::{self, Span, Statistics};
-use crate::store::{attempts, lanes as lane_store};
+use crate::http::dashboard::context::PageContext;
+use crate::http::dashboard::labels::Label as L;
+use crate::http::dashboard::parts::{duration, number, span};
+use crate::http::dashboard::problems::Facts;
+use crate::store::statistics::{self, Statistics};
 use crate::telemetry::{METRICS, by_label};
 
 /// This process's latest gauges of tables and streams, a few seconds old at most. `None`: they could not be collected.
@@ -65,44 +56,6 @@ fn depth(counts: &[(String, f64)], ages: &[(String, f64)], is_meant: impl Fn(&st
     (!counts.is_empty()).then(|| Depth { count: counts.iter().sum(), oldest_seconds })
 }
 
-/// Renders the page.
-pub(super) async fn page(context: &PageContext) -> Result<Page, ApiError> {
-    let api = &context.api;
-    let caller = context.caller.clone();
-    let streams = api.streams.clone();
-    let reader = format!("{:?}", whose(&caller));
-    let (statistics, lanes, controller, facts) = tokio::join!(
-        panels::load(context, "", async |pool| statistics::read(pool, Span::Hour, None).await),
-        panels::load(context, "", lane_store::report),
-        panels::load(context, "", async |pool| Ok((
-            status::read(pool).await?,
-            attempts::oldest_live_seconds(pool).await?
-        ))),
-        panels::load(context, &reader, async move |pool| {
-            let mut facts = Facts::read(pool, whose(&caller), oldest_seconds()).await?;
-            facts.stores.add_groups(&streams).await;
-            Ok(facts)
-        }),
-    );
-    let facts = context.caller.view(facts);
-    let oldest_attempt = controller.current().and_then(|(_, oldest)| *oldest);
-    let own: Vec<_> = context.caller.view(api.registry.snapshot()).into_iter().map(snapshot_of).collect();
-    let body = html! {
-        div.lead { h1 { (context.label(L::Overview)) } }
-        section #problems { (problems::list(context, &facts)) }
-        section #journey {
-            (statistics.heading(context, context.label(L::Journey)))
-            (flow(context, facts.current(), statistics.last(), oldest_attempt))
-        }
-        section.sheet.bare #lanes { (lanes.show(context, L::Lanes, |all| lanes::table(context, all))) }
-        div.pair {
-            section.sheet #controller { (controller.show(context, L::Controller, |(status, _)| self::controller(context, status))) }
-            section.sheet.bare { h2 { (context.label(L::ActorsHere)) } (actors::short(context, &own)) }
-        }
-    };
-    Ok(Page::live(context.label(L::Overview), body))
-}
-
 /// A processing stage.
 struct Stage<'a> {
     label: L,
@@ -116,7 +69,8 @@ struct Stage<'a> {
     boundaries: &'a [&'a str],
 }
 
-fn flow(
+/// The list of stages.
+pub(super) fn stages(
     context: &PageContext,
     facts: Option<&Facts>,
     statistics: Option<&Statistics>,
@@ -169,7 +123,7 @@ fn known(count: Option<i64>) -> String {
 
 /// A stage always has the same lines, so that nothing below it moves.
 fn stage(context: &PageContext, stage: &Stage<'_>, facts: Option<&Facts>, statistics: Option<&Statistics>) -> Markup {
-    let passed = stage.passes.and_then(|passes| statistics?.stages.iter().find(|one| one.stage == passes));
+    let passed = stage.passes.and_then(|passes| statistics?.stage(passes));
     let failures: Option<i64> = facts.map(|facts| {
         facts
             .dead_letters
@@ -189,44 +143,13 @@ fn stage(context: &PageContext, stage: &Stage<'_>, facts: Option<&Facts>, statis
                 dt { (context.label(L::LastHour)) }
                 dd { @if let Some(passed) = passed { a href=(context.to("charts")) { (number(passed.figures.passed)) } } @else { "–" } }
                 dt { (context.label(L::MostWithin)) }
-                dd { @if let Some(most) = passed.and_then(|passed| passed.figures.p95) { (charts::duration(context, most.ms)) } @else { "–" } }
+                dd { @if let Some(most) = passed.and_then(|passed| passed.figures.p95) { (duration(context.preferences, most.ms)) } @else { "–" } }
                 @for (label, value) in &stage.more { dt { (context.label(*label)) } dd { (value) } }
                 @if !stage.boundaries.is_empty() {
                     dt { (context.label(L::Failures)) }
                     dd { @if failures > Some(0) { a.alarm href=(context.to("dead-letters")) { (known(failures)) } } @else { (known(failures)) } }
                 }
             }
-        }
-    }
-}
-
-fn controller(context: &PageContext, controller: &ControllerStatus) -> Markup {
-    let state = match controller.state {
-        Availability::Available if controller.no_judger => L::NothingIsJudged,
-        Availability::Available => L::Available,
-        Availability::Unreachable => L::NotReached,
-        Availability::Rejecting => L::Rejecting,
-        Availability::Silent => L::Silent,
-        Availability::Failing => L::JudgersFail,
-    };
-    let is_available = state == L::Available;
-    html! {
-        dl.facts {
-            div { dt { (context.label(L::State)) } dd { span.badge.good[is_available].bad[!is_available] { (context.label(state)) } } }
-            div { dt { (context.label(L::LastHeard)) } dd { (maybe_time(context, controller.last_heard_at)) } }
-            div { dt { (context.label(L::Unstarted)) } dd { (number(controller.unstarted)) } }
-            div { dt { (context.label(L::HeldForTheJudge)) } dd { (number(controller.held)) } }
-            @if let Some(undelivered) = controller.undelivered { div { dt { (context.label(L::Undelivered)) } dd { (number(undelivered)) } } }
-        }
-        @match controller.judgers.as_deref() {
-            None => p.quiet { (context.label(L::JudgersUnknown)) },
-            Some([]) => p { (context.label(L::NoJudger)) },
-            Some(judgers) => div.scroll.judgers tabindex="0" { table {
-                thead { tr { th { (context.label(L::Judger)) } th.number { (context.label(L::JudgerLoad)) } } }
-                tbody { @for judger in judgers {
-                    tr { td { (judger.name) } td.number { (number(judger.load)) " / " (number(judger.capacity)) } }
-                } }
-            } },
         }
     }
 }

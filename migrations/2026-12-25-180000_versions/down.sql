@@ -1,0 +1,2 @@
+drop function note_version cascade;
+drop table version_changes;

@@ -1,0 +1,156 @@
+//! The key figures, the wall screen and the charts.
+
+use judge_relay::store::instances;
+use serde_json::{Value, json};
+use uuid::Uuid;
+
+use super::{ACCEPTED, ADMIN_TOKEN, Dashboard, FakeConfig, Stack, on_dashboard, stack_with};
+use crate::harness::database::{connect, pool, rows};
+
+/// The 50 minutes that ended 6 minutes ago: a rising contest, whose verdicts took longer under load.
+pub(super) const HISTORY: &str = "
+    insert into journey_statistics (span_seconds, from_at, lane, stage, passed, failed, histogram)
+    select 60, date_trunc('minute', clock_timestamp()) - (56 - n) * interval '1 minute', 'contest', stage, total,
+           case when stage = 'judge' and n between 30 and 34 then 3 else 0 end,
+           array(select case bin - base - n / 10 when 0 then total - total / 10 when 5 then total / 10 else 0 end
+                 from generate_series(0, 111) as bin order by bin)
+    from generate_series(1, 50) as n,
+         (values ('submit', 0), ('post', 12), ('judge', 42), ('apply', 8), ('verdict', 43)) as stages (stage, base),
+         lateral (select 40 + 2 * n + (n + base) * 7 % 23) as totals (total)";
+
+/// 60 submissions and 30 verdicts of about 3 s in each minute around now, and slow rejudges.
+const STEADY: &str = "
+    insert into journey_statistics (span_seconds, from_at, lane, stage, passed, failed, histogram)
+    select 60, date_trunc('minute', clock_timestamp()) + n * interval '1 minute', lane, stage, total, 0,
+           array(select case when bin = place then total else 0 end from generate_series(0, 111) as bin order by bin)
+    from generate_series(-10, 10) as n,
+         (values ('contest', 'submit', 60, 0), ('contest', 'verdict', 20, 47), ('rejudge', 'verdict', 10, 80))
+             as cells (lane, stage, total, place)";
+
+/// A service that can list the judgers.
+pub(super) fn observed() -> Stack {
+    stack_with(&[
+        ("HENG_OBSERVER_AK", FakeConfig::OBSERVER_ACCESS_KEY),
+        ("HENG_OBSERVER_SK", FakeConfig::OBSERVER_SECRET_KEY),
+    ])
+}
+
+async fn until_tile(dashboard: &Dashboard, key: &str, condition: &str) {
+    let tile = format!("document.querySelector('.tile[data-key={key}]')");
+    let names = "(tile, value = tile.querySelector('.big').innerText)";
+    dashboard.browser.until(&format!("({names} => {condition})({tile})")).await;
+}
+
+#[test]
+fn the_overview_and_the_wall_screen_show_whether_the_contest_runs_well() {
+    let stack = observed();
+    actix::System::new().block_on(async {
+        let dashboard = Dashboard::open(stack, ADMIN_TOKEN).await;
+        let (browser, database) = (&dashboard.browser, connect(&dashboard.stack.postgres.url()).await);
+        dashboard.stack.controller.set(|switches| switches.judge_parallel = 3);
+        database.batch_execute(STEADY).await.unwrap();
+        dashboard.go("").await;
+        // The running minute is already full here, which adds up to a quarter.
+        until_tile(&dashboard, "submissions", "value >= 60 && value <= 75").await;
+        until_tile(&dashboard, "verdicts", "value >= 30 && value <= 38").await;
+        until_tile(&dashboard, "latency", "value === '3.2 s' && tile.innerText.includes('contest')").await;
+        until_tile(&dashboard, "judgers", "value >= 1 && tile.innerText.includes('0 of 3 slots busy')").await;
+        until_tile(&dashboard, "oldest", "value === '0 s'").await;
+        browser.until_it_says("Nothing needs attention.").await;
+        assert_eq!(browser.run("return document.body.innerText.includes('OutboxPoller')").await, false);
+        dashboard.keep_picture("overview-healthy").await;
+        browser.size(1920, 1080).await;
+        browser.press("main a[href$=wall]").await;
+        browser.until("document.querySelector('h1').innerText.includes('Nothing needs attention.')").await;
+
+        // One waits at the controller, and an older one in a paused lane.
+        let hanging = dashboard.submit("hanging", "// verdict: ac, slow 1000000s").await;
+        crate::journey::read_until(&dashboard.client, &dashboard.stack.base_url(), &hanging, "judging").await;
+        dashboard.call("/v1/admin/lanes/default:pause", &Value::Null).await;
+        let queued = dashboard.submit("queued", ACCEPTED).await;
+        for (id, minutes, colour) in [(&hanging, 3, "warn"), (&queued, 20, "bad")] {
+            let older = format!("update submissions set created_at = created_at - interval '{minutes} min' where id = '{id}'");
+            rows(&database, &older).await;
+            let is_shown = format!("parseInt(value) >= {minutes} && value.endsWith('min') && tile.matches('.{colour}')");
+            until_tile(&dashboard, "oldest", &format!("{is_shown} && tile.querySelector('a').href.endsWith('{id}')")).await;
+        }
+
+        browser.until_it_says("Problems: 1").await;
+        let fits = "return [document.querySelectorAll('button, form, nav').length, document.documentElement.scrollHeight <= innerHeight]";
+        dashboard.check("wall-1920").await;
+        assert_eq!(browser.run(fits).await, json!([0, true]));
+        dashboard.call("/v1/admin/lanes/default:resume", &Value::Null).await;
+        browser.until_it_says("Verdicts are late.").await;
+    });
+}
+
+/// One minute of two hours ago, so that the range around it is fixed.
+const MINUTE: &str = "
+    insert into journey_statistics (span_seconds, from_at, lane, stage, passed, failed, histogram)
+    values (60, date_trunc('minute', clock_timestamp()) - interval '2 hours', 'contest', 'submit', 137, 0, '{137}')
+    returning to_char((from_at - interval '10 min') at time zone 'Asia/Shanghai', 'YYYY-MM-DD\"T\"HH24:MI'),
+              to_char((from_at + interval '11 min') at time zone 'Asia/Shanghai', 'YYYY-MM-DD\"T\"HH24:MI'),
+              to_char(from_at at time zone 'Asia/Shanghai', 'HH24:MI')";
+
+#[test]
+fn a_chart_has_axes_markers_and_values_for_mouse_finger_and_keyboard() {
+    on_dashboard(async |dashboard| {
+        let (browser, url) = (&dashboard.browser, dashboard.stack.postgres.url());
+        let texts = async |selector: &str| {
+            let all = format!("[...document.querySelectorAll('{selector}')]");
+            browser.run(&format!("return {all}.map((one) => one.textContent).join(' ')")).await
+        };
+        let database = connect(&url).await;
+        dashboard.submit("one", ACCEPTED).await;
+        // A replica of the same version starts, and then one of another.
+        instances::heartbeat(&pool(&url, 1), Uuid::new_v4(), "same").await.unwrap();
+        rows(
+            &database,
+            "insert into instances (instance_id, hostname, version) values (gen_random_uuid(), 'h', '9.9.9')",
+        )
+        .await;
+        dashboard.call("/v1/admin/lanes/contest:pause", &Value::Null).await;
+        dashboard.call("/v1/admin/lanes/contest:resume", &Value::Null).await;
+        let batch = json!({ "selection": { "problem_id": "1000" }, "reason": "<b>new tests" });
+        dashboard.call("/v1/admin/rejudge-batches", &batch).await;
+        let foreign = r#"insert into operator_actions (id, actor, action, target, outcome, details)
+                         values (gen_random_uuid(), 'a', 'rejudge_batch.create', 'b', 'done', '{"tenant": "other"}')"#;
+        rows(&database, foreign).await;
+        dashboard.go("look?zone=Asia/Shanghai&to=charts").await;
+        assert_eq!(texts("#throughput-chart .marker").await, "● ▲ ■ ◆ ◆");
+        let subjects = format!("<b>new tests contest contest 9.9.9 {}", judge_relay::VERSION);
+        assert_eq!(texts("#markers td:nth-child(3)").await, subjects);
+        dashboard.go("charts?lane=default").await;
+        assert_eq!(texts("#throughput-chart .marker").await, "● ◆ ◆");
+        for (span, points) in [("15m", 16), ("6h", 37), ("week", 43), ("month", 181)] {
+            browser.press(&format!(".tabs a[href$='span={span}']")).await;
+            browser
+                .until(&format!(
+                    "JSON.parse(document.querySelector('[data-points]')?.dataset.points ?? '[]').length === {points}"
+                ))
+                .await;
+        }
+
+        let row = rows(&database, MINUTE).await.remove(0);
+        let [from, to, minute] = row.split(' ').collect::<Vec<_>>()[..] else { panic!("{row}") };
+        dashboard.go("charts").await;
+        super::search(browser, &[("from", from), ("to", to)]).await;
+        assert_eq!(texts("#throughput-chart .value").await, "0 50 100 150");
+        assert_eq!(texts("#throughput-chart figcaption > :last-child").await, "per minute · UTC+8");
+        let says =
+            |text: &str| format!("document.querySelector('#tooltip:not([hidden])')?.innerText.includes('{text}')");
+        for (kind, width) in [("mouse", 1440), ("touch", 390)] {
+            browser.size(width, 900).await;
+            browser.point_at("#throughput-chart [data-points]", kind).await;
+            browser
+                .until(&format!("{} && {}", says("Submissions: 137 per minute"), says(&format!("{minute} – "))))
+                .await;
+            dashboard.keep_picture(&format!("chart-{kind}")).await;
+            browser.point_at("h1", kind).await;
+            browser.until("document.querySelector('#tooltip').hidden").await;
+        }
+        browser.run("document.querySelector('[data-points]').focus()").await;
+        browser.keys(&"\u{e012}".repeat(11)).await;
+        browser.until(&says("Submissions: 137 per minute")).await;
+    });
+}
