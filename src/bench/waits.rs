@@ -12,6 +12,7 @@ use super::report::Figure;
 use super::rounds::{Effort, Rounds, timed};
 use super::{Options, Progress, TENANT};
 use crate::store::lanes::{self, Change};
+use crate::store::search::index;
 use crate::store::selection::{self, Selection};
 
 /// Open waits, each for a submission of its own.
@@ -31,6 +32,8 @@ pub(super) async fn measure(options: &Options, progress: Progress<'_>) -> anyhow
     let (count, waits) = (options.submissions, WAITS.min(options.submissions));
     let clients = Clients::new(&here.urls, options.clients, Job::default());
     let intake = async |part: usize| {
+        // Otherwise a round would pay for indexing the submissions of the round before it.
+        while index::step(&here.pool).await? {}
         let submit = load::all(part * count, count, options.clients, async |number| clients.submit(number).await);
         timed(submit).await.map(Effort::of)
     };

@@ -26,7 +26,7 @@ pub(super) fn read(reader: &mut Reader<'_>) -> WebhookConfig {
     }
     let rules = Rules {
         concurrency: reader.number("JUDGE_RELAY_WEBHOOK_CONCURRENCY", 1, 100),
-        attempts_max: reader.number("JUDGE_RELAY_WEBHOOK_ATTEMPTS_MAX", 2, 1_000),
+        attempts_max: reader.number("JUDGE_RELAY_WEBHOOK_ATTEMPTS_MAX", 3, 1_000),
         backoff: Backoff {
             base: reader.duration("JUDGE_RELAY_WEBHOOK_RETRY_BASE_MS", 10, 3_600_000),
             max: reader.duration("JUDGE_RELAY_WEBHOOK_RETRY_MAX_MS", 10, 86_400_000),

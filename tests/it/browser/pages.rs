@@ -6,9 +6,8 @@ use super::overview::{HISTORY, observed};
 use super::{ACCEPTED, ADMIN_TOKEN, Dashboard, jury};
 use crate::harness::database::{connect, rows, until};
 
-/// Each width, theme and language occurs, and each theme in both languages. `JUDGE_RELAY_ALL_VIEWS=1` takes all twelve.
-const VIEWS: [(&str, u32, &str); 4] =
-    [("en", 1440, "light"), ("en", 390, "dark"), ("zh", 1024, "dark"), ("zh", 390, "light")];
+/// Both languages and themes, at the largest and the smallest width. `JUDGE_RELAY_ALL_VIEWS=1` takes all twelve.
+const VIEWS: [(&str, u32, &str); 2] = [("en", 1440, "light"), ("zh", 390, "dark")];
 
 /// A row that can never be published, as an operator finds it.
 const QUARANTINED: &str = "

@@ -19,7 +19,7 @@ async fn start() -> (Service, Client) {
         ALLOW,
         ("JUDGE_RELAY_WEBHOOK_TIMEOUT_MS", "600000"),
         ("JUDGE_RELAY_WEBHOOK_RETRY_BASE_MS", "10"),
-        ("JUDGE_RELAY_WEBHOOK_ATTEMPTS_MAX", "2"),
+        ("JUDGE_RELAY_WEBHOOK_ATTEMPTS_MAX", "3"),
     ];
     let service = Service::start(&variables, "judge_relay=debug").await;
     let database = connect(&service.stores.database_url).await;
@@ -140,6 +140,7 @@ async fn parked_deliveries_and_disabled_endpoints_are_reported() {
     let ((service, database), receiver) = (start().await, Receiver::start().await);
     run(&service, &format!("webhooks create hook --url {}", receiver.url()), 0).await;
     log_events(&database, "default", "a1 a2").await;
+    receiver.answer(500).await;
     let rejected = receiver.next().await;
     log_events(&database, "default", "b1").await;
     receiver.answer(200).await;

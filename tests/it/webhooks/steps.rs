@@ -171,8 +171,9 @@ async fn retry_after_and_backoff_wait_and_gone_disables() {
     endpoint.play(&[("", "a1 b1"), ("a1=429", ""), ("b1=200", "")]).await;
     assert!(endpoint.next_step_in().await > Some(3_000.0) && endpoint.read().await.paused_until.is_some());
     endpoint.change(Change::Enable).await;
-    endpoint.rules.backoff.base = HOUR;
-    endpoint.play(&[("", "a1 b2"), ("b2=200 a1=500", "")]).await;
+    endpoint.play(&[("", "a1 b2"), ("b2=200 a1=500", "a1")]).await;
+    (endpoint.rules.backoff.base, endpoint.rules.attempts_max) = (HOUR, 4);
+    endpoint.play(&[("a1=500", "")]).await;
     assert!(endpoint.next_step_in().await > Some(2_000.0));
     endpoint.change(Change::Enable).await;
     endpoint.play(&[("", "a1"), ("a1=410", "")]).await;

@@ -69,7 +69,7 @@ fn table(context: &PageContext, rows: &[Quarantined]) -> Markup {
 fn aggregate(context: &PageContext, row: &Quarantined) -> Markup {
     match row.submission_id {
         Some(id) => submission_link(context, id),
-        None => html! { (verbatim(&row.aggregate_type)) " " (verbatim(&row.aggregate_id)) },
+        None => verbatim(&format!("{} {}", row.aggregate_type, row.aggregate_id)),
     }
 }
 
