@@ -67,16 +67,31 @@ accepted as (
     select
         tenant, scope_kind, scope_id, user_id, problem_id, accepts,
         coalesce(
+            -- The usual result of the function, at a fraction of its cost. A new row needs no newer snapshot: whatever
+            -- commits after this one brings its own delta.
+            (
+                select a.submitted_at
+                from accepted_submissions a
+                where (a.tenant, a.problem_id, a.user_id) = (d.tenant, d.problem_id, d.user_id)
+                    and a.counts
+                    and d.scope_id = case d.scope_kind when 'contest' then contest_id when 'course' then course_id else '' end
+                order by a.submitted_at
+                limit 1
+            ),
             first_accept_time(tenant, scope_kind, scope_id, user_id, problem_id),
             first_accepted_at, clock_timestamp()
         )
-    from accept_delta
+    from accept_delta d
     order by 1, 2, 3, 4, 5
     on conflict (tenant, scope_kind, scope_id, user_id, problem_id) do update
     set
         accepted_count = f.accepted_count + excluded.accepted_count,
         first_accepted_at = coalesce(
-            first_accept_time(f.tenant, f.scope_kind, f.scope_id, f.user_id, f.problem_id),
+            -- If the times differ, another replica may have written the row from a newer snapshot.
+            case
+                when f.first_accepted_at is distinct from excluded.first_accepted_at
+                then first_accept_time(f.tenant, f.scope_kind, f.scope_id, f.user_id, f.problem_id)
+            end,
             f.first_accepted_at
         )
     returning f.tenant, f.scope_kind, f.scope_id, f.user_id, f.problem_id, f.accepted_count

@@ -7,6 +7,8 @@
 select position, id, tenant, aggregatetype, aggregateid, type, payload, sequence, schema_version, occurred_at, logged_at
 from event_log
 where aggregatetype <> 'submission'
+    -- Most installations have none. They need not search the log for a time whenever it grows.
+    and (select max(position) from event_log where aggregatetype <> 'submission') is not null
     and position > (
         select coalesce(
             (select position from event_log where position = $1 and id = $2 and logged_at = $3),

@@ -91,7 +91,7 @@ minute as materialized (
         date_bin('1 minute', at, '2000-01-01 00:00:00+00') as from_at,
         lane, stage,
         case
-            when has_passed then width_bucket(extract(epoch from coalesce(took, '0'))::float8 * 1000, $3::float8[])
+            when has_passed then width_bucket(date_part('epoch', coalesce(took, '0')) * 1000, $3::float8[])
         end as bin,
         count(*) filter (where has_passed) as passed,
         count(*) filter (where not has_passed) as failed

@@ -5,10 +5,12 @@ use futures_util::future::join_all;
 use judge_relay::store::counters;
 use judge_relay::store::submissions::NewSubmission;
 
-use crate::harness::database::TestDatabase;
+use crate::harness::database::{TestDatabase, connect, until};
 use crate::harness::seed::{finish, new_submission};
 
 const TABLES: [&str; 4] = ["problem_stats", "user_stats", "scope_user_stats", "first_accepts"];
+/// For each scope, the key of the submission whose time the first accept has.
+const FIRST_KEYS: &str = "select scope_kind, idempotency_key from first_accepts join submissions on created_at = first_accepted_at order by 1";
 
 fn scoped(user: &str, problem: &str, key: &str) -> NewSubmission {
     NewSubmission {
@@ -81,6 +83,39 @@ async fn several_processes_that_sum_at_once_sum_each_move_once_and_in_its_order(
     assert_eq!(database.counters("").await, now);
     assert_eq!(database.rows("select submits, accepts from scope_user_stats").await, ["0 0", "0 0"]);
     assert_eq!(database.row("select count(*) from counter_moves").await, "0");
+}
+
+#[tokio::test]
+async fn each_scope_has_the_time_of_its_own_first_accept() {
+    let database = TestDatabase::fresh().await;
+    database.judged(NewSubmission { contest_id: None, course_id: None, ..scoped("ann", "a", "1") }, "Accepted").await;
+    database.judged(NewSubmission { contest_id: None, ..scoped("ann", "a", "2") }, "Accepted").await;
+    database.judged(scoped("ann", "a", "3"), "Accepted").await;
+    database.sum_all(10).await;
+    assert_eq!(database.rows(FIRST_KEYS).await, ["all 1", "contest 3", "course 2"]);
+}
+
+#[tokio::test]
+async fn a_sum_that_waited_for_another_replica_keeps_the_earlier_accept_that_it_could_not_see() {
+    let database = TestDatabase::fresh().await;
+    let early = database.submit_all(&[scoped("ann", "a", "early")]).await[0];
+    database.judged(scoped("ann", "a", "late"), "Accepted").await;
+    database.sum_all(10).await;
+    database.judged(scoped("ann", "a", "latest"), "Accepted").await;
+
+    let replica = connect(&database.stores.database_url).await;
+    replica.batch_execute("begin; select from first_accepts for update").await.unwrap();
+    let overtake = async {
+        let blocked =
+            "select count(*) from pg_stat_activity where datname = current_database() and wait_event_type = 'Lock'";
+        until(&database.client, blocked, "1").await;
+        database.apply(&[finish(&database.accepted(early).await, "Accepted")]).await;
+        let write = "update first_accepts set first_accepted_at = (select min(created_at) from submissions); commit";
+        replica.batch_execute(write).await.unwrap();
+    };
+    let (summed, ()) = tokio::join!(counters::sum(&database.pool, 10), overtake);
+    assert_eq!(summed.unwrap(), 1);
+    assert_eq!(database.rows(FIRST_KEYS).await, ["all early", "contest early", "course early"]);
 }
 
 /// Writes down whose turn it is.
