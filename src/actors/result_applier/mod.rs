@@ -7,6 +7,7 @@
 //! Poison: a batch that fails is applied one by one; a finish that PostgreSQL refuses because of its data becomes a dead letter.
 
 mod buffered;
+mod gather;
 mod transaction;
 
 use std::cell::{Cell, RefCell};
@@ -23,6 +24,7 @@ use tokio::sync::{Notify, oneshot};
 use tokio::time::Instant;
 
 pub(super) use self::buffered::from_stream;
+use self::gather::{Ended, gather};
 use super::{ApplyResults, Effect, Engine, NotApplied, policy};
 use crate::kill_point::KillPoint;
 use crate::store::results::Incoming;
@@ -126,8 +128,9 @@ impl ApplyQueue {
         let until = Instant::now() + PASS;
         let mut running = FuturesUnordered::new();
         let mut failure = None;
+        let (many, waiting) = (self.engine.config.pace.batch / 2, || self.waiting.borrow().len());
         loop {
-            let is_worth_it = running.is_empty() || self.waiting.borrow().len() >= self.engine.config.pace.batch / 2;
+            let is_worth_it = running.is_empty() || waiting() >= many;
             if failure.is_none() && is_worth_it && running.len() < AT_ONCE && Instant::now() < until {
                 let waiting = self.take();
                 if !waiting.is_empty() {
@@ -136,6 +139,7 @@ impl ApplyQueue {
             }
             tokio::select! {
                 ended = running.next() => match ended {
+                    Some(Ok(last)) if running.is_empty() => gather(last, many, waiting, &self.came).await,
                     Some(ended) => failure = failure.or(ended.err()),
                     None => return failure.map_or(Ok(()), Err),
                 },
@@ -162,7 +166,8 @@ impl ApplyQueue {
         taken
     }
 
-    async fn apply_waiting(&self, waiting: Vec<(Vec<Incoming>, Answer)>) -> anyhow::Result<()> {
+    async fn apply_waiting(&self, waiting: Vec<(Vec<Incoming>, Answer)>) -> anyhow::Result<Ended> {
+        let (began, senders) = (Instant::now(), waiting.len());
         let (batches, mut answers): (Vec<Vec<Incoming>>, Vec<Answer>) = waiting.into_iter().unzip();
         let sizes: Vec<usize> = batches.iter().map(Vec::len).collect();
         let all: Vec<Incoming> = batches.into_iter().flatten().collect();
@@ -184,7 +189,7 @@ impl ApplyQueue {
                         ),
                     );
                 }
-                Ok(())
+                Ok(Ended { senders, took: began.elapsed() })
             }
             Err(error) => {
                 for answer in answers {

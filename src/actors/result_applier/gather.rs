@@ -1,0 +1,81 @@
+//! Group commit for finishes. A transaction costs PostgreSQL as much as ten more finishes in it.
+//!
+//! A sender waits for its answer before it sends again. Without a pause, the senders therefore split into two halves that take turns,
+//! and every transaction is half as large as it could be.
+
+use std::time::Duration;
+
+use tokio::sync::Notify;
+
+/// Fewer senders never wait. A controller process sends one callback at a time, so a pause would slow it down.
+const SENDERS_MIN: usize = 8;
+/// The longest pause.
+const PAUSE_MAX: Duration = Duration::from_millis(20);
+
+/// A transaction that has ended.
+pub(super) struct Ended {
+    /// The senders that it answered.
+    pub(super) senders: usize,
+    pub(super) took: Duration,
+}
+
+/// Pauses until three quarters of all senders wait, or `enough` do, but no longer than the last transaction took. `came` is notified
+/// whenever `waiting` grows.
+pub(super) async fn gather(last: Ended, enough: usize, waiting: impl Fn() -> usize, came: &Notify) {
+    let senders = last.senders + waiting();
+    if senders < SENDERS_MIN {
+        return;
+    }
+    let wanted = enough.min(senders * 3 / 4);
+    let filled = async {
+        while waiting() < wanted {
+            came.notified().await;
+        }
+    };
+    tokio::time::timeout(last.took.min(PAUSE_MAX), filled).await.unwrap_or_default();
+}
+
+#[cfg(test)]
+mod tests {
+    use std::cell::Cell;
+
+    use tokio::time::{Instant, sleep};
+
+    use super::*;
+
+    /// The pause in ms, while one more finish comes every millisecond until there are `most`.
+    async fn pause(answered: usize, waiting: usize, most: usize, took_ms: u64) -> u128 {
+        let (waiting, came, began) = (Cell::new(waiting), Notify::new(), Instant::now());
+        let send = async {
+            while waiting.get() < most {
+                sleep(Duration::from_millis(1)).await;
+                waiting.set(waiting.get() + 1);
+                came.notify_one();
+            }
+            std::future::pending().await
+        };
+        let last = Ended { senders: answered, took: Duration::from_millis(took_ms) };
+        tokio::select! {
+            () = gather(last, 100, || waiting.get(), &came) => began.elapsed().as_millis(),
+            () = send => unreachable!(),
+        }
+    }
+
+    #[tokio::test(start_paused = true)]
+    async fn a_few_senders_never_wait() {
+        assert_eq!(pause(1, 0, 1, 8).await, 0);
+        assert_eq!(pause(6, 1, 7, 8).await, 0);
+    }
+
+    #[tokio::test(start_paused = true)]
+    async fn the_pause_ends_when_most_senders_are_back_or_enough_wait() {
+        assert_eq!(pause(12, 8, 20, 50).await, 7);
+        assert_eq!(pause(200, 97, 300, 50).await, 3);
+    }
+
+    #[tokio::test(start_paused = true)]
+    async fn senders_that_do_not_return_delay_the_others_by_one_transaction_at_most() {
+        assert_eq!(pause(12, 8, 8, 4).await, 4);
+        assert_eq!(pause(12, 8, 8, 3_000).await, 20);
+    }
+}
