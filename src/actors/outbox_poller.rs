@@ -31,8 +31,10 @@ const EVERY_IDLE: Duration = Duration::from_millis(700);
 const WINDOW_PER_JOB: usize = 4;
 /// The smallest share of the cap, so that a lane of little weight does not need a round trip per entry.
 const WINDOW_MIN: usize = 16;
-/// The longest pause that lets rows, or room for them, accumulate.
-const GATHER_MAX: Duration = Duration::from_millis(10);
+/// The longest pause that lets rows accumulate after a small batch.
+const GATHER_MAX: Duration = Duration::from_millis(50);
+/// The shortest pause when rows wait but none can be claimed.
+const BLOCKED_MIN: Duration = Duration::from_millis(10);
 /// The pause after a batch of which nothing was published, for example because its stream is missing.
 const FRUITLESS: Duration = Duration::from_millis(250);
 /// The time limit for the publisher's answer.
@@ -66,7 +68,7 @@ impl Periodic for OutboxPoller {
         let began = Instant::now();
         let progress = self.publish_due().await?;
         // A pass is slow if thousands of rows are not due.
-        let pause = (3 * began.elapsed()).clamp(GATHER_MAX, EVERY_IDLE);
+        let pause = (3 * began.elapsed()).clamp(BLOCKED_MIN, EVERY_IDLE);
         self.not_before = (progress == Progress::Done).then(|| Instant::now() + pause);
         Ok(progress)
     }
@@ -91,6 +93,7 @@ impl OutboxPoller {
             heads.replace_with(rescanned);
         }
         heads.refresh(&engine.pool, batch).await?;
+        engine.signals.lock().has_backlog = heads.has_backlog();
         if heads.is_empty() {
             self.heads.set(heads);
             return Ok(Progress::Idle);

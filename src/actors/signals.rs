@@ -53,6 +53,8 @@ pub struct Pending {
     pub needs_check: bool,
     /// Were jobs in flight, of any replica, when PostgreSQL last counted?
     pub has_jobs: bool,
+    /// Did more than a batch of intents wait in a lane when the OutboxPoller last looked?
+    pub has_backlog: bool,
     /// The result of the Reconciler's last full scan of the outbox, for the OutboxPoller.
     pub rescanned: Option<Heads>,
 }

@@ -17,7 +17,7 @@ use super::Engine;
 use super::periodic::{Periodic, Schedule};
 use crate::store::new_tables::{self, TableState};
 use crate::store::search::index;
-use crate::store::statistics;
+use crate::store::{StoreResult, statistics};
 use crate::supervision::Progress;
 
 /// The actor's name.
@@ -35,7 +35,7 @@ pub struct StatisticsKeeper {
     /// PostgreSQL has statistics of the tables.
     is_analysed: bool,
     counted_at: Option<Instant>,
-    /// The search index has a backlog.
+    /// The next step of the search index follows at once.
     is_indexing: bool,
 }
 
@@ -43,6 +43,12 @@ impl StatisticsKeeper {
     /// An actor that has not counted yet.
     pub fn new(engine: Arc<Engine>) -> StatisticsKeeper {
         StatisticsKeeper { engine, is_analysed: false, counted_at: None, is_indexing: false }
+    }
+
+    /// Takes one step of the search index, and returns whether the next is to follow at once. While submissions queue up, judging
+    /// needs the database more, so the index gets only one step with each count.
+    async fn index(&self) -> StoreResult<bool> {
+        Ok(index::step(&self.engine.pool).await? && !self.engine.signals.lock().has_backlog)
     }
 }
 
@@ -53,7 +59,7 @@ impl Periodic for StatisticsKeeper {
         let pool = &self.engine.pool;
         let has_just_counted = self.counted_at.is_some_and(|at| at.elapsed() < EVERY);
         if self.is_indexing && has_just_counted {
-            self.is_indexing = index::step(pool).await?;
+            self.is_indexing = self.index().await?;
             return Ok(if self.is_indexing { Progress::More } else { Progress::Done });
         }
         let tables = if self.is_analysed { TableState::Analysed } else { new_tables::analyse(pool).await? };
@@ -64,7 +70,7 @@ impl Periodic for StatisticsKeeper {
         }
         let remaining = statistics::count(pool).await?;
         self.counted_at = Some(Instant::now());
-        self.is_indexing = remaining.has_search_work && index::step(pool).await?;
+        self.is_indexing = remaining.has_search_work && self.index().await?;
         Ok(match tables {
             _ if self.is_indexing => Progress::More,
             TableState::Filling => Progress::Little(FILLING),

@@ -89,6 +89,11 @@ impl Heads {
         self.all.iter().filter(|head| head.weight > 0 && head.destination != EVENTS)
     }
 
+    /// More intents wait in a lane than its head holds.
+    pub fn has_backlog(&self) -> bool {
+        self.lanes().any(|head| head.continues_at.is_some())
+    }
+
     /// A head had too few due rows, and more rows follow it. The next refresh reads further.
     pub fn may_hide_due_rows(&self) -> bool {
         self.all.iter().any(|head| head.fell_short && head.continues_at.is_some())

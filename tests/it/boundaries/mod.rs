@@ -8,4 +8,5 @@ mod pel_reaper;
 mod reconciler;
 mod result_applier;
 mod retention_sweeper;
+mod statistics_keeper;
 mod stream_publisher;

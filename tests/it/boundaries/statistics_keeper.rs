@@ -1,0 +1,30 @@
+//! StatisticsKeeper: the search index yields to judging.
+
+use std::sync::Arc;
+
+use judge_relay::actors::periodic::Periodic;
+use judge_relay::actors::statistics_keeper::StatisticsKeeper;
+use judge_relay::supervision::Progress;
+
+use crate::harness::engine::{Options, on_relay};
+
+#[test]
+fn the_index_takes_single_steps_while_submissions_queue_up_and_catches_up_afterwards() {
+    on_relay(Options::default(), async |relay| {
+        for _ in 0..8 {
+            relay.database.submit(500).await;
+        }
+        let mut keeper = StatisticsKeeper::new(Arc::clone(relay.engine()));
+        let indexed = "select count(*) from submission_search";
+        relay.publish().await;
+        assert_ne!(keeper.pass().await.unwrap(), Progress::More);
+        assert_eq!(relay.database.row(indexed).await, "1000");
+
+        // What waits in a paused lane needs nothing of the database.
+        relay.database.execute("update lanes set paused = true").await;
+        relay.publish().await;
+        let mut keeper = StatisticsKeeper::new(Arc::clone(relay.engine()));
+        while keeper.pass().await.unwrap() == Progress::More {}
+        assert_eq!(relay.database.row(indexed).await, "4000");
+    });
+}
