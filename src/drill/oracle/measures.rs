@@ -7,7 +7,8 @@ use super::{Database, OWN_CONNECTIONS, streams, table};
 
 /// Tables whose rows are kept on purpose, or grow with what they count: their size goes with the submissions.
 const KEPT: &str = "'submissions', 'judge_requests', 'outbox_events', 'judge_attempts', 'processed_events', 'results', 'dead_letters', \
-                    'problem_stats', 'user_stats', 'scope_user_stats', 'first_accepts', 'accepted_submissions', 'event_log'";
+                    'problem_stats', 'user_stats', 'scope_user_stats', 'first_accepts', 'accepted_submissions', 'event_log', \
+                    'submission_keys', 'submission_search', 'names'";
 
 /// What stores hold at one moment.
 #[derive(Clone, Debug, Default, PartialEq)]

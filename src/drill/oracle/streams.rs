@@ -1,6 +1,6 @@
 //! The rules about streams. Redis is asked directly, with none of the service's own code.
 
-use std::collections::{HashMap, HashSet};
+use std::collections::{BTreeSet, HashMap, HashSet};
 use std::time::Duration;
 
 use redis::aio::MultiplexedConnection;
@@ -20,16 +20,19 @@ pub(super) async fn connect(url: &str) -> anyhow::Result<MultiplexedConnection> 
 }
 
 /// Every stream but `events`, which is for others to read.
-async fn work_streams(connection: &mut MultiplexedConnection, prefix: &str) -> anyhow::Result<Vec<String>> {
-    let keys: Vec<String> = redis::cmd("KEYS").arg(format!("{prefix}*")).query_async(connection).await?;
-    let mut found = Vec::new();
-    for key in keys {
-        let kind: String = redis::cmd("TYPE").arg(&key).query_async(connection).await?;
-        if kind == "stream" && !key.ends_with(":events") {
-            found.push(key);
+async fn work_streams(connection: &mut MultiplexedConnection, prefix: &str) -> anyhow::Result<BTreeSet<String>> {
+    // Redis filters by type, because every published row leaves a deduplication key. A scan may return a key twice.
+    let (mut found, mut cursor) = (BTreeSet::new(), 0_u64);
+    loop {
+        let mut scan = redis::cmd("SCAN");
+        scan.arg(cursor).arg("MATCH").arg(format!("{prefix}*")).arg("COUNT").arg(10_000).arg("TYPE").arg("stream");
+        let (next, keys): (u64, Vec<String>) = scan.query_async(connection).await?;
+        found.extend(keys.into_iter().filter(|key| !key.ends_with(":events")));
+        if next == 0 {
+            return Ok(found);
         }
+        cursor = next;
     }
-    Ok(found)
 }
 
 async fn length(connection: &mut MultiplexedConnection, key: &str) -> anyhow::Result<u64> {
