@@ -112,6 +112,7 @@ impl App {
             admin_token_hashes: self.config.admin_token_hashes.clone(),
             admin_tenant: self.config.admin_tenant.clone(),
             wake: Arc::new(move || engine.signals.poller.wake()),
+            has_backlog: Arc::clone(&self.engine.signals.has_backlog),
             health: Arc::clone(&self.engine.health),
             metrics: metrics(self.registry.clone()),
             body_limits: http::BodyLimits::default(),

@@ -8,6 +8,7 @@
 
 use std::cell::Cell;
 use std::sync::Arc;
+use std::sync::atomic::Ordering;
 use std::time::Duration;
 
 use actix::Addr;
@@ -93,7 +94,7 @@ impl OutboxPoller {
             heads.replace_with(rescanned);
         }
         heads.refresh(&engine.pool, batch).await?;
-        engine.signals.lock().has_backlog = heads.has_backlog();
+        engine.signals.has_backlog.store(heads.has_backlog(), Ordering::Relaxed);
         if heads.is_empty() {
             self.heads.set(heads);
             return Ok(Progress::Idle);

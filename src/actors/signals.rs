@@ -2,7 +2,8 @@
 //!
 //! Not an actor. Any of it may be lost: PostgreSQL's next count corrects the numbers, and the next request finds a fault again.
 
-use std::sync::{Mutex, MutexGuard, OnceLock, PoisonError};
+use std::sync::atomic::AtomicBool;
+use std::sync::{Arc, Mutex, MutexGuard, OnceLock, PoisonError};
 
 use actix::Recipient;
 
@@ -29,9 +30,11 @@ pub struct Signals {
     /// Woken when events were committed.
     pub event_log: Waker,
     /// Tells the open waits of the HTTP server that events were logged.
-    pub logged: std::sync::Arc<tokio::sync::Notify>,
+    pub logged: Arc<tokio::sync::Notify>,
     /// Woken when events were logged, or a webhook request has ended.
     pub webhooks: Waker,
+    /// Did more than a batch of intents wait in a lane when the OutboxPoller last looked? Other work then yields to judging.
+    pub has_backlog: Arc<AtomicBool>,
 }
 
 /// What is known and not yet stored or acted on.
@@ -53,8 +56,6 @@ pub struct Pending {
     pub needs_check: bool,
     /// Were jobs in flight, of any replica, when PostgreSQL last counted?
     pub has_jobs: bool,
-    /// Did more than a batch of intents wait in a lane when the OutboxPoller last looked?
-    pub has_backlog: bool,
     /// The result of the Reconciler's last full scan of the outbox, for the OutboxPoller.
     pub rescanned: Option<Heads>,
 }

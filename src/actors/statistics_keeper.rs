@@ -9,6 +9,7 @@
 //! Poison: none; what cannot be counted for a day is left out.
 
 use std::sync::Arc;
+use std::sync::atomic::Ordering;
 use std::time::Duration;
 
 use tokio::time::Instant;
@@ -48,7 +49,7 @@ impl StatisticsKeeper {
     /// Takes one step of the search index, and returns whether the next is to follow at once. While submissions queue up, judging
     /// needs the database more, so the index gets only one step with each count.
     async fn index(&self) -> StoreResult<bool> {
-        Ok(index::step(&self.engine.pool).await? && !self.engine.signals.lock().has_backlog)
+        Ok(index::step(&self.engine.pool).await? && !self.engine.signals.has_backlog.load(Ordering::Relaxed))
     }
 }
 

@@ -10,6 +10,7 @@
 //! submission that was committed anyway.
 
 use std::collections::VecDeque;
+use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
@@ -21,14 +22,28 @@ use crate::store::submissions::{NewSubmission, Submitted, submit_all};
 use crate::store::{Pool, StoreError, StoreResult};
 use crate::telemetry::METRICS;
 
-/// With this many waiting callers, the second write slot is used.
-const MANY: usize = 32;
-/// It is also used after a wait this long: the first statement is blocked by a lock or a slow disk.
-const LONG: Duration = Duration::from_millis(10);
-/// A batch smaller than this costs nearly as much as one of this size.
-const FEW: usize = 8;
-/// The longest wait for more submissions.
-const GATHER_MAX: Duration = Duration::from_millis(5);
+/// How long callers wait in order to share a statement.
+struct Patience {
+    /// With this many waiting callers, the second write slot is used.
+    many: usize,
+    /// It is also used after a wait this long: the first statement is blocked by a lock or a slow disk.
+    long: Duration,
+    /// After a shared batch that is smaller than this, the next one waits for more.
+    few: usize,
+    /// The longest such wait.
+    gather_max: Duration,
+}
+
+/// For quick answers.
+const USUAL: Patience =
+    Patience { many: 32, long: Duration::from_millis(10), few: 8, gather_max: Duration::from_millis(5) };
+/// For few statements. A submission that joins a backlog waits anyway, and judging needs the database.
+const BESIDE_BACKLOG: Patience = Patience {
+    many: TOGETHER_MAX,
+    long: Duration::from_millis(100),
+    few: TOGETHER_MAX,
+    gather_max: Duration::from_millis(20),
+};
 /// The number of concurrent statements when submissions are retried one by one.
 const ALONE_AT_ONCE: usize = 4;
 /// Submissions in one statement.
@@ -39,6 +54,7 @@ const BYTES_MAX: usize = 4 * 1024 * 1024;
 /// The submissions that wait to be written.
 pub struct Intake {
     pool: Pool,
+    has_backlog: Arc<AtomicBool>,
     /// Its holder writes the next batch.
     write_slot: Semaphore,
     /// Used when one slot is not enough.
@@ -72,9 +88,10 @@ impl Drop for Counted {
 
 impl Intake {
     /// The pool may be shared. The intake holds up to two connections, and a few more while it isolates a refused submission.
-    pub fn new(pool: Pool) -> Intake {
+    pub fn new(pool: Pool, has_backlog: Arc<AtomicBool>) -> Intake {
         Intake {
             pool,
+            has_backlog,
             write_slot: Semaphore::new(1),
             second_write_slot: Semaphore::new(1),
             waiting: Mutex::default(),
@@ -117,8 +134,9 @@ impl Intake {
     /// Acquires a write slot.
     async fn acquire_write_slot(&self) -> Option<SemaphorePermit<'_>> {
         let second = async {
-            if self.waiting().len() < MANY {
-                tokio::time::sleep(LONG).await;
+            let patience = self.patience();
+            if self.waiting().len() < patience.many {
+                tokio::time::sleep(patience.long).await;
             }
             self.second_write_slot.acquire().await.ok()
         };
@@ -127,6 +145,10 @@ impl Intake {
             write_slot = self.write_slot.acquire() => write_slot.ok(),
             write_slot = second => write_slot,
         }
+    }
+
+    fn patience(&self) -> &'static Patience {
+        if self.has_backlog.load(Ordering::Relaxed) { &BESIDE_BACKLOG } else { &USUAL }
     }
 
     fn waiting(&self) -> MutexGuard<'_, VecDeque<Waiting>> {
@@ -162,8 +184,9 @@ impl Intake {
     async fn write(&self, together: Vec<Waiting>) {
         let began = Instant::now();
         let stored = self.store(&together).await;
-        let is_of_few = (2..FEW).contains(&together.len());
-        let until = is_of_few.then(|| Instant::now() + began.elapsed().min(GATHER_MAX));
+        let patience = self.patience();
+        let is_of_few = (2..patience.few).contains(&together.len());
+        let until = is_of_few.then(|| Instant::now() + began.elapsed().min(patience.gather_max));
         *self.gathers_until.lock().unwrap_or_else(PoisonError::into_inner) = until;
         match stored {
             Ok(became) => {

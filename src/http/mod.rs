@@ -86,6 +86,8 @@ pub struct ApiOptions {
     pub admin_tenant: String,
     /// Called after new submissions were committed.
     pub wake: Arc<dyn Fn() + Send + Sync>,
+    /// Whether submissions queue up for judging.
+    pub has_backlog: Arc<std::sync::atomic::AtomicBool>,
     /// Where accepted and refused submissions are reported.
     pub health: Arc<crate::health::Health>,
     /// The text of `/metrics`.
@@ -157,7 +159,7 @@ impl Api {
     pub fn new(options: ApiOptions) -> Api {
         Api {
             health: options.health,
-            intake: Intake::new(options.pool.reserved().clone()),
+            intake: Intake::new(options.pool.reserved().clone(), options.has_backlog),
             pool: options.pool,
             streams: options.streams,
             registry: options.registry,

@@ -31,6 +31,7 @@ pub(super) fn api(pool: &Pool, store_limit: Duration) -> web::Data<Api> {
         admin_token_hashes: vec![hash_of(ADMIN)],
         admin_tenant: "judge".to_owned(),
         wake: Arc::new(|| {}),
+        has_backlog: Arc::default(),
         health: Default::default(),
         metrics: Arc::new(String::new),
         body_limits: BodyLimits::default(),

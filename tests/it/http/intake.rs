@@ -324,7 +324,7 @@ async fn submissions_that_come_while_others_are_written_are_committed_together()
 #[actix::test]
 async fn a_caller_who_hangs_up_while_writing_for_others_costs_them_nothing() {
     let database = TestDatabase::fresh().await;
-    let intake = Intake::new(database.pool.clone());
+    let intake = Intake::new(database.pool.clone(), Arc::default());
     let keys = ["first", "second", "writer", "other"];
     let [first, second, writer, other] = keys.map(|key| Arc::new(new_submission(key)));
     let submit = |item| Box::pin(intake.submit("judge", item));
@@ -348,6 +348,23 @@ async fn a_caller_who_hangs_up_while_writing_for_others_costs_them_nothing() {
     );
 }
 
+#[actix::test]
+async fn beside_a_backlog_a_crowd_waits_for_one_large_batch() {
+    for (has_backlog, largest) in [(false, "67"), (true, "99")] {
+        let database = TestDatabase::fresh().await;
+        let intake = Intake::new(database.pool.clone(), Arc::new(has_backlog.into()));
+        let items: Vec<_> = (0..100).map(|key| Arc::new(new_submission(&key.to_string()))).collect();
+        let mut calls: Vec<_> = items.iter().map(|item| Box::pin(intake.submit("judge", item))).collect();
+        // The first writes alone. Without a backlog, the 32nd that waits takes the second slot.
+        for call in &mut calls {
+            assert!(poll!(call).is_pending());
+        }
+        assert!(join_all(calls).await.into_iter().all(|became| became.unwrap() == Submitted::New));
+        let sql = "select count(*) from submissions group by xmin::text order by 1 desc limit 1";
+        assert_eq!(database.row(sql).await, largest);
+    }
+}
+
 /// `enqueue()` has taken the key in a transaction that the judge has not ended yet.
 #[actix::test]
 async fn a_key_that_an_open_transaction_holds_does_not_hold_up_the_others() {
@@ -361,7 +378,7 @@ async fn a_key_that_an_open_transaction_holds_does_not_hold_up_the_others() {
     // Nothing but the statement's own limit ends its wait for the lock.
     let patient =
         PoolOptions { application_name: "patient", size: 8, connect_limit: PATIENCE, statement_limit: PATIENCE * 10 };
-    let intake = Intake::new(Pool::new(&database.stores.database_url, &patient).expect("a pool"));
+    let intake = Intake::new(Pool::new(&database.stores.database_url, &patient).expect("a pool"), Arc::default());
     let items = ["held", "held too", "free", "held", "free too"].map(|key| Arc::new(new_submission(key)));
     let mut calls: Vec<_> = items.iter().map(|item| Box::pin(intake.submit("judge", item))).collect();
     // The first two hold the write slots; the others are written together.
@@ -381,7 +398,7 @@ async fn what_postgresql_does_not_take_fails_alone() {
                   $$ begin if new.user_id = 'refused' then raise 'not this one'; end if; return new; end $$;
                   create trigger refuse before insert on submissions for each row execute function refuse()";
     TestDatabase::execute(&database, refuse).await;
-    let intake = Intake::new(database.pool.clone());
+    let intake = Intake::new(database.pool.clone(), Arc::default());
     let items = ["first", "second", "good", "refused", "better"];
     let items = items.map(|key| Arc::new(NewSubmission { user_id: key.to_owned(), ..new_submission(key) }));
     // Two take the write slots first, so that the others are written together.

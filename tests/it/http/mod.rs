@@ -161,6 +161,7 @@ impl Scene {
             registry: registry.clone(),
             admin_token_hashes: vec![hash_of(ADMIN), hash_of(OLD_ADMIN)],
             admin_tenant: "judge".to_owned(),
+            has_backlog: Arc::default(),
             wake: Arc::new(move || {
                 counted.fetch_add(1, Ordering::SeqCst);
             }),
