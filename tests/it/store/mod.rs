@@ -9,6 +9,7 @@ mod instances;
 mod new_tables;
 mod open_transactions;
 mod outbox;
+mod page_room;
 mod pool;
 mod reads;
 mod results;
