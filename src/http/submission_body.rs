@@ -219,7 +219,9 @@ fn submission(mut fields: Fields<'_>, key: Option<String>, lanes: &[String]) -> 
                 options,
             };
             new.body_hash = new.hash_with(&new.request);
-            new.content_hash = new.hash_with(&request.sorted);
+            // Many JSON libraries write sorted fields.
+            let is_sorted = request.sorted == new.request;
+            new.content_hash = if is_sorted { new.body_hash } else { new.hash_with(&request.sorted) };
             Ok(new)
         }
         _ => Err(problems),
