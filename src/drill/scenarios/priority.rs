@@ -13,6 +13,9 @@ use crate::embedded::fake_controller::{Random, RunRecord};
 
 /// The name of the figure that is compared with the baseline.
 pub(super) const IDLE: &str = "judgers idle while work waits";
+/// The controller sends one callback at a time, and a slow machine answers those of about 100 jobs a second. Beyond that the baseline's
+/// judgers are busy only because its verdicts queue up in the controller, so their idle share would say nothing about the limit.
+const JOBS_PER_SECOND_MAX: f64 = 64.0;
 
 /// How the rejudge lane is filled.
 #[derive(Clone, Copy, Debug, PartialEq)]
@@ -56,7 +59,8 @@ pub(super) async fn unlimited(env: &Environment<'_>) -> anyhow::Result<()> {
 }
 
 fn job_time(env: &Environment<'_>) -> Duration {
-    Duration::from_millis(env.full_or_short(500, 1000))
+    let judgers = env.fake.switches().judge_parallel as f64;
+    Duration::from_millis(env.full_or_short(500, 1000)).max(Duration::from_secs_f64(judgers / JOBS_PER_SECOND_MAX))
 }
 
 /// The time that is measured: after the warm-up, while the backlog lasts.
