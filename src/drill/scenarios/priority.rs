@@ -79,7 +79,8 @@ impl Window {
             env.settle(count, 0).await?;
         }
         let before = env.fake.with_journal(|journal| journal.runs().len());
-        env.fake.set(|switches| switches.judge_seconds = job_time(env).as_secs_f64());
+        let judge_seconds = job_time(env).as_secs_f64();
+        env.fake.set(|switches| switches.judge_seconds = judge_seconds);
         match backlog {
             Backlog::Lane => drop(env.submit(repeat_n(body("old", "rejudge", "accepted"), count)).await?),
             Backlog::Batch => {
