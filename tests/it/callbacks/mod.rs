@@ -179,7 +179,12 @@ fn an_attempt_that_postgresql_lost_is_created_again_from_its_address() {
 
 #[test]
 fn a_system_error_is_tried_again_until_the_budget_is_spent_and_a_late_verdict_ends_the_parking() {
-    let variables = vec![("JUDGE_RELAY_ATTEMPTS_MAX", "2")];
+    // The back-off is random, from zero to the base. With a base of seconds it may be over before it is checked.
+    let variables = vec![
+        ("JUDGE_RELAY_ATTEMPTS_MAX", "2"),
+        ("JUDGE_RELAY_RETRY_BASE_MS", "3600000"),
+        ("JUDGE_RELAY_RETRY_MAX_MS", "3600000"),
+    ];
     on_relay(Options { variables, ..Options::default() }, async |relay| {
         let (id, first) = at_controller(relay).await;
         let broken = finish_body(&["SystemError"; CASES]);
