@@ -1,20 +1,33 @@
--- Reads locked submissions with their current request and their live attempt.
+-- Reads locked submissions with their current request, and locks their live attempts.
+--
+-- Answers and updates are recorded without the submission's lock. Without the attempt's lock, one could prove that the
+-- controller has the job after this read, and the job would be sent again all the same.
 --
 -- $1: submission ids
 
+with live as materialized (
+    select submission_id, judge_id, state, stream_id
+    from judge_attempts
+    where judge_id = any(array(
+        -- Forces a lookup per submission. The planner would read all live attempts if it expected few.
+        select (
+            select a.judge_id
+            from judge_attempts a
+            where a.submission_id = requested.id
+                and a.purpose = 'live'
+                and a.finished_at is null
+        )
+        from unnest($1::uuid[]) as requested (id)
+    ))
+    -- The same lock order as in record_answered.sql.
+    order by judge_id
+    for no key update
+)
+
 select
     s.id, s.state, s.generation, s.last_generation, s.attempts_used, s.rescues_used, r.body, r.case_count,
-    r.cpu_time_ms, r.compile_time_ms, a.judge_id, a.state, a.stream_id
+    r.cpu_time_ms, r.compile_time_ms, live.judge_id, live.state, live.stream_id
 from submissions s
 left join judge_requests r on r.submission_id = s.id and r.generation = s.generation
-left join lateral (
-    select live.judge_id, live.state, live.stream_id
-    from judge_attempts live
-    where live.submission_id = s.id
-        and live.purpose = 'live'
-        and live.finished_at is null
-    -- Forces a lookup per submission. The planner would read all live attempts if it expected few.
-    offset 0
-) a
-    on true
+left join live on live.submission_id = s.id
 where s.id = any($1)

@@ -5,7 +5,7 @@ use judge_relay::protocol::{Generation, SubmissionId, Verdict};
 use judge_relay::store::attempts::{Begun, Progress, Request, SendOutcome, begin, progress, record};
 use uuid::Uuid;
 
-use crate::harness::database::TestDatabase;
+use crate::harness::database::{TestDatabase, connect, until};
 use crate::harness::seed::{attempt_rules, finish, request_text, sent, unknown_attempt};
 use crate::harness::settled::violations;
 
@@ -109,6 +109,26 @@ async fn two_copies_of_an_entry_on_two_connections_begin_one_attempt() {
         assert_eq!(sent, 1, "{one:?} {other:?}");
     }
     assert_eq!(database.row("select count(*) from judge_attempts").await, "10");
+}
+
+#[tokio::test]
+async fn a_job_is_not_sent_again_if_its_update_is_being_recorded() {
+    let database = TestDatabase::fresh().await;
+    let submission = database.submit(1).await[0];
+    let entries = [database.entry(submission).await];
+    database.begin(&entries).await;
+    let update = connect(&database.stores.database_url).await;
+    let accept = "begin; update judge_attempts set state = 'accepted', answered_at = clock_timestamp()";
+    update.batch_execute(accept).await.unwrap();
+    let commit = async {
+        let waiting =
+            "select count(*) from pg_stat_activity where datname = current_database() and wait_event_type = 'Lock'";
+        until(&database.client, waiting, "1").await;
+        update.batch_execute("commit").await.unwrap();
+    };
+    let (begun, ()) = tokio::join!(database.begin_any(&entries), commit);
+    assert_eq!(begun, [Begun::NoNeed(NoNeed::LiveElsewhere)]);
+    assert_eq!(database.rows(ATTEMPTS).await, ["accepted - ∅"]);
 }
 
 #[tokio::test]
