@@ -8,6 +8,7 @@ use std::time::Duration;
 use actix_web::dev::ServerHandle;
 use actix_web::{App as WebApp, HttpServer, web};
 use anyhow::Context as _;
+use tokio::time::Instant;
 use uuid::Uuid;
 
 use crate::actors::Engine;
@@ -68,7 +69,8 @@ impl App {
 
     /// Runs until `shutdown` completes, then drains. Intake stops at once; callbacks are accepted until the end.
     pub async fn run(self, shutdown: impl Future<Output = ()>) -> anyhow::Result<()> {
-        let server = self.server()?;
+        let api = self.api();
+        let server = self.server(api.clone())?;
         let handle = server.handle();
         let serving = async { server.await.context("the HTTP server failed") };
         tokio::pin!(serving);
@@ -84,16 +86,18 @@ impl App {
         }
         log::info!("draining");
         // Keep polling the server: dropping it would refuse the callbacks of jobs in flight.
-        let ((), ended) = tokio::join!(self.drain_and_leave(handle), serving);
+        let ((), ended) = tokio::join!(self.drain_and_leave(handle, &api), serving);
         ended
     }
 
-    async fn drain_and_leave(&self, server: ServerHandle) {
+    async fn drain_and_leave(&self, server: ServerHandle, api: &Api) {
+        let last = last_quarter(&self.config);
+        let last_begins = Instant::now() + self.config.pace.drain - last;
         finish_work_in_flight(&self.config, &self.engine, &self.pools.heartbeat, &self.registry).await;
         // A statement on an unresponsive store never ends by itself, so one timeout covers all of this.
-        let last = last_quarter(&self.config);
         let give_back = tokio::time::timeout(last, give_back_and_leave(&self.engine));
-        let (given_back, ()) = tokio::join!(give_back, server.stop(true));
+        let (given_back, ()) =
+            tokio::join!(give_back, stop_serving(&server, api, last_begins.min(Instant::now() + last)));
         match given_back {
             Ok(()) => log::info!("drained"),
             Err(_) => log::warn!(
@@ -103,9 +107,9 @@ impl App {
         }
     }
 
-    fn server(&self) -> anyhow::Result<actix_web::dev::Server> {
+    fn api(&self) -> web::Data<Api> {
         let engine = Arc::clone(&self.engine);
-        let api = web::Data::new(Api::new(ApiOptions {
+        web::Data::new(Api::new(ApiOptions {
             pool: self.pools.edge.clone(),
             streams: self.edge_streams.clone(),
             registry: self.registry.clone(),
@@ -124,7 +128,10 @@ impl App {
                 keys: self.config.callbacks.keys.clone(),
                 logged: Arc::clone(&self.engine.signals.logged),
             },
-        }));
+        }))
+    }
+
+    fn server(&self, api: web::Data<Api>) -> anyhow::Result<actix_web::dev::Server> {
         let endpoint = web::Data::new(CallbackEndpoint::new(Arc::clone(&self.config), self.verifier.clone()));
         let server = HttpServer::new(move || {
             let (api, endpoint) = (api.clone(), endpoint.clone());
@@ -200,6 +207,18 @@ async fn finish_work_in_flight(config: &Config, engine: &Engine, heartbeat: &Poo
         () = beating => {}
         () = tokio::time::sleep(limit) => log::warn!("POSTs are still in flight; another replica will send those submissions again"),
     }
+}
+
+/// Stops the HTTP server when its requests have ended, or at `deadline`.
+///
+/// actix-web ends an idle worker at once. That closes the PostgreSQL connections which the worker opened, although
+/// requests on other workers may be using them.
+async fn stop_serving(server: &ServerHandle, api: &Api, deadline: Instant) {
+    server.pause().await;
+    if tokio::time::timeout_at(deadline, api.idle()).await.is_err() {
+        log::debug!("requests are still in flight while the HTTP server stops");
+    }
+    server.stop(true).await;
 }
 
 /// Releases unfinished work and marks this process as stopped. If a step fails, other replicas find the work later.

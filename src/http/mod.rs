@@ -16,6 +16,7 @@ mod error;
 mod feed;
 mod fields;
 mod idempotency;
+mod in_flight;
 mod intake;
 mod limits;
 mod listing;
@@ -143,6 +144,7 @@ pub struct Api {
     excerpts: report::Cache,
     events: EventOptions,
     waits: waits::Waits,
+    in_flight: in_flight::InFlight,
 }
 
 /// The names of the lanes, and when they were read.
@@ -179,7 +181,13 @@ impl Api {
             excerpts: report::Cache::default(),
             events: options.events,
             waits: waits::Waits::default(),
+            in_flight: in_flight::InFlight::default(),
         }
+    }
+
+    /// Returns when no request is being handled.
+    pub async fn idle(&self) {
+        self.in_flight.none().await;
     }
 
     /// Runs a store call with the timeout.

@@ -179,15 +179,17 @@ async fn no_such_route(api: web::Data<Api>, _: HttpRequest) -> HttpResponse {
     response
 }
 
-/// Middleware: forbids caching, and closes connections while draining so that callers move to another replica.
+/// Middleware: forbids caching, counts the request as in flight, and closes connections while draining so that callers
+/// move to another replica.
 pub(super) async fn add_common_headers(
     request: ServiceRequest,
     next: Next<impl MessageBody>,
 ) -> Result<ServiceResponse<impl MessageBody>, actix_web::Error> {
-    let draining = request.app_data::<web::Data<Api>>().map(|api| api.registry.clone());
+    let api = request.app_data::<web::Data<Api>>().cloned();
+    let _in_flight = api.as_ref().map(|api| api.in_flight.enter());
     let mut response = super::refusals::watch(request, next).await?;
     response.headers_mut().insert(CACHE_CONTROL, HeaderValue::from_static("no-store"));
-    if draining.is_some_and(|registry| registry.draining()) {
+    if api.is_some_and(|api| api.registry.draining()) {
         response.response_mut().head_mut().set_connection_type(ConnectionType::Close);
     }
     Ok(response)

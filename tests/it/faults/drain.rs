@@ -1,11 +1,14 @@
 //! Graceful shutdown: what a process still answers, finishes and releases, and in which order.
 
 use judge_relay::embedded::fake_controller::When;
+use judge_relay::embedded::stack::ADMIN_TOKEN;
 use judge_relay::embedded::stores::{PrivatePostgres, PrivateRedis, StoreOptions};
+use serde_json::json;
 
 use crate::harness::database::{connect, rows};
 use crate::harness::frozen::Frozen;
 use crate::harness::seed::{CASES, finish_body};
+use crate::harness::socket::{Socket, status_of};
 
 use super::service::Service;
 use super::until;
@@ -69,6 +72,37 @@ async fn what_is_submitted_while_a_process_ends_is_committed_and_waits_for_anoth
          from submissions s join outbox_events o on o.aggregate_id = s.id where s.id = '{id}'"
     );
     assert_eq!(rows(&database, &late).await, ["pending ∅ 0"]);
+}
+
+/// An HTTP worker that ends takes its connections along, and the other workers' requests share them.
+#[actix::test]
+async fn no_connection_of_the_http_server_closes_while_a_request_is_in_flight() {
+    let variables = [("JUDGE_RELAY_DRAIN_MS", "600000"), ("JUDGE_RELAY_BODY_TIMEOUT_MS", "600000")];
+    let mut service = Service::start(&variables, "info").await;
+    let database = connect(&service.stores.database_url).await;
+    // The two workers take sockets in turn, so each opens a connection.
+    service.submit("first", "").await;
+    service.submit("second", "").await;
+    let body = json!({"problem_id": "p", "user_id": "u", "request": crate::journey::request("")}).to_string();
+    let head = format!(
+        "POST /v1/submissions HTTP/1.1\r\nHost: test\r\nAuthorization: Bearer {ADMIN_TOKEN}\r\nIdempotency-Key: slow\r\n\
+         Content-Type: application/json\r\nContent-Length: {}\r\nExpect: 100-continue\r\n\r\n",
+        body.len()
+    );
+    let mut slow = Socket::open(&service.base, &head).await;
+    assert_eq!(status_of(&slow.head().await), 100);
+    let connections = "select pid from pg_stat_activity
+                       where datname = current_database() and application_name = 'judge-relay edge'";
+    let before = rows(&database, connections).await;
+    assert!(before.len() >= 2, "{before:?}");
+    service.terminate();
+    until(&database, "select count(*) from instances", "0").await;
+    let after = rows(&database, connections).await;
+    assert!(before.iter().all(|pid| after.contains(pid)), "{before:?}, then {after:?}");
+    slow.send(&body).await;
+    assert_eq!(status_of(&slow.head().await), 202);
+    drop(slow);
+    assert_eq!(service.ended().await.code(), Some(0), "{}", service.log());
 }
 
 #[actix::test]
