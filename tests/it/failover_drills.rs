@@ -1,8 +1,15 @@
 //! The short forms of the failover drills, with real standbys and Sentinels. A server that hangs never continues.
 
+use std::sync::{Mutex, PoisonError};
+
 use crate::drill::clean;
 
+/// A drill submits at a steady rate until it has recovered. Four at once on two cores judge slower than they submit, and
+/// then cannot work off their backlogs in time.
+static ONE_AT_A_TIME: Mutex<()> = Mutex::new(());
+
 fn short(drill: &str, variant: &str) {
+    let _turn = ONE_AT_A_TIME.lock().unwrap_or_else(PoisonError::into_inner);
     clean(&[drill, "--short", "--variant", variant, "--count", "30", "--duration", "2"]);
 }
 
