@@ -6,24 +6,17 @@ WORKDIR /build
 # For scripts/licences.
 RUN apt-get update && apt-get install -y --no-install-recommends jq
 
-# Dependencies first, in a layer of their own: minutes of compiling that only Cargo.toml and Cargo.lock can outdate.
 # rust-toolchain.toml stays out: it would make rustup fetch formatter and linter, and the image's tag pins the compiler.
-COPY Cargo.toml Cargo.lock ./
-RUN mkdir src \
-    && echo 'fn main() {}' > src/main.rs \
-    && touch src/lib.rs \
-    && cargo build --release --locked \
-    && rm -r src
-
+COPY Cargo.toml Cargo.lock build.rs ./
 # The migrations are compiled into the binary.
-COPY build.rs ./
 COPY migrations migrations
+COPY crates crates
 COPY src src
-# The copied files may be older than the empty ones above; cargo goes by their times.
-# Line tables, mostly of dependencies, are four fifths of the file. Names of functions stay, and a panic says its place.
-RUN touch src/lib.rs src/main.rs \
-    && cargo build --release --locked --bin judge-relay \
-    && strip --strip-debug target/release/judge-relay
+# Without the demo, the drills and the benchmarks, which need servers that the image lacks. The cache keeps the compiled
+# dependencies between builds.
+RUN --mount=type=cache,target=/build/target \
+    cargo build --profile dist --locked --no-default-features \
+    && cp target/dist/judge-relay .
 
 COPY scripts/licences scripts/
 RUN cargo fetch --locked && scripts/licences notices > THIRD-PARTY-NOTICES
@@ -33,7 +26,7 @@ FROM debian:bookworm-slim
 RUN apt-get update \
     && apt-get install -y --no-install-recommends ca-certificates \
     && rm -rf /var/lib/apt/lists/*
-COPY --from=build /build/target/release/judge-relay /usr/local/bin/judge-relay
+COPY --from=build /build/judge-relay /usr/local/bin/judge-relay
 COPY LICENSE-APACHE LICENSE-MIT /usr/share/doc/judge-relay/
 COPY --from=build /build/THIRD-PARTY-NOTICES /usr/share/doc/judge-relay/
 

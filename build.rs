@@ -1,11 +1,11 @@
-//! Gives each state of the sources an id, and rebuilds the crate when a migration is added.
+//! Gives each state of the sources an id.
 
 use std::hash::{DefaultHasher, Hash, Hasher};
 use std::path::Path;
 use std::{fs, io};
 
 /// What the binary is made from. A hash instead of a commit, because the image is built without Git.
-const SOURCES: [&str; 2] = ["migrations", "src"];
+const SOURCES: [&str; 3] = ["crates", "migrations", "src"];
 
 fn main() -> io::Result<()> {
     let mut hasher = DefaultHasher::new();

@@ -4,16 +4,14 @@
 #[path = "tidy/pages.rs"]
 mod pages;
 
-use std::fs;
 use std::io::{BufRead, BufReader};
 use std::process::{Child, Command, Stdio};
 use std::sync::mpsc;
-use std::thread;
 use std::time::Duration;
-
-use rustix::process::{Pid, Signal, kill_process};
+use std::{fs, thread};
 
 use pages::{pages, quoted};
+use rustix::process::{Pid, Signal, kill_process};
 
 /// Only ends a test that has failed, such as an example that polls for something that never happens.
 const LIMIT: Duration = Duration::from_secs(120);
@@ -146,7 +144,7 @@ fn every_example_works_against_the_demo() {
 
 /// The first subcommand or option of a `judge-relay` command line that the program does not have. Values are not checked.
 fn unknown_word(line: &str) -> Option<&str> {
-    let mut program = judge_relay::cli::definition();
+    let mut program = judge_relay::commands::definition();
     program.build();
     let mut words = line.split_whitespace().take_while(|word| !word.starts_with(['#', '|', '>', '&']));
     let name = words.find(|word| *word == "scripts/demo" || word.rsplit(['/', '(']).next() == Some("judge-relay"))?;

@@ -22,34 +22,42 @@ mod terms;
 use std::fs;
 use std::path::Path;
 
+/// The directories of the product's code.
+const PRODUCT: &str = "src crates";
+
 /// What may be named only in some places: the name, the places, what for.
 const ONLY_IN: &[(&str, &[&str], &str)] = &[
-    ("diesel::", &["src/store/"], "SQL is spoken in the store only"),
-    ("diesel_async::", &["src/store/"], "SQL is spoken in the store only"),
+    ("diesel::", &["crates/store/src/", "crates/lab/src/sql/"], "SQL is spoken in the store only"),
+    ("diesel_async::", &["crates/store/src/", "crates/lab/src/sql/"], "SQL is spoken in the store only"),
     // The oracle must not use the store that it judges.
     (
         "tokio_postgres::",
-        &["src/store/connect/", "src/embedded/stores/", "src/drill/oracle/"],
+        &["crates/store/src/connect/", "crates/lab/src/stores/", "crates/lab/src/drill/oracle/"],
         "connections are made in one place",
     ),
     // A module of the private stores is called redis, too. The oracle must not use the streams that it judges, and
     // the imitation of Bull is another program.
     (
         "redis::",
-        &["src/stream/", "src/embedded/stores/", "src/drill/oracle/", "src/drill/cutover/bull.rs"],
+        &[
+            "crates/stream/src/",
+            "crates/lab/src/stores/",
+            "crates/lab/src/drill/oracle/",
+            "crates/lab/src/drill/cutover/bull.rs",
+        ],
         "Redis is spoken in the streams only",
     ),
-    ("bb8_redis::", &["src/stream/"], "Redis is spoken in the streams only"),
+    ("bb8_redis::", &["crates/stream/src/"], "Redis is spoken in the streams only"),
     // The self-test, the demo, the bench and the drills are clients of this service.
     (
         "awc::",
         &[
-            "src/controller.rs",
+            "crates/controller/src/lib.rs",
             "src/actors/webhook_sender/client.rs",
-            "src/self_test.rs",
-            "src/embedded/demo/client.rs",
-            "src/bench/load.rs",
-            "src/drill/client.rs",
+            "crates/operations/src/self_test.rs",
+            "src/demo/client.rs",
+            "crates/lab/src/bench/load.rs",
+            "crates/lab/src/drill/client.rs",
         ],
         "the controller and webhook receivers are each called in one place",
     ),
@@ -64,16 +72,16 @@ const NO_ACTORS: &[&str] = &["mod", "isolation", "periodic", "signals", "start"]
 
 const HEADER: [&str; 5] = ["//! Boundary: ", "//! Takes: ", "//! Leaves: ", "//! If it dies here: ", "//! Poison: "];
 
-/// Path from the root of the repository, and text, of every Rust file under `directory`.
-fn sources(directory: &str) -> Vec<(String, String)> {
-    files(directory, "rs")
+/// Path from the root of the repository, and text, of every Rust file under `directories`, which are separated by spaces.
+fn sources(directories: &str) -> Vec<(String, String)> {
+    files(directories, "rs")
 }
 
 /// The same for the files with this extension.
-fn files(directory: &str, extension: &str) -> Vec<(String, String)> {
+fn files(directories: &str, extension: &str) -> Vec<(String, String)> {
     let root = Path::new(env!("CARGO_MANIFEST_DIR"));
     let mut found = Vec::new();
-    let mut directories = vec![root.join(directory)];
+    let mut directories: Vec<_> = directories.split(' ').map(|directory| root.join(directory)).collect();
     while let Some(directory) = directories.pop() {
         for entry in fs::read_dir(&directory).into_iter().flatten().flatten() {
             let path = entry.path();
@@ -108,7 +116,7 @@ fn assert_none(problems: &[String]) {
 #[test]
 fn each_store_and_the_controller_is_spoken_to_in_one_place_only() {
     let mut problems = Vec::new();
-    for (path, text) in sources("src") {
+    for (path, text) in sources(PRODUCT) {
         for (name, places, reason) in ONLY_IN {
             if places.iter().any(|place| path.starts_with(place)) {
                 continue;
@@ -123,7 +131,7 @@ fn each_store_and_the_controller_is_spoken_to_in_one_place_only() {
 #[test]
 fn decisions_are_pure() {
     let mut problems = Vec::new();
-    for (path, text) in sources("src/protocol") {
+    for (path, text) in sources("crates/protocol/src") {
         for name in IMPURE {
             // Their own tests, at the end of the file, may look at a clock.
             let decisions = text.split("#[cfg(test)]\nmod tests {").next().unwrap_or_default();
@@ -136,7 +144,7 @@ fn decisions_are_pure() {
 
 #[test]
 fn every_module_says_what_it_is() {
-    let sources = sources("src");
+    let sources = sources(PRODUCT);
     assert!(sources.len() > 20, "the sources were not found");
     let silent = sources.iter().filter(|(_, text)| !text.starts_with("//! "));
     assert_none(&silent.map(|(path, _)| format!("{path} does not begin with //!")).collect::<Vec<_>>());
@@ -207,8 +215,8 @@ fn absent(directory: &str, texts: &[&str], why: &str) -> Vec<String> {
 fn stored_times_are_the_databases_and_nobody_waits_for_a_notification() {
     let other_clocks =
         [" now()", "(now()", "current_timestamp", "statement_timestamp", "localtime", "utc::now", "dsl::now"];
-    let mut problems = absent("src/store", &other_clocks, "stored times are clock_timestamp()");
-    problems.extend(absent("src", &["pg_notify", "\"notify", "\"listen "], "the poll needs no notification"));
+    let mut problems = absent("crates/store/src", &other_clocks, "stored times are clock_timestamp()");
+    problems.extend(absent(PRODUCT, &["pg_notify", "\"notify", "\"listen "], "the poll needs no notification"));
     for migration in
         fs::read_dir(Path::new(env!("CARGO_MANIFEST_DIR")).join("migrations")).expect("migrations").flatten()
     {
@@ -222,12 +230,16 @@ fn stored_times_are_the_databases_and_nobody_waits_for_a_notification() {
 
 #[test]
 fn no_work_stream_is_trimmed() {
-    assert_none(&absent("src/stream", &["maxlen"], "what nobody has acked would be lost"));
-    let trims = code(&text_of("src/stream/scripts.rs")).filter(|(_, line)| line.contains("XTRIM")).count();
+    assert_none(&absent("crates/stream/src", &["maxlen"], "what nobody has acked would be lost"));
+    let trims = code(&text_of("crates/stream/src/scripts.rs")).filter(|(_, line)| line.contains("XTRIM")).count();
     assert_eq!(trims, 1, "events are trimmed by age, and nothing else is trimmed");
 }
 
 #[test]
 fn no_read_of_a_stream_blocks() {
-    assert_none(&absent("src/stream", &[".block(", "'block'", "\"block\""], "others wait for the same connection"));
+    assert_none(&absent(
+        "crates/stream/src",
+        &[".block(", "'block'", "\"block\""],
+        "others wait for the same connection",
+    ));
 }

@@ -1,18 +1,17 @@
 //! What must hold for any bytes whatever. The fuzz targets call these, and so do the service's own tests with the corpus and with
 //! changed copies of recorded traffic.
 
-use serde_json::Value as Theirs;
-use uuid::Uuid;
-
-use super::protocol::callback_url::{AuthenticCallback, CallbackKeys};
-use super::protocol::heng::json::{Problem, Value, canonical, parse, stringify};
-use super::protocol::heng::request::{
+use judge_relay_protocol::callback_url::{AuthenticCallback, CallbackKeys};
+use judge_relay_protocol::heng::json::{Problem, Value, canonical, parse, stringify};
+use judge_relay_protocol::heng::request::{
     Expected, JudgeRequest, callback_host_problem, is_accepted_url, validate, with_callback_urls,
 };
-use super::protocol::heng::result::{Decision, Outcome, parse_finish, parse_update};
-use super::protocol::heng::signing::{BODY_BYTES_MAX, Credentials, received_canonical, sign};
-use super::protocol::{CallbackKind, Generation, JudgeId, SubmissionId};
-use super::stream::{BufferedFinish, Entry, EventOut, JudgeRequested, Undecodable};
+use judge_relay_protocol::heng::result::{Decision, Outcome, parse_finish, parse_update};
+use judge_relay_protocol::heng::signing::{BODY_BYTES_MAX, Credentials, received_canonical, sign};
+use judge_relay_protocol::{CallbackKind, Generation, JudgeId, SubmissionId};
+use judge_relay_stream::{BufferedFinish, Entry, EventOut, JudgeRequested, Undecodable};
+use serde_json::Value as Theirs;
+use uuid::Uuid;
 
 /// Nesting that other readers take.
 const SHALLOW: usize = 100;

@@ -1,14 +1,4 @@
-//! The service's parsers of untrusted input, compiled unchanged, and the properties that must hold for any input.
-#![allow(dead_code, unused_imports, reason = "not everything of the protocol is fuzzed")]
-
-#[path = "../../src/protocol/mod.rs"]
-pub mod protocol;
-
-pub mod stream;
+//! The properties that must hold for any input to the service's parsers.
 
 pub mod checks;
-
-#[path = "../../src/tabular/mod.rs"]
-pub mod tabular;
-
 pub mod table;

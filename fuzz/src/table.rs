@@ -1,6 +1,6 @@
 //! The properties of the reader of exported tables.
 
-use super::tabular::{Column, Options, Reader, Row, StatusCodes};
+use judge_relay_tabular::{Column, Options, Reader, Row, StatusCodes};
 
 const COLUMNS: &[Column] = &[Column::required("id", &[]), Column::optional("name", &[]), Column::optional("at", &[])];
 

@@ -14,21 +14,21 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use actix::{Actor, Addr, Context, Handler, ResponseActFuture, Supervised, WrapFuture};
-use actix_web::web::Bytes;
+use bytes::Bytes;
+use judge_relay_base::kill_point::KillPoint;
+use judge_relay_protocol::callback_url::AuthenticCallback;
+use judge_relay_protocol::heng::result::{UpdateState, parse_finish, parse_update};
+use judge_relay_protocol::{CallbackKind, JudgeId};
+use judge_relay_store::attempts;
+use judge_relay_store::recovery::lost_results::Confirmed;
+use judge_relay_store::results::{Incoming, Via};
+use judge_relay_stream::{BufferedFinish, StreamError};
+use judge_relay_supervision::{ActorHandle, CheckedPolicy, Escalation, PassLoop, PolicyError, Progress, catch_item};
 use sha2::{Digest, Sha256};
 use tokio::time::Instant;
 
 use super::result_applier::ResultApplier;
 use super::{ApplyResults, Effect, Engine, NotStored, Stored, VerifyCallback, Wake, policy};
-use crate::kill_point::KillPoint;
-use crate::protocol::callback_url::AuthenticCallback;
-use crate::protocol::heng::result::{UpdateState, parse_finish, parse_update};
-use crate::protocol::{CallbackKind, JudgeId};
-use crate::store::attempts;
-use crate::store::recovery::lost_results::Confirmed;
-use crate::store::results::{Incoming, Via};
-use crate::stream::{BufferedFinish, StreamError};
-use crate::supervision::{ActorHandle, CheckedPolicy, Escalation, PassLoop, PolicyError, Progress, catch_item};
 
 /// The actor's name.
 pub const NAME: &str = "CallbackVerifier";

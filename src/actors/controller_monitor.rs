@@ -12,17 +12,17 @@ use std::time::Duration;
 
 use futures_util::FutureExt;
 use futures_util::future::LocalBoxFuture;
+use judge_relay_controller::Controller;
+use judge_relay_protocol::controller::answer::Fault;
+use judge_relay_protocol::controller::report::Report;
+use judge_relay_protocol::controller::{CHECKS, Model};
+use judge_relay_protocol::retry::Backoff;
+use judge_relay_store::{StoreResult, controller as stored};
+use judge_relay_supervision::Progress;
 use tokio::time::{Instant, timeout};
 
 use super::Engine;
 use super::periodic::{Periodic, Schedule};
-use crate::controller::Controller;
-use crate::protocol::controller::answer::Fault;
-use crate::protocol::controller::report::Report;
-use crate::protocol::controller::{CHECKS, Model};
-use crate::protocol::retry::Backoff;
-use crate::store::{StoreResult, controller as stored};
-use crate::supervision::Progress;
 
 /// The actor's name.
 pub const NAME: &str = "ControllerMonitor";

@@ -9,25 +9,22 @@
 use std::sync::Arc;
 use std::time::Duration;
 
+use judge_relay_store::counters;
+use judge_relay_supervision::Progress;
+
 use super::Engine;
 use super::periodic::{Periodic, Schedule};
-use crate::store::counters;
-use crate::supervision::Progress;
 
 /// The actor's name.
 pub const NAME: &str = "CounterKeeper";
-/// The interval between passes.
-pub const EVERY: Duration = Duration::from_millis(500);
 /// The longest wait after a slow pass.
 const REST_MAX: Duration = Duration::from_secs(10);
-/// The number of verdicts whose deltas are summed at once.
-pub const VERDICTS: i64 = 30_000;
-
 /// The actor.
 pub struct CounterKeeper(pub Arc<Engine>);
 
 impl Periodic for CounterKeeper {
-    const SCHEDULE: Schedule = Schedule::new(NAME, EVERY).idle_up_to(Duration::from_secs(2)).rest_up_to(REST_MAX);
+    const SCHEDULE: Schedule =
+        Schedule::new(NAME, counters::SUM_EVERY).idle_up_to(Duration::from_secs(2)).rest_up_to(REST_MAX);
 
     async fn pass(&mut self) -> anyhow::Result<Progress> {
         pass(&self.0).await
@@ -36,9 +33,9 @@ impl Periodic for CounterKeeper {
 
 /// One pass.
 pub async fn pass(engine: &Engine) -> anyhow::Result<Progress> {
-    Ok(match counters::sum(&engine.pool, VERDICTS).await? {
+    Ok(match counters::sum(&engine.pool, counters::SUM_VERDICTS_MAX).await? {
         0 => Progress::Idle,
-        VERDICTS.. => Progress::More,
+        counters::SUM_VERDICTS_MAX.. => Progress::More,
         // The pause lets one update of a counter cover many verdicts.
         _ => Progress::Done,
     })

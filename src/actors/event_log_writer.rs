@@ -9,13 +9,13 @@
 use std::sync::Arc;
 use std::time::Duration;
 
+use judge_relay_base::telemetry::METRICS;
+use judge_relay_store::event_log::{self, feed};
+use judge_relay_supervision::Progress;
 use tokio::time::Instant;
 
 use super::Engine;
 use super::periodic::{Periodic, Schedule};
-use crate::store::event_log::{self, feed};
-use crate::supervision::Progress;
-use crate::telemetry::METRICS;
 
 /// The actor's name.
 pub const NAME: &str = "EventLogWriter";

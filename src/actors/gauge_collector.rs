@@ -9,19 +9,18 @@
 use std::sync::Arc;
 use std::time::Duration;
 
+use judge_relay_base::telemetry::{METRICS, Metrics};
+use judge_relay_operations::self_test::SelfTest;
+use judge_relay_protocol::controller::{Availability, elapsed};
+use judge_relay_store::controller::status::{self, ControllerStatus};
+use judge_relay_store::open_transactions::OpenTransactions;
+use judge_relay_store::reconciliation::{self, ReconciliationCounts};
+use judge_relay_store::{Pool, gauges};
+use judge_relay_supervision::{Progress, rest_after};
 use tokio::time::Instant;
 
 use super::Engine;
 use super::periodic::{Periodic, Schedule};
-use crate::protocol::controller::{Availability, elapsed};
-use crate::self_test::SelfTest;
-use crate::store::Pool;
-use crate::store::controller::status::{self, ControllerStatus};
-use crate::store::gauges;
-use crate::store::open_transactions::OpenTransactions;
-use crate::store::reconciliation::{self, ReconciliationCounts};
-use crate::supervision::{Progress, rest_after};
-use crate::telemetry::{METRICS, Metrics};
 
 /// The actor's name.
 pub const NAME: &str = "GaugeCollector";
@@ -134,7 +133,7 @@ fn clear_streams(metrics: &Metrics) {
 async fn tables(engine: &Engine, metrics: &Metrics) -> anyhow::Result<()> {
     let mut reading = Reading { metrics, source: "tables", clear: clear_tables, is_shown: false };
     let backlog = gauges::backlog(&engine.pool).await?;
-    let webhooks = crate::store::webhooks::endpoints::list(&engine.pool, None).await?;
+    let webhooks = judge_relay_store::webhooks::endpoints::list(&engine.pool, None).await?;
     let reconciliation = reconciliation::read(&engine.pool).await?;
     let counts = gauges::counts(&engine.pool).await?;
     let controller = status::read(&engine.pool).await?;
@@ -225,7 +224,7 @@ fn clear_lags(metrics: &Metrics) {
 async fn consumer_lags(engine: &Engine, metrics: &Metrics) -> anyhow::Result<()> {
     let mut reading = Reading { metrics, source: "consumers", clear: clear_lags, is_shown: false };
     let (of_log, of_groups) =
-        tokio::join!(crate::store::consumer_lag::of_log(&engine.pool), engine.streams.group_lags());
+        tokio::join!(judge_relay_store::consumer_lag::of_log(&engine.pool), engine.streams.group_lags());
     clear_lags(metrics);
     for (lags, retention_seconds) in [
         (of_log.as_deref().unwrap_or_default(), f64::from(engine.config.events.keep_days) * 86_400.0),
@@ -247,9 +246,13 @@ async fn consumer_lags(engine: &Engine, metrics: &Metrics) -> anyhow::Result<()>
 
 async fn streams(engine: &Engine, metrics: &Metrics) -> anyhow::Result<()> {
     let mut reading = Reading { metrics, source: "streams", clear: clear_streams, is_shown: false };
-    let lanes = crate::store::lanes::list(&engine.pool).await?;
+    let lanes = judge_relay_store::lanes::list(&engine.pool).await?;
     let mut destinations: Vec<String> = lanes.iter().map(|lane| format!("judge:{}", lane.name)).collect();
-    destinations.extend(["results".to_owned(), "events".to_owned(), crate::store::own_events::OWN_EVENTS.to_owned()]);
+    destinations.extend([
+        "results".to_owned(),
+        "events".to_owned(),
+        judge_relay_protocol::outgoing::OWN_EVENTS.to_owned(),
+    ]);
     let mut depths = Vec::with_capacity(destinations.len());
     for destination in &destinations {
         depths.push(engine.streams.depth(destination).await?);

@@ -9,14 +9,15 @@
 use std::sync::Arc;
 use std::time::Duration;
 
+use judge_relay_base::telemetry::{METRICS, by_label};
+use judge_relay_protocol::health::{Cause, Trouble};
+use judge_relay_store::Pool;
+use judge_relay_store::instances::health_checks;
+use judge_relay_supervision::Progress;
 use tokio::time::timeout;
 
 use super::Engine;
 use super::periodic::{Periodic, Schedule};
-use crate::health::{Cause, Trouble};
-use crate::store::{Pool, instances::health_checks};
-use crate::supervision::Progress;
-use crate::telemetry::{METRICS, by_label};
 
 /// The actor's name.
 pub const NAME: &str = "HealthReporter";
@@ -41,7 +42,7 @@ impl Periodic for HealthReporter {
 /// One pass. It logs no outage: the actors that need the store do.
 pub async fn pass(engine: &Engine) -> Progress {
     let (postgres, redis) = tokio::join!(probe_postgres(&engine.pool), engine.streams.takes_writes());
-    engine.health.probed(postgres, redis.err().as_ref().map(Trouble::of_redis));
+    engine.health.probed(postgres, redis.err().as_ref().map(judge_relay_operations::health::of_redis));
     let report = engine.health.report();
     show(&report.troubles);
     let written = timeout(LIMIT, health_checks::write(&engine.pool, engine.instance, &report.troubles)).await;
@@ -71,7 +72,7 @@ async fn probe_postgres(pool: &Pool) -> Option<Trouble> {
     };
     match timeout(LIMIT, probe).await {
         Ok(Ok(cause)) => cause.map(Trouble::from),
-        Ok(Err(error)) => Some(Trouble::of_postgres(pool, &error)),
+        Ok(Err(error)) => Some(judge_relay_operations::health::of_postgres(pool, &error)),
         Err(_) => Some(Cause::PostgresSlow.into()),
     }
 }

@@ -9,11 +9,12 @@
 
 use std::time::Duration;
 
+use judge_relay_base::environment::hostname;
+use judge_relay_store::{Pool, instances};
+use judge_relay_supervision::Progress;
 use uuid::Uuid;
 
 use super::periodic::{Periodic, Schedule};
-use crate::store::{Pool, instances};
-use crate::supervision::Progress;
 
 /// The actor's name.
 pub const NAME: &str = "Heartbeat";
@@ -42,10 +43,4 @@ impl Periodic for Heartbeat {
         instances::heartbeat(&self.pool, self.instance, &self.hostname).await?;
         Ok(Progress::Done)
     }
-}
-
-/// `HOSTNAME`, which containers export, or else the kernel's name of the machine.
-pub(crate) fn hostname() -> String {
-    let names = [std::env::var("HOSTNAME").ok(), std::fs::read_to_string("/proc/sys/kernel/hostname").ok()];
-    names.iter().flatten().map(|name| name.trim()).find(|name| !name.is_empty()).unwrap_or("unknown").to_owned()
 }

@@ -5,11 +5,10 @@
 
 use std::time::Duration;
 
+use judge_relay_store::dead_letters::{self, DeadEntry};
+use judge_relay_store::{Pool, StoreError, StoreResult, instances};
+use judge_relay_supervision::catch_item;
 use tokio::time::timeout;
-
-use crate::store::dead_letters::{self, DeadEntry};
-use crate::store::{Pool, StoreError, StoreResult, instances};
-use crate::supervision::catch_item;
 
 /// The time limit of a test write.
 const PROBE_LIMIT: Duration = Duration::from_secs(2);

@@ -60,20 +60,20 @@ use std::sync::atomic::AtomicUsize;
 use std::time::Duration;
 
 use actix::Message;
-use actix_web::web::Bytes;
+use bytes::Bytes;
+use judge_relay_config::Config;
+use judge_relay_protocol::callback_url::AuthenticCallback;
+use judge_relay_protocol::submission::Applied;
+use judge_relay_store::Pool;
+use judge_relay_store::outbox::Leased;
+use judge_relay_store::results::Incoming;
+use judge_relay_stream::{Entry, Streams};
+use judge_relay_supervision::{Escalation, Policy};
 // All actors use tokio's clock, which tests can pause and advance.
 use tokio::time::Instant;
 use uuid::Uuid;
 
 use self::signals::Signals;
-use crate::config::Config;
-use crate::protocol::callback_url::AuthenticCallback;
-use crate::protocol::submission::Applied;
-use crate::store::Pool;
-use crate::store::outbox::Leased;
-use crate::store::results::Incoming;
-use crate::stream::{Entry, Streams};
-use crate::supervision::{Escalation, Policy};
 
 /// What every actor of a process shares: configuration and adapters, and hints that may be lost.
 pub struct Engine {
@@ -92,7 +92,7 @@ pub struct Engine {
     /// What this process remembers in case PostgreSQL loses data.
     pub evidence: loss_detector::Evidence,
     /// Why it refuses submissions or cannot use Redis; shared with the HTTP server.
-    pub health: Arc<crate::health::Health>,
+    pub health: Arc<judge_relay_operations::health::Health>,
 }
 
 impl Engine {

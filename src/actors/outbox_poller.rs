@@ -12,17 +12,18 @@ use std::sync::atomic::Ordering;
 use std::time::Duration;
 
 use actix::Addr;
+use judge_relay_base::kill_point::KillPoint;
+use judge_relay_config::Config;
+use judge_relay_protocol::outgoing::EVENTS;
+use judge_relay_protocol::shares::{Claimant, share};
+use judge_relay_store::StoreResult;
+use judge_relay_store::outbox::{Head, Heads, Leased};
+use judge_relay_supervision::Progress;
 use tokio::time::Instant;
 
 use super::periodic::{Periodic, Schedule};
 use super::stream_publisher::StreamPublisher;
 use super::{Engine, PublishBatch};
-use crate::config::Config;
-use crate::kill_point::KillPoint;
-use crate::protocol::shares::{Claimant, share};
-use crate::store::StoreResult;
-use crate::store::outbox::{EVENTS, Head, Heads, Leased};
-use crate::supervision::Progress;
 
 /// The actor's name.
 pub const NAME: &str = "OutboxPoller";

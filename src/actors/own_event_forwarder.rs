@@ -10,11 +10,12 @@
 use std::sync::Arc;
 use std::time::Duration;
 
+use judge_relay_base::kill_point::KillPoint;
+use judge_relay_store::own_events;
+use judge_relay_supervision::Progress;
+
 use super::Engine;
 use super::periodic::{Periodic, Schedule};
-use crate::kill_point::KillPoint;
-use crate::store::own_events;
-use crate::supervision::Progress;
 
 /// The actor's name.
 pub const NAME: &str = "OwnEventForwarder";

@@ -9,12 +9,16 @@
 use std::sync::Arc;
 use std::time::Duration;
 
+use judge_relay_base::kill_point::KillPoint;
+use judge_relay_base::telemetry::METRICS;
+use judge_relay_protocol::outgoing::OWN_EVENTS;
+use judge_relay_store::event_log::LoggedEvent;
+use judge_relay_store::own_events::{self};
+use judge_relay_stream::OwnEventOut;
+use judge_relay_supervision::Progress;
+
 use super::Engine;
 use super::periodic::{Periodic, Schedule};
-use crate::kill_point::KillPoint;
-use crate::store::own_events::{self, OWN_EVENTS};
-use crate::supervision::Progress;
-use crate::telemetry::METRICS;
 
 /// The actor's name.
 pub const NAME: &str = "OwnEventPublisher";
@@ -55,10 +59,26 @@ pub async fn pass(engine: &Engine) -> anyhow::Result<Progress> {
     let events = own_events::logged(&engine.pool, cursor, age, BATCH).await?;
     KillPoint::OwnRead.pass();
     // If another replica was faster, that one continues.
-    if !engine.streams.append_own(cursor, &events).await? {
+    if !engine.streams.append_own(cursor, &events.iter().map(entry).collect::<Vec<_>>()).await? {
         return Ok(Progress::Idle);
     }
     KillPoint::OwnAppended.pass();
     METRICS.outbox_published_total.with_label_values(&[OWN_EVENTS]).inc_by(events.len() as u64);
     Ok(Progress::More)
+}
+
+/// The stream's entry for a row of the event log.
+pub fn entry(event: &LoggedEvent) -> OwnEventOut<'_> {
+    OwnEventOut {
+        cursor: event.cursor(),
+        id: event.id,
+        tenant: &event.tenant,
+        aggregate_type: &event.aggregate_type,
+        aggregate_id: &event.aggregate_id,
+        sequence: event.sequence,
+        event_type: &event.event_type,
+        schema_version: event.schema_version,
+        occurred_ms: event.occurred_at.timestamp_millis(),
+        payload: event.payload.0.get(),
+    }
 }

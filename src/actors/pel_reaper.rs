@@ -15,17 +15,17 @@ use actix::{Addr, MailboxError};
 use futures_util::StreamExt;
 use futures_util::future::join_all;
 use futures_util::stream::iter;
+use judge_relay_base::telemetry::METRICS;
+use judge_relay_store::dead_letters::{self, DeadEntry};
+use judge_relay_store::{attempts, instances, lanes};
+use judge_relay_stream::{BufferedFinish, Entry, JudgeRequested, Pending, Undecodable};
+use judge_relay_supervision::Progress;
 use tokio::time::Instant;
 
 use super::judge_dispatcher::JudgeDispatcher;
 use super::periodic::{Periodic, Schedule};
 use super::result_applier::ResultApplier;
 use super::{ApplyResults, Dispatch, Engine};
-use crate::store::dead_letters::{self, DeadEntry};
-use crate::store::{attempts, instances, lanes};
-use crate::stream::{BufferedFinish, Entry, JudgeRequested, Pending, Undecodable};
-use crate::supervision::Progress;
-use crate::telemetry::METRICS;
 
 /// The actor's name.
 pub const NAME: &str = "PelReaper";

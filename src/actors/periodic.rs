@@ -4,10 +4,10 @@
 use std::time::Duration;
 
 use actix::{Actor, Context, Handler, Supervised};
+use judge_relay_config::Config;
+use judge_relay_supervision::{ActorHandle, CheckedPolicy, Escalation, PassLoop, PolicyError, Progress};
 
 use super::{Wake, policy};
-use crate::config::Config;
-use crate::supervision::{ActorHandle, CheckedPolicy, Escalation, PassLoop, PolicyError, Progress};
 
 /// An actor that repeats one pass, and whose only message is [`Wake`].
 pub trait Periodic: 'static {

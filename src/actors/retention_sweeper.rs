@@ -9,11 +9,12 @@
 use std::sync::Arc;
 use std::time::Duration;
 
+use judge_relay_base::telemetry::METRICS;
+use judge_relay_store::{archive, reconciliation, retention};
+use judge_relay_supervision::Progress;
+
 use super::Engine;
 use super::periodic::{Periodic, Schedule};
-use crate::store::{archive, reconciliation, retention};
-use crate::supervision::Progress;
-use crate::telemetry::METRICS;
 
 /// The actor's name.
 pub const NAME: &str = "RetentionSweeper";
@@ -42,7 +43,7 @@ pub async fn pass(engine: &Engine) -> anyhow::Result<Progress> {
     let Some(directory) = &engine.config.archive_directory else { return sweep(engine, BATCH).await };
     archive::start(&engine.pool).await?;
     let swept = sweep(engine, ARCHIVED_BATCH).await;
-    let archived = crate::archive::write_next(&engine.pool, directory).await?;
+    let archived = judge_relay_operations::archive::write_next(&engine.pool, directory).await?;
     swept.map(|progress| if archived > 0 { Progress::More } else { progress })
 }
 

@@ -6,11 +6,11 @@ use std::sync::atomic::AtomicBool;
 use std::sync::{Arc, Mutex, MutexGuard, OnceLock, PoisonError};
 
 use actix::Recipient;
+use judge_relay_protocol::controller::answer::Fault;
+use judge_relay_protocol::controller::limit::{News, Start};
+use judge_relay_store::outbox::Heads;
 
 use super::Wake;
-use crate::protocol::controller::answer::Fault;
-use crate::protocol::controller::limit::{News, Start};
-use crate::store::outbox::Heads;
 
 /// Starts beyond this are dropped while the dispatcher takes none.
 const STARTS_MAX: usize = 20_000;

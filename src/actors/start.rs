@@ -4,6 +4,9 @@ use std::sync::Arc;
 
 use actix::{Actor, Addr, Context, Recipient, Supervised};
 use actix_rt::{Arbiter, ArbiterHandle};
+use judge_relay_controller::Controller;
+use judge_relay_store::Pool;
+use judge_relay_supervision::{ActorHandle, CheckedPolicy, PolicyError, Registry, Watchdog, supervise};
 
 use super::callback_verifier::{self, CallbackVerifier};
 use super::controller_monitor::ControllerMonitor;
@@ -29,10 +32,7 @@ use super::storage_monitor::StorageMonitor;
 use super::stream_publisher::{self, StreamPublisher};
 use super::webhook_sender::WebhookSender;
 use super::{Engine, Wake};
-use crate::controller::Controller;
-use crate::pools::ACTOR_THREADS;
-use crate::store::Pool;
-use crate::supervision::{ActorHandle, CheckedPolicy, PolicyError, Registry, Watchdog, supervise};
+use crate::app::pools::ACTOR_THREADS;
 
 /// Starts all actors, and returns the one that the callback endpoint needs.
 pub(crate) fn all(
@@ -52,7 +52,7 @@ pub(crate) fn all(
         arbiter
     });
     let starter = Starter { engine, registry };
-    let tls = Arc::new(crate::tls::client_config(engine.config.controller.ca_file.as_deref())?);
+    let tls = Arc::new(judge_relay_base::tls::client_config(engine.config.controller.ca_file.as_deref())?);
     let config = Arc::clone(&engine.config);
     // An HTTP client belongs to the thread that makes it.
     let controller = move || Controller::new(Arc::clone(&config), Arc::clone(&tls));
@@ -90,7 +90,7 @@ pub(crate) fn all(
     // TLS and JSON for receivers must not delay the outbox. The sender borrows one of the relay thread's connections at a time.
     let (webhooks, pool) = (thread("webhooks"), engine.pool.clone());
     webhooks.spawn_fn(move || pool.assign_thread(0));
-    let tls = Arc::new(crate::tls::client_config(engine.config.webhooks.ca_file.as_deref())?);
+    let tls = Arc::new(judge_relay_base::tls::client_config(engine.config.webhooks.ca_file.as_deref())?);
     let sender = starter.periodic(&webhooks, move |engine| WebhookSender::new(engine, Arc::clone(&tls)))?;
     engine.signals.webhooks.connect(sender);
     Ok(verifier)

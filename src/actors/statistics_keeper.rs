@@ -12,14 +12,14 @@ use std::sync::Arc;
 use std::sync::atomic::Ordering;
 use std::time::Duration;
 
+use judge_relay_store::new_tables::{self, TableState};
+use judge_relay_store::search::index;
+use judge_relay_store::{StoreResult, statistics};
+use judge_relay_supervision::Progress;
 use tokio::time::Instant;
 
 use super::Engine;
 use super::periodic::{Periodic, Schedule};
-use crate::store::new_tables::{self, TableState};
-use crate::store::search::index;
-use crate::store::{StoreResult, statistics};
-use crate::supervision::Progress;
 
 /// The actor's name.
 pub const NAME: &str = "StatisticsKeeper";

@@ -10,15 +10,15 @@ use std::collections::HashSet;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
+use judge_relay_base::visible::sanitised;
+use judge_relay_store::instances::actors as store;
+use judge_relay_store::instances::actors::{ActorAction, ActorSnapshot, PendingCommand, ReportedFailure, ReportedPass};
+use judge_relay_supervision::{ActorStatus, Fault, PassOutcome, Progress, Registry};
 use tokio::time::Instant;
 use uuid::Uuid;
 
 use super::Engine;
 use super::periodic::{Periodic, Schedule};
-use crate::store::instances::actors::{
-    self as store, ActorAction, ActorSnapshot, PendingCommand, ReportedFailure, ReportedPass,
-};
-use crate::supervision::{ActorStatus, Fault, PassOutcome, Progress, Registry};
 
 /// The actor's name.
 pub const NAME: &str = "Steward";
@@ -26,9 +26,6 @@ pub const NAME: &str = "Steward";
 const EVERY: Duration = Duration::from_millis(500);
 /// The longest interval between status reports. A failure, a restart, or the start or end of errors is reported at once.
 const REPORT_EVERY: Duration = Duration::from_secs(5);
-/// Error messages are truncated to this many characters.
-const TEXT_MAX: usize = 500;
-
 /// The actor.
 pub struct Steward {
     engine: Arc<Engine>,
@@ -119,12 +116,12 @@ impl Steward {
 /// An actor's status as it is stored: strings that any version can read, without secrets.
 pub fn snapshot_of(status: ActorStatus) -> ActorSnapshot {
     let word = |value: serde_json::Value| value.as_str().unwrap_or("unknown").to_owned();
-    let failure = |failure: crate::supervision::FailureStatus| ReportedFailure {
+    let failure = |failure: judge_relay_supervision::FailureStatus| ReportedFailure {
         kind: word(serde_json::json!(failure.kind)),
         text: sanitised(&failure.text),
         at: failure.at,
     };
-    let pass = |pass: crate::supervision::PassStatus| {
+    let pass = |pass: judge_relay_supervision::PassStatus| {
         let (outcome, error) = match pass.outcome {
             PassOutcome::Progress => ("progress", None),
             PassOutcome::Idle => ("idle", None),
@@ -141,32 +138,5 @@ pub fn snapshot_of(status: ActorStatus) -> ActorSnapshot {
         last_failure: status.last_failure.map(failure),
         last_pass: status.last_pass.map(pass),
         consecutive_errors: status.consecutive_errors,
-    }
-}
-
-/// Makes an error message safe for a widely read table: no credentials in URLs, nothing that jsonb refuses, limited length.
-pub(crate) fn sanitised(text: &str) -> String {
-    let mut parts = text.split("://");
-    let mut sanitised = parts.next().unwrap_or_default().to_owned();
-    for part in parts {
-        let end = part.find(|character: char| character.is_whitespace() || "/\"'".contains(character));
-        let authority = &part[..end.unwrap_or(part.len())];
-        let rest = authority.rfind('@').map_or(part, |at| &part[at..]);
-        sanitised.push_str("://");
-        sanitised.push_str(rest);
-    }
-    sanitised.chars().map(|character| if character.is_control() { ' ' } else { character }).take(TEXT_MAX).collect()
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn error_messages_are_redacted_and_truncated() {
-        let text = "no connection to postgres://judge:pass@word@db/x, nor redis://:secret@redis:6379/0\u{0}";
-        assert_eq!(sanitised(text), "no connection to postgres://@db/x, nor redis://@redis:6379/0 ");
-        assert_eq!(sanitised("plain, user@host"), "plain, user@host");
-        assert_eq!(sanitised(&"ä".repeat(9_999)).chars().count(), TEXT_MAX);
     }
 }

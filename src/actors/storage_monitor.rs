@@ -9,11 +9,12 @@
 use std::sync::Arc;
 use std::time::Duration;
 
+use judge_relay_base::telemetry::{METRICS, Metrics};
+use judge_relay_store::{Pool, StoreResult, storage};
+use judge_relay_supervision::Progress;
+
 use super::Engine;
 use super::periodic::{Periodic, Schedule};
-use crate::store::{Pool, StoreResult, storage};
-use crate::supervision::Progress;
-use crate::telemetry::{METRICS, Metrics};
 
 /// The actor's name.
 pub const NAME: &str = "StorageMonitor";

@@ -11,16 +11,17 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use actix::{Actor, Context, Handler, ResponseActFuture, Supervised, WrapFuture};
+use judge_relay_base::kill_point::KillPoint;
+use judge_relay_base::telemetry::{METRICS, destination_kind};
+use judge_relay_protocol::outgoing;
+use judge_relay_protocol::outgoing::unpublishable;
+use judge_relay_store::outbox::{self, Leased, Published, Unpublished};
+use judge_relay_store::recovery::redis_history;
+use judge_relay_stream::{Appended, EventOut};
+use judge_relay_supervision::{CheckedPolicy, Escalation, PolicyError};
 use tokio::time::Instant;
 
 use super::{Engine, PublishBatch, PublishReport, policy};
-use crate::kill_point::KillPoint;
-use crate::protocol::outgoing::unpublishable;
-use crate::store::outbox::{self, Leased, Published, Unpublished};
-use crate::store::recovery::redis_history;
-use crate::stream::{Appended, EventOut};
-use crate::supervision::{CheckedPolicy, Escalation, PolicyError};
-use crate::telemetry::{METRICS, destination_kind};
 
 /// The actor's name.
 pub const NAME: &str = "StreamPublisher";
@@ -85,7 +86,7 @@ pub async fn publish(engine: &Engine, batch: PublishBatch) -> PublishReport {
         }
     };
     KillPoint::Appended.pass();
-    if rows.iter().any(|row| row.destination != outbox::EVENTS) {
+    if rows.iter().any(|row| row.destination != outgoing::EVENTS) {
         // An attempt can begin before its intent is marked.
         engine.signals.dispatcher.wake();
     }

@@ -4,13 +4,11 @@
 use std::task::Poll;
 
 use futures_util::future::{join_all, poll_immediate};
-use judge_relay::protocol::submission::Applied;
-use judge_relay::protocol::{SubmissionId, Verdict};
-use judge_relay::store::StoreError;
-use judge_relay::store::attempts::ToSend;
-use judge_relay::store::counters;
-use judge_relay::store::results;
-use judge_relay::store::submissions::NewSubmission;
+use judge_relay_protocol::submission::Applied;
+use judge_relay_protocol::{SubmissionId, Verdict};
+use judge_relay_store::attempts::ToSend;
+use judge_relay_store::submissions::NewSubmission;
+use judge_relay_store::{StoreError, counters, results};
 use proptest::prelude::*;
 use proptest::test_runner::{Config, TestRunner};
 

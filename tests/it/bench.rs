@@ -4,7 +4,7 @@
 use std::collections::BTreeMap;
 use std::process::{Command, Output};
 
-use judge_relay::bench::{Report, target_ids};
+use judge_relay_lab::bench::{Report, target_ids};
 use serde_json::Value;
 
 /// Sizes so small that each part finishes quickly.

@@ -2,7 +2,7 @@
 
 use std::time::{Duration, Instant};
 
-use judge_relay::embedded::fake_controller::{Restart, When};
+use judge_relay_fake_controller::{Restart, When};
 
 use crate::harness::engine::PATIENCE;
 use crate::harness::proxy::Proxy;

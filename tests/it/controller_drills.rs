@@ -1,4 +1,4 @@
-//! The short forms of the drills of the controller side. The scenarios and their limits are in `src/drill/scenarios`.
+//! The short forms of the drills of the controller side. The scenarios and their limits are in `crates/lab/src/drill/scenarios`.
 
 use crate::drill::clean;
 

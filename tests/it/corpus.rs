@@ -4,8 +4,7 @@
 use std::fs;
 use std::path::Path;
 
-use judge_relay::protocol::heng::json::{parse, stringify};
-use judge_relay::{protocol, stream};
+use judge_relay_protocol::heng::json::{parse, stringify};
 use proptest::prelude::*;
 use proptest::sample::Index;
 use proptest::test_runner::{Config, TestRunner};

@@ -1,10 +1,9 @@
 //! The demo as people run it: the built program, from start to exit code, and what is left when it is ended.
 
-use std::fs;
 use std::io::{BufRead, BufReader};
 use std::process::{Child, Command, Stdio};
-use std::thread;
 use std::time::{Duration, Instant};
+use std::{fs, thread};
 
 use serde_json::Value;
 

@@ -1,15 +1,14 @@
 //! The drills as people run them, and their oracle: what is planted in the tables by hand, it finds.
 
 use std::collections::HashMap;
-use std::fs;
 use std::io::{BufRead, BufReader};
 use std::process::{Child, Command, Stdio};
-use std::thread;
 use std::time::{Duration, SystemTime};
+use std::{fs, thread};
 
-use judge_relay::drill::oracle::{Evidence, Findings, examine};
-use judge_relay::drill::{DRILLS, jobs_of};
-use judge_relay::kill_point::KillPoint;
+use judge_relay_base::kill_point::KillPoint;
+use judge_relay_lab::drill::oracle::{Evidence, Findings, examine};
+use judge_relay_lab::drill::{DRILLS, jobs_of};
 use serde_json::{Value, json};
 
 use crate::demo::{children_of, eventually, runs};

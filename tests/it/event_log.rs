@@ -1,8 +1,8 @@
 //! The event log's writer, cursors and retention, on PostgreSQL alone.
 
-use judge_relay::protocol::cursor::Cursor;
-use judge_relay::store::event_log::feed::{self, After, Expired, Page};
-use judge_relay::store::{event_log, migrations, quarantine};
+use judge_relay_protocol::cursor::Cursor;
+use judge_relay_store::event_log::feed::{self, After, Expired, Page};
+use judge_relay_store::{event_log, migrations, quarantine};
 use rand::rngs::StdRng;
 use rand::{RngExt, SeedableRng};
 use uuid::Uuid;
@@ -238,7 +238,7 @@ fn a_damaged_cursor_is_refused_or_is_another_cursor() {
 
 #[tokio::test]
 async fn the_oracle_finds_what_is_wrong_with_the_log_or_the_feed() {
-    use judge_relay::drill::oracle::event_log::{RULES, feed_violations};
+    use judge_relay_lab::drill::oracle::event_log::{RULES, feed_violations};
     let database = TestDatabase::fresh().await;
     database.execute(&(event("default", 1, 2) + &event("default", 1, 3))).await;
     let rules = RULES.join(";");

@@ -2,9 +2,9 @@
 
 use std::time::{Duration, Instant};
 
-use judge_relay::embedded::stack::ADMIN_TOKEN;
-use judge_relay::protocol::SubmissionId;
-use judge_relay::protocol::callback_url::CallbackKeys;
+use judge_relay_lab::variables::ADMIN_TOKEN;
+use judge_relay_protocol::SubmissionId;
+use judge_relay_protocol::callback_url::CallbackKeys;
 use serde_json::{Value, json};
 use tokio_postgres::Client;
 use uuid::Uuid;

@@ -2,9 +2,9 @@
 
 use std::time::Duration;
 
-use judge_relay::embedded::fake_controller::Config as FakeConfig;
-use judge_relay::embedded::stack::{Stack, StackOptions};
-use judge_relay::embedded::stores::StoreOptions;
+use judge_relay::demo::stack::{Stack, StackOptions};
+use judge_relay_fake_controller::Config as FakeConfig;
+use judge_relay_lab::stores::StoreOptions;
 use redis::aio::MultiplexedConnection;
 use tokio_postgres::Client;
 

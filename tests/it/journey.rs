@@ -2,9 +2,10 @@
 
 use std::time::{Duration, Instant};
 
-use judge_relay::embedded::fake_controller::Config as FakeConfig;
-use judge_relay::embedded::stack::{ADMIN_TOKEN, Stack, StackOptions};
-use judge_relay::embedded::stores::StoreOptions;
+use judge_relay::demo::stack::{Stack, StackOptions};
+use judge_relay_fake_controller::Config as FakeConfig;
+use judge_relay_lab::stores::StoreOptions;
+use judge_relay_lab::variables::ADMIN_TOKEN;
 use serde_json::{Value, json};
 
 use crate::harness::database::{connect, rows};

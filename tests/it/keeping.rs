@@ -1,10 +1,10 @@
 //! Retention deletes all expired data, in small steps, but nothing that unfinished work depends on. `boundaries` tests
 //! the sweeper's loop and store outages.
 
-use judge_relay::protocol::SubmissionId;
-use judge_relay::protocol::submission::Applied;
-use judge_relay::store::reconciliation;
-use judge_relay::store::retention::{Keep, Swept, sweep};
+use judge_relay_protocol::SubmissionId;
+use judge_relay_protocol::submission::Applied;
+use judge_relay_store::reconciliation;
+use judge_relay_store::retention::{Keep, Swept, sweep};
 
 use crate::harness::database::TestDatabase;
 use crate::harness::seed::{finish, new_submission};

@@ -6,12 +6,10 @@ use std::env;
 use std::process::{Child, Command, Stdio};
 use std::time::{Duration, Instant};
 
-use judge_relay::embedded::fake_controller::{
-    Config as FakeConfig, FakeController, FakeThread, Switches, Timing, When,
-};
-use judge_relay::embedded::ports::free_port;
-use judge_relay::embedded::stack::{ADMIN_TOKEN, variables_for};
-use judge_relay::embedded::stores::{PrivatePostgres, PrivateRedis, StoreOptions};
+use judge_relay_fake_controller::{Config as FakeConfig, FakeController, FakeThread, Switches, Timing, When};
+use judge_relay_lab::ports::free_port;
+use judge_relay_lab::stores::{PrivatePostgres, PrivateRedis, StoreOptions};
+use judge_relay_lab::variables::{ADMIN_TOKEN, variables_for};
 use serde_json::{Value, json};
 use tokio_postgres::NoTls;
 

@@ -5,7 +5,7 @@ use std::time::{Duration, Instant};
 use futures_util::StreamExt;
 use futures_util::future::join_all;
 use futures_util::stream::FuturesUnordered;
-use judge_relay::embedded::stack::ADMIN_TOKEN;
+use judge_relay_lab::variables::ADMIN_TOKEN;
 use serde_json::{Value, json};
 
 use crate::faults::service::Service;

@@ -1,8 +1,8 @@
 //! Tests of the oracle: a correct state passes, and each kind of violation, written directly into the tables, is found.
 
-use judge_relay::protocol::submission::Applied;
-use judge_relay::store::attempts::SendOutcome;
-use judge_relay::store::counters;
+use judge_relay_protocol::submission::Applied;
+use judge_relay_store::attempts::SendOutcome;
+use judge_relay_store::counters;
 
 use crate::harness::database::TestDatabase;
 use crate::harness::seed::{finish, new_submission};

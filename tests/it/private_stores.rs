@@ -1,15 +1,12 @@
 //! The private stores: they serve, survive a kill with their data, and leave nothing behind.
 
-use std::{
-    env,
-    io::{BufRead, BufReader},
-    path::{Path, PathBuf},
-    process::{Command, Stdio},
-    thread,
-    time::{Duration, Instant},
-};
+use std::io::{BufRead, BufReader};
+use std::path::{Path, PathBuf};
+use std::process::{Command, Stdio};
+use std::time::{Duration, Instant};
+use std::{env, thread};
 
-use judge_relay::embedded::stores::{Listen, PrivatePostgres, PrivateRedis, StoreOptions};
+use judge_relay_lab::stores::{Listen, PrivatePostgres, PrivateRedis, StoreOptions};
 use tokio_postgres::NoTls;
 
 use crate::harness::stores::Template;

@@ -2,9 +2,9 @@
 
 use std::time::Duration;
 
-use judge_relay::embedded::fake_controller::Restart;
-use judge_relay::protocol::SubmissionId;
-use judge_relay::store::outbox::{self, Published};
+use judge_relay_fake_controller::Restart;
+use judge_relay_protocol::SubmissionId;
+use judge_relay_store::outbox::{self, Published};
 use redis::aio::MultiplexedConnection;
 use redis::streams::StreamRangeReply;
 

@@ -1,9 +1,9 @@
 //! Three services at the same work, as processes of their own: what each submission costs the controller, and what becomes of the work of
 //! one that ends or dies.
 
-use judge_relay::embedded::fake_controller::{Restart, When};
-use judge_relay::embedded::ports::free_port;
-use judge_relay::store::migrations;
+use judge_relay_fake_controller::{Restart, When};
+use judge_relay_lab::ports::free_port;
+use judge_relay_store::migrations;
 
 use crate::kill_nine::{JUDGED, STANDSTILL, Service, World, assert_exactly_once, number, until};
 

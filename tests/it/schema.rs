@@ -1,15 +1,15 @@
-//! `src/store/schema.rs` is what the migrations make: generated from the catalogue of a migrated database.
+//! `crates/store/src/schema.rs` is what the migrations make: generated from the catalogue of a migrated database.
 //! Not a check of the code that uses it: the compiler does that.
 
 use std::collections::BTreeMap;
 use std::fmt::Write as _;
 use std::time::{Duration, Instant};
 
-use judge_relay::store::lanes;
+use judge_relay_store::lanes;
 
 use crate::harness::database::TestDatabase;
 
-const PATH: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/src/store/schema.rs");
+const PATH: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/crates/store/src/schema.rs");
 
 const COLUMNS: &str = "
     select c.relname, a.attname, t.typname, case when a.attnotnull then 'some' else 'none' end
@@ -26,15 +26,6 @@ const KEYS: &str = "
     cross join unnest(i.indkey) with ordinality as k (attnum, place)
     join pg_attribute a on a.attrelid = c.oid and a.attnum = k.attnum
     where i.indisprimary group by c.relname";
-
-const REFERENCES: &str = "
-    select child.relname, parent.relname, a.attname
-    from pg_constraint f
-    join pg_class child on child.oid = f.conrelid
-    join pg_class parent on parent.oid = f.confrelid
-    join pg_attribute a on a.attrelid = f.conrelid and a.attnum = f.conkey[1]
-    where f.contype = 'f' and cardinality(f.conkey) = 1
-    order by 1, 2, 3";
 
 const HEADER: &str = "\
 //! The tables as diesel sees them. Generated from the migrations; change those, then run
@@ -74,6 +65,45 @@ fn table(name: &str, key: &str, columns: &[String]) -> String {
     text + "    }\n}\n"
 }
 
+/// The tables that statements of the query builder use. Each takes time to compile, and each pair that may be joined does too.
+const QUERIED: &[&str] = &[
+    "actor_orders",
+    "api_tokens",
+    "archive_queue",
+    "archive_switch",
+    "controller_reports",
+    "cutover_rules",
+    "data_losses",
+    "dead_letters",
+    "event_log",
+    "event_log_start",
+    "event_replays",
+    "feed_readers",
+    "instances",
+    "journey_statistics",
+    "journey_statistics_mark",
+    "judge_requests",
+    "judging_event_subscriptions",
+    "lanes",
+    "names",
+    "operator_actions",
+    "outbox_events",
+    "own_aggregates",
+    "own_events",
+    "problem_stats",
+    "rejudge_batches",
+    "rejudge_keys",
+    "results",
+    "stream_losses",
+    "stream_marks",
+    "submission_keys",
+    "submissions",
+    "webhook_deliveries",
+    "webhook_endpoints",
+];
+const JOINED: &[(&str, &str)] =
+    &[("dead_letters", "submissions"), ("judge_requests", "submissions"), ("webhook_deliveries", "webhook_endpoints")];
+
 async fn generated(database: &TestDatabase) -> String {
     let mut tables: BTreeMap<String, Vec<String>> = BTreeMap::new();
     for row in database.rows(COLUMNS).await {
@@ -86,19 +116,18 @@ async fn generated(database: &TestDatabase) -> String {
     let keys = database.rows(KEYS).await;
     let keys: BTreeMap<&str, &str> = keys.iter().filter_map(|row| row.split_once(' ')).collect();
     let mut text = HEADER.to_owned();
-    for (name, columns) in &tables {
-        text += &table(name, keys[&**name], columns);
+    for name in QUERIED {
+        text += &table(name, keys[name], &tables[*name]);
     }
     text.push('\n');
-    for row in database.rows(REFERENCES).await {
-        let [child, parent, column] = words(&row)[..] else { panic!("unexpected: {row}") };
-        writeln!(text, "diesel::joinable!({child} -> {parent} ({column}));").expect("a string takes everything");
+    for (one, other) in JOINED {
+        text += &format!("diesel::allow_tables_to_appear_in_same_query!({one}, {other});\n");
     }
-    text += "\ndiesel::allow_tables_to_appear_in_same_query!(\n";
+    text += "\n/// All tables of the service.\npub const TABLES: &[&str] = &[\n";
     for name in tables.keys() {
-        writeln!(text, "    {name},").expect("a string takes everything");
+        text += &format!("    \"{name}\",\n");
     }
-    text + ");\n"
+    text + "];\n"
 }
 
 #[tokio::test]
@@ -110,7 +139,7 @@ async fn schema_matches_the_migrations() {
     let written = std::fs::read_to_string(PATH).unwrap();
     assert!(
         written == generated,
-        "src/store/schema.rs is not what the migrations make; run \
+        "crates/store/src/schema.rs is not what the migrations make; run \
          JUDGE_RELAY_UPDATE_SCHEMA=1 cargo test schema_matches_the_migrations, or write this:\n{generated}"
     );
 }
@@ -118,7 +147,7 @@ async fn schema_matches_the_migrations() {
 #[tokio::test]
 async fn migrating_again_changes_nothing() {
     let database = TestDatabase::fresh().await;
-    let applied = judge_relay::store::migrations::run(&database.stores.database_url).await.unwrap();
+    let applied = judge_relay_store::migrations::run(&database.stores.database_url).await.unwrap();
     assert_eq!(applied, Vec::<String>::new());
 }
 
@@ -127,7 +156,7 @@ async fn replicas_that_migrate_together_do_it_once() {
     let database = TestDatabase::fresh().await;
     database.execute("drop schema public cascade; create schema public").await;
     let url = &database.stores.database_url;
-    let (one, other) = tokio::join!(judge_relay::store::migrations::run(url), judge_relay::store::migrations::run(url));
+    let (one, other) = tokio::join!(judge_relay_store::migrations::run(url), judge_relay_store::migrations::run(url));
     let mut applied = [one.unwrap().len(), other.unwrap().len()];
     applied.sort_unstable();
     let directory = std::fs::read_dir(concat!(env!("CARGO_MANIFEST_DIR"), "/migrations")).unwrap();
@@ -198,7 +227,7 @@ async fn a_migration_of_all_tables_gives_way_to_who_has_one_of_them_and_needs_an
         database.execute("select from lanes").await;
         database.execute("commit").await;
     };
-    let (applied, ()) = tokio::join!(judge_relay::store::migrations::run(&database.stores.database_url), work);
+    let (applied, ()) = tokio::join!(judge_relay_store::migrations::run(&database.stores.database_url), work);
     assert_eq!(applied.unwrap(), ["20261224120000"]);
 }
 
@@ -206,7 +235,7 @@ async fn a_migration_of_all_tables_gives_way_to_who_has_one_of_them_and_needs_an
 async fn who_knew_the_tables_before_a_migration_continues_after_it() {
     let database = before_it().await;
     let before = lanes::list(&database.pool).await.unwrap();
-    let applied = judge_relay::store::migrations::run(&database.stores.database_url).await.unwrap();
+    let applied = judge_relay_store::migrations::run(&database.stores.database_url).await.unwrap();
     assert_eq!(applied, ["20261224120000"]);
     let started = Instant::now();
     let after = loop {

@@ -1,16 +1,16 @@
 //! System errors count against the submissions of one problem, and against nobody when the judgers are at fault.
 
 use judge_relay::actors::gauge_collector::collect;
-use judge_relay::embedded::fake_controller::{OddBody, When};
-use judge_relay::protocol::controller::Availability;
-use judge_relay::protocol::submission::Applied;
-use judge_relay::protocol::{Generation, JudgeId, SubmissionId};
-use judge_relay::store::attempts::ToSend;
-use judge_relay::store::results::{self, Incoming};
-use judge_relay::store::submissions::NewSubmission;
-use judge_relay::store::{instances, outbox};
-use judge_relay::stream::BufferedFinish;
-use judge_relay::telemetry::Metrics;
+use judge_relay_base::telemetry::Metrics;
+use judge_relay_fake_controller::{OddBody, When};
+use judge_relay_protocol::controller::Availability;
+use judge_relay_protocol::submission::Applied;
+use judge_relay_protocol::{Generation, JudgeId, SubmissionId};
+use judge_relay_store::attempts::ToSend;
+use judge_relay_store::results::{self, Incoming};
+use judge_relay_store::submissions::NewSubmission;
+use judge_relay_store::{instances, outbox};
+use judge_relay_stream::BufferedFinish;
 
 use crate::harness::database::TestDatabase;
 use crate::harness::engine::{Options, Relay, on_relay, with_source};
@@ -295,7 +295,7 @@ async fn finishes_of_one_batch_are_looked_at_in_their_order() {
 }
 
 /// The entry of the newest intent, which is marked as published.
-async fn entry(database: &TestDatabase, submission: SubmissionId) -> judge_relay::store::attempts::Request {
+async fn entry(database: &TestDatabase, submission: SubmissionId) -> judge_relay_store::attempts::Request {
     database.entry(submission).await
 }
 

@@ -2,10 +2,10 @@
 
 use std::process::Command;
 
-use judge_relay::embedded::fake_controller::{Config as FakeConfig, FakeController};
-use judge_relay::embedded::ports::free_port;
-use judge_relay::embedded::stack::variables_for;
-use judge_relay::table::within;
+use judge_relay_base::table::within;
+use judge_relay_fake_controller::{Config as FakeConfig, FakeController};
+use judge_relay_lab::ports::free_port;
+use judge_relay_lab::variables::variables_for;
 use proptest::prelude::*;
 use proptest::test_runner::TestRunner;
 use textwrap::core::display_width;
@@ -21,7 +21,7 @@ fn program() -> Command {
 
 #[tokio::test]
 async fn options_of_a_command_also_work_after_its_subcommand() {
-    let definition = judge_relay::cli::definition();
+    let definition = judge_relay::commands::definition();
     for command in definition.get_subcommands().filter(|command| command.has_subcommands()) {
         assert!(command.get_arguments().all(clap::Arg::is_global_set), "{}", command.get_name());
     }

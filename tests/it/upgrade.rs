@@ -3,7 +3,7 @@
 use std::process::Command;
 
 use judge_relay::actors::rejudge_runner;
-use judge_relay::store::migrations;
+use judge_relay_store::migrations;
 
 use crate::harness::command::run;
 use crate::harness::engine::{Options, on_relay};
@@ -82,7 +82,7 @@ fn a_database_of_the_first_release_keeps_its_data_and_its_open_work_is_finished(
         }
         // The controller has lost the two jobs that were being judged.
         relay.deadlines_pass(true).await;
-        while rejudge_runner::pass(relay.engine()).await.unwrap() == judge_relay::supervision::Progress::More {}
+        while rejudge_runner::pass(relay.engine()).await.unwrap() == judge_relay_supervision::Progress::More {}
         relay.rounds_until(states, "cancelled 1; judged 22").await;
         assert_eq!(database.row("select count(*) from rejudge_items where state = 'applied'").await, "4");
         assert_eq!(relay.jobs(), 8);

@@ -1,9 +1,9 @@
 //! The possible actions and their effects. The transition function changes the rows; this file models the processes
 //! between transactions, Redis, the controller and all faults.
 
-use judge_relay::protocol::Verdict;
-use judge_relay::protocol::model::{Answer, Entry, Fate, Says};
-use judge_relay::protocol::submission::{AttemptState, State};
+use judge_relay_protocol::Verdict;
+use judge_relay_protocol::model::{Answer, Entry, Fate, Says};
+use judge_relay_protocol::submission::{AttemptState, State};
 
 use super::protocol::{Care, Protocol};
 use super::world::{Phase, Process, Redis, Waiting, World};

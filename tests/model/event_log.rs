@@ -2,7 +2,7 @@
 //! and a failover that loses commits. The service's own function decides where a cursor resumes.
 
 use chrono::{DateTime, TimeDelta};
-use judge_relay::protocol::cursor::{Cursor, OVERLAP, Resume};
+use judge_relay_protocol::cursor::{Cursor, OVERLAP, Resume};
 use stateright::{Checker, Model, Property};
 use uuid::Uuid;
 

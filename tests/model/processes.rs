@@ -1,6 +1,6 @@
 //! The steps in which processes handle their work. Any other action can happen between two steps.
 
-use judge_relay::protocol::model::{Answer, Callback, Cause, Entry, Refused, Rows, Says};
+use judge_relay_protocol::model::{Answer, Callback, Cause, Entry, Refused, Rows, Says};
 
 use super::protocol::{Care, Protocol};
 use super::world::{Phase, Process, Waiting, World};

@@ -4,8 +4,8 @@ use std::collections::HashSet;
 use std::hash::{DefaultHasher, Hash, Hasher};
 use std::sync::Mutex;
 
-use judge_relay::protocol::model::{Answer, Cause, DeadLetter, Fate, OutboxRow, Rules};
-use judge_relay::protocol::submission::{Budget, State};
+use judge_relay_protocol::model::{Answer, Cause, DeadLetter, Fate, OutboxRow, Rules};
+use judge_relay_protocol::submission::{Budget, State};
 use stateright::{Model, Property};
 
 use super::actions::{Action, verdict_of};

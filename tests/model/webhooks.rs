@@ -4,8 +4,8 @@
 use std::time::Duration;
 
 use chrono::{DateTime, Utc};
-use judge_relay::protocol::retry::Backoff;
-use judge_relay::protocol::webhook::delivery::{Decision, Health, Outcome, Rules, Selection, Start, Tries};
+use judge_relay_protocol::retry::Backoff;
+use judge_relay_protocol::webhook::delivery::{Decision, Health, Outcome, Rules, Selection, Start, Tries};
 use stateright::{Checker, Model, Property};
 
 /// The aggregate of each event, in the order of the log.
@@ -82,7 +82,7 @@ fn earlier(event: usize) -> impl Iterator<Item = usize> {
 }
 
 impl Webhooks {
-    /// What `src/store/webhooks/sending.rs` selects.
+    /// What `crates/store/src/webhooks/sending.rs` selects.
     fn next_head(&self, state: &State) -> Option<usize> {
         let events = &state.events;
         let is_head = |n| self.without == Some(Without::HeadsOnly) || earlier(n).all(|n| !events[n].is_pending());

@@ -3,8 +3,8 @@
 
 use std::hash::{DefaultHasher, Hash, Hasher};
 
-use judge_relay::protocol::model::{Answer, Cause, Entry, Fate, OutboxRow, Rows, Says};
-use judge_relay::protocol::submission::{AttemptState, Begin, State};
+use judge_relay_protocol::model::{Answer, Cause, Entry, Fate, OutboxRow, Rows, Says};
+use judge_relay_protocol::submission::{AttemptState, Begin, State};
 
 use super::protocol::Protocol;
 

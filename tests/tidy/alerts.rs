@@ -16,7 +16,7 @@ fn metrics_in(text: &str) -> BTreeSet<String> {
 
 #[test]
 fn rules_and_dashboard_name_metrics_that_exist() {
-    let source = text_of("src/telemetry/mod.rs");
+    let source = text_of("crates/base/src/telemetry/mod.rs");
     let exists = |name: &String| source.contains(&format!("\n    {name}: "));
     for path in [RULES, "deploy/grafana-dashboard.json"] {
         let named = metrics_in(&text_of(path));
@@ -40,7 +40,7 @@ fn wanted(matcher: &str) -> Vec<String> {
 /// Alerts watch for increases, and Prometheus sees none in a series that first appears with the value 1.
 #[test]
 fn what_an_alert_sees_grow_begins_at_zero() {
-    let (rules, shown) = (text_of(RULES), judge_relay::telemetry::METRICS.render());
+    let (rules, shown) = (text_of(RULES), judge_relay_base::telemetry::METRICS.render());
     let grown: Vec<&str> =
         rules.split("increase(").skip(1).filter_map(|rest| rest.split_once('[')).map(|(one, _)| one).collect();
     assert!(grown.len() >= 4, "{grown:?}");

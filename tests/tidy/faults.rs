@@ -13,7 +13,10 @@ fn files_of(test: &str) -> Vec<String> {
     parts.pop();
     let directory = match parts.first() {
         Some(&"judge_relay") | None => "src".to_owned(),
-        Some(binary) => format!("tests/{binary}"),
+        Some(name) => match name.strip_prefix("judge_relay_") {
+            Some(member) => format!("crates/{}/src", member.replace('_', "-")),
+            None => format!("tests/{name}"),
+        },
     };
     let mut files = vec![format!("{directory}.rs"), format!("{directory}/main.rs")];
     let modules = &parts[1..];
@@ -66,7 +69,9 @@ fn every_known_fault_names_existing_tests_or_says_why_not() {
 fn tests_are_found_where_their_paths_say() {
     assert!(is_a_test("tidy::faults::tests_are_found_where_their_paths_say"));
     assert!(is_a_test("it::http::intake::all_problems_are_listed_at_once"));
-    assert!(is_a_test("judge_relay::protocol::submission::tests::sequences::every_sequence_keeps_the_promises"));
-    assert!(is_a_test("judge_relay::stale_connections::tests::only_connections_older_than_the_refusal_are_checked"));
+    assert!(is_a_test("judge_relay_protocol::submission::tests::sequences::every_sequence_keeps_the_promises"));
+    assert!(is_a_test(
+        "judge_relay_base::stale_connections::tests::only_connections_older_than_the_refusal_are_checked"
+    ));
     assert!(!is_a_test("tidy::is_a_test") && !is_a_test("it::http::all_problems_are_listed_at_once"));
 }

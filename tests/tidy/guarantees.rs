@@ -1,6 +1,6 @@
 //! The claims in `docs/testing.md` against the drills and tests that they name. Whether one shows what its row says, only a reader can tell.
 
-use judge_relay::drill::DRILLS;
+use judge_relay_lab::drill::DRILLS;
 
 use super::faults::is_a_test;
 use super::pages::quoted;

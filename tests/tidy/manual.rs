@@ -2,7 +2,7 @@
 
 use std::path::Path;
 
-use judge_relay::config::VARIABLES;
+use judge_relay_config::VARIABLES;
 
 use super::pages::{pages, prose, quoted};
 use super::{assert_none, text_of};
@@ -39,7 +39,7 @@ fn every_variable_is_listed_as_in_the_help() {
 
 #[test]
 fn every_metric_is_listed_with_its_labels() {
-    let source = text_of("src/telemetry/mod.rs");
+    let source = text_of("crates/base/src/telemetry/mod.rs");
     let table = source.split("\nmetrics! {").nth(1).and_then(|rest| rest.split("\n}").next()).expect("the table");
     let rows = table
         .lines()
@@ -61,7 +61,7 @@ fn every_alert_is_listed() {
 
 #[test]
 fn every_command_is_listed() {
-    let program = judge_relay::cli::definition();
+    let program = judge_relay::commands::definition();
     let rows = program.get_subcommands().map(|command| format!("| `{}` |", command.get_name()));
     assert_table("docs/operations.md", "command", rows);
 }
@@ -98,10 +98,13 @@ fn every_link_leads_somewhere_and_the_readme_links_to_every_page() {
 #[test]
 fn files_routes_and_variables_in_the_text_exist() {
     let root = Path::new(env!("CARGO_MANIFEST_DIR"));
-    let endpoints = judge_relay::http::endpoints();
+    let endpoints = judge_relay_api::endpoints();
     let exists = |code: &str| {
         let first = code.split([' ', '=']).next().unwrap_or_default();
-        if ["src/", "tests/", "docs/", "deploy/", "scripts/", "fuzz/"].iter().any(|top| first.starts_with(top)) {
+        if ["src/", "crates/", "tests/", "docs/", "deploy/", "scripts/", "fuzz/"]
+            .iter()
+            .any(|top| first.starts_with(top))
+        {
             root.join(first).exists()
         } else if first.starts_with("JUDGE_RELAY_") || first.starts_with("HENG_") {
             VARIABLES.iter().any(|variable| variable.name == first)

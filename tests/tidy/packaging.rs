@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 use std::process::Command;
 
-use super::{assert_none, code, sources, text_of};
+use super::{PRODUCT, assert_none, code, sources, text_of};
 
 /// Otherwise `cargo install --git URL` asks for a package name.
 #[test]
@@ -16,7 +16,7 @@ fn only_one_package_has_a_binary() {
 #[test]
 fn every_schema_has_a_name_of_its_own() {
     let (mut files, mut problems) = (BTreeMap::new(), Vec::new());
-    for (path, text) in sources("src") {
+    for (path, text) in sources(PRODUCT) {
         let mut is_schema = false;
         for (_, line) in code(&text) {
             is_schema |= line.contains("ToSchema") && !line.starts_with("use ");

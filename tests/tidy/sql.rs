@@ -1,9 +1,9 @@
-//! Rules for the `.sql` files under `src`.
+//! Rules for the `.sql` files under `src` and `crates`.
 
 use std::collections::BTreeSet;
 use std::path::Path;
 
-use super::{assert_none, code, files, sources, text_of};
+use super::{PRODUCT, assert_none, code, files, sources, text_of};
 
 /// The numbers of the `$n` in a text.
 fn parameters(text: &str) -> BTreeSet<u32> {
@@ -25,7 +25,7 @@ fn described(header: &str) -> BTreeSet<u32> {
 
 #[test]
 fn every_sql_file_has_a_header_that_names_its_parameters() {
-    let files = files("src", "sql");
+    let files = files(PRODUCT, "sql");
     assert!(files.len() > 20, "the SQL files were not found");
     let mut problems = Vec::new();
     for (path, text) in files {
@@ -42,12 +42,15 @@ fn every_sql_file_has_a_header_that_names_its_parameters() {
 
 #[test]
 fn every_sql_file_is_in_the_store_and_is_used() {
-    let modules = sources("src");
+    let modules = sources(PRODUCT);
     let mut problems = Vec::new();
-    for (path, _) in files("src", "sql") {
+    for (path, _) in files(PRODUCT, "sql") {
         // The oracle must not use the store that it checks.
-        if !path.starts_with("src/store/") && !path.starts_with("src/drill/oracle/") {
-            problems.push(format!("{path}: SQL belongs in src/store"));
+        if !["crates/store/src/", "crates/lab/src/sql/", "crates/lab/src/drill/oracle/"]
+            .iter()
+            .any(|place| path.starts_with(place))
+        {
+            problems.push(format!("{path}: SQL belongs in crates/store/src"));
         }
         let is_used = modules.iter().any(|(module, text)| {
             let relative = Path::new(&path).strip_prefix(Path::new(module).parent().expect("a directory"));
@@ -63,7 +66,7 @@ fn every_sql_file_is_in_the_store_and_is_used() {
 #[test]
 fn no_sql_file_listens_or_notifies() {
     let mut problems = Vec::new();
-    for (path, text) in files("src", "sql") {
+    for (path, text) in files(PRODUCT, "sql") {
         let text = text.to_lowercase();
         let found = code(&text).filter(|(_, line)| matches!(line.split_whitespace().next(), Some("listen" | "notify")));
         problems.extend(found.map(|(number, _)| format!("{path}:{number}: the service polls instead")));
@@ -74,9 +77,10 @@ fn no_sql_file_listens_or_notifies() {
 #[test]
 fn the_image_build_gets_all_of_src() {
     assert!(text_of("Dockerfile").lines().any(|line| line == "COPY src src"));
+    assert!(text_of("Dockerfile").lines().any(|line| line == "COPY crates crates"));
     let ignore = text_of(".dockerignore");
-    let from_src: Vec<&str> = ignore.lines().skip_while(|line| *line != "!src").collect();
-    assert!(!from_src.is_empty(), ".dockerignore must include src");
+    let from_src: Vec<&str> = ignore.lines().skip_while(|line| *line != "!crates").collect();
+    assert!(from_src.contains(&"!src"), ".dockerignore must include crates, then src");
     let excludes = |line: &&str| !line.is_empty() && !line.starts_with(['!', '#']);
-    assert!(!from_src.iter().any(excludes), "a pattern after !src could exclude the .sql files");
+    assert!(!from_src.iter().any(excludes), "a pattern after !crates could exclude the .sql files");
 }

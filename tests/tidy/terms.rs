@@ -2,7 +2,7 @@
 //! allowed directly after a quote or a backtick.
 
 use super::pages::pages;
-use super::{assert_none, sources};
+use super::{PRODUCT, assert_none, sources};
 
 /// Each retired word or phrase, with the term to use.
 const RETIRED: &[(&str, &str)] = &[
@@ -53,7 +53,7 @@ fn retired_in(line: &str) -> Vec<(&'static str, &'static str)> {
 #[test]
 fn source_and_manual_use_no_retired_terms() {
     let mut problems = Vec::new();
-    for (path, text) in sources("src").into_iter().chain(pages()) {
+    for (path, text) in sources(PRODUCT).into_iter().chain(pages()) {
         // Line 0 is the path itself.
         for (number, line) in std::iter::once(path.as_str()).chain(text.lines()).enumerate() {
             for (old, new) in retired_in(line) {

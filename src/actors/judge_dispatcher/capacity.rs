@@ -3,18 +3,18 @@
 use std::collections::HashMap;
 use std::time::Duration;
 
+use judge_relay_base::telemetry::METRICS;
+use judge_relay_protocol::JudgeId;
+use judge_relay_protocol::controller::limit::Room;
+use judge_relay_protocol::controller::{Model, Time};
+use judge_relay_store::clock::DatabaseClock;
+use judge_relay_store::controller::{self, in_flight};
+use judge_relay_store::lanes::{self, Lane};
+use judge_relay_store::{StoreResult, instances};
+use judge_relay_supervision::rest_after;
 use tokio::time::Instant;
 
 use super::DispatcherState;
-use crate::protocol::JudgeId;
-use crate::protocol::controller::limit::Room;
-use crate::protocol::controller::{Model, Time};
-use crate::store::clock::DatabaseClock;
-use crate::store::controller::{self, in_flight};
-use crate::store::lanes::{self, Lane};
-use crate::store::{StoreResult, instances};
-use crate::supervision::rest_after;
-use crate::telemetry::METRICS;
 
 /// Lanes, model and counts are read this often; half as often while only the cap applies, which does not adapt.
 const REFRESH: Duration = Duration::from_millis(250);

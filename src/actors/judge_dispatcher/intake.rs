@@ -2,13 +2,13 @@
 
 use std::sync::Arc;
 
+use judge_relay_store::lanes::Lane;
+use judge_relay_stream::Entry;
+use judge_relay_supervision::Progress;
 use tokio::sync::mpsc;
 
 use super::capacity::Places;
 use super::{Batch, DispatcherState};
-use crate::store::lanes::Lane;
-use crate::stream::Entry;
-use crate::supervision::Progress;
 
 /// The fewest free permits for which a batch is read while others are in flight. A small batch costs as much as a large one.
 const WORTHWHILE: usize = 8;

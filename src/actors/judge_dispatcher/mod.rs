@@ -19,17 +19,17 @@ use std::time::Duration;
 use actix::{Actor, AsyncContext, Context, Handler, ResponseActFuture, Supervised, WrapFuture};
 use futures_util::stream::FuturesUnordered;
 use futures_util::{FutureExt, StreamExt};
+use judge_relay_base::telemetry::METRICS;
+use judge_relay_controller::Controller;
+use judge_relay_protocol::shares::Turns;
+use judge_relay_store::attempts::Rules;
+use judge_relay_store::clock::DatabaseClock;
+use judge_relay_stream::Entry;
+use judge_relay_supervision::{ActorHandle, CheckedPolicy, Escalation, PassLoop, PolicyError};
 use tokio::sync::{OwnedSemaphorePermit, Semaphore, mpsc};
 
 use self::capacity::Capacity;
 use super::{Dispatch, Engine, Wake, policy};
-use crate::controller::Controller;
-use crate::protocol::shares::Turns;
-use crate::store::attempts::Rules;
-use crate::store::clock::DatabaseClock;
-use crate::stream::Entry;
-use crate::supervision::{ActorHandle, CheckedPolicy, Escalation, PassLoop, PolicyError};
-use crate::telemetry::METRICS;
 
 /// The actor's name.
 pub const NAME: &str = "JudgeDispatcher";

@@ -6,21 +6,21 @@ use std::time::Duration;
 
 use futures_util::StreamExt;
 use futures_util::stream::FuturesUnordered;
+use judge_relay_base::jitter;
+use judge_relay_base::kill_point::KillPoint;
+use judge_relay_base::telemetry::METRICS;
+use judge_relay_protocol::controller::answer::{Answer, Fault};
+use judge_relay_protocol::retry::Backoff;
+use judge_relay_protocol::submission::NoNeed;
+use judge_relay_store::attempts::{self, Begun, Request, SendOutcome, Sent, ToSend};
+use judge_relay_store::dead_letters::{self, DeadEntry};
+use judge_relay_store::{StoreError, StoreResult, controller};
+use judge_relay_stream::{Entry, JudgeRequested, Undecodable};
+use judge_relay_supervision::catch_item;
 use tokio::time::Instant;
 
 use super::{Batch, DispatcherState, NAME};
 use crate::actors::{Engine, isolation};
-use crate::jitter;
-use crate::kill_point::KillPoint;
-use crate::protocol::controller::answer::{Answer, Fault};
-use crate::protocol::retry::Backoff;
-use crate::protocol::submission::NoNeed;
-use crate::store::attempts::{self, Begun, Request, SendOutcome, Sent, ToSend};
-use crate::store::dead_letters::{self, DeadEntry};
-use crate::store::{StoreError, StoreResult, controller};
-use crate::stream::{Entry, JudgeRequested, Undecodable};
-use crate::supervision::catch_item;
-use crate::telemetry::METRICS;
 
 /// The backoff while PostgreSQL is unavailable. The permits stay taken, so nothing new is read.
 const AGAIN: Backoff = Backoff { base: Duration::from_millis(100), max: Duration::from_secs(2) };

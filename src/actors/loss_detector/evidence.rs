@@ -4,13 +4,12 @@ use std::collections::VecDeque;
 use std::sync::{Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
+use judge_relay_protocol::SubmissionId;
+use judge_relay_protocol::position::Watermark;
+use judge_relay_store::recovery::data_losses::MissingSubmission;
+use judge_relay_store::recovery::lost_results::Confirmed;
 use tokio::time::Instant;
 use uuid::Uuid;
-
-use crate::protocol::SubmissionId;
-use crate::store::recovery::data_losses::MissingSubmission;
-use crate::store::recovery::lost_results::Confirmed;
-use crate::store::recovery::watermarks::Watermark;
 
 /// Finishes are remembered this long. Only a later finish expires one, so they last through a long outage.
 const REMEMBERED: Duration = Duration::from_secs(15 * 60);

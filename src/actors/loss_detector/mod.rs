@@ -14,6 +14,9 @@ use std::collections::HashMap;
 use std::sync::Arc;
 use std::time::Duration;
 
+use judge_relay_store::recovery::{data_losses, watermarks};
+use judge_relay_stream::StoredPosition;
+use judge_relay_supervision::Progress;
 use uuid::Uuid;
 
 pub use self::evidence::Evidence;
@@ -21,9 +24,6 @@ pub use self::position::require_known_timeline;
 use self::repair::Repair;
 use super::Engine;
 use super::periodic::{Periodic, Schedule};
-use crate::store::recovery::{data_losses, watermarks};
-use crate::stream::StoredPosition;
-use crate::supervision::Progress;
 
 /// The actor's name.
 pub const NAME: &str = "LossDetector";

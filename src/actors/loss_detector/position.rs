@@ -1,31 +1,19 @@
 //! The copy of PostgreSQL's position in Redis: it tells every process, new ones too, which servers are outdated.
 
-use std::time::Duration;
+use judge_relay_operations::known_timeline;
+use judge_relay_store::connect::Connector;
+use judge_relay_stream::{Position, StoredPosition, Streams};
 
 use super::{Evidence, NAME};
 use crate::actors::Engine;
-use crate::store::connect::Connector;
-use crate::stream::{Position, StoredPosition, Streams};
 
-/// The timeout for Redis. After it, the process relies on its own copy.
-const LIMIT: Duration = Duration::from_secs(1);
-
-/// Makes all pools refuse servers that are older than the one Redis knows, or follow an operator who has accepted such a server.
-/// Call it before the first write. `None`: Redis does not answer.
+/// [`known_timeline::require`] for a replica, which follows each acceptance once.
 pub async fn require_known_timeline(
     connector: &Connector,
     streams: &Streams,
     evidence: &Evidence,
 ) -> Option<StoredPosition> {
-    let stored = tokio::time::timeout(LIMIT, streams.position()).await.ok()?.ok()?;
-    if let Some(position) = stored.position() {
-        if position.acceptance.is_some_and(|id| evidence.lock().acceptance.replace(id) != Some(id)) {
-            connector.accept_timeline(position.server());
-        } else {
-            connector.require_timeline(position.server());
-        }
-    }
-    Some(stored)
+    known_timeline::require(connector, streams, |id| evidence.lock().acceptance.replace(id) != Some(id)).await
 }
 
 /// Writes what this process knows over the `stored` position. Redis keeps its watermark until it `was_checked` against the database.

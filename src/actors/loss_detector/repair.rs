@@ -1,12 +1,13 @@
 //! What a process does after a loss, in steps: it checks the finishes that it remembers, and searches the streams.
 
+use judge_relay_protocol::outgoing::EVENTS;
+use judge_relay_store::lanes;
+use judge_relay_store::recovery::data_losses::{self, MissingSubmission, Recent};
+use judge_relay_store::recovery::lost_results::{self, Confirmed};
+use judge_relay_stream::Entry;
+
 use super::NAME;
 use crate::actors::{Engine, reconciler};
-use crate::store::lanes;
-use crate::store::outbox::EVENTS;
-use crate::store::recovery::data_losses::{self, MissingSubmission, Recent};
-use crate::store::recovery::lost_results::{self, Confirmed};
-use crate::stream::Entry;
 
 /// Finishes or entries in one step.
 const PAGE: usize = 2_000;

@@ -5,19 +5,20 @@ use std::cell::{Cell, RefCell};
 use std::collections::HashMap;
 use std::time::Duration;
 
+use judge_relay_base::jitter;
+use judge_relay_protocol::SubmissionId;
+use judge_relay_protocol::controller::lost::Watch;
+use judge_relay_protocol::controller::{Model, Outage, PROBE_JOBS, Time};
+use judge_relay_store::controller::{self, held};
+use judge_relay_store::dead_letters::DeadEntry;
+use judge_relay_store::recovery::lost_jobs::Job;
+use judge_relay_store::recovery::{lost_jobs as jobs, orphans};
+use judge_relay_store::{StoreError, StoreResult};
 use tokio::time::Instant;
 use uuid::Uuid;
 
 use super::{Engine, NAME, PAGE, found};
 use crate::actors::isolation;
-use crate::jitter;
-use crate::protocol::SubmissionId;
-use crate::protocol::controller::lost::Watch;
-use crate::protocol::controller::{Model, Outage, PROBE_JOBS, Time};
-use crate::store::controller::{self, held};
-use crate::store::dead_letters::DeadEntry;
-use crate::store::recovery::lost_jobs::{self as jobs, Job};
-use crate::store::{StoreError, StoreResult, recovery::orphans};
 
 /// Overdue attempts that one pass ends.
 const OVERDUE_MAX: i32 = 100;

@@ -2,12 +2,13 @@
 
 use std::time::Duration;
 
+use judge_relay_protocol::outgoing::EVENTS;
+use judge_relay_store::clock;
+use judge_relay_store::recovery::lost_events::{self, Sent};
+use judge_relay_store::recovery::redis_history::{self, Seen};
+use judge_relay_store::recovery::stream_losses::{self, Loss};
+
 use super::{Engine, NAME, PAGE, PAGES_MAX, TRANSIT_TIME, found};
-use crate::store::clock;
-use crate::store::outbox::EVENTS;
-use crate::store::recovery::lost_events::{self, Sent};
-use crate::store::recovery::redis_history::{self, Seen};
-use crate::store::recovery::stream_losses::{self, Loss};
 
 /// Events that one statement makes due again.
 const AT_ONCE: i32 = 2_000;

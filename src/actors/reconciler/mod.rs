@@ -16,17 +16,17 @@ use std::cell::Cell;
 use std::sync::Arc;
 use std::time::Duration;
 
+use judge_relay_base::telemetry::METRICS;
+use judge_relay_protocol::outgoing::EVENTS;
+use judge_relay_store::recovery::lost_intents::{self, PublishedIntent};
+use judge_relay_store::recovery::stream_losses::{self, Loss};
+use judge_relay_store::{StoreError, lanes};
+use judge_relay_supervision::Progress;
 use tokio::time::Instant;
 
 use self::deadlines::Memory;
 use super::Engine;
 use super::periodic::{Periodic, Schedule};
-use crate::store::outbox::EVENTS;
-use crate::store::recovery::lost_intents::{self, PublishedIntent};
-use crate::store::recovery::stream_losses::{self, Loss};
-use crate::store::{StoreError, lanes};
-use crate::supervision::Progress;
-use crate::telemetry::METRICS;
 
 /// The actor's name.
 pub const NAME: &str = "Reconciler";

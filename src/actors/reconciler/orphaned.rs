@@ -2,10 +2,11 @@
 
 use std::collections::BTreeMap;
 
+use judge_relay_protocol::JudgeId;
+use judge_relay_store::instances;
+use judge_relay_store::recovery::orphans::{self, UnansweredAttempt};
+
 use super::{Engine, NAME, PAGE, found};
-use crate::protocol::JudgeId;
-use crate::store::instances;
-use crate::store::recovery::orphans::{self, UnansweredAttempt};
 
 /// Requeues what a dead process was sending, if its entry is gone. While the entry exists, PelReaper's takeover rescues
 /// the attempt instead. Returns the number requeued.

@@ -1,9 +1,10 @@
 //! The search for outbox rows that no claim would find.
 
+use judge_relay_base::telemetry::METRICS;
+use judge_relay_store::outbox::Heads;
+use judge_relay_store::{StoreResult, quarantine};
+
 use super::Engine;
-use crate::store::outbox::Heads;
-use crate::store::{StoreResult, quarantine};
-use crate::telemetry::METRICS;
 
 /// Quarantines and reports the rows whose destination does not exist.
 pub(super) async fn quarantine_unknown(engine: &Engine) -> StoreResult<()> {

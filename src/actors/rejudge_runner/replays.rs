@@ -1,10 +1,11 @@
 //! Event replays: requeues published events one window at a time, behind live events.
 
+use judge_relay_store::StoreError;
+use judge_relay_store::event_replays::work::{self, Open};
+use judge_relay_store::own_events::replay as own;
+
 use super::NAME;
 use crate::actors::Engine;
-use crate::store::StoreError;
-use crate::store::event_replays::work::{self, Open};
-use crate::store::own_events::replay as own;
 
 /// Replays looked at in one pass.
 const REPLAYS: i32 = 20;

@@ -2,16 +2,16 @@
 
 use std::time::Duration;
 
+use judge_relay_base::kill_point::KillPoint;
+use judge_relay_protocol::heng::result::parse_finish;
+use judge_relay_store::dead_letters::{self, DeadEntry};
+use judge_relay_store::results::{Incoming, Via};
+use judge_relay_stream::{BufferedFinish, Entry, StreamError, Undecodable};
+use judge_relay_supervision::{Progress, catch_item};
 use sha2::{Digest, Sha256};
 use tokio::time::Instant;
 
 use super::{ApplyQueue, NAME, START};
-use crate::kill_point::KillPoint;
-use crate::protocol::heng::result::parse_finish;
-use crate::store::dead_letters::{self, DeadEntry};
-use crate::store::results::{Incoming, Via};
-use crate::stream::{BufferedFinish, Entry, StreamError, Undecodable};
-use crate::supervision::{Progress, catch_item};
 
 impl ApplyQueue {
     /// Applies finishes that were buffered in Redis.

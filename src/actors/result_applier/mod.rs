@@ -20,15 +20,15 @@ use actix::{Actor, Context, Handler, ResponseActFuture, Supervised, WrapFuture};
 use futures_util::StreamExt;
 use futures_util::future::join_all;
 use futures_util::stream::FuturesUnordered;
+use judge_relay_base::kill_point::KillPoint;
+use judge_relay_store::results::Incoming;
+use judge_relay_supervision::{ActorHandle, CheckedPolicy, Escalation, PassLoop, PolicyError, Progress};
 use tokio::sync::{Notify, oneshot};
 use tokio::time::Instant;
 
 pub(super) use self::buffered::from_stream;
 use self::gather::{Ended, gather};
 use super::{ApplyResults, Effect, Engine, NotApplied, policy};
-use crate::kill_point::KillPoint;
-use crate::store::results::Incoming;
-use crate::supervision::{ActorHandle, CheckedPolicy, Escalation, PassLoop, PolicyError, Progress};
 
 /// The actor's name.
 pub const NAME: &str = "ResultApplier";

@@ -3,16 +3,16 @@
 use std::collections::HashSet;
 use std::time::Duration;
 
+use judge_relay_base::jitter;
+use judge_relay_base::telemetry::METRICS;
+use judge_relay_protocol::submission::Applied;
+use judge_relay_store::dead_letters::DeadEntry;
+use judge_relay_store::results::{self, Incoming, Rules, Via};
+use judge_relay_store::{StoreError, StoreResult};
 use tokio::time::Instant;
 
 use super::{ApplyQueue, Effect, NAME};
 use crate::actors::isolation;
-use crate::jitter;
-use crate::protocol::submission::Applied;
-use crate::store::dead_letters::DeadEntry;
-use crate::store::results::{self, Incoming, Rules, Via};
-use crate::store::{StoreError, StoreResult};
-use crate::telemetry::METRICS;
 
 /// A transaction that takes longer is waiting for a lock. The limit applies to the batch, and then to each finish alone.
 const TRANSACTION_LIMIT: Duration = Duration::from_secs(5);

@@ -6,17 +6,16 @@ use std::net::{IpAddr, SocketAddr, ToSocketAddrs};
 use std::sync::Arc;
 use std::time::Duration;
 
-use actix_web::web::Bytes;
 use awc::error::{ConnectError, SendRequestError};
 use awc::http::header::{RETRY_AFTER, USER_AGENT};
+use bytes::Bytes;
 use chrono::{DateTime, Utc};
+use judge_relay_protocol::webhook::address::AddressPolicy;
+use judge_relay_protocol::webhook::delivery::{Outcome, retry_after};
+use judge_relay_store::webhooks::WebhookAttempt;
 use standardwebhooks::{HEADER_WEBHOOK_ID, HEADER_WEBHOOK_SIGNATURE, HEADER_WEBHOOK_TIMESTAMP};
 use tokio::time::{Instant, timeout_at};
 use url::Url;
-
-use crate::protocol::webhook::address::AddressPolicy;
-use crate::protocol::webhook::delivery::{Outcome, retry_after};
-use crate::store::webhooks::WebhookAttempt;
 
 /// Shorter than the idle timeouts of common servers: a request on a connection that the server is closing fails.
 const KEEP_ALIVE: Duration = Duration::from_secs(1);
@@ -77,7 +76,9 @@ impl Client {
                 };
                 (Outcome::Answered(status, wait), Some(status), error)
             }
-            Err((outcome, error)) => (outcome, None, Some(crate::visible::line(&error).chars().take(300).collect())),
+            Err((outcome, error)) => {
+                (outcome, None, Some(judge_relay_base::visible::line(&error).chars().take(300).collect()))
+            }
         };
         (outcome, WebhookAttempt { at: request.at, duration_ms: began.elapsed().as_millis() as u64, status, error })
     }

@@ -14,6 +14,13 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use anyhow::Context;
+use judge_relay_base::telemetry::METRICS;
+use judge_relay_operations::events::{self, Event};
+use judge_relay_protocol::webhook::TEST_EVENT;
+use judge_relay_protocol::webhook::delivery::Decision;
+use judge_relay_store::event_log::{self, Payload};
+use judge_relay_store::webhooks::sending::{self, Endpoint, Finished, Lease, Sender, Step};
+use judge_relay_supervision::Progress;
 use serde_json::json;
 use tokio::task::JoinSet;
 use tokio::time::Instant;
@@ -22,13 +29,6 @@ use uuid::Uuid;
 use self::client::{Client, Request};
 use super::Engine;
 use super::periodic::{Periodic, Schedule};
-use crate::events::{self, Event};
-use crate::protocol::webhook::TEST_EVENT;
-use crate::protocol::webhook::delivery::Decision;
-use crate::store::event_log::{self, Payload};
-use crate::store::webhooks::sending::{self, Endpoint, Finished, Lease, Sender, Step};
-use crate::supervision::Progress;
-use crate::telemetry::METRICS;
 
 /// The actor's name.
 pub const NAME: &str = "WebhookSender";
@@ -66,7 +66,7 @@ impl Periodic for WebhookSender {
         }
         while let Some(ended) = self.requests.try_join_next() {
             // A panic in a request restarts the actor.
-            let (endpoint, finished) = ended.unwrap_or_else(|error| crate::supervision::crash(error.to_string()));
+            let (endpoint, finished) = ended.unwrap_or_else(|error| judge_relay_supervision::crash(error.to_string()));
             self.running.retain(|lease| *lease != finished.lease);
             self.finished.entry(endpoint).or_default().push(finished);
         }
@@ -154,7 +154,7 @@ impl WebhookSender {
 
 /// RetentionSweeper's work on webhooks: deletes one batch of deliveries and returns how many.
 pub async fn sweep(engine: &Engine) -> anyhow::Result<usize> {
-    let deleted = crate::store::webhooks::deliveries::sweep(&engine.pool).await?;
+    let deleted = judge_relay_store::webhooks::deliveries::sweep(&engine.pool).await?;
     METRICS.rows_swept_total.with_label_values(&["webhook_deliveries"]).inc_by(deleted as u64);
     Ok(deleted)
 }

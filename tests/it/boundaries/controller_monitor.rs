@@ -2,10 +2,10 @@
 
 use judge_relay::actors::gauge_collector::collect;
 use judge_relay::actors::periodic::Periodic;
-use judge_relay::embedded::fake_controller::{Config as Fake, Flush, When};
-use judge_relay::http::Facts;
-use judge_relay::store::dead_letters::TenantScope;
-use judge_relay::telemetry::{Metrics, by_label};
+use judge_relay_base::telemetry::{Metrics, by_label};
+use judge_relay_fake_controller::{Config as Fake, Flush, When};
+use judge_relay_operations::status::Facts;
+use judge_relay_store::dead_letters::TenantScope;
 
 use crate::faults::service::Service;
 use crate::harness::engine::{Options, PATIENCE, Relay, on_relay};

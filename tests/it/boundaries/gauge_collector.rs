@@ -1,9 +1,10 @@
 //! GaugeCollector: the gauges match the stores, and those that could not be read are absent.
 
-use judge_relay::actors::gauge_collector::collect;
-use judge_relay::store::reconciliation;
-use judge_relay::telemetry::Metrics;
 use std::time::Duration;
+
+use judge_relay::actors::gauge_collector::collect;
+use judge_relay_base::telemetry::Metrics;
+use judge_relay_store::reconciliation;
 
 use crate::harness::engine::{Options, Relay, on_relay};
 

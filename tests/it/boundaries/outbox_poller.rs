@@ -2,7 +2,8 @@
 
 use judge_relay::actors::stream_publisher::publish;
 use judge_relay::actors::{Engine, PublishBatch, PublishReport};
-use judge_relay::store::outbox::{self, EVENTS};
+use judge_relay_protocol::outgoing::EVENTS;
+use judge_relay_store::outbox::{self};
 use tokio::time::Instant;
 
 use crate::harness::engine::{Options, Relay, on_relay, with_source};

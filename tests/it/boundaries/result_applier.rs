@@ -1,9 +1,9 @@
 //! ResultApplier: every finish takes effect once, despite bad neighbours and outages. Refused finishes are dead-lettered.
 
-use judge_relay::protocol::{CallbackKind, Generation, JudgeId, SubmissionId};
-use judge_relay::store::attempts::ToSend;
-use judge_relay::stream::BufferedFinish;
-use judge_relay::supervision::Progress;
+use judge_relay_protocol::{CallbackKind, Generation, JudgeId, SubmissionId};
+use judge_relay_store::attempts::ToSend;
+use judge_relay_stream::BufferedFinish;
+use judge_relay_supervision::Progress;
 
 use crate::harness::database::connect;
 use crate::harness::engine::{Options, Relay, on_relay};

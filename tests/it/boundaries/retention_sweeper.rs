@@ -1,9 +1,10 @@
 //! RetentionSweeper: what has expired goes, a little at a time, and nothing else does.
 
-use judge_relay::actors::retention_sweeper::pass;
-use judge_relay::protocol::submission::Applied;
-use judge_relay::supervision::Progress;
 use std::time::Duration;
+
+use judge_relay::actors::retention_sweeper::pass;
+use judge_relay_protocol::submission::Applied;
+use judge_relay_supervision::Progress;
 
 use super::reconciler::passes_again;
 use crate::harness::engine::{Options, Relay, on_relay};

@@ -4,8 +4,8 @@ use std::time::Duration;
 
 use judge_relay::actors::stream_publisher::publish;
 use judge_relay::actors::{PublishBatch, PublishReport};
-use judge_relay::store::outbox::{self, Leased};
-use judge_relay::stream::{Appended, EventOut};
+use judge_relay_store::outbox::{self, Leased};
+use judge_relay_stream::{Appended, EventOut};
 use tokio::time::Instant;
 
 use crate::harness::engine::{Options, Relay, on_relay};
@@ -68,7 +68,7 @@ fn a_quarantined_event_holds_later_events_of_its_submission_and_nobody_else() {
         relay.until("select count(*) from submissions where state = 'judged'", "2").await;
         relay.publish().await;
         relay.publish().await;
-        let events = |id: judge_relay::protocol::SubmissionId| {
+        let events = |id: judge_relay_protocol::SubmissionId| {
             format!(
                 "select aggregate_sequence, published_at is not null, quarantined_at is not null from outbox_events
                  where destination = 'events' and aggregate_id = '{}' order by 1",

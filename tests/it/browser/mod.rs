@@ -16,9 +16,10 @@ mod webhooks;
 
 use std::path::{Path, PathBuf};
 
-use judge_relay::embedded::fake_controller::{Config as FakeConfig, StatusAnswer, When};
-use judge_relay::embedded::stack::{ADMIN_TOKEN, Stack, StackOptions};
-use judge_relay::embedded::stores::StoreOptions;
+use judge_relay::demo::stack::{Stack, StackOptions};
+use judge_relay_fake_controller::{Config as FakeConfig, StatusAnswer, When};
+use judge_relay_lab::stores::StoreOptions;
+use judge_relay_lab::variables::ADMIN_TOKEN;
 use serde_json::{Value, json};
 
 use self::driver::Browser;

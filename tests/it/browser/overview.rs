@@ -1,6 +1,6 @@
 //! The key figures, the wall screen and the charts.
 
-use judge_relay::store::instances;
+use judge_relay_store::instances;
 use serde_json::{Value, json};
 use uuid::Uuid;
 

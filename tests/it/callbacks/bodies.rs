@@ -1,10 +1,9 @@
 //! The callback endpoint: what an authentic callback may bring.
 
-use judge_relay::protocol::SubmissionId;
-
-use crate::harness::engine::{Options, on_relay};
+use judge_relay_protocol::SubmissionId;
 
 use super::{accepted, at_controller, deliver};
+use crate::harness::engine::{Options, on_relay};
 
 /// Bodies that an authentic callback may bring, and what becomes of each: a verdict, or a system error of its attempt.
 fn odd_bodies() -> Vec<(Vec<u8>, Option<&'static str>)> {

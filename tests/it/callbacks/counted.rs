@@ -3,12 +3,11 @@
 use std::collections::BTreeMap;
 use std::process::Command;
 
-use judge_relay::protocol::CallbackKind;
-use judge_relay::telemetry::METRICS;
-
-use crate::harness::engine::{Options, Relay, on_relay};
+use judge_relay_base::telemetry::METRICS;
+use judge_relay_protocol::CallbackKind;
 
 use super::{accepted, at_controller, post};
+use crate::harness::engine::{Options, Relay, on_relay};
 
 /// Set in the process that runs this test alone: counters are the whole process's.
 const ALONE: &str = "JUDGE_RELAY_TEST_ALONE";

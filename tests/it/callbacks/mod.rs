@@ -9,7 +9,7 @@ mod storm;
 use std::time::Duration;
 
 use awc::http::StatusCode;
-use judge_relay::protocol::{CallbackKind, SubmissionId};
+use judge_relay_protocol::{CallbackKind, SubmissionId};
 
 use crate::harness::database::{connect, rows};
 use crate::harness::engine::{Options, Relay, on_relay};

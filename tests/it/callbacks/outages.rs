@@ -2,11 +2,10 @@
 
 use std::time::{Duration, Instant};
 
-use judge_relay::protocol::CallbackKind;
-
-use crate::harness::engine::{Options, on_relay};
+use judge_relay_protocol::CallbackKind;
 
 use super::{accepted, at_controller, post};
+use crate::harness::engine::{Options, on_relay};
 
 #[test]
 fn while_the_submission_is_locked_nothing_is_answered_as_applied() {

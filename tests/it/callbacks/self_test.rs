@@ -4,8 +4,8 @@ use std::net::TcpListener;
 use std::sync::Arc;
 
 use actix_web::{App, HttpResponse, HttpServer, web};
-use judge_relay::embedded::stack::variables_for;
-use judge_relay::self_test::{Arrival, SelfTest};
+use judge_relay_lab::variables::variables_for;
+use judge_relay_operations::self_test::{Arrival, SelfTest};
 
 use crate::harness::engine::{Options, Relay, on_relay};
 use crate::harness::process::config;
@@ -43,7 +43,7 @@ fn a_page_that_says_200_another_installation_and_nothing_at_all_are_distinguishe
 
         let here = relay.engine().config.callbacks.base_url.clone();
         let key = relay.engine().config.callbacks.keys.ids().next().unwrap().to_owned();
-        let nowhere = format!("http://127.0.0.1:{}", judge_relay::embedded::ports::free_port().unwrap());
+        let nowhere = format!("http://127.0.0.1:{}", judge_relay_lab::ports::free_port().unwrap());
         let page = web_page();
         for (base_url, keys, problem) in [
             (&page, None, "answers 200 and is not this service"),

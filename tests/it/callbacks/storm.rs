@@ -2,12 +2,11 @@
 
 use futures_util::StreamExt;
 use futures_util::stream::iter;
-use judge_relay::protocol::CallbackKind;
-
-use crate::harness::engine::{Options, Relay, on_relay};
-use crate::harness::seed::finish_body;
+use judge_relay_protocol::CallbackKind;
 
 use super::{at_controller, client, deliver};
+use crate::harness::engine::{Options, Relay, on_relay};
+use crate::harness::seed::finish_body;
 
 const COUNT: usize = 1_000;
 const KEPT: &str = "select count(*), count(*) filter (where disposition = 'applied') from results";

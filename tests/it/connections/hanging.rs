@@ -3,10 +3,10 @@
 use std::time::Duration;
 
 use diesel_async::SimpleAsyncConnection;
-use judge_relay::embedded::stores::{PrivatePostgres, PrivateRedis, StoreOptions};
-use judge_relay::store::connect::{Cause, Connector};
-use judge_relay::store::pool::PoolOptions;
-use judge_relay::store::{Pool, timeline};
+use judge_relay_lab::stores::{PrivatePostgres, PrivateRedis, StoreOptions};
+use judge_relay_store::connect::{Cause, Connector};
+use judge_relay_store::pool::PoolOptions;
+use judge_relay_store::{Pool, timeline};
 use tokio::time::timeout;
 
 use super::{PATIENCE, connect, eventually, on_loopback, port_of, streams, until};
@@ -86,7 +86,7 @@ async fn a_primary_with_a_lower_timeline_is_left_and_refused_until_it_is_accepte
     let mut before = connector.single().await.unwrap();
     let first = timeline::of(&mut before).await.unwrap();
     rows(&connect(&new.url()).await, "select pg_promote()").await;
-    let second = timeline::Timeline { number: first.number + 1, ..first };
+    let second = judge_relay_protocol::position::Timeline { number: first.number + 1, ..first };
     connector.require_timeline(second);
     assert!(before.batch_execute("select 1").await.is_err());
     assert_eq!(timeline::of(&mut connector.single().await.unwrap()).await.unwrap(), second);

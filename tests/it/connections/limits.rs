@@ -3,11 +3,12 @@
 use std::time::Duration;
 
 use futures_util::future::join_all;
-use judge_relay::embedded::stores::{PrivatePostgres, StoreOptions};
-use judge_relay::pools::{CONNECTIONS_MIN, Shares};
-use judge_relay::store::Pool;
-use judge_relay::store::connect::Connector;
-use judge_relay::store::pool::{Part, PoolOptions};
+use judge_relay::app::pools::Shares;
+use judge_relay_config::CONNECTIONS_MIN;
+use judge_relay_lab::stores::{PrivatePostgres, StoreOptions};
+use judge_relay_store::Pool;
+use judge_relay_store::connect::Connector;
+use judge_relay_store::pool::{Part, PoolOptions};
 
 use super::{PATIENCE, Service, connect, judges_one, until};
 use crate::harness::database::rows;

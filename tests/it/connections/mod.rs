@@ -10,8 +10,8 @@ mod views;
 
 use std::time::{Duration, Instant};
 
-use judge_relay::embedded::stores::{Listen, StoreOptions};
-use judge_relay::stream::{StreamOptions, Streams};
+use judge_relay_lab::stores::{Listen, StoreOptions};
+use judge_relay_stream::{StreamOptions, Streams};
 
 use crate::faults::service::Service;
 use crate::harness::database::{connect, until};

@@ -2,8 +2,8 @@
 
 use std::process::{Child, Command, Stdio};
 
-use judge_relay::embedded::ports::free_port;
-use judge_relay::embedded::stores::PrivatePostgres;
+use judge_relay_lab::ports::free_port;
+use judge_relay_lab::stores::PrivatePostgres;
 
 use super::{Service, connect, eventually, is_refused, judges_one, on_loopback, port_of};
 use crate::harness::command::run_on;

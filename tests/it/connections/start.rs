@@ -3,8 +3,8 @@
 use std::io::{BufRead, BufReader};
 use std::process::{Command, Stdio};
 
-use judge_relay::embedded::ports::free_port;
-use judge_relay::embedded::stores::{PrivatePostgres, PrivateRedis, StoreOptions};
+use judge_relay_lab::ports::free_port;
+use judge_relay_lab::stores::{PrivatePostgres, PrivateRedis, StoreOptions};
 
 use super::{Service, connect, eventually, is_refused, judges_one, on_loopback};
 use crate::harness::command::run_on;

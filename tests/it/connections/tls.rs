@@ -3,9 +3,9 @@
 use std::process::Command;
 
 use diesel_async::SimpleAsyncConnection;
-use judge_relay::embedded::ports::free_port;
-use judge_relay::embedded::stores::{PrivatePostgres, PrivateRedis};
-use judge_relay::store::connect::{Cause, Connector};
+use judge_relay_lab::ports::free_port;
+use judge_relay_lab::stores::{PrivatePostgres, PrivateRedis};
+use judge_relay_store::connect::{Cause, Connector};
 use tempfile::TempDir;
 
 use super::{Service, connect, judges_one, on_loopback, port_of, redis_answers};

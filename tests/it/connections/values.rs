@@ -1,8 +1,9 @@
 //! Variables as people set them.
 
-use judge_relay::config::{Config, DATABASE_URL, REDIS_URL, VARIABLES, clean, unknown_variable};
-use judge_relay::embedded::fake_controller::Config as Fake;
-use judge_relay::embedded::stack::{ADMIN_TOKEN, variables_for};
+use judge_relay_base::environment::clean;
+use judge_relay_config::{Config, DATABASE_URL, REDIS_URL, VARIABLES, unknown_variable};
+use judge_relay_fake_controller::Config as Fake;
+use judge_relay_lab::variables::{ADMIN_TOKEN, variables_for};
 use proptest::prelude::*;
 use proptest::test_runner::TestRunner;
 

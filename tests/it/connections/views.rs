@@ -1,7 +1,7 @@
 //! What users have built on our views survives every upgrade.
 
-use judge_relay::embedded::stores::{PrivatePostgres, StoreOptions};
-use judge_relay::store::migrations;
+use judge_relay_lab::stores::{PrivatePostgres, StoreOptions};
+use judge_relay_store::migrations;
 
 use super::connect;
 use crate::harness::database::rows;

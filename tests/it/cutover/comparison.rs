@@ -1,7 +1,7 @@
 //! Old verdicts from files, and the report.
 
-use judge_relay::store::cutover::comparison::{Filter, compare};
-use judge_relay::store::submissions::NewSubmission;
+use judge_relay_store::cutover::comparison::{Filter, compare};
+use judge_relay_store::submissions::NewSubmission;
 use serde_json::json;
 
 use super::{cutover, judged_shadow, numbered, submit, try_cutover};

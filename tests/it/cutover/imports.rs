@@ -1,8 +1,8 @@
 //! The old pipeline's verdicts reach the counters through an import, and the answers to their keys stay.
 
 use judge_relay::actors::rejudge_runner;
-use judge_relay::protocol::SubmissionId;
-use judge_relay::store::submissions::Submitted;
+use judge_relay_protocol::SubmissionId;
+use judge_relay_store::submissions::Submitted;
 
 use super::{cutover, enqueue, judged_shadow, numbered, submit};
 use crate::harness::command::run;

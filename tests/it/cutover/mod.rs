@@ -6,7 +6,7 @@ mod modes;
 mod rollback;
 mod verdict_order;
 
-use judge_relay::store::submissions::{self, NewSubmission, Submitted};
+use judge_relay_store::submissions::{self, NewSubmission, Submitted};
 use serde_json::Value;
 
 use crate::harness::command::json_of;

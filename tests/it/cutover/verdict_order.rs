@@ -1,10 +1,10 @@
 //! Which failing case decides the verdict.
 
 use judge_relay::actors::rejudge_runner::pass;
-use judge_relay::protocol::SubmissionId;
-use judge_relay::protocol::heng::result::parse_finish;
-use judge_relay::store::cutover::parse_order;
-use judge_relay::store::results::outcome_word;
+use judge_relay_protocol::SubmissionId;
+use judge_relay_protocol::heng::result::parse_finish;
+use judge_relay_store::cutover::parse_order;
+use judge_relay_store::results::outcome_word;
 
 use super::{cutover, numbered, submit};
 use crate::harness::command::json_of;

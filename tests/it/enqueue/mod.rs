@@ -4,7 +4,7 @@ mod parity;
 mod rights;
 mod types;
 
-use judge_relay::protocol::SubmissionId;
+use judge_relay_protocol::SubmissionId;
 use tokio_postgres::error::SqlState;
 use uuid::Uuid;
 

@@ -2,7 +2,7 @@
 
 use std::collections::BTreeSet;
 
-use judge_relay::http::read_submission;
+use judge_relay_operations::submissions::body::read_submission;
 use rand::rngs::StdRng;
 use rand::seq::IndexedRandom;
 use rand::{RngExt, SeedableRng};
@@ -166,7 +166,7 @@ async fn the_same_urls_are_accepted() {
         .concat();
         let sql = "select enqueue_is_url(enqueue_mask($1)::json #>> '{}')";
         let by_sql: bool = database.client.query_one(sql, &[&json!(url).to_string()]).await.unwrap().get(0);
-        assert_eq!(by_sql, judge_relay::protocol::heng::request::is_accepted_url(&url), "{url:?}");
+        assert_eq!(by_sql, judge_relay_protocol::heng::request::is_accepted_url(&url), "{url:?}");
         accepted += usize::from(by_sql);
     }
     assert!(accepted > 100, "{accepted}");
@@ -180,7 +180,7 @@ async fn size_and_depth_have_the_same_limits() {
         let largest = escape.repeat(room / bytes) + &"x".repeat(room % bytes);
         let request = with(SOURCE, &format!("\"{largest}\""));
         assert!(agreed(&database, &request).await.is_ok(), "{escape}");
-        assert!(request.len() + 10_000 < judge_relay::http::BodyLimits::default().single, "{escape}");
+        assert!(request.len() + 10_000 < judge_relay_api::BodyLimits::default().single, "{escape}");
         assert!(agreed(&database, &with(SOURCE, &format!("\"{largest}x\""))).await.is_err(), "{escape}");
     }
     assert!(agreed(&database, &with(OPTIONS, &json!(vec![0; 60_000]).to_string())).await.is_err());

@@ -1,6 +1,6 @@
 //! For which tenants a role may call `enqueue()`, and that it gains nothing else from the function's rights.
 
-use judge_relay::store::{migrations, privileges};
+use judge_relay_store::{migrations, privileges};
 use uuid::Uuid;
 
 use super::{SIGNATURE, downgrade, upgrade};

@@ -2,7 +2,7 @@
 
 use std::time::{Duration, SystemTime, UNIX_EPOCH};
 
-use judge_relay::embedded::fake_controller::{Config, FakeController, Refusal};
+use judge_relay_fake_controller::{Config, FakeController, Refusal};
 
 use super::client::{Client, Request, exchange, job, job_body, now, status, status_of};
 use super::sink::Sink;

@@ -4,8 +4,8 @@ use std::net::SocketAddr;
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::{SystemTime, UNIX_EPOCH};
 
-use judge_relay::embedded::fake_controller::Config;
-use judge_relay::protocol::heng::signing::{Credentials, sign};
+use judge_relay_fake_controller::Config;
+use judge_relay_protocol::heng::signing::{Credentials, sign};
 use tokio::io::{AsyncReadExt, AsyncWriteExt};
 use tokio::net::TcpStream;
 

@@ -1,6 +1,6 @@
 //! The switches of job creation and of authentication.
 
-use judge_relay::embedded::fake_controller::{
+use judge_relay_fake_controller::{
     CreateAnswer, Journal, LoseAnswer, OrphanAnswer, Outcome, StatusAnswer, Switch, When,
 };
 use tokio::net::TcpStream;

@@ -2,8 +2,8 @@
 
 use std::time::Duration;
 
-use judge_relay::embedded::fake_controller::{FakeController, Journal, Outcome, Weights};
-use judge_relay::protocol::{CallbackKind, Verdict};
+use judge_relay_fake_controller::{FakeController, Journal, Outcome, Weights};
+use judge_relay_protocol::{CallbackKind, Verdict};
 
 use super::client::{Request, job, job_body, status};
 use super::sink::{Act, Sink};

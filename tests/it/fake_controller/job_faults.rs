@@ -1,6 +1,6 @@
 //! The switches of judging and of what callbacks say.
 
-use judge_relay::embedded::fake_controller::{
+use judge_relay_fake_controller::{
     DuplicateAfter, DuplicateFinish, FakeController, Journal, OddBody, Outcome, Rejudge, Switches, When,
 };
 

@@ -2,8 +2,8 @@
 
 use std::time::Duration;
 
-use judge_relay::embedded::fake_controller::{Config, FakeController, Flush, Journal, Restart};
-use judge_relay::protocol::heng::signing::Credentials;
+use judge_relay_fake_controller::{Config, FakeController, Flush, Journal, Restart};
+use judge_relay_protocol::heng::signing::Credentials;
 use serde_json::{Value, json};
 
 use super::client::{Request, exchange, job, job_body, status, status_of};

@@ -14,8 +14,8 @@ mod sink;
 
 use std::time::Duration;
 
-use judge_relay::embedded::fake_controller::{Config, FakeController, Measurements, Weights};
-use judge_relay::protocol::Verdict;
+use judge_relay_fake_controller::{Config, FakeController, Measurements, Weights};
+use judge_relay_protocol::Verdict;
 
 /// How long anything may take before a test gives up; nothing is measured with it.
 const PATIENCE: Duration = Duration::from_secs(30);

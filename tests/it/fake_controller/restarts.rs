@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use judge_relay::embedded::fake_controller::{FakeController, Journal, Restart};
+use judge_relay_fake_controller::{FakeController, Journal, Restart};
 use tokio::net::TcpStream;
 
 use super::client::{Client, job, status};

@@ -4,15 +4,14 @@ use std::time::Duration;
 
 use judge_relay::actors::PublishBatch;
 use judge_relay::actors::stream_publisher::publish;
-use judge_relay::store::outbox;
+use judge_relay_store::outbox;
 use tokio::time::Instant;
 use uuid::Uuid;
 
+use super::{by_sql, new_id, waiting};
 use crate::harness::database::{connect, rows};
 use crate::harness::engine::{Options, on_relay};
 use crate::harness::process::reborn;
-
-use super::{by_sql, new_id, waiting};
 
 #[test]
 fn a_row_that_commits_late_is_published_although_later_ones_left_before_it() {
@@ -109,7 +108,7 @@ fn transaction_numbers_from_another_server_hide_no_row() {
             relay.run_until_settled().await;
             // A restored server has only new sessions.
             let session = crate::harness::database::pool(&relay.database.stores.database_url, 1);
-            judge_relay::store::event_log::append(&session, 100, false).await.unwrap();
+            judge_relay_store::event_log::append(&session, 100, false).await.unwrap();
             assert_eq!(relay.database.row("select count(*) from event_log").await, judged);
         }
     });

@@ -2,8 +2,8 @@
 
 use std::process::{Command, Stdio};
 
-use judge_relay::config::{Config, VARIABLES};
-use judge_relay::embedded::stack::variables_for;
+use judge_relay_config::{Config, VARIABLES};
+use judge_relay_lab::variables::variables_for;
 
 fn problems(changes: &[(&str, &str)]) -> Vec<String> {
     let mut variables =

@@ -1,15 +1,17 @@
 //! Callers that hang up: a request's future is dropped wherever it waits, and nothing stays open behind it.
 
-use actix_web::test::{TestRequest, call_service, init_service};
-use actix_web::{App, web};
-use judge_relay::http::{Api, ApiOptions, BodyLimits, configure, hash_of};
-use judge_relay::protocol::CallbackKind;
-use judge_relay::store::Pool;
-use judge_relay::stream::{StreamOptions, Streams};
-use judge_relay::supervision::Registry;
-use serde_json::{Value, json};
 use std::sync::Arc;
 use std::time::Duration;
+
+use actix_web::test::{TestRequest, call_service, init_service};
+use actix_web::{App, web};
+use judge_relay_api::{Api, ApiOptions, BodyLimits, configure};
+use judge_relay_protocol::CallbackKind;
+use judge_relay_protocol::token::hash_of;
+use judge_relay_store::Pool;
+use judge_relay_stream::{StreamOptions, Streams};
+use judge_relay_supervision::Registry;
+use serde_json::{Value, json};
 use tokio::io::{AsyncReadExt, AsyncWriteExt};
 use tokio::net::TcpStream;
 

@@ -1,6 +1,6 @@
 //! Single POSTs in trouble: what they hold, how long, and what becomes of their submissions.
 
-use judge_relay::embedded::fake_controller::When;
+use judge_relay_fake_controller::When;
 
 use crate::harness::engine::{Options, on_relay};
 

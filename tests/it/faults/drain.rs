@@ -1,17 +1,16 @@
 //! Graceful shutdown: what a process still answers, finishes and releases, and in which order.
 
-use judge_relay::embedded::fake_controller::When;
-use judge_relay::embedded::stack::ADMIN_TOKEN;
-use judge_relay::embedded::stores::{PrivatePostgres, PrivateRedis, StoreOptions};
+use judge_relay_fake_controller::When;
+use judge_relay_lab::stores::{PrivatePostgres, PrivateRedis, StoreOptions};
+use judge_relay_lab::variables::ADMIN_TOKEN;
 use serde_json::json;
 
+use super::service::Service;
+use super::until;
 use crate::harness::database::{connect, rows};
 use crate::harness::frozen::Frozen;
 use crate::harness::seed::{CASES, finish_body};
 use crate::harness::socket::{Socket, status_of};
-
-use super::service::Service;
-use super::until;
 
 async fn not_ready(service: &Service) {
     loop {
@@ -109,7 +108,7 @@ async fn no_connection_of_the_http_server_closes_while_a_request_is_in_flight() 
 async fn a_process_ends_although_postgresql_answers_nothing_any_more() {
     let postgresql = PrivatePostgres::start(&StoreOptions::disposable()).unwrap();
     let url = postgresql.url();
-    judge_relay::store::migrations::run(&url).await.unwrap();
+    judge_relay_store::migrations::run(&url).await.unwrap();
     let mut service = Service::start(&[("DATABASE_URL", &url), ("JUDGE_RELAY_DRAIN_MS", "2000")], "info").await;
     let database = connect(&url).await;
     service.submit("judged", "// verdict: never").await;

@@ -2,9 +2,8 @@
 
 use std::collections::{HashMap, HashSet};
 
-use crate::harness::engine::{Options, Relay, on_relay};
-
 use super::entries;
+use crate::harness::engine::{Options, Relay, on_relay};
 
 type Event = HashMap<String, String>;
 

@@ -6,10 +6,10 @@ use actix_web::test::{TestRequest, call_service, init_service};
 use actix_web::{App, web};
 use awc::http::header::RETRY_AFTER;
 use futures_util::future::join_all;
-use judge_relay::http::{Api, configure};
-use judge_relay::protocol::CallbackKind;
-use judge_relay::store::Pool;
-use judge_relay::store::pool::PoolOptions;
+use judge_relay_api::{Api, configure};
+use judge_relay_protocol::CallbackKind;
+use judge_relay_store::Pool;
+use judge_relay_store::pool::PoolOptions;
 use tokio::io::{AsyncReadExt, AsyncWriteExt};
 use tokio::net::TcpStream;
 
@@ -79,7 +79,7 @@ async fn a_locked_row_costs_its_caller_a_503_and_nobody_else_anything() {
     assert_eq!(call(&api, "POST", "/v1/submissions", "locked").await.0, 202);
 }
 
-async fn at_controller(relay: &Relay) -> (judge_relay::protocol::SubmissionId, url::Url) {
+async fn at_controller(relay: &Relay) -> (judge_relay_protocol::SubmissionId, url::Url) {
     relay.fake.set(|s| s.judge_updates = false);
     let id = relay.send("// verdict: never").await;
     (id, relay.callback_url(id, CallbackKind::Finish).await.parse().unwrap())

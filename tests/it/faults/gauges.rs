@@ -2,7 +2,7 @@
 //! What is shown when a store is away is the collector's own test.
 
 use judge_relay::actors::gauge_collector::collect;
-use judge_relay::telemetry::Metrics;
+use judge_relay_base::telemetry::Metrics;
 use uuid::Uuid;
 
 use crate::harness::engine::{Options, Relay, STREAMS, on_relay};
@@ -47,7 +47,7 @@ fn an_age_is_that_of_the_oldest_and_reading_it_again_makes_nothing_younger() {
         let waiting = shown(relay).await.outbox_oldest_seconds.with_label_values(&[LANE]).get();
         assert!(waiting >= HOUR, "{waiting}");
         let mut redis = relay.raw_redis().await;
-        let an_hour_ago = judge_relay::clock::now().timestamp_millis() - 3_600_000;
+        let an_hour_ago = judge_relay_base::clock::now().timestamp_millis() - 3_600_000;
         let key = relay.engine().streams.key(LANE);
         let add = [key, format!("{an_hour_ago}-0"), "schema_version".to_owned(), "2".to_owned()];
         let _: String = redis::cmd("XADD").arg(&add).query_async(&mut redis).await.unwrap();

@@ -1,11 +1,10 @@
 //! Busy lanes: fairness does not depend on the size of the backlog.
 
 use judge_relay::actors::Engine;
-use judge_relay::store::outbox::claim_lanes;
-
-use crate::harness::engine::{Options, on_relay, with_source};
+use judge_relay_store::outbox::claim_lanes;
 
 use super::waiting;
+use crate::harness::engine::{Options, on_relay, with_source};
 
 /// Twenty thousand jobs of one user, waiting.
 const MANY: &str = "

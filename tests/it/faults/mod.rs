@@ -22,7 +22,7 @@ mod versions;
 
 use std::time::{Duration, Instant};
 
-use judge_relay::protocol::SubmissionId;
+use judge_relay_protocol::SubmissionId;
 use uuid::Uuid;
 
 use crate::harness::database::{TestDatabase, rows};

@@ -1,6 +1,6 @@
 //! What other reapers got wrong: one entry at a time, one entry as several dead letters.
 
-use judge_relay::stream::GROUP;
+use judge_relay_stream::GROUP;
 
 use crate::harness::engine::{Options, Relay, on_relay};
 

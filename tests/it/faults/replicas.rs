@@ -1,17 +1,17 @@
 //! Two processes at the same work.
 
+use std::sync::Arc;
+
 use judge_relay::actors::judge_dispatcher::DispatcherState;
 use judge_relay::actors::stream_publisher::publish;
 use judge_relay::actors::{Engine, PublishBatch};
-use judge_relay::store::outbox;
-use std::sync::Arc;
+use judge_relay_store::outbox;
 use tokio::time::Instant;
 use uuid::Uuid;
 
+use super::waiting;
 use crate::harness::engine::{Options, on_relay};
 use crate::harness::process::{controller, reborn};
-
-use super::waiting;
 
 #[test]
 fn two_processes_read_one_stream_and_post_each_submission_once() {

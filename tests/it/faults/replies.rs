@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use judge_relay::stream::{StreamOptions, Streams};
+use judge_relay_stream::{StreamOptions, Streams};
 
 use crate::harness::engine::{Options, on_relay};
 use crate::harness::sweep::polled;

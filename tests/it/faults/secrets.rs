@@ -1,12 +1,11 @@
 //! Secrets stay where they belong: not in logs, not in errors, not in what Debug prints.
 
-use judge_relay::config::Config;
-use judge_relay::embedded::fake_controller::Config as FakeConfig;
-use judge_relay::embedded::stack::{ADMIN_TOKEN, variables_for};
-
-use crate::harness::database::{connect, rows};
+use judge_relay_config::Config;
+use judge_relay_fake_controller::Config as FakeConfig;
+use judge_relay_lab::variables::{ADMIN_TOKEN, variables_for};
 
 use super::service::Service;
+use crate::harness::database::{connect, rows};
 
 /// Secret of the callback key in these tests.
 const CALLBACK_SECRET: &str = "5f0e3a7b9c1d2e4f6a8b0c2d4e6f8a1b3c5d7e9f";

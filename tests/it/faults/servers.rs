@@ -2,9 +2,9 @@
 
 use std::time::Duration;
 
-use judge_relay::embedded::ports::free_port;
-use judge_relay::embedded::stores::{Listen, PrivateRedis, StoreOptions};
-use judge_relay::stream::{StreamError, StreamOptions, Streams};
+use judge_relay_lab::ports::free_port;
+use judge_relay_lab::stores::{Listen, PrivateRedis, StoreOptions};
+use judge_relay_stream::{StreamError, StreamOptions, Streams};
 
 use super::service::Service;
 use super::until;

@@ -6,9 +6,9 @@ use std::path::PathBuf;
 use std::process::{Child, Command, ExitStatus, Stdio};
 use std::time::{Duration, Instant};
 
-use judge_relay::embedded::fake_controller::{Config as FakeConfig, FakeController, FakeThread};
-use judge_relay::embedded::ports::free_port;
-use judge_relay::embedded::stack::{ADMIN_TOKEN, variables_for};
+use judge_relay_fake_controller::{Config as FakeConfig, FakeController, FakeThread};
+use judge_relay_lab::ports::free_port;
+use judge_relay_lab::variables::{ADMIN_TOKEN, variables_for};
 use rustix::process::{Pid, Signal, kill_process};
 use serde_json::{Value, json};
 use uuid::Uuid;

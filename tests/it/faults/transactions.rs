@@ -4,20 +4,19 @@ use std::cell::Cell;
 
 use judge_relay::actors::PublishBatch;
 use judge_relay::actors::stream_publisher::publish;
-use judge_relay::protocol::SubmissionId;
-use judge_relay::store::attempts::Request;
-use judge_relay::store::statement::statement;
-use judge_relay::store::submissions::{self, Submitted};
-use judge_relay::store::{attempts, outbox};
+use judge_relay_protocol::SubmissionId;
+use judge_relay_store::attempts::Request;
+use judge_relay_store::statement::statement;
+use judge_relay_store::submissions::{self, Submitted};
+use judge_relay_store::{attempts, outbox};
 use tokio::time::Instant;
 use uuid::Uuid;
 
+use super::IDLE_IN_TRANSACTION;
 use crate::harness::database::{TestDatabase, connect, pool, rows, until};
 use crate::harness::engine::{Options, Relay, on_relay};
 use crate::harness::seed::{TENANT, attempt_rules, new_submission};
 use crate::harness::sweep::{cut_points, polled};
-
-use super::IDLE_IN_TRANSACTION;
 
 /// Nobody holds a transaction open, every row can be locked at once, and a submission is taken.
 async fn is_free(relay: &Relay) {

@@ -1,10 +1,9 @@
 //! An old process beside a newer one: what the newer one wrote is left to it.
 
-use judge_relay::protocol::SubmissionId;
-
-use crate::harness::engine::{Options, Relay, on_relay};
+use judge_relay_protocol::SubmissionId;
 
 use super::entries;
+use crate::harness::engine::{Options, Relay, on_relay};
 
 async fn is_newer(relay: &Relay, id: SubmissionId, destination: &str) {
     relay

@@ -3,8 +3,8 @@
 
 use std::time::Duration;
 
-use judge_relay::store::Pool;
-use judge_relay::store::pool::PoolOptions;
+use judge_relay_store::Pool;
+use judge_relay_store::pool::PoolOptions;
 use tokio::time::Instant;
 use tokio_postgres::{Client, NoTls, SimpleQueryMessage};
 

@@ -9,14 +9,14 @@ use actix_web::dev::ServerHandle;
 use judge_relay::actors::judge_dispatcher::DispatcherState;
 use judge_relay::actors::periodic::Periodic;
 use judge_relay::actors::{Engine, counter_keeper, reconciler};
-use judge_relay::embedded::fake_controller::{Config as FakeConfig, FakeController};
-use judge_relay::embedded::stack::variables_for;
-use judge_relay::protocol::SubmissionId;
-use judge_relay::protocol::controller::Model;
-use judge_relay::store::controller::status::{self, ControllerStatus};
-use judge_relay::store::instances;
-use judge_relay::store::submissions::NewSubmission;
-use judge_relay::supervision::Registry;
+use judge_relay_fake_controller::{Config as FakeConfig, FakeController};
+use judge_relay_lab::variables::variables_for;
+use judge_relay_protocol::SubmissionId;
+use judge_relay_protocol::controller::Model;
+use judge_relay_store::controller::status::{self, ControllerStatus};
+use judge_relay_store::instances;
+use judge_relay_store::submissions::NewSubmission;
+use judge_relay_supervision::Registry;
 use uuid::Uuid;
 
 use super::database::TestDatabase;
@@ -137,7 +137,7 @@ impl Relay {
     }
 
     /// The default configuration for the same stores and this controller.
-    pub fn config_towards(&self, controller_url: &str) -> judge_relay::config::Config {
+    pub fn config_towards(&self, controller_url: &str) -> judge_relay_config::Config {
         let stores = &self.engine().config;
         let mut variables = variables_for(stores.database_url.expose(), stores.redis_url.expose(), controller_url, 1);
         variables.push(("JUDGE_RELAY_REDIS_PREFIX".to_owned(), stores.redis_prefix.clone()));
@@ -204,7 +204,7 @@ impl Relay {
                 *at = at.map(|at| at - Duration::from_secs(120));
             }
         };
-        judge_relay::store::controller::change(&self.database.pool, earlier).await.expect("PostgreSQL answers");
+        judge_relay_store::controller::change(&self.database.pool, earlier).await.expect("PostgreSQL answers");
     }
 
     /// Repeats all passes until every submission is at its end and every promise was kept. Waits and leases end at once.
@@ -329,7 +329,7 @@ impl Relay {
     }
 
     /// Where the newest attempt of a submission is called back.
-    pub async fn callback_url(&self, id: SubmissionId, kind: judge_relay::protocol::CallbackKind) -> String {
+    pub async fn callback_url(&self, id: SubmissionId, kind: judge_relay_protocol::CallbackKind) -> String {
         let row = self
             .database
             .row(&format!(
@@ -338,8 +338,8 @@ impl Relay {
             ))
             .await;
         let (generation, judge_id) = row.split_once(' ').expect("two values");
-        let judge_id = judge_relay::protocol::JudgeId(judge_id.parse().expect("an id"));
-        let generation = judge_relay::protocol::Generation(generation.parse().expect("a number"));
+        let judge_id = judge_relay_protocol::JudgeId(judge_id.parse().expect("an id"));
+        let generation = judge_relay_protocol::Generation(generation.parse().expect("a number"));
         let config = &self.engine().config.callbacks;
         config.keys.url(&config.base_url, kind, id, generation, judge_id)
     }

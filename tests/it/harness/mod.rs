@@ -21,5 +21,5 @@ pub static SCHEMA: LazyLock<Template> = LazyLock::new(|| Template::made_by(migra
 
 fn migrate(url: &str) {
     let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build().expect("a runtime starts");
-    runtime.block_on(judge_relay::store::migrations::run(url)).expect("the migrations apply to an empty database");
+    runtime.block_on(judge_relay_store::migrations::run(url)).expect("the migrations apply to an empty database");
 }

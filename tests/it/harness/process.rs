@@ -13,13 +13,13 @@ use judge_relay::actors::judge_dispatcher::{self, DispatcherState, JudgeDispatch
 use judge_relay::actors::result_applier::{self, ApplyQueue, ResultApplier};
 use judge_relay::actors::stream_publisher::{self, StreamPublisher};
 use judge_relay::actors::{Engine, controller_monitor, outbox_poller, pel_reaper};
-use judge_relay::config::Config;
-use judge_relay::controller::Controller;
-use judge_relay::http::callbacks::{self, CallbackEndpoint};
-use judge_relay::store::instances;
-use judge_relay::store::pool::PoolOptions;
-use judge_relay::stream::{StreamOptions, Streams};
-use judge_relay::supervision::{Registry, supervise};
+use judge_relay::app::callback_endpoint::{self, CallbackEndpoint};
+use judge_relay_config::Config;
+use judge_relay_controller::Controller;
+use judge_relay_store::instances;
+use judge_relay_store::pool::PoolOptions;
+use judge_relay_stream::{StreamOptions, Streams};
+use judge_relay_supervision::{Registry, supervise};
 use uuid::Uuid;
 
 use super::database::TestDatabase;
@@ -94,7 +94,7 @@ pub fn config(variables: &[(String, String)]) -> Config {
 }
 
 pub fn controller(engine: &Arc<Engine>) -> Controller {
-    let tls = Arc::new(judge_relay::tls::client_config(None).expect("the system's authorities can be read"));
+    let tls = Arc::new(judge_relay_base::tls::client_config(None).expect("the system's authorities can be read"));
     Controller::new(Arc::clone(&engine.config), tls)
 }
 
@@ -120,7 +120,7 @@ pub fn engine(config: &Arc<Config>) -> Arc<Engine> {
     };
     Arc::new(Engine {
         config: Arc::clone(config),
-        pool: judge_relay::store::Pool::new(config.database_url.expose(), &options).expect("a pool"),
+        pool: judge_relay_store::Pool::new(config.database_url.expose(), &options).expect("a pool"),
         streams: Streams::new(config.redis_url.expose(), &streams).expect("a pool"),
         instance: Uuid::new_v4(),
         dispatching: AtomicUsize::new(0),
@@ -159,7 +159,7 @@ pub(super) fn serve(listener: TcpListener, config: &Arc<Config>, verifier: Addr<
     let endpoint = web::Data::new(CallbackEndpoint::new(Arc::clone(config), verifier));
     let server = HttpServer::new(move || {
         let endpoint = endpoint.clone();
-        App::new().configure(|service| callbacks::configure(service, endpoint))
+        App::new().configure(|service| callback_endpoint::configure(service, endpoint))
     });
     let server = server.workers(1).disable_signals().listen(listener).expect("it listens").run();
     let handle = server.handle();

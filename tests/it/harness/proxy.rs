@@ -3,7 +3,7 @@
 use std::net::SocketAddr;
 use std::ops::Deref;
 
-use judge_relay::embedded::tcp_proxy::TcpProxy;
+use judge_relay_lab::tcp_proxy::TcpProxy;
 
 /// One TCP proxy. It ends when this is dropped.
 pub struct Proxy(TcpProxy);

@@ -3,19 +3,19 @@
 use std::time::Duration;
 
 use actix_web::web::Bytes;
-use judge_relay::protocol::deadline::DeadlinePolicy;
-use judge_relay::protocol::heng::request::JudgeRequest;
-use judge_relay::protocol::heng::result::parse_finish;
-use judge_relay::protocol::retry::Backoff;
-use judge_relay::protocol::submission::{Applied, Budget};
-use judge_relay::protocol::{Generation, JudgeId, SubmissionId};
-use judge_relay::store::attempts::{self, Begun, Request, SendOutcome, Sent, ToSend};
-use judge_relay::store::cancel::{self, Withdrawn};
-use judge_relay::store::operator::Answered;
-use judge_relay::store::redrive::{self, Redriven};
-use judge_relay::store::rejudge;
-use judge_relay::store::results::{self, Incoming, Via};
-use judge_relay::store::submissions::{self, NewSubmission, Submitted};
+use judge_relay_protocol::deadline::DeadlinePolicy;
+use judge_relay_protocol::heng::request::JudgeRequest;
+use judge_relay_protocol::heng::result::parse_finish;
+use judge_relay_protocol::retry::Backoff;
+use judge_relay_protocol::submission::{Applied, Budget};
+use judge_relay_protocol::{Generation, JudgeId, SubmissionId};
+use judge_relay_store::attempts::{self, Begun, Request, SendOutcome, Sent, ToSend};
+use judge_relay_store::cancel::{self, Withdrawn};
+use judge_relay_store::operator::Answered;
+use judge_relay_store::redrive::{self, Redriven};
+use judge_relay_store::rejudge;
+use judge_relay_store::results::{self, Incoming, Via};
+use judge_relay_store::submissions::{self, NewSubmission, Submitted};
 use sha2::{Digest, Sha256};
 use uuid::Uuid;
 

@@ -1,7 +1,7 @@
 //! The oracle as tests ask it: a store that does not answer fails the test.
 //! Not the rules: those are the drills' own.
 
-use judge_relay::drill::oracle;
+use judge_relay_lab::drill::oracle;
 use tokio_postgres::Client;
 
 /// Everything that is wrong once nothing moves any more; empty when all is well.

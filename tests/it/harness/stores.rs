@@ -5,9 +5,10 @@
 //! `TEST_REDIS_URL` the tests use those servers instead: then the user must be allowed to create databases, and one
 //! template per test process stays there.
 
-use std::{env, sync::LazyLock, thread};
+use std::sync::LazyLock;
+use std::{env, thread};
 
-use judge_relay::embedded::stores::{PrivatePostgres, PrivateRedis, StoreOptions};
+use judge_relay_lab::stores::{PrivatePostgres, PrivateRedis, StoreOptions};
 use tokio_postgres::NoTls;
 use url::Url;
 use uuid::Uuid;

@@ -2,8 +2,8 @@
 //!
 //! `operate::actors` tests the effect of commands.
 
-use judge_relay::store::instances::actors::{ActorSnapshot, report};
-use judge_relay::store::instances::heartbeat;
+use judge_relay_store::instances::actors::{ActorSnapshot, report};
+use judge_relay_store::instances::heartbeat;
 use serde_json::{Value, json};
 use uuid::Uuid;
 

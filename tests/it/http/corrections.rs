@@ -1,8 +1,8 @@
 //! Exclusions, keys of single rejudges, and queued submissions in batches, over HTTP.
 
 use futures_util::future::join_all;
-use judge_relay::protocol::SubmissionId;
-use judge_relay::store::results;
+use judge_relay_protocol::SubmissionId;
+use judge_relay_store::results;
 use serde_json::{Value, json};
 
 use super::operators::{OPERATOR, scene};

@@ -4,7 +4,8 @@
 use std::time::Instant;
 
 use futures_util::StreamExt;
-use judge_relay::store::{instances, tooling::baseline};
+use judge_relay_lab::sql::baseline;
+use judge_relay_store::instances;
 use serde_json::{Value, json};
 use uuid::Uuid;
 

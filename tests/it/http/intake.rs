@@ -8,12 +8,12 @@ use diesel::sql_types::BigInt;
 use diesel_async::RunQueryDsl;
 use futures_util::future::join_all;
 use futures_util::poll;
-use judge_relay::http::Intake;
-use judge_relay::store::Pool;
-use judge_relay::store::pool::PoolOptions;
-use judge_relay::store::statement::{command, statement};
-use judge_relay::store::submissions::{NewSubmission, Submitted};
-use judge_relay::telemetry::METRICS;
+use judge_relay_api::Intake;
+use judge_relay_base::telemetry::METRICS;
+use judge_relay_store::Pool;
+use judge_relay_store::pool::PoolOptions;
+use judge_relay_store::statement::{command, statement};
+use judge_relay_store::submissions::{NewSubmission, Submitted};
 use serde_json::{Value, json};
 
 use super::{ADMIN, CLIENT, PATIENCE, STRANGER, Scene, request, submission, with, without};

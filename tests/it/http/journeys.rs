@@ -3,16 +3,16 @@
 use std::time::Duration;
 
 use diesel_async::RunQueryDsl;
-use judge_relay::protocol::deadline::DeadlinePolicy;
-use judge_relay::protocol::heng::result::parse_finish;
-use judge_relay::protocol::retry::Backoff;
-use judge_relay::protocol::submission::Budget;
-use judge_relay::protocol::{Generation, JudgeId, SubmissionId};
-use judge_relay::store::attempts::{self, Begun, Progress, Request, SendOutcome, Sent};
-use judge_relay::store::outbox::{self, Leased, Published};
-use judge_relay::store::results::{self, Incoming, Via};
-use judge_relay::store::statement::command;
-use judge_relay::store::{dead_letters, instances};
+use judge_relay_protocol::deadline::DeadlinePolicy;
+use judge_relay_protocol::heng::result::parse_finish;
+use judge_relay_protocol::retry::Backoff;
+use judge_relay_protocol::submission::Budget;
+use judge_relay_protocol::{Generation, JudgeId, SubmissionId};
+use judge_relay_store::attempts::{self, Begun, Progress, Request, SendOutcome, Sent};
+use judge_relay_store::outbox::{self, Leased, Published};
+use judge_relay_store::results::{self, Incoming, Via};
+use judge_relay_store::statement::command;
+use judge_relay_store::{dead_letters, instances};
 use serde_json::{Value, json};
 use uuid::Uuid;
 
@@ -105,7 +105,7 @@ impl Tracked {
             submission: self.id,
             generation: Generation(1),
             report: parse_finish(text.as_bytes()),
-            body_hash: judge_relay::http::hash_of(&text),
+            body_hash: judge_relay_protocol::token::hash_of(&text),
             body: text.into(),
             age: Duration::ZERO,
             via: Via::Callback,
@@ -262,7 +262,7 @@ async fn nothing_secret_is_in_any_answer() {
     ];
     for answer in answers {
         let whole = format!("{} {:?}", answer.text, answer.headers);
-        let hash = hex::encode(judge_relay::http::hash_of(ADMIN));
+        let hash = hex::encode(judge_relay_protocol::token::hash_of(ADMIN));
         // Every token of this test contains the word. So does the description of the webhook routes.
         assert!(!whole.contains("secret") || whole.contains(r#""openapi":"3"#), "{whole}");
         for secret in [ADMIN, CLIENT, STRANGER, SOURCE, "int main", "postgres://", &hash] {

@@ -37,12 +37,13 @@ use std::time::Duration;
 
 use actix_web::dev::ServerHandle;
 use actix_web::{App, HttpServer, web};
-use judge_relay::http::{Api, ApiOptions, BodyLimits, configure, hash_of};
-use judge_relay::store::pool::PoolOptions;
-use judge_relay::store::tokens::{Settings, TokenRow, create};
-use judge_relay::store::{Pool, StoreResult};
-use judge_relay::stream::{StreamOptions, Streams};
-use judge_relay::supervision::Registry;
+use judge_relay_api::{Api, ApiOptions, BodyLimits, configure};
+use judge_relay_protocol::token::hash_of;
+use judge_relay_store::pool::PoolOptions;
+use judge_relay_store::tokens::{Settings, TokenRow, create};
+use judge_relay_store::{Pool, StoreResult};
+use judge_relay_stream::{StreamOptions, Streams};
+use judge_relay_supervision::Registry;
 use serde_json::{Value, json};
 
 use crate::harness::SCHEMA;
@@ -237,9 +238,9 @@ impl Scene {
     }
 }
 
-pub fn event_options() -> judge_relay::http::EventOptions {
-    let keys = judge_relay::protocol::callback_url::CallbackKeys::parse(crate::feed::KEYS).unwrap();
-    judge_relay::http::EventOptions { config: Default::default(), keys, logged: Arc::default() }
+pub fn event_options() -> judge_relay_api::EventOptions {
+    let keys = judge_relay_protocol::callback_url::CallbackKeys::parse(crate::feed::KEYS).unwrap();
+    judge_relay_api::EventOptions { config: Default::default(), keys, logged: Arc::default() }
 }
 
 pub async fn token_row(pool: &Pool, token: &str, tenant: &str, role: &str) -> StoreResult<()> {
@@ -253,7 +254,12 @@ fn serve(api: web::Data<Api>) -> (SocketAddr, ServerHandle) {
     let (sender, receiver) = std::sync::mpsc::channel();
     std::thread::spawn(move || {
         actix_web::rt::System::new().block_on(async move {
-            let app = move || App::new().configure(|config| configure(config, api.clone()));
+            let panels = actix_web::web::Data::new(judge_relay_dashboard::Panels::default());
+            let app = move || {
+                App::new()
+                    .configure(|config| judge_relay_dashboard::configure(config, panels.clone()))
+                    .configure(|config| configure(config, api.clone()))
+            };
             let server = HttpServer::new(app).workers(1).disable_signals().bind(("127.0.0.1", 0)).expect("a port");
             let address = server.addrs()[0];
             let server = server.run();

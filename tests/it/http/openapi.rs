@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 
 #[test]
 fn every_operation_has_an_id_of_its_own() {
-    let (document, mut ids) = (judge_relay::http::document(), BTreeSet::new());
+    let (document, mut ids) = (judge_relay_api::document(), BTreeSet::new());
     for operation in document["paths"].as_object().unwrap().values().flat_map(|item| item.as_object().unwrap().values())
     {
         let id = operation["operationId"].as_str().unwrap();

@@ -3,8 +3,8 @@
 use std::collections::BTreeSet;
 
 use actix::{Actor, Arbiter, Context, Supervised};
-use judge_relay::http::{CALLBACK_PATHS, document, endpoints};
-use judge_relay::supervision::{ActorHandle, Escalation, PassLoop, Policy, Registry, supervise};
+use judge_relay_api::{CALLBACK_PATHS, document, endpoints};
+use judge_relay_supervision::{ActorHandle, Escalation, PassLoop, Policy, Registry, supervise};
 use serde_json::{Value, json};
 
 use super::{ADMIN, CLIENT, Scene};

@@ -2,9 +2,9 @@
 
 use diesel::sql_types::Text;
 use diesel_async::RunQueryDsl;
-use judge_relay::protocol::{Generation, SubmissionId};
-use judge_relay::store::statement::statement;
-use judge_relay::store::transitions::{Park, park};
+use judge_relay_protocol::{Generation, SubmissionId};
+use judge_relay_store::statement::statement;
+use judge_relay_store::transitions::{Park, park};
 use serde_json::{Value, json};
 
 use super::{Answer, CLIENT, STRANGER, Scene, submission, token_row};

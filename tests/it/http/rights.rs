@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 
 use hmac::{Hmac, KeyInit, Mac};
-use judge_relay::http::endpoints;
+use judge_relay_api::endpoints;
 use serde_json::{Value, json};
 use tokio_postgres::Client;
 use uuid::Uuid;
@@ -60,10 +60,10 @@ fn mounted_in(source: &str, prefix: &str) -> Vec<String> {
 #[test]
 fn the_manual_lists_every_route() {
     let mut served: BTreeSet<String> = endpoints().iter().map(|one| format!("{} {}", one.method, one.path)).collect();
-    served.extend(mounted_in(include_str!("../../../src/http/callbacks.rs"), "/heng"));
-    served.extend(mounted_in(include_str!("../../../src/http/dashboard/mod.rs"), "/dashboard"));
+    served.extend(mounted_in(include_str!("../../../src/app/callback_endpoint.rs"), "/heng"));
+    served.extend(mounted_in(include_str!("../../../crates/dashboard/src/lib.rs"), "/dashboard"));
     assert!(served.remove("GET /dashboard/{page:.*}"));
-    for line in include_str!("../../../src/http/dashboard/pages/mod.rs").lines() {
+    for line in include_str!("../../../crates/dashboard/src/pages/mod.rs").lines() {
         let Some((pattern, _)) = line.trim().strip_prefix('[').and_then(|arm| arm.split_once(']')) else { continue };
         let part = |part: &str| if part.starts_with('"') { part.replace('"', "") } else { format!("{{{part}}}") };
         served.insert(format!("GET /dashboard/{}", pattern.split(", ").map(part).collect::<Vec<_>>().join("/")));
@@ -369,7 +369,7 @@ async fn callbacks_and_sessions_follow_the_manual_whatever_token_is_sent() {
             }
             _ => panic!("{route:?} needs a case here"),
         };
-        let token = if token == ADMIN { judge_relay::embedded::stack::ADMIN_TOKEN } else { token };
+        let token = if token == ADMIN { judge_relay_lab::variables::ADMIN_TOKEN } else { token };
         for (path, status) in cases {
             let body = format!("form=x&token={token}");
             let request = format!(

@@ -5,7 +5,8 @@
 use std::collections::BTreeSet;
 use std::process::Command;
 
-use judge_relay::http::{Role, endpoints};
+use judge_relay_api::endpoints;
+use judge_relay_operations::tokens::Role;
 
 use super::{Scene, token_row};
 

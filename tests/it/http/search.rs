@@ -3,8 +3,8 @@
 use std::collections::BTreeSet;
 
 use diesel_async::RunQueryDsl;
-use judge_relay::store::selection::look_up;
-use judge_relay::store::statement::command;
+use judge_relay_store::selection::look_up;
+use judge_relay_store::statement::command;
 use tokio_postgres::Client;
 
 use super::{ADMIN, CLIENT, Scene};
@@ -67,7 +67,7 @@ async fn a_search_does_not_scan_another_tenant() {
         assert_eq!((found.ids.len(), found.next), (expected, None));
     }
     let sql = "select sum(pg_stat_get_xact_tuples_returned(oid))::bigint from pg_class where relname ~ '^(submissions|judge_attempts|outbox_events)'";
-    let read = judge_relay::store::statement::statement::<diesel::sql_types::BigInt>(sql);
+    let read = judge_relay_store::statement::statement::<diesel::sql_types::BigInt>(sql);
     let read: i64 = read.get_result(&mut pool.get().await.unwrap()).await.unwrap();
     assert!((1..100).contains(&read), "{read} rows and index entries");
 

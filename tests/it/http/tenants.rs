@@ -4,10 +4,10 @@ use std::time::{Duration, Instant};
 
 use actix::{Actor, Arbiter, Context, Supervised};
 use futures_util::future::join_all;
-use judge_relay::protocol::controller::answer::{Answer as ControllerAnswer, Response};
-use judge_relay::store::controller;
-use judge_relay::store::tokens::{self, Change, Manager, Refusal, Settings};
-use judge_relay::supervision::{ActorHandle, PassLoop, Registry, supervise};
+use judge_relay_protocol::controller::answer::{Answer as ControllerAnswer, Response};
+use judge_relay_store::controller;
+use judge_relay_store::tokens::{self, Change, Manager, Refusal, Settings};
+use judge_relay_supervision::{ActorHandle, PassLoop, Registry, supervise};
 use serde_json::{Value, json};
 
 use super::operators::{OPERATOR, scene};
@@ -211,7 +211,7 @@ async fn sign_in_checks_the_origin_and_returns_only_to_the_dashboard() {
     use crate::harness::socket::{Socket, status_of};
     let service = Service::start(&[("JUDGE_RELAY_DASHBOARD_HOSTS", "Public.test, https://second.test/")], "warn").await;
     let sign_in = async |header: &str, to: &str| {
-        let body = format!("token={}&to={}", judge_relay::embedded::stack::ADMIN_TOKEN, to.replace('%', "%25"));
+        let body = format!("token={}&to={}", judge_relay_lab::variables::ADMIN_TOKEN, to.replace('%', "%25"));
         let request = format!(
             "POST /dashboard/sign-in HTTP/1.1\r\nHost: relay.test:8080\r\n{header}\r\n\
              Content-Type: application/x-www-form-urlencoded\r\nContent-Length: {}\r\n\r\n{body}",

@@ -4,8 +4,8 @@ mod files;
 mod rejudges;
 mod repeats;
 
-use judge_relay::store::submissions::NewSubmission;
-use judge_relay::store::{reconciliation, statistics};
+use judge_relay_store::submissions::NewSubmission;
+use judge_relay_store::{reconciliation, statistics};
 use serde_json::{Value, json};
 
 use crate::harness::command::{json_of, run_on};
@@ -58,7 +58,7 @@ async fn assert_consistent(database: &TestDatabase) {
 async fn ids_above_32_bits_keep_their_order_and_differ_between_tenants() {
     let database = TestDatabase::fresh().await;
     let rows = "4312250563166208,bob,p,c,AC,2024-03-15T10:00:00Z\n4312250143735808,ann,p,c,AC,2024-03-15T10:00:00Z\n";
-    judge_relay::store::submissions::submit(&database.pool, "other", &[live("key", "user")]).await.unwrap();
+    judge_relay_store::submissions::submit(&database.pool, "other", &[live("key", "user")]).await.unwrap();
     for options in [&[][..], &["--tenant", "other"]] {
         assert_eq!(outcome(&import(&database, rows, options)), "2 imported");
     }

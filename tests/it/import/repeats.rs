@@ -2,8 +2,8 @@
 
 use std::process::{Child, Command, Stdio};
 
-use judge_relay::store::retention::{self, Keep};
-use judge_relay::store::submissions::{self, NewSubmission, Submitted};
+use judge_relay_store::retention::{self, Keep};
+use judge_relay_store::submissions::{self, NewSubmission, Submitted};
 use serde_json::{Value, json};
 use tempfile::NamedTempFile;
 

@@ -7,14 +7,14 @@ use std::rc::Rc;
 use std::sync::Arc;
 
 use actix_web::web::Bytes;
-use judge_relay::drill::oracle::{Job, whose};
-use judge_relay::embedded::fake_controller::{FakeController, JobRecord, LoseAnswer, StatusAnswer, When};
-use judge_relay::protocol::{Generation, JudgeId, SubmissionId};
-use judge_relay::store::submissions::{self, NewSubmission, Submitted};
-use judge_relay::store::{
+use judge_relay_fake_controller::{FakeController, JobRecord, LoseAnswer, StatusAnswer, When};
+use judge_relay_lab::drill::oracle::{Job, whose};
+use judge_relay_protocol::{Generation, JudgeId, SubmissionId};
+use judge_relay_store::submissions::{self, NewSubmission, Submitted};
+use judge_relay_store::{
     Pool, StoreError, StoreResult, cancel, event_replays, lanes, redrive, rejudge, rejudge_batches, selection,
 };
-use judge_relay::stream::BufferedFinish;
+use judge_relay_stream::BufferedFinish;
 use uuid::Uuid;
 
 use super::scheduler::Once;

@@ -31,9 +31,9 @@ use judge_relay::actors::result_applier::{self, ResultApplier};
 use judge_relay::actors::retention_sweeper::RetentionSweeper;
 use judge_relay::actors::steward::Steward;
 use judge_relay::actors::stream_publisher::{self, StreamPublisher};
-use judge_relay::controller::Controller;
-use judge_relay::http::callbacks::{self, CallbackEndpoint};
-use judge_relay::supervision::{ActorHandle, Escalation, PassPolicy, Policy, Registry};
+use judge_relay::app::callback_endpoint::{self, CallbackEndpoint};
+use judge_relay_controller::Controller;
+use judge_relay_supervision::{ActorHandle, Escalation, PassPolicy, Policy, Registry};
 
 use super::scheduler::{Scheduler, Work};
 use crate::harness::process::reborn;
@@ -175,7 +175,9 @@ impl Replica {
         nursery.periodic(&engine, GaugeCollector::new);
         nursery.periodic(&engine, Steward::factory(nursery.registry.clone()));
         let endpoint = Data::new(CallbackEndpoint::new(Arc::clone(&engine.config), verifier));
-        let app = Rc::new(init_service(App::new().configure(|service| callbacks::configure(service, endpoint))).await);
+        let app = Rc::new(
+            init_service(App::new().configure(|service| callback_endpoint::configure(service, endpoint))).await,
+        );
         let endpoint: Endpoint = Rc::new(move |request: TestRequest| {
             let (app, call) = (Rc::clone(&app), Rc::clone(&calls));
             let answer = async move {

@@ -10,8 +10,8 @@ use judge_relay::actors::{
     judge_dispatcher, outbox_poller, pel_reaper, reconciler, rejudge_runner, result_applier, retention_sweeper,
     steward, stream_publisher,
 };
-use judge_relay::embedded::fake_controller::Random;
-use judge_relay::jitter;
+use judge_relay_base::jitter;
+use judge_relay_fake_controller::Random;
 
 use super::callers::Known;
 use super::cuts::Cuts;

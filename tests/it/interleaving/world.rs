@@ -5,12 +5,12 @@ use std::sync::Arc;
 use std::time::{Duration, Instant, SystemTime};
 
 use judge_relay::actors::Engine;
-use judge_relay::config::Config;
-use judge_relay::controller::Controller;
-use judge_relay::drill::oracle::{self, Evidence, Job};
-use judge_relay::embedded::fake_controller::{Config as FakeConfig, FakeController, Switches, When};
-use judge_relay::embedded::stack::variables_for;
-use judge_relay::store::instances;
+use judge_relay_config::Config;
+use judge_relay_controller::Controller;
+use judge_relay_fake_controller::{Config as FakeConfig, FakeController, Switches, When};
+use judge_relay_lab::drill::oracle::{self, Evidence, Job};
+use judge_relay_lab::variables::variables_for;
+use judge_relay_store::instances;
 use redis::AsyncConnectionConfig;
 use redis::aio::MultiplexedConnection;
 use redis::streams::StreamPendingCountReply;
@@ -86,7 +86,7 @@ impl World {
         variables.push(("JUDGE_RELAY_RESERVE_MIN".to_owned(), "8".to_owned()));
         let config = Arc::new(config(&variables));
         let engines: Vec<Arc<Engine>> = (0..PROCESSES).map(|_| engine(&config)).collect();
-        let tls = Arc::new(judge_relay::tls::client_config(None).expect("the system's authorities can be read"));
+        let tls = Arc::new(judge_relay_base::tls::client_config(None).expect("the system's authorities can be read"));
         let controller = Controller::new(Arc::clone(&config), Arc::clone(&tls));
         let patient =
             AsyncConnectionConfig::new().set_connection_timeout(Some(PATIENCE)).set_response_timeout(Some(PATIENCE));

@@ -1,10 +1,11 @@
 //! Actors: the status that each process reports, and the operator commands that it executes.
 
-use judge_relay::embedded::fake_controller::Config as FakeConfig;
-use judge_relay::embedded::ports::free_port;
-use judge_relay::embedded::stack::{ADMIN_TOKEN, ServiceThread, Stack, StackOptions, variables_for};
-use judge_relay::embedded::stores::StoreOptions;
-use judge_relay::supervision::{ActorState, FailureKind, Registry};
+use judge_relay::demo::stack::{ServiceThread, Stack, StackOptions};
+use judge_relay_fake_controller::Config as FakeConfig;
+use judge_relay_lab::ports::free_port;
+use judge_relay_lab::stores::StoreOptions;
+use judge_relay_lab::variables::{ADMIN_TOKEN, variables_for};
+use judge_relay_supervision::{ActorState, FailureKind, Registry};
 use serde_json::{Value, json};
 
 use crate::harness::command::run_on;

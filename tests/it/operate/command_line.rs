@@ -1,7 +1,7 @@
 //! What operators look at from a shell: submissions, the outbox, streams, processes, the record, and tokens.
 
-use judge_relay::http::hash_of;
-use judge_relay::store::tokens::find;
+use judge_relay_protocol::token::hash_of;
+use judge_relay_store::tokens::find;
 use serde_json::{Value, json};
 
 use crate::harness::command::{json_of, run};

@@ -1,9 +1,8 @@
 //! Dead letters: a dismissal never leaves a submission waiting without one, and the command line does what the API does.
 
-use judge_relay::protocol::Generation;
-use judge_relay::store::dead_letters::{DeadEntry, keep};
-use judge_relay::store::dead_letters::{Dismissal, TenantScope, dismiss, dismissable};
-use judge_relay::store::operator::Answered;
+use judge_relay_protocol::Generation;
+use judge_relay_store::dead_letters::{DeadEntry, Dismissal, TenantScope, dismiss, dismissable, keep};
+use judge_relay_store::operator::Answered;
 use serde_json::json;
 use uuid::Uuid;
 

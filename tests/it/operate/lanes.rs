@@ -3,14 +3,15 @@
 use std::sync::Arc;
 
 use judge_relay::actors::Engine;
-use judge_relay::embedded::fake_controller::Config as FakeConfig;
-use judge_relay::embedded::ports::free_port;
-use judge_relay::embedded::stack::{ADMIN_TOKEN, ServiceThread, Stack, StackOptions, variables_for};
-use judge_relay::embedded::stores::StoreOptions;
-use judge_relay::protocol::{Fence, Generation};
-use judge_relay::store::outbox::{self, Published};
-use judge_relay::store::submissions::{self, NewSubmission, Submitted};
-use judge_relay::stream::{Appended, EventOut};
+use judge_relay::demo::stack::{ServiceThread, Stack, StackOptions};
+use judge_relay_fake_controller::Config as FakeConfig;
+use judge_relay_lab::ports::free_port;
+use judge_relay_lab::stores::StoreOptions;
+use judge_relay_lab::variables::{ADMIN_TOKEN, variables_for};
+use judge_relay_protocol::{Fence, Generation};
+use judge_relay_store::outbox::{self, Published};
+use judge_relay_store::submissions::{self, NewSubmission, Submitted};
+use judge_relay_stream::{Appended, EventOut};
 use serde_json::json;
 use tokio_postgres::Client;
 

@@ -1,11 +1,12 @@
 //! Quarantine: what it blocks is shown, and after a repair, a skip or a redrive the events of a submission flow in their order.
 
-use judge_relay::protocol::SubmissionId;
-use judge_relay::store::operator::Answered;
-use judge_relay::store::outbox::{self, Leased, Published, Unpublished};
-use judge_relay::store::quarantine::{self, Repair, Skip};
-use serde_json::{Value, json};
 use std::time::Duration;
+
+use judge_relay_protocol::SubmissionId;
+use judge_relay_store::operator::Answered;
+use judge_relay_store::outbox::{self, Leased, Published, Unpublished};
+use judge_relay_store::quarantine::{self, Repair, Skip};
+use serde_json::{Value, json};
 use uuid::Uuid;
 
 use crate::harness::command::{json_of, run};
@@ -107,7 +108,7 @@ fn later_events_flow_after_a_skip_and_a_late_publisher_cannot_mark_what_was_skip
         assert_eq!(quarantine::skip(&pool, &[row.event_id], &SKIP).await.unwrap(), [Answered::Done(())]);
         let late = Published {
             event_id: row.event_id,
-            fence: judge_relay::protocol::Fence(fence.parse().unwrap()),
+            fence: judge_relay_protocol::Fence(fence.parse().unwrap()),
             stream_id: "1-1".to_owned(),
         };
         assert_eq!(outbox::mark_published(&pool, &[late]).await.unwrap(), 0);

@@ -1,10 +1,10 @@
 //! Statistics: each event is counted once, in its stage and lane, whichever replica counts and whenever it crashes.
 
 use std::collections::BTreeMap;
-
-use judge_relay::store::attempts::SendOutcome;
-use judge_relay::store::statistics::{Figures, Span, Stage, StageStatistics, Statistics, count, read};
 use std::time::Duration;
+
+use judge_relay_store::attempts::SendOutcome;
+use judge_relay_store::statistics::{Figures, Span, Stage, StageStatistics, Statistics, count, read};
 
 use crate::harness::database::TestDatabase;
 use crate::harness::seed::{finish, new_submission};

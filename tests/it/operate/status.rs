@@ -3,11 +3,12 @@
 use std::sync::Arc;
 use std::time::Instant;
 
-use judge_relay::embedded::fake_controller::{Config as FakeConfig, StatusAnswer, When};
-use judge_relay::embedded::stack::{Stack, StackOptions, variables_for};
-use judge_relay::embedded::stores::StoreOptions;
-use judge_relay::store::instances::heartbeat;
-use judge_relay::store::submissions::{self, Submitted};
+use judge_relay::demo::stack::{Stack, StackOptions};
+use judge_relay_fake_controller::{Config as FakeConfig, StatusAnswer, When};
+use judge_relay_lab::stores::StoreOptions;
+use judge_relay_lab::variables::variables_for;
+use judge_relay_store::instances::heartbeat;
+use judge_relay_store::submissions::{self, Submitted};
 use serde_json::Value;
 use uuid::Uuid;
 

@@ -4,7 +4,7 @@ use std::fs;
 use std::path::Path;
 
 use judge_relay::actors::retention_sweeper;
-use judge_relay::archive::files;
+use judge_relay_operations::archive::files;
 use serde_json::Value;
 
 use super::{command, deliver, delivered, entries, events, finish_replays};

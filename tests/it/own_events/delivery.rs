@@ -1,7 +1,7 @@
 //! From `own_events` through the event log to the stream, with several replicas and with losses.
 
 use judge_relay::actors::{event_log_writer, own_event_publisher, retention_sweeper};
-use judge_relay::store::own_events;
+use judge_relay_store::own_events;
 use redis::AsyncCommands;
 
 use super::{deliver, delivered, entries, events};
@@ -36,6 +36,7 @@ fn replicas_deliver_each_event_once_and_in_order_also_after_a_late_commit() {
         event_log_writer::pass(engine, false).await.unwrap();
         let stale = own_events::logged(&engine.pool, None, PATIENCE, 1).await.unwrap();
         assert_eq!(delivered(relay).await, "a1 a2 a3");
+        let stale: Vec<_> = stale.iter().map(own_event_publisher::entry).collect();
         assert!(!engine.streams.append_own(None, &stale).await.unwrap());
         rows(&other, "commit").await;
         assert_eq!(delivered(relay).await, "a1 a2 a3 late1");

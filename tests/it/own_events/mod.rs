@@ -8,9 +8,9 @@ mod publish;
 mod storage;
 
 use judge_relay::actors::{event_log_writer, own_event_forwarder, own_event_publisher, rejudge_runner};
-use judge_relay::embedded::stores::{PrivatePostgres, StoreOptions};
-use judge_relay::store::migrations;
-use judge_relay::supervision::Progress;
+use judge_relay_lab::stores::{PrivatePostgres, StoreOptions};
+use judge_relay_store::migrations;
+use judge_relay_supervision::Progress;
 use redis::AsyncCommands;
 use redis::streams::StreamRangeReply;
 use serde_json::Value;

@@ -1,8 +1,8 @@
 //! Quarantine, replay and retention of own events, through the commands.
 
 use judge_relay::actors::{gauge_collector, retention_sweeper};
-use judge_relay::store::own_events;
-use judge_relay::telemetry::Metrics;
+use judge_relay_base::telemetry::Metrics;
+use judge_relay_store::own_events;
 use serde_json::json;
 
 use super::{command, deliver, delivered, entries, events, finish_replays};

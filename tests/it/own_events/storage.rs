@@ -1,7 +1,7 @@
 //! Metrics and status problems of replication slots, tables and the disk.
 
 use judge_relay::actors::storage_monitor::measure;
-use judge_relay::telemetry::{Metrics, by_label};
+use judge_relay_base::telemetry::{Metrics, by_label};
 use serde_json::Value;
 
 use super::logical_server;

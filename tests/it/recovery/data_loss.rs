@@ -6,11 +6,11 @@ use std::time::Duration;
 use judge_relay::actors::Engine;
 use judge_relay::actors::loss_detector::{Evidence, LossDetector};
 use judge_relay::actors::periodic::Periodic;
-use judge_relay::protocol::{CallbackKind, Generation, JudgeId, SubmissionId};
-use judge_relay::store::recovery::data_losses::{self, MissingSubmission};
-use judge_relay::store::recovery::lost_results::Confirmed;
-use judge_relay::store::recovery::watermarks;
-use judge_relay::supervision::Progress;
+use judge_relay_protocol::{CallbackKind, Generation, JudgeId, SubmissionId};
+use judge_relay_store::recovery::data_losses::{self, MissingSubmission};
+use judge_relay_store::recovery::lost_results::Confirmed;
+use judge_relay_store::recovery::watermarks;
+use judge_relay_supervision::Progress;
 use uuid::Uuid;
 
 use super::{publish_events, until_contains};
@@ -227,7 +227,7 @@ async fn finishes_are_remembered_for_fifteen_minutes_and_up_to_the_stated_number
 async fn the_api_shows_a_tenant_only_its_own_missing_submissions() {
     let scene = Scene::set().await;
     token_row(&scene.pool, "viewer-of-judge", "judge", "viewer").await.unwrap();
-    let lost = watermarks::Watermark { number: 9, timeline: 1, written_at: Default::default() };
+    let lost = judge_relay_protocol::position::Watermark { number: 9, timeline: 1, written_at: Default::default() };
     watermarks::check_and_advance(&scene.pool, &[lost]).await.unwrap();
     let loss = data_losses::recent(&scene.pool).await.unwrap()[0].id;
     let named = [Some("judge"), Some("other"), None, Some("judge")].map(|tenant| MissingSubmission {

@@ -2,11 +2,13 @@
 
 use std::time::Duration;
 
-use judge_relay::embedded::ports::free_port;
-use judge_relay::embedded::stack::{ServiceThread, variables_for};
-use judge_relay::embedded::stores::{PrivatePostgres, PrivateRedis, StoreOptions};
-use judge_relay::health::{Cause, Health};
-use judge_relay::stream::Position;
+use judge_relay::demo::stack::ServiceThread;
+use judge_relay_lab::ports::free_port;
+use judge_relay_lab::stores::{PrivatePostgres, PrivateRedis, StoreOptions};
+use judge_relay_lab::variables::variables_for;
+use judge_relay_operations::health::Health;
+use judge_relay_protocol::health::Cause;
+use judge_relay_stream::Position;
 use serde_json::{Value, json};
 
 use super::{command, replica, until_contains};

@@ -1,6 +1,6 @@
 //! What people and their consumers do to Redis.
 
-use judge_relay::embedded::stores::{PrivateRedis, StoreOptions};
+use judge_relay_lab::stores::{PrivateRedis, StoreOptions};
 
 use super::{events_in_stream, events_in_table, publish_events, redis_command};
 use crate::harness::engine::{Options, on_relay};

@@ -1,6 +1,6 @@
 //! Figures that depend on what other processes, schemas and roles do.
 
-use judge_relay::store::statistics;
+use judge_relay_store::statistics;
 
 use super::until_contains;
 use crate::faults::service::Service;

@@ -10,8 +10,8 @@ use std::sync::Arc;
 use std::time::{Duration, Instant};
 
 use judge_relay::actors::{Engine, PublishBatch, stream_publisher};
-use judge_relay::embedded::stack::variables_for;
-use judge_relay::store::outbox;
+use judge_relay_lab::variables::variables_for;
+use judge_relay_store::outbox;
 use redis::FromRedisValue;
 use redis::streams::StreamRangeReply;
 

@@ -3,7 +3,7 @@
 use std::sync::Arc;
 
 use judge_relay::actors::{Engine, reconciler};
-use judge_relay::embedded::stores::{PrivateRedis, StoreOptions};
+use judge_relay_lab::stores::{PrivateRedis, StoreOptions};
 
 use super::{events_in_stream, events_in_table, publish_events, redis_command, replica};
 use crate::harness::database::TestDatabase;

@@ -1,6 +1,6 @@
 //! Dead letters: which of them lead to a submission that can be redriven.
 
-use judge_relay::store::redrive::{dead_letters_by_cause, dead_letters_by_id};
+use judge_relay_store::redrive::{dead_letters_by_cause, dead_letters_by_id};
 
 use crate::harness::database::TestDatabase;
 use crate::harness::seed::{TENANT, finish, new_submission};

@@ -2,12 +2,12 @@
 
 mod dead_letters;
 
-use judge_relay::protocol::Verdict;
-use judge_relay::protocol::submission::Applied;
-use judge_relay::store::attempts::SendOutcome;
-use judge_relay::store::operator::Answered;
-use judge_relay::store::outbox::{self, Published};
-use judge_relay::store::redrive::{self, Redriven};
+use judge_relay_protocol::Verdict;
+use judge_relay_protocol::submission::Applied;
+use judge_relay_store::attempts::SendOutcome;
+use judge_relay_store::operator::Answered;
+use judge_relay_store::outbox::{self, Published};
+use judge_relay_store::redrive::{self, Redriven};
 use uuid::Uuid;
 
 use crate::harness::database::TestDatabase;
@@ -109,16 +109,16 @@ async fn a_publisher_that_still_holds_an_old_intent_cannot_mark_it_after_a_redri
     let lease = std::time::Duration::from_secs(10);
     let held = outbox::claim_lanes(&database.pool, Uuid::new_v4(), lease, &rooms).await.unwrap().remove(0);
     // Parked while its second intent is on its way to Redis.
-    let park = judge_relay::store::transitions::Park {
+    let park = judge_relay_store::transitions::Park {
         submission,
-        generation: judge_relay::protocol::Generation(1),
+        generation: judge_relay_protocol::Generation(1),
         boundary: "test",
         cause_class: "test".to_owned(),
         summary: "the controller refused the request",
         message: "test".to_owned(),
         event_id: None,
     };
-    judge_relay::store::transitions::park(&mut database.pool.get().await.unwrap(), &[park]).await.unwrap();
+    judge_relay_store::transitions::park(&mut database.pool.get().await.unwrap(), &[park]).await.unwrap();
     assert_eq!(database.redrive(submission).await, Answered::Done(Redriven::Again));
     let published = Published { event_id: held.event_id, fence: held.fence, stream_id: "1-1".to_owned() };
     assert_eq!(outbox::mark_published(&database.pool, &[published]).await.unwrap(), 0);

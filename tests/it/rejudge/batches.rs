@@ -3,12 +3,13 @@
 use std::time::{Duration, Instant};
 
 use judge_relay::actors::rejudge_runner::pass;
-use judge_relay::protocol::heng::request::Patch;
-use judge_relay::store::operator::Answered;
-use judge_relay::store::rejudge_batches::{self as batches, BatchRow, Control, NewBatch};
-use judge_relay::store::selection::{Count, Group, Selection, preview};
-use judge_relay::store::submissions::NewSubmission;
-use judge_relay::supervision::Progress;
+use judge_relay_protocol::heng::request::Patch;
+use judge_relay_store::operator::Answered;
+use judge_relay_store::rejudge_batches as batches;
+use judge_relay_store::rejudge_batches::{BatchRow, Control, NewBatch};
+use judge_relay_store::selection::{Count, Group, Selection, preview};
+use judge_relay_store::submissions::NewSubmission;
+use judge_relay_supervision::Progress;
 use uuid::Uuid;
 
 use crate::harness::engine::{Options, PATIENCE, Relay, on_relay, with_source};
@@ -187,7 +188,7 @@ fn no_more_generations_are_open_than_the_batch_may_have() {
         assert_eq!(relay.database.row(open).await, "70");
         // Operators cancel two of them: there is room for two more.
         for id in relay.database.rows("select id from submissions where generation = 2 order by id limit 2").await {
-            relay.database.cancel(judge_relay::protocol::SubmissionId(id.parse().unwrap())).await;
+            relay.database.cancel(judge_relay_protocol::SubmissionId(id.parse().unwrap())).await;
         }
         run(relay).await;
         let items = read(relay, id).await.items;
@@ -238,7 +239,7 @@ fn an_item_that_cannot_be_begun_is_reported_and_the_others_continue() {
         let failed: Vec<String> = batch.failures.iter().map(|one| one.submission_id.to_string()).collect();
         assert_eq!(failed, ids[..3]);
         let messages: Vec<&str> = batch.failures.iter().map(|one| one.message.as_str()).collect();
-        assert_eq!(messages[0], judge_relay::store::rejudge::NO_REQUEST);
+        assert_eq!(messages[0], judge_relay_store::rejudge::NO_REQUEST);
         assert!(messages[1].contains("the stored request is no JSON object"), "{messages:?}");
         assert!(messages[2].contains("broken"), "{messages:?}");
         let begun = format!("select generation from submissions where id = '{}'", ids[3]);
@@ -333,7 +334,7 @@ fn submissions_that_were_queued_get_the_new_tests_first_even_if_they_are_judged_
         relay.submit_item(item("other", "user")).await;
         // An earlier rejudge is queued, too, but its user has a verdict to look at.
         let oldest = relay.database.row("select id from submissions order by id limit 1").await;
-        relay.database.rejudge(judge_relay::protocol::SubmissionId(oldest.parse().unwrap())).await;
+        relay.database.rejudge(judge_relay_protocol::SubmissionId(oldest.parse().unwrap())).await;
         let wrong = Selection { verdict: Some("wrong_answer".to_owned()), ..for_problem("problem") };
         let id = make(relay, wrong, Some(PATCH), 2).await;
         relay.run_until_settled().await;

@@ -1,11 +1,11 @@
 //! Cancel: withdrawn before its verdict, nothing counted; a rejudge that is cancelled was never asked for.
 
-use judge_relay::protocol::Generation;
-use judge_relay::protocol::submission::operator::Cancelled;
-use judge_relay::protocol::submission::{Applied, NoNeed, State};
-use judge_relay::store::attempts::{self, Begun};
-use judge_relay::store::cancel::Withdrawn;
-use judge_relay::store::operator::Answered;
+use judge_relay_protocol::Generation;
+use judge_relay_protocol::submission::operator::Cancelled;
+use judge_relay_protocol::submission::{Applied, NoNeed, State};
+use judge_relay_store::attempts::{self, Begun};
+use judge_relay_store::cancel::Withdrawn;
+use judge_relay_store::operator::Answered;
 
 use super::{STANDING, scoped};
 use crate::harness::database::TestDatabase;

@@ -1,9 +1,9 @@
 //! Exclusion: counters follow, history stays, consumers are told in a way that older ones can ignore.
 
-use judge_relay::protocol::SubmissionId;
-use judge_relay::store::counters;
-use judge_relay::store::exclusions::{self, Change, Command};
-use judge_relay::store::operator::Answered;
+use judge_relay_protocol::SubmissionId;
+use judge_relay_store::counters;
+use judge_relay_store::exclusions::{self, Change, Command};
+use judge_relay_store::operator::Answered;
 use serde_json::{Value, json};
 
 use super::first_solves::by;

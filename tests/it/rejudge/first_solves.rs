@@ -1,8 +1,8 @@
 //! First to solve goes by the time of submission and follows rejudges. Balloons do not.
 
-use judge_relay::protocol::SubmissionId;
-use judge_relay::store::submissions::NewSubmission;
-use judge_relay::store::{counters, migrations};
+use judge_relay_protocol::SubmissionId;
+use judge_relay_store::submissions::NewSubmission;
+use judge_relay_store::{counters, migrations};
 use uuid::Uuid;
 
 use super::scoped;

@@ -8,12 +8,12 @@ mod exclusions;
 mod first_solves;
 mod shadows;
 
-use judge_relay::protocol::submission::Applied;
-use judge_relay::protocol::{Generation, SubmissionId, Verdict};
-use judge_relay::store::attempts;
-use judge_relay::store::operator::Answered;
-use judge_relay::store::rejudge::{self, RejudgeItem};
-use judge_relay::store::submissions::NewSubmission;
+use judge_relay_protocol::submission::Applied;
+use judge_relay_protocol::{Generation, SubmissionId, Verdict};
+use judge_relay_store::attempts;
+use judge_relay_store::operator::Answered;
+use judge_relay_store::rejudge::{self, RejudgeItem};
+use judge_relay_store::submissions::NewSubmission;
 
 use crate::harness::database::TestDatabase;
 use crate::harness::engine::{Options, on_relay};
@@ -138,7 +138,7 @@ async fn a_patched_text_is_pinned_to_its_generation_and_its_facts_are_used() {
     let (from, body) = rejudge::request(&database.pool, TENANT, submission).await.unwrap().unwrap();
     let patch =
         format!("{{\"test\":{}}}", request_text(3).split("\"test\":").nth(1).unwrap().strip_suffix('}').unwrap());
-    let patch = judge_relay::protocol::heng::request::Patch::parse(patch.as_bytes()).unwrap();
+    let patch = judge_relay_protocol::heng::request::Patch::parse(patch.as_bytes()).unwrap();
     let request = patch.apply(&body.unwrap()).unwrap();
     let command = rejudge::Command { tenant: TENANT, lane: rejudge::LANE, by: "ann" };
     let item = RejudgeItem { submission, from, request: Some(request) };
@@ -189,7 +189,7 @@ async fn an_entry_of_the_generation_before_begins_nothing() {
     let entry = database.entry(submission).await;
     database.rejudge(submission).await;
     let begun = attempts::begin(&database.pool, &[entry], &attempt_rules()).await.unwrap();
-    assert_eq!(begun, [attempts::Begun::NoNeed(judge_relay::protocol::submission::NoNeed::Superseded)]);
+    assert_eq!(begun, [attempts::Begun::NoNeed(judge_relay_protocol::submission::NoNeed::Superseded)]);
 }
 
 #[test]

@@ -3,11 +3,12 @@
 use std::time::{Duration, Instant};
 
 use judge_relay::actors::rejudge_runner::pass;
-use judge_relay::protocol::SubmissionId;
-use judge_relay::store::operator::Answered;
-use judge_relay::store::rejudge_batches::{self as batches, BatchRow, Control, NewBatch, differences, shadows};
-use judge_relay::store::selection::Selection;
-use judge_relay::supervision::Progress;
+use judge_relay_protocol::SubmissionId;
+use judge_relay_store::operator::Answered;
+use judge_relay_store::rejudge_batches as batches;
+use judge_relay_store::rejudge_batches::{BatchRow, Control, NewBatch, differences, shadows};
+use judge_relay_store::selection::Selection;
+use judge_relay_supervision::Progress;
 use uuid::Uuid;
 
 use crate::harness::command::json_of;

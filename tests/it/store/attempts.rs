@@ -1,8 +1,8 @@
 //! Attempts: which entry begins one, how a POST's end is recorded, and what progress changes.
 
-use judge_relay::protocol::submission::{Applied, NoNeed};
-use judge_relay::protocol::{Generation, SubmissionId, Verdict};
-use judge_relay::store::attempts::{Begun, Progress, Request, SendOutcome, begin, progress, record};
+use judge_relay_protocol::submission::{Applied, NoNeed};
+use judge_relay_protocol::{Generation, SubmissionId, Verdict};
+use judge_relay_store::attempts::{Begun, Progress, Request, SendOutcome, begin, progress, record};
 use uuid::Uuid;
 
 use crate::harness::database::{TestDatabase, connect, until};
@@ -18,7 +18,7 @@ impl TestDatabase {
     }
 }
 
-fn progress_of(attempt: &judge_relay::store::attempts::ToSend, state: &str) -> Progress {
+fn progress_of(attempt: &judge_relay_store::attempts::ToSend, state: &str) -> Progress {
     Progress { judge_id: attempt.judge_id, state: state.to_owned(), is_running: state == "judging" }
 }
 

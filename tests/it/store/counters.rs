@@ -2,8 +2,8 @@
 //! Not what a verdict moves: `accounting`.
 
 use futures_util::future::join_all;
-use judge_relay::store::counters;
-use judge_relay::store::submissions::NewSubmission;
+use judge_relay_store::counters;
+use judge_relay_store::submissions::NewSubmission;
 
 use crate::harness::database::{TestDatabase, connect, until};
 use crate::harness::seed::{finish, new_submission};

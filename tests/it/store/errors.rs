@@ -2,8 +2,8 @@
 
 use diesel_async::SimpleAsyncConnection;
 use futures_util::FutureExt;
-use judge_relay::store::StoreError;
-use judge_relay::store::connect::sqlstate::WithSqlstate;
+use judge_relay_store::StoreError;
+use judge_relay_store::connect::sqlstate::WithSqlstate;
 use rand::rngs::StdRng;
 use rand::{RngExt, SeedableRng};
 use tokio::io::AsyncReadExt;

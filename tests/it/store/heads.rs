@@ -4,9 +4,10 @@ use std::time::Duration;
 
 use diesel::sql_types::BigInt;
 use diesel_async::SimpleAsyncConnection;
-use judge_relay::store::Pool;
-use judge_relay::store::outbox::{EVENTS, Heads, Leased};
-use judge_relay::store::statement::statement;
+use judge_relay_protocol::outgoing::EVENTS;
+use judge_relay_store::Pool;
+use judge_relay_store::outbox::{Heads, Leased};
+use judge_relay_store::statement::statement;
 use rand::rngs::StdRng;
 use rand::{RngExt, SeedableRng};
 use uuid::Uuid;

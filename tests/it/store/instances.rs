@@ -2,10 +2,10 @@
 
 use std::time::Duration;
 
-use judge_relay::store::instances::{alive, heartbeat, leave, may_declare_others_dead};
-use judge_relay::store::outbox::claim_lanes;
-use judge_relay::store::recovery::lost_intents::{requeue, settle_until, unsettled};
-use judge_relay::store::recovery::stream_losses;
+use judge_relay_store::instances::{alive, heartbeat, leave, may_declare_others_dead};
+use judge_relay_store::outbox::claim_lanes;
+use judge_relay_store::recovery::lost_intents::{requeue, settle_until, unsettled};
+use judge_relay_store::recovery::stream_losses;
 use uuid::Uuid;
 
 use crate::harness::database::TestDatabase;

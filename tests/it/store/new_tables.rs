@@ -2,7 +2,7 @@
 
 use std::time::Instant;
 
-use judge_relay::store::new_tables::{TableState, analyse};
+use judge_relay_store::new_tables::{TableState, analyse};
 
 use crate::harness::database::TestDatabase;
 use crate::harness::engine::PATIENCE;

@@ -3,16 +3,16 @@
 use std::time::Duration;
 
 use judge_relay::actors::gauge_collector::show_long_transaction;
-use judge_relay::store::open_transactions::OpenTransactions;
-use judge_relay::telemetry::Metrics;
+use judge_relay_base::telemetry::Metrics;
+use judge_relay_store::open_transactions::OpenTransactions;
 
 use crate::harness::database::{connect, pool, rows};
 
 #[tokio::test]
 async fn a_role_without_privileges_reports_the_long_transaction_of_another_role() {
     // A server of its own, because the writers of all databases count.
-    let options = judge_relay::embedded::stores::StoreOptions::disposable();
-    let server = judge_relay::embedded::stores::PrivatePostgres::start(&options).unwrap();
+    let options = judge_relay_lab::stores::StoreOptions::disposable();
+    let server = judge_relay_lab::stores::PrivatePostgres::start(&options).unwrap();
     let dump = connect(&server.url()).await;
     dump.batch_execute("create role plain; set application_name = pg_dump").await.unwrap();
     let (pool, metrics, mut seen) = (pool(&server.url(), 1), Metrics::fresh(), OpenTransactions::default());

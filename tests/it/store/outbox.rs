@@ -5,12 +5,12 @@ use std::time::Duration;
 
 use diesel::sql_types::Text;
 use diesel_async::SimpleAsyncConnection;
-use judge_relay::protocol::Fence;
-use judge_relay::store::outbox::{
+use judge_relay_protocol::Fence;
+use judge_relay_store::outbox::{
     Leased, Published, Unpublished, claim_events, claim_lanes, mark_published, release, release_all,
 };
-use judge_relay::store::statement::statement;
-use judge_relay::store::submissions::NewSubmission;
+use judge_relay_store::statement::statement;
+use judge_relay_store::submissions::NewSubmission;
 use uuid::Uuid;
 
 use crate::harness::database::{TestDatabase, pool};

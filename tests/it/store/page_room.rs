@@ -1,7 +1,7 @@
 //! A batch that updates whole pages finds room on them, so that it writes to no index.
 
-use judge_relay::store::attempts::{self, SendOutcome};
-use judge_relay::store::outbox::Heads;
+use judge_relay_store::attempts::{self, SendOutcome};
+use judge_relay_store::outbox::Heads;
 use uuid::Uuid;
 
 use crate::harness::database::TestDatabase;

@@ -2,9 +2,9 @@
 
 use std::time::Duration;
 
-use judge_relay::store::StoreError;
-use judge_relay::store::instances::heartbeat;
-use judge_relay::store::{Pool, pool::PoolOptions};
+use judge_relay_store::instances::heartbeat;
+use judge_relay_store::pool::PoolOptions;
+use judge_relay_store::{Pool, StoreError};
 use uuid::Uuid;
 
 use crate::harness::database::{TestDatabase, pool};

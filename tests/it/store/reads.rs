@@ -1,6 +1,7 @@
 //! What people look through is read through indexes, however long the tables are.
 
-use judge_relay::store::{operator::audit, outbox_reads};
+use judge_relay_store::operator::audit;
+use judge_relay_store::outbox_reads;
 
 use crate::harness::database::TestDatabase;
 

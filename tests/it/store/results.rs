@@ -1,8 +1,8 @@
 //! The one transaction of a verdict, apart from its counters: what is kept, what is told, and bodies that try to break it.
 
-use judge_relay::protocol::Verdict;
-use judge_relay::protocol::submission::Applied;
-use judge_relay::store::submissions::NewSubmission;
+use judge_relay_protocol::Verdict;
+use judge_relay_protocol::submission::Applied;
+use judge_relay_store::submissions::NewSubmission;
 
 use crate::harness::database::TestDatabase;
 use crate::harness::seed::{finish, finish_body, incoming, new_submission, unknown_attempt};
@@ -62,7 +62,7 @@ async fn finishes_of_other_generations_and_of_nobody_are_kept_without_effect() {
     let old = database.judged(new_submission("key"), "Accepted").await;
     database.rejudge(old.submission).await;
     let future = unknown_attempt(old.submission, 3);
-    let nobody = unknown_attempt(judge_relay::protocol::SubmissionId(uuid::Uuid::now_v7()), 1);
+    let nobody = unknown_attempt(judge_relay_protocol::SubmissionId(uuid::Uuid::now_v7()), 1);
     let batch = [finish(&old, "WrongAnswer"), finish(&future, "WrongAnswer"), finish(&nobody, "WrongAnswer")];
     assert_eq!(database.apply(&batch).await, [Applied::Stale, Applied::Future, Applied::Unknown]);
     assert_eq!(

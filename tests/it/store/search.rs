@@ -2,9 +2,9 @@
 
 use std::time::Duration;
 
-use judge_relay::store::migrations;
-use judge_relay::store::search::{Search, Terms, fold, index};
-use judge_relay::store::selection::Selection;
+use judge_relay_store::migrations;
+use judge_relay_store::search::{Search, Terms, fold, index};
+use judge_relay_store::selection::Selection;
 
 use crate::harness::command::json_of;
 use crate::harness::database::{TestDatabase, connect, rows};

@@ -1,6 +1,6 @@
 //! Selections: what people look for is found, by every condition, and no answer looks at more rows than it may.
 
-use judge_relay::store::selection::{Count, SCANNED_MAX, Selection, count, look_up, page, preview};
+use judge_relay_store::selection::{Count, SCANNED_MAX, Selection, count, look_up, page, preview};
 use uuid::Uuid;
 
 use crate::harness::database::TestDatabase;

@@ -1,8 +1,8 @@
 //! How a submission enters: once per key, and with its intent or not at all.
 
-use judge_relay::protocol::SubmissionId;
-use judge_relay::store::StoreError;
-use judge_relay::store::submissions::{NewSubmission, Submitted, submit};
+use judge_relay_protocol::SubmissionId;
+use judge_relay_store::StoreError;
+use judge_relay_store::submissions::{NewSubmission, Submitted, submit};
 use uuid::Uuid;
 
 use crate::harness::database::TestDatabase;

@@ -1,9 +1,8 @@
 //! Effects that travel together with their COMMIT are one transaction all the same, whatever the connection knows of their statements.
 
-use judge_relay::protocol::submission::Applied;
-use judge_relay::store::Pool;
-use judge_relay::store::attempts::{Begun, ToSend, begin};
-use judge_relay::store::results;
+use judge_relay_protocol::submission::Applied;
+use judge_relay_store::attempts::{Begun, ToSend, begin};
+use judge_relay_store::{Pool, results};
 
 use crate::harness::database::TestDatabase;
 use crate::harness::seed::{attempt_rules, finish, result_rules};

@@ -1,7 +1,7 @@
 //! The content of entries: buffered finishes, and unreadable entries.
 
-use judge_relay::protocol::{Generation, JudgeId, SubmissionId};
-use judge_relay::stream::{BufferedFinish, JudgeRequested, StreamError, Undecodable};
+use judge_relay_protocol::{Generation, JudgeId, SubmissionId};
+use judge_relay_stream::{BufferedFinish, JudgeRequested, StreamError, Undecodable};
 use uuid::Uuid;
 
 use super::{ONE, Test};

@@ -1,7 +1,7 @@
 //! A failover: the name leads to another server, and connections to the old one stay open.
 
-use judge_relay::embedded::stores::{PrivateRedis, StoreOptions};
-use judge_relay::stream::{StreamError, StreamOptions, Streams};
+use judge_relay_lab::stores::{PrivateRedis, StoreOptions};
+use judge_relay_stream::{StreamError, StreamOptions, Streams};
 
 use super::{LANE, MINUTE, event, is_now};
 use crate::harness::proxy::Proxy;

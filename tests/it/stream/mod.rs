@@ -9,8 +9,8 @@ mod sentinel;
 
 use std::time::Duration;
 
-use judge_relay::protocol::{Generation, SubmissionId};
-use judge_relay::stream::{
+use judge_relay_protocol::{Generation, SubmissionId};
+use judge_relay_stream::{
     Appended, Depth, Entry, EventOut, GROUP, JudgeRequested, Pending, StreamError, StreamOptions, Streams,
 };
 use redis::aio::MultiplexedConnection;

@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use judge_relay::stream::{Entry, GROUP, JudgeRequested, Pending, Undecodable};
+use judge_relay_stream::{Entry, GROUP, JudgeRequested, Pending, Undecodable};
 use uuid::Uuid;
 
 use super::{LANE, MINUTE, ONE, OTHER, Test, event};

@@ -15,7 +15,7 @@ async fn a_report_tells_what_a_group_has_read_what_it_holds_and_what_it_has_not_
     let report = test.streams.report(LANE).await.unwrap();
     assert!(report.exists && report.length == 5 && report.oldest_seconds.is_some(), "{report:?}");
     let group = |name: &str| report.groups.iter().find(|group| group.name == name).unwrap();
-    let ours = group(judge_relay::stream::GROUP);
+    let ours = group(judge_relay_stream::GROUP);
     assert_eq!((ours.pending, ours.lag, ours.behind_seconds.is_some()), (2, Some(3), true), "{ours:?}");
     let consumers: Vec<_> = ours.consumers.iter().map(|consumer| (&*consumer.name, consumer.pending)).collect();
     assert_eq!(consumers, [("one", 2)]);

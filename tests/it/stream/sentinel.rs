@@ -4,9 +4,9 @@ use std::net::Ipv4Addr;
 use std::process::{Child, Command};
 use std::time::{Duration, Instant};
 
-use judge_relay::embedded::ports::free_port;
-use judge_relay::embedded::stores::{Listen, PrivateRedis, StoreOptions};
-use judge_relay::stream::{StreamOptions, Streams};
+use judge_relay_lab::ports::free_port;
+use judge_relay_lab::stores::{Listen, PrivateRedis, StoreOptions};
+use judge_relay_stream::{StreamOptions, Streams};
 use redis::aio::MultiplexedConnection;
 use url::Url;
 

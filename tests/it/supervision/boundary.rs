@@ -8,7 +8,7 @@ use std::time::{Duration, Instant};
 
 use actix::prelude::*;
 use futures_util::future::LocalBoxFuture;
-use judge_relay::supervision::{
+use judge_relay_supervision::{
     ActorHandle, ActorState, ActorStatus, Escalation, PassLoop, Policy, Progress, Registry, crash, supervise,
 };
 

@@ -4,7 +4,7 @@ use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
 use actix::{Actor, Arbiter, Context, MailboxError, Supervised};
-use judge_relay::supervision::{
+use judge_relay_supervision::{
     ActorState, Escalation, Fault, PassOutcome, Policy, Progress, Registry, Watchdog, crash, supervise,
 };
 

@@ -3,7 +3,7 @@
 use std::time::Duration;
 
 use actix::MailboxError;
-use judge_relay::supervision::{Escalation, Fault, Progress, Registry};
+use judge_relay_supervision::{Escalation, Fault, Progress, Registry};
 use tokio::sync::Notify;
 
 use super::boundary::{Fail, NAME, Plan, Scene, quick};

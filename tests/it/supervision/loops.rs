@@ -6,7 +6,7 @@ use std::time::Duration;
 
 use actix::MailboxError;
 use anyhow::Context as _;
-use judge_relay::supervision::{ActorState, Escalation, FailureKind, PassOutcome, Progress, Unavailable, crash};
+use judge_relay_supervision::{ActorState, Escalation, FailureKind, PassOutcome, Progress, Unavailable, crash};
 use tokio::sync::Notify;
 
 use super::boundary::{Ask, LoseLoop, NAME, Plan, Scene, quick};
@@ -24,7 +24,7 @@ async fn a_pass_that_panics_is_the_actors_failure_and_the_loop_begins_again() {
 fn an_idle_or_slow_actor_waits_longer_up_to_its_limits() {
     let seconds = Duration::from_secs;
     let policy =
-        judge_relay::supervision::PassPolicy { idle_max: seconds(5), rest_max: seconds(30), ..Default::default() };
+        judge_relay_supervision::PassPolicy { idle_max: seconds(5), rest_max: seconds(30), ..Default::default() };
     let wait = |(idle_for, took)| policy.longer_wait(seconds(idle_for), seconds(took)).as_secs();
     assert_eq!([(0, 0), (4, 0), (60, 0), (0, 1), (60, 10)].map(wait), [0, 2, 5, 20, 30]);
 }

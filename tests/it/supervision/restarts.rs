@@ -5,7 +5,7 @@ use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::Duration;
 
 use actix::MailboxError;
-use judge_relay::supervision::{ActorState, Escalation, FailureKind, Fault, PanicText, Progress, catch_item, crash};
+use judge_relay_supervision::{ActorState, Escalation, FailureKind, Fault, PanicText, Progress, catch_item, crash};
 use tokio::sync::Notify;
 
 use super::boundary::{Ask, Fail, NAME, Plan, Scene, quick};

@@ -8,7 +8,7 @@ mod values;
 use std::fs;
 
 use clap::Parser;
-use judge_relay::tabular::{self, Column, Options, Reader, Row, csv_line};
+use judge_relay_tabular::{Column, Options, Reader, Row, csv_line};
 
 const COLUMNS: &[Column] =
     &[Column::required("id", &["number"]), Column::optional("name", &["user.name"]), Column::optional("at", &[])];
@@ -22,7 +22,7 @@ fn options(arguments: &str) -> Options {
     Command::try_parse_from(["test"].into_iter().chain(arguments.split_whitespace())).unwrap().options
 }
 
-fn read(file: impl AsRef<[u8]>, arguments: &str) -> Result<Vec<Row>, tabular::Error> {
+fn read(file: impl AsRef<[u8]>, arguments: &str) -> Result<Vec<Row>, judge_relay_tabular::Error> {
     Reader::new(file.as_ref(), COLUMNS, &options(arguments))?.collect()
 }
 

@@ -1,7 +1,8 @@
 //! Times, verdicts, ids and numbers.
 
-use judge_relay::protocol::Verdict;
-use judge_relay::tabular::{Status, Zone};
+use judge_relay_protocol::Verdict;
+use judge_relay_protocol::import::ForeignStatus as Status;
+use judge_relay_tabular::Zone;
 
 use super::{options, read};
 

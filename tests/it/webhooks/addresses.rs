@@ -6,9 +6,9 @@ use std::time::Duration;
 
 use chrono::DateTime;
 use judge_relay::actors::webhook_sender::client::{Client, Request, Resolver};
-use judge_relay::protocol::webhook::address::{AddressPolicy, AddressRefused, parse_ranges};
-use judge_relay::protocol::webhook::delivery::{Outcome, retry_after};
-use judge_relay::protocol::webhook::parse_url;
+use judge_relay_protocol::webhook::address::{AddressPolicy, AddressRefused, parse_ranges};
+use judge_relay_protocol::webhook::delivery::{Outcome, retry_after};
+use judge_relay_protocol::webhook::parse_url;
 use proptest::prelude::*;
 use proptest::test_runner::RngSeed;
 use tokio::io::AsyncWriteExt;
@@ -77,7 +77,7 @@ proptest! {
 }
 
 fn client(allow: &str, timeout: Duration, resolver: Resolver) -> Client {
-    Client::new(policy(allow, ""), timeout, Arc::new(judge_relay::tls::client_config(None).unwrap()), resolver)
+    Client::new(policy(allow, ""), timeout, Arc::new(judge_relay_base::tls::client_config(None).unwrap()), resolver)
 }
 
 fn request(receiver: &Receiver) -> Request {

@@ -3,13 +3,13 @@
 use std::time::Duration;
 
 use chrono::DateTime;
-use judge_relay::protocol::retry::Backoff;
-use judge_relay::protocol::webhook::delivery::{Outcome, Rules};
-use judge_relay::store::webhooks::WebhookAttempt;
-use judge_relay::store::webhooks::deliveries::{self, DeliveryFilter};
-use judge_relay::store::webhooks::endpoints::{self, Change, Target, WebhookEndpoint, WebhookSettings};
-use judge_relay::store::webhooks::sending::{self, Finished, Sender};
-use judge_relay::store::{consumer_lag, event_log};
+use judge_relay_protocol::retry::Backoff;
+use judge_relay_protocol::webhook::delivery::{Outcome, Rules};
+use judge_relay_store::webhooks::WebhookAttempt;
+use judge_relay_store::webhooks::deliveries::{self, DeliveryFilter};
+use judge_relay_store::webhooks::endpoints::{self, Change, Target, WebhookEndpoint, WebhookSettings};
+use judge_relay_store::webhooks::sending::{self, Finished, Sender};
+use judge_relay_store::{consumer_lag, event_log};
 use uuid::Uuid;
 
 use crate::harness::database::TestDatabase;

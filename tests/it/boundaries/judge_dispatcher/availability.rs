@@ -1,11 +1,10 @@
 //! JudgeDispatcher: an outage of the controller stops all sending and costs no attempt; a bad request stops nobody.
 
-use judge_relay::embedded::fake_controller::{Config as FakeConfig, Key, Role, StatusAnswer, When};
-use judge_relay::protocol::controller::Availability;
-
-use crate::harness::engine::{Options, Relay, on_relay};
+use judge_relay_fake_controller::{Config as FakeConfig, Key, Role, StatusAnswer, When};
+use judge_relay_protocol::controller::Availability;
 
 use super::{ATTEMPTS, settles_as};
+use crate::harness::engine::{Options, Relay, on_relay};
 
 #[test]
 fn a_clock_that_is_off_is_corrected_by_the_controllers_date_at_the_second_try() {
@@ -91,7 +90,7 @@ fn a_request_that_was_never_sent_is_not_awaited() {
         // Set directly: reading the variables refuses such a key.
         let mut config = relay.config_towards(&relay.engine().config.controller.base_url);
         config.controller.credentials =
-            judge_relay::protocol::heng::signing::Credentials::new("two\nlines".to_owned(), "secret");
+            judge_relay_protocol::heng::signing::Credentials::new("two\nlines".to_owned(), "secret");
         relay.process.dispatcher_state = crate::harness::process::dispatcher_state(config);
         let id = relay.send("// verdict: ac").await;
         assert_eq!((relay.standing(id).await.as_str(), relay.posts()), ("pending 0 ∅", 0));

@@ -1,13 +1,13 @@
 //! JudgeDispatcher: entries that cannot be handled, among good ones.
 
-use judge_relay::protocol::SubmissionId;
-use judge_relay::stream::EventOut;
 use std::time::Duration;
+
+use judge_relay_protocol::SubmissionId;
+use judge_relay_stream::EventOut;
 use uuid::Uuid;
 
-use crate::harness::engine::{Options, Relay, on_relay};
-
 use super::settles_as;
+use crate::harness::engine::{Options, Relay, on_relay};
 
 /// An entry of the default lane with these fields.
 async fn add_entry(relay: &Relay, fields: &[(&str, &str)]) {
@@ -96,7 +96,7 @@ fn an_entry_of_a_submission_that_nobody_knows_or_of_another_generation_is_acked_
             replay: 0,
             aggregate_id: submission,
             sequence: 1,
-            generation: judge_relay::protocol::Generation(generation),
+            generation: judge_relay_protocol::Generation(generation),
             event_type: "JudgeRequested".to_owned(),
             schema_version: 1,
             cause: "submit".to_owned(),

@@ -2,10 +2,9 @@
 
 use std::time::Duration;
 
+use super::{hold_judging, let_judging_begin};
 use crate::harness::database::{connect, rows};
 use crate::harness::engine::{Options, on_relay, with_source};
-
-use super::{hold_judging, let_judging_begin};
 
 #[test]
 fn never_more_than_the_cap_is_at_the_controller() {

@@ -1,8 +1,8 @@
 //! JudgeDispatcher: which jobs occupy the limit on unstarted jobs.
 
-use judge_relay::embedded::fake_controller::{LoseAnswer, When};
-use judge_relay::protocol::{CallbackKind, SubmissionId};
-use judge_relay::store::controller::in_flight;
+use judge_relay_fake_controller::{LoseAnswer, When};
+use judge_relay_protocol::{CallbackKind, SubmissionId};
+use judge_relay_store::controller::in_flight;
 
 use super::hold_judging;
 use crate::harness::engine::{Options, Relay, on_relay, with_source};

@@ -6,9 +6,10 @@ mod lanes;
 mod limit;
 mod outages;
 
-use judge_relay::embedded::fake_controller::{DuplicateFinish, LoseAnswer, Restart, When};
-use judge_relay::protocol::SubmissionId;
 use std::time::Duration;
+
+use judge_relay_fake_controller::{DuplicateFinish, LoseAnswer, Restart, When};
+use judge_relay_protocol::SubmissionId;
 use tokio::io::{AsyncReadExt, AsyncWriteExt};
 
 use crate::harness::engine::{Options, Relay, on_relay, with_source};

@@ -3,12 +3,11 @@
 use std::time::{Duration, Instant};
 
 use futures_util::future::poll_immediate;
-use judge_relay::embedded::fake_controller::{LoseAnswer, When};
-
-use crate::harness::engine::{Options, PATIENCE, on_relay};
-use crate::harness::sweep::{cut_points, polled};
+use judge_relay_fake_controller::{LoseAnswer, When};
 
 use super::{ATTEMPTS, hold_judging, let_judging_begin, settles_as};
+use crate::harness::engine::{Options, PATIENCE, on_relay};
+use crate::harness::sweep::{cut_points, polled};
 
 #[test]
 fn a_process_that_dies_while_it_sends_leaves_an_entry_that_another_one_takes_over() {

@@ -1,15 +1,14 @@
 //! PelReaper: who is alive cannot be known during an outage, nor just after one.
 
-use judge_relay::protocol::controller::Availability;
-use judge_relay::protocol::controller::answer::Fault;
 use std::time::Duration;
 
-use judge_relay::store::instances;
+use judge_relay_protocol::controller::Availability;
+use judge_relay_protocol::controller::answer::Fault;
+use judge_relay_store::instances;
 use uuid::Uuid;
 
-use crate::harness::engine::{Options, on_relay};
-
 use super::{DEAD, LANE, buffered, held_by, pending, published};
+use crate::harness::engine::{Options, on_relay};
 
 /// All heartbeats are old, as when PostgreSQL comes back.
 const OUTAGE: &str = "update instances set heartbeat_at = heartbeat_at - interval '30 seconds',
@@ -75,7 +74,7 @@ fn with_postgresql_or_redis_away_nothing_is_taken_over_and_nothing_is_lost() {
             for key in before {
                 let rows: redis::streams::StreamPendingCountReply = redis::cmd("XPENDING")
                     .arg(&key)
-                    .arg(judge_relay::stream::GROUP)
+                    .arg(judge_relay_stream::GROUP)
                     .arg(&["-", "+", "10"])
                     .query_async(&mut redis)
                     .await

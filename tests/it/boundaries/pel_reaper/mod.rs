@@ -4,9 +4,9 @@ mod liveness;
 
 use std::time::Duration;
 
-use judge_relay::protocol::{CallbackKind, SubmissionId};
-use judge_relay::store::instances;
-use judge_relay::stream::{BufferedFinish, Entry, GROUP, Pending};
+use judge_relay_protocol::{CallbackKind, SubmissionId};
+use judge_relay_store::instances;
+use judge_relay_stream::{BufferedFinish, Entry, GROUP, Pending};
 use uuid::Uuid;
 
 use crate::harness::engine::{Options, Relay, on_relay};
@@ -34,7 +34,7 @@ async fn buffered(relay: &Relay) -> SubmissionId {
     assert!(query.contains("g=1"));
     let finish = BufferedFinish {
         submission: id,
-        generation: judge_relay::protocol::Generation(1),
+        generation: judge_relay_protocol::Generation(1),
         judge_id: judge_id.parse().ok().unwrap(),
         body: finish_body(&["Accepted"; CASES]).into(),
     };
@@ -298,7 +298,8 @@ fn a_controller_that_hangs_keeps_no_pass_beyond_its_limit_and_no_finish_waiting(
         held_by(relay, LANE, DEAD).await;
         held_by(relay, "results", DEAD).await;
         relay.to_controller.hang();
-        use judge_relay::actors::{pel_reaper::PelReaper, periodic};
+        use judge_relay::actors::pel_reaper::PelReaper;
+        use judge_relay::actors::periodic;
         let limit = periodic::supervised::<PelReaper>(&relay.engine().config).unwrap().get().passes.limit;
         let mut left = 21;
         while left > 0 {

@@ -1,13 +1,13 @@
 //! Reconciler: a job is lost only while other callbacks arrive, and what a loss costs.
 
-use judge_relay::actors::reconciler;
-use judge_relay::protocol::controller::Availability;
 use std::sync::Arc;
 
-use crate::harness::engine::{Options, Relay, on_relay};
+use judge_relay::actors::reconciler;
+use judge_relay_protocol::controller::Availability;
 
 use super::super::result_applier::raise;
 use super::{everything, hold_judging, passes_again, settles_as};
+use crate::harness::engine::{Options, Relay, on_relay};
 
 const ATTEMPTS: &str = "select state, close_reason, is_rescue from judge_attempts order by started_at";
 const CLOSED: &str = "select count(*) from judge_attempts where close_reason = 'probe'";
@@ -74,7 +74,7 @@ fn a_spent_budget_parks_with_a_dead_letter_and_a_late_verdict_still_ends_that() 
         assert_eq!(relay.database.row(dead_letter).await, "Reconciler attempt_budget_spent t ∅");
         relay.run_until_settled().await;
         relay.fake.set(|s| s.judge_seconds = 0.0);
-        relay.fake.restart(judge_relay::embedded::fake_controller::Restart::default()).await;
+        relay.fake.restart(judge_relay_fake_controller::Restart::default()).await;
         relay.until(&format!("select state from submissions where id = '{}'", id.0), "judged").await;
         settles_as(relay, id, "judged 1 accepted").await;
         assert_eq!(relay.database.row("select count(*) from dead_letters where resolved_at is null").await, "0");
@@ -105,7 +105,7 @@ fn an_attempt_that_is_being_sent_is_left_to_its_sender_for_a_minute() {
 const DEAD_LETTERS: &str = "select boundary, cause_class, submission_id is not null from dead_letters";
 
 /// One whose end fails, overdue before all others, and two good ones.
-async fn one_bad_of_three(relay: &Relay) -> [judge_relay::protocol::SubmissionId; 3] {
+async fn one_bad_of_three(relay: &Relay) -> [judge_relay_protocol::SubmissionId; 3] {
     hold_judging(relay);
     let mut all = Vec::new();
     for _ in 0..3 {
@@ -116,7 +116,7 @@ async fn one_bad_of_three(relay: &Relay) -> [judge_relay::protocol::SubmissionId
 }
 
 /// All are overdue, this one before the others.
-async fn overdue(relay: &Relay, first: judge_relay::protocol::SubmissionId) {
+async fn overdue(relay: &Relay, first: judge_relay_protocol::SubmissionId) {
     relay.deadlines_pass(true).await;
     let earlier = "update judge_attempts set deadline_at = deadline_at - interval '1 minute' where submission_id = ";
     relay.database.execute(&format!("{earlier}'{}'", first.0)).await;

@@ -4,8 +4,8 @@ mod deadlines;
 mod orphaned;
 mod outages;
 
-use judge_relay::protocol::SubmissionId;
-use judge_relay::supervision::Progress;
+use judge_relay_protocol::SubmissionId;
+use judge_relay_supervision::Progress;
 
 use crate::harness::engine::{Options, Relay, STREAMS, on_relay};
 
@@ -136,12 +136,12 @@ fn a_loss_that_is_met_again_before_its_repair_is_one_loss() {
         for is_created in [false, true] {
             delete_stream(relay, "judge:default").await;
             assert!(
-                judge_relay::store::recovery::stream_losses::record(&relay.engine().pool, "judge:default", "stream")
+                judge_relay_store::recovery::stream_losses::record(&relay.engine().pool, "judge:default", "stream")
                     .await
                     .unwrap()
             );
             assert!(
-                judge_relay::store::recovery::stream_losses::record(&relay.engine().pool, "judge:default", "stream")
+                judge_relay_store::recovery::stream_losses::record(&relay.engine().pool, "judge:default", "stream")
                     .await
                     .unwrap()
             );
@@ -234,7 +234,7 @@ fn an_open_submission_that_nothing_holds_is_due_again_and_one_that_something_hol
             assert_eq!(relay.database.row(&format!("{intents}'{}'", id.0)).await, expected);
         }
         relay.fake.set(|s| s.judge_seconds = 0.0);
-        relay.fake.restart(judge_relay::embedded::fake_controller::Restart::default()).await;
+        relay.fake.restart(judge_relay_fake_controller::Restart::default()).await;
         settles_as(relay, held, "judged 1 accepted").await;
         // Its first attempt was forgotten, not unsent: whichever verdict came first stands.
         assert!(relay.standing(bare).await.starts_with("judged"));
@@ -253,7 +253,7 @@ fn a_scan_over_more_submissions_than_a_look_takes_comes_by_all_of_them() {
         let (mut found, mut after) = (Vec::new(), uuid::Uuid::nil());
         for _ in 0..3 {
             let (orphans, next) =
-                judge_relay::store::recovery::orphans::scan_submissions(&relay.engine().pool, after, age, 2)
+                judge_relay_store::recovery::orphans::scan_submissions(&relay.engine().pool, after, age, 2)
                     .await
                     .unwrap();
             found.extend(orphans);
@@ -261,11 +261,11 @@ fn a_scan_over_more_submissions_than_a_look_takes_comes_by_all_of_them() {
         }
         assert_eq!((found.len(), after), (5, uuid::Uuid::nil()));
         assert_eq!(
-            judge_relay::store::recovery::orphans::requeue_submissions(&relay.engine().pool, &found).await.unwrap(),
+            judge_relay_store::recovery::orphans::requeue_submissions(&relay.engine().pool, &found).await.unwrap(),
             5
         );
         assert_eq!(
-            judge_relay::store::recovery::orphans::requeue_submissions(&relay.engine().pool, &found).await.unwrap(),
+            judge_relay_store::recovery::orphans::requeue_submissions(&relay.engine().pool, &found).await.unwrap(),
             0,
             "another process was first"
         );

@@ -1,10 +1,10 @@
 //! An attempt whose sender died, and whose entry went with Redis, is sent again within seconds, paid from the budget of rescues.
 
 use judge_relay::actors::reconciler::pass;
-use judge_relay::embedded::fake_controller::Restart;
-use judge_relay::protocol::{Generation, SubmissionId};
-use judge_relay::store::attempts::{self, Begun, Request, Rules, ToSend};
-use judge_relay::store::instances;
+use judge_relay_fake_controller::Restart;
+use judge_relay_protocol::{Generation, SubmissionId};
+use judge_relay_store::attempts::{self, Begun, Request, Rules, ToSend};
+use judge_relay_store::instances;
 use uuid::Uuid;
 
 use super::{INTENTS, delete_stream, hold_judging, settles_as};

@@ -1,12 +1,12 @@
 //! Reconciler: outages and crashes, at every await.
 
-use judge_relay::actors::reconciler::pass;
 use std::time::Duration;
 
-use crate::harness::engine::{Options, Relay, on_relay};
-use crate::harness::sweep::{cut_points, polled};
+use judge_relay::actors::reconciler::pass;
 
 use super::{delete_stream, everything, hold_judging, passes_again};
+use crate::harness::engine::{Options, Relay, on_relay};
+use crate::harness::sweep::{cut_points, polled};
 
 /// One submission was in a stream that is gone, the event of another one, too, and the attempt of a third is overdue.
 async fn much_is_amiss(relay: &Relay) {
@@ -26,7 +26,7 @@ async fn much_is_amiss(relay: &Relay) {
 
 async fn it_is_well_again(relay: &Relay) {
     relay.fake.set(|s| s.judge_seconds = 0.0);
-    relay.fake.restart(judge_relay::embedded::fake_controller::Restart::default()).await;
+    relay.fake.restart(judge_relay_fake_controller::Restart::default()).await;
     passes_again(async || pass(relay.engine()).await).await;
     relay.run_until_settled().await;
     let replayed = "select min(replay) from outbox_events where destination = 'events'";

@@ -6,11 +6,10 @@ use std::collections::{HashMap, HashSet};
 use std::time::Instant;
 
 use judge_relay::actors::rejudge_runner::pass;
-use judge_relay::protocol::SubmissionId;
-use judge_relay::store::event_replays::{self as replays, NewReplay, Preview, Replay, Selection};
-use judge_relay::store::operator::Answered;
-use judge_relay::store::operator::Creation;
-use judge_relay::store::{Pool, quarantine};
+use judge_relay_protocol::SubmissionId;
+use judge_relay_store::event_replays::{NewReplay, Preview, Replay, Selection};
+use judge_relay_store::operator::{Answered, Creation};
+use judge_relay_store::{Pool, event_replays as replays, quarantine};
 use serde_json::json;
 use uuid::Uuid;
 

@@ -2,10 +2,10 @@
 
 use std::time::Duration;
 
-use judge_relay::store::event_replays::work::{begin, finish, open, select, settle};
-use judge_relay::store::event_replays::{Selection, cancel};
-use judge_relay::store::operator::Answered;
-use judge_relay::store::outbox::{Leased, Published, claim_events, mark_published};
+use judge_relay_store::event_replays::work::{begin, finish, open, select, settle};
+use judge_relay_store::event_replays::{Selection, cancel};
+use judge_relay_store::operator::Answered;
+use judge_relay_store::outbox::{Leased, Published, claim_events, mark_published};
 use uuid::Uuid;
 
 use super::{for_problem, make, read};
@@ -48,7 +48,7 @@ impl TestDatabase {
         assert_eq!(mark_published(&self.pool, &[published]).await.unwrap(), 1);
     }
 
-    async fn judged_once_more(&self, submission: judge_relay::protocol::SubmissionId) {
+    async fn judged_once_more(&self, submission: judge_relay_protocol::SubmissionId) {
         self.rejudge(submission).await;
         let attempt = self.accepted(submission).await;
         self.apply(&[finish_of(&attempt, "WrongAnswer")]).await;
@@ -105,7 +105,7 @@ async fn an_item_larger_than_the_window_goes_alone() {
     let database = TestDatabase::fresh().await;
     database.published(2).await;
     let submissions = database.rows("select id from submissions order by id").await;
-    let first = judge_relay::protocol::SubmissionId(submissions[0].parse().unwrap());
+    let first = judge_relay_protocol::SubmissionId(submissions[0].parse().unwrap());
     for _ in 0..2 {
         database.judged_once_more(first).await;
     }

@@ -1,0 +1,322 @@
+//! `/v1/admin/rejudge-batches`: creates, reads and controls batches. RejudgeRunner executes them.
+
+use actix_web::http::header::LOCATION;
+use actix_web::{HttpRequest, HttpResponse, web};
+use chrono::{DateTime, Utc};
+use judge_relay_operations::rejudge_items;
+use judge_relay_store::operator::Creation;
+use judge_relay_store::rejudge_batches as store;
+use judge_relay_store::rejudge_batches::{BatchRow, Control, NewBatch, patch_check};
+use judge_relay_store::selection::queued;
+use serde::Serialize;
+use utoipa::ToSchema;
+use uuid::Uuid;
+
+use super::batch_body::{self, BatchBody};
+use super::replays::both;
+use super::selection_body::{PatchAnswer, PreviewAnswer};
+use super::submissions::below_patch;
+use super::{done, id_in, known_tenant};
+use crate::Api;
+use crate::answers::{ForOperators, ForViewers, WithBody};
+use crate::auth::{Caller, Permission, caller};
+use crate::body::read_json;
+use crate::error::{ApiError, ProblemDetails};
+use crate::idempotency::{REPLAYED, optional_key};
+use crate::paging::{Paged, place_of};
+use crate::query::Query;
+
+/// A batch of rejudges.
+#[derive(Clone, Debug, Serialize, ToSchema)]
+#[schema(as = RejudgeBatch)]
+pub struct BatchAnswer {
+    /// Its id.
+    pub id: Uuid,
+    /// running, paused, cancelled or done. A shadow batch can also be compared (all items are rejudged; apply or cancel
+    /// it) or applying.
+    #[schema(example = "running")]
+    pub state: String,
+    /// Whether the current verdicts stay unchanged until the batch is applied.
+    pub shadow: bool,
+    /// How often each submission is judged.
+    pub repeat: i32,
+    /// How many submissions got different verdicts in their runs; null in lists.
+    pub unstable: Option<i64>,
+    /// The reason, as free text.
+    pub reason: Option<String>,
+    /// Who created it.
+    pub created_by: String,
+    /// When it was created.
+    pub created_at: DateTime<Utc>,
+    /// The selection as it was requested.
+    #[schema(value_type = Object)]
+    pub selection: serde_json::Value,
+    /// Is every request patched?
+    pub patched: bool,
+    /// The lane of its generations.
+    pub lane: String,
+    /// Maximum number of its rejudges in progress at once.
+    pub open_max: i32,
+    /// Are all its submissions selected?
+    pub selected: bool,
+    /// How many submissions were selected so far.
+    pub count: i32,
+    /// The number of items in each state.
+    pub items: ItemsAnswer,
+    /// When it last made progress.
+    pub updated_at: DateTime<Utc>,
+    /// When its last item finished.
+    pub finished_at: Option<DateTime<Utc>>,
+    /// The verdicts that it changed; not included in lists.
+    pub changes: Vec<ChangeAnswer>,
+    /// The first 100 items that could not be started; not included in lists.
+    pub failures: Vec<FailureAnswer>,
+}
+
+/// The number of a batch's items in each state.
+#[derive(Clone, Copy, Debug, Serialize, ToSchema)]
+pub struct ItemsAnswer {
+    /// Not started yet.
+    pub waiting: i64,
+    /// Being rejudged.
+    pub begun: i64,
+    /// Rejudged.
+    pub judged: i64,
+    /// Parked; an operator must act.
+    pub parked: i64,
+    /// Cancelled individually.
+    pub cancelled: i64,
+    /// A newer rejudge came before their verdict.
+    pub overtaken: i64,
+    /// They could not be started or applied.
+    pub failed: i64,
+    /// The verdict of their shadow was applied.
+    pub applied: i64,
+    /// They were left out when the batch was applied.
+    pub excluded: i64,
+}
+
+/// A verdict that a batch changed, or would change.
+#[derive(Clone, Debug, Serialize, ToSchema)]
+pub struct ChangeAnswer {
+    /// The previous verdict.
+    pub before: Option<String>,
+    /// The new verdict.
+    pub after: String,
+    /// How many submissions.
+    pub count: i64,
+}
+
+/// An item that could not be started.
+#[derive(Clone, Debug, Serialize, ToSchema)]
+pub struct FailureAnswer {
+    /// The submission.
+    pub submission_id: Uuid,
+    /// The reason.
+    pub message: String,
+}
+
+impl From<BatchRow> for BatchAnswer {
+    fn from(row: BatchRow) -> Self {
+        let items = row.items;
+        let change = |one: store::Change| ChangeAnswer { before: one.before, after: one.after, count: one.count };
+        let failure = |one: store::Failure| FailureAnswer { submission_id: one.submission_id, message: one.message };
+        BatchAnswer {
+            id: row.id,
+            state: row.state,
+            shadow: row.is_shadow,
+            repeat: row.repeat,
+            unstable: row.unstable,
+            reason: row.reason,
+            created_by: row.created_by,
+            created_at: row.created_at,
+            selection: row.selection,
+            patched: row.is_patched,
+            lane: row.lane,
+            open_max: row.open_max,
+            selected: row.selected_at.is_some(),
+            count: row.item_count,
+            items: ItemsAnswer {
+                waiting: items.waiting,
+                begun: items.begun,
+                judged: items.judged,
+                parked: items.parked,
+                cancelled: items.cancelled,
+                overtaken: items.overtaken,
+                failed: items.failed,
+                applied: items.applied,
+                excluded: items.excluded,
+            },
+            updated_at: row.updated_at,
+            finished_at: row.finished_at,
+            changes: row.changes.into_iter().map(change).collect(),
+            failures: row.failures.into_iter().map(failure).collect(),
+        }
+    }
+}
+
+/// Batches of a tenant.
+#[derive(Clone, Debug, Serialize, ToSchema)]
+pub struct BatchList {
+    /// The batches, newest first.
+    pub items: Vec<BatchAnswer>,
+    /// The value of `after` for the next page; null on the last one.
+    pub next: Option<String>,
+    /// The URL of the next page; null on the last one.
+    pub next_url: Option<String>,
+}
+
+/// Rejudges many submissions. With `dry_run` it only counts them and validates the patch.
+#[utoipa::path(
+    post, path = "/v1/admin/rejudge-batches", tag = "operators", security(("bearer" = [])),
+    params(
+        ("Idempotency-Key" = Option<String>, Header, description = "1 to 255 visible ASCII characters; the same key with the same body is the same batch"),
+        ("tenant" = Option<String>, Query, description = "Another tenant; only for the environment's administrator token"),
+    ),
+    request_body(content = BatchBody),
+    responses(
+        (status = 200, description = "A dry run: what would be rejudged", body = PreviewAnswer),
+        (status = 201, description = "The batch is committed and starts running", body = BatchAnswer, headers(
+            ("Location" = String, description = "The URL of the new resource"),
+            ("Idempotency-Replayed" = bool, description = "Present when an earlier request created it"),
+        )),
+        (status = 409, description = "The key belongs to another batch", body = ProblemDetails, content_type = "application/problem+json"),
+        (status = 422, description = "The body is invalid; all problems are listed", body = ProblemDetails, content_type = "application/problem+json"),
+        ForOperators, WithBody,
+    )
+)]
+pub async fn make(api: web::Data<Api>, request: HttpRequest, body: web::Payload) -> Result<HttpResponse, ApiError> {
+    let caller = caller(&api, &request, Permission::Operate).await?;
+    let body = read_json(&request, body, api.body_limits.single).await?;
+    let lanes = api.lane_names().await?;
+    let (asked, key) = both(batch_body::checked(&body, &lanes), optional_key(&request)).map_err(ApiError::Invalid)?;
+    known_tenant(&api, &caller).await?;
+    if asked.dry_run {
+        return Ok(HttpResponse::Ok().json(preview(&api, &caller.tenant, asked).await?));
+    }
+    let batch = NewBatch {
+        id: Uuid::now_v7(),
+        tenant: caller.tenant,
+        reason: asked.reason,
+        created_by: caller.name,
+        selection: asked.selection,
+        patch: asked.patch.map(|patch| patch.text),
+        lane: asked.lane,
+        open_max: asked.open_max,
+        is_shadow: asked.is_shadow,
+        repeat: asked.repeat,
+        include_queued: asked.include_queued,
+        idempotency_key: key,
+    };
+    let made = api.store(store::create(&api.pool, &batch)).await?;
+    let id = match made {
+        Creation::New => batch.id,
+        Creation::Known(id) => id,
+        Creation::KeyTaken(id) => return Err(ApiError::CommandKeyTaken("Batch", id)),
+    };
+    let row = api.store(store::read(&api.pool, &batch.tenant, id)).await?.ok_or(ApiError::Internal)?;
+    if made == Creation::New && row.items.waiting > 0 {
+        _ = tokio::time::timeout(api.store_limit, rejudge_items::start_queued(&api.pool, &batch)).await;
+        (api.wake)();
+    }
+    let mut response = HttpResponse::Created();
+    response.insert_header((LOCATION, format!("/v1/admin/rejudge-batches/{id}")));
+    if made != Creation::New {
+        response.insert_header((REPLAYED, "true"));
+    }
+    Ok(response.json(BatchAnswer::from(row)))
+}
+
+async fn preview(api: &Api, tenant: &str, asked: batch_body::Asked) -> Result<PreviewAnswer, ApiError> {
+    let included = queued::are_included(asked.include_queued, asked.patch.is_some());
+    let (found, queued) = api.store(queued::preview_batch(&api.pool, tenant, &asked.selection, included)).await?;
+    let Some(patch) = asked.patch else { return Ok(PreviewAnswer::of(found, queued)) };
+    let check = api.store(patch_check::check(&api.pool, tenant, &asked.selection, queued.as_ref(), patch)).await?;
+    if check.fits_none() {
+        return Err(ApiError::Invalid(below_patch(check.problems)));
+    }
+    let patch = PatchAnswer { checked: check.checked, failed: check.failed, problems: below_patch(check.problems) };
+    Ok(PreviewAnswer { patch: Some(patch), ..PreviewAnswer::of(found, queued) })
+}
+
+/// Lists the batches of the tenant, newest first.
+#[utoipa::path(
+    get, path = "/v1/admin/rejudge-batches", tag = "operators", security(("bearer" = [])),
+    params(
+        ("limit" = Option<i64>, Query, description = "Page size, 1 to 200; default 50"),
+        ("after" = Option<String>, Query, description = "`next` of the previous page"),
+        ("tenant" = Option<String>, Query, description = "Another tenant; only for the environment's administrator token"),
+    ),
+    responses(
+        (status = 200, description = "A page", body = BatchList),
+        (status = 422, description = "Invalid parameters; all are listed", body = ProblemDetails, content_type = "application/problem+json"),
+        ForViewers,
+    )
+)]
+pub async fn list(api: web::Data<Api>, request: HttpRequest) -> Result<HttpResponse, ApiError> {
+    let caller = caller(&api, &request, Permission::ReadStatus).await?;
+    let (before, limit) = place_of(&Query::parse(request.query_string())).map_err(ApiError::Invalid)?;
+    let rows = api.store(store::list(&api.pool, &caller.tenant, before, limit + 1)).await?;
+    let Paged { rows, next, next_url } = Paged::of(&request, rows, limit, |row| row.id);
+    let items = caller.view(rows).into_iter().map(BatchAnswer::from).collect();
+    Ok(HttpResponse::Ok().json(BatchList { items, next, next_url }))
+}
+
+/// Reads a batch with its progress, changes and failures.
+#[utoipa::path(
+    get, path = "/v1/admin/rejudge-batches/{id}", tag = "operators", security(("bearer" = [])),
+    params(
+        ("id" = Uuid, Path, description = "The batch's id"),
+        ("tenant" = Option<String>, Query, description = "Another tenant; only for the environment's administrator token"),
+    ),
+    responses(
+        (status = 200, description = "The batch", body = BatchAnswer),
+        (status = 404, description = "The tenant has no such batch", body = ProblemDetails, content_type = "application/problem+json"),
+        ForViewers,
+    )
+)]
+pub async fn read(api: web::Data<Api>, request: HttpRequest, id: web::Path<String>) -> Result<HttpResponse, ApiError> {
+    let caller = caller(&api, &request, Permission::ReadStatus).await?;
+    answer(&api, &caller, id_in(&id, "batch")?).await
+}
+
+pub async fn answer(api: &Api, caller: &Caller, id: Uuid) -> Result<HttpResponse, ApiError> {
+    let row = api.store(store::read(&api.pool, &caller.tenant, id)).await?.ok_or(ApiError::NotFound("batch"))?;
+    Ok(HttpResponse::Ok().json(BatchAnswer::from(caller.view(row))))
+}
+
+/// Defines the handler of one action on a batch.
+macro_rules! controls {
+    ($($(#[doc = $help:literal])+ $name:ident $path:literal $control:expr;)+) => {$(
+        $(#[doc = $help])+
+        #[utoipa::path(
+            post, path = $path, tag = "operators", security(("bearer" = [])),
+            params(
+                ("id" = Uuid, Path, description = "The batch's id"),
+                ("tenant" = Option<String>, Query, description = "Another tenant; only for the environment's administrator token"),
+            ),
+            responses(
+                (status = 200, description = "The batch as it is now", body = BatchAnswer),
+                (status = 404, description = "The tenant has no such batch", body = ProblemDetails, content_type = "application/problem+json"),
+                (status = 409, description = "Its state does not allow it", body = ProblemDetails, content_type = "application/problem+json"),
+                ForOperators,
+            )
+        )]
+        pub async fn $name(api: web::Data<Api>, request: HttpRequest, id: web::Path<String>) -> Result<HttpResponse, ApiError> {
+            let caller = caller(&api, &request, Permission::Operate).await?;
+            let id = id_in(&id, "batch")?;
+            done(api.store(store::control(&api.pool, &caller.tenant, id, $control, &caller.name)).await?, "batch")?;
+            answer(&api, &caller, id).await
+        }
+    )+};
+}
+
+controls! {
+    /// Pauses a batch. Rejudges that have started continue.
+    pause "/v1/admin/rejudge-batches/{id}:pause" Control::Pause;
+    /// Resumes a paused batch.
+    resume "/v1/admin/rejudge-batches/{id}:resume" Control::Resume;
+    /// Cancels a batch. Rejudges that have started continue and can be cancelled individually. A shadow batch is
+    /// discarded entirely.
+    cancel "/v1/admin/rejudge-batches/{id}:cancel" Control::Cancel;
+}

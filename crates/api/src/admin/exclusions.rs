@@ -1,0 +1,178 @@
+//! `:exclude` and `:include`, for one submission and for a selection.
+
+use actix_web::{HttpRequest, HttpResponse, web};
+use judge_relay_operations::InvalidField;
+use judge_relay_operations::fields::Fields;
+use judge_relay_protocol::SubmissionId;
+use judge_relay_store::exclusions::{self, Change, Command};
+use judge_relay_store::operator::Answered;
+use serde::{Deserialize, Serialize};
+use serde_json::value::RawValue;
+use utoipa::ToSchema;
+use uuid::Uuid;
+
+use super::many::{ManyOrPreview, execute};
+use super::selection_body::SelectionBody;
+use super::{done, id_in, optional_json};
+use crate::answers::{ForOperators, WithBody};
+use crate::auth::{Permission, caller};
+use crate::error::{ApiError, ProblemDetails};
+use crate::{Api, reads};
+
+/// The exclusion or inclusion of one submission.
+#[derive(Debug, Serialize, Deserialize, ToSchema)]
+pub struct ExclusionBody {
+    /// Why, in at most 128 characters.
+    pub reason: Option<String>,
+}
+
+/// The exclusion or inclusion of many submissions.
+#[derive(Debug, Serialize, Deserialize, ToSchema)]
+pub struct ExclusionsBody {
+    /// Which submissions: all given conditions must match; at least one is required.
+    pub selection: SelectionBody,
+    /// Why, in at most 128 characters.
+    pub reason: Option<String>,
+    /// Only show which submissions would be affected.
+    pub dry_run: Option<bool>,
+    /// `next` of the previous answer.
+    pub after: Option<Uuid>,
+}
+
+/// A submission after its exclusion or inclusion.
+#[derive(Clone, Debug, Serialize, ToSchema)]
+pub struct ExclusionAnswer {
+    /// The submission.
+    pub id: Uuid,
+    /// Is it excluded now?
+    pub excluded: bool,
+    /// The URL of the submission.
+    pub status_url: String,
+}
+
+/// Takes a judged submission out of the counters and of first to solve. Its verdict and history stay.
+#[utoipa::path(
+    post, path = "/v1/admin/submissions/{id}:exclude", tag = "operators", security(("bearer" = [])),
+    params(
+        ("id" = Uuid, Path, description = "The submission's id"),
+        ("tenant" = Option<String>, Query, description = "Another tenant; only for the environment's administrator token"),
+    ),
+    request_body(content = Option<ExclusionBody>),
+    responses(
+        (status = 200, description = "It is excluded", body = ExclusionAnswer),
+        (status = 404, description = "The tenant has no such submission", body = ProblemDetails, content_type = "application/problem+json"),
+        (status = 409, description = "It is not judged, or it is excluded already", body = ProblemDetails, content_type = "application/problem+json"),
+        (status = 422, description = "The body is invalid; all problems are listed", body = ProblemDetails, content_type = "application/problem+json"),
+        ForOperators, WithBody,
+    )
+)]
+pub async fn exclude_submission(
+    api: web::Data<Api>,
+    request: HttpRequest,
+    id: web::Path<String>,
+    body: web::Payload,
+) -> Result<HttpResponse, ApiError> {
+    one(&api, &request, &id, body, Change::Exclude).await
+}
+
+/// Excludes the judged submissions of a selection, 500 at a time, newest first.
+#[utoipa::path(
+    post, path = "/v1/admin/submissions:exclude", tag = "operators", security(("bearer" = [])),
+    params(("tenant" = Option<String>, Query, description = "Another tenant; only for the environment's administrator token")),
+    request_body(content = ExclusionsBody),
+    responses(
+        (status = 200, description = "The outcome, or the preview of a dry run", body = ManyOrPreview),
+        (status = 422, description = "The body is invalid; all problems are listed", body = ProblemDetails, content_type = "application/problem+json"),
+        ForOperators, WithBody,
+    )
+)]
+pub async fn exclude_submissions(
+    api: web::Data<Api>,
+    request: HttpRequest,
+    body: web::Payload,
+) -> Result<HttpResponse, ApiError> {
+    many(&api, &request, body, Change::Exclude).await
+}
+
+/// Counts an excluded submission again.
+#[utoipa::path(
+    post, path = "/v1/admin/submissions/{id}:include", tag = "operators", security(("bearer" = [])),
+    params(
+        ("id" = Uuid, Path, description = "The submission's id"),
+        ("tenant" = Option<String>, Query, description = "Another tenant; only for the environment's administrator token"),
+    ),
+    request_body(content = Option<ExclusionBody>),
+    responses(
+        (status = 200, description = "It is included", body = ExclusionAnswer),
+        (status = 404, description = "The tenant has no such submission", body = ProblemDetails, content_type = "application/problem+json"),
+        (status = 409, description = "It is not excluded, or it is being rejudged", body = ProblemDetails, content_type = "application/problem+json"),
+        (status = 422, description = "The body is invalid; all problems are listed", body = ProblemDetails, content_type = "application/problem+json"),
+        ForOperators, WithBody,
+    )
+)]
+pub async fn include_submission(
+    api: web::Data<Api>,
+    request: HttpRequest,
+    id: web::Path<String>,
+    body: web::Payload,
+) -> Result<HttpResponse, ApiError> {
+    one(&api, &request, &id, body, Change::Include).await
+}
+
+/// Counts the excluded submissions of a selection again, 500 at a time, newest first.
+#[utoipa::path(
+    post, path = "/v1/admin/submissions:include", tag = "operators", security(("bearer" = [])),
+    params(("tenant" = Option<String>, Query, description = "Another tenant; only for the environment's administrator token")),
+    request_body(content = ExclusionsBody),
+    responses(
+        (status = 200, description = "The outcome, or the preview of a dry run", body = ManyOrPreview),
+        (status = 422, description = "The body is invalid; all problems are listed", body = ProblemDetails, content_type = "application/problem+json"),
+        ForOperators, WithBody,
+    )
+)]
+pub async fn include_submissions(
+    api: web::Data<Api>,
+    request: HttpRequest,
+    body: web::Payload,
+) -> Result<HttpResponse, ApiError> {
+    many(&api, &request, body, Change::Include).await
+}
+
+async fn one(
+    api: &Api,
+    request: &HttpRequest,
+    id: &str,
+    body: web::Payload,
+    change: Change,
+) -> Result<HttpResponse, ApiError> {
+    let caller = caller(api, request, Permission::Operate).await?;
+    let id = SubmissionId(id_in(id, "submission")?);
+    let body = optional_json(request, body, api.body_limits.single).await?;
+    let reason = body.as_deref().map_or(Ok(None), reason_in).map_err(ApiError::Invalid)?;
+    let target = id.to_string();
+    let command =
+        Command { change, tenant: &caller.tenant, by: &caller.name, reason: reason.as_deref(), target: &target };
+    let answered = api.store(exclusions::change(&api.pool, &[id], &command)).await?.pop();
+    done(answered.unwrap_or(Answered::Missing), "submission")?;
+    (api.wake)();
+    Ok(HttpResponse::Ok().json(ExclusionAnswer {
+        id: id.0,
+        excluded: change == Change::Exclude,
+        status_url: reads::url_of(id),
+    }))
+}
+
+fn reason_in(body: &RawValue) -> Result<Option<String>, Vec<InvalidField>> {
+    let mut fields = Fields::of(body, "$", &["reason"]).map_err(|problem| vec![problem])?;
+    let reason = fields.id("reason");
+    let problems = fields.into_problems();
+    if problems.is_empty() { Ok(reason) } else { Err(problems) }
+}
+
+async fn many(api: &Api, request: &HttpRequest, body: web::Payload, change: Change) -> Result<HttpResponse, ApiError> {
+    execute(api, request, body, change.default_state(), true, async |caller, ids, target, reason| {
+        let command = Command { change, tenant: &caller.tenant, by: &caller.name, reason, target };
+        exclusions::change(&api.pool, ids, &command).await
+    })
+    .await
+}

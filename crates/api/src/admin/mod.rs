@@ -1,0 +1,71 @@
+//! `/v1/admin`: operator actions. Each is one call of the store, which also writes the audit log.
+//!
+//! What a submission's state allows is decided in `protocol::submission::operator`.
+
+pub mod actors;
+pub mod audit;
+pub mod batches;
+pub mod cutover;
+pub(super) mod data_losses;
+pub mod dead_letter_reads;
+pub(super) mod dead_letter_redrives;
+pub(super) mod dismissals;
+pub(super) mod exclusions;
+pub mod lanes;
+pub mod many;
+pub mod outbox;
+pub mod quarantine;
+pub mod readers;
+pub mod replays;
+pub mod shadows;
+pub mod statistics;
+pub mod streams;
+pub mod submissions;
+pub mod texts;
+pub mod webhooks;
+
+mod batch_body;
+mod selection_body;
+
+use judge_relay_operations::fields::Fields;
+use judge_relay_store::known_tenants;
+use judge_relay_store::operator::Answered;
+use serde::de::DeserializeOwned;
+use uuid::Uuid;
+
+use super::body::optional_json;
+use super::error::ApiError;
+
+/// A command over a selection would succeed without any effect on a misspelt tenant.
+async fn known_tenant(api: &super::Api, caller: &super::Caller) -> Result<(), ApiError> {
+    let is_named = caller.is_environment_admin && caller.tenant != api.admin_tenant;
+    if is_named && !api.store(known_tenants::exists(&api.pool, &caller.tenant)).await? {
+        let rule = "must be a tenant that has a token or a submission; check the spelling";
+        return Err(ApiError::Invalid(vec![judge_relay_operations::InvalidField::new("tenant", rule)]));
+    }
+    Ok(())
+}
+
+/// Parses an id in the path. A malformed id gives 404.
+pub fn id_in(address: &str, what: &'static str) -> Result<Uuid, ApiError> {
+    Uuid::parse_str(address).map_err(|_| ApiError::NotFound(what))
+}
+
+/// Converts the outcome of an operator command into the API's result.
+pub fn done<T>(answered: Answered<T>, what: &'static str) -> Result<T, ApiError> {
+    match answered {
+        Answered::Done(done) => Ok(done),
+        Answered::Refused(reason) => Err(ApiError::NotNow(reason)),
+        Answered::Missing => Err(ApiError::NotFound(what)),
+    }
+}
+
+/// Deserialises a field. `rule` is the error for a value of another type.
+pub fn typed<T: DeserializeOwned>(fields: &mut Fields<'_>, name: &str, rule: &str) -> Option<T> {
+    let raw = fields.raw(name)?;
+    let value = serde_json::from_str(raw.get()).ok();
+    if value.is_none() {
+        fields.report(name, rule);
+    }
+    value
+}

@@ -1,0 +1,127 @@
+//! `/v1/admin/rejudge-batches/{id}/differences` and `:apply`: lists a batch's changes, and applies a shadow batch.
+
+use actix_web::{HttpRequest, HttpResponse, web};
+use judge_relay_operations::InvalidField;
+use judge_relay_operations::fields::Fields;
+use judge_relay_protocol::Verdict;
+use judge_relay_store::rejudge_batches as store;
+use judge_relay_store::rejudge_batches::differences::{CHANGES, Difference, Filter};
+use judge_relay_store::rejudge_batches::shadows;
+use serde::{Deserialize, Serialize};
+use serde_json::value::RawValue;
+use utoipa::ToSchema;
+use uuid::Uuid;
+
+use super::batches::{self, BatchAnswer};
+use super::{done, id_in, optional_json, typed};
+use crate::Api;
+use crate::answers::{ForOperators, ForViewers, WithBody};
+use crate::auth::{Permission, caller};
+use crate::error::{ApiError, ProblemDetails};
+use crate::paging::{Paged, Parameters};
+use crate::query::Query;
+
+/// A page of differences.
+#[derive(Clone, Debug, Serialize, ToSchema)]
+pub struct DifferenceList {
+    /// Submissions whose verdict changes, by their ids.
+    pub items: Vec<Difference>,
+    /// The value of `after` for the next page; null on the last one.
+    pub next: Option<String>,
+    /// The URL of the next page; null on the last one.
+    pub next_url: Option<String>,
+}
+
+/// Exceptions when applying a shadow batch.
+// Used only for the OpenAPI document.
+#[derive(Debug, Serialize, Deserialize, ToSchema)]
+pub struct ApplyBody {
+    /// Submissions whose verdict is to stay.
+    pub except: Option<Vec<Uuid>>,
+}
+
+/// Lists the submissions whose verdict a batch changed, or a shadow batch would change or found to be unstable.
+#[utoipa::path(
+    get, path = "/v1/admin/rejudge-batches/{id}/differences", tag = "operators", security(("bearer" = [])),
+    params(
+        ("id" = Uuid, Path, description = "The batch's id"),
+        Filter,
+        ("limit" = Option<i64>, Query, description = "Page size, 1 to 200; default 50"),
+        ("after" = Option<String>, Query, description = "`next` of the previous page"),
+        ("tenant" = Option<String>, Query, description = "Another tenant; only for the environment's administrator token"),
+    ),
+    responses(
+        (status = 200, description = "A page", body = DifferenceList),
+        (status = 404, description = "The tenant has no such batch", body = ProblemDetails, content_type = "application/problem+json"),
+        (status = 422, description = "Invalid parameters; all are listed", body = ProblemDetails, content_type = "application/problem+json"),
+        ForViewers,
+    )
+)]
+pub async fn differences(
+    api: web::Data<Api>,
+    request: HttpRequest,
+    id: web::Path<String>,
+) -> Result<HttpResponse, ApiError> {
+    let caller = caller(&api, &request, Permission::ReadStatus).await?;
+    let id = id_in(&id, "batch")?;
+    let (filter, after, limit) = requested_differences(&Query::parse(request.query_string()))?;
+    api.store(store::read(&api.pool, &caller.tenant, id)).await?.ok_or(ApiError::NotFound("batch"))?;
+    let rows = api.store(store::differences::list(&api.pool, &caller.tenant, id, &filter, after, limit + 1)).await?;
+    let Paged { rows: items, next, next_url } = Paged::of(&request, rows, limit, |row| row.submission_id);
+    Ok(HttpResponse::Ok().json(DifferenceList { items, next, next_url }))
+}
+
+/// Parses the filter, cursor and page size of a list of differences.
+pub fn requested_differences(query: &Query) -> Result<(Filter, Option<Uuid>, i64), ApiError> {
+    let known =
+        ["change", "old_verdict", "new_verdict", "user_id", "problem_id", "language", "limit", "after", "tenant"];
+    let (mut parameters, verdicts) = (Parameters::of(query, &known), Verdict::ALL.map(Verdict::as_str));
+    let filter = Filter {
+        change: parameters.word("change", &CHANGES),
+        old_verdict: parameters.word("old_verdict", &verdicts),
+        new_verdict: parameters.word("new_verdict", &verdicts),
+        user_id: parameters.id("user_id"),
+        problem_id: parameters.id("problem_id"),
+        language: parameters.id("language"),
+    };
+    let requested = (filter, parameters.after(), parameters.limit());
+    parameters.checked(requested).map_err(ApiError::Invalid)
+}
+
+/// Applies the verdicts of a compared shadow batch, each as a new generation. Submissions that were rejudged or
+/// cancelled meanwhile are left out. To discard the verdicts, cancel the batch.
+#[utoipa::path(
+    post, path = "/v1/admin/rejudge-batches/{id}:apply", tag = "operators", security(("bearer" = [])),
+    params(
+        ("id" = Uuid, Path, description = "The batch's id"),
+        ("tenant" = Option<String>, Query, description = "Another tenant; only for the environment's administrator token"),
+    ),
+    request_body(content = Option<ApplyBody>),
+    responses(
+        (status = 200, description = "The verdicts are being applied", body = BatchAnswer),
+        (status = 404, description = "The tenant has no such batch", body = ProblemDetails, content_type = "application/problem+json"),
+        (status = 409, description = "It is not a shadow batch, or some of its items are not rejudged yet", body = ProblemDetails, content_type = "application/problem+json"),
+        (status = 422, description = "The body is invalid; all problems are listed", body = ProblemDetails, content_type = "application/problem+json"),
+        ForOperators, WithBody,
+    )
+)]
+pub async fn apply(
+    api: web::Data<Api>,
+    request: HttpRequest,
+    id: web::Path<String>,
+    body: web::Payload,
+) -> Result<HttpResponse, ApiError> {
+    let caller = caller(&api, &request, Permission::Operate).await?;
+    let id = id_in(&id, "batch")?;
+    let body = optional_json(&request, body, api.body_limits.single).await?;
+    let but = body.as_deref().map_or(Ok(Vec::new()), exceptions).map_err(ApiError::Invalid)?;
+    done(api.store(shadows::apply(&api.pool, &caller.tenant, id, &but, &caller.name)).await?, "batch")?;
+    batches::answer(&api, &caller, id).await
+}
+
+fn exceptions(raw: &RawValue) -> Result<Vec<Uuid>, Vec<InvalidField>> {
+    let mut fields = Fields::of(raw, "$", &["except"]).map_err(|problem| vec![problem])?;
+    let but = typed(&mut fields, "except", "must be a list of ids").unwrap_or_default();
+    let problems = fields.into_problems();
+    if problems.is_empty() { Ok(but) } else { Err(problems) }
+}

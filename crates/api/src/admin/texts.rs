@@ -1,0 +1,113 @@
+//! `GET /v1/admin/submissions/{id}/request`, `/source` and `/report`: the texts that hold programs and their output, for operators only.
+
+use actix_web::http::header::{ContentDisposition, ContentType, X_CONTENT_TYPE_OPTIONS};
+use actix_web::{HttpRequest, HttpResponse, web};
+use judge_relay_protocol::SubmissionId;
+use judge_relay_protocol::heng::request::{Program, Source};
+use judge_relay_store::rejudge_batches::shadows::tenant_of_shadows;
+use judge_relay_store::{rejudge, reports};
+
+use super::id_in;
+use crate::Api;
+use crate::answers::ForOperators;
+use crate::auth::{Caller, Permission, caller};
+use crate::error::{ApiError, ProblemDetails};
+
+/// Reads the request of the current generation as it is sent to the controller, without callback addresses. It holds the program.
+#[utoipa::path(
+    get, path = "/v1/admin/submissions/{id}/request", tag = "operators", security(("bearer" = [])),
+    params(
+        ("id" = Uuid, Path, description = "The submission's id"),
+        ("tenant" = Option<String>, Query, description = "Another tenant; only for the environment's administrator token"),
+    ),
+    responses(
+        (status = 200, description = "The request, every number as it was written", body = Object, content_type = "application/json"),
+        (status = 404, description = "The tenant has no such submission, or it has no such text", body = ProblemDetails, content_type = "application/problem+json"),
+        ForOperators,
+    )
+)]
+pub async fn request(
+    api: web::Data<Api>,
+    request: HttpRequest,
+    id: web::Path<String>,
+) -> Result<HttpResponse, ApiError> {
+    let caller = caller(&api, &request, Permission::Operate).await?;
+    Ok(HttpResponse::Ok().insert_header(ContentType::json()).body(request_text(&api, &caller, &id).await?))
+}
+
+/// Downloads the source code of the submitted program.
+#[utoipa::path(
+    get, path = "/v1/admin/submissions/{id}/source", tag = "operators", security(("bearer" = [])),
+    params(
+        ("id" = Uuid, Path, description = "The submission's id"),
+        ("tenant" = Option<String>, Query, description = "Another tenant; only for the environment's administrator token"),
+    ),
+    responses(
+        (status = 200, description = "The source code, as an attachment", body = String, content_type = "text/plain"),
+        (status = 404, description = "The tenant has no such submission, or its source is not in its request", body = ProblemDetails, content_type = "application/problem+json"),
+        ForOperators,
+    )
+)]
+pub async fn source(
+    api: web::Data<Api>,
+    request: HttpRequest,
+    id: web::Path<String>,
+) -> Result<HttpResponse, ApiError> {
+    let caller = caller(&api, &request, Permission::Operate).await?;
+    let Some(Program { source: Source::Text(text), extension }) = program(&api, &caller, &id).await? else {
+        return Err(ApiError::NotFound("source"));
+    };
+    Ok(HttpResponse::Ok()
+        .insert_header(ContentType::plaintext())
+        .insert_header((X_CONTENT_TYPE_OPTIONS, "nosniff"))
+        .insert_header(ContentDisposition::attachment(format!("{}.{extension}", id_in(&id, "submission")?)))
+        .body(text))
+}
+
+/// Reads the judger's report behind the current verdict. It may hold what the program printed.
+#[utoipa::path(
+    get, path = "/v1/admin/submissions/{id}/report", tag = "operators", security(("bearer" = [])),
+    params(
+        ("id" = Uuid, Path, description = "The submission's id"),
+        ("tenant" = Option<String>, Query, description = "Another tenant; only for the environment's administrator token"),
+    ),
+    responses(
+        (status = 200, description = "The report, every number as it was written", body = Object, content_type = "application/json"),
+        (status = 404, description = "The tenant has no such submission, or it has no such text", body = ProblemDetails, content_type = "application/problem+json"),
+        ForOperators,
+    )
+)]
+pub async fn report(
+    api: web::Data<Api>,
+    request: HttpRequest,
+    id: web::Path<String>,
+) -> Result<HttpResponse, ApiError> {
+    let caller = caller(&api, &request, Permission::Operate).await?;
+    Ok(HttpResponse::Ok().insert_header(ContentType::json()).body(report_text(&api, &caller, &id).await?))
+}
+
+/// The stored request; for operators only.
+pub async fn request_text(api: &Api, caller: &Caller, id: &str) -> Result<String, ApiError> {
+    caller.must(Permission::Operate)?;
+    let id = SubmissionId(id_in(id, "submission")?);
+    let mut found = api.store(rejudge::request(&api.pool, &caller.tenant, id)).await?;
+    if found.is_none() {
+        found = api.store(rejudge::request(&api.pool, &tenant_of_shadows(&caller.tenant), id)).await?;
+    }
+    found.and_then(|(_, text)| text).ok_or(ApiError::NotFound("request"))
+}
+
+/// The submitted program, if it is stored; for operators only.
+pub async fn program(api: &Api, caller: &Caller, id: &str) -> Result<Option<Program>, ApiError> {
+    match request_text(api, caller, id).await {
+        Err(ApiError::NotFound(_)) => Ok(None),
+        text => Ok(Program::of(&text?)),
+    }
+}
+
+/// The report of the current verdict; for operators only.
+pub async fn report_text(api: &Api, caller: &Caller, id: &str) -> Result<String, ApiError> {
+    caller.must(Permission::Operate)?;
+    let id = id_in(id, "submission")?;
+    api.store(reports::report_text(&api.pool, &caller.tenant, id)).await?.ok_or(ApiError::NotFound("report"))
+}

@@ -1,0 +1,345 @@
+//! The API's errors: one enum, each kind with its status and message.
+//!
+//! Internal causes (SQL, addresses, panics) are logged where the error is created, and are never sent.
+
+use std::fmt;
+
+use actix_web::error::{PayloadError, ResponseError};
+use actix_web::http::header::{ALLOW, CONTENT_TYPE, RETRY_AFTER, WWW_AUTHENTICATE};
+use actix_web::http::{Method, StatusCode};
+use actix_web::{HttpResponse, HttpResponseBuilder};
+use judge_relay_operations::InvalidField;
+use judge_relay_protocol::SubmissionId;
+use judge_relay_protocol::cursor::Cursor;
+use judge_relay_store::StoreError;
+use judge_relay_stream::StreamError;
+use serde::Serialize;
+use utoipa::ToSchema;
+use uuid::Uuid;
+
+/// The content type of every error (RFC 9457).
+pub const PROBLEM_JSON: &str = "application/problem+json";
+
+/// Seconds after which a caller may try again when PostgreSQL does not answer.
+const RETRY_AFTER_SECONDS: u32 = 2;
+
+/// Why a request was not executed.
+#[derive(Debug)]
+pub enum ApiError {
+    /// 400: the body is not JSON, or ended early, so nothing in it can be named.
+    BadBody(String),
+    /// 401: the bearer token is missing or unknown. Unknown and revoked tokens look the same.
+    Unauthenticated,
+    /// 403: the token is good, its role does not allow this. The text says which roles do.
+    Forbidden(&'static str),
+    /// 403: the token may not control what all tenants share.
+    NeedsSharedControls,
+    /// 403: a browser session was used from outside our own pages.
+    NotFromOurPages,
+    /// 404: no such route.
+    NoSuchRoute,
+    /// 404: not found. Another tenant's resource is indistinguishable from a missing one.
+    NotFound(&'static str),
+    /// 404: unknown name; lists the valid ones.
+    NoSuchName(&'static str, Vec<String>),
+    /// 405: the route exists and takes other methods.
+    MethodNotAllowed(Vec<Method>),
+    /// 408: the body did not arrive in time; the connection is not held for ever.
+    BodyTooSlow,
+    /// 409: the idempotency key belongs to another request of the same tenant.
+    KeyTaken(SubmissionId),
+    /// 409: the idempotency key was cancelled.
+    KeyCancelled,
+    /// 409: the idempotency key belongs to another command of the same tenant; holds that command's kind and id.
+    CommandKeyTaken(&'static str, Uuid),
+    /// 409: the resource's current state does not allow it. The text says why.
+    NotNow(String),
+    /// 409: a live token has this name already.
+    TokenNameTaken,
+    /// 404: the signature of a live status URL is wrong, or its submission is gone.
+    UrlInvalid,
+    /// 410: a live status URL has expired.
+    UrlExpired,
+    /// 410: retention has deleted events after the feed's cursor; this is the oldest valid one.
+    CursorExpired(Cursor),
+    /// 413: the body is larger than the limit, in bytes.
+    BodyTooLarge(usize),
+    /// 415: the body is not declared as JSON.
+    NotJson,
+    /// 415: the body has a `Content-Encoding`.
+    Compressed,
+    /// 422: the request was read and breaks rules; every problem that was found is listed.
+    Invalid(Vec<InvalidField>),
+    /// 503: PostgreSQL did not answer in time. Nothing is known to have happened, so the same request may be sent again.
+    StoreUnavailable,
+    /// 503: the budget for request bodies is used up.
+    Busy,
+    /// 503: this limit on open waits is reached.
+    TooManyWaits(usize, &'static str),
+    /// 503: the replica shuts down before it could answer a wait.
+    ShuttingDown,
+    /// 503: Redis did not answer in time.
+    StreamsUnavailable,
+    /// 500: a database constraint was violated, which validation should have prevented.
+    Internal,
+}
+
+/// The body of every error (RFC 9457).
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, ToSchema)]
+pub struct ProblemDetails {
+    /// Names the kind of error; stable, for programs.
+    #[serde(rename = "type")]
+    #[schema(example = "urn:judge-relay:invalid-request")]
+    pub kind: String,
+    /// A short description of the kind of error, the same for every occurrence.
+    pub title: String,
+    /// The HTTP status.
+    pub status: u16,
+    /// What happened this time and what to do.
+    pub detail: String,
+    /// Everything that is wrong with the request.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    #[schema(required = false)]
+    pub problems: Vec<InvalidField>,
+    /// The submission that owns the idempotency key.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub submission_id: Option<String>,
+    /// Seconds after which the same request may be sent again.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub retry_after: Option<u32>,
+    /// The oldest cursor that the feed accepts.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub oldest_cursor: Option<String>,
+}
+
+impl ApiError {
+    /// The HTTP status of this kind.
+    pub const fn status(&self) -> StatusCode {
+        match self {
+            ApiError::BadBody(_) => StatusCode::BAD_REQUEST,
+            ApiError::Unauthenticated => StatusCode::UNAUTHORIZED,
+            ApiError::Forbidden(_) | ApiError::NeedsSharedControls | ApiError::NotFromOurPages => StatusCode::FORBIDDEN,
+            ApiError::NoSuchRoute | ApiError::NotFound(_) | ApiError::NoSuchName(..) => StatusCode::NOT_FOUND,
+            ApiError::MethodNotAllowed(_) => StatusCode::METHOD_NOT_ALLOWED,
+            ApiError::UrlInvalid => StatusCode::NOT_FOUND,
+            ApiError::UrlExpired | ApiError::CursorExpired(_) => StatusCode::GONE,
+            ApiError::BodyTooSlow => StatusCode::REQUEST_TIMEOUT,
+            ApiError::KeyTaken(_)
+            | ApiError::CommandKeyTaken(..)
+            | ApiError::KeyCancelled
+            | ApiError::NotNow(_)
+            | ApiError::TokenNameTaken => StatusCode::CONFLICT,
+            ApiError::BodyTooLarge(_) => StatusCode::PAYLOAD_TOO_LARGE,
+            ApiError::NotJson | ApiError::Compressed => StatusCode::UNSUPPORTED_MEDIA_TYPE,
+            ApiError::Invalid(_) => StatusCode::UNPROCESSABLE_ENTITY,
+            ApiError::StoreUnavailable
+            | ApiError::StreamsUnavailable
+            | ApiError::Busy
+            | ApiError::TooManyWaits(..)
+            | ApiError::ShuttingDown => StatusCode::SERVICE_UNAVAILABLE,
+            ApiError::Internal => StatusCode::INTERNAL_SERVER_ERROR,
+        }
+    }
+
+    /// The stable name of the kind, and its title.
+    const fn kind(&self) -> (&'static str, &'static str) {
+        match self {
+            ApiError::BadBody(_) => ("bad-body", "The body is not JSON"),
+            ApiError::Unauthenticated => ("unauthenticated", "A valid bearer token is needed"),
+            ApiError::Forbidden(_) => ("forbidden", "The token's role does not allow this"),
+            ApiError::NeedsSharedControls => ("forbidden", "The token lacks the right shared_controls"),
+            ApiError::Busy => ("busy", "Too many request bodies are in progress"),
+            ApiError::NotFromOurPages => ("not-from-our-pages", "The request does not come from the dashboard"),
+            ApiError::NoSuchRoute => ("no-such-route", "There is nothing at this address"),
+            ApiError::NotFound(_) | ApiError::NoSuchName(..) => ("not-found", "It does not exist"),
+            ApiError::MethodNotAllowed(_) => ("method-not-allowed", "The address does not take this method"),
+            ApiError::UrlInvalid => ("url-invalid", "The signed URL is not valid"),
+            ApiError::UrlExpired => ("url-expired", "The signed URL has expired"),
+            ApiError::CursorExpired(_) => ("cursor-expired", "The cursor is older than the event log"),
+            ApiError::TooManyWaits(..) => ("too-many-waits", "Too many requests are waiting"),
+            ApiError::ShuttingDown => ("shutting-down", "This replica is shutting down"),
+            ApiError::BodyTooSlow => ("body-too-slow", "The body did not arrive in time"),
+            ApiError::KeyTaken(_) | ApiError::CommandKeyTaken(..) => {
+                ("idempotency-key-taken", "The idempotency key belongs to another request")
+            }
+            ApiError::KeyCancelled => ("key-cancelled", "The idempotency key was cancelled"),
+            ApiError::NotNow(_) => ("not-now", "Its state does not allow this"),
+            ApiError::TokenNameTaken => ("token-name-taken", "A token of this name exists"),
+            ApiError::BodyTooLarge(_) => ("body-too-large", "The body is too large"),
+            ApiError::Compressed => ("compressed-body", "Compressed bodies are not accepted"),
+            ApiError::NotJson => ("not-json", "The body must be declared as JSON"),
+            ApiError::Invalid(_) => ("invalid-request", "The request breaks rules"),
+            ApiError::StoreUnavailable => ("store-unavailable", "PostgreSQL does not answer"),
+            ApiError::StreamsUnavailable => ("streams-unavailable", "Redis does not answer"),
+            ApiError::Internal => ("internal", "The service failed"),
+        }
+    }
+
+    fn detail(&self) -> String {
+        match self {
+            ApiError::UrlInvalid | ApiError::UrlExpired => {
+                "Get a new URL from GET /v1/submissions/{id}/live-url, and use it unchanged.".to_owned()
+            }
+            ApiError::CursorExpired(oldest) => format!(
+                "Retention has deleted events after this cursor. Read the verdicts that you lack from GET /v1/submissions, then \
+                 continue with after={oldest}."
+            ),
+            ApiError::TooManyWaits(limit, what) => format!(
+                "This replica allows {limit} {what}. Try again in {RETRY_AFTER_SECONDS} seconds, or read without waiting. \
+                 JUDGE_RELAY_WAITS_MAX sets the limits of the replica and its tenants."
+            ),
+            ApiError::ShuttingDown => "Send the request again on a new connection.".to_owned(),
+            ApiError::BadBody(what) => format!("{what}. Send one JSON document in UTF-8."),
+            ApiError::Unauthenticated => {
+                "Send the header Authorization: Bearer <token> with a token that is neither revoked nor expired.".to_owned()
+            }
+            ApiError::Forbidden(roles) => format!("Use a token with one of these roles: {roles}."),
+            ApiError::NeedsSharedControls => "All tenants share the lanes and actors. To give an operator or admin token \
+                 the right to control them, run `judge-relay tokens --tenant TENANT set NAME --shared-controls`, or send \
+                 PATCH /v1/admin/tokens/NAME with {\"shared_controls\": true} and JUDGE_RELAY_ADMIN_TOKEN."
+                .to_owned(),
+            ApiError::Busy => format!(
+                "Nothing was changed. Send the request again in {RETRY_AFTER_SECONDS} seconds. If this happens often, send \
+                 fewer large requests at once, or raise JUDGE_RELAY_BODY_BYTES."
+            ),
+            ApiError::NotFromOurPages => {
+                "Load the page again and repeat it there. Programs send a bearer token to /v1, not to the dashboard."
+                    .to_owned()
+            }
+            ApiError::NoSuchRoute => "The routes of this service are listed at /openapi.json.".to_owned(),
+            ApiError::NotFound(what) => format!("There is no such {what} in the tenant of this token."),
+            ApiError::NoSuchName(what, names) => format!("There is no such {what}; there are: {}.", names.join(", ")),
+            ApiError::MethodNotAllowed(methods) => format!("It takes {}.", listed(methods)),
+            ApiError::BodyTooSlow => "Send the request again over a faster connection, or in smaller parts.".to_owned(),
+            ApiError::KeyTaken(id) => format!(
+                "Submission {id} was made with this key and another body. If that is the same submission, read it; \
+                 otherwise send this one with a fresh key."
+            ),
+            ApiError::CommandKeyTaken(what, id) => format!(
+                "{what} {id} was made with this key and another body. If that is the one that you mean, read it; otherwise \
+                 send this one with a fresh key."
+            ),
+            ApiError::KeyCancelled => {
+                "Whoever cancelled it has the submission judged elsewhere. To have it judged here, use a new key.".to_owned()
+            }
+            ApiError::NotNow(reason) => format!("Nothing was changed: {reason}."),
+            ApiError::TokenNameTaken => "Choose another name, or delete the token of this name first.".to_owned(),
+            ApiError::BodyTooLarge(limit) => format!(
+                "The limit is {limit} bytes. Give large sources and data as files of type \"url\", or send fewer items \
+                 at once."
+            ),
+            ApiError::Compressed => "Send the body uncompressed, without the header Content-Encoding.".to_owned(),
+            ApiError::NotJson => "Send the header Content-Type: application/json.".to_owned(),
+            ApiError::Invalid(problems) => match problems.len() {
+                1 => "Correct the one problem listed and send the request again.".to_owned(),
+                count => format!("Correct the {count} problems listed and send the request again."),
+            },
+            ApiError::StoreUnavailable => format!(
+                "Nothing is known to have happened. Send the same request again in {RETRY_AFTER_SECONDS} seconds; a \
+                 submission with the same idempotency key is never made twice."
+            ),
+            ApiError::StreamsUnavailable => {
+                "Submissions and callbacks are still accepted; /v1/admin/outbox shows the backlog.".to_owned()
+            }
+            ApiError::Internal => "Nothing was changed. The cause is in the service's log.".to_owned(),
+        }
+    }
+
+    /// The body that is sent.
+    pub fn problem_details(&self) -> ProblemDetails {
+        let (name, title) = self.kind();
+        let (mut problems, mut submission_id, mut retry_after) = (Vec::new(), None, None);
+        match self {
+            ApiError::Invalid(found) => problems.clone_from(found),
+            ApiError::KeyTaken(id) => submission_id = Some(id.to_string()),
+            ApiError::StoreUnavailable
+            | ApiError::StreamsUnavailable
+            | ApiError::Busy
+            | ApiError::TooManyWaits(..)
+            | ApiError::ShuttingDown => retry_after = Some(RETRY_AFTER_SECONDS),
+            _ => {}
+        }
+        ProblemDetails {
+            kind: format!("urn:judge-relay:{name}"),
+            title: title.to_owned(),
+            status: self.status().as_u16(),
+            detail: self.detail(),
+            problems,
+            submission_id,
+            retry_after,
+            oldest_cursor: if let ApiError::CursorExpired(oldest) = self { Some(oldest.to_string()) } else { None },
+        }
+    }
+
+    fn insert_headers(&self, response: &mut HttpResponseBuilder) {
+        match self {
+            ApiError::Unauthenticated => {
+                response.insert_header((WWW_AUTHENTICATE, "Bearer"));
+            }
+            ApiError::MethodNotAllowed(methods) => {
+                response.insert_header((ALLOW, listed(methods)));
+            }
+            ApiError::StoreUnavailable
+            | ApiError::StreamsUnavailable
+            | ApiError::Busy
+            | ApiError::TooManyWaits(..)
+            | ApiError::ShuttingDown => {
+                response.insert_header((RETRY_AFTER, RETRY_AFTER_SECONDS));
+            }
+            _ => {}
+        }
+    }
+}
+
+fn listed(methods: &[Method]) -> String {
+    methods.iter().map(Method::as_str).collect::<Vec<_>>().join(", ")
+}
+
+impl fmt::Display for ApiError {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(f, "{} {}", self.status().as_u16(), self.kind().1)
+    }
+}
+
+impl ResponseError for ApiError {
+    fn status_code(&self) -> StatusCode {
+        self.status()
+    }
+
+    fn error_response(&self) -> HttpResponse {
+        let mut response = HttpResponse::build(self.status());
+        self.insert_headers(&mut response);
+        response.insert_header((CONTENT_TYPE, PROBLEM_JSON));
+        // A list of strings and numbers always serialises; should it not, the status still tells the kind.
+        response.body(serde_json::to_vec(&self.problem_details()).unwrap_or_default())
+    }
+}
+
+impl From<StoreError> for ApiError {
+    fn from(error: StoreError) -> Self {
+        super::refusals::note_cause(&error);
+        match error {
+            StoreError::Unavailable(cause) | StoreError::Temporary { message: cause, .. } => {
+                log::warn!("a request was answered 503: {cause}");
+                ApiError::StoreUnavailable
+            }
+            StoreError::Refused(cause) => {
+                log::error!("a request was answered 500: {cause}");
+                ApiError::Internal
+            }
+        }
+    }
+}
+
+impl From<StreamError> for ApiError {
+    fn from(error: StreamError) -> Self {
+        log::warn!("a request was answered 503: {error}");
+        ApiError::StreamsUnavailable
+    }
+}
+
+impl From<PayloadError> for ApiError {
+    fn from(error: PayloadError) -> Self {
+        ApiError::BadBody(format!("The body could not be read to its end: {error}"))
+    }
+}

@@ -1,0 +1,195 @@
+//! The HTTP API under `/v1`, health checks and metrics.
+//!
+//! The callback endpoint is mounted separately. Handlers parse, validate, call the store once and respond; they decide
+//! no state transitions.
+
+pub mod admin;
+mod answers;
+pub mod auth;
+mod body;
+mod cutover;
+pub mod error;
+mod feed;
+mod idempotency;
+mod in_flight;
+mod intake;
+pub mod limits;
+pub mod listing;
+mod live_status;
+mod openapi;
+mod openapi_clients;
+mod ops;
+mod own_events;
+pub mod paging;
+pub mod query;
+pub mod reads;
+mod refusals;
+pub mod report;
+pub mod routes;
+mod submissions;
+mod tokens;
+mod waits;
+
+use std::fmt;
+use std::future::Future;
+use std::sync::{Arc, Mutex, PoisonError};
+use std::time::{Duration, Instant};
+
+pub use auth::{Caller, Permission};
+pub use error::{ApiError, PROBLEM_JSON, ProblemDetails};
+pub use intake::Intake;
+use judge_relay_config::AccessConfig;
+use judge_relay_store::{Pool, StoreError, StoreResult, lanes};
+use judge_relay_stream::Streams;
+use judge_relay_supervision::Registry;
+pub use limits::connections::{Connections, limit_anonymous};
+pub use openapi::{CALLBACK_PATHS, document};
+pub use routes::{Endpoint, configure, endpoints};
+pub use waits::EventOptions;
+
+/// The longest wait for one call of the store: a caller gets its 503 within two seconds.
+pub const STORE_LIMIT: Duration = Duration::from_millis(1_800);
+
+/// How old the list of lanes may be that submissions are checked against.
+const LANES_KNOWN_FOR: Duration = Duration::from_secs(1);
+
+/// The dependencies and settings of the API.
+pub struct ApiOptions {
+    /// The HTTP server's connections, separate from those of the actors.
+    pub pool: Pool,
+    /// For stream reports; the connections are separate from those of the actors.
+    pub streams: Streams,
+    /// The actors, for health and status.
+    pub registry: Registry,
+    /// SHA-256 of the environment's administrator token, and of the one that it replaces.
+    pub admin_token_hashes: Vec<[u8; 32]>,
+    /// The tenant that this token acts for unless it names another.
+    pub admin_tenant: String,
+    /// Called after new submissions were committed.
+    pub wake: Arc<dyn Fn() + Send + Sync>,
+    /// Whether submissions queue up for judging.
+    pub has_backlog: Arc<std::sync::atomic::AtomicBool>,
+    /// Where accepted and refused submissions are reported.
+    pub health: Arc<judge_relay_operations::health::Health>,
+    /// The text of `/metrics`.
+    pub metrics: Arc<dyn Fn() -> String + Send + Sync>,
+    /// How large bodies may be.
+    pub body_limits: BodyLimits,
+    /// Timeout of one store call; [`STORE_LIMIT`] in production.
+    pub store_limit: Duration,
+    /// Send the dashboard's session over TLS only, whatever the request looks like.
+    pub secure_cookies: bool,
+    /// What one caller can use.
+    pub access: AccessConfig,
+    /// The feed and the live status.
+    pub events: EventOptions,
+}
+
+/// The largest bodies, in bytes.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct BodyLimits {
+    /// For everything except batches.
+    pub single: usize,
+    /// Of a batch.
+    pub batch: usize,
+}
+
+impl Default for BodyLimits {
+    fn default() -> Self {
+        // The largest request fits even if every character of it is written as an escape.
+        BodyLimits { single: 1024 * 1024, batch: 8 * 1024 * 1024 }
+    }
+}
+
+/// What every handler works with. One per process, shared by the HTTP workers.
+pub struct Api {
+    pub pool: Pool,
+    pub streams: Streams,
+    pub registry: Registry,
+    admin_token_hashes: Vec<[u8; 32]>,
+    admin_tenant: String,
+    wake: Arc<dyn Fn() + Send + Sync>,
+    metrics: Arc<dyn Fn() -> String + Send + Sync>,
+    body_limits: BodyLimits,
+    pub store_limit: Duration,
+    pub secure_cookies: bool,
+    pub access: AccessConfig,
+    bodies: Arc<limits::bodies::Budget>,
+    pub live_pages: limits::live::Places,
+    tokens: auth::TokenCache,
+    lanes: Mutex<Option<KnownLanes>>,
+    intake: Intake,
+    pub health: Arc<judge_relay_operations::health::Health>,
+    excerpts: report::Cache,
+    events: EventOptions,
+    waits: waits::Waits,
+    in_flight: in_flight::InFlight,
+}
+
+/// The names of the lanes, and when they were read.
+type KnownLanes = (Instant, Arc<[String]>);
+
+impl fmt::Debug for Api {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.debug_struct("Api").field("body_limits", &self.body_limits).finish_non_exhaustive()
+    }
+}
+
+impl Api {
+    /// Creates the API, which connects on first use.
+    pub fn new(options: ApiOptions) -> Api {
+        Api {
+            health: options.health,
+            intake: Intake::new(options.pool.reserved().clone(), options.has_backlog),
+            pool: options.pool,
+            streams: options.streams,
+            registry: options.registry,
+            admin_token_hashes: options.admin_token_hashes,
+            admin_tenant: options.admin_tenant,
+            wake: options.wake,
+            metrics: options.metrics,
+            body_limits: options.body_limits,
+            store_limit: options.store_limit,
+            secure_cookies: options.secure_cookies,
+            bodies: Arc::new(limits::bodies::Budget::new(options.access.body_bytes)),
+            live_pages: limits::live::Places::new(options.access.live_pages_per_token),
+            access: options.access,
+            tokens: auth::TokenCache::default(),
+            lanes: Mutex::default(),
+            excerpts: report::Cache::default(),
+            events: options.events,
+            waits: waits::Waits::default(),
+            in_flight: in_flight::InFlight::default(),
+        }
+    }
+
+    /// Returns when no request is being handled.
+    pub async fn idle(&self) {
+        self.in_flight.none().await;
+    }
+
+    /// Runs a store call with the timeout.
+    pub async fn store<T>(&self, call: impl Future<Output = StoreResult<T>>) -> Result<T, ApiError> {
+        Ok(self.within_limit(call).await?)
+    }
+
+    async fn within_limit<T>(&self, call: impl Future<Output = StoreResult<T>>) -> StoreResult<T> {
+        let limit = self.store_limit;
+        let silent = |_| StoreError::Unavailable(format!("no answer within {limit:?}"));
+        tokio::time::timeout(limit, call).await.map_err(silent)?
+    }
+
+    /// The names of the lanes, at most a second old.
+    pub async fn lane_names(&self) -> Result<Arc<[String]>, ApiError> {
+        let known = self.lanes.lock().unwrap_or_else(PoisonError::into_inner).clone();
+        if let Some((since, names)) = known
+            && since.elapsed() < LANES_KNOWN_FOR
+        {
+            return Ok(names);
+        }
+        let lanes = self.store(lanes::list(self.pool.reserved())).await?;
+        let names: Arc<[String]> = lanes.into_iter().map(|lane| lane.name).collect();
+        *self.lanes.lock().unwrap_or_else(PoisonError::into_inner) = Some((Instant::now(), names.clone()));
+        Ok(names)
+    }
+}

@@ -1,0 +1,189 @@
+//! Limits for anonymous connections: those that have shown neither a valid token nor a signed callback URL.
+//!
+//! Nothing is known of a connection before its headers arrive, so a new one is never refused. It spends its first second among the new
+//! connections, which is enough for probes, callbacks and clients. Then it moves to the slow ones. A full group closes its oldest.
+
+use std::any::Any;
+use std::cell::{Cell, RefCell};
+use std::collections::BTreeMap;
+use std::net::{Shutdown, TcpStream};
+use std::os::fd::AsFd;
+use std::pin::pin;
+use std::rc::Rc;
+use std::sync::atomic::{AtomicU64, Ordering};
+use std::sync::{Arc, Mutex};
+use std::time::Duration;
+
+use actix_web::body::MessageBody;
+use actix_web::dev::{Extensions, Payload, ServiceRequest, ServiceResponse};
+use actix_web::error::InternalError;
+use actix_web::http::ConnectionType;
+use actix_web::http::header::TRANSFER_ENCODING;
+use actix_web::middleware::Next;
+use actix_web::{HttpMessage, HttpRequest};
+use futures_util::{StreamExt, stream};
+use judge_relay_config::AccessConfig;
+use rustix::process::{Resource, Rlimit, getrlimit, setrlimit};
+use tokio::task::JoinHandle;
+use tokio::time::{sleep, timeout};
+
+use super::{count_hit, lock};
+use crate::ApiError;
+
+/// How long a connection counts as new.
+const NEW_FOR: Duration = Duration::from_secs(1);
+/// New connections at once: twice the listen backlog, which can be accepted before any of it is read.
+const NEW_MAX: usize = 2_048;
+
+/// The anonymous connections of one replica.
+pub struct Connections {
+    next_id: AtomicU64,
+    new: Group,
+    slow: Group,
+    timeout: Duration,
+}
+
+/// Duplicates of sockets, oldest first. actix has no other way to close a connection from outside.
+struct Group {
+    capacity: usize,
+    sockets: Mutex<BTreeMap<u64, TcpStream>>,
+}
+
+impl Group {
+    fn insert(&self, id: u64, socket: TcpStream) {
+        let mut sockets = lock(&self.sockets);
+        sockets.insert(id, socket);
+        if sockets.len() > self.capacity
+            && let Some((_, oldest)) = sockets.pop_first()
+        {
+            close(&oldest, "anonymous_connections");
+        }
+    }
+
+    fn remove(&self, id: u64) -> Option<TcpStream> {
+        lock(&self.sockets).remove(&id)
+    }
+}
+
+fn close(socket: &TcpStream, limit: &str) {
+    count_hit(limit);
+    // It fails only if the peer has closed first.
+    socket.shutdown(Shutdown::Both).ok();
+}
+
+impl Connections {
+    /// Also raises the process's limit on open files as far as it may. Anonymous connections get half of them at most.
+    pub fn new(config: &AccessConfig) -> Arc<Connections> {
+        let maximum = getrlimit(Resource::Nofile).maximum;
+        if let Err(error) = setrlimit(Resource::Nofile, Rlimit { current: maximum, maximum }) {
+            log::debug!("the limit on open files stays as it is: {error}");
+        }
+        let files = getrlimit(Resource::Nofile).current.and_then(|files| usize::try_from(files).ok());
+        // Two groups, and two files for each connection.
+        let most = files.unwrap_or(usize::MAX) / 8;
+        let group = |capacity: usize| Group { capacity: capacity.min(most), sockets: Mutex::default() };
+        Arc::new(Connections {
+            next_id: AtomicU64::new(0),
+            new: group(NEW_MAX),
+            slow: group(config.anonymous_connections),
+            timeout: config.anonymous_timeout,
+        })
+    }
+
+    /// Registers an accepted connection; for `HttpServer::on_connect`.
+    pub fn admit(self: &Arc<Self>, stream: &dyn Any, data: &mut Extensions) {
+        let Some(stream) = stream.downcast_ref::<tokio::net::TcpStream>() else { return };
+        let id = self.next_id.fetch_add(1, Ordering::Relaxed);
+        // Without a file for the duplicate, the time limits for headers and body still apply.
+        if let Ok(duplicate) = stream.as_fd().try_clone_to_owned() {
+            self.new.insert(id, duplicate.into());
+        }
+        #[expect(clippy::disallowed_methods, reason = "a timer that cannot panic and ends with its connection")]
+        let timer = actix_rt::spawn(Arc::clone(self).expire(id));
+        data.insert(Rc::new(Connection {
+            anonymous: RefCell::new(Some(Registration { connections: Arc::clone(self), id, timer })),
+            is_request_authenticated: Cell::new(false),
+            chunked_body: Cell::new(None),
+            timeout: self.timeout,
+        }));
+    }
+
+    async fn expire(self: Arc<Self>, id: u64) {
+        sleep(NEW_FOR).await;
+        let Some(socket) = self.new.remove(id) else { return };
+        self.slow.insert(id, socket);
+        sleep(self.timeout).await;
+        if let Some(socket) = self.slow.remove(id) {
+            close(&socket, "anonymous_time");
+        }
+    }
+}
+
+/// Keeps a connection among the anonymous ones until it is dropped.
+struct Registration {
+    connections: Arc<Connections>,
+    id: u64,
+    timer: JoinHandle<()>,
+}
+
+impl Drop for Registration {
+    fn drop(&mut self) {
+        self.timer.abort();
+        self.connections.new.remove(self.id).or_else(|| self.connections.slow.remove(self.id));
+    }
+}
+
+/// What is known of one connection. It carries one request at a time.
+struct Connection {
+    anonymous: RefCell<Option<Registration>>,
+    /// A proxy sends requests of different callers over one connection.
+    is_request_authenticated: Cell<bool>,
+    /// actix reads a dropped chunked body to its end, without a time limit. If the body is kept, it closes the connection instead.
+    chunked_body: Cell<Option<Rc<RefCell<Payload>>>>,
+    timeout: Duration,
+}
+
+/// The request has shown a valid token or a signed callback URL.
+pub fn authenticated(request: &HttpRequest) {
+    if let Some(connection) = request.conn_data::<Rc<Connection>>() {
+        connection.is_request_authenticated.set(true);
+        connection.anonymous.take();
+    }
+}
+
+/// Middleware: limits the time of a request that does not authenticate, and closes an anonymous connection after its answer.
+pub async fn limit_anonymous(
+    mut request: ServiceRequest,
+    next: Next<impl MessageBody>,
+) -> Result<ServiceResponse<impl MessageBody>, actix_web::Error> {
+    let Some(connection) = request.conn_data::<Rc<Connection>>().cloned() else { return next.call(request).await };
+    connection.is_request_authenticated.set(false);
+    connection.chunked_body.set(request.headers().contains_key(TRANSFER_ENCODING).then(|| share_body(&mut request)));
+    let mut handling = pin!(next.call(request));
+    let answer = match timeout(connection.timeout, &mut handling).await {
+        Ok(answer) => answer,
+        Err(_) if connection.is_request_authenticated.get() => handling.await,
+        Err(_) => {
+            count_hit("anonymous_time");
+            Err(ApiError::BodyTooSlow.into())
+        }
+    };
+    let mut response = answer.map_err(|error| {
+        let mut response = error.error_response();
+        response.head_mut().set_connection_type(ConnectionType::Close);
+        InternalError::from_response(error, response)
+    })?;
+    let is_refused = response.status().is_client_error() && !connection.is_request_authenticated.get();
+    if is_refused || connection.anonymous.borrow().is_some() {
+        response.response_mut().head_mut().set_connection_type(ConnectionType::Close);
+    }
+    Ok(response)
+}
+
+fn share_body(request: &mut ServiceRequest) -> Rc<RefCell<Payload>> {
+    let body = Rc::new(RefCell::new(request.take_payload()));
+    let shared = Rc::clone(&body);
+    let payload = stream::poll_fn(move |context| shared.borrow_mut().poll_next_unpin(context)).boxed_local();
+    request.set_payload(Payload::Stream { payload });
+    body
+}

@@ -1,0 +1,19 @@
+//! Bounds on what one caller can use of a replica. `docs/security.md` lists them.
+
+pub(super) mod bodies;
+pub mod connections;
+pub mod live;
+pub(super) mod lookups;
+
+use std::sync::{Mutex, MutexGuard, PoisonError};
+
+use judge_relay_base::telemetry::METRICS;
+
+/// The state of each limit is consistent between statements, so a panic elsewhere does not invalidate it.
+fn lock<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
+    mutex.lock().unwrap_or_else(PoisonError::into_inner)
+}
+
+fn count_hit(limit: &str) {
+    METRICS.http_limited_total.with_label_values(&[limit]).inc();
+}

@@ -1,0 +1,175 @@
+//! Follows one submission: long polls for back ends, and server-sent events under a signed URL for browsers.
+
+use std::convert::Infallible;
+use std::time::Duration;
+
+use actix_web::http::header::{
+    ACCESS_CONTROL_ALLOW_HEADERS, ACCESS_CONTROL_ALLOW_METHODS, ACCESS_CONTROL_ALLOW_ORIGIN, HeaderValue,
+};
+use actix_web::{HttpRequest, HttpResponse, ResponseError, web};
+use chrono::{DateTime, SubsecRound, Utc};
+use futures_util::{StreamExt, stream};
+use judge_relay_protocol::SubmissionId;
+use judge_relay_store::clock;
+use judge_relay_store::live_status::{self, LiveStatus};
+use judge_relay_store::rejudge_batches::shadows::tenant_of_shadows;
+use serde::Serialize;
+use tokio::time::Instant;
+use utoipa::ToSchema;
+use uuid::Uuid;
+
+use super::Api;
+use super::answers::WithToken;
+use super::auth::{Caller, Permission, caller};
+use super::error::{ApiError, ProblemDetails};
+use super::limits::connections;
+use super::query::Query;
+use super::waits::{Outcome, Place, Seen};
+
+/// How long a signed URL is valid, by the database's clock.
+const URL_LIFETIME: Duration = Duration::from_secs(600);
+/// A comment is sent this often, which keeps proxies from closing the stream and reveals a reader that has left.
+const KEEP_ALIVE: Duration = Duration::from_secs(15);
+
+async fn own_status(api: &Api, caller: &Caller, id: &str) -> Result<LiveStatus, ApiError> {
+    let missing = || ApiError::NotFound("submission");
+    let found = api.store(live_status::read(&api.pool, id.parse().map_err(|_| missing())?)).await?;
+    let is_own = |tenant: &str| tenant == caller.tenant || tenant == tenant_of_shadows(&caller.tenant);
+    found.filter(|(tenant, _)| is_own(tenant)).map(|(_, status)| status).ok_or_else(missing)
+}
+
+/// Returns when the submission no longer has `version`. Without one: when it changes, or at once if it is final.
+pub(super) async fn wait_for_change(
+    api: &web::Data<Api>,
+    caller: &Caller,
+    id: &str,
+    version: Option<&str>,
+    seconds: u16,
+) -> Result<(), ApiError> {
+    let deadline = Instant::now() + Duration::from_secs(seconds.into());
+    let status = api.waits.status_reads.run(api, own_status(api, caller, id)).await?;
+    if version.map_or(!status.is_final(), |version| version == status.version()) {
+        Place::take(api, &caller.tenant, None)?.wait(Seen::Status(status), deadline).await;
+    }
+    Ok(())
+}
+
+/// A signed URL for a browser.
+#[derive(Debug, Serialize, ToSchema)]
+pub struct LiveUrl {
+    /// Path and query. Prepend the address under which the browser reaches this service.
+    pub url: String,
+    /// When it stops working.
+    pub expires_at: DateTime<Utc>,
+}
+
+/// Signs a URL with which a browser can follow this submission's status for ten minutes, without a token.
+#[utoipa::path(
+    get, path = "/v1/submissions/{id}/live-url", tag = "submissions", security(("bearer" = [])),
+    params(
+        ("id" = Uuid, Path, description = "The submission's id"),
+        ("tenant" = Option<String>, Query, description = "Another tenant; only for the environment's administrator token"),
+    ),
+    responses(
+        (status = 200, description = "The URL", body = LiveUrl),
+        (status = 403, description = "Another tenant was named", body = ProblemDetails, content_type = "application/problem+json"),
+        (status = 404, description = "The tenant has no such submission", body = ProblemDetails, content_type = "application/problem+json"),
+        WithToken,
+    )
+)]
+pub async fn sign_url(
+    api: web::Data<Api>,
+    request: HttpRequest,
+    id: web::Path<String>,
+) -> Result<HttpResponse, ApiError> {
+    let caller = caller(&api, &request, Permission::Read).await?;
+    let id = SubmissionId(own_status(&api, &caller, &id).await?.id);
+    let expires_at = api.store(clock::now(&api.pool)).await?.trunc_subsecs(0) + URL_LIFETIME;
+    let url = format!("/v1/submissions/{id}/live?ticket={}", api.events.keys.ticket(id, expires_at.timestamp()));
+    Ok(HttpResponse::Ok().json(LiveUrl { url, expires_at }))
+}
+
+/// Streams the submission's status as server-sent events, until it is judged or cancelled or the URL expires. Any origin may call it.
+#[utoipa::path(
+    get, path = "/v1/submissions/{id}/live", tag = "submissions",
+    params(
+        ("id" = Uuid, Path, description = "The submission's id"),
+        ("ticket" = String, Query, description = "The signature, from GET /v1/submissions/{id}/live-url"),
+    ),
+    responses(
+        (status = 200, description = "Messages whose data is JSON with id, state, generation, verdict and excluded", body = String, content_type = "text/event-stream"),
+        (status = 204, description = "Last-Event-ID names the final status; the browser stops reconnecting"),
+        (status = 404, description = "The ticket is missing or wrong, or the submission was deleted", body = ProblemDetails, content_type = "application/problem+json"),
+        (status = 410, description = "The URL has expired", body = ProblemDetails, content_type = "application/problem+json"),
+        (status = 503, description = "PostgreSQL does not answer, or too many waits are open", body = ProblemDetails, content_type = "application/problem+json"),
+    )
+)]
+pub async fn follow(api: web::Data<Api>, request: HttpRequest, id: web::Path<String>) -> HttpResponse {
+    let mut response = open_stream(&api, &request, &id).await.unwrap_or_else(|error| error.error_response());
+    response.headers_mut().insert(ACCESS_CONTROL_ALLOW_ORIGIN, HeaderValue::from_static("*"));
+    response
+}
+
+/// Answers a browser's CORS preflight.
+#[utoipa::path(
+    options, path = "/v1/submissions/{id}/live", tag = "submissions",
+    params(("id" = Uuid, Path, description = "The submission's id")),
+    responses((status = 204, description = "Any origin may send GET"))
+)]
+pub async fn preflight() -> HttpResponse {
+    HttpResponse::NoContent()
+        .insert_header((ACCESS_CONTROL_ALLOW_ORIGIN, "*"))
+        .insert_header((ACCESS_CONTROL_ALLOW_METHODS, "GET"))
+        .insert_header((ACCESS_CONTROL_ALLOW_HEADERS, "Last-Event-ID, Cache-Control"))
+        .finish()
+}
+
+async fn open_stream(api: &web::Data<Api>, request: &HttpRequest, id: &str) -> Result<HttpResponse, ApiError> {
+    let id: Uuid = id.parse().map_err(|_| ApiError::UrlInvalid)?;
+    let query = Query::parse(request.query_string());
+    let ticket = query.single("ticket").ok().flatten().unwrap_or_default();
+    let expires = api.events.keys.verify_ticket(SubmissionId(id), ticket).ok_or(ApiError::UrlInvalid)?;
+    let read = async { Ok((clock::now(&api.pool).await?, live_status::read(&api.pool, id).await?)) };
+    let (now, found) = api.waits.status_reads.run(api, api.store(read)).await?;
+    let Ok(seconds_left @ 1..) = u64::try_from(expires - now.timestamp()) else { return Err(ApiError::UrlExpired) };
+    let (tenant, status) = found.ok_or(ApiError::UrlInvalid)?;
+    if status.is_final() && request.headers().get("last-event-id").is_some_and(|last| *last == status.version()) {
+        return Ok(HttpResponse::NoContent().finish());
+    }
+    let place = Place::take(api, &tenant, Some(id))?;
+    // From here the place limits the connection, which is therefore closed with the stream.
+    connections::authenticated(request);
+    let first = format!("retry: 1000\n{}", message(&status));
+    let follower = Follower { place, status, until: Instant::now() + Duration::from_secs(seconds_left) };
+    let messages = stream::iter([first]).chain(stream::unfold(follower, Follower::next_message));
+    Ok(HttpResponse::Ok()
+        .content_type("text/event-stream")
+        // nginx would buffer the messages otherwise.
+        .insert_header(("x-accel-buffering", "no"))
+        .force_close()
+        .streaming(messages.map(|text| Ok::<_, Infallible>(web::Bytes::from(text)))))
+}
+
+struct Follower {
+    place: Place,
+    status: LiveStatus,
+    until: Instant,
+}
+
+impl Follower {
+    async fn next_message(self) -> Option<(String, Follower)> {
+        if self.status.is_final() || Instant::now() >= self.until {
+            return None;
+        }
+        let deadline = self.until.min(Instant::now() + KEEP_ALIVE);
+        match self.place.wait(Seen::Status(self.status.clone()), deadline).await {
+            Outcome::Status(Some(status)) => Some((message(&status), Follower { status, ..self })),
+            Outcome::TimedOut | Outcome::Events => Some((":\n\n".to_owned(), self)),
+            Outcome::Status(None) | Outcome::Shutdown => None,
+        }
+    }
+}
+
+fn message(status: &LiveStatus) -> String {
+    format!("id: {}\ndata: {}\n\n", status.version(), serde_json::json!(status))
+}

@@ -1,0 +1,209 @@
+//! The OpenAPI document, generated from the handlers and their types.
+//!
+//! The callback endpoint is mounted elsewhere, so its routes are described here manually.
+
+use utoipa::openapi::security::{HttpAuthScheme, HttpBuilder, SecurityScheme};
+use utoipa::{Modify, OpenApi};
+
+use super::error::ProblemDetails;
+use super::{admin, feed, listing, live_status, ops, reads, submissions, tokens};
+
+/// The paths of the callback endpoint in the document.
+pub const CALLBACK_PATHS: [&str; 3] = [
+    "/heng/update/{submission_id}/{judge_id}",
+    "/heng/finish/{submission_id}/{judge_id}",
+    "/heng/proof/{key_id}/{question}",
+];
+
+/// The document.
+pub fn document() -> serde_json::Value {
+    super::openapi_clients::completed(serde_json::json!(Document::openapi()))
+}
+
+/// Names the schema of what a rejudge may change.
+#[derive(utoipa::ToSchema)]
+pub(super) struct RequestPatch {}
+
+#[derive(OpenApi)]
+#[openapi(
+    info(
+        title = "judge-relay",
+        description = "Delivers the submissions of an online judge to heng-controller and applies each verdict exactly once. \
+                       Errors are application/problem+json (RFC 9457)."
+    ),
+    paths(
+        submissions::submit,
+        submissions::submit_batch,
+        crate::own_events::publish_event,
+        reads::read,
+        listing::list,
+        listing::count,
+        feed::list_events,
+        feed::read_result,
+        live_status::sign_url,
+        live_status::follow,
+        live_status::preflight,
+        super::cutover::cancel_key,
+        super::cutover::attach,
+        admin::cutover::read,
+        admin::cutover::update,
+        admin::cutover::differences,
+        admin::readers::list,
+        admin::readers::forget,
+        admin::submissions::cancel_own,
+        admin::many::redrive,
+        admin::many::cancel,
+        admin::exclusions::exclude_submissions,
+        admin::exclusions::include_submissions,
+        admin::exclusions::exclude_submission,
+        admin::exclusions::include_submission,
+        admin::submissions::redrive,
+        admin::submissions::rejudge,
+        admin::submissions::cancel,
+        admin::texts::request,
+        admin::texts::source,
+        admin::texts::report,
+        admin::dead_letter_redrives::redrive_dead_letters,
+        admin::dismissals::dismiss,
+        admin::dead_letter_reads::list,
+        admin::dead_letter_reads::read,
+        admin::dead_letter_reads::groups,
+        admin::quarantine::list,
+        admin::quarantine::read,
+        admin::quarantine::repair,
+        admin::quarantine::skip,
+        admin::batches::make,
+        admin::batches::list,
+        admin::batches::read,
+        admin::batches::pause,
+        admin::batches::resume,
+        admin::batches::cancel,
+        admin::shadows::apply,
+        admin::shadows::differences,
+        admin::replays::make,
+        admin::replays::list,
+        admin::replays::read,
+        admin::replays::cancel,
+        admin::statistics::read,
+        admin::lanes::list,
+        admin::lanes::pause,
+        admin::lanes::resume,
+        admin::lanes::set,
+        admin::actors::list,
+        admin::actors::restart,
+        admin::actors::crash,
+        admin::outbox::summary,
+        admin::outbox::rows,
+        admin::outbox::read,
+        admin::streams::list,
+        admin::streams::instances,
+        admin::data_losses::list,
+        admin::data_losses::missing,
+        admin::audit::list,
+        admin::webhooks::create,
+        admin::webhooks::list,
+        admin::webhooks::enable,
+        admin::webhooks::disable,
+        admin::webhooks::send_test,
+        admin::webhooks::rotate,
+        admin::webhooks::repeat,
+        admin::webhooks::list_deliveries,
+        admin::webhooks::read,
+        admin::webhooks::update,
+        admin::webhooks::delete,
+        tokens::make,
+        tokens::list,
+        tokens::rotate,
+        tokens::set_token,
+        tokens::revoke,
+        ops::healthz,
+        ops::readyz,
+        ops::metrics,
+        ops::status,
+        ops::openapi_json,
+        heng_update,
+        heng_finish,
+        heng_proof,
+    ),
+    components(schemas(ProblemDetails)),
+    modifiers(&Bearer),
+    tags(
+        (name = "submissions", description = "Creating and reading submissions"),
+        (name = "cutover", description = "Moving a judge from another pipeline"),
+        (name = "events", description = "Events for the judge's back end"),
+        (name = "operators", description = "Operator actions; each is recorded in the audit log"),
+        (name = "tokens", description = "Bearer tokens and their roles"),
+        (name = "webhooks", description = "Endpoints that receive events, and their deliveries"),
+        (name = "operation", description = "For probes, metrics and people on call"),
+        (name = "callbacks", description = "Called by heng-controller only; authenticated by the signature in the URL"),
+    )
+)]
+struct Document;
+
+struct Bearer;
+
+impl Modify for Bearer {
+    fn modify(&self, document: &mut utoipa::openapi::OpenApi) {
+        let scheme = HttpBuilder::new()
+            .scheme(HttpAuthScheme::Bearer)
+            .description(Some("A token made at /v1/admin/tokens, or the administrator's token of the environment"))
+            .build();
+        let components = document.components.get_or_insert_with(Default::default);
+        components.add_security_scheme("bearer", SecurityScheme::Http(scheme));
+    }
+}
+
+/// Progress of an attempt; a hint.
+#[utoipa::path(
+    post, path = "/heng/update/{submission_id}/{judge_id}", tag = "callbacks",
+    params(
+        ("submission_id" = uuid::Uuid, Path, description = "The submission"),
+        ("judge_id" = String, Path, description = "The attempt, 32 lower-case hex digits"),
+        ("g" = i32, Query, description = "The generation"),
+        ("k" = String, Query, description = "The id of the key that signed the URL"),
+        ("t" = String, Query, description = "The signature of the URL"),
+    ),
+    request_body(content = Object, description = "{\"state\": …}"),
+    responses(
+        (status = 200, description = "Taken"),
+        (status = 404, description = "The signature does not match the URL"),
+        (status = 503, description = "Not stored; the controller retries"),
+    )
+)]
+#[expect(dead_code, reason = "describes a route that is handled elsewhere")]
+fn heng_update() {}
+
+/// The result of an attempt. 2xx means that it was applied, or buffered to be applied later.
+#[utoipa::path(
+    post, path = "/heng/finish/{submission_id}/{judge_id}", tag = "callbacks",
+    params(
+        ("submission_id" = uuid::Uuid, Path, description = "The submission"),
+        ("judge_id" = String, Path, description = "The attempt, 32 lower-case hex digits"),
+        ("g" = i32, Query, description = "The generation"),
+        ("k" = String, Query, description = "The id of the key that signed the URL"),
+        ("t" = String, Query, description = "The signature of the URL"),
+    ),
+    request_body(content = Object, description = "{\"result\": …}"),
+    responses(
+        (status = 200, description = "Applied, or buffered in Redis until PostgreSQL is available"),
+        (status = 404, description = "The signature does not match the URL"),
+        (status = 503, description = "Not stored; the controller retries"),
+    )
+)]
+#[expect(dead_code, reason = "describes a route that is handled elsewhere")]
+fn heng_finish() {}
+
+/// Lets the service find out whether `BASE_URL` leads to itself.
+#[utoipa::path(
+    post, path = "/heng/proof/{key_id}/{question}", tag = "callbacks",
+    params(
+        ("key_id" = String, Path, description = "The id of a callback key"),
+        ("question" = uuid::Uuid, Path, description = "Anything new"),
+    ),
+    responses(
+        (status = 200, description = "Proof that the server has the key", body = String, content_type = "text/plain"),
+        (status = 404, description = "No such key"),
+    )
+)]
+#[expect(dead_code, reason = "describes a route that is handled elsewhere")]
+fn heng_proof() {}

@@ -1,0 +1,82 @@
+//! What client generators need of the OpenAPI document beyond the annotations. It applies to every route, so a new one needs nothing.
+
+use judge_relay_protocol::heng::request;
+use serde_json::{Value, json};
+
+/// Adds operation ids and the schemas of a judge request, and rewrites what generators misread.
+pub(super) fn completed(mut document: Value) -> Value {
+    for (path, item) in fields(&mut document["paths"]) {
+        for (method, operation) in fields(item) {
+            operation["operationId"] = operation_id(method, path).into();
+            // An optional parameter or body is left out, never sent as null.
+            let parameters = operation.get_mut("parameters").and_then(Value::as_array_mut).into_iter().flatten();
+            parameters.for_each(|parameter| remove_null(&mut parameter["schema"]));
+            if let Some(schema) = operation.pointer_mut("/requestBody/content/application~1json/schema") {
+                remove_null(schema);
+            }
+        }
+    }
+    for (name, schema) in request::schemas() {
+        document["components"]["schemas"][name] = schema;
+    }
+    open_free_form_objects(&mut document);
+    document
+}
+
+fn fields(object: &mut Value) -> impl Iterator<Item = (&String, &mut Value)> {
+    object.as_object_mut().into_iter().flatten()
+}
+
+/// A verb and the nouns of the path: `list_submissions`, `get_submission`, `admin_pause_lane`.
+fn operation_id(method: &str, path: &str) -> String {
+    const NO_LISTS: [&str; 3] = ["/status", "/metrics", "/statistics"];
+    let (path, verb) = path.split_once(':').unwrap_or_else(|| match method {
+        "get" if path.ends_with('s') && !NO_LISTS.iter().any(|end| path.ends_with(end)) => (path, "list"),
+        "post" if path.ends_with('s') => (path, "create"),
+        "patch" => (path, "update"),
+        _ => (path, method),
+    });
+    let mut words = vec![verb];
+    let mut segments = path.split('/').filter(|segment| !["", "v1"].contains(segment)).peekable();
+    while let Some(segment) = segments.next() {
+        let is_one = segments.peek().map_or(verb == "create", |next| next.starts_with('{'));
+        match segment {
+            "admin" => words.insert(0, segment),
+            _ if segment.starts_with('{') => {}
+            "quarantine" if is_one => words.push("quarantined_row"),
+            _ if is_one => words.push(singular(segment)),
+            _ => words.push(segment),
+        }
+    }
+    words.join("_").replace(['-', '.'], "_")
+}
+
+fn singular(noun: &str) -> &str {
+    let ending = if noun.ends_with("ches") || noun.ends_with("sses") { "es" } else { "s" };
+    noun.strip_suffix(ending).unwrap_or(noun)
+}
+
+fn remove_null(schema: &mut Value) {
+    let other = |choices: &Value, null: Value| match choices.as_array()?.as_slice() {
+        [one, other] | [other, one] if *one == null => Some(other.clone()),
+        _ => None,
+    };
+    if let Some(inner) = other(&schema["oneOf"], json!({"type": "null"})) {
+        *schema = inner;
+    } else if let Some(kind) = other(&schema["type"], json!("null")) {
+        schema["type"] = kind;
+    }
+}
+
+/// TypeScript generators take an object without declared fields for one that must be empty.
+fn open_free_form_objects(value: &mut Value) {
+    let is_object = value["type"] == "object" || value["type"][0] == "object";
+    match value {
+        Value::Object(schema) if is_object && !schema.contains_key("properties") => {
+            schema.entry("additionalProperties").or_insert(true.into());
+        }
+        Value::Object(fields) => fields.values_mut().for_each(open_free_form_objects),
+        Value::Array(items) => items.iter_mut().for_each(open_free_form_objects),
+        _ => {}
+    }
+}

@@ -1,0 +1,189 @@
+//! Health, readiness, metrics and status: what Kubernetes, Prometheus and people on call ask.
+//!
+//! Probes and metrics are read from memory, so that an outage of a store never makes them wait; the status says what it could not read.
+
+use actix_web::http::header::ContentType;
+use actix_web::{HttpRequest, HttpResponse, web};
+use judge_relay_operations::redaction::Clearance;
+use judge_relay_operations::self_test::{self, Arrival};
+use judge_relay_operations::status::{Facts, Problem, StoreFacts, oldest_seconds};
+use judge_relay_store::controller::status as controller;
+use judge_relay_store::controller::status::ControllerStatus;
+use judge_relay_store::lanes::{self, Lane};
+use judge_relay_store::{Pool, StoreError, StoreResult};
+use judge_relay_supervision::ActorStatus;
+use serde::Serialize;
+use utoipa::ToSchema;
+
+use super::Api;
+use super::admin::dead_letter_reads::whose;
+use super::auth::{Caller, Permission, caller};
+use super::error::{ApiError, ProblemDetails};
+
+/// The format of Prometheus's text.
+const METRICS_TYPE: &str = "text/plain; version=0.0.4; charset=utf-8";
+
+/// The liveness response.
+#[derive(Clone, Debug, Serialize, ToSchema)]
+pub struct Health {
+    /// Always `alive`.
+    pub status: &'static str,
+}
+
+/// Whether the process should be given work.
+#[derive(Clone, Debug, Serialize, ToSchema)]
+pub struct Readiness {
+    /// True if it is ready.
+    pub ready: bool,
+    /// The reasons why it is not ready. Once it has been ready, outages of the stores or the controller do not count.
+    pub reasons: Vec<String>,
+    /// The actors, without error texts.
+    pub actors: Vec<ActorStatus>,
+}
+
+/// A lane and its jobs at the controller.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, ToSchema)]
+pub struct LaneStatus {
+    /// Its name.
+    pub name: String,
+    /// The lane's share of the dispatches while several lanes have a backlog.
+    pub weight: i32,
+    /// Maximum number of its jobs at the controller; null: only the global cap applies.
+    pub in_flight_cap: Option<i32>,
+    /// The part of the global cap that is reserved for this lane.
+    pub reserve: i32,
+    /// Nothing is claimed or dispatched.
+    pub paused: bool,
+    /// Live attempts whose deadline has not passed.
+    pub in_flight: i64,
+}
+
+/// The state of the service as this process sees it.
+#[derive(Clone, Debug, Serialize, ToSchema)]
+pub struct Status {
+    /// The version of the software.
+    pub version: &'static str,
+    /// Should this process be given work?
+    pub ready: bool,
+    /// The reasons why it is not ready.
+    pub reasons: Vec<String>,
+    /// Whether it is shutting down.
+    pub draining: bool,
+    /// Did PostgreSQL answer just now?
+    pub store_answers: bool,
+    /// Problems of the whole service, worst first; during an outage of PostgreSQL its cause. Null when PostgreSQL
+    /// works, but the figures take too long to read.
+    pub problems: Option<Vec<Problem>>,
+    /// The lanes in reading order; null when PostgreSQL does not answer.
+    pub lanes: Option<Vec<LaneStatus>>,
+    /// The controller's state as recorded in PostgreSQL; null when PostgreSQL does not answer.
+    pub controller: Option<ControllerStatus>,
+    /// Would the controller's callbacks arrive?
+    pub callbacks: Arrival,
+    /// The actors of this process.
+    pub actors: Vec<ActorStatus>,
+}
+
+/// Liveness: always 200 while the process runs, whatever the state of its dependencies.
+#[utoipa::path(get, path = "/healthz", tag = "operation", responses((status = 200, description = "Alive", body = Health)))]
+pub async fn healthz() -> HttpResponse {
+    HttpResponse::Ok().json(Health { status: "alive" })
+}
+
+/// Should this process be given work? Not before it has reached a writable, migrated database; later outages of stores do not count.
+#[utoipa::path(
+    get, path = "/readyz", tag = "operation",
+    responses((status = 200, description = "Ready", body = Readiness), (status = 503, description = "Not ready, and why", body = Readiness))
+)]
+pub async fn readyz(api: web::Data<Api>) -> HttpResponse {
+    let reasons = api.registry.ready().err().unwrap_or_default();
+    let readiness =
+        Readiness { ready: reasons.is_empty(), reasons, actors: Clearance::Nothing.view(api.registry.snapshot()) };
+    let mut response = if readiness.ready { HttpResponse::Ok() } else { HttpResponse::ServiceUnavailable() };
+    response.json(readiness)
+}
+
+/// The metrics in Prometheus's text format.
+#[utoipa::path(
+    get, path = "/metrics", tag = "operation",
+    responses((status = 200, description = "Metrics", body = String, content_type = "text/plain"))
+)]
+pub async fn metrics(api: web::Data<Api>) -> HttpResponse {
+    HttpResponse::Ok().content_type(METRICS_TYPE).body((api.metrics)())
+}
+
+/// Actors and lanes.
+#[utoipa::path(
+    get, path = "/v1/status", tag = "operation", security(("bearer" = [])),
+    responses(
+        (status = 200, description = "The status, also while PostgreSQL is down", body = Status),
+        (status = 401, description = "No valid token", body = ProblemDetails, content_type = "application/problem+json"),
+        (status = 403, description = "The role may not see it", body = ProblemDetails, content_type = "application/problem+json"),
+        (status = 503, description = "The token cannot be checked because PostgreSQL does not answer", body = ProblemDetails, content_type = "application/problem+json"),
+    )
+)]
+pub async fn status(api: web::Data<Api>, request: HttpRequest) -> Result<HttpResponse, ApiError> {
+    let caller = caller(&api, &request, Permission::ReadStatus).await?;
+    let lanes = api.within_limit(lane_statuses(&api.pool)).await;
+    if let Err(cause) = &lanes {
+        log::warn!("the status is shown without its lanes: {cause}");
+    }
+    let controller = if lanes.is_ok() { api.within_limit(controller::read(&api.pool)).await.ok() } else { None };
+    // Read separately: this is the slowest part under a large backlog, and the rest is useful without it.
+    let facts = Facts::read(&api.pool, whose(&caller), oldest_seconds());
+    let facts = if controller.is_some() { api.within_limit(facts).await.ok() } else { None };
+    let problems = problems(&api, &caller, caller.view(facts), lanes.as_ref().err()).await;
+    let reasons = api.registry.ready().err().unwrap_or_default();
+    Ok(HttpResponse::Ok().json(Status {
+        version: env!("CARGO_PKG_VERSION"),
+        ready: reasons.is_empty(),
+        reasons,
+        draining: api.registry.draining(),
+        store_answers: lanes.is_ok(),
+        problems,
+        lanes: lanes.ok(),
+        controller: caller.view(controller),
+        callbacks: caller.view(self_test::found()),
+        actors: caller.view(api.registry.snapshot()),
+    }))
+}
+
+/// Without `facts`, only what is known about the stores. An empty list would then claim too much.
+async fn problems(
+    api: &Api,
+    caller: &Caller,
+    facts: Option<Facts>,
+    outage: Option<&StoreError>,
+) -> Option<Vec<Problem>> {
+    if let Some(mut facts) = facts {
+        facts.stores.add_own(&api.health, caller.is_environment_admin);
+        facts.stores.add_shared(&api.streams).await;
+        return Some(facts.problems());
+    }
+    let mut stores = outage.map(|error| StoreFacts::unreadable(&api.pool, error)).unwrap_or_default();
+    stores.add_own(&api.health, caller.is_environment_admin);
+    Some(stores.problems()).filter(|problems| !problems.is_empty())
+}
+
+async fn lane_statuses(pool: &Pool) -> StoreResult<Vec<LaneStatus>> {
+    let (lanes, in_flight) = (lanes::list(pool).await?, lanes::in_flight(pool).await?);
+    let counted = |name: &str| in_flight.iter().find(|(lane, _)| lane == name).map_or(0, |(_, count)| *count);
+    let status = |lane: Lane| LaneStatus {
+        in_flight: counted(&lane.name),
+        name: lane.name,
+        weight: lane.weight,
+        in_flight_cap: lane.in_flight_cap,
+        reserve: lane.reserve,
+        paused: lane.paused,
+    };
+    Ok(lanes.into_iter().map(status).collect())
+}
+
+/// Returns this OpenAPI document.
+#[utoipa::path(
+    get, path = "/openapi.json", tag = "operation",
+    responses((status = 200, description = "The OpenAPI document of this service", body = Object, content_type = "application/json"))
+)]
+pub async fn openapi_json() -> HttpResponse {
+    HttpResponse::Ok().insert_header(ContentType::json()).json(super::document())
+}

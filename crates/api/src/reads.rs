@@ -1,0 +1,142 @@
+//! `GET /v1/submissions/{id}`: a submission with its verdict, current status and history.
+//!
+//! Sources and request texts are never part of these answers; operators read them at `admin::texts`.
+
+use actix_web::{HttpRequest, HttpResponse, web};
+use chrono::{DateTime, Utc};
+use judge_relay_operations::submissions::SubmissionSummary;
+use judge_relay_operations::submissions::current_status::{CurrentStatus, current_status};
+use judge_relay_operations::submissions::history::{TimelineEvent, timeline};
+use judge_relay_protocol::SubmissionId;
+use judge_relay_store::live_status::LiveStatus;
+use judge_relay_store::reports::{self, Journey};
+use judge_relay_store::submissions::Mode;
+use serde::Serialize;
+use utoipa::ToSchema;
+use uuid::Uuid;
+
+use super::Api;
+use super::answers::WithWait;
+use super::auth::{Caller, Permission, caller};
+use super::error::{ApiError, ProblemDetails};
+use super::live_status::wait_for_change;
+use super::paging::Parameters;
+use super::query::Query;
+use super::report::{self, Excerpt, ReportedCase};
+use super::waits::SECONDS_MAX;
+
+/// The URL of a submission.
+pub(super) fn url_of(id: SubmissionId) -> String {
+    format!("/v1/submissions/{id}")
+}
+
+/// A submission with its details.
+#[derive(Clone, Debug, Serialize, ToSchema)]
+pub struct SubmissionAnswer {
+    /// The submission.
+    #[serde(flatten)]
+    pub summary: SubmissionSummary,
+    /// Opaque. Pass it as `version` together with `wait`, so that a change between two requests is not missed.
+    pub version: String,
+    /// Whether its verdict counts.
+    pub mode: Mode,
+    /// The order, highest first, by which a failing case was chosen for the verdict. Null: the first one decided.
+    pub verdict_order: Option<Vec<String>>,
+    /// Attempts of the current generation that count against its budget.
+    pub attempts_used: i32,
+    /// When it was imported; null if it was submitted here. An imported verdict has no cases.
+    pub imported_at: Option<DateTime<Utc>>,
+    /// False if it was imported without a request.
+    pub can_be_rejudged: bool,
+    /// The cases of the current verdict; without the judger's messages for viewers.
+    pub cases: Vec<ReportedCase>,
+    /// The compiler's output for the current verdict. It quotes the program, so it is null for viewers.
+    pub compile_message: Option<String>,
+    /// Were `cases` or messages cut, because the report exceeds 256 KiB? Read with `report=full` to get everything.
+    pub report_truncated: bool,
+    /// Its current status and next step.
+    #[serde(rename = "where")]
+    pub place: CurrentStatus,
+    /// Its history, oldest first.
+    pub timeline: Vec<TimelineEvent>,
+}
+
+impl SubmissionAnswer {
+    /// Builds the response for a caller. Callers who may neither submit nor operate see no part of a program.
+    pub fn of(caller: &Caller, journey: &Journey, report: Excerpt) -> Self {
+        let row = &journey.submission;
+        let status = LiveStatus {
+            id: row.id,
+            state: row.state.clone(),
+            generation: row.generation,
+            verdict: row.verdict.clone(),
+            excluded: row.excluded_at.is_some(),
+        };
+        let mut answer = SubmissionAnswer {
+            version: status.version(),
+            mode: if journey.is_shadow { Mode::Shadow } else { Mode::Live },
+            verdict_order: journey.report.as_ref().and_then(|report| report.verdict_order.clone()),
+            imported_at: journey.imported_at,
+            can_be_rejudged: journey.has_request,
+            cases: report.cases,
+            compile_message: report.compile_message,
+            report_truncated: report.is_truncated,
+            attempts_used: journey.submission.attempts_used,
+            summary: journey.submission.clone().into(),
+            place: current_status(journey),
+            timeline: timeline(journey),
+        };
+        if !caller.may(Permission::Submit) {
+            answer.compile_message = None;
+            answer.cases.iter_mut().for_each(|case| case.extra_message = None);
+        }
+        answer
+    }
+}
+
+/// Reads a submission with its verdict, current status, next step and history.
+#[utoipa::path(
+    get, path = "/v1/submissions/{id}", tag = "submissions", security(("bearer" = [])),
+    params(
+        ("id" = Uuid, Path, description = "The submission's id"),
+        ("report" = Option<String>, Query, description = "`full`: do not truncate the cases and messages of a large report"),
+        ("wait" = Option<u16>, Query, maximum = 60, description = "Seconds to wait for the next change. Without `version`, a judged or cancelled submission is returned at once"),
+        ("version" = Option<String>, Query, description = "`version` of the previous answer: wait only while the submission still has it"),
+        ("tenant" = Option<String>, Query, description = "Another tenant; only for the environment's administrator token"),
+    ),
+    responses(
+        (status = 200, description = "The submission", body = SubmissionAnswer),
+        (status = 403, description = "Another tenant was named", body = ProblemDetails, content_type = "application/problem+json"),
+        (status = 404, description = "The tenant has no such submission", body = ProblemDetails, content_type = "application/problem+json"),
+        (status = 422, description = "A bad parameter", body = ProblemDetails, content_type = "application/problem+json"),
+        WithWait,
+    )
+)]
+pub async fn read(api: web::Data<Api>, request: HttpRequest, id: web::Path<String>) -> Result<HttpResponse, ApiError> {
+    let reader = caller(&api, &request, Permission::Read).await?;
+    let query = Query::parse(request.query_string());
+    let mut parameters = Parameters::lenient(&query);
+    let is_full =
+        parameters.parsed("report", "must be full, or be left out", |text| (text == "full").then_some(())).is_some();
+    let (wait, version) = (parameters.number("wait", 0, SECONDS_MAX), parameters.text("version"));
+    parameters.checked(()).map_err(ApiError::Invalid)?;
+    let Some(seconds @ 1..) = wait else { return respond(&api, &reader, &id, is_full).await };
+    wait_for_change(&api, &reader, &id, version.as_deref(), seconds).await?;
+    // The token may have been revoked meanwhile.
+    let reader = caller(&api, &request, Permission::Read).await?;
+    api.waits.status_reads.run(&api, Box::pin(respond(&api, &reader, &id, is_full))).await
+}
+
+async fn respond(api: &Api, caller: &Caller, id: &str, is_full: bool) -> Result<HttpResponse, ApiError> {
+    let journey = journey(api, caller, id).await?;
+    let report = if is_full { report::whole(api, &journey).await? } else { report::bounded(api, &journey).await? };
+    Ok(HttpResponse::Ok().json(SubmissionAnswer::of(caller, &journey, report)))
+}
+
+/// The submission of the caller's tenant with this id.
+pub async fn journey(api: &Api, caller: &Caller, id: &str) -> Result<Journey, ApiError> {
+    let missing = || ApiError::NotFound("submission");
+    let id = Uuid::parse_str(id).map_err(|_| missing())?;
+    let journey = api.store(reports::journey(&api.pool, &caller.tenant, id)).await?.ok_or_else(missing)?;
+    Ok(caller.view(journey))
+}

@@ -1,0 +1,285 @@
+//! `POST /v1/submissions` and `POST /v1/submissions:batch`: atomic and idempotent by key.
+//!
+//! `submission_body` validates the body, and the store runs the transaction.
+
+use std::collections::HashMap;
+use std::sync::Arc;
+
+use actix_web::http::header::LOCATION;
+use actix_web::{HttpRequest, HttpResponse, web};
+use judge_relay_base::kill_point::KillPoint;
+use judge_relay_base::telemetry::METRICS;
+use judge_relay_operations::InvalidField;
+use judge_relay_operations::submissions::body as submission_body;
+use judge_relay_operations::submissions::body::{BatchBody, Checked, SubmissionBody};
+use judge_relay_protocol::submission::State;
+use judge_relay_protocol::{Generation, SubmissionId};
+use judge_relay_store::submissions::{Mode, NewSubmission, Submitted, states, submit_all, tenant_problem};
+use serde::{Deserialize, Serialize};
+use utoipa::ToSchema;
+
+use super::answers::WithBody;
+use super::auth::{Permission, caller};
+use super::body::read_json;
+use super::error::{ApiError, ProblemDetails};
+use super::idempotency::{REPLAYED, required_key};
+use super::{Api, reads};
+
+/// The answer to a submission that is committed, now or by an earlier request with the same key and content.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+pub struct AcceptedSubmission {
+    /// Its id; ids sort by time.
+    #[schema(value_type = uuid::Uuid)]
+    pub id: SubmissionId,
+    /// Its current generation: 1 unless it was rejudged.
+    #[schema(value_type = i32)]
+    pub generation: Generation,
+    /// Its current state: `pending` if it is new.
+    #[schema(example = "pending")]
+    pub state: String,
+    /// The URL of the submission.
+    pub status_url: String,
+    /// Decided once for the key. It is `live` unless the tenant has a cutover rule or the request asks for a shadow.
+    pub mode: Mode,
+}
+
+impl AcceptedSubmission {
+    fn of(id: SubmissionId, mode: Mode) -> Self {
+        let status_url = reads::url_of(id);
+        Self { id, generation: Generation(1), state: State::Pending.as_str().to_owned(), status_url, mode }
+    }
+}
+
+/// The answer to a batch.
+#[derive(Clone, Debug, Serialize, ToSchema)]
+pub struct BatchAnswer {
+    /// One answer for each item, in the order of the items.
+    pub items: Vec<BatchItemAnswer>,
+}
+
+/// The answer to one item of a batch: the status and body that a single submission would have got.
+#[derive(Clone, Debug, Serialize, ToSchema)]
+pub struct BatchItemAnswer {
+    /// 202, 409 or 422.
+    #[schema(example = 202)]
+    pub status: u16,
+    /// With 202: the submission.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub submission: Option<AcceptedSubmission>,
+    /// With 202: is it the answer of an earlier request?
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub replayed: Option<bool>,
+    /// With 409 and 422: what is wrong.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub problem: Option<ProblemDetails>,
+}
+
+/// The outcome for one submission.
+#[derive(Clone, Debug)]
+enum Outcome {
+    Committed { submission: AcceptedSubmission, is_replay: bool },
+    KeyTaken(SubmissionId),
+    KeyCancelled,
+    Invalid(Vec<InvalidField>),
+}
+
+/// Creates a submission. It is committed and queued for judging before the 202 is sent.
+#[utoipa::path(
+    post, path = "/v1/submissions", tag = "submissions", security(("bearer" = [])),
+    params(
+        ("Idempotency-Key" = String, Header, description = "1 to 255 visible ASCII characters; the same key with the same body is the same submission"),
+        ("tenant" = Option<String>, Query, description = "Another tenant; only for the environment's administrator token"),
+    ),
+    request_body(content = SubmissionBody),
+    responses(
+        (status = 202, description = "Committed, now or by an earlier request with this key", body = AcceptedSubmission, headers(
+            ("Location" = String, description = "The URL of the new resource"),
+            ("Idempotency-Replayed" = bool, description = "Present when an earlier request created it"),
+        )),
+        (status = 401, description = "No valid token", body = ProblemDetails, content_type = "application/problem+json"),
+        (status = 403, description = "The role may not submit", body = ProblemDetails, content_type = "application/problem+json"),
+        (status = 409, description = "The key belongs to another body, or was cancelled", body = ProblemDetails, content_type = "application/problem+json"),
+        (status = 422, description = "The body is invalid; all problems are listed", body = ProblemDetails, content_type = "application/problem+json"),
+        (status = 503, description = "PostgreSQL does not answer; send it again", body = ProblemDetails, content_type = "application/problem+json"),
+        WithBody,
+    )
+)]
+pub async fn submit(api: web::Data<Api>, request: HttpRequest, body: web::Payload) -> Result<HttpResponse, ApiError> {
+    let caller = caller(&api, &request, Permission::Submit).await?;
+    let body = read_json(&request, body, api.body_limits.single).await?;
+    let lanes = api.lane_names().await?;
+    let checked = submission_body::single(&body, required_key(&request), &lanes);
+    let mut outcomes = counted(store(&api, &caller.tenant, vec![checked]).await)?;
+    match outcomes.pop() {
+        Some(Outcome::Committed { submission, is_replay }) => Ok(accepted(&submission, is_replay)),
+        Some(Outcome::KeyTaken(owner)) => Err(ApiError::KeyTaken(owner)),
+        Some(Outcome::KeyCancelled) => Err(ApiError::KeyCancelled),
+        Some(Outcome::Invalid(problems)) => Err(ApiError::Invalid(problems)),
+        None => Err(ApiError::Internal),
+    }
+}
+
+/// Creates up to 500 submissions. Each item gets its own answer; an invalid one does not affect the others.
+#[utoipa::path(
+    post, path = "/v1/submissions:batch", tag = "submissions", security(("bearer" = [])),
+    params(("tenant" = Option<String>, Query, description = "Another tenant; only for the environment's administrator token")),
+    request_body(content = BatchBody),
+    responses(
+        (status = 200, description = "One answer per item, in order", body = BatchAnswer),
+        (status = 401, description = "No valid token", body = ProblemDetails, content_type = "application/problem+json"),
+        (status = 403, description = "The role may not submit", body = ProblemDetails, content_type = "application/problem+json"),
+        (status = 422, description = "The batch as a whole is invalid", body = ProblemDetails, content_type = "application/problem+json"),
+        (status = 503, description = "PostgreSQL does not answer; send it again", body = ProblemDetails, content_type = "application/problem+json"),
+        WithBody,
+    )
+)]
+pub async fn submit_batch(
+    api: web::Data<Api>,
+    request: HttpRequest,
+    body: web::Payload,
+) -> Result<HttpResponse, ApiError> {
+    let caller = caller(&api, &request, Permission::Submit).await?;
+    let body = read_json(&request, body, api.body_limits.batch).await?;
+    let lanes = api.lane_names().await?;
+    let checked = submission_body::batch(&body, &lanes).map_err(ApiError::Invalid)?;
+    let outcomes = counted(store(&api, &caller.tenant, checked).await)?;
+    let items = outcomes.into_iter().map(item_answer).collect();
+    Ok(HttpResponse::Ok().json(BatchAnswer { items }))
+}
+
+/// Counts each answer by its kind.
+fn counted(outcomes: Result<Vec<Outcome>, ApiError>) -> Result<Vec<Outcome>, ApiError> {
+    let count = |answer: &str| METRICS.submissions_total.with_label_values(&[answer]).inc();
+    match &outcomes {
+        Ok(outcomes) => outcomes.iter().for_each(|outcome| {
+            count(match outcome {
+                Outcome::Committed { is_replay: false, submission } if submission.mode == Mode::Shadow => "shadow",
+                Outcome::Committed { is_replay: false, .. } => "accepted",
+                Outcome::Committed { is_replay: true, .. } => "replayed",
+                Outcome::KeyTaken(_) => "key_taken",
+                Outcome::KeyCancelled => "key_cancelled",
+                Outcome::Invalid(_) => "invalid",
+            });
+        }),
+        Err(_) => count("failed"),
+    }
+    outcomes
+}
+
+fn accepted(submission: &AcceptedSubmission, is_replay: bool) -> HttpResponse {
+    let mut response = HttpResponse::Accepted();
+    response.insert_header((LOCATION, submission.status_url.as_str()));
+    if is_replay {
+        response.insert_header((REPLAYED, "true"));
+    }
+    response.json(submission)
+}
+
+fn item_answer(outcome: Outcome) -> BatchItemAnswer {
+    let error = match outcome {
+        Outcome::Committed { submission, is_replay } => {
+            let submission = Some(submission);
+            return BatchItemAnswer { status: 202, submission, replayed: Some(is_replay), problem: None };
+        }
+        Outcome::KeyTaken(owner) => ApiError::KeyTaken(owner),
+        Outcome::KeyCancelled => ApiError::KeyCancelled,
+        Outcome::Invalid(problems) => ApiError::Invalid(problems),
+    };
+    let problem = Some(error.problem_details());
+    BatchItemAnswer { status: error.status().as_u16(), submission: None, replayed: None, problem }
+}
+
+/// Stores the valid items and returns the outcome of each, in order.
+///
+/// Of several items with one key only the first goes to the store; the others are compared with it.
+async fn store(api: &Api, tenant: &str, checked: Vec<Checked>) -> Result<Vec<Outcome>, ApiError> {
+    if let Some(rule) = tenant_problem(tenant) {
+        return Ok(vec![Outcome::Invalid(vec![super::query::problem("tenant", rule)]); checked.len()]);
+    }
+    let mut place_of_key: HashMap<String, usize> = HashMap::new();
+    let mut distinct: Vec<Arc<NewSubmission>> = Vec::new();
+    let mut planned: Vec<Result<Planned, Vec<InvalidField>>> = Vec::with_capacity(checked.len());
+    for item in checked {
+        planned.push(item.map(|new| match place_of_key.get(&new.idempotency_key) {
+            Some(&place) => {
+                Planned { place, is_first: false, has_same_body: distinct[place].content_hash == new.content_hash }
+            }
+            None => {
+                let place = distinct.len();
+                place_of_key.insert(new.idempotency_key.clone(), place);
+                distinct.push(Arc::new(new));
+                Planned { place, is_first: true, has_same_body: true }
+            }
+        }));
+    }
+    if distinct.is_empty() {
+        return Ok(planned.into_iter().filter_map(Result::err).map(Outcome::Invalid).collect());
+    }
+    KillPoint::Checked.pass();
+    let became = commit(api, tenant, &distinct).await?;
+    KillPoint::Submitted.pass();
+    if became.iter().any(|one| matches!(one, Submitted::New | Submitted::Shadow(_))) {
+        (api.wake)();
+    }
+    let outcome = |item: Result<Planned, Vec<InvalidField>>| match item {
+        Err(problems) => Outcome::Invalid(problems),
+        Ok(plan) => outcome_of(&plan, &distinct[plan.place], &became[plan.place]),
+    };
+    with_current_states(api, planned.into_iter().map(outcome).collect()).await
+}
+
+/// A repeated key is answered with the state that its submission has now.
+async fn with_current_states(api: &Api, mut outcomes: Vec<Outcome>) -> Result<Vec<Outcome>, ApiError> {
+    let replayed = outcomes.iter_mut().filter_map(|outcome| match outcome {
+        Outcome::Committed { submission, is_replay: true } => Some(submission),
+        _ => None,
+    });
+    let replayed: Vec<&mut AcceptedSubmission> = replayed.collect();
+    if !replayed.is_empty() {
+        let ids: Vec<_> = replayed.iter().map(|submission| submission.id.0).collect();
+        let states = api.store(states(&api.pool, &ids)).await?;
+        for submission in replayed {
+            if let Some(current) = states.get(&submission.id.0) {
+                (submission.generation, submission.state) = current.clone();
+            }
+        }
+    }
+    Ok(outcomes)
+}
+
+/// Commits the items and returns their outcomes. A single item shares its statement with concurrent requests.
+async fn commit(api: &Api, tenant: &str, items: &[Arc<NewSubmission>]) -> Result<Vec<Submitted>, ApiError> {
+    if let [only] = items {
+        return Ok(vec![api.store(api.intake.submit(tenant, only)).await?]);
+    }
+    let items: Vec<(&str, &NewSubmission)> = items.iter().map(|item| (tenant, &**item)).collect();
+    api.store(submit_all(api.pool.reserved(), &items)).await
+}
+
+/// How an item relates to what goes to the store.
+struct Planned {
+    place: usize,
+    is_first: bool,
+    has_same_body: bool,
+}
+
+fn outcome_of(plan: &Planned, stored: &NewSubmission, became: &Submitted) -> Outcome {
+    let owner = match became {
+        Submitted::New => stored.id,
+        Submitted::Known(owner) | Submitted::Shadow(owner) | Submitted::KeyTaken(owner) => *owner,
+        Submitted::KeyCancelled => return Outcome::KeyCancelled,
+        // The lane was deleted between the check and the insert.
+        Submitted::NoLane => {
+            let rule = format!("must be one of the lanes; {:?} was deleted just now", stored.lane);
+            return Outcome::Invalid(vec![InvalidField::new("$.lane", rule)]);
+        }
+    };
+    if !plan.has_same_body || matches!(became, Submitted::KeyTaken(_)) {
+        return Outcome::KeyTaken(owner);
+    }
+    let mode = if matches!(became, Submitted::Shadow(_)) { Mode::Shadow } else { Mode::Live };
+    Outcome::Committed {
+        submission: AcceptedSubmission::of(owner, mode),
+        is_replay: !plan.is_first || owner != stored.id,
+    }
+}

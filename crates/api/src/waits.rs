@@ -1,0 +1,247 @@
+//! Requests that wait for a change. They hold no database connection: one task per replica polls for all of them, with one query.
+
+use std::collections::{BTreeSet, HashMap};
+use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::time::Duration;
+
+use actix_web::web;
+use judge_relay_base::telemetry::METRICS;
+use judge_relay_config::EventsConfig;
+use judge_relay_protocol::callback_url::CallbackKeys;
+use judge_relay_protocol::cursor::Cursor;
+use judge_relay_store::live_status::{self, LiveStatus, Polled};
+use tokio::sync::{Notify, Semaphore, oneshot};
+use tokio::task::JoinHandle;
+use tokio::time::{Instant, sleep, sleep_until, timeout};
+use uuid::Uuid;
+
+use super::{Api, ApiError};
+
+/// The largest value of the parameter `wait`.
+pub(super) const SECONDS_MAX: u16 = 60;
+/// Between two polls, unless this replica logs events earlier.
+const POLL_EVERY: Duration = Duration::from_millis(250);
+/// Each submission in a poll delays the next one by this, which bounds the polls' share of the database's time.
+const PAUSE_PER_SUBMISSION: Duration = Duration::from_micros(200);
+/// Keeps one signed URL from using up the places of its tenant.
+const STREAMS_PER_SUBMISSION: usize = 100;
+
+/// What the feed and the live status need.
+pub struct EventOptions {
+    /// Their settings.
+    pub config: EventsConfig,
+    /// Sign the URLs for browsers.
+    pub keys: CallbackKeys,
+    /// Notified when this replica has logged events.
+    pub logged: Arc<Notify>,
+}
+
+/// The open waits of one replica.
+#[derive(Default)]
+pub(super) struct Waits {
+    state: Mutex<State>,
+    pub(super) status_reads: ReadQueue,
+    pub(super) feed_reads: ReadQueue,
+}
+
+#[derive(Default)]
+struct State {
+    places: HashMap<Quota, usize>,
+    /// Those that the next poll takes.
+    waiters: Vec<Waiter>,
+    poller: Option<JoinHandle<()>>,
+}
+
+impl Waits {
+    fn state(&self) -> MutexGuard<'_, State> {
+        self.state.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+}
+
+/// Thousands of waits can begin or end together. Their reads queue here, so that other requests still get a connection.
+pub(super) struct ReadQueue(Semaphore);
+
+impl Default for ReadQueue {
+    fn default() -> Self {
+        ReadQueue(Semaphore::new(2))
+    }
+}
+
+impl ReadQueue {
+    const LIMIT: Duration = Duration::from_secs(10);
+    const LIMIT_AT_SHUTDOWN: Duration = Duration::from_millis(300);
+
+    /// Runs `read` when it is its turn.
+    pub(super) async fn run<T>(
+        &self,
+        api: &Api,
+        read: impl Future<Output = Result<T, ApiError>>,
+    ) -> Result<T, ApiError> {
+        let shutdown = async {
+            api.registry.drain_begins().await;
+            sleep(Self::LIMIT_AT_SHUTDOWN).await;
+        };
+        let _turn = tokio::select! {
+            biased;
+            turn = self.0.acquire() => turn,
+            () = shutdown => return Err(ApiError::ShuttingDown),
+            () = sleep(Self::LIMIT) => return Err(ApiError::StoreUnavailable),
+        };
+        read.await
+    }
+}
+
+#[derive(Clone, PartialEq, Eq, Hash)]
+enum Quota {
+    Replica,
+    Tenant(String),
+    /// Half of a tenant's places, so that browsers cannot keep out its back end.
+    TenantStreams(String),
+    SubmissionStreams(Uuid),
+}
+
+impl Quota {
+    fn limit(&self, waits_max: usize) -> (usize, &'static str) {
+        match self {
+            Quota::Replica => (waits_max, "open waits"),
+            Quota::Tenant(_) => (waits_max / 2, "open waits per tenant"),
+            Quota::TenantStreams(_) => (waits_max / 4, "live status streams per tenant"),
+            Quota::SubmissionStreams(_) => (STREAMS_PER_SUBMISSION, "live status streams per submission"),
+        }
+    }
+}
+
+/// What a request has seen, and waits to change.
+pub(super) enum Seen {
+    Status(LiveStatus),
+    Log { tenant: String, cursor: Cursor },
+}
+
+/// Why a wait has ended.
+pub(super) enum Outcome {
+    /// The new status; none if the submission was deleted.
+    Status(Option<LiveStatus>),
+    Events,
+    TimedOut,
+    Shutdown,
+}
+
+struct Waiter {
+    seen: Seen,
+    reply: oneshot::Sender<Outcome>,
+}
+
+/// The right to wait, until it is dropped.
+pub(super) struct Place {
+    api: web::Data<Api>,
+    quotas: Vec<Quota>,
+}
+
+impl Place {
+    /// A place for a long poll, or for a stream of this submission.
+    pub(super) fn take(api: &web::Data<Api>, tenant: &str, stream: Option<Uuid>) -> Result<Place, ApiError> {
+        let mut quotas = vec![Quota::Replica, Quota::Tenant(tenant.to_owned())];
+        if let Some(submission) = stream {
+            quotas.extend([Quota::TenantStreams(tenant.to_owned()), Quota::SubmissionStreams(submission)]);
+        }
+        let mut state = api.waits.state();
+        for quota in &quotas {
+            let (limit, what) = quota.limit(api.events.config.waits_max);
+            if state.places.get(quota).is_some_and(|taken| *taken >= limit) {
+                METRICS.http_limited_total.with_label_values(&["waits"]).inc();
+                return Err(ApiError::TooManyWaits(limit, what));
+            }
+        }
+        for quota in &quotas {
+            *state.places.entry(quota.clone()).or_default() += 1;
+        }
+        METRICS.http_waits_open.inc();
+        Ok(Place { api: api.clone(), quotas })
+    }
+
+    /// Waits until the database differs from what was seen.
+    pub(super) async fn wait(&self, seen: Seen, deadline: Instant) -> Outcome {
+        let (reply, changed) = oneshot::channel();
+        {
+            let mut state = self.api.waits.state();
+            state.waiters.push(Waiter { seen, reply });
+            if state.poller.as_ref().is_none_or(JoinHandle::is_finished) {
+                #[expect(
+                    clippy::disallowed_methods,
+                    reason = "a panic ends the waits, and the next one starts the task again"
+                )]
+                let poller = actix_rt::spawn(poll_while_needed(self.api.clone()));
+                state.poller = Some(poller);
+            }
+        }
+        tokio::select! {
+            biased;
+            () = self.api.registry.drain_begins() => Outcome::Shutdown,
+            outcome = changed => outcome.unwrap_or(Outcome::TimedOut),
+            () = sleep_until(deadline) => Outcome::TimedOut,
+        }
+    }
+}
+
+impl Drop for Place {
+    fn drop(&mut self) {
+        let mut state = self.api.waits.state();
+        for quota in self.quotas.drain(..) {
+            if let Some(taken @ 2..) = state.places.remove(&quota) {
+                state.places.insert(quota, taken - 1);
+            }
+        }
+        METRICS.http_waits_open.dec();
+    }
+}
+
+async fn poll_while_needed(api: web::Data<Api>) {
+    let mut waiters: Vec<Waiter> = Vec::new();
+    loop {
+        timeout(POLL_EVERY, api.events.logged.notified()).await.unwrap_or_default();
+        // Taken before the query, so that its result is never older than what a waiter has seen.
+        {
+            let mut state = api.waits.state();
+            waiters.append(&mut state.waiters);
+            waiters.retain(|waiter| !waiter.reply.is_closed());
+            if waiters.is_empty() {
+                state.poller = None;
+                return;
+            }
+        }
+        let (mut ids, mut tenants) = (BTreeSet::new(), BTreeSet::new());
+        for waiter in &waiters {
+            match &waiter.seen {
+                Seen::Status(status) => ids.insert(status.id),
+                Seen::Log { tenant, .. } => tenants.insert(tenant.as_str()),
+            };
+        }
+        let (ids, tenants) = (Vec::from_iter(ids), Vec::from_iter(tenants));
+        METRICS.http_wait_polls_total.inc();
+        let polled = api.within_limit(live_status::poll(&api.pool, &ids, &tenants)).await;
+        match polled {
+            Ok(polled) => waiters = waiters.into_iter().filter_map(|waiter| waiter.unless_answered(&polled)).collect(),
+            Err(error) => log::debug!("open waits continue without PostgreSQL: {error}"),
+        }
+        sleep(PAUSE_PER_SUBMISSION.mul_f64(ids.len() as f64)).await;
+    }
+}
+
+impl Waiter {
+    fn unless_answered(self, polled: &Polled) -> Option<Waiter> {
+        let outcome = match &self.seen {
+            Seen::Status(seen) => {
+                let status = polled.statuses.get(&seen.id);
+                (status != Some(seen)).then(|| Outcome::Status(status.cloned()))
+            }
+            // After a failover, a new event can have a lower position than the cursor.
+            Seen::Log { tenant, cursor } => (polled.newest_events.get(tenant))
+                .filter(|(position, logged_at)| *position > cursor.position || *logged_at > cursor.logged_at)
+                .map(|_| Outcome::Events),
+        };
+        let Some(outcome) = outcome else { return Some(self) };
+        // It fails only if the request has just ended.
+        self.reply.send(outcome).ok();
+        None
+    }
+}

@@ -1,0 +1,14 @@
+//! What every part of a process may use: clock, environment, logs, metrics, TLS and text for terminals.
+
+pub mod clock;
+pub mod environment;
+pub mod jitter;
+pub mod kill_point;
+pub mod per_thread;
+pub mod retries;
+pub mod stale_connections;
+pub mod table;
+pub mod telemetry;
+pub mod tls;
+pub mod version;
+pub mod visible;

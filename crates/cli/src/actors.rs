@@ -1,0 +1,140 @@
+//! `actors`: lists the actors of every running process, restarts them, or injects a failure.
+
+use std::process::ExitCode;
+use std::time::{Duration, Instant};
+
+use clap::{Args, Subcommand, ValueEnum};
+use judge_relay_store::instances::actors as store;
+use judge_relay_store::instances::actors::{
+    ActorAction, ActorSnapshot, CommandRequest, InstanceActors, IssueOutcome, IssuedCommand,
+};
+use judge_relay_store::{Pool, StoreResult};
+use serde::Serialize;
+use uuid::Uuid;
+
+use super::operation::{self, CommandOutput, Operation, actor, refused, table, time};
+
+/// How long to wait for acknowledgements. A healthy process acknowledges within a second.
+const PATIENCE: Duration = Duration::from_secs(10);
+const LOOK_EVERY: Duration = Duration::from_millis(100);
+
+/// The arguments of the command.
+#[derive(Args)]
+#[command(after_help = operation::HELP)]
+pub struct Arguments {
+    #[command(flatten)]
+    operation: Operation,
+    #[command(subcommand)]
+    verb: Verb,
+}
+
+#[derive(Subcommand)]
+enum Verb {
+    /// List the actors of every running process: state, what they wait for, restarts, last failure.
+    List,
+    /// Restart an actor gracefully. It keeps its mailbox, and the restart does not count as a failure.
+    Restart {
+        /// The actor's name.
+        name: String,
+        /// Only in this process [default: all running processes].
+        #[arg(long, value_name = "ID")]
+        instance: Option<Uuid>,
+    },
+    /// Make an actor fail in processes that have JUDGE_RELAY_DRILLS=true. This counts as a real failure.
+    Crash {
+        /// The actor's name.
+        name: String,
+        /// The kind of failure.
+        #[arg(long, value_enum)]
+        how: How,
+        /// Only in this process [default: all running processes].
+        #[arg(long, value_name = "ID")]
+        instance: Option<Uuid>,
+    },
+}
+
+#[derive(Clone, Copy, ValueEnum)]
+enum How {
+    /// It panics.
+    Panic,
+    /// It stops itself.
+    Stop,
+    /// It hangs, which is detected after JUDGE_RELAY_HANG_AFTER_MS.
+    Hang,
+}
+
+impl From<How> for ActorAction {
+    fn from(how: How) -> ActorAction {
+        match how {
+            How::Panic => ActorAction::Panic,
+            How::Stop => ActorAction::Stop,
+            How::Hang => ActorAction::Hang,
+        }
+    }
+}
+
+/// Runs the subcommand.
+pub(super) fn actors(arguments: &Arguments) -> ExitCode {
+    arguments.operation.run(async |pool| match &arguments.verb {
+        Verb::List => {
+            let processes = store::list(pool).await?;
+            let text = actor_table(&processes);
+            Ok(CommandOutput::of(&processes, text, true))
+        }
+        Verb::Restart { name, instance } => order(pool, name, *instance, ActorAction::Restart).await,
+        Verb::Crash { name, how, instance } => order(pool, name, *instance, (*how).into()).await,
+    })
+}
+
+/// The outcome of a command in one process.
+#[derive(Serialize)]
+struct Line {
+    instance_id: Uuid,
+    hostname: String,
+    obeyed: bool,
+}
+
+async fn order(pool: &Pool, name: &str, instance: Option<Uuid>, action: ActorAction) -> StoreResult<CommandOutput> {
+    let by = actor();
+    let orders = match store::issue(pool, &CommandRequest { actor: name, instance, action, by: &by }).await? {
+        IssueOutcome::Issued(orders) => orders,
+        IssueOutcome::NoSuchActor(names) => {
+            return Ok(refused(format!("there is no actor {name}; the actors are {}", names.join(", "))));
+        }
+        IssueOutcome::Refused(why) => return Ok(refused(why)),
+    };
+    let ids: Vec<Uuid> = orders.iter().map(|order| order.id).collect();
+    let began = Instant::now();
+    let mut open = store::unacknowledged(pool, &ids).await?;
+    while !open.is_empty() && began.elapsed() < PATIENCE {
+        tokio::time::sleep(LOOK_EVERY).await;
+        open = store::unacknowledged(pool, &ids).await?;
+    }
+    let line = |order: IssuedCommand| Line {
+        instance_id: order.instance_id,
+        hostname: order.hostname,
+        obeyed: !open.contains(&order.id),
+    };
+    let lines: Vec<Line> = orders.into_iter().map(line).collect();
+    let row = |line: &Line| {
+        let state = if line.obeyed { "acknowledged" } else { "not acknowledged yet" };
+        vec![line.instance_id.to_string(), line.hostname.clone(), state.to_owned()]
+    };
+    let text = table(&["process", "host", action.as_str()], &lines.iter().map(row).collect::<Vec<_>>());
+    Ok(CommandOutput::of(&lines, text, open.is_empty()))
+}
+
+fn actor_table(processes: &[InstanceActors]) -> String {
+    let row = |process: &InstanceActors, actor: &ActorSnapshot| {
+        let error = actor.last_pass.as_ref().and_then(|pass| pass.error.as_deref());
+        let failure = actor.last_failure.as_ref();
+        let failure = failure.map(|failure| format!("{} at {}: {}", failure.kind, time(failure.at), failure.text));
+        let mut cells = vec![process.hostname.clone(), actor.name.clone(), actor.state.clone()];
+        let waits_for = actor.blocked_by.as_ref().unwrap_or(&actor.waits_for);
+        cells.extend([actor.restarts.to_string(), waits_for.clone()]);
+        cells.push(error.map(|error| format!("passes fail: {error}")).or(failure).unwrap_or_default());
+        cells
+    };
+    let rows = processes.iter().flat_map(|process| process.actors.iter().map(move |actor| row(process, actor)));
+    table(&["host", "actor", "state", "restarts", "waits for", "last failure"], &rows.collect::<Vec<_>>())
+}

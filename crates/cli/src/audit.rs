@@ -1,0 +1,70 @@
+//! `audit`: lists operator actions, newest first.
+
+use std::process::ExitCode;
+
+use chrono::{DateTime, Utc};
+use clap::Args;
+use judge_relay_store::operator::audit as store;
+use judge_relay_store::operator::audit::{Filter, RecordedAction};
+use uuid::Uuid;
+
+use super::operation::{self, CommandOutput, Operation, table, time};
+
+/// Which actions. All given conditions must match.
+#[derive(Args)]
+#[command(after_help = operation::HELP)]
+pub struct Arguments {
+    #[command(flatten)]
+    operation: Operation,
+    /// By this token or user: a token's name, or `command line of ann`.
+    #[arg(long)]
+    actor: Option<String>,
+    /// Of this kind: `lane.pause`, or `lane` for all actions on lanes.
+    #[arg(long)]
+    action: Option<String>,
+    /// On this target: a submission id, a lane or an actor.
+    #[arg(long)]
+    target: Option<String>,
+    /// Words that are all part of the actor, action, target, outcome or reason: `pause contest`.
+    #[arg(long, value_name = "WORDS")]
+    search: Option<String>,
+    /// At this time or later: 2030-01-31T12:00:00Z.
+    #[arg(long)]
+    from: Option<DateTime<Utc>>,
+    /// Before this time.
+    #[arg(long)]
+    to: Option<DateTime<Utc>>,
+    /// Maximum number of rows.
+    #[arg(long, default_value_t = 50, value_parser = clap::value_parser!(i64).range(1..=10_000))]
+    limit: i64,
+    /// Continue after this action, the last one of the previous page.
+    #[arg(long, value_name = "ID")]
+    after: Option<Uuid>,
+}
+
+/// Lists the actions.
+pub(super) fn audit(arguments: &Arguments) -> ExitCode {
+    let filter = Filter {
+        actor: arguments.actor.clone(),
+        action: arguments.action.clone(),
+        target: arguments.target.clone(),
+        search: arguments.search.clone(),
+        also_actions: Vec::new(),
+        from: arguments.from,
+        to: arguments.to,
+        before: arguments.after,
+    };
+    arguments.operation.run(async |pool| {
+        let rows = store::list(pool, &arguments.operation.tenant, &filter, arguments.limit).await?;
+        let row = |row: &RecordedAction| {
+            let count = row.details.get("count").map(ToString::to_string).unwrap_or_default();
+            let mut cells = vec![time(row.at), row.actor.clone(), row.action.clone(), row.target.clone(), count];
+            cells.push(row.outcome.clone());
+            cells.push(row.details.get("reason").and_then(|reason| reason.as_str()).unwrap_or_default().to_owned());
+            cells
+        };
+        let head = ["at", "who", "what", "to", "how many", "outcome", "reason"];
+        let text = table(&head, &rows.iter().map(row).collect::<Vec<_>>());
+        Ok(CommandOutput::of(&rows, text, true))
+    })
+}

@@ -1,0 +1,86 @@
+//! The files of the `cutover` commands: exports of the old pipeline, and lists for a spreadsheet.
+
+use std::fs::File;
+use std::io::{Read, Write};
+use std::path::Path;
+
+use judge_relay_base::table::table;
+use judge_relay_operations::fields::id_problem;
+use judge_relay_operations::submissions::body::key_problem;
+use judge_relay_tabular::{BOM, Column, Options, Reader, Row, csv_line};
+use serde::Serialize;
+use serde_json::Value;
+
+pub(super) const KEY: Column = Column::optional("idempotency_key", &["key"]);
+pub(super) const EXTERNAL_ID: Column = Column::optional("external_id", &["submission_id", "id"]);
+
+/// Reading stops after so many invalid rows.
+const PROBLEMS_MAX: usize = 20;
+
+/// Reads and checks a whole file, so that a command changes nothing if a row is invalid. `-` is standard input.
+pub(super) fn read<T>(
+    path: &Path,
+    columns: &'static [Column],
+    options: &Options,
+    parse: impl Fn(&Row) -> Result<T, String>,
+) -> Result<Vec<T>, String> {
+    let failed = |error: &dyn std::fmt::Display| format!("Nothing was changed. {}: {error}", path.display());
+    let input: Box<dyn Read> = match path.to_str() {
+        Some("-") => Box::new(std::io::stdin()),
+        _ => Box::new(File::open(path).map_err(|error| failed(&error))?),
+    };
+    let (mut values, mut problems) = (Vec::new(), Vec::new());
+    for row in Reader::new(input, columns, options).map_err(|error| failed(&error))? {
+        let row = row.map_err(|error| failed(&error))?;
+        match row.problem.clone().map_or_else(|| parse(&row), Err) {
+            Ok(value) => values.push(value),
+            Err(problem) => problems.push(format!("line {}: {}", row.line, judge_relay_base::visible::line(&problem))),
+        }
+        if problems.len() == PROBLEMS_MAX {
+            break;
+        }
+    }
+    if problems.is_empty() { Ok(values) } else { Err(failed(&format!("correct these rows:\n{}", problems.join("\n")))) }
+}
+
+/// The key and the external id of a row. It has at least one of them.
+pub(super) fn identity(row: &Row) -> Result<(Option<String>, Option<String>), String> {
+    let checked = |name: &str, problem: fn(&str) -> Option<&'static str>| {
+        let value = row.id(name)?;
+        value.and_then(problem).map_or_else(|| Ok(value.map(str::to_owned)), |rule| Err(format!("{name} {rule}")))
+    };
+    match (checked(KEY.name, key_problem)?, checked(EXTERNAL_ID.name, id_problem)?) {
+        (None, None) => Err("needs an external_id or an idempotency_key; --column names another column".to_owned()),
+        found => Ok(found),
+    }
+}
+
+/// The output of a command whose file is unusable.
+pub(super) fn unusable(why: String) -> super::CommandOutput {
+    super::CommandOutput { json: serde_json::json!({ "refused": why }), text: why, is_done: false }
+}
+
+fn cells(fields: &[&str], row: &impl Serialize) -> Vec<String> {
+    let row = serde_json::json!(row);
+    let cell = |field: &&str| match &row[*field] {
+        Value::Null => String::new(),
+        Value::String(text) => text.clone(),
+        other => other.to_string(),
+    };
+    fields.iter().map(cell).collect()
+}
+
+/// A table of these JSON fields.
+pub(super) fn table_of(fields: &[&str], rows: &[impl Serialize]) -> String {
+    table(fields, &rows.iter().map(|row| cells(fields, row)).collect::<Vec<_>>())
+}
+
+/// Writes these JSON fields as CSV. It never overwrites a file, which could be the export that was just read.
+pub(super) fn write_csv(path: &Path, fields: &[&str], rows: &[impl Serialize]) -> Result<(), String> {
+    let mut text = format!("{BOM}{}", csv_line(fields));
+    text.extend(rows.iter().map(|row| csv_line(cells(fields, row))));
+    let written = File::create_new(path).and_then(|mut file| file.write_all(text.as_bytes()));
+    written.map_err(|error| {
+        format!("{} cannot be written: {error}. Run the command again with another --csv.", path.display())
+    })
+}

@@ -1,0 +1,155 @@
+//! `cutover`: shows and changes a tenant's cutover rule. The subcommands that work with files have their own modules.
+
+mod attach;
+mod files;
+mod report;
+mod rollback;
+
+use std::process::ExitCode;
+
+use chrono::{DateTime, Utc};
+use clap::{Args, Subcommand};
+use judge_relay_base::visible;
+use judge_relay_operations::fields::{id_problem, parse_time};
+use judge_relay_operations::submissions::body::key_problem;
+use judge_relay_protocol::Verdict;
+use judge_relay_store::cutover::{CONTESTS_MAX, Change, CutoverRule, keys};
+use judge_relay_store::operator::Answered;
+use judge_relay_store::{Pool, StoreResult, cutover as store};
+
+use super::operation::{CommandOutput, Operation, actor, refused, time};
+
+const HELP: &str = "Works on the database directly. Changes of the rule, cancelled keys and rollbacks are in the audit log.\n\n\
+                    Exit codes: 0 done, 1 something was refused or is incomplete, 2 invalid command line.";
+
+const REMOVES_WATERMARK: &str = "without the watermark, submissions are live at once. Add --percent to confirm that, \
+                                 or call the cutover off with `judge-relay cutover shadow`";
+
+/// The arguments of the command.
+#[derive(Args)]
+#[command(after_help = HELP)]
+pub struct Arguments {
+    #[command(flatten)]
+    operation: Operation,
+    #[command(subcommand)]
+    verb: Verb,
+}
+
+#[derive(Subcommand)]
+enum Verb {
+    /// Show which new submissions are live, and which failing case decides a verdict.
+    Show,
+    /// Make all new submissions shadows. Open live submissions are still judged.
+    Shadow,
+    /// Change which new submissions are live. Conditions that you leave out stay.
+    Set(Conditions),
+    /// Choose which failing case decides the verdict of new results.
+    VerdictOrder {
+        /// `first`, `leverage`, or verdicts with commas, the highest first: runtime_error,wrong_answer.
+        #[arg(value_parser = |text: &str| store::parse_order(&text.split(',').collect::<Vec<_>>()).map(Order))]
+        order: Order,
+    },
+    /// Attach the old pipeline's verdicts to shadow submissions, from CSV or JSON Lines.
+    Attach(attach::Attach),
+    /// Compare shadow submissions with the old pipeline's verdicts, and list every difference.
+    Report(report::Report),
+    /// Cancel an idempotency key and its open submission, even if the key has not arrived.
+    CancelKey {
+        /// The key.
+        #[arg(value_parser = |key: &str| key_problem(key).map_or_else(|| Ok(key.to_owned()), Err))]
+        key: String,
+    },
+    /// Make all new submissions shadows, cancel the open live ones, and list them.
+    Rollback(rollback::Rollback),
+}
+
+#[derive(Clone)]
+struct Order(Vec<Verdict>);
+
+#[derive(Clone, Copy)]
+struct Watermark(Option<DateTime<Utc>>);
+
+fn watermark(text: &str) -> Result<Watermark, &'static str> {
+    Ok(Watermark(if text == "none" { None } else { Some(parse_time(text)?) }))
+}
+
+#[derive(Args)]
+#[group(required = true, multiple = true)]
+struct Conditions {
+    /// Submissions before this time are shadows, whatever their contest and user. If nothing else is live, it sets --percent 100.
+    #[arg(long, value_name = "TIME|none", value_parser = watermark)]
+    live_from: Option<Watermark>,
+    /// A contest that is live for all users. Repeat it for several; they replace the list.
+    #[arg(long, value_name = "ID", value_parser = |id: &str| id_problem(id).map_or_else(|| Ok(id.to_owned()), Err))]
+    contest: Vec<String>,
+    /// Empty the list of contests.
+    #[arg(long, conflicts_with = "contest")]
+    no_contests: bool,
+    /// The percentage of users whose other submissions are live. Raising it only adds users.
+    #[arg(long, value_parser = clap::value_parser!(i32).range(0..=100))]
+    percent: Option<i32>,
+}
+
+/// Runs the subcommand.
+pub(super) fn cutover(arguments: &Arguments) -> ExitCode {
+    let tenant = &*arguments.operation.tenant;
+    arguments.operation.run(async |pool| {
+        let change = match &arguments.verb {
+            Verb::Show => return Ok(shown(&store::rule(pool, tenant).await?)),
+            Verb::Attach(asked) => return attach::attach(pool, tenant, asked).await,
+            Verb::Report(asked) => return report::report(pool, tenant, asked).await,
+            Verb::CancelKey { key } => return cancel_key(pool, tenant, key).await,
+            Verb::Rollback(asked) => return rollback::rollback(pool, tenant, asked).await,
+            Verb::Shadow => Change::none_live(),
+            Verb::VerdictOrder { order } => Change { verdict_order: Some(order.0.clone()), ..Change::default() },
+            Verb::Set(asked) if asked.contest.len() > CONTESTS_MAX => {
+                return Ok(refused(format!("--contest may be given at most {CONTESTS_MAX} times; use --percent")));
+            }
+            Verb::Set(Conditions { live_from: Some(Watermark(None)), percent: None, .. })
+                if store::rule(pool, tenant).await?.live_from_is_future =>
+            {
+                return Ok(refused(REMOVES_WATERMARK.to_owned()));
+            }
+            Verb::Set(asked) => Change {
+                live_from: asked.live_from.map(|Watermark(time)| time),
+                contests: (asked.no_contests || !asked.contest.is_empty()).then(|| asked.contest.clone()),
+                percent: asked.percent,
+                verdict_order: None,
+            },
+        };
+        Ok(shown(&store::change(pool, tenant, &change, &actor()).await?))
+    })
+}
+
+fn shown(rule: &CutoverRule) -> CommandOutput {
+    let contests = visible::line(&rule.contests.join(", "));
+    let live = match (rule.percent, rule.contests.is_empty()) {
+        (100, _) => "all users".to_owned(),
+        (0, true) => "none; all new submissions are shadows".to_owned(),
+        (0, false) => format!("only the contests {contests}"),
+        (percent, true) => format!("{percent} % of the users"),
+        (percent, false) => format!("the contests {contests}, and {percent} % of the users elsewhere"),
+    };
+    let mut lines = vec![format!("Live: {live}")];
+    lines.extend(rule.live_from.map(|from| format!("Live from: {}; earlier submissions are shadows", time(from))));
+    lines.extend(rule.rolled_back_at.map(|at| format!("Rolled back: {}", time(at))));
+    let order: Vec<&str> = rule.verdict_order.iter().map(|verdict| verdict.as_str()).collect();
+    lines.push(format!(
+        "Deciding case: {}",
+        if order.is_empty() { "the first that fails".to_owned() } else { order.join(" > ") }
+    ));
+    if rule.live_from_is_future {
+        lines.push("Warning: --live-from is in the future, so nothing is live yet. Check its time zone.".to_owned());
+    }
+    CommandOutput::of(rule, lines.join("\n"), true)
+}
+
+async fn cancel_key(pool: &Pool, tenant: &str, key: &str) -> StoreResult<CommandOutput> {
+    Ok(match keys::cancel(pool, tenant, key, &actor()).await? {
+        Answered::Done(done) => {
+            CommandOutput::of(&done, format!("Key {key} is cancelled. The old pipeline may judge it."), true)
+        }
+        Answered::Refused(why) => refused(why),
+        Answered::Missing => refused(format!("key {key} was not found")),
+    })
+}

@@ -1,0 +1,155 @@
+//! `data-loss`: what PostgreSQL has lost in a failover or restore, and the decision to continue on an outdated server.
+
+use std::process::ExitCode;
+
+use chrono::TimeDelta;
+use clap::{Args, Subcommand};
+use judge_relay_protocol::position::Timeline;
+use judge_relay_store::dead_letters::TenantScope;
+use judge_relay_store::recovery::data_losses as store;
+use judge_relay_store::recovery::data_losses::{DataLoss, MissingSubmission, NOTE};
+use judge_relay_store::{Pool, StoreResult};
+use judge_relay_stream::{Position, StreamResult, Streams};
+use serde_json::json;
+use uuid::Uuid;
+
+use super::operation::{self, CommandOutput, Operation, actor, refused, table, time};
+
+const NO_LOSS: &str = "No data loss is recorded.";
+
+/// The arguments of the command.
+#[derive(Args)]
+#[command(after_help = operation::HELP)]
+pub struct Arguments {
+    #[command(flatten)]
+    operation: Operation,
+    #[command(subcommand)]
+    verb: Verb,
+}
+
+#[derive(Subcommand)]
+enum Verb {
+    /// List the lost time ranges, newest first.
+    List,
+    /// Show a loss with its missing submissions: those of the tenant, and those whose tenant is unknown.
+    Show {
+        /// The loss; the newest if it is not given.
+        id: Option<Uuid>,
+    },
+    /// Mark a loss as handled. It leaves the status, and its alert ends.
+    Acknowledge {
+        /// The loss.
+        id: Uuid,
+    },
+    /// Make all replicas write to an outdated PostgreSQL server. What only the newer server has is lost.
+    ///
+    /// Stop the newer server for good first. Needs REDIS_URL and JUDGE_RELAY_REDIS_PREFIX as the service has them.
+    AcceptServer {
+        /// Why, for the audit log.
+        #[arg(long)]
+        reason: Option<String>,
+    },
+}
+
+/// Runs the subcommand.
+pub(super) fn data_loss(arguments: &Arguments) -> ExitCode {
+    let operation = &arguments.operation;
+    let whose = TenantScope { tenant: &operation.tenant, include_unowned: true };
+    match arguments.verb {
+        Verb::List => operation.run(async |pool| list(pool, whose).await),
+        Verb::Show { id } => operation.run(async |pool| show(pool, whose, id).await),
+        Verb::Acknowledge { id } => operation.run(async |pool| acknowledge(pool, id).await),
+        Verb::AcceptServer { ref reason } => {
+            operation.run_unchecked(async |pool, streams| accept_server(pool, streams, reason.as_deref()).await)
+        }
+    }
+}
+
+fn unknown(id: Uuid) -> CommandOutput {
+    refused(format!("There is no data loss {id}; `judge-relay data-loss list` shows the ids."))
+}
+
+fn summary(loss: &DataLoss) -> String {
+    let from = loss.lost_from.map_or_else(|| "an unknown time".to_owned(), time);
+    // Rounded up to the second.
+    let until = time(loss.lost_until + TimeDelta::seconds(1));
+    let state = if loss.acknowledged_at.is_some() { "acknowledged" } else { "open" };
+    let search = if loss.searched_at.is_some() { "" } else { " so far; the search still runs" };
+    format!(
+        "{} ({state})\nlost:         from {from} to {until}\nmissing:      {}{search}\njudged again: {}\n\n",
+        loss.id, loss.missing, loss.resent
+    )
+}
+
+async fn list(pool: &Pool, whose: TenantScope<'_>) -> StoreResult<CommandOutput> {
+    let losses = store::list(pool, whose, false).await?;
+    let text = losses.iter().map(summary).collect::<String>() + if losses.is_empty() { NO_LOSS } else { NOTE };
+    Ok(CommandOutput::of(&losses, text, true))
+}
+
+async fn show(pool: &Pool, whose: TenantScope<'_>, id: Option<Uuid>) -> StoreResult<CommandOutput> {
+    let losses = store::list(pool, whose, false).await?;
+    let Some(loss) = losses.iter().find(|loss| id.is_none_or(|id| id == loss.id)) else {
+        return Ok(id.map_or_else(|| refused(NO_LOSS.to_owned()), unknown));
+    };
+    let missing = store::missing(pool, loss.id, whose, None, i64::MAX).await?.unwrap_or_default();
+    let row = |one: &MissingSubmission| {
+        vec![one.submission_id.to_string(), one.found_in.clone(), one.external_id.clone().unwrap_or_default()]
+    };
+    let rows = table(&["submission", "found in", "external id"], &missing.iter().map(row).collect::<Vec<_>>());
+    let text = format!("{}{rows}\n\n{NOTE}", summary(loss));
+    Ok(CommandOutput::of(&json!({ "loss": loss, "submissions": missing, "note": NOTE }), text, true))
+}
+
+async fn acknowledge(pool: &Pool, id: Uuid) -> StoreResult<CommandOutput> {
+    if !store::acknowledge(pool, id, &actor()).await? {
+        return Ok(unknown(id));
+    }
+    Ok(CommandOutput::of(&json!({ "acknowledged": id }), format!("Data loss {id} is acknowledged."), true))
+}
+
+async fn accept_server(pool: &Pool, streams: Option<&Streams>, reason: Option<&str>) -> StoreResult<CommandOutput> {
+    let Some(streams) = streams else {
+        return Ok(refused(
+            "Set REDIS_URL as the service has it: the replicas learn the decision from Redis.".to_owned(),
+        ));
+    };
+    match streams.position().await.map(|stored| stored.position()) {
+        Ok(Some(position)) => pool.require_timeline(position.server()),
+        Ok(None) => {
+            return Ok(refused(
+                "Redis has no record of a PostgreSQL server. Check REDIS_URL and JUDGE_RELAY_REDIS_PREFIX.".to_owned(),
+            ));
+        }
+        Err(error) => return Ok(refused(error.to_string())),
+    }
+    let Err(error) = pool.connector().check_requirements().await else {
+        return Ok(refused(
+            "DATABASE_URL leads to a server that is not outdated; there is nothing to accept.".to_owned(),
+        ));
+    };
+    let server = pool.outdated_server().ok_or(error)?;
+    if let Err(error) = announce(streams, server).await {
+        return Ok(refused(error.to_string()));
+    }
+    pool.accept_timeline(server);
+    store::record_acceptance(pool, server.number, &actor(), reason).await?;
+    let text = format!(
+        "The server with timeline {} is accepted.\n`judge-relay status` will show what was lost.",
+        server.number
+    );
+    Ok(CommandOutput::of(&json!({ "accepted_timeline": server.number }), text, true))
+}
+
+/// Lowers the timeline in Redis. The watermark stays, so the replicas find the loss.
+async fn announce(streams: &Streams, server: Timeline) -> StreamResult<()> {
+    loop {
+        let stored = streams.position().await?;
+        let watermark = stored.position().and_then(|position| position.watermark);
+        let accepted =
+            Position { system: server.system, timeline: server.number, watermark, acceptance: Some(Uuid::new_v4()) };
+        if streams.replace_position(&stored, &accepted).await? {
+            return Ok(());
+        }
+    }
+}

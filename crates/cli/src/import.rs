@@ -1,0 +1,90 @@
+//! `submissions import`: opens the files and shows the progress. The work is in `judge_relay_operations::import`.
+
+use std::fs::{self, File};
+use std::os::fd::AsFd;
+use std::os::unix::fs::MetadataExt;
+use std::path::{Path, PathBuf};
+
+use anyhow::{Context, bail};
+use clap::Args;
+use indicatif::{HumanCount, ProgressBar, ProgressStyle};
+use judge_relay_operations::import::{COLUMNS, Import, Options, RefusedFile};
+use judge_relay_store::{Pool, StoreResult, submissions};
+use judge_relay_tabular::Reader;
+
+use super::operation::{CommandOutput, actor, refused};
+
+#[derive(Args)]
+pub struct Arguments {
+    /// CSV, other delimited text, JSON Lines or a JSON array; - reads standard input.
+    file: PathBuf,
+    /// Where to write refused rows with their reasons [default: a new file NAME.refused.csv or .jsonl beside FILE]
+    #[arg(long, value_name = "FILE")]
+    refused: Option<PathBuf>,
+    #[command(flatten)]
+    options: Options,
+}
+
+/// The end of `--help`.
+pub(super) fn help() -> String {
+    let names = |required| {
+        COLUMNS
+            .iter()
+            .filter(|column| column.required == required)
+            .map(|column| column.name)
+            .collect::<Vec<_>>()
+            .join(", ")
+    };
+    format!(
+        "Required columns: {}\nOptional columns: {}\n\nStart with --dry-run: an import cannot be undone. To resume one, \
+         repeat the command.\n\nExit codes: 0 every row was taken, 1 rows were refused or the import stopped, 2 invalid \
+         command line.",
+        names(true),
+        names(false)
+    )
+}
+
+pub(super) async fn import(pool: &Pool, tenant: &str, arguments: &Arguments) -> StoreResult<CommandOutput> {
+    if let Some(rule) = submissions::tenant_problem(tenant) {
+        return Ok(refused(format!("--tenant {rule}")));
+    }
+    let source = arguments.file.display().to_string();
+    let (reader, refused_file, bar) = match open(arguments) {
+        Ok(opened) => opened,
+        Err(error) => return Ok(refused(format!("{source}: {error:#}"))),
+    };
+    let progress = |bytes, rows| {
+        bar.set_position(bytes);
+        bar.set_message(format!("{} rows", HumanCount(rows)));
+    };
+    let (actor, options) = (actor(), &arguments.options);
+    let import = Import { pool, tenant, actor: &actor, source: &source, options, progress: &progress };
+    let report = import.run(reader, refused_file).await?;
+    bar.finish_and_clear();
+    Ok(CommandOutput::of(&report, report.to_string().trim_end().to_owned(), report.is_complete()))
+}
+
+fn open(arguments: &Arguments) -> anyhow::Result<(Reader<'static>, RefusedFile, ProgressBar)> {
+    let is_stdin = arguments.file == Path::new("-");
+    let file = if is_stdin {
+        std::io::stdin().as_fd().try_clone_to_owned().map(File::from)
+    } else {
+        File::open(&arguments.file)
+    };
+    let file = file.context("the file cannot be read")?;
+    let input = file.metadata()?;
+    let reader = Reader::new(file, COLUMNS, &arguments.options.file)?;
+    let refused_file = match &arguments.refused {
+        Some(path)
+            if fs::metadata(path).is_ok_and(|output| (output.dev(), output.ino()) == (input.dev(), input.ino())) =>
+        {
+            bail!("--refused must not be the file that is imported")
+        }
+        Some(path) => RefusedFile::at(path, &reader)?,
+        None if input.is_file() && !is_stdin => RefusedFile::beside(&arguments.file, &reader),
+        None => RefusedFile::beside(Path::new("import"), &reader),
+    };
+    let template =
+        if input.is_file() { "{wide_bar} {percent}%, {msg}, {eta} left" } else { "{spinner} {bytes}, {msg}" };
+    Ok((reader, refused_file, ProgressBar::new(input.len()).with_style(ProgressStyle::with_template(template)?)))
+}

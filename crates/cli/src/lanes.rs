@@ -1,0 +1,116 @@
+//! `lanes`: lists, pauses and resumes lanes, and sets their weight, cap and reserve.
+
+use std::process::ExitCode;
+
+use clap::{Args, Subcommand};
+use judge_relay_store::lanes::{self, Change, LaneReport};
+use judge_relay_store::operator::Answered;
+use judge_relay_store::{Pool, StoreResult};
+
+use super::operation::{self, CommandOutput, Operation, actor, refused, table};
+
+/// The arguments of the command.
+#[derive(Args)]
+#[command(after_help = operation::HELP)]
+pub struct Arguments {
+    #[command(flatten)]
+    operation: Operation,
+    #[command(subcommand)]
+    verb: Verb,
+}
+
+#[derive(Subcommand)]
+enum Verb {
+    /// List the lanes with their settings, backlog and jobs at the controller.
+    List,
+    /// Stop dispatching from lanes until they are resumed. Jobs at the controller continue.
+    Pause {
+        /// The lanes.
+        #[arg(required = true)]
+        names: Vec<String>,
+    },
+    /// Resume paused lanes.
+    Resume {
+        /// The lanes.
+        #[arg(required = true)]
+        names: Vec<String>,
+    },
+    /// Change weight, cap or reserve of a lane.
+    Set(Setting),
+}
+
+#[derive(Args)]
+#[group(required = true, multiple = true)]
+struct Numbers {
+    /// The lane's share of the dispatches while several lanes have a backlog.
+    #[arg(long, value_parser = clap::value_parser!(i32).range(1..=i64::from(lanes::WEIGHT_MAX)))]
+    weight: Option<i32>,
+    /// Maximum number of its jobs at the controller; `none`: only the global cap applies.
+    #[arg(long, value_name = "NUMBER|none", value_parser = cap)]
+    in_flight_cap: Option<Cap>,
+    /// The part of the global cap that is reserved for this lane.
+    #[arg(long, value_parser = clap::value_parser!(i32).range(0..))]
+    reserve: Option<i32>,
+}
+
+#[derive(Args)]
+struct Setting {
+    /// The lane.
+    name: String,
+    #[command(flatten)]
+    numbers: Numbers,
+}
+
+#[derive(Clone, Copy)]
+struct Cap(Option<i32>);
+
+fn cap(text: &str) -> Result<Cap, String> {
+    match text.parse() {
+        Ok(number) if number > 0 => Ok(Cap(Some(number))),
+        _ if text == "none" => Ok(Cap(None)),
+        _ => Err("must be a whole number above 0, or none".to_owned()),
+    }
+}
+
+/// Runs the subcommand and shows the lanes.
+pub(super) fn lanes(arguments: &Arguments) -> ExitCode {
+    arguments.operation.run(async |pool| match &arguments.verb {
+        Verb::List => all(pool).await,
+        Verb::Pause { names } => change(pool, names, Change::paused(true)).await,
+        Verb::Resume { names } => change(pool, names, Change::paused(false)).await,
+        Verb::Set(Setting { name, numbers }) => {
+            let Numbers { weight, in_flight_cap, reserve } = *numbers;
+            let in_flight_cap = in_flight_cap.map(|Cap(cap)| cap);
+            change(pool, std::slice::from_ref(name), Change { weight, in_flight_cap, reserve, paused: None }).await
+        }
+    })
+}
+
+async fn change(pool: &Pool, names: &[String], change: Change) -> StoreResult<CommandOutput> {
+    let known: Vec<String> = lanes::list(pool).await?.into_iter().map(|lane| lane.name).collect();
+    if let Some(unknown) = names.iter().find(|name| !known.contains(name)) {
+        return Ok(refused(format!("there is no lane {unknown}; the lanes are {}", known.join(", "))));
+    }
+    for name in names {
+        if lanes::change(pool, name, change, &actor()).await? == Answered::Missing {
+            return Ok(refused(format!("there is no lane {name} any more")));
+        }
+    }
+    all(pool).await
+}
+
+async fn all(pool: &Pool) -> StoreResult<CommandOutput> {
+    let rows = lanes::report(pool).await?;
+    let row = |lane: &LaneReport| {
+        let cap = lane.in_flight_cap.map_or_else(|| "none".to_owned(), |cap| cap.to_string());
+        let paused = if lane.paused { "paused" } else { "" };
+        let numbers = [lane.reserve.to_string(), lane.waiting.to_string(), lane.in_flight.to_string()];
+        let mut cells = vec![lane.name.clone(), lane.weight.to_string(), cap];
+        cells.extend(numbers);
+        cells.push(paused.to_owned());
+        cells
+    };
+    let head = ["lane", "weight", "cap", "reserve", "waiting", "at the controller", "paused"];
+    let text = table(&head, &rows.iter().map(row).collect::<Vec<_>>());
+    Ok(CommandOutput::of(&rows, text, true))
+}

@@ -1,0 +1,137 @@
+//! The operator commands, one file each. These modules only parse arguments and format output.
+
+#[macro_use]
+pub mod output;
+
+mod actors;
+mod archive;
+mod audit;
+mod cancel;
+mod conditions;
+mod cutover;
+mod data_loss;
+mod dead_letters;
+mod events;
+mod exclusions;
+mod import;
+mod known_server;
+mod lanes;
+mod migrate;
+mod operation;
+mod outbox;
+mod quarantine;
+mod readers;
+mod redrive;
+mod rejudge;
+mod statistics;
+mod status;
+mod streams;
+mod submissions;
+mod tokens;
+mod webhooks;
+
+use std::process::ExitCode;
+
+use clap::Subcommand;
+
+use self::output::{fail, print};
+
+#[derive(Subcommand)]
+pub enum Command {
+    /// Apply pending database migrations and exit. Needs DATABASE_URL only; several at once wait for each other.
+    Migrate(migrate::Arguments),
+    /// Show problems that need an operator, what to do about them, and the submission counts.
+    Status(status::Arguments),
+    /// List, count, find, show, create and import submissions.
+    Submissions(submissions::Arguments),
+    /// Send parked submissions again: same generation, fresh budget.
+    Redrive(redrive::Arguments),
+    /// Rejudge one submission or a batch.
+    Rejudge(rejudge::Arguments),
+    /// Cancel submissions or their rejudges before the verdict.
+    Cancel(cancel::Arguments),
+    /// Take judged submissions out of the counters and of first to solve. Their verdicts and history stay.
+    Exclude(exclusions::Arguments),
+    /// Count excluded submissions again.
+    Include(exclusions::Arguments),
+    /// Move a judge here from another pipeline: shadow, compare, go live, roll back.
+    Cutover(cutover::Arguments),
+    /// List, group, show and dismiss dead letters.
+    DeadLetters(dead_letters::Arguments),
+    /// List, repair or skip outbox rows that cannot be published.
+    Quarantine(quarantine::Arguments),
+    /// Verify the archive of expired history, or turn it off.
+    Archive(archive::Arguments),
+    /// Count and list the rows that wait to be published.
+    Outbox(outbox::Arguments),
+    /// List the named readers of the event feed with their lag, or forget one.
+    Readers(readers::Arguments),
+    /// Show the Redis streams with their length, consumers and lag.
+    Streams(streams::StreamArguments),
+    /// Send published events to consumers again.
+    Events(events::Arguments),
+    /// List, pause and resume lanes, or change their weight, cap or reserve.
+    Lanes(lanes::Arguments),
+    /// List or restart the actors of every running process, or inject a failure.
+    Actors(actors::Arguments),
+    /// List the live and dead replicas.
+    Instances(streams::InstanceArguments),
+    /// Show what PostgreSQL has lost in a failover or restore, or accept an outdated server.
+    DataLoss(data_loss::Arguments),
+    /// Show the audit log of operator actions.
+    Audit(audit::Arguments),
+    /// List, create, rotate and revoke bearer tokens.
+    Tokens(tokens::Arguments),
+    /// Manage webhook endpoints; inspect and repeat their deliveries.
+    Webhooks(webhooks::Arguments),
+    /// Show throughput, latency and failures for each processing stage.
+    Statistics(statistics::Arguments),
+}
+
+/// Runs the command.
+pub fn execute(command: &Command) -> ExitCode {
+    match command {
+        Command::Migrate(arguments) => migrate::migrate(arguments),
+        Command::Status(arguments) => status::status(arguments),
+        Command::Submissions(arguments) => submissions::submissions(arguments),
+        Command::Redrive(arguments) => redrive::redrive(arguments),
+        Command::Rejudge(arguments) => rejudge::rejudge(arguments),
+        Command::Cancel(arguments) => cancel::cancel(arguments),
+        Command::Exclude(arguments) => exclusions::change(arguments, exclusions::Change::Exclude),
+        Command::Include(arguments) => exclusions::change(arguments, exclusions::Change::Include),
+        Command::Cutover(arguments) => cutover::cutover(arguments),
+        Command::DeadLetters(arguments) => dead_letters::dead_letters(arguments),
+        Command::Quarantine(arguments) => quarantine::quarantine(arguments),
+        Command::Archive(arguments) => archive::archive(arguments),
+        Command::Events(arguments) => events::events(arguments),
+        Command::Lanes(arguments) => lanes::lanes(arguments),
+        Command::Actors(arguments) => actors::actors(arguments),
+        Command::Instances(arguments) => streams::instances(arguments),
+        Command::DataLoss(arguments) => data_loss::data_loss(arguments),
+        Command::Audit(arguments) => audit::audit(arguments),
+        Command::Tokens(arguments) => tokens::tokens(arguments),
+        Command::Webhooks(arguments) => webhooks::webhooks(arguments),
+        Command::Outbox(arguments) => outbox::outbox(arguments),
+        Command::Readers(arguments) => readers::readers(arguments),
+        Command::Streams(arguments) => streams::streams(arguments),
+        Command::Statistics(arguments) => statistics::statistics(arguments),
+    }
+}
+
+/// Waits for Ctrl-C or SIGTERM.
+pub async fn asked_to_stop() {
+    use tokio::signal::unix::{SignalKind, signal};
+    let (Ok(mut interrupt), Ok(mut terminate)) = (signal(SignalKind::interrupt()), signal(SignalKind::terminate()))
+    else {
+        return std::future::pending().await;
+    };
+    tokio::select! {
+        _ = interrupt.recv() => {}
+        _ = terminate.recv() => {}
+    }
+}
+
+/// Editors and shells on Windows write one at the start of a UTF-8 file.
+pub fn without_byte_order_mark(file: &[u8]) -> &[u8] {
+    file.strip_prefix("\u{feff}".as_bytes()).unwrap_or(file)
+}

@@ -1,0 +1,71 @@
+//! `migrate`: waits for PostgreSQL, applies pending migrations and says which.
+
+use std::process::ExitCode;
+use std::time::{Duration, Instant};
+
+use clap::Args;
+use judge_relay_base::environment::from_process;
+use judge_relay_base::retries::Retries;
+use judge_relay_base::telemetry::logging;
+use judge_relay_config::DATABASE_URL;
+use judge_relay_store::connect::{Cause, ConnectError, Connector};
+use judge_relay_store::{StoreError, migrations};
+
+use super::{asked_to_stop, fail};
+use crate::output::refuse;
+
+#[derive(Args)]
+#[command(after_help = "Exit codes: 0 up to date, 1 failed, 64 an unusable DATABASE_URL or an unsupported server.")]
+pub struct Arguments {
+    /// Wait this long for a PostgreSQL that is unreachable, starting or read-only. A rejected login fails at once.
+    #[arg(long, value_name = "SECONDS", default_value_t = 300)]
+    wait: u64,
+}
+
+pub(super) fn migrate(arguments: &Arguments) -> ExitCode {
+    logging::start(logging::SERVICE);
+    let url = DATABASE_URL.complete(&from_process("DATABASE_URL").unwrap_or_default());
+    let connector = match url.and_then(|url| Connector::new(&url)) {
+        Ok(connector) => connector,
+        Err(problem) => return refuse(&[problem]),
+    };
+    actix::System::new().block_on(async {
+        // The first process of a container ignores signals that it does not handle.
+        tokio::select! {
+            code = run(&connector, Duration::from_secs(arguments.wait)) => code,
+            () = asked_to_stop() => fail("stopped; a migration that was running is rolled back"),
+        }
+    })
+}
+
+async fn run(connector: &Connector, wait: Duration) -> ExitCode {
+    let (began, mut retries) = (Instant::now(), Retries::default());
+    let connect = async || {
+        super::known_server::consult_redis(connector).await;
+        if connector.check_requirements().await?.is_read_only {
+            return Err(ConnectError { cause: Cause::ReadOnly, text: "it is a standby or read-only".to_owned() });
+        }
+        connector.single().await
+    };
+    loop {
+        let error = match connect().await {
+            Ok(session) => match migrations::apply(session).await {
+                Ok(applied) if applied.is_empty() => break out!("nothing to apply: the database is up to date"),
+                Ok(applied) => break applied.iter().for_each(|name| out!("applied {name}")),
+                Err(StoreError::Unavailable(text) | StoreError::Temporary { message: text, .. }) => {
+                    ConnectError { cause: Cause::Unreachable, text }
+                }
+                Err(error) => return fail(&error.to_string()),
+            },
+            Err(error) => error,
+        };
+        if error.cause == Cause::Unsupported {
+            return refuse(&[error.text]);
+        }
+        if error.cause == Cause::Rejected || began.elapsed() >= wait {
+            return fail(&format!("PostgreSQL is unavailable: {error}"));
+        }
+        retries.wait(format!("waiting for PostgreSQL: {error}")).await;
+    }
+    ExitCode::SUCCESS
+}

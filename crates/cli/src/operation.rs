@@ -1,0 +1,165 @@
+//! Shared parts of the operator commands: database, tenant, audit identity and output.
+//!
+//! The commands use the tables directly, so they also work while the service is down. Replicas on the same database
+//! execute the work that they start.
+
+use std::process::ExitCode;
+use std::time::Duration;
+
+use chrono::{DateTime, SecondsFormat, Utc};
+use clap::Args;
+pub(super) use judge_relay_base::table::table;
+use judge_relay_base::telemetry::logging;
+use judge_relay_base::visible;
+use judge_relay_store::pool::PoolOptions;
+use judge_relay_store::{Pool, StoreError, StoreResult};
+use judge_relay_stream::Streams;
+use serde::Serialize;
+
+/// The end of each operator command's `--help`.
+pub(super) const HELP: &str = "Works on the database directly; the running replicas execute the work that it starts. Every action\nis \
+     recorded in operator_actions.\n\nExit codes: 0 done, 1 something was refused or not found, 2 invalid command \
+     line.";
+
+/// Options of every operator command.
+#[derive(Args)]
+pub(super) struct Operation {
+    /// PostgreSQL: postgres://user:password@host/database.
+    // clap cannot require a global option, so `run` does.
+    #[arg(
+        long,
+        global = true,
+        env = "DATABASE_URL",
+        hide_env_values = true,
+        default_value = "",
+        hide_default_value = true
+    )]
+    database_url: String,
+    /// The tenant to work on.
+    #[arg(long, global = true, env = "JUDGE_RELAY_ADMIN_TENANT", default_value = "default", value_parser = judge_relay_base::environment::clean)]
+    pub(super) tenant: String,
+    /// Print JSON instead of a table.
+    #[arg(long, global = true)]
+    json: bool,
+}
+
+/// The output of a command.
+pub(super) struct CommandOutput {
+    /// Printed with `--json`.
+    pub(super) json: serde_json::Value,
+    /// Printed otherwise.
+    pub(super) text: String,
+    /// Whether the command succeeded completely.
+    pub(super) is_done: bool,
+}
+
+impl CommandOutput {
+    /// Output whose JSON is `value`, or null if that cannot be serialised.
+    pub(super) fn of(value: &impl Serialize, text: String, is_done: bool) -> CommandOutput {
+        CommandOutput { json: serde_json::to_value(value).unwrap_or_default(), text, is_done }
+    }
+}
+
+impl Operation {
+    /// Like `run_for_any_tenant`, but refuses a tenant that is neither known nor the configured one.
+    pub(super) fn run(&self, work: impl AsyncFnOnce(&Pool) -> StoreResult<CommandOutput>) -> ExitCode {
+        self.run_for_any_tenant(async |pool| match self.unknown_tenant(pool).await? {
+            Some(refusal) => Ok(refusal),
+            None => work(pool).await,
+        })
+    }
+
+    /// The refusal, if the tenant is neither known nor the configured one.
+    pub(super) async fn unknown_tenant(&self, pool: &Pool) -> StoreResult<Option<CommandOutput>> {
+        let tenant = &*self.tenant;
+        let configured = std::env::var("JUDGE_RELAY_ADMIN_TENANT").unwrap_or_else(|_| "default".to_owned());
+        if tenant == judge_relay_base::environment::clean(&configured).unwrap_or_default()
+            || judge_relay_store::known_tenants::exists(pool, tenant).await?
+        {
+            return Ok(None);
+        }
+        let advice = "Check --tenant, or create the tenant with `judge-relay tokens make`.";
+        Ok(Some(refused(format!("unknown tenant {tenant:?}: it has no token and no submission. {advice}"))))
+    }
+
+    /// Runs the work on a new pool and prints its output.
+    pub(super) fn run_for_any_tenant(&self, work: impl AsyncFnOnce(&Pool) -> StoreResult<CommandOutput>) -> ExitCode {
+        self.run_unchecked(async |pool, _| {
+            pool.connector().check_requirements().await?;
+            work(pool).await
+        })
+    }
+
+    /// Also runs the work when PostgreSQL is unusable, and passes it Redis if `REDIS_URL` is set.
+    pub(super) fn run_unchecked(
+        &self,
+        work: impl AsyncFnOnce(&Pool, Option<&Streams>) -> StoreResult<CommandOutput>,
+    ) -> ExitCode {
+        if self.database_url.is_empty() {
+            err!("judge-relay: set DATABASE_URL or pass --database-url postgres://user:password@host/database");
+            return ExitCode::from(2);
+        }
+        logging::start("error");
+        let options = PoolOptions {
+            application_name: "judge-relay command",
+            size: 2,
+            connect_limit: Duration::from_secs(10),
+            statement_limit: Duration::from_secs(300),
+        };
+        let url = match judge_relay_config::DATABASE_URL.complete(&self.database_url) {
+            Ok(url) => url,
+            Err(problem) => return super::fail(&problem),
+        };
+        let worked = actix::System::new().block_on(async {
+            let pool = Pool::new(&url, &options)?;
+            let streams = super::known_server::consult_redis(pool.connector()).await;
+            work(&pool, streams.as_ref()).await
+        });
+        match worked {
+            Ok(said) => self.print(&said),
+            Err(error) => super::fail(&visible::line(&error.to_string())),
+        }
+    }
+
+    pub(super) fn print(&self, said: &CommandOutput) -> ExitCode {
+        if self.json {
+            super::print(&said.json);
+        } else {
+            out!("{}", visible::lines(&said.text));
+        }
+        if said.is_done { ExitCode::SUCCESS } else { ExitCode::FAILURE }
+    }
+}
+
+/// The output of a refused command.
+pub(super) fn refused(why: String) -> CommandOutput {
+    CommandOutput { json: serde_json::json!({ "refused": why }), text: visible::line(&why), is_done: false }
+}
+
+/// The actor for the audit log: the operating system user, if the environment names one.
+pub(super) fn actor() -> String {
+    let user = std::env::var("USER").or_else(|_| std::env::var("LOGNAME")).unwrap_or_default();
+    if user.is_empty() { "command line".to_owned() } else { format!("command line of {user}") }
+}
+
+/// Retries a few times while PostgreSQL does not answer. Only for idempotent work.
+pub(super) async fn again<T>(work: impl AsyncFn() -> StoreResult<T>) -> StoreResult<T> {
+    const TRIES: u32 = 4;
+    const PAUSE: Duration = Duration::from_millis(500);
+    let mut tries = 1;
+    loop {
+        match work().await {
+            Err(StoreError::Unavailable(why) | StoreError::Temporary { message: why, .. }) if tries < TRIES => {
+                log::warn!("PostgreSQL does not answer, retrying: {why}");
+                tokio::time::sleep(PAUSE * tries).await;
+                tries += 1;
+            }
+            other => return other,
+        }
+    }
+}
+
+/// Formats a time to the second.
+pub(super) fn time(at: DateTime<Utc>) -> String {
+    at.to_rfc3339_opts(SecondsFormat::Secs, true)
+}

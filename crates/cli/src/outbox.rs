@@ -1,0 +1,122 @@
+//! `outbox`: counts, lists and shows outbox rows.
+
+use std::process::ExitCode;
+
+use clap::builder::PossibleValuesParser;
+use clap::{Args, Subcommand};
+use judge_relay_store::outbox_reads as store;
+use judge_relay_store::outbox_reads::{Condition, OutboxPage, OutboxRow, WAITING, Waiting};
+use uuid::Uuid;
+
+use super::operation::{self, CommandOutput, Operation, refused, table, time};
+
+/// The arguments of the command.
+#[derive(Args)]
+#[command(after_help = operation::HELP)]
+pub struct Arguments {
+    #[command(flatten)]
+    operation: Operation,
+    #[command(subcommand)]
+    verb: Verb,
+}
+
+#[derive(Subcommand)]
+enum Verb {
+    /// Count the unpublished rows of all tenants, per lane and for events: due, leased, later, held, quarantined.
+    Summary,
+    /// List unpublished rows in publishing order, or all rows of a submission.
+    List {
+        /// `judge:<lane>`, or `events`.
+        #[arg(required_unless_present = "submission", conflicts_with = "submission")]
+        destination: Option<String>,
+        /// Only rows in this state.
+        #[arg(long, value_parser = PossibleValuesParser::new(WAITING), conflicts_with = "submission")]
+        state: Option<String>,
+        /// Every row of this submission, published ones included.
+        #[arg(long, value_name = "ID")]
+        submission: Option<Uuid>,
+        /// Maximum number of rows.
+        #[arg(long, default_value_t = 50, value_parser = clap::value_parser!(i64).range(1..=10_000))]
+        limit: i64,
+        /// Continue from the cursor that the previous page printed.
+        #[arg(long, value_name = "ID")]
+        after: Option<Uuid>,
+    },
+    /// Show a row with all its columns, its payload included.
+    Show {
+        /// The row's event id.
+        id: Uuid,
+    },
+}
+
+/// Runs the subcommand.
+pub(super) fn outbox(arguments: &Arguments) -> ExitCode {
+    let tenant = &*arguments.operation.tenant;
+    arguments.operation.run(async |pool| match &arguments.verb {
+        Verb::Summary => {
+            let rows = store::summary(pool).await?;
+            let text = summary_table(&rows);
+            Ok(CommandOutput::of(&rows, text, true))
+        }
+        Verb::List { submission: Some(submission), .. } => {
+            let rows = store::of_submission(pool, tenant, *submission).await?;
+            Ok(page(&OutboxPage { rows, next: None }))
+        }
+        Verb::List { destination: Some(name), .. } if name == judge_relay_protocol::outgoing::OWN_EVENTS => {
+            Ok(refused("own events are in the table own_events; see `outbox summary` and `quarantine list`".to_owned()))
+        }
+        Verb::List { destination, state, limit, after, .. } => {
+            let destination = destination.as_deref().unwrap_or_default();
+            let condition = Condition { tenant, destination, state: state.as_deref(), after: *after };
+            Ok(page(&store::waiting(pool, &condition, *limit).await?))
+        }
+        Verb::Show { id } => {
+            let Some(row) = store::read(pool, tenant, *id).await? else {
+                return Ok(refused(format!("tenant {tenant} has no outbox row {id}")));
+            };
+            let host = row.claimed_host.clone().unwrap_or_default();
+            let own = [vec!["state".to_owned(), row.state.clone()], vec!["claimed by the process on".to_owned(), host]];
+            let columns = row.columns.iter().map(|(name, value)| vec![name.clone(), plain(value)]);
+            let text = table(&["column", "value"], &own.into_iter().chain(columns).collect::<Vec<_>>());
+            Ok(CommandOutput::of(&row, text, true))
+        }
+    })
+}
+
+/// Formats a JSON value without quotes; null is empty.
+fn plain(value: &serde_json::Value) -> String {
+    match value {
+        serde_json::Value::Null => String::new(),
+        serde_json::Value::String(text) => text.clone(),
+        other => other.to_string(),
+    }
+}
+
+fn summary_table(rows: &[Waiting]) -> String {
+    let row = |row: &Waiting| {
+        let mut cells = vec![row.destination.clone()];
+        cells.extend([row.due, row.leased, row.later, row.held, row.quarantined].map(|number| number.to_string()));
+        cells.push(row.oldest_at.map(time).unwrap_or_default());
+        let more = if row.has_more { "and more than were counted" } else { "" };
+        cells.push([if row.paused { "paused" } else { "" }, more].join(" ").trim().to_owned());
+        cells
+    };
+    let head = ["destination", "due", "leased", "later", "held", "quarantined", "oldest", ""];
+    table(&head, &rows.iter().map(row).collect::<Vec<_>>())
+}
+
+fn page(page: &OutboxPage) -> CommandOutput {
+    let row = |row: &OutboxRow| {
+        let mut cells =
+            vec![row.event_id.to_string(), row.state.clone(), time(row.occurred_at), row.event_type.clone()];
+        cells.extend([row.cause.clone(), row.submission_id.to_string(), row.generation.to_string()]);
+        cells.push(row.last_error.clone().unwrap_or_default());
+        cells
+    };
+    let head = ["event", "state", "written", "type", "cause", "submission", "generation", "last error"];
+    let mut text = table(&head, &page.rows.iter().map(row).collect::<Vec<_>>());
+    if let Some(next) = page.next {
+        text.push_str(&format!("\n\nThere may be more: --after {next}"));
+    }
+    CommandOutput::of(&serde_json::json!({ "items": page.rows, "next": page.next }), text, true)
+}

@@ -1,0 +1,113 @@
+//! `status`: the problems and counts of the dashboard's overview, without needing a running service.
+
+use std::process::ExitCode;
+
+use clap::Args;
+use judge_relay_base::visible;
+use judge_relay_operations::status::{Facts, Problem, StoreFacts};
+use judge_relay_store::dead_letters::TenantScope;
+use judge_relay_store::reconciliation::{self, ReconciliationCounts};
+use judge_relay_store::{Pool, StoreResult, gauges};
+use judge_relay_stream::Streams;
+use serde::Serialize;
+
+use super::operation::{CommandOutput, Operation, table};
+
+const HELP: &str = "Reads the database directly, so it answers with no service running, too. With REDIS_URL it also\nreports \
+     replicas that cannot write to the database, and an outdated server.\n\nExit codes: 0 nothing is urgent, 1 \
+     something is, or the database does not answer, 2 invalid command line.";
+
+/// Only the common options.
+#[derive(Args)]
+#[command(after_help = HELP)]
+pub struct Arguments {
+    #[command(flatten)]
+    operation: Operation,
+}
+
+/// A snapshot of the whole service.
+#[derive(Serialize)]
+struct Status {
+    problems: Vec<Problem>,
+    submissions: ReconciliationCounts,
+    #[serde(flatten)]
+    facts: Facts,
+}
+
+/// Prints the status.
+pub(super) fn status(arguments: &Arguments) -> ExitCode {
+    arguments.operation.run_unchecked(async |pool, streams| match look(pool, streams, &arguments.operation).await {
+        Ok(said) => Ok(said),
+        Err(error) => {
+            let problems = StoreFacts::unreadable(pool, &error).problems();
+            let text = problems_text(&problems).trim_end().to_owned();
+            Ok(CommandOutput::of(&serde_json::json!({ "problems": problems }), text, false))
+        }
+    })
+}
+
+async fn look(pool: &Pool, streams: Option<&Streams>, operation: &Operation) -> StoreResult<CommandOutput> {
+    pool.connector().check_requirements().await?;
+    if let Some(refusal) = operation.unknown_tenant(pool).await? {
+        return Ok(refusal);
+    }
+    let whose = TenantScope { tenant: &operation.tenant, include_unowned: true };
+    let backlog = gauges::backlog(pool).await?;
+    let ages = backlog.iter().filter(|row| row.destination.starts_with("judge:")).map(|row| row.oldest_seconds);
+    let mut facts = Facts::read(pool, whose, Some(ages.fold(0.0, f64::max))).await?;
+    if let Some(streams) = streams {
+        facts.stores.add_shared(streams).await;
+    }
+    let status = Status { problems: facts.problems(), submissions: reconciliation::read(pool).await?, facts };
+    let is_well = status.problems.iter().all(|problem| !problem.urgent);
+    Ok(CommandOutput::of(&status, text(&status), is_well))
+}
+
+fn problems_text(problems: &[Problem]) -> String {
+    let problem = |problem: &Problem| {
+        let mark = if problem.urgent { "URGENT" } else { "note" };
+        let detail =
+            problem.detail.as_ref().map_or_else(String::new, |detail| format!("        {}\n", visible::line(detail)));
+        format!("{mark:<8}{}\n{detail}        {}\n", visible::line(&problem.text), problem.advice)
+    };
+    if problems.is_empty() { "Nothing needs attention.\n".to_owned() } else { problems.iter().map(problem).collect() }
+}
+
+fn text(status: &Status) -> String {
+    let problems = problems_text(&status.problems);
+    let lane = |lane: &judge_relay_store::lanes::LaneReport| {
+        let state = if lane.paused { "paused" } else { "open" };
+        vec![lane.name.clone(), state.to_owned(), lane.waiting.to_string(), lane.in_flight.to_string()]
+    };
+    let lanes: Vec<Vec<String>> = status.facts.lanes.iter().map(lane).collect();
+    let lanes = table(&["lane", "", "waiting", "at the controller"], &lanes);
+    let hosts: Vec<&str> = status.facts.processes.iter().map(|process| process.hostname.as_str()).collect();
+    let processes = if hosts.is_empty() { "none".to_owned() } else { visible::line(&hosts.join(", ")) };
+    let controller = &status.facts.controller;
+    let state = controller.state.as_str();
+    let judgers = controller.judgers.as_ref().map_or_else(String::new, |all| {
+        let (load, capacity) = all.iter().fold((0, 0), |sum, judger| (sum.0 + judger.load, sum.1 + judger.capacity));
+        format!("; {} judgers hold {load} of at most {capacity} jobs", all.len())
+    });
+    format!(
+        "{problems}\n{lanes}\n\ncontroller: {state}{judgers}\nprocesses: {processes}\n{}",
+        reconciliation_counts(&status.submissions)
+    )
+}
+
+/// Formats the reconciliation counts, which the metrics also show.
+fn reconciliation_counts(reconciliation_counts: &ReconciliationCounts) -> String {
+    let open = if reconciliation_counts.is_cut_short {
+        "many".to_owned()
+    } else {
+        (reconciliation_counts.waiting + reconciliation_counts.at_controller).to_string()
+    };
+    format!(
+        "submissions: {} committed = {} judged + {open} open + {} parked + {} cancelled + {} removed",
+        reconciliation_counts.committed,
+        reconciliation_counts.judged,
+        reconciliation_counts.parked,
+        reconciliation_counts.cancelled,
+        reconciliation_counts.removed
+    )
+}

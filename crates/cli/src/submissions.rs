@@ -1,0 +1,234 @@
+//! `submissions`: lists, counts, finds, creates and shows submissions.
+
+use std::path::{Path, PathBuf};
+use std::process::ExitCode;
+use std::time::Duration;
+
+use clap::{Args, Subcommand};
+use judge_relay_operations::submissions::SubmissionSummary;
+use judge_relay_operations::submissions::body::read_submission;
+use judge_relay_operations::submissions::current_status::{CurrentStatus, current_status};
+use judge_relay_operations::submissions::history::{TimelineEvent, timeline};
+use judge_relay_protocol::SubmissionId;
+use judge_relay_store::search::{Search, Terms};
+use judge_relay_store::selection::{self, Selection};
+use judge_relay_store::submissions::{self, Mode, Submitted};
+use judge_relay_store::{Pool, StoreResult, lanes, rejudge, reports};
+use serde::Serialize;
+use serde_json::json;
+use uuid::Uuid;
+
+use super::conditions::{self, Conditions, number};
+use super::operation::{self, CommandOutput, Operation, refused, table, time};
+
+/// The arguments of the command.
+#[derive(Args)]
+#[command(after_help = operation::HELP)]
+pub struct Arguments {
+    #[command(flatten)]
+    operation: Operation,
+    #[command(subcommand)]
+    verb: Verb,
+}
+
+#[derive(Subcommand)]
+enum Verb {
+    /// List submissions, newest first.
+    List {
+        #[command(flatten)]
+        conditions: Box<Conditions>,
+        /// Any part of an external id, or of the id or name of a user, problem or contest. Case and spaces are ignored.
+        #[arg(long, value_name = "TEXT", help_heading = "Conditions")]
+        search: Option<String>,
+        /// In this language.
+        #[arg(long, help_heading = "Conditions")]
+        language: Option<String>,
+        /// Maximum number of rows.
+        #[arg(long, default_value_t = 50, value_parser = clap::value_parser!(i64).range(1..=10_000))]
+        limit: i64,
+        /// Continue after this submission, the last one of the previous page.
+        #[arg(long, value_name = "ID")]
+        after: Option<Uuid>,
+    },
+    /// Count submissions. Counts above 10,000 are estimates and are marked as such.
+    Count(Box<Conditions>),
+    /// Find submissions by a complete external id, or by the first six or more digits of a submission, attempt or event id.
+    Find {
+        /// The id or id prefix.
+        text: String,
+        /// Continue a search that stopped at its limit.
+        #[arg(long, value_name = "ID")]
+        after: Option<Uuid>,
+    },
+    /// Create a submission, as POST /v1/submissions does. The running replicas pick it up.
+    Submit {
+        /// The file with the body that the API takes; - reads standard input.
+        file: PathBuf,
+        /// The idempotency key. The same key with the same body always returns the same submission.
+        #[arg(long)]
+        key: String,
+    },
+    /// Import submissions that another system has judged. They count like live ones, but create no events.
+    #[command(after_help = super::import::help())]
+    Import(Box<super::import::Arguments>),
+    /// Show a submission: its verdict, current status, next step and history.
+    Show {
+        /// The submission.
+        id: Uuid,
+        /// Also the request as it is sent to the controller, the program's source included.
+        #[arg(long)]
+        request: bool,
+        /// Also the controller's report for the current verdict.
+        #[arg(long)]
+        report: bool,
+    },
+}
+
+/// Runs the subcommand.
+pub(super) fn submissions(arguments: &Arguments) -> ExitCode {
+    let tenant = &*arguments.operation.tenant;
+    arguments.operation.run(async |pool| match &arguments.verb {
+        Verb::List { conditions, search, language, limit, after } => {
+            let terms = Terms { text: search.clone().filter(|text| !text.is_empty()), language: language.clone() };
+            list(pool, tenant, &conditions.selection(), &terms, *limit, *after).await
+        }
+        Verb::Count(conditions) => {
+            let count = selection::count(pool, tenant, &conditions.selection()).await?;
+            Ok(CommandOutput::of(&count, number(count), true))
+        }
+        Verb::Find { text, after } => find(pool, tenant, text, *after).await,
+        Verb::Submit { file, key } => submit(pool, tenant, file, key).await,
+        Verb::Import(import) => super::import::import(pool, tenant, import).await,
+        Verb::Show { id, request, report } => show(pool, tenant, *id, (*request, *report)).await,
+    })
+}
+
+async fn submit(pool: &Pool, tenant: &str, file: &Path, key: &str) -> StoreResult<CommandOutput> {
+    if let Some(rule) = submissions::tenant_problem(tenant) {
+        return Ok(refused(format!("--tenant {rule}")));
+    }
+    let read =
+        if file == Path::new("-") { std::io::read_to_string(std::io::stdin()) } else { std::fs::read_to_string(file) };
+    let body = match read {
+        Ok(body) => body,
+        Err(error) => return Ok(refused(format!("{} cannot be read: {error}", file.display()))),
+    };
+    let lanes: Vec<String> = lanes::list(pool).await?.into_iter().map(|lane| lane.name).collect();
+    let new = match read_submission(&body, key, &lanes) {
+        Ok(new) => new,
+        Err(problems) => {
+            let lines: Vec<String> = problems.iter().map(|one| format!("{} {}", one.path, one.rule)).collect();
+            return Ok(CommandOutput { json: json!({ "refused": problems }), text: lines.join("\n"), is_done: false });
+        }
+    };
+    let items = [new];
+    let became = operation::again(async || submissions::submit(pool, tenant, &items).await).await?;
+    let made = |id: SubmissionId, mode: Mode| {
+        let is_new = id == items[0].id;
+        let kind = if mode == Mode::Shadow { "shadow submission" } else { "submission" };
+        let text = format!("{kind} {id}{}", if is_new { "" } else { ", created earlier with this key" });
+        CommandOutput { json: json!({ "id": id, "replayed": !is_new, "mode": mode }), text, is_done: true }
+    };
+    Ok(match became.first() {
+        Some(Submitted::New) => made(items[0].id, Mode::Live),
+        Some(Submitted::Known(id)) => made(*id, Mode::Live),
+        Some(Submitted::Shadow(id)) => made(*id, Mode::Shadow),
+        Some(Submitted::KeyCancelled) => refused(format!("key {key} was cancelled; use a new key")),
+        Some(Submitted::KeyTaken(id)) => {
+            refused(format!("key {key} belongs to submission {id}, which has different content"))
+        }
+        Some(Submitted::NoLane) | None => refused(format!("lane {} was deleted just now", items[0].lane)),
+    })
+}
+
+async fn find(pool: &Pool, tenant: &str, text: &str, after: Option<Uuid>) -> StoreResult<CommandOutput> {
+    let found = selection::look_up(pool, tenant, text, after).await?;
+    if let Some(next) = found.next {
+        err!("The search stopped at its limit. Continue it with --after {next}");
+    }
+    list(pool, tenant, &Selection { ids: Some(found.ids), ..Selection::default() }, &Terms::default(), FOUND_MAX, None)
+        .await
+}
+
+/// Maximum number of search results.
+const FOUND_MAX: i64 = 200;
+
+/// Keeps reading when a page is short although more rows may match.
+async fn list(
+    pool: &Pool,
+    tenant: &str,
+    selection: &Selection,
+    terms: &Terms,
+    limit: i64,
+    before: Option<Uuid>,
+) -> StoreResult<CommandOutput> {
+    let search = Search::start(pool, tenant, terms, Duration::MAX).await?;
+    if search.is_indexing {
+        err!("The running replicas are still building the search index, so matches may be missing.");
+    }
+    let rows = search.page(selection, before, limit, Duration::MAX).await?.rows;
+    let text = conditions::submissions(&rows);
+    let rows: Vec<SubmissionSummary> = rows.into_iter().map(SubmissionSummary::from).collect();
+    Ok(CommandOutput::of(&rows, text, true))
+}
+
+/// A submission as the API shows it.
+#[derive(Serialize)]
+struct Story {
+    #[serde(flatten)]
+    summary: SubmissionSummary,
+    attempts_used: i32,
+    #[serde(rename = "where")]
+    place: CurrentStatus,
+    timeline: Vec<TimelineEvent>,
+}
+
+async fn show(pool: &Pool, tenant: &str, id: Uuid, (request, report): (bool, bool)) -> StoreResult<CommandOutput> {
+    let Some(journey) = reports::journey(pool, tenant, id).await? else {
+        return Ok(refused(format!("tenant {tenant} has no submission {id}")));
+    };
+    let (place, timeline) = (current_status(&journey), timeline(&journey));
+    let attempts_used = journey.submission.attempts_used;
+    let story = Story { summary: journey.submission.into(), attempts_used, place, timeline };
+    let mut said = CommandOutput::of(&story, story.text(), true);
+    said.json["imported_at"] = json!(journey.imported_at);
+    said.json["can_be_rejudged"] = json!(journey.has_request);
+    if request && let Some((_, Some(text))) = rejudge::request(pool, tenant, SubmissionId(id)).await? {
+        said.text.push_str(&format!("\n\nrequest:\n{text}"));
+        said.json["request"] = serde_json::from_str(&text).unwrap_or_default();
+    }
+    if report {
+        let stored_report = reports::report_text(pool, tenant, id).await?.unwrap_or_default();
+        let stored_report: serde_json::Value = serde_json::from_str(&stored_report).unwrap_or_default();
+        said.text.push_str(&format!("\n\nreport:\n{stored_report}"));
+        said.json["report"] = stored_report;
+    }
+    Ok(said)
+}
+
+impl Story {
+    fn text(&self) -> String {
+        let Story { summary, place, timeline, .. } = self;
+        let mut verdict = summary.verdict.as_deref().unwrap_or("none").to_owned();
+        if summary.excluded_at.is_some() {
+            verdict += &format!(", excluded: {}", summary.exclusion_reason.as_deref().unwrap_or("no reason given"));
+        }
+        let next_at = place.next_at.map(|at| format!(" (at the latest {})", time(at))).unwrap_or_default();
+        let user = conditions::named(&summary.user_id, summary.user_name.as_deref());
+        let problem = conditions::named(&summary.problem_id, summary.problem_name.as_deref());
+        let facts = [
+            ("submission", summary.id.to_string()),
+            ("of", format!("user {user}, problem {problem}, lane {}", summary.lane)),
+            ("state", format!("{}, generation {}, verdict {verdict}", summary.state, summary.generation)),
+            ("held by", place.holder.clone()),
+            ("next", format!("{}{next_at}", place.next)),
+        ];
+        let facts: Vec<Vec<String>> = facts.into_iter().map(|(name, value)| vec![name.to_owned(), value]).collect();
+        let line = |event: &TimelineEvent| {
+            let word = serde_json::to_value(event.event).unwrap_or_default();
+            vec![time(event.at), word.as_str().unwrap_or_default().to_owned(), event.detail.clone()]
+        };
+        let events: Vec<Vec<String>> = timeline.iter().map(line).collect();
+        format!("{}\n\n{}", table(&["", ""], &facts).trim_start(), table(&["at", "what happened", ""], &events))
+    }
+}

@@ -1,0 +1,561 @@
+//! The configuration: environment variables only, every one listed in `VARIABLES`, all problems reported at once.
+//!
+//! Relations between limits are checked here, each with its reason; nothing else reads the environment.
+
+mod access;
+mod events;
+mod keep;
+mod read;
+mod stores;
+mod values;
+mod webhooks;
+
+use std::path::PathBuf;
+use std::time::Duration;
+
+pub use access::{AccessConfig, host_of};
+pub use events::EventsConfig;
+use judge_relay_protocol::callback_url::CallbackKeys;
+use judge_relay_protocol::controller::limit::Bounds;
+use judge_relay_protocol::deadline::DeadlinePolicy;
+use judge_relay_protocol::heng::request::callback_host_problem;
+use judge_relay_protocol::heng::signing::{Credentials, path_of};
+use judge_relay_protocol::retry::Backoff;
+use judge_relay_protocol::submission::Budget;
+use judge_relay_store::retention::Keep;
+pub use read::Environment;
+use read::Reader;
+pub use stores::{DATABASE_URL, REDIS_URL};
+pub use values::unknown_variable;
+pub use webhooks::{WebhookConfig, webhook_addresses};
+
+/// The exit code of an invalid configuration (`EX_USAGE` of sysexits).
+pub const EXIT_CONFIGURATION: i32 = 64;
+
+/// A validated configuration.
+#[derive(Debug)]
+pub struct Config {
+    /// Where the HTTP server listens, `host:port`.
+    pub listen: String,
+    /// PostgreSQL.
+    pub database_url: Secret,
+    /// Maximum number of this process's connections to PostgreSQL.
+    pub database_connections: u32,
+    /// Redis.
+    pub redis_url: Secret,
+    /// The prefix of every Redis key.
+    pub redis_prefix: String,
+    /// The controller.
+    pub controller: ControllerConfig,
+    /// The callback endpoint.
+    pub callbacks: CallbackConfig,
+    /// SHA-256 of the first admin token, from the environment.
+    pub admin_token_hashes: Vec<[u8; 32]>,
+    /// The tenant of the first admin token.
+    pub admin_tenant: String,
+    /// Send the dashboard's session over TLS only, whatever the request looks like.
+    pub secure_cookies: bool,
+    /// Limits of the HTTP server.
+    pub access: AccessConfig,
+    /// How work is paced.
+    pub pace: Pace,
+    /// How webhooks are sent.
+    pub webhooks: WebhookConfig,
+    /// Retention periods.
+    pub keep: Keep,
+    /// The size limit of the stream of own events; 0 turns the stream off.
+    pub own_stream_bytes: u64,
+    /// Where expired history is archived, if at all.
+    pub archive_directory: Option<PathBuf>,
+    /// The size of PostgreSQL's disk; 0: unknown.
+    pub database_disk_bytes: i64,
+    /// The event log and its readers.
+    pub events: EventsConfig,
+    /// HTTP worker threads.
+    pub http_workers: usize,
+    /// Apply pending migrations at start.
+    pub migrate_at_start: bool,
+    /// Milliseconds added to the process's clock; 0 except in tests.
+    pub clock_offset_ms: i64,
+    /// An actor that makes no progress for this long is restarted.
+    pub hang_after: Duration,
+    /// May actors be made to fail on purpose?
+    pub drills: bool,
+}
+
+/// How the controller is reached.
+#[derive(Debug)]
+pub struct ControllerConfig {
+    /// Its address with the prefix, without a trailing slash.
+    pub base_url: String,
+    /// Access key and secret key.
+    pub credentials: Credentials,
+    /// A second key, of role `observer`.
+    pub observer: Option<Credentials>,
+    /// The prefix of paths as the controller sees it, without a trailing slash.
+    pub signed_prefix: String,
+    /// Certificate authorities beside the system's.
+    pub ca_file: Option<PathBuf>,
+    /// Longest wait for the answer to a POST.
+    pub timeout: Duration,
+    /// Maximum number of concurrent POSTs.
+    pub concurrency: usize,
+}
+
+/// Settings of the callback endpoint.
+#[derive(Debug)]
+pub struct CallbackConfig {
+    /// Our address as the controller reaches it, without a trailing slash.
+    pub base_url: String,
+    /// The first signs, all verify.
+    pub keys: CallbackKeys,
+    /// Callbacks being read or applied at once.
+    pub concurrency: usize,
+    /// Bytes of bodies being held at once.
+    pub bytes_max: usize,
+    /// Maximum number of finishes buffered in Redis while PostgreSQL is unavailable.
+    pub buffered_max: usize,
+}
+
+/// How work is paced and limited.
+#[derive(Clone, Debug)]
+pub struct Pace {
+    /// Rows per claim, script call and transaction.
+    pub batch: usize,
+    /// How long a claim lasts.
+    pub lease: Duration,
+    /// A batch older than lease minus this is not sent any more.
+    pub lease_margin: Duration,
+    /// How long a deduplication key of the streams lives.
+    pub dedup_ttl: Duration,
+    /// Longest interval between polls of the outbox.
+    pub poll: Duration,
+    /// Limits on the jobs at the controller, across all replicas.
+    pub in_flight: Bounds,
+    /// A job is lost this long after a later one has started.
+    pub lost_after: Duration,
+    /// The retry budget of a generation.
+    pub budget: Budget,
+    /// Maximum number of deliveries of a stream entry.
+    pub deliveries_max: usize,
+    /// Wait before the attempt after a system error.
+    pub retry: Backoff,
+    /// Judgers are blamed only for system errors of at least this many submissions.
+    pub streak_max: usize,
+    /// How long an attempt may be silent.
+    pub deadlines: DeadlinePolicy,
+    /// How long events stay in the `events` stream.
+    pub events_age: Duration,
+    /// After data loss in Redis, events up to this age are sent again. Shorter than `events_age`.
+    pub events_resend: Duration,
+    /// Longest time between SIGTERM and the end.
+    pub drain: Duration,
+}
+
+/// A text that is never printed.
+#[derive(Clone)]
+pub struct Secret(String);
+
+impl Secret {
+    /// Wraps a secret.
+    pub fn new(text: impl Into<String>) -> Secret {
+        Secret(text.into())
+    }
+
+    /// Returns the secret's value.
+    pub fn expose(&self) -> &str {
+        &self.0
+    }
+}
+
+impl std::fmt::Debug for Secret {
+    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        f.write_str("(secret)")
+    }
+}
+
+/// One variable, for `--help` and docs/configuration.md.
+#[derive(Clone, Copy, Debug)]
+pub struct Variable {
+    /// Its name.
+    pub name: &'static str,
+    /// Its value when unset; none: it must be set.
+    pub default: Option<&'static str>,
+    /// What it is for.
+    pub meaning: &'static str,
+}
+
+const fn required(name: &'static str, meaning: &'static str) -> Variable {
+    Variable { name, default: None, meaning }
+}
+
+const fn optional(name: &'static str, default: &'static str, meaning: &'static str) -> Variable {
+    Variable { name, default: Some(default), meaning }
+}
+
+const DAY_MS: i64 = 86_400_000;
+
+/// Every variable that `serve` reads.
+pub const VARIABLES: &[Variable] = &[
+    required(
+        "DATABASE_URL",
+        "PostgreSQL: postgres://user:password@host/database; takes several hosts, sslmode and sslrootcert",
+    ),
+    required(
+        "REDIS_URL",
+        "Redis: redis://host:6379/0, rediss:// for verified TLS; with Sentinels redis+sentinel://host:26379,host:26379/name/0",
+    ),
+    required("HENG_BASE_URL", "heng-controller with its prefix: http://controller.judge.svc:8080/c/v1"),
+    required("HENG_AK", "access key at the controller, role user"),
+    required("HENG_SK", "secret key of that access key"),
+    required("BASE_URL", "this service as the controller reaches it; its host needs a dot or an IP address"),
+    required(
+        "JUDGE_RELAY_CALLBACK_KEYS",
+        "id:secret,id:secret of the callback tags; the first signs, all verify; secrets of 32 bytes or more",
+    ),
+    optional("JUDGE_RELAY_DATABASE_CONNECTIONS", "20", "most connections of one replica to PostgreSQL; at least 7"),
+    optional(
+        "JUDGE_RELAY_DATABASE_CA_FILE",
+        "",
+        "PEM file of the certificate authorities to trust for PostgreSQL, unless the URL has sslrootcert",
+    ),
+    optional(
+        "JUDGE_RELAY_REDIS_CA_FILE",
+        "",
+        "PEM file of the certificate authorities to trust for Redis, unless the URL has sslrootcert",
+    ),
+    optional("HENG_CA_FILE", "", "PEM file of certificate authorities for the controller, beside the system's"),
+    optional("HENG_OBSERVER_AK", "", "second access key, role observer: shows the judgers and finds lost jobs sooner"),
+    optional("HENG_OBSERVER_SK", "", "secret key of that access key"),
+    optional(
+        "HENG_SIGNED_PREFIX",
+        "",
+        "the controller's own prefix, such as /c/v1, if a proxy rewrites the path of HENG_BASE_URL",
+    ),
+    optional("JUDGE_RELAY_ADMIN_TOKEN", "", "first administrator's bearer token, 32 characters or more; or new,old"),
+    optional("JUDGE_RELAY_ADMIN_TENANT", "default", "the tenant of that token"),
+    optional(
+        "JUDGE_RELAY_SECURE_COOKIES",
+        "false",
+        "mark the dashboard's cookie Secure even without X-Forwarded-Proto: https",
+    ),
+    optional(
+        "JUDGE_RELAY_DASHBOARD_HOSTS",
+        "",
+        "host names under which browsers open the dashboard, comma-separated; needed if a proxy changes the Host header",
+    ),
+    optional(
+        "JUDGE_RELAY_LIVE_PAGES_PER_TOKEN",
+        "32",
+        "dashboard pages with live updates for each token; further pages poll",
+    ),
+    optional(
+        "JUDGE_RELAY_BODY_BYTES",
+        "33554432",
+        "bytes of API request bodies in progress at once; one tenant gets at most half",
+    ),
+    optional("JUDGE_RELAY_BODY_TIMEOUT_MS", "30000", "longest wait for the body of an API request"),
+    optional(
+        "JUDGE_RELAY_ANONYMOUS_CONNECTIONS",
+        "256",
+        "connections that have not authenticated after one second; beyond it the oldest is closed",
+    ),
+    optional(
+        "JUDGE_RELAY_ANONYMOUS_TIMEOUT_MS",
+        "10000",
+        "longest wait for the headers of a new connection, and for a body without a token",
+    ),
+    optional("JUDGE_RELAY_WAITS_MAX", "10000", "open long polls and live status streams; one tenant gets at most half"),
+    optional("JUDGE_RELAY_LISTEN", "0.0.0.0:8080", "address of the HTTP server"),
+    optional("JUDGE_RELAY_HTTP_WORKERS", "2", "threads of the HTTP server"),
+    optional("JUDGE_RELAY_REDIS_PREFIX", "{judge-relay}", "prefix of every Redis key"),
+    optional("JUDGE_RELAY_MIGRATE", "true", "apply pending migrations at start"),
+    optional("JUDGE_RELAY_BATCH", "200", "rows per claim, script call and transaction (1..500)"),
+    optional("JUDGE_RELAY_LEASE_MS", "10000", "how long a claim on outbox rows lasts"),
+    optional("JUDGE_RELAY_DEDUP_TTL_MS", "600000", "how long a stream entry's deduplication key lives"),
+    optional("JUDGE_RELAY_POLL_MS", "200", "interval between polls of the outbox; grows to 700 ms while it is empty"),
+    optional("JUDGE_RELAY_IN_FLIGHT_CAP", "512", "most jobs at the controller, started or not, all replicas together"),
+    optional(
+        "JUDGE_RELAY_RESERVE_MIN",
+        "1",
+        "smallest limit on unstarted jobs; raise it if other clients use the controller too",
+    ),
+    optional(
+        "JUDGE_RELAY_LOST_AFTER_MS",
+        "80000",
+        "a job without a callback is lost this long after a later job started; at most JUDGE_RELAY_DEADLINE_FLOOR_MS counts",
+    ),
+    optional(
+        "JUDGE_RELAY_CONTROLLER_TIMEOUT_MS",
+        "5000",
+        "wait for the controller's answer to a POST; up to 12 s more while POSTs are slow",
+    ),
+    optional(
+        "JUDGE_RELAY_CONTROLLER_CONCURRENCY",
+        "64",
+        "POSTs in flight at once per replica; fewer while they are slow",
+    ),
+    optional("JUDGE_RELAY_ATTEMPTS_MAX", "5", "failed attempts that count against a submission before it is parked"),
+    optional("JUDGE_RELAY_RESCUES_MAX", "5", "attempts repeated after a crash before the submission is parked"),
+    optional(
+        "JUDGE_RELAY_DELIVERIES_MAX",
+        "10",
+        "consecutive takeovers of an entry from dead replicas before its submission is parked",
+    ),
+    optional("JUDGE_RELAY_RETRY_BASE_MS", "2000", "longest wait before the first retry"),
+    optional("JUDGE_RELAY_RETRY_MAX_MS", "300000", "longest wait before any retry or probe"),
+    optional(
+        "JUDGE_RELAY_STREAK_MAX",
+        "3",
+        "judgers are blamed only for system errors of at least this many submissions",
+    ),
+    optional("JUDGE_RELAY_DEADLINE_FACTOR", "3", "judging may take the sum of the CPU limits times this"),
+    optional("JUDGE_RELAY_DEADLINE_QUEUE_MS", "600000", "allowance for the controller's own queue"),
+    optional("JUDGE_RELAY_DEADLINE_FLOOR_MS", "120000", "no deadline is shorter"),
+    optional("JUDGE_RELAY_DEADLINE_CEILING_MS", "7200000", "no deadline is longer"),
+    optional("JUDGE_RELAY_CALLBACK_CONCURRENCY", "512", "callbacks being read or applied at once"),
+    optional("JUDGE_RELAY_CALLBACK_BYTES", "134217728", "bytes of callback bodies being held at once"),
+    optional("JUDGE_RELAY_SPILL_MAX", "50000", "results that may be buffered in Redis while PostgreSQL is unavailable"),
+    optional("JUDGE_RELAY_EVENTS_AGE_MS", "604800000", "how long events stay in the events stream"),
+    optional(
+        "JUDGE_RELAY_EVENTS_RESEND_MS",
+        "600000",
+        "after data loss in Redis, events up to this age are sent again; at most 90 % of JUDGE_RELAY_EVENTS_AGE_MS",
+    ),
+    optional(
+        "JUDGE_RELAY_EVENT_DETAILS_BYTES",
+        "20000",
+        "largest cases and compiler message that an event includes; larger ones become a link",
+    ),
+    optional("JUDGE_RELAY_KEEP_EVENTS_DAYS", "14", "days to keep an event in the event log, read or not; 0: for ever"),
+    optional(keep::HISTORY, "90", "days to keep the history of a finished submission; 0: for ever"),
+    optional(keep::REPORTS, "0", "days to keep the report of the current verdict; 0: as long as its submission"),
+    optional(keep::SUBMISSIONS, "0", "days to keep a finished submission; 0: for ever"),
+    optional(keep::ACTIONS, "365", "days to keep the audit log; 0: for ever"),
+    optional(
+        "JUDGE_RELAY_OWN_STREAM_BYTES",
+        "134217728",
+        "memory of the own-events stream at which appending pauses; 0: no such stream",
+    ),
+    optional(
+        "JUDGE_RELAY_ARCHIVE_DIRECTORY",
+        "",
+        "existing directory to which expired history is written before its deletion",
+    ),
+    optional(
+        "JUDGE_RELAY_DATABASE_DISK_BYTES",
+        "0",
+        "size of PostgreSQL's disk, to estimate when it is full; 0: unknown",
+    ),
+    optional(
+        "JUDGE_RELAY_WEBHOOK_ALLOW",
+        "",
+        "addresses, ranges or groups that webhooks may go to, comma-separated: loopback,10.1.0.0/16",
+    ),
+    optional(
+        "JUDGE_RELAY_WEBHOOK_DENY",
+        "",
+        "addresses, ranges or groups that webhooks must not go to, such as private",
+    ),
+    optional(
+        "JUDGE_RELAY_WEBHOOK_CA_FILE",
+        "",
+        "PEM file of certificate authorities for webhook receivers, beside the system's",
+    ),
+    optional("JUDGE_RELAY_WEBHOOK_TIMEOUT_MS", "15000", "longest time for one webhook request"),
+    optional("JUDGE_RELAY_WEBHOOK_CONCURRENCY", "16", "requests in flight for each endpoint, all replicas together"),
+    optional(
+        "JUDGE_RELAY_WEBHOOK_ATTEMPTS_MAX",
+        "10",
+        "failures of an event, while others succeed, before its delivery is parked",
+    ),
+    optional(
+        "JUDGE_RELAY_WEBHOOK_RETRY_BASE_MS",
+        "1000",
+        "longest wait before the first retry of a webhook; it doubles",
+    ),
+    optional("JUDGE_RELAY_WEBHOOK_RETRY_MAX_MS", "300000", "longest wait before any retry of a webhook"),
+    optional(
+        "JUDGE_RELAY_WEBHOOK_DISABLE_AFTER_MS",
+        "432000000",
+        "an endpoint that accepts nothing for this long is disabled",
+    ),
+    optional("JUDGE_RELAY_DRAIN_MS", "25000", "longest time between SIGTERM and exit"),
+    optional("JUDGE_RELAY_CLOCK_OFFSET_MS", "0", "shifts this process's clock, to test clock skew"),
+    optional(
+        "JUDGE_RELAY_HANG_AFTER_MS",
+        "60000",
+        "an actor that makes no progress for this long is restarted; one pass may take a third of it",
+    ),
+    optional(
+        "JUDGE_RELAY_DRILLS",
+        "false",
+        "lets operators make actors of this process panic, stop or hang; for tests only",
+    ),
+];
+
+impl Config {
+    /// Reads and checks the configuration. Errors: every problem, each a sentence that names its variable.
+    pub fn read(environment: &dyn Environment) -> Result<Config, Vec<String>> {
+        let mut reader = Reader::new(environment);
+        let controller = read_controller(&mut reader);
+        let callbacks = read_callbacks(&mut reader);
+        let pace = read_pace(&mut reader);
+        let keep = keep::read(&mut reader, &pace);
+        let admin_tokens = reader.text("JUDGE_RELAY_ADMIN_TOKEN");
+        let admin_tokens: Vec<&str> = admin_tokens.split(',').map(str::trim).filter(|one| !one.is_empty()).collect();
+        if admin_tokens.iter().any(|token| token.len() < 32) {
+            reader.problem("JUDGE_RELAY_ADMIN_TOKEN", "must be 32 characters or more (32 random bytes in hex)");
+        }
+        let config = Config {
+            listen: reader.text("JUDGE_RELAY_LISTEN"),
+            database_url: Secret(DATABASE_URL.read(&mut reader)),
+            database_connections: reader.number("JUDGE_RELAY_DATABASE_CONNECTIONS", crate::CONNECTIONS_MIN, 1_000),
+            redis_url: Secret(REDIS_URL.read(&mut reader)),
+            redis_prefix: reader.text("JUDGE_RELAY_REDIS_PREFIX"),
+            admin_token_hashes: admin_tokens.iter().map(|token| judge_relay_protocol::token::hash_of(token)).collect(),
+            admin_tenant: reader.text("JUDGE_RELAY_ADMIN_TENANT"),
+            secure_cookies: reader.boolean("JUDGE_RELAY_SECURE_COOKIES"),
+            access: access::read(&mut reader),
+            events: events::read(&mut reader),
+            http_workers: reader.number("JUDGE_RELAY_HTTP_WORKERS", 1, 64),
+            webhooks: webhooks::read(&mut reader),
+            migrate_at_start: reader.boolean("JUDGE_RELAY_MIGRATE"),
+            clock_offset_ms: reader.number("JUDGE_RELAY_CLOCK_OFFSET_MS", -DAY_MS, DAY_MS),
+            hang_after: reader.duration("JUDGE_RELAY_HANG_AFTER_MS", 1_000, 600_000),
+            drills: reader.boolean("JUDGE_RELAY_DRILLS"),
+            own_stream_bytes: reader.number("JUDGE_RELAY_OWN_STREAM_BYTES", 0, u64::MAX),
+            archive_directory: Some(reader.text("JUDGE_RELAY_ARCHIVE_DIRECTORY"))
+                .filter(|path| !path.is_empty())
+                .map(PathBuf::from),
+            database_disk_bytes: reader.number("JUDGE_RELAY_DATABASE_DISK_BYTES", 0, i64::MAX),
+            controller: match controller {
+                Some(controller) => controller,
+                None => return Err(reader.problems_or("HENG_AK and HENG_SK must be set")),
+            },
+            callbacks: match callbacks {
+                Some(callbacks) => callbacks,
+                None => return Err(reader.problems_or("JUDGE_RELAY_CALLBACK_KEYS must be set")),
+            },
+            pace,
+            keep,
+        };
+        let problems = reader.problems();
+        if problems.is_empty() { Ok(config) } else { Err(problems) }
+    }
+}
+
+fn read_controller(reader: &mut Reader<'_>) -> Option<ControllerConfig> {
+    let base_url = reader.url("HENG_BASE_URL", &["http", "https"]);
+    let access_key = reader.text("HENG_AK");
+    let secret_key = reader.text("HENG_SK");
+    let ca_file = reader.text("HENG_CA_FILE");
+    if !ca_file.is_empty()
+        && let Err(error) = judge_relay_base::tls::client_config(Some(ca_file.as_ref()))
+    {
+        reader.problem("HENG_CA_FILE", &format!("cannot be used: {error:#}"));
+    }
+    let timeout = reader.duration("JUDGE_RELAY_CONTROLLER_TIMEOUT_MS", 100, 60_000);
+    let concurrency = reader.number("JUDGE_RELAY_CONTROLLER_CONCURRENCY", 1, 1024);
+    let (observer_key, observer_secret) = (reader.text("HENG_OBSERVER_AK"), reader.text("HENG_OBSERVER_SK"));
+    if observer_key.is_empty() != observer_secret.is_empty() {
+        reader.problem("HENG_OBSERVER_AK", "and HENG_OBSERVER_SK must both be set, or neither");
+    }
+    let prefix = reader.text("HENG_SIGNED_PREFIX");
+    if !prefix.is_empty()
+        && (!prefix.starts_with('/') || prefix.contains(|c: char| !c.is_ascii_graphic() || "?#".contains(c)))
+    {
+        reader.problem("HENG_SIGNED_PREFIX", "must be a path without spaces or query, such as /c/v1, or / for none");
+    }
+    let prefix = if prefix.is_empty() { path_of(&base_url) } else { &prefix };
+    if access_key.is_empty() || secret_key.is_empty() {
+        return None;
+    }
+    Some(ControllerConfig {
+        base_url: base_url.trim_end_matches('/').to_owned(),
+        credentials: Credentials::new(access_key, &secret_key),
+        observer: (!observer_key.is_empty()).then(|| Credentials::new(observer_key, &observer_secret)),
+        signed_prefix: prefix.trim_end_matches('/').to_owned(),
+        ca_file: (!ca_file.is_empty()).then(|| PathBuf::from(ca_file)),
+        timeout,
+        concurrency,
+    })
+}
+
+fn read_callbacks(reader: &mut Reader<'_>) -> Option<CallbackConfig> {
+    let base_url = reader.url("BASE_URL", &["http", "https"]).trim_end_matches('/').to_owned();
+    if !base_url.is_empty()
+        && let Some(problem) = callback_host_problem(&base_url)
+    {
+        reader.problem("BASE_URL", &problem);
+    }
+    let text = reader.text("JUDGE_RELAY_CALLBACK_KEYS");
+    let keys = if text.is_empty() { None } else { Some(CallbackKeys::parse(&text)) };
+    let concurrency = reader.number("JUDGE_RELAY_CALLBACK_CONCURRENCY", 1, 10_000);
+    // One body of the largest size must always fit.
+    let bytes_max = reader.number("JUDGE_RELAY_CALLBACK_BYTES", 16 * 1024 * 1024, 4 * 1024 * 1024 * 1024);
+    let buffered_max = reader.number("JUDGE_RELAY_SPILL_MAX", 1, 10_000_000);
+    match keys? {
+        Ok(keys) => Some(CallbackConfig { base_url, keys, concurrency, bytes_max, buffered_max }),
+        Err(problems) => {
+            for problem in problems {
+                reader.problem("JUDGE_RELAY_CALLBACK_KEYS", &problem);
+            }
+            None
+        }
+    }
+}
+
+fn read_pace(reader: &mut Reader<'_>) -> Pace {
+    let events_age = reader.duration("JUDGE_RELAY_EVENTS_AGE_MS", 60_000, 31_536_000_000);
+    let events_resend = reader.duration("JUDGE_RELAY_EVENTS_RESEND_MS", 1_000, 604_800_000);
+    let floor = reader.duration("JUDGE_RELAY_DEADLINE_FLOOR_MS", 1_000, 86_400_000);
+    let pace = Pace {
+        batch: reader.number("JUDGE_RELAY_BATCH", 1, 500),
+        lease: reader.duration("JUDGE_RELAY_LEASE_MS", 2_000, 300_000),
+        lease_margin: Duration::from_secs(1),
+        dedup_ttl: reader.duration("JUDGE_RELAY_DEDUP_TTL_MS", 10_000, 86_400_000),
+        poll: reader.duration("JUDGE_RELAY_POLL_MS", 10, 60_000),
+        in_flight: Bounds {
+            reserve_min: reader.number("JUDGE_RELAY_RESERVE_MIN", 1, 100_000),
+            cap: reader.number("JUDGE_RELAY_IN_FLIGHT_CAP", 1, 100_000),
+        },
+        lost_after: reader.duration("JUDGE_RELAY_LOST_AFTER_MS", 500, 86_400_000).min(floor),
+        budget: Budget {
+            attempts_max: reader.number("JUDGE_RELAY_ATTEMPTS_MAX", 1, 100),
+            rescues_max: reader.number("JUDGE_RELAY_RESCUES_MAX", 1, 100),
+        },
+        deliveries_max: reader.number("JUDGE_RELAY_DELIVERIES_MAX", 1, 1_000),
+        retry: Backoff {
+            base: reader.duration("JUDGE_RELAY_RETRY_BASE_MS", 1, 3_600_000),
+            max: reader.duration("JUDGE_RELAY_RETRY_MAX_MS", 1, 86_000_000),
+        },
+        streak_max: reader.number("JUDGE_RELAY_STREAK_MAX", 2, 1_000),
+        deadlines: DeadlinePolicy {
+            factor: reader.factor("JUDGE_RELAY_DEADLINE_FACTOR", 1.0, 100.0),
+            queue_allowance: reader.duration("JUDGE_RELAY_DEADLINE_QUEUE_MS", 0, 86_400_000),
+            floor,
+            ceiling: reader.duration("JUDGE_RELAY_DEADLINE_CEILING_MS", 1_000, 604_800_000),
+        },
+        events_age,
+        // Events trimmed by age must not be mistaken for lost ones.
+        events_resend: events_resend.min(events_age / 10 * 9),
+        drain: reader.duration("JUDGE_RELAY_DRAIN_MS", 1_000, 600_000),
+    };
+    if pace.dedup_ttl <= pace.lease {
+        reader.problem(
+            "JUDGE_RELAY_DEDUP_TTL_MS",
+            "must be longer than JUDGE_RELAY_LEASE_MS: a batch that is published again after its lease must still be recognised",
+        );
+    }
+    if pace.retry.base > pace.retry.max {
+        reader.problem("JUDGE_RELAY_RETRY_MAX_MS", "must not be shorter than JUDGE_RELAY_RETRY_BASE_MS");
+    }
+    if pace.deadlines.floor > pace.deadlines.ceiling {
+        reader.problem("JUDGE_RELAY_DEADLINE_CEILING_MS", "must not be shorter than JUDGE_RELAY_DEADLINE_FLOOR_MS");
+    }
+    pace
+}
+
+/// The fewest connections of a replica: one for each kind of work, one for the heartbeat, and one to probe a server that seems silent.
+pub const CONNECTIONS_MIN: u32 = 7;

@@ -1,0 +1,204 @@
+//! The only code that calls the controller: it signs requests and sends them. `protocol::controller` says what the answers mean.
+//!
+//! It never repeats a POST whose outcome is unknown, and it knows no table and no stream.
+
+use std::cell::Cell;
+use std::rc::Rc;
+use std::sync::Arc;
+use std::time::Duration;
+
+use awc::error::{ConnectError, SendRequestError};
+use awc::http::Method;
+use awc::http::header::{DATE, HeaderMap, RETRY_AFTER};
+use bytes::Bytes;
+use judge_relay_config::Config;
+use judge_relay_protocol::controller::answer::{Answer, Fault, Forbidden, Latency, Response};
+use judge_relay_protocol::heng::request::with_callback_urls;
+use judge_relay_protocol::heng::signing::{Credentials, sign};
+use judge_relay_protocol::{CallbackKind, Generation, JudgeId, SubmissionId};
+use tokio::time::Instant;
+
+/// The controller closes idle connections after five seconds; a POST on a connection that it is closing has an unknown outcome.
+const IDLE_MAX: Duration = Duration::from_secs(2);
+/// Maximum size of an answer; enough for the status of several thousand judgers.
+const ANSWER_BYTES_MAX: usize = 2 * 1024 * 1024;
+/// How much of an answer is stored.
+const ANSWER_KEPT_MAX: usize = 2_000;
+/// The controller has no such route. Its 404 names the path that it saw.
+const NO_ROUTE: &str = "/judge-relay-path-check";
+
+/// A client of the controller; it lives on one thread.
+#[derive(Clone)]
+pub struct Controller {
+    client: awc::Client,
+    config: Arc<Config>,
+    /// The controller's clock minus ours, milliseconds; corrects the timestamp that is signed and nothing else.
+    clock_offset_ms: Rc<Cell<Option<i64>>>,
+    latency: Rc<Cell<Latency>>,
+}
+
+impl Controller {
+    /// A client that connects when first used, on the thread that makes it.
+    pub fn new(config: Arc<Config>, tls: Arc<rustls::ClientConfig>) -> Controller {
+        // TCP and TLS together give up before the request does. Only then is it known that nothing was sent.
+        let connect_limit = config.controller.timeout * 9 / 20;
+        let connector = awc::Connector::new()
+            .rustls_0_23(tls)
+            .timeout(connect_limit)
+            .handshake_timeout(connect_limit)
+            .conn_keep_alive(IDLE_MAX)
+            .conn_lifetime(Duration::from_secs(300))
+            .limit(config.controller.concurrency + 1);
+        let client = awc::Client::builder().connector(connector).disable_redirects().no_default_headers().finish();
+        Controller { client, config, clock_offset_ms: Rc::default(), latency: Rc::default() }
+    }
+
+    /// The controller's clock minus ours, as its answers show it.
+    pub fn clock_offset_ms(&self) -> i64 {
+        self.clock_offset_ms.get().unwrap_or(0)
+    }
+
+    /// How many POSTs may be in progress now.
+    pub fn concurrency(&self) -> usize {
+        self.latency.get().concurrency(self.config.controller.concurrency)
+    }
+
+    /// Sends one attempt.
+    pub async fn post(
+        &self,
+        submission: SubmissionId,
+        generation: Generation,
+        judge_id: JudgeId,
+        request: &str,
+    ) -> Answer {
+        let callbacks = &self.config.callbacks;
+        let url = |kind| callbacks.keys.url(&callbacks.base_url, kind, submission, generation, judge_id);
+        self.create(&with_callback_urls(request, &url(CallbackKind::Update), &url(CallbackKind::Finish))).await
+    }
+
+    /// Sends the check request, which creates no job, and says what is wrong with the controller.
+    pub async fn check(&self) -> Option<Fault> {
+        let mut answer = self.create("{}").await;
+        if matches!(answer, Answer::Unknown { .. }) {
+            // A slow controller gets the longer wait, and one broken connection is no outage.
+            answer = self.create("{}").await;
+        }
+        if answer.status() != Some(403) {
+            return answer.fault_of_check();
+        }
+        let config = &self.config.controller;
+        let get = async |route| self.request(&config.credentials, Method::GET, route, "").await.ok();
+        let is_signature_valid = get("/key/allRoleType").await.is_some_and(|(response, _)| response.status == 200);
+        let seen = get(NO_ROUTE).await.and_then(|(response, _)| response.path_seen());
+        let prefix =
+            seen.as_deref().and_then(|path| path.strip_suffix(NO_ROUTE)).filter(|seen| *seen != config.signed_prefix);
+        let other_prefix = prefix.map(|prefix| if prefix.is_empty() { "/" } else { prefix }.to_owned());
+        Some(
+            Forbidden { is_signature_valid, other_prefix, is_clock_known: self.clock_offset_ms.get().is_some() }
+                .fault(),
+        )
+    }
+
+    /// The body of `GET /judger/systemStatus`. The error is a message for operators.
+    pub async fn system_status(&self, observer: &Credentials) -> Result<Bytes, String> {
+        let answer = self.request(observer, Method::GET, "/judger/systemStatus", "").await;
+        let (response, body) = answer.map_err(|error| error.to_string())?;
+        match response.status {
+            200 => Ok(body),
+            403 => Err("403: HENG_OBSERVER_SK is wrong, or the key does not have the role observer".to_owned()),
+            500 => Err("500: the controller does not know the access key in HENG_OBSERVER_AK".to_owned()),
+            status => Err(format!("{status} for GET /judger/systemStatus")),
+        }
+    }
+
+    async fn create(&self, body: &str) -> Answer {
+        let began = Instant::now();
+        let answer = match self.request(&self.config.controller.credentials, Method::POST, "/judges", body).await {
+            Ok((Response { status: 201, .. }, _)) => Answer::Accepted,
+            Ok((response, _)) => Answer::Rejected(response),
+            Err(error) => by_error(&error),
+        };
+        self.latency.set(self.latency.get().after(began.elapsed()));
+        answer
+    }
+
+    /// A 403 is tried once more with the controller's own time: a clock that is off looks the same as a wrong key.
+    async fn request(
+        &self,
+        key: &Credentials,
+        method: Method,
+        route: &str,
+        body: &str,
+    ) -> Result<(Response, Bytes), SendRequestError> {
+        match self.request_once(key, method.clone(), route, body).await? {
+            (Response { status: 403, .. }, _) => self.request_once(key, method, route, body).await,
+            answer => Ok(answer),
+        }
+    }
+
+    async fn request_once(
+        &self,
+        key: &Credentials,
+        method: Method,
+        route: &str,
+        body: &str,
+    ) -> Result<(Response, Bytes), SendRequestError> {
+        let config = &self.config.controller;
+        let timestamp = judge_relay_base::clock::now().timestamp_millis().saturating_add(self.clock_offset_ms()) / 1000;
+        // Digits only: a letter's case is not signed, so a nonce with letters could be replayed.
+        let nonce = format!("{:020}{:010}", rand::random::<u64>(), rand::random::<u32>());
+        let headers = sign(key, method.as_str(), &format!("{}{route}", config.signed_prefix), body, &nonce, timestamp);
+        let timeout = self.latency.get().timeout(config.timeout);
+        let mut request = self.client.request(method, format!("{}{route}", config.base_url)).timeout(timeout);
+        for header in headers.pairs().into_iter().filter(|(_, value)| !value.is_empty()) {
+            request = request.insert_header(header);
+        }
+        let mut response = if body.is_empty() { request.send() } else { request.send_body(body.to_owned()) }.await?;
+        self.learn_clock(response.headers());
+        let (status, retry_after) = (response.status().as_u16(), retry_after(response.headers()));
+        let body = match status {
+            201 => Bytes::new(),
+            _ => {
+                let read = tokio::time::timeout(config.timeout, response.body().limit(ANSWER_BYTES_MAX)).await;
+                read.ok().and_then(Result::ok).unwrap_or_default()
+            }
+        };
+        Ok((Response { status, text: storable(&body), retry_after }, body))
+    }
+
+    fn learn_clock(&self, headers: &HeaderMap) {
+        let date = headers.get(DATE).and_then(|value| value.to_str().ok());
+        let Some(theirs) = date.and_then(|text| chrono::DateTime::parse_from_rfc2822(text).ok()) else { return };
+        // The header is truncated to whole seconds, so add half a second.
+        let offset = theirs.timestamp_millis() + 500 - judge_relay_base::clock::now().timestamp_millis();
+        // Truncation and latency explain an offset of up to 1.5 s.
+        self.clock_offset_ms.set(Some(if offset.abs() <= 1_500 { 0 } else { offset }));
+    }
+}
+
+/// The start of an answer without U+0000, which PostgreSQL's text rejects and which would keep the outcome from being recorded.
+fn storable(text: &[u8]) -> String {
+    String::from_utf8_lossy(text)
+        .chars()
+        .take(ANSWER_KEPT_MAX)
+        .map(|c| if c == '\0' { '\u{fffd}' } else { c })
+        .collect()
+}
+
+fn retry_after(headers: &HeaderMap) -> Option<Duration> {
+    let seconds = headers.get(RETRY_AFTER)?.to_str().ok()?.trim().parse().ok()?;
+    Some(Duration::from_secs(seconds))
+}
+
+/// An error before the connection is established means that nothing was sent. After that, the outcome is unknown.
+fn by_error(error: &SendRequestError) -> Answer {
+    let why = error.to_string();
+    match error {
+        SendRequestError::Connect(ConnectError::Disconnected) => Answer::Unknown { why, timed_out: false },
+        SendRequestError::Connect(_) | SendRequestError::Url(_) => Answer::NotSent(why),
+        SendRequestError::Http(_) => {
+            Answer::NotSent(format!("{why}: HENG_AK or HENG_BASE_URL has an invalid character"))
+        }
+        _ => Answer::Unknown { why, timed_out: matches!(error, SendRequestError::Timeout) },
+    }
+}

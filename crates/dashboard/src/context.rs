@@ -1,0 +1,146 @@
+//! The context of one page request: caller, query and language, and helpers for links.
+
+use actix_web::{HttpRequest, web};
+use chrono::{DateTime, SecondsFormat, Utc};
+use chrono_tz::Tz;
+use judge_relay_api::auth::{Caller, Permission, caller};
+use judge_relay_api::error::ApiError;
+use judge_relay_api::query::Query;
+use judge_relay_store::clock;
+use url::form_urlencoded::{Serializer, parse};
+
+use super::labels::{Label, fill};
+use super::preferences::{Preferences, zone_of};
+use super::zone::parse_local;
+use super::{Api, Panels, session};
+
+/// The input of every page.
+pub(super) struct PageContext {
+    /// The state shared with the API's handlers.
+    pub(super) api: web::Data<Api>,
+    pub(super) panels: web::Data<Panels>,
+    /// The authenticated caller.
+    pub(super) caller: Caller,
+    /// Language, colours and time zone.
+    pub(super) preferences: Preferences,
+    /// The path below `/dashboard/`.
+    pub(super) page: String,
+    /// The query parameters, without empty form fields.
+    pub(super) query: Query,
+    /// The same as text.
+    pub(super) query_text: String,
+    /// The database's time; all ages are relative to it.
+    pub(super) now: DateTime<Utc>,
+    /// The CSRF token that buttons send.
+    pub(super) form_token: String,
+    /// Another tenant than the token's own, if one was named.
+    tenant: Option<String>,
+}
+
+impl PageContext {
+    /// Errors: the caller may not see the dashboard, or PostgreSQL does not answer.
+    pub(super) async fn open(api: &web::Data<Api>, request: &HttpRequest, page: &str) -> Result<PageContext, ApiError> {
+        let caller = caller(api, request, Permission::ReadStatus).await?;
+        let preferences = Preferences::of(request);
+        let query_text = normalized(request.query_string(), preferences.zone)?;
+        let query = Query::parse(&query_text);
+        let tenant = query.single("tenant").ok().flatten().map(str::to_owned);
+        Ok(PageContext {
+            api: api.clone(),
+            panels: request.app_data().cloned().ok_or(ApiError::Internal)?,
+            caller,
+            preferences,
+            page: page.to_owned(),
+            query,
+            query_text,
+            now: api.store(clock::now(&api.pool)).await?,
+            form_token: session::form_token(request).unwrap_or_default(),
+            tenant,
+        })
+    }
+
+    /// A label in the reader's language.
+    pub(super) const fn label(&self, label: Label) -> &'static str {
+        self.preferences.label(label)
+    }
+
+    /// The same, with the name of an object filled in.
+    pub(super) fn named(&self, label: Label, object: &str) -> String {
+        fill(self.label(label), &[object])
+    }
+
+    /// A message of the service in the reader's language.
+    pub(super) fn message(&self, text: &str) -> String {
+        self.preferences.message(text)
+    }
+
+    /// Whether the reader is an operator. Others see no buttons, sources or payloads.
+    pub(super) const fn may_operate(&self) -> bool {
+        self.caller.may(Permission::Operate)
+    }
+
+    /// May the reader control lanes and actors?
+    pub(super) const fn may_control(&self) -> bool {
+        self.caller.may(Permission::SharedControls)
+    }
+
+    /// A relative link to a page below `/dashboard/`.
+    pub(super) fn to(&self, address: &str) -> String {
+        let mut address = format!("{}{address}", root(&self.page));
+        if let Some(tenant) = &self.tenant {
+            let sign = if address.contains('?') { '&' } else { '?' };
+            address.push(sign);
+            address.push_str(&Serializer::new(String::new()).append_pair("tenant", tenant).finish());
+        }
+        address
+    }
+
+    /// A relative link to a route of the API.
+    pub(super) fn api(&self, address: &str) -> String {
+        self.to(&format!("api/v1/{address}"))
+    }
+
+    /// A link to this page with changed parameters; an empty value removes one.
+    pub(super) fn with(&self, changes: &[(&str, &str)]) -> String {
+        let kept =
+            parse(self.query_text.as_bytes()).filter(|(name, _)| changes.iter().all(|(changed, _)| name != changed));
+        let added = changes.iter().filter(|(_, value)| !value.is_empty());
+        let query = Serializer::new(String::new()).extend_pairs(kept).extend_pairs(added).finish();
+        format!("{}{}?{query}", root(&self.page), self.page)
+    }
+
+    /// The value of a parameter, to prefill its form field.
+    pub(super) fn given(&self, name: &str) -> &str {
+        self.query.single(name).ok().flatten().unwrap_or_default()
+    }
+}
+
+/// Drops empty fields and converts times to UTC. Browsers send times without an offset, so forms add the parameter `zone`:
+/// their URLs then mean the same to a reader in another zone.
+fn normalized(query: &str, readers_zone: Tz) -> Result<String, ApiError> {
+    let given = || parse(query.as_bytes()).filter(|(_, value)| !value.is_empty());
+    let zone = given().find(|(name, _)| name == "zone").map_or(Ok(readers_zone), |(_, name)| zone_of(&name))?;
+    let pairs = given().filter(|(name, _)| name != "zone").map(|(name, value)| {
+        let time = parse_local(&value, zone).filter(|_| matches!(&*name, "from" | "to" | "since"));
+        (name, time.map_or(value, |at| at.to_rfc3339_opts(SecondsFormat::AutoSi, true).into()))
+    });
+    Ok(Serializer::new(String::new()).extend_pairs(pairs).finish())
+}
+
+/// The relative link from a page to `/dashboard/`.
+pub(super) fn root(page: &str) -> String {
+    match page.matches('/').count() {
+        0 => "./".to_owned(),
+        depth => "../".repeat(depth),
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn every_page_links_to_the_root() {
+        assert_eq!(["", "lanes", "submissions/x", "submissions/x/report"].map(root), ["./", "./", "../", "../../"]);
+    }
+}

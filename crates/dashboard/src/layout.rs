@@ -1,0 +1,183 @@
+//! The layout around every page, and the security headers.
+
+use actix_web::body::MessageBody;
+use actix_web::dev::{ServiceRequest, ServiceResponse};
+use actix_web::http::header::{CONTENT_SECURITY_POLICY, HeaderValue, REFERRER_POLICY, VARY, X_CONTENT_TYPE_OPTIONS};
+use actix_web::middleware::Next;
+use maud::{DOCTYPE, Markup, html};
+use url::form_urlencoded::byte_serialize;
+
+use super::assets::address;
+use super::context::{PageContext, root};
+use super::labels::{Label as L, Language, script_labels};
+use super::navigation::{self, icon};
+use super::parts::verbatim;
+use super::preferences::Preferences;
+
+/// The content security policy: no inline code, no other origins, no framing.
+const POLICY: &str = "default-src 'none'; script-src 'self'; style-src 'self'; img-src 'self'; connect-src 'self'; \
+                      form-action 'self'; base-uri 'none'; frame-ancestors 'none'";
+
+/// The content of a page.
+pub(super) struct Page {
+    /// The title.
+    pub(super) title: String,
+    /// The main content.
+    pub(super) body: Markup,
+    /// Whether the page gets live updates. Lists do not, so that rows do not move under the pointer.
+    pub(super) is_live: bool,
+}
+
+impl Page {
+    /// A static page.
+    pub(super) fn still(title: impl Into<String>, body: Markup) -> Page {
+        Page { title: title.into(), body, is_live: false }
+    }
+
+    /// A page with live updates.
+    pub(super) fn live(title: impl Into<String>, body: Markup) -> Page {
+        Page { title: title.into(), body, is_live: true }
+    }
+}
+
+/// The security headers of everything below `/dashboard`.
+pub(super) async fn guarded(
+    request: ServiceRequest,
+    next: Next<impl MessageBody>,
+) -> Result<ServiceResponse<impl MessageBody>, actix_web::Error> {
+    let mut response = next.call(request).await?;
+    let headers = response.headers_mut();
+    headers.insert(CONTENT_SECURITY_POLICY, HeaderValue::from_static(POLICY));
+    headers.insert(X_CONTENT_TYPE_OPTIONS, HeaderValue::from_static("nosniff"));
+    headers.insert(REFERRER_POLICY, HeaderValue::from_static("same-origin"));
+    headers.insert(VARY, HeaderValue::from_static("Accept, Cookie"));
+    Ok(response)
+}
+
+fn head(preferences: Preferences, page: &str, title: &str) -> Markup {
+    let root = root(page);
+    html! {
+        head {
+            meta charset="utf-8";
+            meta name="viewport" content="width=device-width, initial-scale=1";
+            title { (title) " · judge-relay" }
+            link rel="icon" href={ (root) (address("icon.svg")) };
+            link rel="stylesheet" href={ (root) (address("desk.css")) };
+            script src={ (root) (address("desk.js")) } defer data-words=(script_labels(preferences.language)) {}
+        }
+    }
+}
+
+/// The full document for a signed-in user. The wall screen has no navigation.
+pub(super) fn document(context: &PageContext, page: &Page) -> Markup {
+    let (preferences, is_wall) = (context.preferences, context.page == "wall");
+    html! {
+        (DOCTYPE)
+        html lang=(preferences.language.word()) data-wall[is_wall] data-colours=[preferences.colours] {
+            (head(preferences, &context.page, &page.title))
+            body.frame data-form=(context.form_token) data-root=(root(&context.page)) data-zone=(preferences.zone.name())
+                data-now=(context.now.timestamp_millis()) {
+                a.skip href="#main" { (context.label(L::SkipToContent)) }
+                header.top {
+                    @if !is_wall { button.plain.menu popovertarget="menu" aria-label=(context.label(L::Menu)) { (icon("menu")) } }
+                    a.brand href=(context.to("")) { img src={ (root(&context.page)) (address("icon.svg")) } alt="" width="22" height="22"; "judge-relay" }
+                    @if !is_wall {
+                        a #palette href=(context.to("submissions")) data-audit=(context.to("audit")) aria-keyshortcuts="Control+K Meta+K" {
+                            (icon("search")) span { (context.label(L::PaletteTitle)) } kbd aria-hidden="true" { "Ctrl K" }
+                        }
+                    }
+                    (status(context, page))
+                }
+                @if !is_wall { aside.side #menu popover aria-label=(context.label(L::Menu)) { (navigation::links(context)) (account(context)) } }
+                div.work {
+                    main #main tabindex="-1" data-live=[page.is_live.then_some("")] { (page.body) }
+                    @if !is_wall { (foot(preferences, &context.page, &context.query_text)) }
+                }
+                div #outdated role="alert" {}
+                div #said role="status" {}
+            }
+        }
+    }
+}
+
+/// How fresh the page is, and the time zone.
+fn status(context: &PageContext, page: &Page) -> Markup {
+    let preferences = context.preferences;
+    let settings = context.to(&format!("settings?back={}", encoded(&context.page, &context.query_text)));
+    html! {
+        p.live #live data-state=(if page.is_live { "on" } else { "still" }) {
+            @if page.is_live { (context.label(L::Live)) } @else { (context.named(L::LoadedAt, &preferences.time_as(context.now, "%H:%M:%S"))) }
+        }
+        a #zone href=(settings) data-command=(context.label(L::DisplaySettings)) title=(context.label(L::DisplaySettings)) {
+            (icon("clock")) span.skip { (context.label(L::TimeZone)) " " } (preferences.offset(context.now))
+        }
+    }
+}
+
+fn account(context: &PageContext) -> Markup {
+    html! {
+        div.account {
+            div.who { b { (verbatim(&context.caller.name)) } span { (context.message(context.caller.role.as_str())) " · " (verbatim(&context.caller.tenant)) } }
+            @if context.caller.is_environment_admin {
+                form method="get" {
+                    label { span.quiet { (context.label(L::Tenant)) } input name="tenant" value=(context.caller.tenant) maxlength="128"; }
+                }
+            }
+            form method="post" action={ (root(&context.page)) "sign-out" } {
+                input type="hidden" name="form" value=(context.form_token);
+                button.plain { (context.label(L::SignOut)) }
+            }
+        }
+    }
+}
+
+/// The document for sign-in and error pages.
+pub(super) fn plain(preferences: &Preferences, page: &str, body: &Markup) -> Markup {
+    html! {
+        (DOCTYPE)
+        html lang=(preferences.language.word()) data-colours=[preferences.colours] {
+            (head(*preferences, page, preferences.label(L::DashboardTitle)))
+            body { div.alone { main #main { (body) } (foot(*preferences, page, "")) } }
+        }
+    }
+}
+
+/// The page and its query, encoded as the value of a parameter.
+fn encoded(page: &str, query: &str) -> String {
+    let sign = if query.is_empty() { "" } else { "?" };
+    byte_serialize(format!("{page}{sign}{query}").as_bytes()).collect()
+}
+
+fn foot(preferences: Preferences, page: &str, query: &str) -> Markup {
+    let here = encoded(page, query);
+    let to = |choice: &str| format!("{}look?{choice}&to={here}", root(page));
+    html! {
+        footer {
+            span translate="no" { "judge-relay " (judge_relay_base::version::get()) }
+            span {
+                @for language in Language::ALL {
+                    @if language == preferences.language { b { (language.name()) } } @else {
+                        a href=(to(&format!("language={}", language.word()))) lang=(language.word()) data-command=(preferences.label(L::DisplayLanguage)) { (language.name()) }
+                    }
+                    " "
+                }
+            }
+            span {
+                @for (word, label) in [("light", L::Light), ("dark", L::Dark), ("system", L::AsTheSystem)] {
+                    @if preferences.colours.unwrap_or("system") == word { b { (preferences.label(label)) } } @else {
+                        a href=(to(&format!("colours={word}"))) data-command=(preferences.label(L::Theme)) { (preferences.label(label)) }
+                    }
+                    " "
+                }
+            }
+        }
+    }
+}
+
+/// A page that reloads itself. The second request is same-site, so the browser sends its cookies.
+pub(super) fn reload_page() -> Markup {
+    html! {
+        (DOCTYPE)
+        html lang="en" { head { meta charset="utf-8"; meta http-equiv="refresh" content="0"; title { "judge-relay" } } body {} }
+    }
+}

@@ -1,0 +1,114 @@
+//! `/dashboard`: the web interface for operators.
+//!
+//! Pages use the same store calls and permissions as the API. Their actions call the API itself, which is mounted below
+//! them with cookie authentication, so each action exists once. All links are relative, so a proxy's path prefix needs
+//! no configuration.
+
+mod assets;
+mod chart;
+mod context;
+mod labels;
+mod layout;
+mod live;
+mod messages;
+mod navigation;
+mod pages;
+mod panels;
+mod parts;
+mod preferences;
+mod session;
+mod translations;
+mod zone;
+
+use actix_web::http::header::{ACCEPT, CONTENT_TYPE, LOCATION};
+use actix_web::middleware::from_fn;
+use actix_web::{HttpRequest, HttpResponse, Scope, web};
+use judge_relay_api::error::ApiError;
+use judge_relay_api::{Api, routes};
+
+use self::context::PageContext;
+pub use self::panels::Panels;
+
+/// Mounts the pages, their assets, and the API for their buttons. They need the data of `judge_relay_api::configure`.
+pub fn configure(config: &mut web::ServiceConfig, panels: web::Data<Panels>) {
+    config.app_data(panels);
+    // Mounted separately, because only assets may be cached.
+    config.service(web::resource("/dashboard/assets/{name}").route(web::get().to(assets::asset)));
+    config.service(pages_and_actions());
+}
+
+fn pages_and_actions() -> Scope<
+    impl actix_web::dev::ServiceFactory<
+        actix_web::dev::ServiceRequest,
+        Config = (),
+        Response = actix_web::dev::ServiceResponse<impl actix_web::body::MessageBody>,
+        Error = actix_web::Error,
+        InitError = (),
+    >,
+> {
+    let actions = web::scope("/api").configure(routes::mount).wrap(from_fn(session::sent_by_our_pages));
+    let page = || web::resource("/{page:.*}").route(web::get().to(show)).route(web::head().to(show));
+    web::scope("/dashboard")
+        .route("", web::get().to(to_the_first_page))
+        .route("/sign-in", web::post().to(session::sign_in))
+        .route("/sign-out", web::post().to(session::sign_out))
+        .route("/look", web::get().to(preferences::choose))
+        .route("/translate", web::post().to(messages::translate))
+        .service(actions)
+        .service(page())
+        .wrap(from_fn(session::as_bearer))
+        .wrap(from_fn(layout::guarded))
+        .wrap(from_fn(routes::add_common_headers))
+}
+
+/// Relative links need the slash.
+async fn to_the_first_page() -> HttpResponse {
+    HttpResponse::PermanentRedirect().insert_header((LOCATION, "dashboard/")).finish()
+}
+
+/// Serves a page, or its live updates if the browser asks for server-sent events.
+async fn show(api: web::Data<Api>, request: HttpRequest, page: web::Path<String>) -> HttpResponse {
+    let follows =
+        request.headers().get(ACCEPT).is_some_and(|accept| accept.as_bytes() == live::EVENT_STREAM.as_bytes());
+    if follows {
+        return live::follow(api, request, page.into_inner()).await;
+    }
+    if session::lost_its_cookie_on_the_way(&request) {
+        return html(HttpResponse::Ok(), layout::reload_page().into_string());
+    }
+    match rendered(&api, &request, &page).await {
+        Ok((context, page)) => html(HttpResponse::Ok(), layout::document(&context, &page).into_string()),
+        Err(ApiError::Unauthenticated) => session::sign_in_page(&request, &page, None),
+        Err(error) => error_page(&request, &page, &error),
+    }
+}
+
+fn error_page(request: &HttpRequest, page: &str, error: &ApiError) -> HttpResponse {
+    let preferences = preferences::Preferences::of(request);
+    let document = layout::plain(&preferences, page, &pages::problem(&preferences, page, error));
+    html(HttpResponse::build(error.status()), document.into_string())
+}
+
+/// Renders a page. All its queries share the timeout of one API call.
+async fn rendered(
+    api: &web::Data<Api>,
+    request: &HttpRequest,
+    page: &str,
+) -> Result<(PageContext, layout::Page), ApiError> {
+    let all = async {
+        let context = PageContext::open(api, request, page).await?;
+        let page = pages::page(&context).await?;
+        Ok((context, page))
+    };
+    match tokio::time::timeout(api.store_limit, all).await {
+        Ok(rendered) => rendered,
+        Err(_) => {
+            log::warn!("a dashboard page timed out: PostgreSQL did not answer within {:?}", api.store_limit);
+            Err(ApiError::StoreUnavailable)
+        }
+    }
+}
+
+fn html(mut response: actix_web::HttpResponseBuilder, document: String) -> HttpResponse {
+    response.insert_header((CONTENT_TYPE, "text/html; charset=utf-8")).body(document)
+}

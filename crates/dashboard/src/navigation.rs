@@ -1,0 +1,82 @@
+//! The navigation. The command palette offers the same links.
+
+use judge_relay_api::auth::Permission;
+use maud::{Markup, html};
+
+use super::context::PageContext;
+use super::labels::Label as L;
+
+/// The path and name of a page, and who may see it.
+type Place = (&'static str, L, Permission);
+
+const PLACES: &[(L, &[Place])] = &[
+    (
+        L::GroupContest,
+        &[
+            ("", L::Overview, Permission::ReadStatus),
+            ("submissions", L::Submissions, Permission::ReadStatus),
+            ("rejudges", L::Rejudges, Permission::ReadStatus),
+            ("lanes", L::Lanes, Permission::ReadStatus),
+            ("charts", L::Charts, Permission::ReadStatus),
+        ],
+    ),
+    (
+        L::GroupRecovery,
+        &[
+            ("dead-letters", L::DeadLetters, Permission::ReadStatus),
+            ("quarantine", L::Quarantine, Permission::ReadStatus),
+            ("replays", L::EventReplays, Permission::ReadStatus),
+        ],
+    ),
+    (L::GroupSystem, &[("actors", L::Actors, Permission::ReadStatus), ("relay", L::Relay, Permission::ReadStatus)]),
+    (
+        L::GroupAdministration,
+        &[
+            ("audit", L::Audit, Permission::ReadStatus),
+            ("cutover", L::Cutover, Permission::ReadStatus),
+            ("webhooks", L::Webhooks, Permission::ManageTokens),
+            ("tokens", L::Tokens, Permission::ManageTokens),
+        ],
+    ),
+];
+
+/// The links to the pages that the reader may see.
+pub(super) fn links(context: &PageContext) -> Markup {
+    let here = context.page.split('/').next().unwrap_or_default();
+    html! {
+        nav aria-label=(context.label(L::Pages)) { @for (group, places) in PLACES {
+            p { (context.label(*group)) }
+            @for (place, label, _) in places.iter().filter(|(_, _, permission)| context.caller.may(*permission)) {
+                a href=(context.to(place)) data-command=(context.label(*group)) aria-current=[(here == *place).then_some("page")] {
+                    (icon(place)) (context.label(*label))
+                }
+            }
+        } }
+    }
+}
+
+/// A decorative icon for a page or a control.
+pub(super) fn icon(name: &str) -> Markup {
+    let path = match name {
+        "" => "M1.5 8h3l2-5 3 10 2-5h3",
+        "submissions" => "M5 4.5 1.5 8 5 11.5M11 4.5 14.5 8 11 11.5M9 3 7 13",
+        "rejudges" => "M13.5 8a5.5 5.5 0 1 1-2-4.2M12 1.5v3H9",
+        "cutover" => "M2 5h11M10 2l3 3-3 3M14 11H3M6 8l-3 3 3 3",
+        "lanes" => "M2 4h12M2 8h12M2 12h12M5 2.5v3M11 6.5v3M7 10.5v3",
+        "charts" => "M2 2v12h12M5.5 11V8M9 11V4M12.5 11V6",
+        "wall" => "M1.5 2.5h13V11h-13zM5 14h6M8 11v3",
+        "dead-letters" => "M2 3.5h12v9H2zM2 4l6 5 6-5",
+        "quarantine" => "M8 2l6.5 11.5h-13zM8 6.5V9M8 11.2v.1",
+        "replays" => "M3 3v10M13 3v10L6 8z",
+        "actors" => "M2 2.5h12v4H2zM2 9.5h12v4H2z",
+        "relay" => "M2 9v4.5h12V9M8 10V2M5 5l3-3 3 3",
+        "audit" => "M3 2h10v12H3zM6 6h4M6 9h4",
+        "webhooks" => "M9 1.5 3 9h4.5L7 14.5 13 7H8.5z",
+        "tokens" => "M8 11a3 3 0 1 1-6 0 3 3 0 0 1 6 0M7 9l6.5-6.5M11.5 4.5l2 2",
+        "menu" => "M2 4h12M2 8h12M2 12h12",
+        "search" => "M11.5 7a4.5 4.5 0 1 1-9 0 4.5 4.5 0 0 1 9 0M10.5 10.5 14 14",
+        "clock" => "M14 8A6 6 0 1 1 2 8a6 6 0 0 1 12 0M8 4.5V8l2.5 1.5",
+        _ => "M2 5h12l-3-3M14 11H2l3 3",
+    };
+    html! { svg.icon viewBox="0 0 16 16" width="16" height="16" aria-hidden="true" { path d=(path) {} } }
+}

@@ -1,0 +1,133 @@
+//! The tenant's cutover rule, and how its shadow submissions compare with the old pipeline.
+
+use judge_relay_api::admin::cutover::asked;
+use judge_relay_api::error::ApiError;
+use judge_relay_api::paging::cursor_of;
+use judge_relay_operations::status::{Phrase, Text, Value};
+use judge_relay_store::cutover::comparison::{self, Comparison, SCAN_MAX, ShadowDifference};
+use judge_relay_store::cutover::{self, CutoverRule};
+use judge_relay_store::names::{self, Kind, Names};
+use maud::{Markup, html};
+
+use crate::context::PageContext;
+use crate::labels::Label as L;
+use crate::layout::Page;
+use crate::parts::{
+    badge, condition, empty, maybe_time, number, pager, tenant_field, time, time_input, verbatim, verdict,
+};
+
+/// Renders the page.
+pub(super) async fn page(context: &PageContext) -> Result<Page, ApiError> {
+    let (api, tenant) = (&context.api, &context.caller.tenant);
+    let (filter, limit) = asked(&context.query).map_err(ApiError::Invalid)?;
+    let rule = api.store(cutover::rule(&api.pool, tenant)).await?;
+    let found = api.store(comparison::compare(&api.pool, tenant, &filter, limit)).await?;
+    let ids = found.differences.iter().flat_map(|one| [(Kind::User, &*one.user_id), (Kind::Problem, &*one.problem_id)]);
+    let names = api.store(names::look_up(&api.pool, tenant, ids)).await?;
+    let body = html! {
+        div.lead { div { h1 { (context.label(L::Cutover)) } p.quiet { (context.label(L::CutoverHelp)) } } }
+        @if let Some(from) = rule.live_from.filter(|_| rule.live_from_is_future) {
+            p.tile.warn { b { (context.preferences.phrase(&Phrase::new(Text::WatermarkIsFuture, [Value::Time(from)]))) } " " (context.preferences.text(Text::WatermarkAdvice)) }
+        }
+        (rule_sheet(context, &rule))
+        form.sheet.bar method="get" role="search" {
+            (condition(context, "problem_id", L::Problem))
+            (time_input(context, "from", L::SubmittedFrom))
+            (time_input(context, "to", L::SubmittedBefore))
+            (tenant_field(context))
+            button { (context.label(L::Search)) }
+        }
+        @if filter.after.is_none() { (agreement(context, &found)) }
+        section.sheet.bare {
+            @if found.differences.is_empty() { (empty(context, L::CutoverNoDifferences)) } @else { (table(context, &found.differences, &names)) }
+            (pager(context, found.next.map(cursor_of).as_deref()))
+        }
+    };
+    Ok(Page::still(context.label(L::Cutover), body))
+}
+
+fn rule_sheet(context: &PageContext, rule: &CutoverRule) -> Markup {
+    let contests = rule.contests.join(", ");
+    // The form would split such an id in two.
+    let has_comma = rule.contests.iter().any(|id| id.contains([',', '，']));
+    let zone = context.preferences.zone;
+    let from = rule.live_from.map(|from| from.with_timezone(&zone).format("%Y-%m-%dT%H:%M:%S").to_string());
+    html! {
+        section.sheet {
+            h2 { (context.label(L::CutoverRule)) }
+            dl.facts {
+                div { dt { (context.label(L::CutoverPercent)) } dd { (rule.percent) } }
+                div { dt { (context.label(L::CutoverContests)) } dd { @if contests.is_empty() { "–" } @else { (verbatim(&contests)) } } }
+                div { dt { (context.label(L::CutoverFrom)) } dd { (maybe_time(context, rule.live_from)) } }
+                div { dt { (context.label(L::CutoverDecidingCase)) } dd {
+                    @if rule.verdict_order.is_empty() { (context.label(L::CutoverFirstCase)) }
+                    @for (at, one) in rule.verdict_order.iter().enumerate() { @if at > 0 { " > " } (badge(context, one.as_str())) }
+                } }
+                @if let Some(at) = rule.rolled_back_at { div { dt { (context.label(L::CutoverRolledBack)) } dd { (time(context, at)) } } }
+            }
+            @if context.may_operate() { details {
+                summary { (context.label(L::CutoverChange)) }
+                form.act.bar data-method="PATCH" data-url=(context.api("admin/cutover"))
+                    data-confirm=(context.label(L::CutoverChange)) data-ask=(context.label(L::CutoverChangeEffect)) {
+                    label.slim {
+                        span { (context.label(L::CutoverPercent)) }
+                        input type="number" name="percent" value=(rule.percent) min="0" max="100" required data-kind="number";
+                    }
+                    label {
+                        span { (context.label(L::CutoverContests)) }
+                        input name="contests" value=(contests) data-kind="list" data-empty="[]" disabled[has_comma];
+                    }
+                    label.time {
+                        span { (context.label(L::CutoverFrom)) " (" (verbatim(zone.name())) ")" }
+                        input type="datetime-local" step="1" name="live_from" value=[from] data-kind="time" data-empty="null";
+                    }
+                    button { (context.label(L::Save)) }
+                }
+                p.quiet { (context.label(L::CutoverRollbackHint)) " " code { "judge-relay cutover rollback" } }
+            } }
+        }
+    }
+}
+
+fn agreement(context: &PageContext, found: &Comparison) -> Markup {
+    let counts = found.agreement;
+    let tile = |label, value: String, note: Option<(L, i64)>| {
+        html! { div.tile {
+            h2 { (context.label(label)) }
+            div.big { (value) }
+            @if let Some((label, count)) = note { small { (context.named(label, &number(count))) } }
+        } }
+    };
+    let share = counts.percent().map_or_else(|| "–".to_owned(), |percent| format!("{percent} %"));
+    html! {
+        div.tiles {
+            (tile(L::CutoverAgreement, share, Some((L::CutoverSame, counts.same))))
+            (tile(L::Differences, number(counts.different + counts.parked), Some((L::CutoverParked, counts.parked))))
+            (tile(L::CutoverOpen, number(counts.open), None))
+            (tile(L::CutoverWithoutOld, number(counts.without_old_verdict), None))
+        }
+        @if !found.is_complete {
+            p.quiet { (context.named(L::CutoverPartial, &number(SCAN_MAX))) " " code { "judge-relay cutover report" } }
+        }
+    }
+}
+
+fn table(context: &PageContext, rows: &[ShadowDifference], names: &Names) -> Markup {
+    let named = |kind, id: &str| html! { span.clip title=(id) translate="no" { (verbatim(names.get(kind, id).unwrap_or(id))) } };
+    let run_time = |ms: Option<i64>| html! { @if let Some(ms) = ms { " " small { (context.named(L::CutoverMilliseconds, &number(ms))) } } };
+    html! {
+        div.scroll { table.cards {
+            thead { tr { @for label in [L::Submission, L::Problem, L::User, L::CutoverOld, L::CutoverNew, L::Submitted] { th { (context.label(label)) } } } }
+            tbody { @for row in rows {
+                tr data-key=(row.id) {
+                    td { a.clip href=(context.to(&format!("submissions/{}", row.id))) { (verbatim(row.external_id.as_ref().unwrap_or(&row.idempotency_key))) } }
+                    td { (named(Kind::Problem, &row.problem_id)) }
+                    td { (named(Kind::User, &row.user_id)) }
+                    td { (verdict(context, row.old_verdict.as_deref())) (run_time(row.old_time_ms)) }
+                    td { (badge(context, row.verdict.as_deref().unwrap_or("parked"))) (run_time(row.time_max_ms)) }
+                    td { (time(context, row.submitted_at)) }
+                }
+            } }
+        } }
+    }
+}

@@ -1,0 +1,65 @@
+//! Every page of the dashboard, by its address.
+
+mod actors;
+mod audit;
+mod charts;
+mod cutover;
+mod dead_letters;
+mod differences;
+mod json;
+mod lanes;
+mod outbox;
+mod overview;
+mod quarantine;
+mod rejudge_form;
+mod rejudges;
+mod relay;
+mod replays;
+mod settings;
+mod sign_in;
+mod submission;
+mod submission_parts;
+mod submissions;
+mod tokens;
+mod webhooks;
+
+use judge_relay_api::error::ApiError;
+pub(super) use sign_in::{problem, sign_in};
+
+use super::context::PageContext;
+use super::layout::Page;
+
+/// Renders the page at this path. Errors: those of the API, which the reader gets as an error page.
+pub(super) async fn page(context: &PageContext) -> Result<Page, ApiError> {
+    let parts: Vec<&str> = context.page.split('/').collect();
+    match parts[..] {
+        [""] => Ok(overview::page(context, false).await),
+        ["wall"] => Ok(overview::page(context, true).await),
+        ["submissions"] => submissions::page(context).await,
+        ["submissions", id] => submission::page(context, id).await,
+        ["submissions", id, "request"] => json::request(context, id).await,
+        ["submissions", id, "report"] => json::report(context, id).await,
+        ["dead-letters"] => dead_letters::page(context).await,
+        ["dead-letters", id] => dead_letters::dead_letter(context, id).await,
+        ["quarantine"] => quarantine::page(context).await,
+        ["quarantine", id] => quarantine::row(context, id).await,
+        ["rejudges"] => rejudges::page(context).await,
+        ["rejudges", id] => rejudges::batch(context, id).await,
+        ["replays"] => replays::page(context).await,
+        ["replays", id] => replays::replay(context, id).await,
+        ["lanes"] => lanes::page(context).await,
+        ["actors"] => actors::page(context).await,
+        ["charts"] => charts::page(context).await,
+        ["relay"] => relay::page(context).await,
+        ["relay", "outbox"] => outbox::page(context).await,
+        ["relay", "outbox", id] => outbox::row(context, id).await,
+        ["cutover"] => cutover::page(context).await,
+        ["audit"] => audit::page(context).await,
+        ["settings"] => Ok(settings::page(context)),
+        ["tokens"] => tokens::page(context).await,
+        ["webhooks"] => webhooks::page(context).await,
+        ["webhooks", name] => webhooks::endpoint(context, name).await,
+        ["webhooks", name, "deliveries"] => webhooks::deliveries(context, name).await,
+        _ => Err(ApiError::NoSuchRoute),
+    }
+}

@@ -1,0 +1,127 @@
+//! The overview: key figures and problems first, then lanes, judgers and the stages. The wall screen is its read-only
+//! part. An actor appears only as a problem.
+
+mod journey;
+mod problems;
+mod tiles;
+
+use chrono::TimeDelta;
+use judge_relay_api::admin::dead_letter_reads::whose;
+use judge_relay_operations::status::{Facts, Problem, Text, oldest_seconds};
+use judge_relay_protocol::controller::Availability;
+use judge_relay_store::controller::status::{self, ControllerStatus};
+use judge_relay_store::statistics::{self, Span, markers};
+use judge_relay_store::{attempts, lanes as lane_store};
+use maud::{Markup, html};
+
+use self::tiles::Tiles;
+use super::{charts, lanes};
+use crate::chart::Timeline;
+use crate::context::PageContext;
+use crate::labels::Label as L;
+use crate::layout::Page;
+use crate::navigation::icon;
+use crate::panels;
+use crate::parts::{maybe_time, number, verbatim};
+
+/// The key figures cover this period.
+const RECENT: TimeDelta = TimeDelta::minutes(5);
+
+/// Renders the overview or the wall screen.
+pub(super) async fn page(context: &PageContext, is_wall: bool) -> Page {
+    let (now, caller, streams) = (context.now, context.caller.clone(), context.api.streams.clone());
+    let (reader, tenant) = (format!("{:?}", whose(&caller)), caller.tenant.clone());
+    let (statistics, lanes, controller, oldest, facts) = tokio::join!(
+        panels::load(context, &reader, async move |pool| {
+            let hour = statistics::read(pool, Span::Hour, None).await?;
+            let recent = statistics::read_range(pool, Span::Hour, now - RECENT..now, None).await?;
+            Ok((hour, recent, markers::list(pool, now - TimeDelta::hours(1)..now, &tenant, None).await?))
+        }),
+        panels::load(context, "", lane_store::report),
+        panels::load(context, "", async |pool| Ok((
+            status::read(pool).await?,
+            attempts::oldest_live_seconds(pool).await?
+        ))),
+        panels::load(context, "", lane_store::oldest_waiting),
+        panels::load(context, &reader, async move |pool| {
+            let mut facts = Facts::read(pool, whose(&caller), oldest_seconds()).await?;
+            facts.stores.add_groups(&streams).await;
+            Ok(facts)
+        }),
+    );
+    let facts = context.caller.view(facts);
+    let problems = problems::of_panel(context, &facts);
+    let (status, oldest_attempt) = controller.current().map(|(status, oldest)| (status, *oldest)).unzip();
+    let title = context.label(if is_wall { L::WallScreen } else { L::Overview });
+    let tiles = Tiles::of(context, statistics.current().map(|(_, recent, _)| recent), oldest.current(), status);
+    let body = html! {
+        @if is_wall { h1 { span.skip { (title) " " } (summary(context, &problems, &tiles, facts.current().is_some())) } } @else {
+            div.lead {
+                h1 { (title) }
+                a.button.plain href=(context.to("wall")) data-command=(context.label(L::GroupContest)) { (icon("wall")) (context.label(L::WallScreen)) }
+            }
+        }
+        (tiles.row(context))
+        div.panels {
+            section.sheet #problems { (problems::list(context, &facts, &problems)) }
+            section.sheet #throughput { (statistics.show(context, L::Throughput, |(statistics, _, markers)| {
+                charts::throughput(context, &Timeline { statistics, markers })
+            })) }
+            section.sheet.bare.whole[!is_wall] #lanes { (lanes.show(context, L::Lanes, |all| {
+                lanes::loads(context, all, context.may_control() && !is_wall)
+            })) }
+            section.sheet.whole[!is_wall] #controller { (controller.show(context, L::Controller, |(status, _)| self::controller(context, status))) }
+            @if !is_wall { section.sheet.whole #journey {
+                (statistics.heading(context, context.label(L::Journey)))
+                (journey::stages(context, facts.current(), statistics.last().map(|(hour, ..)| hour), oldest_attempt.flatten()))
+            } }
+        }
+    };
+    Page::live(title, body)
+}
+
+/// The state in a few words, to be read from across a room.
+fn summary(context: &PageContext, problems: &[Problem], tiles: &Tiles, is_current: bool) -> Markup {
+    let (colour, text) = match problems.first() {
+        None if tiles.has_alarm() => ("warn", context.label(L::VerdictsAreLate).to_owned()),
+        None if is_current => ("good", context.label(L::AllIsWell).to_owned()),
+        None => ("warn", context.label(L::ProblemsUnknown).to_owned()),
+        Some(worst) => {
+            (if worst.urgent { "bad" } else { "warn" }, context.named(L::ProblemCount, &number(problems.len())))
+        }
+    };
+    html! { span.badge.(colour) { (text) } }
+}
+
+fn controller_state(controller: &ControllerStatus) -> L {
+    match controller.state {
+        Availability::Available if controller.no_judger => L::NothingIsJudged,
+        Availability::Available => L::Available,
+        Availability::Unreachable => L::NotReached,
+        Availability::Rejecting => L::Rejecting,
+        Availability::Silent => L::Silent,
+        Availability::Failing => L::JudgersFail,
+    }
+}
+
+fn controller(context: &PageContext, controller: &ControllerStatus) -> Markup {
+    let state = controller_state(controller);
+    let is_available = state == L::Available;
+    html! {
+        dl.facts {
+            div { dt { (context.label(L::State)) } dd { span.badge.good[is_available].bad[!is_available] { (context.label(state)) } } }
+            div { dt { (context.label(L::LastHeard)) } dd { (maybe_time(context, controller.last_heard_at)) } }
+            div { dt { (context.label(L::Unstarted)) } dd { (number(controller.unstarted)) } }
+            div { dt { (context.label(L::HeldForTheJudge)) } dd { (number(controller.held)) } }
+            @if let Some(undelivered) = controller.undelivered { div { dt { (context.label(L::Undelivered)) } dd { (number(undelivered)) } } }
+        }
+        @match controller.judgers.as_deref() {
+            None => p.quiet { (context.label(L::JudgersUnknown)) },
+            Some([]) => p { (context.preferences.text(Text::NoJudger)) },
+            Some(judgers) => ul.judgers tabindex="0" aria-label=(context.label(L::Judgers)) { @for judger in judgers { li {
+                div { span.clip { (verbatim(&judger.name)) } span.number { (number(judger.load)) " / " (number(judger.capacity)) } }
+                progress max=(judger.capacity.max(1)) value=(judger.load) aria-label=(context.label(L::JudgerLoad)) {}
+            } } },
+        }
+    }
+}

@@ -1,0 +1,125 @@
+//! The key figures of the overview. One that is not current shows as a dash, so that it cannot look healthy.
+
+use chrono::TimeDelta;
+use judge_relay_store::controller::status::ControllerStatus;
+use judge_relay_store::lanes::OldestWaiting;
+use judge_relay_store::statistics::{Stage, Statistics};
+use maud::{Markup, html};
+
+use super::controller_state;
+use crate::context::PageContext;
+use crate::labels::{Label as L, fill};
+use crate::parts::{duration, number, rate, span};
+
+/// A wait for a verdict stands out above the first of these, and is an alarm above the second.
+const SLOW: [TimeDelta; 2] = [TimeDelta::minutes(1), TimeDelta::minutes(5)];
+/// Statistics that end earlier than this are not current.
+const COUNTED_WITHIN: TimeDelta = TimeDelta::minutes(1);
+
+#[derive(Default)]
+struct Tile {
+    value: String,
+    note: String,
+    /// `warn`, `bad` or nothing.
+    colour: &'static str,
+    /// The page with details.
+    page: Option<String>,
+}
+
+/// The tiles, each with its key and title.
+pub(super) struct Tiles([(&'static str, L, Tile); 5]);
+
+impl Tiles {
+    /// An argument is `None` while its panel is not current.
+    pub(super) fn of(
+        context: &PageContext,
+        recent: Option<&Statistics>,
+        oldest: Option<&Option<OldestWaiting>>,
+        controller: Option<&ControllerStatus>,
+    ) -> Tiles {
+        let recent = recent.filter(|recent| context.now - recent.counted_until < COUNTED_WITHIN);
+        let tiles = [
+            (
+                "submissions",
+                L::SubmissionsPerMinute,
+                recent.and_then(|recent| per_minute(context, recent, Stage::Submit)),
+            ),
+            ("verdicts", L::VerdictsPerMinute, recent.and_then(|recent| per_minute(context, recent, Stage::Verdict))),
+            ("latency", L::TimeToVerdict, recent.and_then(|recent| latency(context, recent))),
+            ("oldest", L::OldestWaiting, oldest.map(|oldest| waiting(context, oldest.as_ref()))),
+            ("judgers", L::Judgers, controller.map(|controller| judgers(context, controller))),
+        ];
+        let unknown = || Tile { value: "–".to_owned(), ..Tile::default() };
+        Tiles(tiles.map(|(key, title, tile)| (key, title, tile.unwrap_or_else(unknown))))
+    }
+
+    /// Whether one of them stands out.
+    pub(super) fn has_alarm(&self) -> bool {
+        self.0.iter().any(|(.., tile)| !tile.colour.is_empty())
+    }
+
+    /// Renders them.
+    pub(super) fn row(&self, context: &PageContext) -> Markup {
+        html! { div.tiles.glance { @for (key, title, tile) in &self.0 {
+            div.tile.(tile.colour) data-key=(key) {
+                h2 { (context.label(*title)) }
+                div.big { @if let Some(page) = &tile.page { a href=(context.to(page)) { (tile.value) } } @else { (tile.value) } }
+                small title=(tile.note) { (tile.note) }
+            }
+        } } }
+    }
+}
+
+fn colour_of(wait: TimeDelta) -> &'static str {
+    ["", "warn", "bad"][SLOW.iter().filter(|limit| wait > **limit).count()]
+}
+
+fn per_minute(context: &PageContext, recent: &Statistics, stage: Stage) -> Option<Tile> {
+    let stage = recent.stage(stage)?;
+    let value = rate(recent.per_minute(stage.points.first()?.from, stage.points.len(), stage.figures.passed)?);
+    let note = context.label(L::LastFiveMinutes).to_owned();
+    Some(Tile { value, note, colour: "", page: Some("charts".to_owned()) })
+}
+
+/// The slowest lane, except the one for rejudges, which are meant to wait.
+fn latency(context: &PageContext, recent: &Statistics) -> Option<Tile> {
+    let lanes = recent.stage(Stage::Verdict)?.lanes.iter().filter(|one| one.lane != "rejudge");
+    let (lane, ms) = lanes
+        .filter_map(|one| Some((&one.lane, one.figures.p95?.ms)))
+        .max_by(|one, other| one.1.total_cmp(&other.1))?;
+    Some(Tile {
+        value: duration(context.preferences, ms),
+        note: context.named(L::InLane, lane),
+        colour: colour_of(TimeDelta::milliseconds(ms as i64)),
+        page: Some(format!("charts?lane={lane}")),
+    })
+}
+
+fn waiting(context: &PageContext, oldest: Option<&OldestWaiting>) -> Tile {
+    let Some(oldest) = oldest else {
+        let value = span(context.preferences, TimeDelta::zero());
+        return Tile { value, note: context.label(L::NoneIsWaiting).to_owned(), ..Tile::default() };
+    };
+    let wait = (context.now - oldest.created_at).max(TimeDelta::zero());
+    Tile {
+        value: span(context.preferences, wait),
+        note: context.named(L::WaitsSince, &context.preferences.time_as(oldest.created_at, "%H:%M")),
+        colour: colour_of(wait),
+        page: (oldest.tenant == context.caller.tenant).then(|| format!("submissions/{}", oldest.id)),
+    }
+}
+
+fn judgers(context: &PageContext, controller: &ControllerStatus) -> Tile {
+    let state = controller_state(controller);
+    let colour = if state == L::Available && !controller.judgers_at_fault { "" } else { "bad" };
+    let Some(judgers) = &controller.judgers else {
+        let note = context.label(if state == L::Available { L::NeedsObserverKey } else { state }).to_owned();
+        return Tile { value: "–".to_owned(), note, colour, page: None };
+    };
+    let (load, capacity) = judgers.iter().fold((0, 0), |sum, judger| (sum.0 + judger.load, sum.1 + judger.capacity));
+    let note = match state {
+        L::Available => fill(context.label(L::SlotsBusy), &[&number(load), &number(capacity)]),
+        _ => context.label(state).to_owned(),
+    };
+    Tile { value: number(judgers.len()), note, colour, page: None }
+}

@@ -1,0 +1,100 @@
+//! The forms that start a rejudge batch. They compare first unless the operator unticks that.
+
+use judge_relay_protocol::Verdict;
+use judge_relay_protocol::submission::State;
+use judge_relay_store::rejudge::Priority;
+use judge_relay_store::rejudge_batches::repeats::REPEAT_MAX;
+use judge_relay_store::search::choices::Choice;
+use maud::{Markup, html};
+
+use crate::context::PageContext;
+use crate::labels::Label as L;
+use crate::parts::{choice, time_field};
+
+/// The lanes that priorities stand for, the default first.
+const PRIORITIES: [(&str, L); 3] = [
+    (Priority::Low.lane(), L::PriorityLow),
+    (Priority::Normal.lane(), L::PriorityNormal),
+    (Priority::High.lane(), L::PriorityHigh),
+];
+
+/// A form that previews a batch, creates it and opens its page. `with_chosen` adds the selected rows to its fields.
+pub(super) fn batch_form(context: &PageContext, with_chosen: bool, fields: &Markup) -> Markup {
+    html! {
+        form.act.stack data-with-chosen[with_chosen] data-url=(context.api("admin/rejudge-batches")) data-preview="count"
+            data-then=(context.to("rejudges/")) data-confirm=(context.label(L::RejudgeMany)) data-ask=(context.label(L::RejudgeAsks))
+            data-patch-fits=(context.label(L::PatchFits)) data-patch-fails=(context.label(L::PatchFails))
+            data-without-request=(context.label(L::SomeHaveNoRequest)) { (fields) }
+    }
+}
+
+/// The box that makes the batch a shadow batch. A list of cancelled submissions leaves it unticked: applying skips those.
+pub(super) fn compare_box(context: &PageContext) -> Markup {
+    html! { label.check {
+        input type="checkbox" name="shadow" value="true" checked[context.given("state") != "cancelled"] data-kind="json"
+            data-ask=(context.label(L::OnlyCompareAsks));
+        span { (context.label(L::CompareFirst)) }
+    } }
+}
+
+/// The fields for the reason and the number of runs.
+pub(super) fn reason_and_runs(context: &PageContext) -> Markup {
+    html! { div.rejudge-fields {
+        label { span { (context.label(L::Reason)) } input name="reason" maxlength="128" autocomplete="off"; }
+        label { span { (context.label(L::RepeatRuns)) } input type="number" name="repeat" min="1" max=(REPEAT_MAX) placeholder="1" data-kind="number"; }
+    } }
+}
+
+/// The folded options: patch, lane, concurrency, and `more`.
+pub(super) fn options(context: &PageContext, lanes: &[String], more: &Markup) -> Markup {
+    html! { details {
+        summary { (context.label(L::PatchRequest)) }
+        div.stack {
+            label {
+                span { (context.label(L::PatchFields)) " " code { "data, dynamicFiles, test, limits" } }
+                textarea name="patch" data-kind="json" spellcheck="false" translate="no" placeholder="{\"test\": …}" data-not-json=(context.label(L::PatchIsNotJson)) {}
+            }
+            div.rejudge-fields {
+                label { span { (context.label(L::Priority)) } select name="lane" {
+                    @for (lane, label) in PRIORITIES { option value=(lane) { (context.label(label)) } }
+                    @for lane in lanes.iter().filter(|lane| PRIORITIES.iter().all(|(standard, _)| standard != lane)) {
+                        option value=(lane) translate="no" { (context.label(L::Lane)) " " (lane) }
+                    }
+                } }
+                label { span { (context.label(L::OpenMax)) } input type="number" name="open_max" min="1" data-kind="number"; }
+            }
+            (more)
+        }
+    } }
+}
+
+/// The form with all conditions. Its id fields suggest the `recent` values by name.
+pub(super) fn new_batch(context: &PageContext, lanes: &[String], recent: &[Choice]) -> Markup {
+    let id_field = |name, label, kind: &str| {
+        html! {
+            label {
+                span { (context.label(label)) }
+                input name=(name) list={ "recent-" (kind) } maxlength="200" autocomplete="off" placeholder=(context.label(L::IdOrName));
+            }
+            datalist id={ "recent-" (kind) } translate="no" {
+                @for one in recent.iter().filter(|one| one.kind == kind) { option value=(one.id) label=[&one.name] {} }
+            }
+        }
+    };
+    let fields = html! {
+        div.rejudge-fields {
+            (id_field("selection.problem_id", L::Problem, "problem"))
+            (id_field("selection.user_id", L::User, "user"))
+            (id_field("selection.scope.contest", L::Contest, "contest"))
+            (choice(context, "selection.verdict", L::Verdict, &Verdict::ALL.map(Verdict::as_str)))
+            (choice(context, "selection.state", L::State, &State::ALL.map(State::as_str)))
+            (time_field(context, "selection.from", L::SubmittedFrom))
+            (time_field(context, "selection.to", L::SubmittedBefore))
+        }
+        (reason_and_runs(context))
+        (options(context, lanes, &html! {}))
+        div { (compare_box(context)) small { (context.label(L::OnlyCompareHelp)) } }
+        div { button { (context.label(L::Preview)) } }
+    };
+    html! { section.sheet { h2 { (context.label(L::NewRejudge)) } (batch_form(context, false, &fields)) } }
+}

@@ -1,0 +1,221 @@
+//! Rejudge batches: their list, progress, and changed verdicts.
+
+use judge_relay_api::admin::batches::BatchAnswer;
+use judge_relay_api::admin::id_in;
+use judge_relay_api::error::ApiError;
+use judge_relay_api::paging::{next_cursor, place_of};
+use judge_relay_store::names::{self, Kind, Names};
+use judge_relay_store::rejudge_batches as store;
+use judge_relay_store::search::choices;
+use judge_relay_store::selection::Selection;
+use maud::{Markup, html};
+
+use super::differences::{self, decision, shadow_state_label};
+use super::rejudge_form::new_batch;
+use crate::context::PageContext;
+use crate::labels::{Label as L, fill};
+use crate::layout::Page;
+use crate::parts::{
+    Button, badge, copyable, empty, maybe_time, number, pager, submission_link, time, verbatim, verdict,
+};
+
+/// Renders the page.
+pub(super) async fn page(context: &PageContext) -> Result<Page, ApiError> {
+    let (before, limit) = place_of(&context.query).map_err(ApiError::Invalid)?;
+    let mut rows = context.api.store(store::list(&context.api.pool, &context.caller.tenant, before, limit + 1)).await?;
+    let next = next_cursor(&mut rows, limit, |row| row.id);
+    let lanes = context.api.lane_names().await?;
+    let batches: Vec<BatchAnswer> = rows.into_iter().map(BatchAnswer::from).collect();
+    let names = names_in(context, &batches).await?;
+    let recent = context.api.store(choices::recent(&context.api.pool, &context.caller.tenant)).await?;
+    let body = html! {
+        div.lead { div { h1 { (context.label(L::Rejudges)) } p.quiet { (context.label(L::RejudgesHelp)) } } }
+        @if context.may_operate() { (new_batch(context, &lanes, &recent)) }
+        section.sheet.bare {
+            @if batches.is_empty() { (empty(context, L::NoRejudges)) } @else { (table(context, &batches, &names)) }
+            (pager(context, next.as_deref()))
+        }
+    };
+    Ok(Page::live(context.label(L::Rejudges), body))
+}
+
+fn selection_of(batch: &BatchAnswer) -> Selection {
+    serde_json::from_value(batch.selection.clone()).unwrap_or_default()
+}
+
+/// The conditions whose values can have a name.
+fn named_conditions(selection: &Selection) -> impl Iterator<Item = (L, Kind, &str)> {
+    let Selection { problem_id, user_id, contest_id, .. } = selection;
+    let all = [
+        (L::Problem, Kind::Problem, problem_id),
+        (L::User, Kind::User, user_id),
+        (L::Contest, Kind::Contest, contest_id),
+    ];
+    all.into_iter().filter_map(|(label, kind, id)| Some((label, kind, id.as_deref()?)))
+}
+
+async fn names_in(context: &PageContext, batches: &[BatchAnswer]) -> Result<Names, ApiError> {
+    let selections: Vec<Selection> = batches.iter().map(selection_of).collect();
+    let ids = selections.iter().flat_map(named_conditions).map(|(_, kind, id)| (kind, id));
+    context.api.store(names::look_up(&context.api.pool, &context.caller.tenant, ids)).await
+}
+
+/// The selection of a batch in words.
+fn described(context: &PageContext, batch: &BatchAnswer, names: &Names) -> String {
+    let (selection, reader) = (selection_of(batch), context.preferences);
+    let named = named_conditions(&selection)
+        .map(|(label, kind, id)| (label, Some(names.get(kind, id).unwrap_or(id).to_owned())));
+    let others = [
+        (L::SelectedRows, selection.ids.as_ref().map(|ids| number(ids.len()))),
+        (L::Course, selection.course_id.clone()),
+        (L::ExternalId, selection.external_id.clone()),
+        (L::Lane, selection.lane.clone()),
+        (L::Verdict, selection.verdict.as_deref().map(|word| reader.word(word))),
+        (L::State, selection.state.as_deref().map(|word| reader.word(word))),
+        (L::StuckFor, selection.stuck_seconds.map(number)),
+        (L::SubmittedFrom, selection.from.map(|at| reader.time(at))),
+        (L::SubmittedBefore, selection.to.map(|at| reader.time(at))),
+    ];
+    let given = named
+        .chain(others)
+        .filter_map(|(label, value)| Some(fill(context.label(L::ConditionAndValue), &[context.label(label), &value?])));
+    Some(given.collect::<Vec<_>>().join(" · ")).filter(|text| !text.is_empty()).unwrap_or_else(|| batch.id.to_string())
+}
+
+fn table(context: &PageContext, batches: &[BatchAnswer], names: &Names) -> Markup {
+    html! {
+        div.scroll { table.cards {
+            thead { tr {
+                th { (context.label(L::Rejudge)) } th { (context.label(L::State)) } th { (context.label(L::Progress)) }
+                th { (context.label(L::MadeBy)) } th { (context.label(L::Begun)) }
+            } }
+            tbody { @for batch in batches {
+                tr data-key=(batch.id) {
+                    @let selection = described(context, batch, names);
+                    td.wide.batch-name {
+                        a href=(context.to(&format!("rejudges/{}", batch.id))) { (verbatim(batch.reason.as_ref().unwrap_or(&selection))) }
+                        @if batch.reason.is_some() { small.below { (verbatim(&selection)) } }
+                    }
+                    td { (badge(context, &batch.state)) (mark(context, batch)) }
+                    td { (progress(context, batch)) }
+                    td { (verbatim(&batch.created_by)) }
+                    td { (time(context, batch.created_at)) }
+                }
+            } }
+        } }
+    }
+}
+
+fn mark(context: &PageContext, batch: &BatchAnswer) -> Markup {
+    html! { @if batch.shadow && matches!(&*batch.state, "running" | "paused") { " " span.badge { (context.label(L::OnlyCompares)) } } }
+}
+
+fn progress(context: &PageContext, batch: &BatchAnswer) -> Markup {
+    let to_apply = if batch.state == "applying" { batch.items.judged } else { 0 };
+    let open = batch.items.waiting + batch.items.begun + to_apply;
+    let over = i64::from(batch.count) - open;
+    html! {
+        progress max=(batch.count.max(1)) value=(over.max(0)) aria-label=(context.label(L::Progress)) {}
+        small { (number(over)) " / " (number(batch.count)) }
+    }
+}
+
+/// The page of one batch.
+pub(super) async fn batch(context: &PageContext, id: &str) -> Result<Page, ApiError> {
+    let found = context
+        .caller
+        .view(context.api.store(store::read(&context.api.pool, &context.caller.tenant, id_in(id, "batch")?)).await?);
+    let batch = BatchAnswer::from(found.ok_or(ApiError::NotFound("batch"))?);
+    let differences = differences::section(context, &batch).await?;
+    let selection = described(context, &batch, &names_in(context, std::slice::from_ref(&batch)).await?);
+    let items = batch.items;
+    let mut numbers = vec![
+        (L::Waiting, items.waiting),
+        (L::Judging, items.begun),
+        (L::Judged, items.judged),
+        (L::Parked, items.parked),
+        (L::Cancelled, items.cancelled),
+        (L::Overtaken, items.overtaken),
+        (L::Failed, items.failed),
+    ];
+    if batch.shadow {
+        numbers.extend([(L::Applied, items.applied), (L::LeftOutByOperator, items.excluded)]);
+    }
+    numbers.retain(|(_, count)| *count > 0);
+    if batch.repeat > 1 {
+        numbers.push((L::RunsOfItem, batch.repeat.into()));
+    }
+    let title = batch.reason.clone().unwrap_or_else(|| context.label(L::Rejudge).to_owned());
+    let body = html! {
+        div.lead { div { h1 { (verbatim(&title)) " " (badge(context, &batch.state)) (mark(context, &batch)) }
+            p.quiet { (verbatim(&selection)) @if batch.patched { " · " (context.label(L::WithPatch)) } }
+            @if batch.shadow { p { (context.label(shadow_state_label(&batch))) } } }
+            (controls(context, &batch, batch.reason.as_ref().unwrap_or(&selection))) }
+        section.sheet.stack {
+            (progress(context, &batch))
+            dl.facts {
+                @for (label, count) in numbers { div { dt { (context.label(label)) } dd { (number(count)) } } }
+                div { dt { (context.label(L::MadeBy)) } dd { (verbatim(&batch.created_by)) } }
+                div { dt { (context.label(L::Begun)) } dd { (time(context, batch.created_at)) } }
+                div { dt { (context.label(L::Finished)) } dd { (maybe_time(context, batch.finished_at)) } }
+                div { dt { (context.label(L::BatchId)) } dd { (copyable(context, &batch.id.to_string())) } }
+            }
+        }
+        (changes(context, &batch))
+        (differences)
+        (failures(context, &batch))
+    };
+    Ok(Page::live(title, body))
+}
+
+fn controls(context: &PageContext, batch: &BatchAnswer, name: &str) -> Markup {
+    let call = |verb| format!("admin/rejudge-batches/{}:{verb}", batch.id);
+    let button = |verb, labels @ [.., asks]: [L; 3], looks| {
+        Button {
+            looks,
+            asks: context.named(asks, &number(batch.items.waiting)),
+            ..Button::plain(context, call(verb), labels, name)
+        }
+        .of(context)
+    };
+    html! {
+        div.bar {
+            @if batch.state == "running" { (button("pause", [L::Pause, L::PauseBatch, L::PauseBatchAsks], "plain")) }
+            @if batch.state == "paused" { (button("resume", [L::Resume, L::ResumeBatch, L::ResumeBatchAsks], "")) }
+            @if batch.shadow { (decision(context, batch, name)) } @else if matches!(&*batch.state, "running" | "paused") {
+                (button("cancel", [L::Stop, L::CancelBatch, L::CancelBatchAsks], "danger"))
+            }
+        }
+    }
+}
+
+fn changes(context: &PageContext, batch: &BatchAnswer) -> Markup {
+    let (title, none) =
+        if batch.shadow { (L::Differences, L::NoDifferences) } else { (L::ChangedVerdicts, L::NoChanges) };
+    html! {
+        section.sheet.bare {
+            h2 { (context.label(title)) }
+            @if batch.changes.is_empty() { (empty(context, none)) } @else {
+                div.facets.verdict-changes { @for change in &batch.changes {
+                    @let old = change.before.as_deref().unwrap_or_default();
+                    a.facet href=(context.with(&[("old_verdict", old), ("new_verdict", &change.after), ("change", ""), ("after", "")])) {
+                        (verdict(context, change.before.as_deref())) " → " (badge(context, &change.after)) " " b { (number(change.count)) }
+                    }
+                } }
+            }
+        }
+    }
+}
+
+fn failures(context: &PageContext, batch: &BatchAnswer) -> Markup {
+    html! {
+        @if !batch.failures.is_empty() {
+            section.sheet.bare {
+                h2 { (context.label(L::Failed)) }
+                div.scroll { table { tbody { @for one in &batch.failures { tr {
+                    td { (submission_link(context, one.submission_id)) } td.wide { (context.message(&one.message)) }
+                } } } } }
+            }
+        }
+    }
+}

@@ -1,0 +1,209 @@
+//! One submission: its status, source code, cases, compiler message and history.
+
+mod highlight;
+mod history;
+mod records;
+mod source;
+
+use judge_relay_api::error::ApiError;
+use judge_relay_api::reads::{self, SubmissionAnswer};
+use judge_relay_api::report;
+use judge_relay_store::programs::{self, Outline};
+use maud::{Markup, html};
+use serde_json::Value;
+
+use super::rejudge_form;
+use super::submission_parts::{case_result, case_strip, list_of, name_and_id};
+use crate::context::PageContext;
+use crate::labels::Label as L;
+use crate::layout::Page;
+use crate::parts::{Button, badge, copy, copyable, maybe_time, number, time, verbatim};
+
+/// Renders the page. Its sections have keys, because they come and go during live updates.
+pub(super) async fn page(context: &PageContext, id: &str) -> Result<Page, ApiError> {
+    let api = &context.api;
+    let journey = reads::journey(api, &context.caller, id).await?;
+    let answer = SubmissionAnswer::of(&context.caller, &journey, report::bounded(api, &journey).await?);
+    let summary = &answer.summary;
+    let outline =
+        api.store(programs::outlines(&api.pool, &[summary.id])).await?.remove(&summary.id).unwrap_or_default();
+    let source = source::section(context, &journey).await?;
+    let lanes = api.lane_names().await?;
+    let name = summary.external_id.clone().unwrap_or_else(|| summary.id.to_string());
+    let may_act = context.may_operate() && !journey.is_shadow;
+    let body = html! {
+        div.lead {
+            div {
+                h1 {
+                    (context.label(L::Submission)) " " (verbatim(&name)) (copy(context, &name)) " "
+                    @if summary.state != "judged" { (badge(context, &summary.state)) " " }
+                    @if let Some(verdict) = &summary.verdict { (badge(context, verdict)) }
+                    @if summary.excluded_at.is_some() { " " (badge(context, "excluded")) }
+                }
+                @if summary.external_id.is_some() { p.quiet { (copyable(context, &summary.id.to_string())) } }
+                @if journey.is_shadow { p { span.badge.warn { (context.label(L::OnlyCompares)) } " " (context.label(L::IsShadow)) } }
+                @if !outline.has_request { p.quiet { (context.label(L::HasNoRequest)) } }
+            }
+            @if may_act { (buttons(context, &answer, &name, outline.has_request)) }
+        }
+        @if summary.state != "judged" { (current_status(context, &answer)) }
+        section.sheet data-key="facts" { (facts(context, &answer, &outline)) }
+        (source)
+        @if answer.report_truncated { (super::json::truncation_notice(context, &whole_report(context, &answer))) }
+        @if !answer.cases.is_empty() { (cases(context, &answer, &outline)) }
+        @if let Some(message) = answer.compile_message.as_ref().filter(|message| !message.is_empty()) {
+            section.sheet #compiler data-key="compiler" { h2 { (context.label(L::Compiler)) } div.scroll.capped { pre.code { (message) } } }
+        }
+        section.sheet #history data-key="history" { h2 { (context.label(L::SubmissionHistory)) } (history::list(context, &answer.timeline)) }
+        @if summary.state == "judged" { (current_status(context, &answer)) }
+        (records::tables(context, &journey))
+        @if may_act && outline.has_request { section.sheet data-key="rejudge" { (with_changes(context, &answer, &lanes)) } }
+    };
+    Ok(Page::live(name, body))
+}
+
+fn buttons(context: &PageContext, answer: &SubmissionAnswer, name: &str, has_request: bool) -> Markup {
+    let state = answer.summary.state.as_str();
+    let call = |verb| format!("admin/submissions/{}:{verb}", answer.summary.id);
+    let is_stuck = state == "parked" || place(answer) == "quarantined";
+    let button = |verb, labels, looks| Button { looks, ..Button::plain(context, call(verb), labels, name) }.of(context);
+    let compare = html! { (as_selection(answer)) div hidden { (rejudge_form::compare_box(context)) } button { (context.label(L::RejudgeAndCompare)) } };
+    html! {
+        div.bar {
+            @if is_stuck { (button("redrive", [L::Redrive, L::RedriveOne, L::RedriveAsks], "")) }
+            @if has_request && state == "judged" { (rejudge_form::batch_form(context, false, &compare)) }
+            @if has_request { (button("rejudge", [L::RejudgeAtOnce, L::RejudgeOne, L::RejudgeOneAsks], "plain")) }
+            @match state {
+                "cancelled" => {},
+                "judged" if answer.summary.excluded_at.is_some() => (button("include", [L::Include, L::IncludeOne, L::IncludeAsks], "plain")),
+                "judged" => (button("exclude", [L::Exclude, L::ExcludeOne, L::ExcludeAsks], "danger with-reason")),
+                _ if answer.summary.verdict.is_some() => (button("cancel", [L::CancelIt, L::CancelRejudge, L::CancelRejudgeAsks], "danger")),
+                _ => (button("cancel", [L::CancelIt, L::CancelOne, L::CancelAsks], "danger")),
+            }
+        }
+    }
+}
+
+/// The fields that make a batch of this submission.
+fn as_selection(answer: &SubmissionAnswer) -> Markup {
+    html! {
+        input type="hidden" name="selection.ids" data-kind="item" value=(answer.summary.id);
+        input type="hidden" name="selection.state" value=(if answer.summary.state == "cancelled" { "cancelled" } else { "" });
+    }
+}
+
+fn with_changes(context: &PageContext, answer: &SubmissionAnswer, lanes: &[String]) -> Markup {
+    let more = html! {
+        (rejudge_form::reason_and_runs(context))
+        div.bar {
+            button { (context.label(L::Preview)) }
+            // Applying a comparison skips cancelled submissions.
+            @if answer.summary.state != "cancelled" { (rejudge_form::compare_box(context)) }
+        }
+    };
+    rejudge_form::batch_form(
+        context,
+        false,
+        &html! { (as_selection(answer)) (rejudge_form::options(context, lanes, &more)) },
+    )
+}
+
+/// The stage as the API writes it.
+fn place(answer: &SubmissionAnswer) -> String {
+    match serde_json::to_value(answer.place.stage) {
+        Ok(Value::String(word)) => word,
+        _ => String::new(),
+    }
+}
+
+fn current_status(context: &PageContext, answer: &SubmissionAnswer) -> Markup {
+    let place = &answer.place;
+    html! {
+        section.sheet.where data-key="status" {
+            h2 { (context.label(L::WhereIsIt)) " " (badge(context, &self::place(answer))) }
+            dl.facts {
+                div { dt { (context.label(L::WhoHoldsIt)) } dd { (history::sentence(context, &place.holder)) } }
+                div { dt { (context.label(L::WhatNext)) } dd { (history::sentence(context, &place.next)) } }
+                @if let Some(at) = place.next_at { div { dt { (context.label(L::When)) } dd { (time(context, at)) } } }
+            }
+        }
+    }
+}
+
+fn milliseconds(value: Option<i64>) -> String {
+    value.map_or_else(|| "–".to_owned(), |value| format!("{} ms", number(value)))
+}
+
+fn kibibytes(bytes: Option<i64>) -> String {
+    bytes.map_or_else(|| "–".to_owned(), |bytes| format!("{} KiB", number(bytes / 1024)))
+}
+
+fn facts(context: &PageContext, answer: &SubmissionAnswer, outline: &Outline) -> Markup {
+    let summary = &answer.summary;
+    let linked = [
+        (L::User, "user_id", Some(&summary.user_id), &summary.user_name),
+        (L::Problem, "problem_id", Some(&summary.problem_id), &summary.problem_name),
+        (L::Contest, "contest_id", summary.scope.contest.as_ref(), &summary.contest_name),
+        (L::Course, "course_id", summary.scope.course.as_ref(), &None),
+        (L::ProgramLanguage, "language", outline.language.as_ref(), &None),
+        (L::Lane, "lane", Some(&summary.lane), &None),
+    ];
+    let to = |page| context.to(&format!("submissions/{}/{page}", summary.id));
+    html! {
+        dl.facts {
+            @for (label, filter, id, name) in linked { @if let Some(id) = id {
+                div { dt { (context.label(label)) } dd { a href=(list_of(context, filter, id)) { (name_and_id(id, name.as_deref())) } } }
+            } }
+            div { dt { (context.label(L::LongestCase)) } dd { (milliseconds(summary.time_max_ms)) } }
+            div { dt { (context.label(L::Memory)) } dd { (kibibytes(summary.memory_max_bytes)) } }
+            div { dt { (context.label(L::Submitted)) } dd { (time(context, summary.created_at)) } }
+            div { dt { (context.label(L::JudgedAt)) } dd { (maybe_time(context, summary.judged_at)) } }
+            div { dt { (context.label(L::Generation)) } dd { (summary.generation) } }
+            div { dt { (context.label(L::AttemptsUsed)) } dd { (answer.attempts_used) } }
+            @if let Some(at) = summary.excluded_at {
+                div { dt { (context.label(L::Excluded)) } dd { (time(context, at)) " " (verbatim(summary.exclusion_reason.as_deref().unwrap_or_default())) } }
+            }
+            @if context.may_operate() && outline.has_request {
+                div { dt { (context.label(L::Texts)) } dd.facts {
+                    a href=(to("request")) { (context.label(L::Request)) }
+                    @if !answer.cases.is_empty() || answer.compile_message.is_some() { a href=(to("report")) { (context.label(L::Report)) } }
+                } }
+            }
+        }
+    }
+}
+
+fn cases(context: &PageContext, answer: &SubmissionAnswer, outline: &Outline) -> Markup {
+    // Rounded up, like the submission's own figures.
+    let whole = |value: &Option<serde_json::Number>| Some(value.as_ref()?.as_f64()?.ceil() as i64);
+    let has_messages = answer.cases.iter().any(|case| case.extra_message.as_ref().is_some_and(|text| !text.is_empty()));
+    html! {
+        section.sheet.bare #cases data-key="cases" {
+            div.section-head { h2 { (context.label(L::Cases)) } (case_strip(context, &outline.cases)) }
+            div.scroll.capped { table {
+                thead { tr {
+                    th { "#" } th { (context.label(L::Verdict)) }
+                    th.number { (context.label(L::CaseTime)) } th.number { (context.label(L::Memory)) }
+                    @if has_messages { th { (context.label(L::Message)) } }
+                } }
+                tbody { @for (at, case) in answer.cases.iter().enumerate() { tr {
+                    @let result = case_result(case.kind.as_deref().unwrap_or_default());
+                    td { (at + 1) }
+                    td { (badge(context, result)) @if result == "system_error" { " " code { (case.kind.as_deref().unwrap_or_default()) } } }
+                    td.number { (milliseconds(whole(&case.time))) } td.number { (kibibytes(whole(&case.memory))) }
+                    @if has_messages { td.code { (case.extra_message.as_deref().unwrap_or_default()) } }
+                } } }
+            } }
+        }
+    }
+}
+
+/// The route that has as much of the report as the reader may see.
+fn whole_report(context: &PageContext, answer: &SubmissionAnswer) -> String {
+    let id = answer.summary.id;
+    if context.may_operate() {
+        format!("admin/submissions/{id}/report")
+    } else {
+        format!("submissions/{id}?report=full")
+    }
+}

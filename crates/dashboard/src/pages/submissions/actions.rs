@@ -1,0 +1,113 @@
+//! The commands for the selected rows and for all matching submissions, and the form that creates a submission.
+
+use maud::{Markup, html};
+
+use crate::context::PageContext;
+use crate::labels::Label as L;
+use crate::pages::rejudge_form;
+
+/// The names of this list's filters in a command's selection. If one were missing, a command would affect more than the page shows.
+const CONDITIONS: [(&str, &str); 11] = [
+    ("problem_id", "selection.problem_id"),
+    ("user_id", "selection.user_id"),
+    ("contest_id", "selection.scope.contest"),
+    ("course_id", "selection.scope.course"),
+    ("external_id", "selection.external_id"),
+    ("lane", "selection.lane"),
+    ("state", "selection.state"),
+    ("verdict", "selection.verdict"),
+    ("from", "selection.from"),
+    ("to", "selection.to"),
+    ("stuck_seconds", "selection.stuck_seconds"),
+];
+
+/// The commands. Those for selected rows appear once a row is selected.
+pub(super) fn bulk(context: &PageContext, lanes: &[String], has_terms: bool) -> Markup {
+    let given: Vec<(&str, &str)> = CONDITIONS
+        .iter()
+        .map(|(name, field)| (*field, context.given(name)))
+        .filter(|(_, value)| !value.is_empty())
+        .collect();
+    html! {
+        section.sheet.bulk.for-selected { h2 { (context.label(L::SelectedRows)) } (commands(context, lanes, None)) }
+        // Commands take no search terms, and without a condition they would affect everything.
+        @if has_terms { p.quiet { (context.label(L::BulkNeedsExactFilters)) } } @else if !given.is_empty() {
+            section.sheet.bulk { h2 { (context.label(L::AllMatchingRows)) } (commands(context, lanes, Some(&given))) }
+        }
+    }
+}
+
+fn commands(context: &PageContext, lanes: &[String], given: Given<'_>) -> Markup {
+    let state = context.given("state");
+    let label = |chosen, matching| if given.is_some() { matching } else { chosen };
+    let one = |verb, [chosen, matching, confirm, asks]: [L; 4], looks| {
+        command(context, verb, given, [label(chosen, matching), confirm, asks], looks)
+    };
+    let rejudge = html! {
+        (sent(given))
+        div.bar { button { (context.label(label(L::RejudgeChosen, L::RejudgeMatching))) } (rejudge_form::compare_box(context)) }
+        (rejudge_form::options(context, lanes, &rejudge_form::reason_and_runs(context)))
+    };
+    html! {
+        (rejudge_form::batch_form(context, given.is_none(), &rejudge))
+        div.bar {
+            @if matches!(state, "" | "open" | "parked") {
+                (one("redrive", [L::RedriveChosen, L::RedriveMatching, L::RedriveMany, L::RedriveAsks], "plain"))
+            }
+            @if !matches!(state, "judged" | "cancelled" | "excluded") {
+                (one("cancel", [L::CancelChosen, L::CancelMatching, L::CancelMany, L::CancelManyAsks], "danger"))
+            }
+            @if matches!(state, "" | "judged") {
+                (one("exclude", [L::ExcludeChosen, L::ExcludeMatching, L::ExcludeMany, L::ExcludeAsks], "danger with-reason"))
+            }
+            @if matches!(state, "" | "excluded") {
+                (one("include", [L::IncludeChosen, L::IncludeMatching, L::IncludeMany, L::IncludeAsks], "plain"))
+            }
+        }
+    }
+}
+
+/// The conditions to send with a command; `None`: it applies to the selected rows.
+type Given<'a> = Option<&'a [(&'a str, &'a str)]>;
+
+fn sent(given: Given<'_>) -> Markup {
+    html! {
+        @for (name, value) in given.unwrap_or_default() {
+            input type="hidden" name=(name) value=(value) data-kind=[name.ends_with("_seconds").then_some("number")];
+        }
+    }
+}
+
+/// The form that creates a submission manually.
+pub(super) fn submit(context: &PageContext, lanes: &[String]) -> Markup {
+    html! {
+        details.sheet {
+            summary { (context.label(L::SubmitOne)) }
+            form.act.stack data-url=(context.api("submissions")) data-then=(context.to("submissions/")) {
+                div.grid {
+                    label { span { (context.label(L::Problem)) } input name="problem_id" required maxlength="128" autocomplete="off"; }
+                    label { span { (context.label(L::User)) } input name="user_id" required maxlength="128" autocomplete="off"; }
+                    label { span { (context.label(L::ExternalId)) } input name="external_id" maxlength="128" autocomplete="off"; }
+                    label { span { (context.label(L::Lane)) } select name="lane" translate="no" {
+                        option value="" { "–" }
+                        @for lane in lanes { option value=(lane) { (lane) } }
+                    } }
+                }
+                label { span { (context.label(L::RequestWithout)) " " code { "callbackUrls" } }
+                    textarea name="request" required data-kind="json" spellcheck="false" {} }
+                div { button { (context.label(L::Submit)) } }
+            }
+        }
+    }
+}
+
+fn command(context: &PageContext, verb: &str, given: Given<'_>, [label, confirm, asks]: [L; 3], looks: &str) -> Markup {
+    let with_chosen = given.is_none().then_some("");
+    html! {
+        form.act data-with-chosen=[with_chosen] data-url=(context.api(&format!("admin/submissions:{verb}"))) data-preview="count"
+            data-confirm=(context.label(confirm)) data-ask=(context.label(asks)) {
+            (sent(given))
+            button.(looks) { (context.label(label)) }
+        }
+    }
+}

@@ -1,0 +1,144 @@
+//! The search form, the filters in effect, and the counts by state and verdict.
+
+use judge_relay_api::error::ApiError;
+use judge_relay_api::listing::patience;
+use judge_relay_protocol::Verdict;
+use judge_relay_protocol::submission::State;
+use judge_relay_store::names::{self, Kind};
+use judge_relay_store::search::{Search, choices};
+use judge_relay_store::selection::{Count, EXCLUDED, Group, Selection};
+use maud::{Markup, html};
+
+use crate::context::PageContext;
+use crate::labels::Label as L;
+use crate::pages::submission_parts::{active_filter, facet, name_and_id};
+use crate::parts::{choice, condition, number, tenant_field, time_input};
+
+/// The filters that are folded away, with what can have a name.
+const EXACT: [(&str, L, Option<Kind>); 7] = [
+    ("user_id", L::User, Some(Kind::User)),
+    ("problem_id", L::Problem, Some(Kind::Problem)),
+    ("contest_id", L::Contest, Some(Kind::Contest)),
+    ("course_id", L::Course, None),
+    ("external_id", L::ExternalId, None),
+    ("lane", L::Lane, None),
+    ("stuck_seconds", L::StuckFor, None),
+];
+
+/// The search form. For a search text, it offers the closest users, problems and contests as exact filters.
+pub(super) async fn form(context: &PageContext, lanes: &[String], text: Option<&str>) -> Result<Markup, ApiError> {
+    let (api, tenant) = (&context.api, &context.caller.tenant);
+    let known = api.store(choices::languages(&api.pool, tenant)).await?;
+    let mut languages: Vec<&str> = known.iter().map(String::as_str).collect();
+    languages.extend(Some(context.given("language")).filter(|given| !given.is_empty() && !languages.contains(given)));
+    let lanes: Vec<&str> = lanes.iter().map(String::as_str).collect();
+    let active: Vec<_> = EXACT.into_iter().filter(|(filter, ..)| !context.given(filter).is_empty()).collect();
+    let ids = active.iter().filter_map(|(filter, _, kind)| Some(((*kind)?, context.given(filter))));
+    let names = api.store(names::look_up(&api.pool, tenant, ids)).await?;
+    let closest = match text {
+        Some(text) => api.store(choices::closest(&api.pool, tenant, text)).await?,
+        None => Vec::new(),
+    };
+    Ok(html! {
+        form.sheet.stack method="get" role="search" aria-label=(context.label(L::Submissions)) {
+            div.search-fields {
+                label {
+                    span { (context.label(L::SearchSubmissions)) }
+                    input type="search" name="q" value=[text] maxlength="128" autocomplete="off" placeholder=(context.label(L::SearchHint));
+                }
+                (choice(context, "language", L::ProgramLanguage, &languages))
+                (time_input(context, "from", L::SubmittedFrom))
+                (time_input(context, "to", L::SubmittedBefore))
+                button { (context.label(L::Search)) }
+            }
+            details {
+                summary { (context.label(L::ExactFilters)) }
+                div.grid { @for (filter, label, _) in EXACT {
+                    @if filter == "lane" { (choice(context, filter, label, &lanes)) } @else { (condition(context, filter, label)) }
+                } }
+            }
+            @for filter in ["state", "verdict"] { input type="hidden" name=(filter) value=(context.given(filter)); }
+            (tenant_field(context))
+            @if !active.is_empty() {
+                div.facets { span { (context.label(L::FiltersInEffect)) } @for (filter, label, kind) in &active {
+                    @let id = context.given(filter);
+                    (active_filter(context, filter, *label, &name_and_id(id, kind.and_then(|kind| names.get(kind, id)))))
+                } }
+            }
+            @if !closest.is_empty() {
+                div.facets #closest { span { (context.label(L::ShowOnly)) } @for one in &closest {
+                    @let filter = format!("{}_id", one.kind);
+                    a.facet href=(context.with(&[(&filter, &one.id), ("q", ""), ("search", ""), ("after", "")])) {
+                        @for (_, label, _) in EXACT.iter().filter(|(name, ..)| *name == filter) { small { (context.label(*label)) } }
+                        " " span.clip { (name_and_id(&one.id, one.name.as_deref())) }
+                    }
+                } }
+            }
+        }
+    })
+}
+
+/// A number, with a plus sign if it is a lower bound.
+pub(super) fn at_least(count: Count) -> String {
+    number(count.count) + if count.is_exact { "" } else { "+" }
+}
+
+fn is_open(state: &str) -> bool {
+    matches!(state, "open" | "pending" | "judging" | "parked")
+}
+
+/// The counts, as links. Each is the number of rows that its link leads to.
+pub(super) async fn counts(
+    context: &PageContext,
+    search: &Search<'_>,
+    selection: &Selection,
+) -> Result<Markup, ApiError> {
+    let count = async |state: Option<&str>| {
+        let wider = Selection { state: state.map(str::to_owned), verdict: None, ..selection.clone() };
+        context.api.store(search.count(&wider, None, patience(&context.api) / 2)).await
+    };
+    let (state, verdict) = (context.given("state"), context.given("verdict"));
+    let all = count(None).await?;
+    // Unfinished submissions are few, and matter however old they are.
+    let open = if all.is_exact { all.clone() } else { count(Some("open")).await? };
+    let excluded = if state == EXCLUDED { Some(count(Some(EXCLUDED)).await?) } else { None };
+    let sum = |state: &str, verdict: &str| {
+        let counts = if state == EXCLUDED {
+            excluded.as_ref()?
+        } else if is_open(state) {
+            &open
+        } else {
+            &all
+        };
+        let has_state = |group: &Group| {
+            matches!(state, "" | EXCLUDED) || group.state == state || state == "open" && is_open(&group.state)
+        };
+        Some(counts.sum(|group| has_state(group) && (verdict.is_empty() || group.verdict.as_deref() == Some(verdict))))
+    };
+    let link = |filter, value, count: Option<Count>| {
+        let label = match value {
+            "" => context.label(L::EveryRow).to_owned(),
+            "open" => context.label(L::Unfinished).to_owned(),
+            _ => context.preferences.word(value),
+        };
+        facet(context, filter, value, &label, count.map(at_least))
+    };
+    Ok(html! {
+        div.facet-rows {
+            div.facets {
+                span { (context.label(L::State)) }
+                @for value in ["", "open"].into_iter().chain(State::ALL.map(State::as_str)).chain([EXCLUDED]) {
+                    (link("state", value, sum(value, verdict)))
+                }
+            }
+            div.facets {
+                span { (context.label(L::Verdict)) }
+                (link("verdict", "", None))
+                @for value in Verdict::ALL.map(Verdict::as_str) {
+                    @let count = sum(state, value);
+                    @if value == verdict || count != Some(Count { count: 0, is_exact: true }) { (link("verdict", value, count)) }
+                }
+            }
+        }
+    })
+}

@@ -1,0 +1,124 @@
+//! The paged list of submissions, with its filters in the URL. Rows never move by themselves; new ones are announced.
+
+mod actions;
+mod filters;
+
+use std::collections::HashMap;
+
+use chrono::TimeDelta;
+use judge_relay_api::error::ApiError;
+use judge_relay_api::listing::{Asked, patience};
+use judge_relay_api::paging::{Parameters, cursor_of};
+use judge_relay_api::query::Query;
+use judge_relay_store::programs::{self, Outline};
+use judge_relay_store::reports::SubmissionRow;
+use judge_relay_store::search::Search;
+use maud::{Markup, html};
+use uuid::{Builder, Uuid};
+
+use super::submission_parts::{case_strip, external_link, name_link};
+use crate::context::PageContext;
+use crate::labels::Label as L;
+use crate::layout::Page;
+use crate::parts::{badge, empty, pager, span, time, verbatim};
+
+/// With this parameter, the page holds only the number of matches with a higher id. The script polls it.
+const NEWER_THAN: &str = "newer_than";
+/// Older submissions are not announced, which keeps the poll cheap.
+const NEW_FOR: TimeDelta = TimeDelta::hours(1);
+/// An unfinished submission stands out once it has not changed for this long.
+const SLOW_AFTER: TimeDelta = TimeDelta::minutes(2);
+
+/// Renders the page.
+pub(super) async fn page(context: &PageContext) -> Result<Page, ApiError> {
+    let (api, title) = (&context.api, context.label(L::Submissions));
+    let lanes = api.lane_names().await?;
+    let mut asked =
+        Asked::of(&Query::parse(&context.query_text).without(NEWER_THAN), &lanes).map_err(ApiError::Invalid)?;
+    // Here `q` is the wide search, which the API calls `search`.
+    asked.terms.text = asked.text.or(asked.terms.text);
+    let mut parameters = Parameters::lenient(&context.query);
+    let newer_than = parameters.uuid(NEWER_THAN);
+    parameters.checked(()).map_err(ApiError::Invalid)?;
+    let search = api.store(Search::start(&api.pool, &context.caller.tenant, &asked.terms, patience(api))).await?;
+    if newer_than.is_some() {
+        let new = api.store(search.count(&asked.selection, newer_than, patience(api))).await?.sum(|_| true);
+        let text = context.named(L::NewRows, &filters::at_least(new));
+        return Ok(Page::still(title, html! { @if new.count > 0 { (text) } }));
+    }
+    let page = api.store(search.page(&asked.selection, asked.before, asked.limit, patience(api))).await?;
+    let (rows, next) = (page.rows, page.next.map(cursor_of));
+    let is_cut_short = next.is_some() && i64::try_from(rows.len()) != Ok(asked.limit);
+    let ids: Vec<Uuid> = rows.iter().map(|row| row.id).collect();
+    let outlines = api.store(programs::outlines(&api.pool, &ids)).await?;
+    let form = filters::form(context, &lanes, asked.terms.text.as_deref()).await?;
+    let counts = filters::counts(context, &search, &asked.selection).await?;
+    let body = html! {
+        div.lead { h1 { (title) } @if asked.before.is_none() { (announcement(context, ids.first().copied())) } }
+        (form)
+        section.sheet.bare {
+            (counts)
+            @if search.is_indexing { p.table-notice { (context.label(L::SearchIsIndexing)) } }
+            @if !rows.is_empty() { (table(context, &rows, &outlines)) }
+            @if is_cut_short { (empty(context, L::SearchContinues)) } @else if rows.is_empty() { (empty(context, L::NothingFound)) }
+            (pager(context, next.as_deref()))
+        }
+        @if context.may_operate() && !rows.is_empty() { (actions::bulk(context, &lanes, !asked.terms.is_empty())) }
+        @if context.may_operate() { (actions::submit(context, &lanes)) }
+    };
+    Ok(Page::still(title, body))
+}
+
+/// The place where the script says "12 new".
+fn announcement(context: &PageContext, newest: Option<Uuid>) -> Markup {
+    let since = u64::try_from((context.now - NEW_FOR).timestamp_millis()).unwrap_or(0);
+    let newest = newest.unwrap_or_default().max(Builder::from_unix_timestamp_millis(since, &[0; 10]).into_uuid());
+    html! { div #new-rows role="status" data-poll=(context.with(&[(NEWER_THAN, &newest.to_string())])) {} }
+}
+
+fn table(context: &PageContext, rows: &[SubmissionRow], outlines: &HashMap<Uuid, Outline>) -> Markup {
+    let none = Outline::default();
+    html! {
+        div.scroll { table.submission-rows {
+            thead { tr {
+                @if context.may_operate() { th.tick { label { input type="checkbox" data-all; span.skip { (context.label(L::ChooseAll)) } } } }
+                @for head in [L::Submission, L::User, L::Problem, L::Verdict, L::Cases, L::Submitted] { th { (context.label(head)) } }
+            } }
+            tbody { @for row in rows { (line(context, row, outlines.get(&row.id).unwrap_or(&none))) } }
+        } }
+    }
+}
+
+fn line(context: &PageContext, row: &SubmissionRow, outline: &Outline) -> Markup {
+    let name = row.external_id.clone().unwrap_or_else(|| row.id.to_string());
+    let unchanged = (context.now - row.updated_at).max(TimeDelta::zero());
+    html! {
+        tr data-key=(row.id) data-state=(row.state) {
+            @if context.may_operate() {
+                td.tick { input type="checkbox" name="selection.ids" data-kind="item" data-chosen value=(row.id) aria-label=(name) translate="no"; }
+            }
+            td {
+                (external_link(context, row.id, row.external_id.as_deref()))
+                @if let Some(language) = &outline.language { small.below { span.clip { (verbatim(language)) } } }
+            }
+            td {
+                (name_link(context, "user_id", &row.user_id, row.user_name.as_deref()))
+                @if row.user_name.is_some() { small.below { span.clip { (verbatim(&row.user_id)) } } }
+            }
+            td {
+                (name_link(context, "problem_id", &row.problem_id, row.problem_name.as_deref()))
+                @if let Some(contest) = &row.contest_id { small.below { (name_link(context, "contest_id", contest, row.contest_name.as_deref())) } }
+            }
+            td {
+                @if row.state != "judged" { (badge(context, &row.state)) " " }
+                @if let Some(verdict) = &row.verdict { (badge(context, verdict)) " " }
+                @if row.excluded_at.is_some() { (badge(context, "excluded")) }
+                @if matches!(&*row.state, "pending" | "judging" | "parked") {
+                    small.below.alarm[unchanged > SLOW_AFTER] { (context.named(L::InStateFor, &span(context.preferences, unchanged))) " · " (verbatim(&row.lane)) }
+                } @else if row.generation > 1 { small.below { (context.label(L::WasRejudged)) } }
+            }
+            td { (case_strip(context, &outline.cases)) }
+            td { (time(context, row.created_at)) }
+        }
+    }
+}

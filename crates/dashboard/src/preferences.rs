@@ -1,0 +1,133 @@
+//! Language, colour scheme and time zone, stored in cookies that hold nothing else.
+
+use actix_web::http::header::{ACCEPT_LANGUAGE, COOKIE, LOCATION, SET_COOKIE};
+use actix_web::{HttpRequest, HttpResponse};
+use chrono::SecondsFormat;
+use chrono_tz::Tz;
+use judge_relay_api::error::ApiError;
+use judge_relay_api::query::{Query, problem};
+use judge_relay_operations::status::{Phrase, Text, Value};
+
+use super::labels::{Label, Language};
+use super::translations::status;
+
+const LANGUAGE: &str = "judge-relay-language";
+const COLOURS: &str = "judge-relay-colours";
+const ZONE: &str = "judge-relay-zone";
+
+/// The display preferences of a browser.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) struct Preferences {
+    /// The labels' language.
+    pub(super) language: Language,
+    /// `dark` or `light`; `None` follows the system.
+    pub(super) colours: Option<&'static str>,
+    /// The zone in which times are shown and entered.
+    pub(super) zone: Tz,
+}
+
+impl Preferences {
+    /// Reads the cookies, falling back to the browser's preferences.
+    pub(super) fn of(request: &HttpRequest) -> Preferences {
+        let chosen = cookie(request, LANGUAGE).and_then(|word| Language::of(&word));
+        let preferred = || {
+            let accepted = request.headers().get(ACCEPT_LANGUAGE)?.to_str().ok()?;
+            Language::of(accepted.get(..2)?)
+        };
+        let colours = cookie(request, COLOURS).and_then(|word| colours_of(&word));
+        let zone = cookie(request, ZONE).and_then(|name| name.parse().ok()).unwrap_or(Tz::UTC);
+        Preferences { language: chosen.or_else(preferred).unwrap_or(Language::English), colours, zone }
+    }
+
+    /// A label in the language.
+    pub(super) const fn label(self, label: Label) -> &'static str {
+        label.text(self.language)
+    }
+
+    /// A text of the status in the language.
+    pub(super) const fn text(self, text: Text) -> &'static str {
+        match self.language {
+            Language::English => text.english(),
+            Language::Chinese => status::chinese(text),
+        }
+    }
+
+    /// A phrase of the status in the language, with times in the zone.
+    pub(super) fn phrase(self, phrase: &Phrase) -> String {
+        let value = |value: &Value| match value {
+            Value::Verbatim(text) => text.clone(),
+            Value::Message(text) => self.message(text),
+            Value::Time(at) => self.time(*at),
+            Value::ExactTime(at) if self.zone == Tz::UTC => at.to_rfc3339_opts(SecondsFormat::Millis, true),
+            Value::ExactTime(at) => self.time_as(*at, "%Y-%m-%d %H:%M:%S%.3f"),
+            Value::Phrase(phrase) => self.phrase(phrase),
+        };
+        phrase.render(|text| self.text(text), value)
+    }
+}
+
+fn colours_of(word: &str) -> Option<&'static str> {
+    ["dark", "light"].into_iter().find(|colours| *colours == word)
+}
+
+/// Parses the parameter `zone`.
+pub(super) fn zone_of(name: &str) -> Result<Tz, ApiError> {
+    name.parse()
+        .map_err(|_| ApiError::Invalid(vec![problem("zone", "must be a time zone, such as Asia/Shanghai or UTC")]))
+}
+
+/// The value of a cookie.
+pub(super) fn cookie(request: &HttpRequest, name: &str) -> Option<String> {
+    let headers = request.headers().get_all(COOKIE).filter_map(|header| header.to_str().ok());
+    let value = |pair: &str| Some(pair.trim().strip_prefix(name)?.strip_prefix('=')?.to_owned());
+    headers.flat_map(|header| header.split(';')).find_map(value)
+}
+
+/// Stores the choice in cookies and redirects back.
+pub(super) async fn choose(request: HttpRequest) -> HttpResponse {
+    let query = Query::parse(request.query_string());
+    let asked = |name| query.single(name).ok().flatten();
+    let mut response = HttpResponse::SeeOther();
+    // Without `Path`, a cookie applies to this URL's directory as the browser sees it, including any proxy prefix.
+    let mut keep = |name, word: &str| {
+        response.append_header((SET_COOKIE, format!("{name}={word}; Max-Age=31536000; SameSite=Strict; HttpOnly")));
+    };
+    if let Some(language) = asked("language").and_then(Language::of) {
+        keep(LANGUAGE, language.word());
+    }
+    if let Some(word) = asked("colours") {
+        keep(COLOURS, colours_of(word).unwrap_or("system"));
+    }
+    match asked("zone").map(zone_of) {
+        Some(Ok(zone)) => keep(ZONE, zone.name()),
+        Some(Err(error)) => return super::error_page(&request, "", &error),
+        None => {}
+    }
+    response.insert_header((LOCATION, return_path(asked("to").unwrap_or_default()))).finish()
+}
+
+/// A safe redirect target relative to `/dashboard/`. Anything outside the dashboard becomes the overview.
+pub(super) fn return_path(to: &str) -> String {
+    let path = to.split(['?', '#']).next().unwrap_or_default();
+    // Browsers take %2e for a dot, and some proxies decode slashes, or decode twice.
+    let path = percent_encoding::percent_decode_str(path).decode_utf8_lossy();
+    let is_below = !path.starts_with('/')
+        && !path.contains([':', '%', '\\'])
+        && !path.contains("..")
+        && to.bytes().all(|byte| byte.is_ascii_graphic() && byte != b'\\');
+    if is_below { format!("./{to}") } else { "./".to_owned() }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn no_return_path_leaves_the_dashboard() {
+        for to in ["//evil.test", "/v1", "https://evil.test", "../v1", "a/../../b", "a\\b", "a\r\nb", "javascript:x"] {
+            assert_eq!(return_path(to), "./", "{to}");
+        }
+        assert_eq!(return_path("submissions?user_id=a:b%2Fc"), "./submissions?user_id=a:b%2Fc");
+        assert_eq!(return_path(""), "./");
+    }
+}

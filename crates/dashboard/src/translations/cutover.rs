@@ -1,0 +1,27 @@
+//! The texts of the cutover page.
+
+labels! {
+    Cutover "Cutover" "迁移切换"
+    CutoverHelp "While a judge moves here, a submission is either live, or a shadow whose verdict comes from the old pipeline." "迁移期间，每个提交要么正式评测，要么只做影子评测、仍以旧系统的结果为准。"
+    CutoverRule "Which new submissions are live" "哪些新提交正式评测"
+    CutoverPercent "Users (%)" "用户比例（%）"
+    CutoverContests "Contests, for all users" "比赛（所有用户）"
+    CutoverFrom "Not before" "起始时间"
+    CutoverDecidingCase "Deciding case" "决定结果的测试点"
+    CutoverFirstCase "The first that fails" "第一个未通过的"
+    CutoverRolledBack "Rolled back" "回滚于"
+    CutoverChange "Change the cutover rule" "修改切换规则"
+    CutoverChangeEffect "New submissions that do not match become shadows: they get no events and are not counted here. Earlier submissions keep their mode." "不符合规则的新提交将只做影子评测：不产生事件，也不计入统计。已有的提交不受影响。"
+    CutoverRollbackHint "Separate contests with commas. To also cancel the open live submissions, run" "多个比赛用逗号分隔。如需同时撤回未完成的正式提交，请运行"
+    CutoverAgreement "Agreement" "一致率"
+    CutoverSame "{} with the same verdict" "{} 个结果相同"
+    CutoverParked "{} of them parked" "其中 {} 个已搁置"
+    CutoverOpen "Not judged here yet" "尚未评测"
+    CutoverWithoutOld "Without an old verdict" "缺少旧结果"
+    CutoverPartial "These numbers cover the newest {} shadows. For all of them, run" "以上数字只统计最新的 {} 个影子提交。如需全部，请运行"
+    CutoverOld "Old pipeline" "旧系统"
+    CutoverNew "Here" "本系统"
+    CutoverMilliseconds "{} ms" "{} 毫秒"
+    CutoverNoDifferences "No differences." "没有差异。"
+    IsShadow "This is a shadow. It is judged for comparison, and its verdict does not count." "这是影子提交，仅用于对比，其结果不计入统计。"
+}

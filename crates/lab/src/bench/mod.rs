@@ -1,0 +1,244 @@
+//! Benchmarks the service with private stores and a fake controller, against baselines from the same run. The output
+//! calls a baseline `floor`.
+//!
+//! Only ratios to the baselines are comparable across machines. The tables are verified afterwards, and a bench that
+//! lost or duplicated anything fails. The replicas run this same executable.
+
+mod apply;
+mod backlog;
+mod bloat;
+mod callbacks;
+mod compare;
+mod curve;
+mod dashboard;
+mod dispatch;
+mod end_to_end;
+mod idle;
+mod idle_latency;
+mod import;
+mod installation;
+mod load;
+mod machine;
+mod memory;
+mod page;
+mod picture;
+mod plain;
+pub(crate) mod processor_time;
+mod publish;
+mod relay;
+mod report;
+mod rounds;
+mod submit;
+mod targets;
+mod waits;
+
+use clap::ValueEnum;
+pub use curve::{Axis, Curve, Point};
+pub use machine::Machine;
+pub use page::renew as renew_page;
+pub use report::{Figure, Report, Shown};
+use serde::{Deserialize, Serialize};
+pub use targets::{Judgement, target_ids};
+
+use crate::stores::installed_versions;
+
+/// The tenant of the administrator's token.
+const TENANT: &str = "default";
+/// What one process of the real controller sends at most, to a receiver that answers at once: it sends them one at a time.
+const CONTROLLER_CALLBACKS_PER_SECOND: f64 = 425.0;
+
+/// What can be measured.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, ValueEnum)]
+#[serde(rename_all = "kebab-case")]
+pub enum Part {
+    /// How fast committed events leave PostgreSQL for their stream.
+    Relay,
+    /// How fast stream entries become jobs at the controller.
+    Dispatch,
+    /// How fast callbacks are answered, and how soon at a real controller's pace.
+    Callbacks,
+    /// How fast results take effect, without HTTP.
+    Apply,
+    /// How fast submissions are accepted, one by one and in batches.
+    Submit,
+    /// How fast submissions are taken while 2,000 long polls are open.
+    Waits,
+    /// What `publish()` costs beside a plain insert.
+    Publish,
+    /// Speed and peak memory of `submissions import`.
+    Import,
+    /// How fast submissions get their verdict, under load.
+    EndToEnd,
+    /// The latency of one submission on an idle system.
+    IdleLatency,
+    /// The cost of an idle replica.
+    Idle,
+    /// Memory of a replica with many jobs at the controller.
+    Memory,
+    /// How fast claims and effects are in full tables.
+    Backlog,
+    /// Throughput while a long transaction is open, and the time to recover.
+    Bloat,
+    /// The latency of dashboard pages with many submissions.
+    #[value(name = "desk")]
+    #[serde(rename = "desk")]
+    Dashboard,
+}
+
+impl Part {
+    /// The default parts, which take a few minutes.
+    pub const USUAL: [Part; 3] = [Part::Relay, Part::EndToEnd, Part::IdleLatency];
+}
+
+/// How much is measured.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(default)]
+pub struct Options {
+    /// Which parts, in this order.
+    pub parts: Vec<Part>,
+    /// Which curves.
+    pub curves: Vec<Axis>,
+    /// Events of one round of the relay.
+    pub events: usize,
+    /// Submissions, or whatever a part counts, of one round.
+    pub submissions: usize,
+    /// Submissions one after another.
+    pub single: usize,
+    /// Callbacks at a real controller's pace.
+    pub paced: usize,
+    /// Rounds, each with its baseline; their median counts.
+    pub rounds: usize,
+    /// HTTP clients that submit concurrently.
+    pub clients: usize,
+    /// Submissions that wait in the full tables, or that a page has behind it.
+    pub pending: usize,
+    /// Rows of finished submissions in the full tables.
+    pub finished: usize,
+    /// Jobs at the controller whose memory is measured.
+    pub in_flight: usize,
+    /// Rows of the imported file.
+    pub imported: usize,
+    /// How long a transaction is held open.
+    pub held_seconds: u64,
+    /// How long an idle replica is watched.
+    pub idle_seconds: u64,
+}
+
+impl Default for Options {
+    fn default() -> Options {
+        Options {
+            parts: Part::USUAL.to_vec(),
+            curves: Vec::new(),
+            events: 20_000,
+            submissions: 10_000,
+            single: 500,
+            paced: 4_000,
+            rounds: 3,
+            clients: 64,
+            pending: 1_000_000,
+            finished: 10_000_000,
+            in_flight: 100_000,
+            imported: 1_000_000,
+            held_seconds: 600,
+            idle_seconds: 60,
+        }
+    }
+}
+
+impl Options {
+    /// Submissions of one round at one point of a curve: there are many points.
+    fn of_a_point(&self) -> usize {
+        self.submissions.div_ceil(4)
+    }
+
+    /// The options that differ from another run's, as sentences.
+    fn differences(&self, earlier: &Options) -> Vec<String> {
+        let fields = |options: &Options| match serde_json::to_value(options) {
+            Ok(serde_json::Value::Object(fields)) => fields,
+            _ => serde_json::Map::new(),
+        };
+        let then = fields(earlier);
+        let mut differences = Vec::new();
+        for (name, now) in fields(self).into_iter().filter(|(_, value)| value.is_number()) {
+            let then = then.get(&name).cloned().unwrap_or_default();
+            if now != then {
+                differences.push(format!("{}: {now} now, {then} then", name.replace('_', " ")));
+            }
+        }
+        differences
+    }
+}
+
+/// Receives progress messages.
+pub type Progress<'a> = &'a dyn Fn(&str);
+
+/// Runs the parts one after another, each in an installation of its own. It blocks: call it outside every runtime, from
+/// a thread that lives until it returns.
+///
+/// Errors: PostgreSQL or Redis is not installed here, something stalled, or the counts are not what they must be.
+pub fn run(options: &Options, progress: Progress<'_>) -> anyhow::Result<Report> {
+    actix::System::new().block_on(async {
+        let [postgresql, redis] = installed_versions()?;
+        let machine = Machine::this(postgresql, redis);
+        let mut report = Report { machine, options: options.clone(), figures: Vec::new(), curves: Vec::new() };
+        for part in &options.parts {
+            let name = part.to_possible_value().map_or_else(String::new, |value| value.get_name().to_owned());
+            progress(&format!("{name}: starting an installation"));
+            report.figures.extend(measure(*part, options, progress).await?);
+        }
+        end_to_end::add_best(&mut report.figures);
+        for axis in &options.curves {
+            progress(&format!("curve by {}: starting an installation", axis.label()));
+            report.curves.push(curve::measure(*axis, options, progress).await?);
+        }
+        Ok(report)
+    })
+}
+
+async fn measure(part: Part, options: &Options, progress: Progress<'_>) -> anyhow::Result<Vec<Figure>> {
+    match part {
+        Part::Relay => relay::measure(options, progress).await,
+        Part::Dispatch => dispatch::measure(options, progress).await,
+        Part::Callbacks => callbacks::measure(options, progress).await,
+        Part::Apply => apply::measure(options, progress).await,
+        Part::Submit => submit::measure(options, progress).await,
+        Part::Waits => waits::measure(options, progress).await,
+        Part::Publish => publish::measure(options, progress).await,
+        Part::Import => import::measure(options, progress).await,
+        Part::EndToEnd => end_to_end::measure(options, progress).await,
+        Part::IdleLatency => idle_latency::measure(options, progress).await,
+        Part::Idle => idle::measure(options, progress).await,
+        Part::Memory => memory::measure(options, progress).await,
+        Part::Backlog => backlog::measure(options, progress).await,
+        Part::Bloat => bloat::measure(options, progress).await,
+        Part::Dashboard => dashboard::measure(options, progress).await,
+    }
+}
+
+/// The middle of the measured values; the lower of the two middle ones when their number is even.
+fn median(values: &[f64]) -> f64 {
+    percentile(values, 0.5)
+}
+
+/// The smallest value that is not below this share of all values; zero when there are none.
+fn percentile(values: &[f64], share: f64) -> f64 {
+    let mut sorted = values.to_vec();
+    sorted.sort_by(f64::total_cmp);
+    let rank = (share * sorted.len() as f64).ceil() as usize;
+    sorted.get(rank.saturating_sub(1)).copied().unwrap_or(0.0)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn percentiles_are_values_that_were_measured() {
+        let values: Vec<f64> = (1..=200).rev().map(f64::from).collect();
+        assert_eq!(median(&values), 100.0);
+        assert_eq!(percentile(&values, 0.99), 198.0);
+        assert_eq!(percentile(&values, 1.0), 200.0);
+        assert_eq!(percentile(&[7.0], 0.01), 7.0);
+        assert_eq!(median(&[]), 0.0);
+    }
+}

@@ -1,0 +1,160 @@
+//! Failure drills: real processes and stores, a fake controller, seeded faults, and an oracle that checks every guarantee.
+//!
+//! The replicas run this same executable. `serve` uses nothing from here.
+
+mod bounds;
+mod callbacks;
+mod catalogue;
+mod client;
+mod controller_faults;
+mod cutover;
+mod environment;
+mod failover;
+mod fairness;
+mod fault;
+mod feed_reader;
+mod html;
+mod inject;
+mod load_balancer;
+mod meter;
+pub mod oracle;
+mod own_events;
+mod plans;
+mod report;
+mod restart;
+mod run;
+mod scenarios;
+pub mod trace;
+mod waiting;
+mod watch;
+mod webhooks;
+
+use std::path::{Path, PathBuf};
+
+use anyhow::Context;
+pub use catalogue::{DRILLS, Drill, Size};
+use judge_relay_fake_controller::Random;
+pub use report::{DrillReport, Figure, Injected, Report};
+pub use restart::Recovery;
+use tempfile::TempDir;
+pub use watch::jobs_of;
+
+use self::catalogue::Kind;
+use self::run::Course;
+
+/// Which drills are run, and how.
+#[derive(Clone, Debug)]
+pub struct Options {
+    /// Run in sequence, each in its own environment.
+    pub drills: Vec<&'static Drill>,
+    /// The random seed.
+    pub seed: u64,
+    /// Submissions, instead of each drill's own number.
+    pub count: Option<usize>,
+    /// Replicas, instead of each drill's own number.
+    pub replicas: Option<usize>,
+    /// Overrides the duration of the load. Without `count`, the number of submissions scales with it.
+    pub seconds: Option<f64>,
+    /// Only this variant of a drill that has variants.
+    pub variant: Option<String>,
+    /// The short form of a drill that has variants: longer jobs, shorter deadlines and looser limits on times.
+    pub is_short: bool,
+    /// Where reports and logs are kept.
+    pub directory: Option<PathBuf>,
+}
+
+/// Runs the drills; must be called inside an actix system. `say` receives progress messages and the drill's name.
+///
+/// # Errors
+/// A report cannot be written. A drill that breaks off is a drill that failed, and the next one follows.
+pub async fn run(options: &Options, say: &dyn Fn(&str, &str)) -> anyhow::Result<Report> {
+    let (mut drills, mut left_out) = (Vec::new(), Vec::new());
+    for drill in &options.drills {
+        match drill.lacks() {
+            Some(why) => left_out.push(format!("{}: {why}", drill.name)),
+            None => drills.push(one(drill, options, say).await?),
+        }
+    }
+    let report = Report::of(drills, left_out);
+    if let Some(directory) = &options.directory {
+        write(directory, "drills.json", &(serde_json::to_string_pretty(&report)? + "\n"))?;
+        write(directory, "drills.html", &html::page(&report))?;
+    }
+    Ok(report)
+}
+
+async fn one(drill: &'static Drill, options: &Options, say: &dyn Fn(&str, &str)) -> anyhow::Result<DrillReport> {
+    let size = drill.size.with_overrides(options.count, options.replicas, options.seconds);
+    let say = |text: &str| say(drill.name, text);
+    let unit = if matches!(drill.kind, Kind::OwnEvents) { "events" } else { "submissions" };
+    say(&format!("{} {unit}, {} replicas, seed {}: {}", size.count, size.replicas, options.seed, drill.what));
+    let logs = Logs::open(options.directory.as_deref(), drill.name)?;
+    let course = Course {
+        size,
+        seed: options.seed,
+        logs: logs.path(),
+        say: &say,
+        variant: options.variant.as_deref(),
+        is_short: options.is_short,
+    };
+    let ran = match drill.kind {
+        Kind::Faults(plan) => run::run(&plan(&size, &mut Random::new(options.seed)), &course).await,
+        Kind::Fairness => fairness::run(&course).await,
+        Kind::Webhooks => Box::pin(webhooks::run(&course)).await,
+        Kind::Cutover => Box::pin(cutover::run(&course)).await,
+        Kind::OwnEvents => own_events::run(&course).await,
+        Kind::Scenarios(variants) => scenarios::run(variants, &course).await,
+        Kind::Failover(store) => failover::run(store, &course).await,
+        Kind::Restart => restart::run(&course).await,
+    };
+    let mut report = ran.unwrap_or_else(|error| DrillReport {
+        violations: vec![format!("the drill broke off: {error:#}")],
+        ..DrillReport::default()
+    });
+    report.ok = report.violations.is_empty();
+    (report.drill, report.boundary, report.what) = (drill.name, drill.boundary, drill.what);
+    (report.seed, report.replicas) = (options.seed, size.replicas);
+    report.logs = logs.keep(report.ok);
+    say(&report.violations.first().map_or_else(|| "clean".to_owned(), |first| format!("FAILED: {first}")));
+    Ok(report)
+}
+
+fn write(directory: &Path, name: &str, text: &str) -> anyhow::Result<()> {
+    let path = directory.join(name);
+    std::fs::write(&path, text).with_context(|| format!("{} cannot be written", path.display()))
+}
+
+/// Where a drill's replicas write their logs.
+enum Logs {
+    /// Beside the report.
+    Kept(PathBuf),
+    /// In a temporary directory, kept only if the drill fails.
+    Passing(TempDir),
+}
+
+impl Logs {
+    fn open(directory: Option<&Path>, drill: &str) -> anyhow::Result<Logs> {
+        let Some(directory) = directory else {
+            return Ok(Logs::Passing(tempfile::Builder::new().prefix("judge-relay-drill-").tempdir()?));
+        };
+        let path = directory.join(format!("{drill}-logs"));
+        std::fs::create_dir_all(&path).with_context(|| format!("{} cannot be made", path.display()))?;
+        Ok(Logs::Kept(path))
+    }
+
+    fn path(&self) -> &Path {
+        match self {
+            Logs::Kept(path) => path,
+            Logs::Passing(directory) => directory.path(),
+        }
+    }
+
+    fn keep(self, is_clean: bool) -> Option<String> {
+        let path = match self {
+            Logs::Kept(path) => path,
+            Logs::Passing(_) if is_clean => return None,
+            Logs::Passing(directory) => directory.keep(),
+        };
+        Some(path.display().to_string())
+    }
+}

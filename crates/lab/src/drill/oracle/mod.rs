@@ -1,0 +1,226 @@
+//! The oracle: checks that all work has finished and that every guarantee held.
+//!
+//! It is written from the guarantees, and reads the tables, the streams and the controller's journal directly. It uses
+//! no code of the store, the actors or the protocol, so it cannot repeat their bugs.
+
+mod controller;
+pub mod event_log;
+mod measures;
+mod streams;
+mod tables;
+
+use std::collections::{HashMap, HashSet};
+use std::time::{Duration, SystemTime, UNIX_EPOCH};
+
+use anyhow::Context;
+pub use controller::{Job, whose};
+pub use measures::{Held, Measures};
+use tokio::task::JoinSet;
+use tokio_postgres::{Client, NoTls, SimpleQueryMessage};
+
+/// What the drill calls its own connections.
+pub const APPLICATION_NAME: &str = "judge-relay drill";
+/// The connections that one process of the service may hold by default.
+pub const CONNECTIONS_MAX: usize = 20;
+/// Selects the service's connections.
+const OWN_CONNECTIONS: &str = "datname = current_database()
+    and application_name in ('judge-relay engine', 'judge-relay edge', 'judge-relay heartbeat')";
+/// Selects the live replicas; the consumers of all others must be deleted.
+const LIVE: &str =
+    "select instance_id::text from instances where heartbeat_at > clock_timestamp() - interval '10 seconds'";
+/// A process connects a moment after it is started, and the clocks are read at different moments.
+const LEEWAY: Duration = Duration::from_secs(1);
+
+/// Everything that is wrong once nothing moves any more; empty when all is well.
+///
+/// With a Redis URL and the prefix of its keys, the work streams must be empty, too: every entry acked and deleted.
+///
+/// # Errors
+/// A store does not answer.
+pub async fn settled(database_url: &str, redis: Option<(&str, &str)>) -> anyhow::Result<Vec<String>> {
+    let database = Database::connect(database_url).await?;
+    let mut violations = violations(&database.client).await?;
+    if let Some((url, prefix)) = redis {
+        violations.extend(streams::undelivered(&mut streams::connect(url).await?, prefix).await?);
+    }
+    Ok(violations)
+}
+
+/// The violations in the tables.
+///
+/// # Errors
+/// PostgreSQL does not answer.
+pub async fn violations(client: &Client) -> anyhow::Result<Vec<String>> {
+    let mut found = Vec::new();
+    for rule in tables::RULES {
+        found.extend(sentences(client, rule).await?);
+    }
+    for rule in tables::COUNTERS {
+        found.extend(sentences(client, &tables::without_shadows(rule)).await?);
+    }
+    Ok(found)
+}
+
+/// The first column of a query, on a connection of its own.
+pub(super) async fn ask(database_url: &str, sql: &str) -> anyhow::Result<Vec<String>> {
+    sentences(&Database::connect(database_url).await?.client, sql).await
+}
+
+/// What a drill knows from outside of the service.
+#[derive(Clone, Debug)]
+pub struct Evidence {
+    /// Every submission that was answered 202: its id, and the key that it was sent with.
+    pub answered: HashMap<String, String>,
+    /// What the controller was given.
+    pub jobs: Vec<Job>,
+    /// When each process that lives now was started.
+    pub running_since: Vec<SystemTime>,
+    /// The consumer of a dead process must be cleared away after so long.
+    pub consumers_go_after: Duration,
+    /// Was Redis made to forget? Published events are then gone, which is no violation.
+    pub events_may_be_lost: bool,
+}
+
+/// What was found after a drill.
+#[derive(Clone, Debug, Default)]
+pub struct Findings {
+    /// The violations, one sentence each.
+    pub violations: Vec<String>,
+    /// Submissions in the tables.
+    pub submissions: u64,
+    /// Those with a verdict.
+    pub judged: u64,
+    /// Those that are parked.
+    pub parked: u64,
+    /// Those that were accepted but are unfinished or missing.
+    pub lost: u64,
+    /// Effects that were applied more than once.
+    pub doubled: u64,
+    /// Judgings that were asked for: one of each submission, and one more for each of its rejudges.
+    pub generations: u64,
+    /// Published events that consumers can no longer read.
+    pub events_gone: u64,
+    /// How often the most repeated event is in the stream.
+    pub most_entries_of_an_event: u32,
+    /// When the last verdict was applied.
+    pub last_verdict: Option<SystemTime>,
+}
+
+/// Runs all checks.
+///
+/// # Errors
+/// A store does not answer.
+pub async fn examine(database_url: &str, redis: (&str, &str), evidence: &Evidence) -> anyhow::Result<Findings> {
+    let database = Database::connect(database_url).await?;
+    let client = &database.client;
+    let mut findings = counts(client).await?;
+    let mut found = violations(client).await?;
+    for rule in event_log::RULES {
+        found.extend(sentences(client, rule).await?);
+    }
+    found.extend(sentences(client, tables::AS_ASKED).await?);
+    found.extend(sentences(client, &leaked_connections(&evidence.running_since)).await?);
+    let rows = table(client, controller::ROWS).await?;
+    let rows: Vec<controller::Row> = rows.into_iter().filter_map(row).collect();
+    let kept: HashSet<&str> = rows.iter().map(|row| &*row.submission).collect();
+    let missing: Vec<_> = evidence.answered.iter().filter(|(id, _)| !kept.contains(&***id)).collect();
+    findings.lost += missing.len() as u64;
+    found.extend(missing.iter().map(|(id, key)| format!("submission {id} ({key}) was answered 202 and is not there")));
+    let unheard = kept.iter().filter(|id| !evidence.answered.contains_key(**id));
+    found.extend(unheard.map(|id| format!("submission {id} is there, and no 202 named it")));
+    found.extend(controller::violations(&rows, &evidence.jobs));
+
+    let mut connection = streams::connect(redis.0).await?;
+    found.extend(streams::undelivered(&mut connection, redis.1).await?);
+    let live: HashSet<String> = sentences(client, LIVE).await?.into_iter().collect();
+    found.extend(streams::forgotten(&mut connection, redis.1, (&live, evidence.consumers_go_after)).await?);
+    let stream_events = streams::stream_events(&mut connection, redis.1).await?;
+    let published =
+        "select event_id::text from outbox_events where destination = 'events' and published_at is not null";
+    let published = sentences(client, published).await?;
+    let gone: Vec<&String> = published.iter().filter(|event| !stream_events.events.contains_key(*event)).collect();
+    findings.most_entries_of_an_event = stream_events.events.values().copied().max().unwrap_or_default();
+    findings.events_gone = gone.len() as u64;
+    if !evidence.events_may_be_lost {
+        found.extend(gone.iter().map(|event| format!("event {event} was published and is not in the events stream")));
+    }
+    found.extend(stream_events.violations);
+    findings.violations = found;
+    Ok(findings)
+}
+
+async fn counts(client: &Client) -> anyhow::Result<Findings> {
+    let row = table(client, tables::COUNTS).await?.into_iter().next().context("the counts have no row")?;
+    let number = |at: usize| row.get(at)?.as_deref()?.parse::<u64>().ok();
+    let last_verdict = row.get(6).and_then(|text| text.as_deref()?.parse().ok());
+    Ok(Findings {
+        submissions: number(0).context("no count of submissions")?,
+        judged: number(1).context("no count of verdicts")?,
+        parked: number(2).context("no count of parked ones")?,
+        lost: number(3).context("no count of unfinished ones")?,
+        doubled: number(4).context("no count of doubled effects")?,
+        generations: number(5).unwrap_or_default(),
+        last_verdict: last_verdict.map(|seconds| UNIX_EPOCH + Duration::from_secs_f64(seconds)),
+        ..Findings::default()
+    })
+}
+
+fn row(columns: Vec<Option<String>>) -> Option<controller::Row> {
+    let [submission, state, verdict, judge_id, has_dead_letter, judged_as] =
+        <[Option<String>; 6]>::try_from(columns).ok()?;
+    let has_dead_letter = has_dead_letter.as_deref() == Some("true");
+    let (submission, state, judged_as) = (submission?, state?, judged_as?);
+    Some(controller::Row { submission, state, verdict, judge_id, has_dead_letter, judged_as })
+}
+
+/// Finds connections of processes that are dead, and transactions that nobody will end.
+fn leaked_connections(running_since: &[SystemTime]) -> String {
+    let oldest = running_since.iter().min().copied().unwrap_or_else(SystemTime::now);
+    let oldest =
+        oldest.checked_sub(LEEWAY).and_then(|instant| instant.duration_since(UNIX_EPOCH).ok()).unwrap_or_default();
+    let (seconds, most) = (oldest.as_secs_f64(), CONNECTIONS_MAX * running_since.len());
+    format!(
+        "select format('connection %s of %s is a dead process''s: it began %s', pid, application_name, backend_start)
+         from pg_stat_activity where {OWN_CONNECTIONS} and backend_start < to_timestamp({seconds})
+         union all
+         select format('the service holds %s connections, at most {most} are its', count(*)) from pg_stat_activity
+         where {OWN_CONNECTIONS} having count(*) > {most}
+         union all
+         select format('connection %s of %s leaves a transaction open', pid, application_name) from pg_stat_activity
+         where datname = current_database() and application_name like 'judge-relay%' and state like 'idle in transaction%'
+           and state_change < clock_timestamp() - interval '10 seconds'"
+    )
+}
+
+/// A connection outside every pool.
+struct Database {
+    client: Client,
+    // Drives the connection; its error shows in the next statement.
+    _driver: JoinSet<()>,
+}
+
+impl Database {
+    async fn connect(url: &str) -> anyhow::Result<Database> {
+        let mut config: tokio_postgres::Config = url.parse().context("the database's URL cannot be read")?;
+        let (client, connection) =
+            config.application_name(APPLICATION_NAME).connect(NoTls).await.context("PostgreSQL does not answer")?;
+        let mut driver = JoinSet::new();
+        driver.spawn(async move { drop(connection.await) });
+        Ok(Database { client, _driver: driver })
+    }
+}
+
+/// The rows of a query, every value as text.
+async fn table(client: &Client, sql: &str) -> anyhow::Result<Vec<Vec<Option<String>>>> {
+    let messages = client.simple_query(sql).await.with_context(|| format!("the oracle's question failed: {sql}"))?;
+    let row = |message| match message {
+        SimpleQueryMessage::Row(row) => Some((0..row.len()).map(|at| row.get(at).map(str::to_owned)).collect()),
+        _ => None,
+    };
+    Ok(messages.into_iter().filter_map(row).collect())
+}
+
+/// The first column of a query.
+async fn sentences(client: &Client, sql: &str) -> anyhow::Result<Vec<String>> {
+    Ok(table(client, sql).await?.into_iter().filter_map(|row| row.into_iter().next().flatten()).collect())
+}

@@ -1,0 +1,190 @@
+//! Formats drill results as JSON and as a table.
+
+use std::fmt::Write as _;
+
+use judge_relay_base::clock;
+use serde::Serialize;
+
+pub use super::inject::Injected;
+use super::restart::{self, Recovery};
+
+/// Violations that the table repeats; the report has all of them.
+const SHOWN: usize = 10;
+
+/// A measured value.
+#[derive(Clone, Debug, PartialEq, Serialize)]
+pub struct Figure {
+    /// What was measured.
+    pub name: String,
+    /// How much it was.
+    pub value: f64,
+    /// Of what: `ms`, `s`, or nothing for a number.
+    pub unit: &'static str,
+}
+
+impl Figure {
+    pub(super) fn new(name: impl Into<String>, value: f64, unit: &'static str) -> Figure {
+        // Microseconds are noise.
+        Figure { name: name.into(), value: (value * 1000.0).round() / 1000.0, unit }
+    }
+}
+
+/// What one drill has shown.
+#[derive(Clone, Debug, Default, PartialEq, Serialize)]
+pub struct DrillReport {
+    /// Its name.
+    pub drill: &'static str,
+    /// The boundary that it is about.
+    pub boundary: &'static str,
+    /// What happens in it.
+    pub what: &'static str,
+    /// Whether all guarantees held.
+    pub ok: bool,
+    /// The seed of its faults.
+    pub seed: u64,
+    /// Replicas of the service.
+    pub replicas: usize,
+    /// Submissions in the tables.
+    pub submissions: u64,
+    /// Those with a verdict.
+    pub judged: u64,
+    /// Judgings that were asked for: one of each submission, and one more for each of its rejudges.
+    pub generations: u64,
+    /// The faults, in the order in which they came.
+    pub faults: Vec<Injected>,
+    /// Submissions that were accepted but are unfinished or missing.
+    pub lost: u64,
+    /// Effects that were applied more than once.
+    pub doubled: u64,
+    /// Parked submissions.
+    pub parked: u64,
+    /// Jobs that the controller got beyond the judgings that were asked for.
+    pub duplicates_of_judging: u64,
+    /// Published events that Redis has forgotten.
+    pub events_gone: u64,
+    /// First submission to last verdict.
+    pub seconds: f64,
+    /// The same without faults.
+    pub seconds_without_faults: Option<f64>,
+    /// End of the last fault to the last verdict; zero if that came before.
+    pub recovery_seconds: Option<f64>,
+    /// How long each actor took to work again, for each way in which it failed.
+    pub recoveries: Vec<Recovery>,
+    /// What else was measured.
+    pub figures: Vec<Figure>,
+    /// The violations, one sentence each.
+    pub violations: Vec<String>,
+    /// Where the replicas' logs are, if they are kept.
+    pub logs: Option<String>,
+}
+
+/// All drills of one run.
+#[derive(Clone, Debug, PartialEq, Serialize)]
+pub struct Report {
+    /// Of this program.
+    pub version: &'static str,
+    /// When it was made, UTC.
+    pub made_at: String,
+    /// `debug` builds say little about durations.
+    pub profile: &'static str,
+    /// Of this machine.
+    pub cores: usize,
+    /// Whether all guarantees held in every drill.
+    pub ok: bool,
+    /// One for each drill.
+    pub drills: Vec<DrillReport>,
+    /// Drills that this build cannot run, each with the reason.
+    pub left_out: Vec<String>,
+}
+
+/// A column: its heading, and the cell of a drill.
+type Column = (&'static str, fn(&DrillReport) -> String);
+
+/// The columns.
+pub(super) const COLUMNS: [Column; 11] = [
+    ("drill", |drill| drill.drill.to_owned()),
+    ("result", |drill| if drill.ok { "clean" } else { "FAILED" }.to_owned()),
+    ("submissions", |drill| drill.submissions.to_string()),
+    ("faults", |drill| drill.faults.len().to_string()),
+    ("lost", |drill| drill.lost.to_string()),
+    ("doubled", |drill| drill.doubled.to_string()),
+    ("parked", |drill| drill.parked.to_string()),
+    ("judged again", |drill| drill.duplicates_of_judging.to_string()),
+    ("seconds", |drill| format!("{:.1}", drill.seconds)),
+    ("without faults", |drill| drill.seconds_without_faults.map_or(String::new(), |seconds| format!("{seconds:.1}"))),
+    ("recovery s", |drill| drill.recovery_seconds.map_or(String::new(), |seconds| format!("{seconds:.1}"))),
+];
+
+impl Report {
+    pub(super) fn of(drills: Vec<DrillReport>, left_out: Vec<String>) -> Report {
+        Report {
+            version: env!("CARGO_PKG_VERSION"),
+            made_at: clock::now().format("%Y-%m-%d %H:%M").to_string(),
+            profile: if cfg!(debug_assertions) { "debug" } else { "release" },
+            cores: std::thread::available_parallelism().map_or(1, std::num::NonZero::get),
+            ok: drills.iter().all(|drill| drill.ok),
+            drills,
+            left_out,
+        }
+    }
+
+    /// The table for a terminal, with figures and violations below it.
+    pub fn table(&self) -> String {
+        let rows = self.drills.iter().map(|drill| COLUMNS.iter().map(|(_, cell)| cell(drill)).collect());
+        let mut text =
+            judge_relay_base::table::table(&COLUMNS.map(|(heading, _)| heading), &rows.collect::<Vec<_>>()) + "\n";
+        self.left_out.iter().for_each(|why| text.push_str(&format!("not run: {why}\n")));
+        self.drills.iter().for_each(|drill| drill.details(&mut text));
+        text
+    }
+}
+
+impl DrillReport {
+    fn details(&self, text: &mut String) {
+        let mut line = |words: String| {
+            // Writing into a string cannot fail.
+            writeln!(text, "{words}").ok();
+        };
+        if self.figures.is_empty() && self.violations.is_empty() && self.recoveries.is_empty() {
+            return;
+        }
+        line(format!("\n{} (seed {}, {} replicas)", self.drill, self.seed, self.replicas));
+        let head = ["seconds until it works again after", "panic", "stop", "hang"].map(str::to_owned);
+        let recoveries = restart::table(&self.recoveries);
+        let head = Some(head).filter(|_| !recoveries.is_empty());
+        for [actor, panic, stop, hang] in head.into_iter().chain(recoveries) {
+            line(format!("  {actor:<36}{panic:>8}{stop:>8}{hang:>8}"));
+        }
+        for Figure { name, value, unit } in &self.figures {
+            line(format!("  {name}: {value} {unit}").trim_end().to_owned());
+        }
+        for violation in self.violations.iter().take(SHOWN) {
+            line(format!("  WRONG: {violation}"));
+        }
+        if self.violations.len() > SHOWN {
+            line(format!("  … and {} more", self.violations.len() - SHOWN));
+        }
+        if let Some(logs) = &self.logs {
+            line(format!("  the replicas' logs are in {logs}"));
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn the_table_has_a_line_for_each_drill_and_says_what_is_wrong() {
+        let clean = DrillReport { drill: "storm", ok: true, submissions: 10_000, ..DrillReport::default() };
+        let violations = (0..12).map(|number| format!("row {number} is lost")).collect();
+        let failed = DrillReport { drill: "kill", lost: 12, violations, ..DrillReport::default() };
+        let report = Report::of(vec![clean, failed], vec!["kill-points: cannot".to_owned()]);
+        assert!(!report.ok);
+        let table = report.table();
+        let has_line = |words: &[&str]| table.lines().any(|line| words.iter().all(|word| line.contains(word)));
+        assert!(has_line(&["storm ", " clean ", " 10000 "]) && has_line(&["kill ", " FAILED "]), "{table}");
+        assert!(table.contains("\nnot run: kill-points: cannot\n"), "{table}");
+        assert!(table.contains("WRONG: row 9 is lost\n  … and 2 more"), "{table}");
+    }
+}

@@ -1,0 +1,256 @@
+//! Scripted drills of the controller side. Each variant runs in an environment of its own, is judged from the fake controller's records, and ends
+//! with the oracle.
+
+mod environment;
+mod failures;
+mod priority;
+
+use std::time::{Duration, SystemTime};
+
+use anyhow::{anyhow, ensure};
+use judge_relay_fake_controller::{Config, Switches};
+
+use self::environment::Environment;
+pub(super) use self::environment::body;
+use self::failures::{Delay, Loss, Outage};
+use self::priority::Backlog;
+use super::catalogue::{Drill, Kind, Size};
+use super::environment::DrillEnvironment;
+use super::fault::Plan;
+use super::report::{DrillReport, Figure};
+use super::run::{Course, note, note_deadlocks, note_replay, summary};
+
+/// What happens in a variant.
+#[derive(Clone, Copy, Debug)]
+enum Scenario {
+    Priority(Backlog),
+    /// The backlog of `Priority` without an in-flight limit: the baseline of the judgers' idle share.
+    Unlimited,
+    BadRequests,
+    BrokenChecker,
+    Slow(Delay),
+    Lost(Loss),
+    BrokenJudgers {
+        broken: usize,
+        problems: usize,
+    },
+    Recovery(Outage),
+}
+
+/// One run of a scenario.
+#[derive(Clone, Copy, Debug)]
+pub(super) struct Variant {
+    pub(super) name: &'static str,
+    scenario: Scenario,
+    judgers: usize,
+    has_observer_key: bool,
+    replicas_min: usize,
+}
+
+const fn variant(name: &'static str, judgers: usize, scenario: Scenario) -> Variant {
+    Variant { name, scenario, judgers, has_observer_key: false, replicas_min: 1 }
+}
+
+const fn observed(name: &'static str, judgers: usize, scenario: Scenario) -> Variant {
+    Variant { has_observer_key: true, ..variant(name, judgers, scenario) }
+}
+
+/// Only `priority` uses the seconds: it measures for that long.
+const fn drill(
+    name: &'static str,
+    boundary: &'static str,
+    what: &'static str,
+    count: usize,
+    variants: &'static [Variant],
+) -> Drill {
+    let size = Size { count, replicas: 1, seconds: 15.0 };
+    Drill { name, boundary, what, size, dies_at_points: false, kind: Kind::Scenarios(variants) }
+}
+
+pub(super) const PRIORITY: Drill = drill(
+    "priority",
+    "the in-flight limit: what waits in PostgreSQL, and what in the controller's queue",
+    "contest submissions during a rejudge: no more jobs start before one than there are judgers, and the judgers stay busy",
+    2_000,
+    &[
+        variant("2-judgers", 2, Scenario::Priority(Backlog::Lane)),
+        observed("2-judgers-observer", 2, Scenario::Priority(Backlog::Lane)),
+        variant("8-judgers", 8, Scenario::Priority(Backlog::Lane)),
+        observed("8-judgers-observer", 8, Scenario::Priority(Backlog::Lane)),
+        Variant { replicas_min: 2, ..variant("8-judgers-2-replicas", 8, Scenario::Priority(Backlog::Lane)) },
+        variant("8-judgers-batch", 8, Scenario::Priority(Backlog::Batch)),
+        variant("64-judgers", 64, Scenario::Priority(Backlog::Lane)),
+        observed("64-judgers-observer", 64, Scenario::Priority(Backlog::Lane)),
+    ],
+);
+
+pub(super) const BAD_REQUESTS: Drill = drill(
+    "bad-requests",
+    "a 500: the fault of the request or of the controller",
+    "the controller always answers some requests with 500: they are parked, and normal submissions start before any is repeated",
+    100,
+    &[variant("constructor", 4, Scenario::BadRequests)],
+);
+
+pub(super) const BROKEN_CHECKER: Drill = drill(
+    "broken-checker",
+    "system errors of one problem",
+    "the checker of one problem does not compile: its submissions are parked after at most five judgings each",
+    120,
+    &[variant("compile-error", 4, Scenario::BrokenChecker)],
+);
+
+pub(super) const SLOW_CONTROLLER: Drill = drill(
+    "slow-controller",
+    "a POST that timed out",
+    "the controller answers after 6 s: each submission gets one job",
+    20,
+    &[
+        variant("late-job", 4, Scenario::Slow(Delay::Job)),
+        variant("late-answer", 4, Scenario::Slow(Delay::Answer)),
+        variant("quick-again", 4, Scenario::Slow(Delay::FirstAnswers)),
+    ],
+);
+
+pub(super) const LOST_JOBS: Drill = drill(
+    "lost-jobs",
+    "jobs that the controller accepted and forgot",
+    "its Redis is emptied, or it restarts with the same process id: new submissions start within seconds, and all get a verdict",
+    600,
+    &[
+        variant("keys-kept", 2, Scenario::Lost(Loss::Jobs)),
+        observed("keys-kept-observer", 2, Scenario::Lost(Loss::Jobs)),
+        variant("keys-lost", 2, Scenario::Lost(Loss::JobsAndKeys)),
+        observed("keys-lost-observer", 2, Scenario::Lost(Loss::JobsAndKeys)),
+        variant("same-pid", 2, Scenario::Lost(Loss::RunningJobs)),
+        observed("same-pid-observer", 2, Scenario::Lost(Loss::RunningJobs)),
+    ],
+);
+
+pub(super) const BROKEN_JUDGERS: Drill = drill(
+    "broken-judgers",
+    "system errors that are the judgers' fault",
+    "one judger of four fails every job at once, or all do while one problem is active: nothing is parked",
+    60,
+    &[
+        variant("one-of-four", 4, Scenario::BrokenJudgers { broken: 1, problems: 5 }),
+        variant("all", 4, Scenario::BrokenJudgers { broken: 4, problems: 1 }),
+    ],
+);
+
+pub(super) const RECOVERY: Drill = drill(
+    "recovery",
+    "the states of the controller: how each ends",
+    "a single submission in an idle system gets its verdict after each kind of outage",
+    1,
+    &[
+        variant("unreachable", 2, Scenario::Recovery(Outage::Unreachable)),
+        variant("rejecting", 2, Scenario::Recovery(Outage::Rejecting)),
+        variant("silent", 2, Scenario::Recovery(Outage::Silent)),
+        variant("failing", 2, Scenario::Recovery(Outage::Failing)),
+    ],
+);
+
+/// Runs the requested variants one after another, and adds their reports up.
+pub(super) async fn run(variants: &[Variant], course: &Course<'_>) -> anyhow::Result<DrillReport> {
+    let is_requested = |variant: &&Variant| course.variant.is_none_or(|name| name == variant.name);
+    let requested: Vec<&Variant> = variants.iter().filter(is_requested).collect();
+    ensure!(!requested.is_empty(), "there is no such variant");
+    let mut total = DrillReport::default();
+    for group in requested.chunk_by(|one, next| one.judgers == next.judgers) {
+        // The short form compares with judgers that are never idle.
+        let mut baseline = 0.0;
+        if matches!(group[0].scenario, Scenario::Priority(_)) && !course.is_short {
+            let name = format!("{}-judgers-unlimited", group[0].judgers);
+            let report = once(&name, &variant("", group[0].judgers, Scenario::Unlimited), 0.0, course).await?;
+            let idle = report.figures.iter().find(|figure| figure.name == priority::IDLE);
+            baseline = idle.map_or(0.0, |figure| figure.value);
+            add(&mut total, &name, report);
+        }
+        for variant in group {
+            add(&mut total, variant.name, once(variant.name, variant, baseline, course).await?);
+        }
+    }
+    Ok(total)
+}
+
+async fn once(name: &str, variant: &Variant, baseline: f64, course: &Course<'_>) -> anyhow::Result<DrillReport> {
+    (course.say)(name);
+    let (plan, logs) = (plan(variant, course.is_short), course.logs.join(name));
+    std::fs::create_dir_all(&logs)?;
+    let environment =
+        DrillEnvironment::start(&plan, course.size.replicas.max(variant.replicas_min), course.seed, &logs).await?;
+    let (env, began) = (Environment::new(&environment, course)?, SystemTime::now());
+    let Environment { watcher, client, .. } = &env;
+    let played = watcher.during(Box::pin(play(variant.scenario, baseline, &env))).await;
+    let mut report = DrillReport::default();
+    match played.and_then(|played| played.map_err(|standstill| anyhow!(standstill))) {
+        Ok(()) => {
+            let findings = watcher.verdict(client, false).await?;
+            report = summary(began, None, &findings);
+            report.violations = findings.violations;
+            environment.controller.with_journal(|journal| note(&mut report, &plan, &client.heard(), journal));
+            note_replay(&mut report, watcher.replay().await?);
+        }
+        Err(error) => report.violations.push(format!("{error:#}")),
+    }
+    report.figures.splice(..0, env.figures.take());
+    report.violations.splice(..0, [env.violations.take(), watcher.anomalies(), client.heard().anomalies].concat());
+    note_deadlocks(&mut report, environment.keep_logs(&logs).await?);
+    Ok(report)
+}
+
+async fn play(scenario: Scenario, baseline: f64, env: &Environment<'_>) -> anyhow::Result<()> {
+    match scenario {
+        Scenario::Priority(backlog) => priority::limited(env, backlog, baseline).await,
+        Scenario::Unlimited => priority::unlimited(env).await,
+        Scenario::BadRequests => failures::bad_requests(env).await,
+        Scenario::BrokenChecker => failures::broken_checker(env).await,
+        Scenario::Slow(delay) => failures::slow_controller(env, delay).await,
+        Scenario::Lost(loss) => failures::lost_jobs(env, loss).await,
+        Scenario::BrokenJudgers { broken, problems } => failures::broken_judgers(env, broken, problems).await,
+        Scenario::Recovery(outage) => failures::recovery(env, outage).await,
+    }
+}
+
+/// The controller sends updates, one callback at a time, as the real one does.
+fn plan(variant: &Variant, is_short: bool) -> Plan {
+    let quick_retries = [("JUDGE_RELAY_RETRY_BASE_MS", "100"), ("JUDGE_RELAY_RETRY_MAX_MS", "200")];
+    let quick_losses = [("JUDGE_RELAY_LOST_AFTER_MS", "2000"), ("JUDGE_RELAY_DEADLINE_FLOOR_MS", "3000")];
+    let mut variables = match variant.scenario {
+        Scenario::Unlimited => vec![("JUDGE_RELAY_RESERVE_MIN", "512")],
+        // The default: the order of first attempts and first retries depends on it.
+        Scenario::BadRequests => vec![("JUDGE_RELAY_RETRY_BASE_MS", "2000")],
+        Scenario::BrokenChecker | Scenario::BrokenJudgers { .. } => quick_retries.to_vec(),
+        // The full form shows that new submissions do not wait until the old jobs count as lost.
+        Scenario::Lost(_) if is_short => quick_losses.to_vec(),
+        Scenario::Recovery(_) => quick_losses.to_vec(),
+        Scenario::Priority(_) | Scenario::Slow(_) | Scenario::Lost(_) => Vec::new(),
+    };
+    if variant.has_observer_key {
+        variables.push(("HENG_OBSERVER_AK", Config::OBSERVER_ACCESS_KEY));
+        variables.push(("HENG_OBSERVER_SK", Config::OBSERVER_SECRET_KEY));
+    }
+    let variables = variables.into_iter().map(|(name, value)| (name.to_owned(), value.to_owned())).collect();
+    Plan { calm: Switches { judge_parallel: variant.judgers, ..Switches::default() }, variables, ..Plan::default() }
+}
+
+/// Adds the report of a variant to that of its drill.
+pub(super) fn add(total: &mut DrillReport, name: &str, report: DrillReport) {
+    total.submissions += report.submissions;
+    total.judged += report.judged;
+    total.generations += report.generations;
+    total.lost += report.lost;
+    total.doubled += report.doubled;
+    total.parked += report.parked;
+    total.duplicates_of_judging += report.duplicates_of_judging;
+    total.seconds += report.seconds;
+    let named = |figure: Figure| Figure { name: format!("{name}: {}", figure.name), ..figure };
+    total.figures.extend(report.figures.into_iter().map(named));
+    total.violations.extend(report.violations.iter().map(|text| format!("{name}: {text}")));
+}
+
+/// Seconds between two times; zero if `to` comes first.
+fn seconds(from: SystemTime, to: SystemTime) -> f64 {
+    to.duration_since(from).unwrap_or(Duration::ZERO).as_secs_f64()
+}

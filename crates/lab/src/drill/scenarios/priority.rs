@@ -1,0 +1,134 @@
+//! Contest submissions during a rejudge: how many jobs start before them, and how much idle time of the judgers that costs.
+
+use std::iter::repeat_n;
+use std::ops::Range;
+use std::time::{Duration, SystemTime};
+
+use anyhow::ensure;
+use judge_relay_fake_controller::{Random, RunRecord};
+use serde_json::json;
+
+use super::environment::{Environment, body};
+use super::seconds;
+
+/// The name of the figure that is compared with the baseline.
+pub(super) const IDLE: &str = "judgers idle while work waits";
+/// The controller sends one callback at a time, and a slow machine answers those of about 100 jobs a second. Beyond that the baseline's
+/// judgers are busy only because its verdicts queue up in the controller, so their idle share would say nothing about the limit.
+const JOBS_PER_SECOND_MAX: f64 = 64.0;
+
+/// How the rejudge lane is filled.
+#[derive(Clone, Copy, Debug, PartialEq)]
+pub(super) enum Backlog {
+    /// With new submissions: the service has never seen the judgers work.
+    Lane,
+    /// By a rejudge batch: the service has just seen the same submissions judged in no time.
+    Batch,
+}
+
+/// Sends single contest submissions, one after another, for as long as the backlog lasts or the drill's duration says.
+pub(super) async fn limited(env: &Environment<'_>, backlog: Backlog, baseline: f64) -> anyhow::Result<()> {
+    let window = Window::open(env, backlog).await?;
+    let mut random = Random::new(env.course.seed);
+    let (mut singles, mut most_ahead, mut longest) = (0, 0, 0.0_f64);
+    while window.is_open(env) {
+        // The submissions arrive at every phase of the judgers' cycle.
+        tokio::time::sleep(random.within(job_time(env))).await;
+        let (id, committed) = env.submit_single().await?;
+        let started = env.until_started(&id).await?;
+        let is_ahead = |run: &&RunRecord| (committed..started).contains(&run.started_at);
+        most_ahead = most_ahead.max(env.fake.with_journal(|journal| journal.runs().filter(is_ahead).count()));
+        longest = longest.max(seconds(committed, started));
+        singles += 1;
+    }
+    env.figure("contest submissions", singles as f64, "");
+    env.at_most("most jobs that started before one of them", most_ahead as f64, window.judgers as f64, "");
+    env.figure("longest time from commit to start", longest, "s");
+    env.at_most(IDLE, window.idle(env), baseline + env.full_or_short(3.0, 25.0), "%");
+    window.drain(env, singles).await
+}
+
+/// Measures the idle share alone.
+pub(super) async fn unlimited(env: &Environment<'_>) -> anyhow::Result<()> {
+    let window = Window::open(env, Backlog::Lane).await?;
+    while window.is_open(env) {
+        tokio::time::sleep(job_time(env)).await;
+    }
+    env.figure(IDLE, window.idle(env), "%");
+    window.drain(env, 0).await
+}
+
+fn job_time(env: &Environment<'_>) -> Duration {
+    let judgers = env.fake.switches().judge_parallel as f64;
+    Duration::from_millis(env.full_or_short(500, 1000)).max(Duration::from_secs_f64(judgers / JOBS_PER_SECOND_MAX))
+}
+
+/// The time that is measured: after the warm-up, while the backlog lasts.
+struct Window {
+    opened: SystemTime,
+    judgers: usize,
+    /// The controller's count of judgings once the whole backlog has started.
+    runs_at_end: usize,
+}
+
+impl Window {
+    async fn open(env: &Environment<'_>, backlog: Backlog) -> anyhow::Result<Window> {
+        let (count, judgers) = (env.course.size.count, env.fake.switches().judge_parallel);
+        if backlog == Backlog::Batch {
+            env.submit(repeat_n(body("old", "default", "accepted"), count)).await?;
+            env.settle(count, 0).await?;
+        }
+        let before = env.fake.with_journal(|journal| journal.runs().len());
+        let judge_seconds = job_time(env).as_secs_f64();
+        env.fake.set(|switches| switches.judge_seconds = judge_seconds);
+        match backlog {
+            Backlog::Lane => drop(env.submit(repeat_n(body("old", "rejudge", "accepted"), count)).await?),
+            Backlog::Batch => {
+                let batch = json!({ "selection": { "problem_id": "old" } });
+                env.client.send("/v1/admin/rejudge-batches", Some("rejudge"), &batch, 201).await?;
+            }
+        }
+        let warm_up = judgers * env.full_or_short(6, 3);
+        ensure!(count > warm_up + 5 * judgers, "{count} submissions are too few for {judgers} judgers");
+        env.until_recorded("the warm-up", |journal| journal.runs().len() >= before + warm_up).await?;
+        let window = Window { opened: SystemTime::now(), judgers, runs_at_end: before + count };
+        ensure!(window.is_open(env), "the backlog was judged before anything was measured");
+        Ok(window)
+    }
+
+    /// The window closes four rounds before the backlog ends, so that work still waits when the last contest submission starts.
+    fn is_open(&self, env: &Environment<'_>) -> bool {
+        seconds(self.opened, SystemTime::now()) < env.course.size.seconds
+            && env.fake.with_journal(|journal| journal.runs().len()) + 4 * self.judgers < self.runs_at_end
+    }
+
+    fn idle(&self, env: &Environment<'_>) -> f64 {
+        env.fake.with_journal(|journal| idle_percent(journal.runs(), self.judgers, &(self.opened..SystemTime::now())))
+    }
+
+    async fn drain(&self, env: &Environment<'_>, singles: usize) -> anyhow::Result<()> {
+        env.fake.set(|switches| switches.judge_seconds = 0.0);
+        env.until_recorded("the end of the backlog", |journal| journal.runs().len() >= self.runs_at_end + singles)
+            .await?;
+        env.settle(env.course.size.count + singles, 0).await
+    }
+}
+
+fn idle_percent<'a>(runs: impl Iterator<Item = &'a RunRecord>, judgers: usize, span: &Range<SystemTime>) -> f64 {
+    let busy =
+        |run: &RunRecord| seconds(run.started_at.max(span.start), run.ended_at.unwrap_or(span.end).min(span.end));
+    100.0 * (1.0 - runs.map(busy).sum::<f64>() / (judgers as f64 * seconds(span.start, span.end)))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn only_the_part_of_a_judging_inside_the_span_counts_as_busy() {
+        let at = |second| SystemTime::UNIX_EPOCH + Duration::from_secs(second);
+        let run = |start, end: Option<u64>| RunRecord { job: 0, slot: 0, started_at: at(start), ended_at: end.map(at) };
+        let runs = [run(0, Some(5)), run(5, Some(12)), run(12, Some(30)), run(15, None)];
+        assert_eq!(idle_percent(runs.iter(), 2, &(at(10)..at(20))), 25.0);
+    }
+}

@@ -1,0 +1,206 @@
+//! Tracks a drill's progress and detects when it has settled or stalled. The oracle checks correctness.
+
+use std::cell::RefCell;
+use std::collections::HashMap;
+use std::time::{Duration, Instant};
+
+use judge_relay_fake_controller::{JobRecord, Journal, Outcome};
+use judge_relay_protocol::CallbackKind;
+use judge_relay_store::Pool;
+use judge_relay_store::pool::PoolOptions;
+use tokio::sync::watch;
+
+use super::client::Client;
+use super::environment::{DrillEnvironment, PREFIX};
+use super::oracle::{self, Evidence, Findings, Job};
+use super::trace::{self, Replayed};
+use crate::sql::totals::{self, Progress};
+
+/// A drill fails if nothing changes for this long. It exceeds the time after which a job counts as lost in any drill.
+const STANDSTILL: Duration = Duration::from_secs(300);
+/// More than twice the minute after which the service clears them away.
+const CONSUMERS_GO_AFTER: Duration = Duration::from_secs(150);
+const LOOK_EVERY: Duration = Duration::from_millis(500);
+/// Between two lines of progress.
+const SAY_EVERY: Duration = Duration::from_secs(5);
+/// The interval between oracle checks, which read whole tables.
+const ASK_EVERY: Duration = Duration::from_secs(1);
+
+/// The last progress read from PostgreSQL.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub(super) struct Seen {
+    pub(super) submitted: u64,
+    pub(super) judged: u64,
+    pub(super) parked: u64,
+}
+
+/// Watches one environment.
+pub(super) struct Watcher<'a> {
+    environment: &'a DrillEnvironment,
+    pool: Pool,
+    seen: watch::Sender<Seen>,
+    state: RefCell<State>,
+    say: &'a dyn Fn(&str),
+}
+
+struct State {
+    began: Instant,
+    progress: Progress,
+    moved_at: Instant,
+    said_at: Instant,
+    anomalies: Vec<String>,
+}
+
+impl<'a> Watcher<'a> {
+    pub(super) fn new(environment: &'a DrillEnvironment, say: &'a dyn Fn(&str)) -> anyhow::Result<Watcher<'a>> {
+        let options = PoolOptions {
+            application_name: oracle::APPLICATION_NAME,
+            size: 2,
+            connect_limit: Duration::from_secs(1),
+            statement_limit: Duration::from_secs(30),
+        };
+        let now = Instant::now();
+        let state =
+            State { began: now, progress: Progress::default(), moved_at: now, said_at: now, anomalies: Vec::new() };
+        let pool = Pool::new(&environment.database_url, &options)?;
+        Ok(Watcher { environment, pool, seen: watch::Sender::new(Seen::default()), state: RefCell::new(state), say })
+    }
+
+    /// The drill's own connection pool.
+    pub(super) fn pool(&self) -> &Pool {
+        &self.pool
+    }
+
+    /// Subscribes to changes of the progress.
+    pub(super) fn subscribe(&self) -> watch::Receiver<Seen> {
+        self.seen.subscribe()
+    }
+
+    /// Replicas that exited unexpectedly.
+    pub(super) fn anomalies(&self) -> Vec<String> {
+        self.state.borrow().anomalies.clone()
+    }
+
+    /// Watches until `work` is done, or reports a stall.
+    pub(super) async fn during<T>(
+        &self,
+        work: impl Future<Output = anyhow::Result<T>>,
+    ) -> anyhow::Result<Result<T, String>> {
+        let watching = async {
+            loop {
+                if let Some(standstill) = self.look().await {
+                    return standstill;
+                }
+                tokio::time::sleep(LOOK_EVERY).await;
+            }
+        };
+        tokio::select! {
+            done = work => done.map(Ok),
+            standstill = watching => Ok(Err(standstill)),
+        }
+    }
+
+    /// Waits until this many submissions have finished and nothing is in flight, or reports a stall.
+    pub(super) async fn until_settled(&self, count: u64) -> Option<String> {
+        loop {
+            let standstill = self.look().await;
+            let (seen, unpublished) = (*self.seen.borrow(), self.state.borrow().progress.unpublished);
+            let is_over = seen.submitted == count && seen.judged + seen.parked == count && unpublished == 0;
+            if is_over && self.environment.controller.with_journal(|journal| journal.is_quiet()) {
+                return None;
+            }
+            if standstill.is_some() {
+                return standstill;
+            }
+            tokio::time::sleep(LOOK_EVERY).await;
+        }
+    }
+
+    /// Repeats the oracle's check while its findings change: the last entries of dead replicas are taken over after
+    /// everything is judged.
+    pub(super) async fn verdict(&self, client: &Client, events_may_be_lost: bool) -> anyhow::Result<Findings> {
+        let (mut before, mut changed_at) = (None, Instant::now());
+        loop {
+            let evidence = Evidence {
+                answered: client.heard().answered,
+                jobs: self.environment.controller.with_journal(jobs_of),
+                running_since: self.environment.running_since().await,
+                consumers_go_after: CONSUMERS_GO_AFTER,
+                events_may_be_lost,
+            };
+            let findings =
+                oracle::examine(&self.environment.database_url, (&self.environment.redis_url, PREFIX), &evidence)
+                    .await?;
+            if findings.violations.is_empty() || changed_at.elapsed() > STANDSTILL {
+                return Ok(findings);
+            }
+            if before.as_ref() != Some(&findings.violations) {
+                (before, changed_at) = (Some(findings.violations), Instant::now());
+            }
+            tokio::time::sleep(ASK_EVERY).await;
+        }
+    }
+
+    /// After the run, checks that the protocol allows every recorded step.
+    pub(super) async fn replay(&self) -> anyhow::Result<Replayed> {
+        let jobs = self.environment.controller.with_journal(jobs_of);
+        Ok(trace::check(&self.pool, &jobs, &self.environment.rules).await?)
+    }
+
+    async fn look(&self) -> Option<String> {
+        let anomalies = self.environment.anomalies().await;
+        let progress = totals::progress(&self.pool).await;
+        let mut state = self.state.borrow_mut();
+        anomalies.iter().for_each(|anomaly| (self.say)(anomaly));
+        state.anomalies.extend(anomalies);
+        if let Ok(progress) = progress
+            && progress != state.progress
+        {
+            state.moved_at = Instant::now();
+            let count = |number: i64| u64::try_from(number).unwrap_or_default();
+            self.seen.send_replace(Seen {
+                submitted: count(progress.submitted),
+                judged: count(progress.judged),
+                parked: count(progress.parked),
+            });
+            state.progress = progress;
+        }
+        if state.said_at.elapsed() > SAY_EVERY {
+            state.said_at = Instant::now();
+            (self.say)(&self.line(&state));
+        }
+        (state.moved_at.elapsed() > STANDSTILL).then(|| {
+            let pending = self.environment.controller.with_journal(|journal| journal.pending);
+            format!(
+                "nothing has moved for {} s: {}, at the controller {pending:?}",
+                STANDSTILL.as_secs(),
+                self.line(&state)
+            )
+        })
+    }
+
+    fn line(&self, state: &State) -> String {
+        let Progress { submitted, judged, parked, attempts, unpublished } = &state.progress;
+        format!(
+            "{:.0} s: {submitted} submitted, {judged} judged, {parked} parked, {attempts} attempts, {unpublished} to be published, {} of {} replicas ready",
+            state.began.elapsed().as_secs_f64(),
+            self.environment.load_balancer.ready(),
+            self.environment.replicas.len(),
+        )
+    }
+}
+
+/// What the controller recorded, for the oracle.
+pub fn jobs_of(journal: &Journal) -> Vec<Job> {
+    let mut finishes: HashMap<u64, Vec<_>> = HashMap::new();
+    for record in journal.callbacks() {
+        if record.kind == CallbackKind::Finish && record.outcome != Outcome::Dropped {
+            finishes.entry(record.job).or_default().push(record.body.clone());
+        }
+    }
+    let job = |record: &JobRecord| {
+        let (submission, judge_id) = oracle::whose(&record.finish_url)?;
+        Some(Job { submission, judge_id, finishes: finishes.remove(&record.number).unwrap_or_default() })
+    };
+    journal.jobs().filter_map(job).collect()
+}

@@ -1,0 +1,13 @@
+//! Drills and benchmarks, and what they share with the demo and the tests: private stores, proxies and replicas as child
+//! processes. The service uses nothing from here, and the image leaves it out.
+
+pub mod bench;
+pub mod drill;
+pub mod ports;
+mod replica;
+mod spawning;
+pub mod sql;
+pub mod stores;
+pub mod tcp_proxy;
+pub mod variables;
+pub mod workload;

@@ -1,0 +1,169 @@
+//! A private PostgreSQL and a private Redis, started from this machine's installed programs for one owner and gone with it.
+//! Not an installer, and not a place for data that matters: the directory is removed when the handle is dropped.
+//!
+//! Three things keep a server from outliving its owner: dropping the handle stops it; when the owner is killed, the
+//! kernel signals it (`setpriv --pdeathsig`); and the directory that a killed owner left is removed by the next start.
+
+mod address;
+mod directory;
+mod mariadb;
+mod postgres;
+mod programs;
+mod redis;
+mod server;
+
+use std::io;
+use std::path::{Path, PathBuf};
+use std::process::{Command, ExitStatus};
+use std::time::Duration;
+
+pub use self::mariadb::PrivateMariaDb;
+pub use self::postgres::PrivatePostgres;
+pub use self::redis::PrivateRedis;
+
+/// A command that ends at once when the thread that spawned it does, with an empty environment: what the owner's shell has set must not
+/// reach it.
+///
+/// # Errors
+///
+/// `setpriv` is not installed.
+pub(crate) fn ends_with_owner(program: &Path) -> Result<Command, StoreError> {
+    programs::private_command(program, None, "KILL")
+}
+
+/// The versions of the installed PostgreSQL and Redis, as their programs say them.
+///
+/// # Errors
+///
+/// One of them is not installed.
+pub fn installed_versions() -> Result<[String; 2], StoreError> {
+    let programs =
+        [programs::postgres_directory()?.join("postgres"), programs::program_in_path("redis-server", "redis-server")?];
+    Ok(programs.map(|program| {
+        let said = Command::new(program).arg("--version").output().map(|output| output.stdout).unwrap_or_default();
+        version_in(&String::from_utf8_lossy(&said))
+    }))
+}
+
+/// The first number with a dot in it.
+fn version_in(text: &str) -> String {
+    let mut numbers = text.split(|c: char| !c.is_ascii_digit() && c != '.');
+    numbers.find(|number| number.contains('.')).unwrap_or("unknown").to_owned()
+}
+
+/// Where a private store listens.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum Listen {
+    /// A socket inside the private directory: no port to collide with, and no other user of the machine gets in.
+    UnixSocket,
+    /// 127.0.0.1 and a free port, with a random password. For drills that put a network in between.
+    Loopback,
+}
+
+/// How to run a private store.
+#[derive(Debug, Clone)]
+pub struct StoreOptions {
+    listen: Listen,
+    durable: bool,
+    settings: Vec<(String, String)>,
+}
+
+impl StoreOptions {
+    /// Nothing is flushed to disk: fast, and all of it may be lost when the *machine* fails. A private Redis that is
+    /// killed starts again empty; a private PostgreSQL that is killed keeps its commits, as the kernel still has them.
+    pub fn disposable() -> Self {
+        Self { listen: Listen::UnixSocket, durable: false, settings: Vec::new() }
+    }
+
+    /// As in production: PostgreSQL flushes every commit, Redis appends to its file and flushes it every second.
+    pub fn durable() -> Self {
+        Self { durable: true, ..Self::disposable() }
+    }
+
+    /// The same options, listening there.
+    #[must_use]
+    pub fn listen(mut self, listen: Listen) -> Self {
+        self.listen = listen;
+        self
+    }
+
+    /// The same options with one setting of the server (of postgresql.conf or redis.conf), which overrides ours.
+    #[must_use]
+    pub fn setting(mut self, name: &str, value: &str) -> Self {
+        self.settings.push((name.to_owned(), value.to_owned()));
+        self
+    }
+}
+
+/// Why a private store could not be started or stopped.
+#[derive(Debug, thiserror::Error)]
+pub enum StoreError {
+    /// A program is missing on this machine.
+    #[error("{program} was not found in {searched}; on Debian: apt-get install {package}")]
+    NotInstalled {
+        /// The missing program.
+        program: &'static str,
+        /// Debian's package that has it.
+        package: &'static str,
+        /// Where it was looked for.
+        searched: String,
+    },
+    /// The private directory could not be made, or a file in it not written.
+    #[error("cannot prepare {}: {source}", path.display())]
+    Directory {
+        /// The file or directory concerned.
+        path: PathBuf,
+        /// The operating system's error.
+        source: io::Error,
+    },
+    /// The system allows no socket with so long a path.
+    #[error("the socket path {} has more than {max} bytes; set TMPDIR to a shorter directory", path.display())]
+    SocketPathTooLong {
+        /// The path that the socket would have.
+        path: PathBuf,
+        /// The longest path allowed, in bytes.
+        max: usize,
+    },
+    /// The system refused to start the program, or to signal it or wait for it.
+    #[error("cannot {verb} {program}: {source}")]
+    Process {
+        /// What was tried.
+        verb: &'static str,
+        /// The program concerned.
+        program: &'static str,
+        /// The operating system's error.
+        source: io::Error,
+    },
+    /// The program ended instead of serving.
+    #[error("{program} ended ({status}) instead of serving; the end of its log:\n{log_tail}")]
+    Ended {
+        /// The program concerned.
+        program: &'static str,
+        /// How it ended.
+        status: ExitStatus,
+        /// The end of its log.
+        log_tail: String,
+    },
+    /// The program runs, but does not answer.
+    #[error("{program} did not answer within {} s; the end of its log:\n{log_tail}", limit.as_secs())]
+    NotReady {
+        /// The program concerned.
+        program: &'static str,
+        /// How long it was waited for.
+        limit: Duration,
+        /// The end of its log.
+        log_tail: String,
+    },
+}
+
+#[cfg(test)]
+mod tests {
+    use super::version_in;
+
+    #[test]
+    fn a_version_is_found_among_the_words_of_a_program() {
+        assert_eq!(version_in("postgres (PostgreSQL) 15.14 (Debian 15.14-0+deb12u1)\n"), "15.14");
+        assert_eq!(version_in("Redis server v=7.0.15 sha=00000000:0 malloc=jemalloc-5.3.0 bits=64\n"), "7.0.15");
+        assert_eq!(version_in("no version"), "unknown");
+    }
+}

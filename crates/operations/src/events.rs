@@ -1,0 +1,170 @@
+//! Events as the feed and webhooks deliver them, with the details of a verdict on request.
+
+use chrono::{DateTime, Utc};
+use judge_relay_store::event_log::reports::{self, Verdict};
+use judge_relay_store::event_log::{LoggedEvent, Payload};
+use judge_relay_store::{Pool, StoreResult};
+use serde::Serialize;
+use utoipa::ToSchema;
+use uuid::Uuid;
+
+/// A report also holds fields that are no details. It is not even read if it exceeds the limit for details by this factor.
+const REPORT_FACTOR: usize = 4;
+
+/// One event.
+#[derive(Clone, Debug, Serialize, ToSchema)]
+pub struct Event {
+    /// The same in every delivery of this event.
+    pub id: Uuid,
+    /// What happened. Ignore types that you do not know.
+    #[serde(rename = "type")]
+    #[schema(example = "SubmissionJudged")]
+    pub event_type: String,
+    /// When it happened, by the database's clock.
+    pub timestamp: DateTime<Utc>,
+    /// Its tenant.
+    pub tenant: String,
+    /// The kind of object that it concerns.
+    #[schema(example = "submission")]
+    pub aggregate_type: String,
+    /// That object's id.
+    pub aggregate_id: String,
+    /// Its place among the events of that object.
+    pub sequence: i64,
+    /// The version of the format of `data`.
+    pub schema_version: i32,
+    /// The payload; its fields depend on the type.
+    #[schema(value_type = Object)]
+    pub data: Payload,
+    /// Cases and compiler message of a verdict, if they were requested and are small enough.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schema(nullable = false)]
+    pub details: Option<Details>,
+    /// Replaces `details` that are too large or have expired: their path in this API, which needs a token.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schema(nullable = false)]
+    pub details_url: Option<String>,
+}
+
+impl From<LoggedEvent> for Event {
+    fn from(event: LoggedEvent) -> Self {
+        Event {
+            id: event.id,
+            event_type: event.event_type,
+            timestamp: event.occurred_at,
+            tenant: event.tenant,
+            aggregate_type: event.aggregate_type,
+            aggregate_id: event.aggregate_id,
+            sequence: event.sequence,
+            schema_version: event.schema_version,
+            data: event.payload,
+            details: None,
+            details_url: None,
+        }
+    }
+}
+
+impl Event {
+    fn verdict(&self) -> Option<Verdict<'_>> {
+        if self.event_type != "SubmissionJudged" {
+            return None;
+        }
+        let data: serde_json::Value = serde_json::from_str(self.data.0.get()).ok()?;
+        let generation = data["generation"].as_i64()?.try_into().ok()?;
+        Some(Verdict { tenant: &self.tenant, submission: self.aggregate_id.parse().ok()?, generation })
+    }
+}
+
+/// Prepares events for delivery. With `details_bytes`, each verdict gets its details up to that size as JSON, or else a link.
+pub async fn render(pool: &Pool, events: Vec<LoggedEvent>, details_bytes: Option<usize>) -> StoreResult<Vec<Event>> {
+    let mut events: Vec<Event> = events.into_iter().map(Event::from).collect();
+    let Some(limit) = details_bytes else { return Ok(events) };
+    let verdicts: Vec<Verdict<'_>> = events.iter().filter_map(Event::verdict).collect();
+    let mut reports = reports::of(pool, &verdicts, limit.saturating_mul(REPORT_FACTOR)).await?.into_iter();
+    let fits = |details: &Details| serde_json::to_vec(details).is_ok_and(|json| json.len() <= limit);
+    for event in &mut events {
+        let Some(Verdict { submission, generation, .. }) = event.verdict() else { continue };
+        event.details = reports.next().flatten().as_ref().map(Details::of).filter(fits);
+        if event.details.is_none() {
+            event.details_url = Some(format!("/v1/submissions/{submission}/results/{generation}"));
+        }
+    }
+    Ok(events)
+}
+
+/// Cases and compiler message of one verdict.
+#[derive(Clone, Debug, PartialEq, Serialize, ToSchema)]
+#[schema(as = VerdictDetails)]
+pub struct Details {
+    /// The test cases.
+    pub cases: Vec<ReportedCase>,
+    /// The compiler's output for the user's program; null for viewers.
+    pub compile_message: Option<String>,
+}
+
+impl Details {
+    /// Extracts them from a judger's report.
+    pub fn of(report: &serde_json::Value) -> Details {
+        let compile_message = report.pointer("/result/extra/user/compileMessage").and_then(|text| text.as_str());
+        Details { cases: reported_cases(&report["result"]), compile_message: compile_message.map(str::to_owned) }
+    }
+
+    /// Removes the texts that can quote a program.
+    pub fn remove_messages(&mut self) {
+        self.compile_message = None;
+        self.cases.iter_mut().for_each(|case| case.extra_message = None);
+    }
+}
+
+/// A case as the judger reported it. Missing fields and fields of the wrong type are null.
+#[derive(Clone, Debug, PartialEq, Serialize, ToSchema)]
+#[serde(rename_all = "camelCase")]
+pub struct ReportedCase {
+    /// The judger's own name for the result.
+    #[schema(example = "WrongAnswer")]
+    pub kind: Option<String>,
+    /// Milliseconds.
+    #[schema(value_type = Option<f64>)]
+    pub time: Option<serde_json::Number>,
+    /// Bytes.
+    #[schema(value_type = Option<f64>)]
+    pub memory: Option<serde_json::Number>,
+    /// The judger's message.
+    pub extra_message: Option<String>,
+}
+
+fn reported_cases(result: &serde_json::Value) -> Vec<ReportedCase> {
+    let text = |case: &serde_json::Value, name: &str| Some(case.get(name)?.as_str()?.to_owned());
+    let number = |case: &serde_json::Value, name: &str| case.get(name)?.as_number().cloned();
+    let reported = |case| ReportedCase {
+        kind: text(case, "kind"),
+        time: number(case, "time"),
+        memory: number(case, "memory"),
+        extra_message: text(case, "extraMessage"),
+    };
+    result
+        .get("cases")
+        .and_then(serde_json::Value::as_array)
+        .map(|cases| cases.iter().map(reported).collect())
+        .unwrap_or_default()
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn cases_are_shown_as_reported_and_nonsense_as_null() {
+        let result = serde_json::json!({"cases": [
+            {"kind": "Accepted", "time": 1.5, "memory": 9007199254740993_u64, "extraMessage": "fine", "more": 1},
+            {"kind": 1, "time": "2", "memory": null},
+            "nonsense",
+        ]});
+        let shown = serde_json::to_value(reported_cases(&result)).expect("serialises");
+        let nothing = serde_json::json!({"kind": null, "time": null, "memory": null, "extraMessage": null});
+        let first = serde_json::json!(
+            {"kind": "Accepted", "time": 1.5, "memory": 9007199254740993_u64, "extraMessage": "fine"});
+        assert_eq!(shown, serde_json::json!([first, nothing, nothing]));
+        assert!(reported_cases(&serde_json::json!({"cases": null})).is_empty());
+    }
+}

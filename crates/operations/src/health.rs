@@ -1,0 +1,145 @@
+//! Why this process refuses submissions or cannot use Redis. It is kept in memory, so the status can report it while
+//! the stores are down.
+
+use std::sync::atomic::{AtomicBool, Ordering};
+use std::sync::{Mutex, MutexGuard, PoisonError};
+use std::time::Duration;
+
+use judge_relay_protocol::health::{Cause, Report, Trouble};
+use judge_relay_store::{Pool, StoreError};
+use judge_relay_stream::StreamError;
+use tokio::time::Instant;
+
+/// A refused submission is reported at least this long.
+const REPORTED_MIN: Duration = Duration::from_secs(30);
+/// And this long while no other submission is accepted.
+const REPORTED_MAX: Duration = Duration::from_secs(15 * 60);
+
+/// Causes by the beginning of PostgreSQL's error code.
+const POSTGRES_CODES: [(Cause, &[&str]); 6] = [
+    (Cause::PostgresReadOnly, &["25006"]),
+    (Cause::PostgresDiskFull, &["53100"]),
+    (Cause::PostgresConnections, &["53300"]),
+    (Cause::PostgresDenied, &["28", "42501"]),
+    (Cause::PostgresSlow, &["40P01", "55P03", "57014"]),
+    (Cause::PostgresUnreachable, &["57P"]),
+];
+
+/// Causes by our own messages about a missing connection, which do not depend on the server's language. The first match counts.
+const CONNECTION_PHRASES: [(Cause, &[&str]); 5] = [
+    (Cause::PostgresReadOnly, &["read-only", "not allow writes"]),
+    (Cause::PostgresConnections, &["sqlstate 53300"]),
+    (Cause::PostgresDenied, &["check database_url", "password", "certificate"]),
+    (Cause::PostgresSlow, &["no answer", "timeout", "stayed busy"]),
+    (Cause::PostgresError, &["migrated"]),
+];
+
+const REDIS_PHRASES: [(Cause, &[&str]); 2] =
+    [(Cause::RedisFull, &["maxmemory"]), (Cause::RedisReadOnly, &["replica", "misconf", "masterdown"])];
+
+/// The cause of an error of this pool.
+pub fn of_postgres(pool: &Pool, error: &StoreError) -> Trouble {
+    let cause = match error {
+        _ if pool.outdated_server().is_some() => Cause::OutdatedServer,
+        StoreError::Unavailable(text) => {
+            return matching(text, &CONNECTION_PHRASES, Cause::PostgresUnreachable);
+        }
+        StoreError::Temporary { sqlstate, .. } => {
+            let known = POSTGRES_CODES.iter().find(|(_, codes)| codes.iter().any(|code| sqlstate.starts_with(code)));
+            known.map_or(Cause::PostgresError, |(cause, _)| *cause)
+        }
+        StoreError::Refused(_) => Cause::PostgresError,
+    };
+    matching(error.message(), &[], cause)
+}
+
+/// The cause of an error of Redis.
+pub fn of_redis(error: &StreamError) -> Trouble {
+    matching(&error.to_string(), &REDIS_PHRASES, Cause::RedisUnreachable)
+}
+
+fn matching(text: &str, phrases: &[(Cause, &[&str])], otherwise: Cause) -> Trouble {
+    let lower = text.to_lowercase();
+    let found = phrases.iter().find(|(_, phrases)| phrases.iter().any(|phrase| lower.contains(phrase)));
+    Trouble {
+        cause: found.map_or(otherwise, |(cause, _)| *cause),
+        detail: Some(judge_relay_base::visible::sanitised(text)),
+    }
+}
+
+/// The results of one store's probes. A single failure is not reported: every restart of a store causes one.
+#[derive(Debug, Default)]
+struct Probed {
+    has_failed: bool,
+    trouble: Option<Trouble>,
+}
+
+impl Probed {
+    fn note(&mut self, trouble: Option<Trouble>) {
+        let had_failed = std::mem::replace(&mut self.has_failed, trouble.is_some());
+        self.trouble = trouble.filter(|_| had_failed);
+    }
+}
+
+#[derive(Debug, Default)]
+struct State {
+    postgres: Probed,
+    redis: Probed,
+    refusal: Option<(Instant, Trouble)>,
+}
+
+/// What the probes and the answers to submissions have shown.
+#[derive(Debug, Default)]
+pub struct Health {
+    state: Mutex<State>,
+    /// Was a submission accepted since the last refusal?
+    has_accepted: AtomicBool,
+    /// And since the last probe?
+    has_just_accepted: AtomicBool,
+}
+
+impl Health {
+    fn state(&self) -> MutexGuard<'_, State> {
+        self.state.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+
+    /// Both stores were probed. The end of an outage also ends the refusals that it caused.
+    pub fn probed(&self, postgres: Option<Trouble>, redis: Option<Trouble>) {
+        let mut state = self.state();
+        if state.postgres.has_failed && postgres.is_none() {
+            state.refusal = None;
+        }
+        // Submissions have connections of their own, so they can succeed while the probe gets none.
+        let works = self.has_just_accepted.swap(false, Ordering::Relaxed);
+        state.postgres.note(postgres.filter(|_| !works));
+        state.redis.note(redis);
+    }
+
+    /// A submission was answered with 5xx.
+    pub fn refused(&self, trouble: Trouble) {
+        self.has_accepted.store(false, Ordering::Relaxed);
+        self.state().refusal = Some((Instant::now(), trouble));
+    }
+
+    /// A submission was accepted.
+    pub fn accepted(&self) {
+        self.has_accepted.store(true, Ordering::Relaxed);
+        self.has_just_accepted.store(true, Ordering::Relaxed);
+    }
+
+    /// Nothing is reported, and the last probes succeeded.
+    pub fn is_well(&self) -> bool {
+        let has_troubles = !self.report().troubles.is_empty();
+        let state = self.state();
+        !(has_troubles || state.postgres.has_failed || state.redis.has_failed)
+    }
+
+    /// What is wrong now. A probe has more time than a caller, so it knows the cause better.
+    pub fn report(&self) -> Report {
+        let state = self.state();
+        let limit = if self.has_accepted.load(Ordering::Relaxed) { REPORTED_MIN } else { REPORTED_MAX };
+        let refusal = state.refusal.as_ref().filter(|(at, _)| at.elapsed() < limit).map(|(_, trouble)| trouble);
+        let troubles = state.postgres.trouble.as_ref().or(refusal).into_iter().chain(&state.redis.trouble);
+        Report { hostname: judge_relay_base::environment::hostname(), troubles: troubles.cloned().collect() }
+    }
+}

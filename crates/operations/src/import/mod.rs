@@ -1,0 +1,196 @@
+//! Imports the history of another judging pipeline from a file, in batches of bounded size.
+//!
+//! There is no checkpoint. Each batch is atomic and each row is recognised by its external id, so running the import
+//! again resumes it, even with a different export.
+
+mod duplicates;
+mod refused;
+mod report;
+mod rows;
+
+use clap::Args;
+use judge_relay_protocol::import::{Decision, OldSubmission, Policy};
+use judge_relay_store::operator::audit::{self, Action, DONE};
+use judge_relay_store::{Pool, StoreResult, counters, imports};
+use judge_relay_tabular as tabular;
+use judge_relay_tabular::{Reader, Row};
+pub use refused::RefusedFile;
+pub use report::Report;
+pub use rows::COLUMNS;
+use serde_json::json;
+
+use self::duplicates::Duplicates;
+
+/// The most rows of one transaction.
+pub const BATCH_ROWS: usize = 1_000;
+/// A batch also ends after this much of the file.
+const BATCH_BYTES: u64 = 2 << 20;
+/// The import sums its own counter deltas after this many rows, because a backlog slows the `_now` views down.
+const SUMMED_ROWS: u64 = 20_000;
+
+/// The options of an import.
+#[derive(Args, Clone, Debug)]
+pub struct Options {
+    /// Check every row against the database and report, but change nothing.
+    #[arg(long)]
+    dry_run: bool,
+    /// Replace the verdict, time, memory and request of submissions that were imported before and not rejudged here.
+    #[arg(long)]
+    update: bool,
+    /// What your back end puts before the external id in its idempotency keys, for rows without an idempotency_key.
+    #[arg(long, value_name = "TEXT")]
+    key_prefix: Option<String>,
+    /// Import a row whose request is invalid or too large without that request. It cannot be rejudged.
+    #[arg(long)]
+    drop_invalid_requests: bool,
+    /// Confirm that judge-relay has judged none of the rows. Needed for a period whose live submissions have expired.
+    #[arg(long)]
+    never_live: bool,
+    /// The retention to assume in the report; 0: for ever [default: that of the replicas]
+    #[arg(long, env = "JUDGE_RELAY_KEEP_SUBMISSIONS_DAYS", value_name = "DAYS", value_parser = days)]
+    keep_submissions_days: Option<u16>,
+    /// How to read the file.
+    #[command(flatten)]
+    pub file: tabular::Options,
+}
+
+/// Reads the variable as the service does, where an empty value means the default.
+fn days(text: &str) -> Result<u16, String> {
+    match &*judge_relay_base::environment::clean(text)? {
+        "" => Ok(0),
+        days => days.parse().map_err(|_| "must be a number of days".to_owned()),
+    }
+}
+
+/// One run of the import.
+pub struct Import<'a> {
+    /// The database.
+    pub pool: &'a Pool,
+    /// The tenant of all rows.
+    pub tenant: &'a str,
+    /// The operator, for the audit log.
+    pub actor: &'a str,
+    /// The name of the file, for the audit log.
+    pub source: &'a str,
+    /// The options.
+    pub options: &'a Options,
+    /// Gets the bytes and rows so far, after each batch.
+    pub progress: &'a dyn Fn(u64, u64),
+}
+
+/// A valid row, and whether it is the first with its ids.
+type Checked = Result<(OldSubmission, bool), String>;
+
+impl Import<'_> {
+    /// Imports all rows. An error after the start is part of the report, beside what was done until then.
+    pub async fn run(&self, mut reader: Reader<'_>, mut refused: RefusedFile) -> StoreResult<Report> {
+        let options = self.options;
+        let (keep_days, period) = imports::retention(self.pool, self.tenant).await?;
+        let policy = Policy { update: options.update, expired_period: period.filter(|_| !options.never_live) };
+        let mut report = Report::new(options.dry_run, options.keep_submissions_days.map_or(keep_days, i32::from));
+        report.live_without_external_id = imports::has_live_without_external_id(self.pool, self.tenant).await?;
+        let ended = self.batches(&mut reader, &mut refused, &policy, &mut report).await;
+        report.error = ended.err().map(|error| format!("{error:#}"));
+        report.notes = reader.notes();
+        Ok(report)
+    }
+
+    async fn batches(
+        &self,
+        reader: &mut Reader<'_>,
+        refused: &mut RefusedFile,
+        policy: &Policy,
+        report: &mut Report,
+    ) -> anyhow::Result<()> {
+        let (mut duplicates, mut summed, mut analysed) = (Duplicates::default(), 0, 0);
+        loop {
+            // A plain import finds the rows of earlier batches in the database, and needs no memory for them.
+            if !self.options.dry_run && !self.options.update {
+                duplicates = Duplicates::default();
+            }
+            let batch = self.read_batch(reader, &mut duplicates)?;
+            self.store(&batch, refused, policy, report).await?;
+            (self.progress)(reader.bytes_read(), report.counts.rows);
+            let (written, is_end) = (self.written(report), batch.is_empty());
+            if written >= analysed + BATCH_ROWS as u64 && (is_end || written >= analysed * 8) {
+                imports::analyse(self.pool).await?;
+                analysed = written;
+            }
+            if written >= summed + SUMMED_ROWS || is_end && written > summed {
+                counters::sum(self.pool, i64::try_from(4 * SUMMED_ROWS)?).await?;
+                summed = written;
+            }
+            if is_end {
+                return Ok(self.record_end(report).await?);
+            }
+        }
+    }
+
+    fn written(&self, report: &Report) -> u64 {
+        if self.options.dry_run { 0 } else { report.counts.imported + report.counts.updated }
+    }
+
+    fn read_batch(
+        &self,
+        reader: &mut Reader<'_>,
+        duplicates: &mut Duplicates,
+    ) -> Result<Vec<(Row, Checked)>, tabular::Error> {
+        let (mut batch, end) = (Vec::new(), reader.bytes_read() + BATCH_BYTES);
+        while batch.len() < BATCH_ROWS
+            && reader.bytes_read() < end
+            && let Some(row) = reader.next().transpose()?
+        {
+            let checked = rows::read(&row, self.options)
+                .and_then(|item| duplicates.is_first(&item).map(|is_first| (item, is_first)));
+            batch.push((row, checked));
+        }
+        Ok(batch)
+    }
+
+    async fn store(
+        &self,
+        batch: &[(Row, Checked)],
+        refused: &mut RefusedFile,
+        policy: &Policy,
+        report: &mut Report,
+    ) -> anyhow::Result<()> {
+        let valid = batch.iter().flat_map(|(_, checked)| checked);
+        let items: Vec<&OldSubmission> = valid.filter(|(_, is_first)| *is_first).map(|(item, _)| item).collect();
+        let decisions = if items.is_empty() {
+            Vec::new()
+        } else if self.options.dry_run {
+            imports::plan(&mut *self.pool.get().await?, self.tenant, &items, policy).await?.0
+        } else {
+            // With the first rows, so that an import that is killed is in the audit log too.
+            let start = (self.written(report) == 0).then(|| self.action("submission.import_start", json!({})));
+            imports::import(self.pool, self.tenant, &items, policy, start.as_ref()).await?
+        };
+        let (mut decisions, mut lines) = (decisions.into_iter(), String::new());
+        for (row, checked) in batch {
+            report.counts.rows += 1;
+            let counted = checked.as_ref().map_err(String::clone).and_then(|(item, is_first)| {
+                report.count(item, is_first.then(|| decisions.next()).flatten().unwrap_or(Decision::Unchanged))
+            });
+            if let Err(reason) = counted {
+                report.count_refused(row.line, &reason);
+                lines += &row.refused(&reason);
+            }
+        }
+        if !lines.is_empty() {
+            report.refused_file = Some(refused.write(&lines)?.display().to_string());
+        }
+        Ok(())
+    }
+
+    async fn record_end(&self, report: &Report) -> StoreResult<()> {
+        if self.options.dry_run {
+            return Ok(());
+        }
+        audit::record(&mut *self.pool.get().await?, &self.action("submission.import", json!(report.counts))).await
+    }
+
+    fn action(&self, action: &'static str, mut details: serde_json::Value) -> Action<'_> {
+        details["tenant"] = self.tenant.into();
+        Action { actor: self.actor, action, target: self.source, outcome: DONE, details }
+    }
+}

@@ -1,0 +1,178 @@
+//! The totals of an import, as JSON and as text.
+
+use std::fmt;
+
+use chrono::{DateTime, TimeDelta, Utc};
+use judge_relay_protocol::import::{Decision, OldSubmission};
+use judge_relay_tabular::{Notes, quoted};
+use serde::Serialize;
+
+const EXAMPLES_MAX: usize = 5;
+
+/// What an import did, or a dry run would do.
+#[derive(Debug, Default, Serialize)]
+pub struct Report {
+    pub(super) dry_run: bool,
+    #[serde(flatten)]
+    pub(super) counts: Counts,
+    /// Of the imported rows.
+    first_submitted_at: Option<DateTime<Utc>>,
+    last_submitted_at: Option<DateTime<Utc>>,
+    retention: Retention,
+    pub(super) live_without_external_id: bool,
+    refused_examples: Vec<RefusedRow>,
+    pub(super) refused_file: Option<String>,
+    #[serde(flatten)]
+    pub(super) notes: Notes,
+    /// Why it stopped before the end of the file.
+    pub(super) error: Option<String>,
+}
+
+#[derive(Debug, Default, Serialize)]
+pub(super) struct Counts {
+    /// The sum of the next five.
+    pub(super) rows: u64,
+    pub(super) imported: u64,
+    pub(super) updated: u64,
+    unchanged: u64,
+    live: u64,
+    refused: u64,
+    /// Parts of `imported`.
+    without_request: u64,
+    without_verdict: u64,
+}
+
+/// The imported rows that are older than the retention of submissions.
+#[derive(Debug, Default, Serialize)]
+struct Retention {
+    keep_days: i32,
+    judged_before: Option<DateTime<Utc>>,
+    deleted_at_once: u64,
+    /// External ids.
+    examples: Vec<String>,
+}
+
+#[derive(Debug, Serialize)]
+struct RefusedRow {
+    line: u64,
+    reason: String,
+}
+
+impl Report {
+    pub(super) fn new(dry_run: bool, keep_days: i32) -> Report {
+        let judged_before = (keep_days > 0).then(|| judge_relay_base::clock::now() - TimeDelta::days(keep_days.into()));
+        Report {
+            dry_run,
+            retention: Retention { keep_days, judged_before, ..Retention::default() },
+            ..Report::default()
+        }
+    }
+
+    /// Did the file have rows, and was each of them taken?
+    pub fn is_complete(&self) -> bool {
+        self.error.is_none() && self.counts.rows > 0 && self.counts.refused == 0
+    }
+
+    /// Counts a row, or returns why it is refused.
+    pub(super) fn count(&mut self, item: &OldSubmission, decision: Decision) -> Result<(), String> {
+        match decision {
+            Decision::Insert | Decision::InsertBesideCancelled => self.count_new(item),
+            Decision::Update(_) => self.counts.updated += 1,
+            Decision::Unchanged => self.counts.unchanged += 1,
+            Decision::Live => self.counts.live += 1,
+            Decision::Refuse(refusal) => return Err(refusal.to_string()),
+        }
+        Ok(())
+    }
+
+    fn count_new(&mut self, item: &OldSubmission) {
+        self.counts.imported += 1;
+        self.counts.without_request += u64::from(item.request.is_none());
+        self.counts.without_verdict += u64::from(item.verdict.is_none());
+        self.first_submitted_at = self.first_submitted_at.into_iter().chain([item.submitted_at]).min();
+        self.last_submitted_at = self.last_submitted_at.max(Some(item.submitted_at));
+        if self.retention.judged_before.is_some_and(|cutoff| item.judged_at < cutoff) {
+            self.retention.deleted_at_once += 1;
+            if self.retention.examples.len() < EXAMPLES_MAX {
+                self.retention.examples.push(item.external_id.clone());
+            }
+        }
+    }
+
+    pub(super) fn count_refused(&mut self, line: u64, reason: &str) {
+        self.counts.refused += 1;
+        if self.refused_examples.len() < EXAMPLES_MAX {
+            self.refused_examples.push(RefusedRow { line, reason: reason.to_owned() });
+        }
+    }
+}
+
+fn list<'a>(texts: impl IntoIterator<Item = &'a String>) -> String {
+    texts.into_iter().map(|text| quoted(text)).collect::<Vec<_>>().join(", ")
+}
+
+impl fmt::Display for Report {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let Report { counts, notes, retention, .. } = self;
+        if counts.rows == 0 && self.error.is_none() {
+            return f.write_str("The file has no rows. Check the export.");
+        }
+        writeln!(f, "Format: {}", notes.format)?;
+        if !notes.ignored_columns.is_empty() {
+            writeln!(f, "Ignored columns (--column maps them): {}", list(&notes.ignored_columns))?;
+        }
+        if !notes.skipped_lines.is_empty() {
+            let lines: Vec<String> = notes.skipped_lines.iter().map(u64::to_string).collect();
+            writeln!(f, "Lines skipped as titles, totals or comments: {}", lines.join(", "))?;
+        }
+        let would = if self.dry_run { "would be " } else { "" };
+        writeln!(f, "\n{:>9} read\n{:>9} {would}imported", counts.rows, counts.imported)?;
+        let others = [
+            (counts.without_request, "  of them cannot be rejudged: no request"),
+            (counts.without_verdict, "  of them as cancelled: system error or withdrawn"),
+            (counts.updated, &format!("{would}updated")),
+            (counts.unchanged, "unchanged: imported before, or repeated in the file"),
+            (counts.live, "skipped: submitted live"),
+            (counts.refused, "refused"),
+        ];
+        for (count, label) in others.into_iter().filter(|(count, _)| *count > 0) {
+            writeln!(f, "{count:>9} {label}")?;
+        }
+        if let (Some(first), Some(last)) = (self.first_submitted_at, self.last_submitted_at) {
+            writeln!(f, "\nSubmitted from {} to {} UTC.\n{retention}", first.format("%F %T"), last.format("%F %T"))?;
+        }
+        if self.live_without_external_id && counts.imported > 0 {
+            f.write_str(
+                "\nWarning: some live submissions have no external_id. If they are in the file, they count twice unless \
+                 their rows have their keys (the column idempotency_key, or --key-prefix).\n",
+            )?;
+        }
+        for RefusedRow { line, reason } in &self.refused_examples {
+            write!(f, "\nline {line}: {}", judge_relay_base::visible::line(reason))?;
+        }
+        if let Some(file) = &self.refused_file {
+            writeln!(f, "\nAll refused rows are in {file}. Correct that file and import it.")?;
+        }
+        if let Some(error) = &self.error {
+            writeln!(f, "\nStopped: {error}\nFix the cause and repeat the command; no row is imported twice.")?;
+        }
+        f.write_str(if self.dry_run { "\nDry run: the database was not changed." } else { "" })
+    }
+}
+
+impl fmt::Display for Retention {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(f, "Retention (JUDGE_RELAY_KEEP_SUBMISSIONS_DAYS={}) ", self.keep_days)?;
+        match self.judged_before.filter(|_| self.deleted_at_once > 0) {
+            None => f.write_str("deletes none of them at once."),
+            Some(cutoff) => write!(
+                f,
+                "deletes {} of them at once: those judged before {} UTC, such as {}. They stay in the counters and in \
+                 first to solve, but cannot be imported again.",
+                self.deleted_at_once,
+                cutoff.format("%F %T"),
+                list(&self.examples)
+            ),
+        }
+    }
+}

@@ -1,0 +1,20 @@
+//! What operators can do and see, whichever front end they use. The API, the command line and the dashboard parse their
+//! input, call this crate and print the result.
+
+pub mod archive;
+pub mod events;
+pub mod fields;
+pub mod health;
+pub mod import;
+mod invalid;
+pub mod json_list;
+pub mod known_timeline;
+pub mod redaction;
+pub mod rejudge_items;
+pub mod self_test;
+pub mod status;
+pub mod streams;
+pub mod submissions;
+pub mod tokens;
+
+pub use invalid::InvalidField;

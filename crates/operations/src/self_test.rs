@@ -1,0 +1,129 @@
+//! Checks that callbacks can arrive. The service sends a challenge to its own callback endpoint through `BASE_URL`.
+//! Only a process with the same callback keys can answer it, which rules out other installations and servers that
+//! answer 200 to everything.
+//!
+//! The result appears in the log, in `/v1/status` and in a gauge. Nothing depends on it, because the controller may use
+//! a different network path.
+
+use std::cell::Cell;
+use std::sync::{Arc, Mutex, PoisonError};
+use std::time::{Duration, Instant};
+
+use awc::http::StatusCode;
+use judge_relay_base::telemetry::METRICS;
+use judge_relay_config::Config;
+use serde::Serialize;
+use utoipa::ToSchema;
+use uuid::Uuid;
+
+/// Intervals between probes, after a success and after a failure.
+const EVERY: Duration = Duration::from_secs(300);
+const AGAIN: Duration = Duration::from_secs(10);
+/// The longest wait for the answer.
+const LIMIT: Duration = Duration::from_secs(5);
+/// Consecutive failures before a problem is reported. No traffic reaches the first pod while it starts.
+const FAILURES: u32 = 3;
+/// An answer is a line of hex digits; a web page may be long.
+const ANSWER_BYTES_MAX: usize = 4 * 1024;
+
+/// The latest result of this process.
+static FOUND: Mutex<Arrival> = Mutex::new(Arrival { would_arrive: None, problem: None });
+
+/// Would callbacks arrive?
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, ToSchema)]
+pub struct Arrival {
+    /// Whether this process reached its own callback endpoint through `BASE_URL`; null if not known yet.
+    pub would_arrive: Option<bool>,
+    /// Why not, and what to do.
+    pub problem: Option<String>,
+}
+
+/// The latest result of this process.
+pub fn found() -> Arrival {
+    FOUND.lock().unwrap_or_else(PoisonError::into_inner).clone()
+}
+
+/// The periodic probe. It stays on one thread.
+pub struct SelfTest {
+    client: awc::Client,
+    config: Arc<Config>,
+    due: Cell<Instant>,
+    failures: Cell<u32>,
+}
+
+impl SelfTest {
+    /// The first probe is due at once.
+    pub fn new(config: &Arc<Config>) -> SelfTest {
+        METRICS.callbacks_would_arrive.set(-1);
+        let connector = awc::Connector::new().timeout(LIMIT);
+        let connector = match judge_relay_base::tls::client_config(config.controller.ca_file.as_deref()) {
+            Ok(tls) => connector.rustls_0_23(Arc::new(tls)),
+            Err(error) => {
+                log::warn!("BASE_URL is tried without the certificates of HENG_CA_FILE: {error:#}");
+                connector
+            }
+        };
+        let client = awc::Client::builder().connector(connector).disable_redirects().timeout(LIMIT).finish();
+        SelfTest { client, config: Arc::clone(config), due: Cell::new(Instant::now()), failures: Cell::new(0) }
+    }
+
+    /// Probes if a probe is due.
+    pub async fn pass(&self) {
+        if Instant::now() >= self.due.get() {
+            self.look().await;
+        }
+    }
+
+    /// Probes and publishes the result. `None`: no conclusion yet.
+    pub async fn look(&self) -> Option<Arrival> {
+        let answer = self.ask().await;
+        let is_well = answer.is_ok();
+        self.due.set(Instant::now() + if is_well { EVERY } else { AGAIN });
+        self.failures.set(if is_well { 0 } else { self.failures.get().saturating_add(1) });
+        if !is_well && self.failures.get() < FAILURES {
+            return None;
+        }
+        let arrival = Arrival { would_arrive: Some(is_well), problem: answer.err() };
+        METRICS.callbacks_would_arrive.set(i64::from(is_well));
+        let before = std::mem::replace(&mut *FOUND.lock().unwrap_or_else(PoisonError::into_inner), arrival.clone());
+        match &arrival.problem {
+            Some(problem) if before.would_arrive != Some(false) => {
+                log::error!("callbacks of the controller would not arrive: {problem}");
+            }
+            None if before.would_arrive == Some(false) => log::info!("BASE_URL leads to this service again"),
+            _ => {}
+        }
+        Some(arrival)
+    }
+
+    /// Sends the challenge to the callback endpoint at `BASE_URL`. The error says what answered instead, and what to do.
+    pub async fn ask(&self) -> Result<(), String> {
+        let callbacks = &self.config.callbacks;
+        let question = Uuid::new_v4();
+        let key = callbacks.keys.ids().next().unwrap_or_default();
+        let url = format!("{}/heng/proof/{key}/{question}", callbacks.base_url);
+        let sent = self.client.post(url).send().await;
+        let mut response = sent.map_err(|error| {
+            format!("BASE_URL cannot be called from here ({error}); it must lead to this service's port, for the controller, too")
+        })?;
+        let status = response.status();
+        let answer = response.body().limit(ANSWER_BYTES_MAX).await.unwrap_or_default();
+        let expected = callbacks.keys.proof(key, question);
+        if status == StatusCode::OK && expected.is_some_and(|proof| proof.as_bytes() == &answer[..]) {
+            return Ok(());
+        }
+        Err(match status.as_u16() {
+            200 => "BASE_URL leads to something that answers 200 and is not this service: a web page, or an \
+                 installation with another secret in JUDGE_RELAY_CALLBACK_KEYS; point it to this service, with the \
+                 path unchanged"
+                .to_owned(),
+            404 => "BASE_URL leads to something that answers 404: a proxy that changes the path, or an installation \
+                 with other JUDGE_RELAY_CALLBACK_KEYS; point it to this service, with the path unchanged"
+                .to_owned(),
+            status => format!(
+                "BASE_URL leads to something that answers {status}; point it to this service, without redirects or \
+                 logins"
+            ),
+        })
+    }
+}

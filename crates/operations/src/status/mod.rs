@@ -1,0 +1,307 @@
+//! Problems that an operator should know about, with advice, worst first.
+//!
+//! The overview, `GET /v1/status` and `judge-relay status` agree, on any replica or with none running, because they
+//! derive the problems from the tables. Only the callback self-test is specific to a process.
+
+mod phrase;
+mod problem;
+mod storage;
+mod stores;
+mod texts;
+
+use chrono::{DateTime, Utc};
+use judge_relay_base::telemetry::{METRICS, by_label};
+use judge_relay_protocol::controller::Availability;
+use judge_relay_store::controller::status::{self, ControllerStatus};
+use judge_relay_store::dead_letters::{self, Filter, Group, TenantScope};
+use judge_relay_store::instances::actors::{self, ActorSnapshot, InstanceActors};
+use judge_relay_store::lanes::{self, LaneReport};
+use judge_relay_store::webhooks::endpoints::{self, WebhookEndpoint};
+use judge_relay_store::{Pool, StoreResult, clock, cutover, quarantine};
+use serde::Serialize;
+
+pub use self::phrase::{Phrase, Value, fill, number};
+pub use self::problem::Problem;
+pub use self::stores::StoreFacts;
+pub use self::texts::Text;
+use self::texts::Text as T;
+use crate::redaction::{Clearance, Redact};
+use crate::self_test;
+
+/// A backlog is reported when its oldest submission has waited this long without being blocked.
+const SLOW_AFTER_SECONDS: f64 = 120.0;
+/// Consecutive errors before an actor is reported. One or two occur whenever a store restarts.
+const ERRORS: u64 = 3;
+/// Rows in quarantine are counted up to this.
+const QUARANTINE_COUNTED: i64 = 100;
+
+/// The data from which problems are derived.
+#[derive(Clone, Serialize)]
+pub struct Facts {
+    /// The database's time when this was read.
+    now: DateTime<Utc>,
+    /// The lanes, with what waits in them.
+    pub lanes: Vec<LaneReport>,
+    pub dead_letters: Vec<Group>,
+    pub quarantined: i64,
+    #[serde(skip)]
+    webhooks: Vec<WebhookEndpoint>,
+    #[serde(skip)]
+    live_from: Option<DateTime<Utc>>,
+    /// The controller, and the judgers behind it.
+    pub controller: ControllerStatus,
+    /// Every live process, with its actors.
+    pub processes: Vec<InstanceActors>,
+    /// What is wrong with the stores.
+    #[serde(skip)]
+    pub stores: StoreFacts,
+    /// The failure of this process's callback self-test, if any.
+    #[serde(skip)]
+    would_not_arrive: Option<String>,
+    /// The age in seconds of the oldest submission that waits in PostgreSQL; `None`: the collector failed.
+    pub oldest_seconds: Option<f64>,
+}
+
+impl Facts {
+    /// Reads everything except `oldest_seconds`, which needs a scan of the backlog that the collector does anyway.
+    pub async fn read(pool: &Pool, whose: TenantScope<'_>, oldest_seconds: Option<f64>) -> StoreResult<Facts> {
+        let open = Filter { is_open: Some(true), ..Filter::default() };
+        let quarantined = quarantine::list(pool, whose.tenant, None, None, QUARANTINE_COUNTED).await?.len();
+        let processes = actors::list(pool).await?;
+        Ok(Facts {
+            now: clock::now(pool).await?,
+            webhooks: endpoints::list(pool, Some(whose.tenant)).await?,
+            live_from: cutover::rule(pool, whose.tenant).await?.live_from,
+            lanes: lanes::report(pool).await?,
+            dead_letters: dead_letters::groups(pool, whose, &open).await?,
+            quarantined: i64::try_from(quarantined).unwrap_or(i64::MAX),
+            controller: status::read(pool).await?,
+            stores: StoreFacts::read(pool, whose, !processes.is_empty()).await?,
+            processes,
+            would_not_arrive: self_test::found().problem,
+            oldest_seconds,
+        })
+    }
+
+    /// The replicas that send no job, and why.
+    fn blocked_replicas(&self) -> impl Iterator<Item = (&str, &str)> {
+        self.processes.iter().filter_map(|process| {
+            let why = process.actors.iter().find_map(|actor| actor.blocked_by.as_deref())?;
+            Some((process.hostname.as_str(), why))
+        })
+    }
+
+    /// Everything that is wrong, urgent problems first.
+    pub fn problems(&self) -> Vec<Problem> {
+        let mut found = self.stores.problems();
+        let has_store_problem = found.iter().any(|problem| problem.urgent);
+        self.processes_and_controller(&mut found);
+        self.judgers(&mut found);
+        self.waiting_for_people(&mut found);
+        self.backlog(&mut found, has_store_problem);
+        self.webhooks(&mut found);
+        self.actors(&mut found);
+        if let Some(from) = self.live_from.filter(|from| *from > self.now) {
+            found.push(
+                Problem::note("cutover_in_future", T::WatermarkIsFuture, [Value::Time(from)], T::WatermarkAdvice)
+                    .on("cutover"),
+            );
+        }
+        found.sort_by_key(|problem| !problem.urgent);
+        found
+    }
+
+    fn processes_and_controller(&self, found: &mut Vec<Problem>) {
+        let controller = &self.controller;
+        if self.processes.is_empty() && !self.stores.explains_missing_heartbeats() {
+            found.push(Problem::urgent("no_replica", T::NobodyRuns, [], T::NobodyRunsAdvice).on("actors"));
+        }
+        let lasts = Value::span(self.now - controller.since.unwrap_or(self.now));
+        let cause = Value::message(controller.cause.as_deref().unwrap_or_default());
+        found.extend(match controller.state {
+            Availability::Available => None,
+            Availability::Unreachable => Some(Problem::urgent(
+                "controller_unreachable",
+                T::ControllerIsUnreachable,
+                [lasts, cause],
+                T::OutageAdvice,
+            )),
+            Availability::Rejecting => {
+                Some(Problem::urgent("controller_rejecting", T::ControllerRejects, [lasts, cause], T::OutageAdvice))
+            }
+            Availability::Silent => {
+                Some(Problem::urgent("controller_silent", T::ControllerIsSilent, [lasts], T::SilentAdvice))
+            }
+            Availability::Failing => {
+                let values = [lasts, Value::count(controller.held)];
+                Some(Problem::urgent("controller_failing", T::JudgeFails, values, T::JudgeFailsAdvice))
+            }
+        });
+        if !matches!(controller.state, Availability::Unreachable | Availability::Rejecting) {
+            for (host, why) in self.blocked_replicas() {
+                let values = [Value::verbatim(host), Value::message(why)];
+                found.push(Problem::urgent("replica_blocked", T::ReplicaIsBlocked, values, T::ReplicaAdvice));
+            }
+            if let Some(why) = &controller.observer_error {
+                found.push(Problem::note(
+                    "observer_failing",
+                    T::ObserverFails,
+                    [Value::message(why)],
+                    T::ObserverAdvice,
+                ));
+            }
+        }
+        if let Some(why) = &self.would_not_arrive {
+            let values = [Value::message(why)];
+            found.push(
+                Problem::note("callback_test_failed", T::WouldNotArrive, values, T::WouldNotArriveAdvice).on("actors"),
+            );
+        }
+    }
+
+    fn judgers(&self, found: &mut Vec<Problem>) {
+        let controller = &self.controller;
+        match (controller.no_judger, &controller.judgers) {
+            (true, Some(_)) => found.push(Problem::urgent("no_judger", T::NoJudger, [], T::NoJudgerAdvice)),
+            (true, None) => found.push(Problem::urgent("nothing_starts", T::NothingStarts, [], T::SilentAdvice)),
+            (false, _) => {}
+        }
+        match controller.failing_since {
+            None if controller.judgers_at_fault => {
+                found.push(Problem::urgent("judger_broken", T::JudgerIsBroken, [], T::BrokenJudgerAdvice))
+            }
+            None if controller.failing > 1 => {
+                found.push(Problem::note("system_errors", T::SystemErrors, [], T::SystemErrorsAdvice).on("submissions"))
+            }
+            _ => {}
+        }
+        if let Some(undelivered) = controller.undelivered.filter(|_| controller.undelivered_pile_up) {
+            found.push(Problem::urgent(
+                "results_undelivered",
+                T::ResultsPileUp,
+                [Value::count(undelivered)],
+                T::PileAdvice,
+            ));
+        }
+        if controller.updates_missing {
+            found.push(Problem::note("updates_missing", T::UpdatesAreMissing, [], T::UpdatesAdvice).on("lanes"));
+        }
+    }
+
+    fn waiting_for_people(&self, found: &mut Vec<Problem>) {
+        let dead_letters: i64 = self.dead_letters.iter().map(|group| group.count).sum();
+        if dead_letters > 0 {
+            let values = [Value::count(dead_letters)];
+            found.push(
+                Problem::urgent("dead_letters", T::DeadLettersWait, values, T::DeadLettersAdvice).on("dead-letters"),
+            );
+        }
+        if self.quarantined > 0 {
+            let more = if self.quarantined >= QUARANTINE_COUNTED { "+" } else { "" };
+            let values = [Value::Verbatim(format!("{}{more}", self.quarantined))];
+            found.push(Problem::urgent("quarantine", T::QuarantineWaits, values, T::QuarantineAdvice).on("quarantine"));
+        }
+    }
+
+    fn webhooks(&self, found: &mut Vec<Problem>) {
+        for endpoint in &self.webhooks {
+            let mut report = |urgent, code, text, count: i64, advice| {
+                let values = [Value::verbatim(&endpoint.name), Value::count(count)];
+                found.push(Problem { urgent, ..Problem::note(code, text, values, advice).on("webhooks") });
+            };
+            let (urgent, pending) = (!endpoint.is_disabled_by_hand(), endpoint.pending);
+            match endpoint.state.as_str() {
+                "failing" => report(urgent, "webhook_failing", T::WebhookFails, pending, T::WebhookFailsAdvice),
+                "disabled" => {
+                    report(urgent, "webhook_disabled", T::WebhookIsDisabled, pending, T::WebhookIsDisabledAdvice)
+                }
+                _ => {}
+            }
+            if endpoint.parked > 0 {
+                report(false, "webhook_parked", T::WebhookHasParked, endpoint.parked, T::WebhookHasParkedAdvice);
+            }
+        }
+    }
+
+    fn backlog(&self, found: &mut Vec<Problem>, has_store_problem: bool) {
+        for lane in self.lanes.iter().filter(|lane| lane.paused) {
+            let values = [Value::verbatim(&lane.name), Value::count(lane.waiting)];
+            found.push(Problem::note("lane_paused", T::LaneIsPaused, values, T::LaneIsPausedAdvice).on("lanes"));
+        }
+        // More judgers help only if nothing else explains the wait.
+        let controller = &self.controller;
+        let is_at_cap = |lane: &LaneReport| lane.in_flight_cap.is_some_and(|cap| lane.in_flight >= cap.into());
+        let backlogs = || self.lanes.iter().filter(|lane| lane.waiting > 0);
+        let is_capped = backlogs().any(is_at_cap);
+        let was_changed = backlogs().any(|lane| (self.now - lane.updated_at).as_seconds_f64() < SLOW_AFTER_SECONDS);
+        let is_full = controller.unstarted > 0 || is_capped;
+        let advice = match (is_capped, was_changed) {
+            (true, _) => T::CapAdvice,
+            (false, true) => T::CatchUpAdvice,
+            (false, false) => T::BacklogAdvice,
+        };
+        let is_explained = controller.state != Availability::Available
+            || controller.no_judger
+            || controller.judgers_at_fault
+            || has_store_problem
+            || self.blocked_replicas().count() == self.processes.len()
+            || self.processes.iter().flat_map(|process| &process.actors).any(is_unhealthy)
+            || controller.held > 0
+            || !is_full
+            || backlogs().any(|lane| lane.paused);
+        match self.oldest_seconds {
+            None => {
+                found.push(Problem::note("gauges_missing", T::NumbersAreMissing, [], T::NumbersAdvice).on("actors"))
+            }
+            Some(oldest) if oldest > SLOW_AFTER_SECONDS && !is_explained => {
+                found.push(Problem::note("backlog_old", T::BacklogIsOld, [Value::seconds(oldest)], advice).on("lanes"));
+            }
+            Some(_) => {}
+        }
+    }
+
+    fn actors(&self, found: &mut Vec<Problem>) {
+        for process in &self.processes {
+            for actor in process.actors.iter().filter(|actor| is_unhealthy(actor)) {
+                let values = [
+                    Value::verbatim(&actor.name),
+                    Value::verbatim(&process.hostname),
+                    Value::message(last_error(actor)),
+                ];
+                let urgent = matches!(actor.state.as_str(), "failing" | "stopped");
+                found.push(Problem {
+                    urgent,
+                    ..Problem::note("actor_failing", T::ActorFails, values, T::ActorAdvice).on("actors")
+                });
+            }
+        }
+    }
+}
+
+impl Redact for Facts {
+    fn redact(&mut self, clearance: Clearance) {
+        self.dead_letters.redact(clearance);
+        self.controller.redact(clearance);
+        self.processes.redact(clearance);
+        clearance.service_text(self.would_not_arrive.as_mut());
+    }
+}
+
+/// Whether this actor should be reported.
+fn is_unhealthy(actor: &ActorSnapshot) -> bool {
+    matches!(actor.state.as_str(), "backing_off" | "failing" | "stopped") || actor.consecutive_errors >= ERRORS
+}
+
+/// The actor's last error.
+fn last_error(actor: &ActorSnapshot) -> &str {
+    let of_pass = actor.last_pass.as_ref().and_then(|pass| pass.error.as_deref());
+    of_pass.or_else(|| actor.last_failure.as_ref().map(|failure| failure.text.as_str())).unwrap_or("–")
+}
+
+/// The age of the oldest submission that waits in PostgreSQL, by this process's gauges. `None`: their last collection failed.
+pub fn oldest_seconds() -> Option<f64> {
+    let of_lanes = |values: Vec<(String, f64)>| values.into_iter().filter(|(name, _)| name.starts_with("judge:"));
+    of_lanes(by_label(&METRICS.stream_length)).next()?;
+    of_lanes(by_label(&METRICS.outbox_pending)).next()?;
+    Some(of_lanes(by_label(&METRICS.outbox_oldest_seconds)).map(|(_, age)| age).fold(0.0, f64::max))
+}

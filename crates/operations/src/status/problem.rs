@@ -1,0 +1,56 @@
+//! One entry of the status.
+
+use serde::Serialize;
+use utoipa::ToSchema;
+
+use super::{Phrase, Text, Value};
+
+/// A problem that an operator should know about.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, ToSchema)]
+pub struct Problem {
+    /// True if it keeps submissions from getting verdicts; otherwise it is informational.
+    pub urgent: bool,
+    /// The description.
+    pub text: String,
+    /// The recommended action.
+    pub advice: &'static str,
+    /// Names the kind of problem for programs, such as `data_loss`, `lane_paused` or `redis_full`. It is stable.
+    pub code: String,
+    /// The error of the store; only for the environment's administrator.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub detail: Option<String>,
+    /// The source of `text`, for other languages.
+    #[serde(skip)]
+    pub phrase: Phrase,
+    /// The source of `advice`.
+    #[serde(skip)]
+    pub advice_key: Text,
+    /// The page with details, below `/dashboard/`.
+    #[serde(skip)]
+    pub page: Option<&'static str>,
+}
+
+impl Problem {
+    /// A problem that is not urgent.
+    pub(super) fn note(code: &str, text: Text, values: impl IntoIterator<Item = Value>, advice: Text) -> Problem {
+        let phrase = Phrase::new(text, values);
+        Problem {
+            urgent: false,
+            text: phrase.english(),
+            advice: advice.english(),
+            code: code.to_owned(),
+            detail: None,
+            phrase,
+            advice_key: advice,
+            page: None,
+        }
+    }
+
+    pub(super) fn urgent(code: &str, text: Text, values: impl IntoIterator<Item = Value>, advice: Text) -> Problem {
+        Problem { urgent: true, ..Problem::note(code, text, values, advice) }
+    }
+
+    pub(super) fn on(self, page: &'static str) -> Problem {
+        Problem { page: Some(page), ..self }
+    }
+}

@@ -1,0 +1,146 @@
+//! The problems that concern the stores: why submissions are refused, why Redis takes nothing, and what PostgreSQL has lost.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::time::Duration;
+
+use judge_relay_protocol::consumer_lag::ConsumerLag;
+use judge_relay_protocol::health::{Cause, Report, Trouble};
+use judge_relay_store::consumer_lag::{self};
+use judge_relay_store::dead_letters::TenantScope;
+use judge_relay_store::instances::health_checks;
+use judge_relay_store::recovery::data_losses::{self, DataLoss};
+use judge_relay_store::storage::{self, Storage};
+use judge_relay_store::{Pool, StoreError, StoreResult};
+use judge_relay_stream::Streams;
+
+use super::{Problem, Text as T, Value};
+use crate::health::{self, Health};
+
+/// The status does not wait longer for Redis.
+const REDIS_LIMIT: Duration = Duration::from_millis(500);
+/// A consumer that is further behind is a problem; the alert has the same threshold.
+const LAG_SECONDS_MAX: f64 = 300.0;
+
+/// What is known about the stores. Each source can be unavailable, so each is added separately.
+#[derive(Clone, Debug, Default)]
+pub struct StoreFacts {
+    reports: Vec<Report>,
+    /// What the reader has found itself. The reports of the processes are more exact, so it counts only without one.
+    found: Option<Trouble>,
+    losses: Vec<DataLoss>,
+    consumers: Vec<ConsumerLag>,
+    /// Empty for a tenant's token: it describes the whole server.
+    storage: Storage,
+    hides_details: bool,
+}
+
+impl StoreFacts {
+    /// What PostgreSQL knows. Without any heartbeat it is asked whether it takes writes at all.
+    pub(super) async fn read(pool: &Pool, whose: TenantScope<'_>, has_heartbeat: bool) -> StoreResult<StoreFacts> {
+        let mut consumers = consumer_lag::of_log(pool).await?;
+        consumers.retain(|lag| whose.include_unowned || lag.tenant == whose.tenant);
+        Ok(StoreFacts {
+            consumers,
+            reports: health_checks::reports(pool).await?,
+            found: if has_heartbeat { None } else { health_checks::write_blocker(pool).await?.map(Trouble::from) },
+            losses: data_losses::list(pool, whose, true).await?,
+            storage: if whose.include_unowned { storage::read(pool).await? } else { Storage::default() },
+            hides_details: !whose.include_unowned,
+        })
+    }
+
+    /// PostgreSQL could not be read.
+    pub fn unreadable(pool: &Pool, error: &StoreError) -> StoreFacts {
+        StoreFacts { found: Some(health::of_postgres(pool, error)), ..StoreFacts::default() }
+    }
+
+    /// Adds what a process has left in Redis.
+    pub async fn add_shared(&mut self, streams: &Streams) {
+        let (shared, ()) =
+            tokio::join!(tokio::time::timeout(REDIS_LIMIT, streams.shared_report()), self.add_groups(streams));
+        if let Ok(Ok(Some((_, report)))) = shared {
+            self.reports.push(report);
+        }
+    }
+
+    /// Adds the lag of the consumer groups, if Redis answers.
+    pub async fn add_groups(&mut self, streams: &Streams) {
+        if let Ok(Ok(lags)) = tokio::time::timeout(REDIS_LIMIT / 2, streams.group_lags()).await {
+            self.consumers.extend(lags);
+        }
+    }
+
+    /// Adds what the answering process knows.
+    pub fn add_own(&mut self, health: &Health, shows_details: bool) {
+        self.hides_details = !shows_details;
+        self.reports.push(health.report());
+    }
+
+    /// Is a process known to run, or known to be unable to write its heartbeat?
+    pub(super) fn explains_missing_heartbeats(&self) -> bool {
+        !self.reports.is_empty() || self.found.is_some()
+    }
+
+    /// One problem for each cause, with the hosts that report it, and one for each open loss.
+    pub fn problems(&self) -> Vec<Problem> {
+        let mut causes: BTreeMap<Cause, (&Trouble, BTreeSet<&str>)> = BTreeMap::new();
+        for report in &self.reports {
+            for trouble in &report.troubles {
+                causes.entry(trouble.cause).or_insert((trouble, BTreeSet::new())).1.insert(&report.hostname);
+            }
+        }
+        if let Some(found) = &self.found
+            && (found.cause == Cause::OutdatedServer || !causes.keys().any(|cause| cause.refuses_submissions()))
+        {
+            causes.entry(found.cause).or_insert((found, BTreeSet::new()));
+        }
+        let troubles = causes.into_values().map(|(trouble, hosts)| {
+            let (cause, advice) = texts(trouble.cause);
+            let effect = if trouble.cause.refuses_submissions() { T::SubmissionsAreRefused } else { T::DispatchWaits };
+            let mut problem = Problem::urgent(&trouble.cause.code(), effect, [Value::text(cause)], advice);
+            if !hosts.is_empty() {
+                let values = [Value::Phrase(problem.phrase), Value::Verbatim(Vec::from_iter(hosts).join(", "))];
+                problem = Problem::urgent(&problem.code, T::OnHosts, values, advice);
+            }
+            Problem { detail: trouble.detail.clone().filter(|_| !self.hides_details), ..problem }
+        });
+        let behind = self.consumers.iter().filter(|lag| lag.seconds > LAG_SECONDS_MAX).map(lagging);
+        let storage = super::storage::problems(&self.storage);
+        troubles.chain(behind).chain(self.losses.iter().map(lost)).chain(storage).collect()
+    }
+}
+
+fn lost(loss: &DataLoss) -> Problem {
+    let from = loss.lost_from.map_or(Value::text(T::UnknownTime), Value::ExactTime);
+    let values = [from, Value::ExactTime(loss.lost_until), Value::verbatim(loss.missing)];
+    Problem::urgent("data_loss", T::DataWasLost, values, T::DataLossAdvice)
+}
+
+fn lagging(lag: &ConsumerLag) -> Problem {
+    let (text, advice) = match &*lag.kind {
+        "group" => (T::GroupLags, T::GroupLagAdvice),
+        "reader" => (T::ReaderLags, T::ReaderLagAdvice),
+        _ => (T::EndpointLags, T::EndpointLagAdvice),
+    };
+    let name = if lag.tenant.is_empty() { lag.name.clone() } else { format!("{} ({})", lag.name, lag.tenant) };
+    Problem::note("consumer_lag", text, [Value::Verbatim(name), Value::seconds(lag.seconds)], advice)
+}
+
+const fn texts(cause: Cause) -> (T, T) {
+    match cause {
+        Cause::OutdatedServer => (T::CauseOutdatedServer, T::OutdatedServerAdvice),
+        Cause::PostgresReadOnly => (T::CausePostgresReadOnly, T::PostgresReadOnlyAdvice),
+        Cause::PostgresNoStandby => (T::CausePostgresNoStandby, T::PostgresNoStandbyAdvice),
+        Cause::PostgresDiskFull => (T::CausePostgresDiskFull, T::PostgresDiskFullAdvice),
+        Cause::PostgresConnections => (T::CausePostgresConnections, T::PostgresConnectionsAdvice),
+        Cause::PostgresDenied => (T::CausePostgresDenied, T::PostgresDeniedAdvice),
+        Cause::PostgresUnreachable => (T::CausePostgresUnreachable, T::PostgresUnreachableAdvice),
+        Cause::PostgresSlow => (T::CausePostgresSlow, T::PostgresSlowAdvice),
+        Cause::PostgresError => (T::CausePostgresError, T::PostgresErrorAdvice),
+        Cause::Overloaded => (T::CauseOverloaded, T::OverloadedAdvice),
+        Cause::RedisFull => (T::CauseRedisFull, T::RedisFullAdvice),
+        Cause::RedisReadOnly => (T::CauseRedisReadOnly, T::RedisReadOnlyAdvice),
+        Cause::RedisUnreachable => (T::CauseRedisUnreachable, T::RedisUnreachableAdvice),
+        Cause::Internal => (T::CauseInternal, T::InternalAdvice),
+    }
+}

@@ -1,0 +1,59 @@
+//! The rules for a token's name, tenant and expiry date, shared by the API and the command line.
+
+use chrono::{DateTime, Datelike, Utc};
+use icu_properties::CodePointSetData;
+use icu_properties::props::DefaultIgnorableCodePoint;
+use unicode_normalization::UnicodeNormalization;
+use unicode_security::skeleton;
+
+use crate::fields::id_problem;
+use crate::tokens::ENVIRONMENT_ADMIN;
+
+/// Actors of the audit log that are not tokens.
+const RESERVED_NAMES: [&str; 3] = ["command line", "judge-relay", "drill"];
+const RESERVED_PREFIXES: [&str; 2] = ["command line of", ENVIRONMENT_ADMIN];
+
+/// The rule that the name of a new token breaks.
+pub fn name_problem(name: &str) -> Option<&'static str> {
+    id_problem(name).or_else(|| {
+        let shape = shape_of(name);
+        if name.chars().any(is_invisible) || name.trim() != name {
+            Some("must not hold invisible or direction-changing characters, or begin or end with a space")
+        } else if RESERVED_NAMES.iter().any(|reserved| shape == shape_of(reserved))
+            || RESERVED_PREFIXES.iter().any(|reserved| shape.starts_with(&shape_of(reserved)))
+        {
+            Some("must not look like a name that the audit log uses: environment-admin, command line, judge-relay, drill")
+        } else {
+            None
+        }
+    })
+}
+
+fn is_invisible(character: char) -> bool {
+    CodePointSetData::new::<DefaultIgnorableCodePoint>().contains(character)
+        || character.is_whitespace() && character != ' '
+        // The blank Braille pattern and the annotation marks are not ignorable, but have no visible glyph.
+        || matches!(character, '\u{2800}' | '\u{fff9}'..='\u{fffc}')
+}
+
+/// The same for names that differ only in case, width, accents, punctuation or confusable letters (Unicode TS 39).
+fn shape_of(name: &str) -> String {
+    let lower = skeleton(&name.nfkd().collect::<String>()).collect::<String>().to_lowercase();
+    // The skeleton of a capital I is l.
+    skeleton(&lower).filter(|character| character.is_alphanumeric()).collect::<String>().replace('i', "l")
+}
+
+/// The rule that the tenant of a new token breaks.
+pub fn token_tenant_problem(tenant: &str) -> Option<&'static str> {
+    let rule = "must not begin with ~shadow:, which is reserved for shadow rejudges";
+    id_problem(tenant).or(tenant.starts_with("~shadow:").then_some(rule))
+}
+
+/// Reads an expiry date. Errors: the rule that it breaks.
+pub fn parse_expiry(text: &str) -> Result<DateTime<Utc>, &'static str> {
+    match DateTime::parse_from_rfc3339(text).map(|at| at.to_utc()) {
+        Ok(at) if at <= judge_relay_base::clock::now() => Err("must be in the future; to end a token now, revoke it"),
+        Ok(at) if at.year() < 9999 => Ok(at),
+        _ => Err("must be a time with an offset before the year 9999, such as 2030-01-31T12:00:00Z"),
+    }
+}

@@ -1,0 +1,281 @@
+//! The rules of the model, one by one.
+
+use serde_json::json;
+use uuid::Uuid;
+
+use super::answer::{Answer, Latency, Response, SendOutcome};
+use super::failures::Failure;
+use super::limit::{Bounds, Room, Start, Unstarted};
+use super::lost::{Lost, Watch};
+use super::report::Report;
+use super::*;
+use crate::SubmissionId;
+
+const BOUNDS: Bounds = Bounds { reserve_min: 1, cap: 512 };
+
+fn seconds(seconds: f64) -> Duration {
+    Duration::from_secs_f64(seconds)
+}
+
+fn at(second: f64) -> Time {
+    Time::default() + seconds(1e9 + second)
+}
+
+fn down() -> Fault {
+    Fault::new(Availability::Unreachable, "down")
+}
+
+fn rejected(status: u16, text: &str) -> Answer {
+    Answer::Rejected(Response { status, text: text.to_owned(), retry_after: None })
+}
+
+/// Does this system error count?
+fn fails(model: &mut Model, submission: u128, problem: u128, is_checker: bool, second: f64) -> bool {
+    let (judge_id, problem) = (Uuid::from_u128(submission), Uuid::from_u128(problem));
+    model.system_error(
+        Failure { judge_id, submission: SubmissionId(judge_id), problem, is_checker, at: at(second) },
+        false,
+        3,
+    )
+}
+
+fn report(known: usize, queued: usize, callbacks: usize, before: &Report, second: f64) -> Report {
+    let status =
+        json!({ "controller": { "task": { "inDb": known, "inQueue": queued, "cbQueue": callbacks } }, "judgers": [] });
+    Report::read(status.to_string().as_bytes(), before, at(second)).unwrap()
+}
+
+fn watch(report: Option<&Report>, second: f64) -> Watch<'_> {
+    Watch { lost_after: seconds(80.0), listening_for: Duration::MAX, report, now: at(second) }
+}
+
+#[test]
+fn a_state_ends_only_when_what_failed_succeeds() {
+    let mut model = Model::default();
+    for number in 1..=3 {
+        fails(&mut model, number, number, false, 0.0);
+    }
+    model.overdue(&watch(None, 0.0));
+    model.checked(Some(down()), true, CHECKS, at(0.0));
+    assert_eq!(serde_json::from_value::<Model>(json!(model)).unwrap(), model);
+    assert_eq!(model.state(), Availability::Unreachable);
+    model.checked(None, false, CHECKS, at(1.0));
+    assert_eq!(model.state(), Availability::Silent);
+    model.hear(&News::default(), Duration::ZERO, at(2.0));
+    assert_eq!(model.state(), Availability::Failing);
+    model.verdict(at(3.0));
+    assert!(model.is_available_since(at(3.0)) && !model.is_available_since(at(2.5)));
+    model.checked(Some(down()), false, CHECKS, at(4.0));
+    assert_eq!(model.state(), Availability::Available, "a replica that still fails is at fault itself");
+}
+
+#[test]
+fn the_interval_between_probes_keeps_growing_if_an_outage_returns_within_ten_minutes() {
+    let mut outage = Outage::default();
+    outage.begin(down(), at(0.0));
+    let probes: Vec<i32> = (0..10).filter(|second| outage.take_probe(CHECKS, at(f64::from(*second)))).collect();
+    assert_eq!(probes, [1, 3, 7]);
+    outage.end(at(10.0));
+    for (second, interval) in [(609.0, 16), (611.0, 1)] {
+        let mut again = outage.clone();
+        again.begin(down(), at(second));
+        assert_eq!(again.interval(CHECKS).as_secs(), interval);
+    }
+}
+
+#[test]
+fn the_check_decides_whose_fault_an_answer_is() {
+    assert_eq!(rejected(400, r#"{"message":["test should not be empty"]}"#).fault_of_check(), None);
+    assert_eq!(rejected(400, "<html>").fault_of_check().unwrap().state, Availability::Rejecting);
+    assert_eq!(rejected(502, "").fault_of_check().unwrap().state, Availability::Unreachable);
+    let key = rejected(500, "").fault_of_check().unwrap();
+    assert!(key.cause_after(seconds(9.0)).contains("Redis") && !key.cause_after(seconds(11.0)).contains("Redis"));
+    assert!(matches!(rejected(500, "x").outcome(None), SendOutcome::Failed(_)));
+    assert!(matches!(rejected(500, "x").outcome(Some(&key)), SendOutcome::Unavailable(_)));
+    assert!(rejected(504, "x").outcome(Some(&key)).is_in_flight(), "the job may be queued");
+    assert!(rejected(400, r#"{"message":["callbackUrls.update must be an URL address"]}"#).evident_fault().is_some());
+    assert!(rejected(400, r#"{"message":["test.policy must be a valid enum value"]}"#).evident_fault().is_none());
+}
+
+#[test]
+fn slow_posts_are_fewer_and_get_longer_until_they_are_fast_again() {
+    let pace = |latency: Latency| (latency.timeout(seconds(5.0)).as_secs(), latency.concurrency(64));
+    let slow = Latency::default().after(seconds(5.0));
+    assert_eq!(pace(slow), (15, 13));
+    assert_eq!(pace((0..5).fold(slow, |latency, _| latency.after(seconds(0.01)))), (5, 64));
+}
+
+#[test]
+fn errors_of_one_problem_count_and_errors_of_several_do_not_even_if_others_succeed() {
+    let mut model = Model::default();
+    assert!((0..500).all(|number| fails(&mut model, number, 1, true, 0.0)));
+    assert!(fails(&mut model, 501, 2, false, 1.0), "a broken checker is no evidence for another kind of error");
+    assert!(fails(&mut model, 502, 3, false, 2.0), "two submissions are too few");
+    model.verdict(at(3.0));
+    assert!(!fails(&mut model, 503, 3, false, 4.0));
+    assert_eq!(model.failures.to_refund, [501, 502].map(Uuid::from_u128));
+    assert!(model.failures.are_widespread(at(63.0)) && model.state() == Availability::Available);
+    assert!(fails(&mut model, 504, 4, false, 65.0) && !model.failures.are_widespread(at(65.0)));
+}
+
+/// For five seconds from `from` on, this many jobs start every quarter of a second after this wait. Returns the limit then.
+fn run(model: &mut Model, from: f64, starts: usize, wait: f64) -> usize {
+    let news = News { has_update: true, starts: vec![start(0, from, wait, 0.0); starts], ..News::default() };
+    (1..=20).for_each(|step| model.hear(&news, seconds(0.005), at(from + f64::from(step) / 4.0)));
+    model.limit(BOUNDS, at(from + 5.0))
+}
+
+#[test]
+fn the_reserve_grows_while_jobs_start_at_once_and_shrinks_when_they_wait() {
+    let mut model = Model::default();
+    assert_eq!(run(&mut model, 0.0, 1, 0.0), 1, "a trickle needs no more");
+    assert_eq!(run(&mut model, 5.0, 32, 0.5), 1, "jobs that wait add nothing");
+    assert_eq!(run(&mut model, 10.0, 32, 0.01), 21);
+    assert_eq!(model.limit(BOUNDS, at(20.0)), 1, "nothing starts any more");
+    assert_eq!(run(&mut model, 15.0, 4, 1.0), 3);
+    assert_eq!(model.limit(Bounds { reserve_min: 9, ..BOUNDS }, at(20.0)), 9);
+}
+
+fn start(id: u128, sent: f64, waited: f64, since_finish: f64) -> Start {
+    Start {
+        judge_id: Uuid::from_u128(id),
+        sent_at: at(sent),
+        waited: seconds(waited),
+        since_finish: seconds(since_finish),
+    }
+}
+
+/// An endless backlog for judgers that prepare and then judge for about this many seconds. Returns, for the second of two minutes, the
+/// judgers' busy share and the longest queue.
+fn simulate(judgers: usize, preparing: f64, judging: f64) -> (f64, usize) {
+    let mut random = crate::random::Random::new(1);
+    let (mut model, mut news, mut queue) = (Model::default(), News::default(), std::collections::VecDeque::new());
+    // Sent, first update, finish.
+    let mut held: Vec<(f64, Option<f64>, f64)> = Vec::new();
+    let (mut finished, mut busy, mut longest) = (0.0, 0, 0);
+    for tick in 0..12_000 {
+        let now = f64::from(tick) / 100.0;
+        if held.extract_if(.., |job| job.2 <= now).count() > 0 {
+            finished = now;
+        }
+        while held.len() < judgers
+            && let Some(sent) = queue.pop_front()
+        {
+            let update = now + preparing * (0.9 + 0.2 * random.fraction());
+            held.push((sent, Some(update), update + judging * (0.5 + random.fraction())));
+        }
+        for (sent, update, _) in &mut held {
+            news.starts.extend(update.take_if(|at| *at <= now).map(|_| start(0, *sent, now - *sent, now - finished)));
+        }
+        if tick % 25 == 0 {
+            model.hear(&std::mem::take(&mut news), seconds(0.005), at(now));
+        }
+        let unstarted = queue.len() + held.iter().filter(|job| job.1.is_some()).count();
+        queue.extend(vec![now; model.limit(BOUNDS, at(now)).saturating_sub(unstarted)]);
+        if tick >= 6_000 {
+            (busy, longest) = (busy + held.len(), longest.max(queue.len()));
+        }
+    }
+    (busy as f64 / (6_000 * judgers) as f64, longest)
+}
+
+#[test]
+fn judgers_stay_busy_and_the_queue_short_also_if_the_first_update_is_late() {
+    let mut wrong = Vec::new();
+    for judgers in [2, 8, 64] {
+        for (preparing, judging) in [(0.0, 0.5), (0.0, 5.0), (0.2, 0.5), (0.5, 5.0), (1.5, 0.5), (1.5, 5.0)] {
+            let (busy, queue) = simulate(judgers, preparing, judging);
+            if busy < if preparing > 0.0 { 0.85 } else { 0.97 } || queue > judgers + usize::from(preparing > 0.0) {
+                wrong.push((judgers, preparing, judging, busy, queue));
+            }
+        }
+    }
+    assert_eq!(wrong, []);
+}
+
+fn unstarted(sent: &[f64]) -> Vec<Unstarted> {
+    (0..)
+        .zip(sent)
+        .map(|(id, sent)| Unstarted { judge_id: Uuid::from_u128(id), sent_at: at(*sent), answered_at: Some(at(*sent)) })
+        .collect()
+}
+
+#[test]
+fn each_start_makes_room_once_also_for_a_job_of_another_replica() {
+    let mut room = Room::new(&Model::default(), 1, unstarted(&[0.0]), None, 2, at(1.0));
+    for (id, sent, free) in [(7, 0.5, 0), (0, 0.0, 1), (0, 0.0, 1), (8, 1.5, 2), (8, 1.5, 2)] {
+        room.started(&start(id, sent, 0.0, 0.0));
+        assert_eq!(room.free(0), free);
+    }
+    assert_eq!(Room::new(&Model::default(), 9, unstarted(&[0.0]), None, 2, at(1.0)).free(0), 4);
+}
+
+#[test]
+fn when_nothing_starts_single_jobs_go_beyond_the_limit_unless_the_queue_is_known() {
+    let free = |sent: &[f64], report: Option<&Report>, second| {
+        Room::new(&Model::default(), 1, unstarted(sent), report, 1, at(second)).free(0)
+    };
+    let mut sent = vec![0.0];
+    for second in (1..200).map(f64::from) {
+        sent.extend(vec![second; free(&sent, None, second)]);
+    }
+    assert_eq!(sent, [0.0, 2.0, 8.0, 32.0, 92.0, 152.0]);
+    assert_eq!(
+        Room::new(&Model::default(), 3, unstarted(&[0.0]), None, 1, at(9.0)).free(2),
+        1,
+        "also past lane reserves"
+    );
+    assert_eq!(
+        free(&[0.0], Some(&report(5, 5, 0, &Report::default(), 9.0)), 9.0),
+        1,
+        "the queue may be other clients'"
+    );
+    assert_eq!(free(&[0.0], Some(&report(1, 1, 0, &Report::default(), 9.0)), 9.0), 0);
+    assert_eq!(free(&[0.0], Some(&report(1, 0, 0, &Report::default(), 0.5)), 1.0), 1);
+    assert_eq!(
+        free(&[0.7], Some(&report(1, 0, 0, &Report::default(), 0.5)), 1.0),
+        0,
+        "the report is older than the job"
+    );
+}
+
+#[test]
+fn nothing_is_lost_while_callbacks_are_late() {
+    let mut model = Model { started_until: Some(at(90.0)), ..Model::default() };
+    let lost = model.lost(&watch(None, 100.0));
+    assert_eq!((lost.overtaken_before, lost.deadline_before), (Some(at(20.0)), Some(at(20.0))));
+    assert_eq!(model.lost(&watch(None, 999.0)).deadline_before, Some(at(90.0)));
+    assert_eq!(model.lost(&watch(Some(&report(500, 0, 400, &Report::default(), 99.0)), 100.0)), Lost::default());
+    model.overdue(&watch(None, 100.0));
+    assert_eq!(model.lost(&watch(None, 999.0)), Lost::default());
+}
+
+#[test]
+fn a_report_counts_connected_judgers_and_survives_any_value() {
+    let judger = |status| json!({ "status": status, "info": { "name": "a\0b", "maxTaskCount": 4 }, "report": { "judge": { "total": 9, "finished": 7 } } });
+    let status = json!({
+        "controller": { "task": { "inDb": 40, "inQueue": 6, "cbQueue": 0 } },
+        "judgers": [judger("online"), judger("disabled"), judger("closed")],
+    });
+    let read = |status: &serde_json::Value| Report::read(status.to_string().as_bytes(), &Report::default(), at(0.0));
+    let first = read(&status).unwrap();
+    let judgers: Vec<_> = first.judgers.iter().map(|judger| (&*judger.name, judger.capacity, judger.load)).collect();
+    assert_eq!((judgers, first.undelivered), (vec![("ab", 4, 2), ("ab", 0, 2)], 30));
+    assert!(
+        !first.has_pile() && report(30, 0, 0, &first, 60.0).has_pile() && !report(5, 0, 0, &first, 60.0).has_pile()
+    );
+    for path in [
+        "",
+        "/controller",
+        "/controller/task/inQueue",
+        "/judgers/0",
+        "/judgers/0/info",
+        "/judgers/0/report/judge/total",
+    ] {
+        for odd in [json!(null), json!(-1), json!(u64::MAX), json!("x"), json!([]), json!(0.5)] {
+            let mut status = status.clone();
+            *status.pointer_mut(path).unwrap() = odd;
+            assert_eq!(read(&status).is_some(), path.starts_with("/judgers"), "{status}");
+        }
+    }
+}

@@ -1,0 +1,204 @@
+//! What follows from the answer to a webhook request: is the event at fault, or the endpoint?
+//!
+//! A failure counts against an event only if another event has succeeded since its first retry, and no other has failed since the
+//! last success. When several events fail in a row, the endpoint is *down*: it gets one probe at a time, and no failure counts.
+
+use std::time::Duration;
+
+use chrono::{DateTime, Utc};
+use serde::{Deserialize, Serialize};
+
+use crate::retry::Backoff;
+
+/// Bounds how long a repaired endpoint waits for its events.
+const PROBE_INTERVAL_MAX: Duration = Duration::from_secs(30);
+/// A longer `Retry-After` counts as this.
+const RETRY_AFTER_MAX: Duration = Duration::from_secs(86_400);
+/// One or two failures in a row are ordinary, and say nothing about the endpoint.
+const FAILURES_MIN: u32 = 3;
+
+/// The settings of the retries.
+#[derive(Clone, Copy, Debug)]
+pub struct Rules {
+    /// Requests in flight for each endpoint, all replicas together.
+    pub concurrency: usize,
+    /// Counted failures after which an event is parked.
+    pub attempts_max: u32,
+    /// The wait before a retry.
+    pub backoff: Backoff,
+    /// An endpoint that accepts nothing for this long is disabled.
+    pub disable_after: Duration,
+}
+
+/// How a request ended.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
+pub enum Outcome {
+    /// The status of the answer, and its `Retry-After`.
+    Answered(u16, Option<Duration>),
+    /// A timeout or a broken connection. The receiver may have the event.
+    NoAnswer,
+    /// No connection was made, so the event cannot be the cause.
+    NotSent,
+}
+
+/// What is known about an endpoint. A success resets all but the first two fields.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Hash, Serialize, Deserialize)]
+#[serde(default)]
+pub struct Health {
+    /// All successes so far.
+    pub successes: i64,
+    /// Set by `Retry-After`.
+    pub paused_until: Option<DateTime<Utc>>,
+    /// Failures that may be the endpoint's fault.
+    pub failures: u32,
+    /// The time of the first of them.
+    pub failing_since: Option<DateTime<Utc>>,
+    /// The position of the first event that has failed since the last success.
+    pub first_failed: Option<i64>,
+    /// Another event has failed too.
+    pub several_fail: bool,
+    /// The time of the next probe; set while the endpoint is down.
+    pub probe_at: Option<DateTime<Utc>>,
+    /// Failed probes.
+    pub probes: u32,
+    /// The last request made no connection.
+    pub is_unreachable: bool,
+}
+
+/// What is known about one delivery.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Hash, Serialize, Deserialize)]
+pub struct Tries {
+    /// Finished requests.
+    pub requests: u32,
+    /// Failures that count against the event.
+    pub attempts_used: u32,
+    /// [`Health::successes`] when the last request began.
+    pub successes_seen: Option<i64>,
+}
+
+/// The state of the endpoint when a request began.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
+pub struct Start {
+    position: i64,
+    successes: i64,
+    is_probe: bool,
+}
+
+/// Which deliveries to send. Only *heads* are ever sent: the first pending delivery of each aggregate.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Selection {
+    /// None before this time.
+    Wait(DateTime<Utc>),
+    /// Up to this many that are due, the oldest first.
+    Due(usize),
+    /// The oldest, as a probe.
+    Oldest,
+    /// The newest of those with the fewest requests, as a probe; the oldest if there is none. Without this, an oldest event that the
+    /// receiver always rejects would hide the endpoint's recovery.
+    LeastTried {
+        /// Only a delivery without any request qualifies.
+        untried_only: bool,
+    },
+}
+
+/// What becomes of a delivery.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Decision {
+    /// The receiver has it.
+    Delivered,
+    /// It is due again at this time.
+    Retry(DateTime<Utc>),
+    /// It is given up, and the next event of its aggregate follows.
+    Park,
+    /// It stays pending, and the endpoint is disabled for this reason.
+    Disable(&'static str),
+}
+
+impl Health {
+    /// Forgets the failures.
+    pub fn reset(&mut self) {
+        *self = Health { successes: self.successes, paused_until: self.paused_until, ..Health::default() };
+    }
+
+    /// Call it when a request for the event at this position begins.
+    pub fn start(&self, position: i64) -> Start {
+        Start { position, successes: self.successes, is_probe: self.probe_at.is_some() }
+    }
+
+    /// What to send now.
+    pub fn select(&self, rules: &Rules, in_flight: usize, now: DateTime<Utc>) -> Selection {
+        if let Some(until) = self.paused_until.max(self.probe_at).filter(|until| *until > now) {
+            return Selection::Wait(until);
+        }
+        match self.probe_at {
+            None => Selection::Due(rules.concurrency.saturating_sub(in_flight)),
+            Some(_) if in_flight > 0 => Selection::Due(0),
+            Some(_) if self.is_unreachable || self.probes % 3 != 2 => Selection::Oldest,
+            Some(_) => Selection::LeastTried { untried_only: self.probes % 12 != 11 },
+        }
+    }
+
+    /// Takes in the outcome of a request. `random` is uniform in [0, 1).
+    pub fn record(
+        &mut self,
+        rules: &Rules,
+        tries: &mut Tries,
+        start: Start,
+        outcome: Outcome,
+        now: DateTime<Utc>,
+        random: f64,
+    ) -> Decision {
+        let seen = tries.successes_seen.replace(start.successes);
+        tries.requests += 1;
+        match outcome {
+            Outcome::Answered(200..=299, _) => {
+                self.successes += 1;
+                self.reset();
+                return Decision::Delivered;
+            }
+            Outcome::Answered(410, _) => return Decision::Disable("gone"),
+            Outcome::Answered(_, Some(wait)) => {
+                self.paused_until = self.paused_until.max(Some(now + wait.min(RETRY_AFTER_MAX)));
+            }
+            _ => {}
+        }
+        let after = |backoff: Backoff, failures| now + backoff.delay(failures, 0.75 + random / 4.0);
+        let probing = rules.backoff.capped(PROBE_INTERVAL_MAX);
+        self.is_unreachable = outcome == Outcome::NotSent;
+
+        self.several_fail |= *self.first_failed.get_or_insert(start.position) != start.position;
+        // A success beside the first request is no evidence: it may have been the last one before an outage.
+        let has_evidence = tries.requests > 2 && seen.is_some_and(|seen| seen < self.successes);
+        let others_succeed = tries.attempts_used > 0 || has_evidence;
+        let is_down = self.probe_at.is_some() || self.is_unreachable;
+        if !others_succeed || self.several_fail || is_down {
+            self.failures += 1;
+            let since = *self.failing_since.get_or_insert(now);
+            let is_repeated = self.failures >= FAILURES_MIN;
+            if is_repeated && now >= since + rules.disable_after {
+                return Decision::Disable("failing");
+            }
+            if is_down || (is_repeated && self.several_fail) {
+                self.probes += u32::from(start.is_probe);
+                self.probe_at = Some(after(probing, self.probes + 1));
+                return Decision::Retry(now);
+            }
+            return Decision::Retry(after(probing, tries.requests));
+        }
+        // The two failures before the evidence count too.
+        tries.attempts_used = tries.attempts_used.max(2) + 1;
+        if tries.attempts_used >= rules.attempts_max {
+            Decision::Park
+        } else {
+            Decision::Retry(after(rules.backoff, tries.attempts_used))
+        }
+    }
+}
+
+/// Reads `Retry-After`: seconds, or an HTTP date.
+pub fn retry_after(header: &str, now: DateTime<Utc>) -> Option<Duration> {
+    match header.trim().parse() {
+        Ok(seconds) => Some(Duration::from_secs(seconds)),
+        Err(_) => (DateTime::<Utc>::from(httpdate::parse_http_date(header).ok()?) - now).to_std().ok(),
+    }
+}

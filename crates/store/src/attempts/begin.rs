@@ -1,0 +1,373 @@
+//! Starts attempts. They are decided under the submissions' row locks and committed before anything is sent.
+
+use std::collections::{HashMap, HashSet};
+
+use diesel::sql_types::{Array, BigInt, Bool, Double, Integer, Nullable, Text, Uuid as SqlUuid};
+use diesel_async::{AsyncPgConnection, RunQueryDsl};
+use judge_relay_protocol::deadline::{DeadlinePolicy, Deadlines};
+use judge_relay_protocol::heng::request::JudgeRequest;
+use judge_relay_protocol::retry::Backoff;
+use judge_relay_protocol::submission::{
+    AttemptState, Begin, Budget, LiveAttempt, NoNeed, Standing, State, begin as decide,
+};
+use judge_relay_protocol::{Generation, JudgeId, SubmissionId};
+use uuid::Uuid;
+
+use crate::outbox::milliseconds;
+use crate::sql::template;
+use crate::statement::{command, statement};
+use crate::transaction::Transaction;
+use crate::transitions::{self, Park};
+use crate::{Pool, StoreError, StoreResult};
+
+/// A stream entry that asks for a judging.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Request {
+    /// The outbox row behind the entry.
+    pub event_id: Uuid,
+    /// The submission.
+    pub submission: SubmissionId,
+    /// The generation.
+    pub generation: Generation,
+    /// The entry's id in its stream.
+    pub stream_id: String,
+}
+
+/// The outcome for one request.
+#[derive(Clone, Debug, PartialEq)]
+pub enum Begun {
+    /// The attempt row is committed: POST this text.
+    Send(ToSend),
+    /// Nothing to send: ack the entry.
+    NoNeed(NoNeed),
+    /// It can't be sent; the submission is parked with a dead letter. Ack the entry.
+    Parked(String),
+}
+
+/// An attempt that must be sent now.
+#[derive(Clone, Debug, PartialEq)]
+pub struct ToSend {
+    /// Its id in the callback URLs.
+    pub judge_id: JudgeId,
+    /// The submission.
+    pub submission: SubmissionId,
+    /// The generation.
+    pub generation: Generation,
+    /// The canonical request text, without callback URLs.
+    pub body: String,
+    /// Whether it repeats an attempt whose sender died. That does not count against the attempt budget.
+    pub is_rescue: bool,
+}
+
+/// The replica that starts attempts, and its settings.
+#[derive(Clone, Copy, Debug)]
+pub struct Rules {
+    /// This process.
+    pub instance: Uuid,
+    /// How many tries a generation has.
+    pub budget: Budget,
+    /// The wait after a failed POST.
+    pub retry: Backoff,
+    /// How long an attempt may be silent.
+    pub deadlines: DeadlinePolicy,
+}
+
+/// No other statement may have this text. A connection sends a statement that it has prepared before one that it has
+/// not, and the rows must not be read before they are locked.
+pub(super) const LOCK: &str = "select s.id from submissions s where s.id = any($1) order by s.id for update";
+
+type ReadTypes = (
+    SqlUuid,
+    Text,
+    Integer,
+    Integer,
+    Integer,
+    Integer,
+    Nullable<Text>,
+    Nullable<Integer>,
+    Nullable<Integer>,
+    Nullable<Integer>,
+    Nullable<SqlUuid>,
+    Nullable<Text>,
+    Nullable<Text>,
+);
+type ReadRow = (
+    Uuid,
+    String,
+    i32,
+    i32,
+    i32,
+    i32,
+    Option<String>,
+    Option<i32>,
+    Option<i32>,
+    Option<i32>,
+    Option<Uuid>,
+    Option<String>,
+    Option<String>,
+);
+
+/// A locked submission with its request and live attempt.
+struct Locked {
+    standing: Standing,
+    body: Option<String>,
+    /// Cases, CPU limit and compiler's CPU limit in milliseconds, if they were read at intake.
+    facts: Option<(u32, u32, u32)>,
+    live: Option<(JudgeId, AttemptState, Option<String>)>,
+}
+
+fn locked(row: ReadRow) -> StoreResult<(Uuid, Locked)> {
+    let (id, state, generation, last, attempts, rescues, body, cases, cpu, compile, judge_id, live_state, stream_id) =
+        row;
+    let unknown = |_| StoreError::Refused(format!("submission {id} has a state this version does not know"));
+    let standing = Standing {
+        state: state.parse::<State>().map_err(unknown)?,
+        generation: Generation(generation),
+        last_generation: Generation(last),
+        attempts_used: attempts.unsigned_abs(),
+        rescues_used: rescues.unsigned_abs(),
+    };
+    let facts = match (cases, cpu, compile) {
+        (Some(cases), Some(cpu), Some(compile)) => {
+            Some((cases.unsigned_abs(), cpu.unsigned_abs(), compile.unsigned_abs()))
+        }
+        _ => None,
+    };
+    let live = match (judge_id, live_state) {
+        (Some(judge_id), Some(state)) => Some((JudgeId(judge_id), state.parse().map_err(unknown)?, stream_id)),
+        _ => None,
+    };
+    Ok((id, Locked { standing, body, facts, live }))
+}
+
+/// A decided attempt, before its row is written.
+struct Planned {
+    position: usize,
+    request: Request,
+    to_send: ToSend,
+    deadlines: Deadlines,
+}
+
+/// The decisions for a batch of requests, before anything is written.
+struct Plan {
+    /// In the order of the requests; none yet for those that are planned.
+    begun: Vec<Option<Begun>>,
+    planned: Vec<Planned>,
+    parked: Vec<Park>,
+    /// Attempts whose sender has died.
+    rescued: Vec<Uuid>,
+}
+
+/// Starts an attempt for every request that needs one, in one transaction under the submissions' row locks.
+///
+/// The attempts are committed as `sending` before the POST. If this process then dies, the entry's next reader knows
+/// that the controller may have the job.
+pub async fn begin(pool: &Pool, requests: &[Request], rules: &Rules) -> StoreResult<Vec<Begun>> {
+    let mut connection = pool.get().await?;
+    match begin_fast(&mut connection, requests, rules).await {
+        Ok(Some(begun)) => return Ok(begun.into_iter().map(Begun::Send).collect()),
+        // A refusal need not be the fault of any row, so the slow path tries too.
+        Ok(None) | Err(StoreError::Refused(_)) => {}
+        Err(unavailable) => return Err(unavailable),
+    }
+    let mut transaction = Transaction::on(&mut connection);
+    let (opened, found) = tokio::join!(biased; transaction.begin(), lock_and_read(transaction.shared(), requests));
+    opened?;
+    let plan = decide_all(requests, found?, rules);
+    if plan.parked.is_empty() && plan.rescued.is_empty() && !plan.planned.is_empty() {
+        let sql = template!("begin_insert.sql", commit_setting = ASYNC_COMMIT);
+        let (inserted, committed) = tokio::join!(
+            biased;
+            insert(transaction.shared(), sql, &plan.planned, rules.instance),
+            transaction.commit("commit -- attempts"),
+        );
+        inserted.and(committed)?;
+        transaction.mark_committed();
+    } else {
+        write_step_by_step(transaction.exclusive(), &plan, rules.instance).await?;
+        transaction.end().await?;
+    }
+    let Plan { mut begun, planned, .. } = plan;
+    for plan in planned {
+        begun[plan.position] = Some(Begun::Send(plan.to_send));
+    }
+    Ok(begun.into_iter().flatten().collect())
+}
+
+/// Starts all attempts with one statement, which works for nearly every batch. Returns them in the order of the
+/// requests, or `None` if the batch needs the slow path. Two requests for one submission fail with `Refused`.
+async fn begin_fast(
+    connection: &mut AsyncPgConnection,
+    requests: &[Request],
+    rules: &Rules,
+) -> StoreResult<Option<Vec<ToSend>>> {
+    let judge_ids: Vec<Uuid> = requests.iter().map(|_| Uuid::now_v7()).collect();
+    let DeadlinePolicy { factor, queue_allowance, floor, ceiling } = rules.deadlines;
+    let bodies: Vec<(Uuid, String)> = statement::<(SqlUuid, Text)>(include_str!("begin_fast.sql"))
+        .bind::<Array<SqlUuid>, _>(&judge_ids)
+        .bind::<Array<SqlUuid>, _>(requests.iter().map(|request| request.submission.0).collect::<Vec<_>>())
+        .bind::<Array<Integer>, _>(requests.iter().map(|request| request.generation.0).collect::<Vec<_>>())
+        .bind::<Array<SqlUuid>, _>(requests.iter().map(|request| request.event_id).collect::<Vec<_>>())
+        .bind::<Array<Text>, _>(requests.iter().map(|request| &*request.stream_id).collect::<Vec<_>>())
+        .bind::<SqlUuid, _>(rules.instance)
+        .bind::<Double, _>(factor)
+        .bind::<Integer, _>(milliseconds(queue_allowance))
+        .bind::<Integer, _>(milliseconds(floor))
+        .bind::<Integer, _>(milliseconds(ceiling))
+        .load(connection)
+        .await?;
+    let mut bodies: HashMap<Uuid, String> = bodies.into_iter().collect();
+    let to_send = |(request, judge_id): (&Request, Uuid)| {
+        let body = bodies.remove(&judge_id)?;
+        let (submission, generation) = (request.submission, request.generation);
+        Some(ToSend { judge_id: JudgeId(judge_id), submission, generation, body, is_rescue: false })
+    };
+    Ok(requests.iter().zip(judge_ids).map(to_send).collect())
+}
+
+async fn write_step_by_step(connection: &mut AsyncPgConnection, plan: &Plan, instance: Uuid) -> StoreResult<()> {
+    transitions::close_attempts(connection, &plan.rescued, "sender_died").await?;
+    if !plan.planned.is_empty() {
+        insert(connection, template!("begin_insert.sql", commit_setting = "true"), &plan.planned, instance).await?;
+    }
+    transitions::park(connection, &plan.parked).await
+}
+
+fn decide_all(requests: &[Request], mut found: HashMap<Uuid, Locked>, rules: &Rules) -> Plan {
+    let mut all =
+        Plan { begun: vec![None; requests.len()], planned: Vec::new(), parked: Vec::new(), rescued: Vec::new() };
+    let mut taken: HashSet<SubmissionId> = HashSet::new();
+    for (position, request) in requests.iter().enumerate() {
+        let submission = found.get_mut(&request.submission.0);
+        let live =
+            submission.as_ref().and_then(|row| row.live.as_ref()).map(|(judge_id, state, stream_id)| LiveAttempt {
+                judge_id: *judge_id,
+                state: *state,
+                begun_by_this_entry: stream_id.as_deref() == Some(&request.stream_id),
+            });
+        let standing = submission.as_ref().map(|row| &row.standing);
+        // For a second entry of the same submission in this batch, the first entry's attempt counts as live.
+        let decision = if taken.contains(&request.submission) {
+            Begin::Ack(NoNeed::LiveElsewhere)
+        } else {
+            decide(standing, live.as_ref(), request.generation, rules.budget)
+        };
+        let is_rescue = matches!(decision, Begin::Rescue(_));
+        match decision {
+            Begin::Ack(no_need) => all.begun[position] = Some(Begun::NoNeed(no_need)),
+            Begin::Park(judge_id) => {
+                let message = format!("every process that sent it died; the last attempt was {judge_id}");
+                taken.insert(request.submission);
+                all.parked.push(park(request, "rescue_budget_spent", "every process that sent it died", &message));
+                all.begun[position] = Some(Begun::Parked(message));
+            }
+            Begin::Attempt | Begin::Rescue(_) => {
+                taken.insert(request.submission);
+                match plan(position, request, submission, is_rescue, &rules.deadlines) {
+                    Ok(plan) => {
+                        if let Begin::Rescue(judge_id) = decision {
+                            all.rescued.push(judge_id.0);
+                        }
+                        all.planned.push(plan);
+                    }
+                    Err(message) => {
+                        all.parked.push(park(
+                            request,
+                            "unreadable_request",
+                            "its stored request cannot be read",
+                            &message,
+                        ));
+                        all.begun[position] = Some(Begun::Parked(message));
+                    }
+                }
+            }
+        }
+    }
+    all
+}
+
+/// Locks, and then reads with a newer snapshot. A single statement would see old versions of the joined rows.
+async fn lock_and_read(shared: &AsyncPgConnection, requests: &[Request]) -> StoreResult<HashMap<Uuid, Locked>> {
+    let ids: Vec<Uuid> = requests.iter().map(|request| request.submission.0).collect();
+    // `biased` sends the lock first. Without it, `join!` rotates the order in which it polls.
+    let (lock, rows) = tokio::join!(
+        biased;
+        command(LOCK).bind::<Array<SqlUuid>, _>(&ids).execute(&mut &*shared),
+        statement::<ReadTypes>(include_str!("begin_read.sql")).bind::<Array<SqlUuid>, _>(&ids).load::<ReadRow>(&mut &*shared),
+    );
+    lock?;
+    rows?.into_iter().map(locked).collect()
+}
+
+fn plan(
+    position: usize,
+    request: &Request,
+    submission: Option<&mut Locked>,
+    is_rescue: bool,
+    policy: &DeadlinePolicy,
+) -> Result<Planned, String> {
+    let missing = || "the request's text is missing".to_owned();
+    let row = submission.ok_or_else(missing)?;
+    let mut body = row.body.take().ok_or_else(missing)?;
+    let (cases, cpu_time_ms, compile_time_ms) = match row.facts.take() {
+        Some(facts) => facts,
+        // A request that was written through SQL has not been parsed yet.
+        None => {
+            let read = JudgeRequest::read(&body).map_err(|problem| format!("{}: {}", problem.path, problem.rule))?;
+            body = read.text;
+            (read.facts.cases, read.facts.cpu_time_ms, read.facts.compile_time_ms)
+        }
+    };
+    let to_send = ToSend {
+        judge_id: JudgeId(Uuid::now_v7()),
+        submission: request.submission,
+        generation: request.generation,
+        body,
+        is_rescue,
+    };
+    Ok(Planned {
+        position,
+        request: request.clone(),
+        to_send,
+        deadlines: policy.deadlines(cases, cpu_time_ms, compile_time_ms),
+    })
+}
+
+fn park(request: &Request, cause_class: &'static str, summary: &'static str, message: &str) -> Park {
+    Park {
+        submission: request.submission,
+        generation: request.generation,
+        boundary: "JudgeDispatcher",
+        cause_class: cause_class.to_owned(),
+        summary,
+        message: message.to_owned(),
+        event_id: Some(request.event_id),
+    }
+}
+
+/// Lets the commit return without waiting for the disk. If a crash of PostgreSQL loses the attempt, its finish
+/// recreates the row; if the stream entry is lost too, the submission is judged again.
+const ASYNC_COMMIT: &str = "(select set_config('synchronous_commit', 'off', true)) is not null";
+
+async fn insert(
+    connection: &AsyncPgConnection,
+    sql: &'static str,
+    planned: &[Planned],
+    instance: Uuid,
+) -> StoreResult<()> {
+    let ids = |pick: fn(&Planned) -> Uuid| planned.iter().map(pick).collect::<Vec<_>>();
+    let total = |plan: &Planned| i64::from(milliseconds(plan.deadlines.total));
+    command(sql)
+        .bind::<Array<SqlUuid>, _>(ids(|plan| plan.to_send.judge_id.0))
+        .bind::<Array<SqlUuid>, _>(ids(|plan| plan.to_send.submission.0))
+        .bind::<Array<Integer>, _>(planned.iter().map(|plan| plan.to_send.generation.0).collect::<Vec<_>>())
+        .bind::<Array<SqlUuid>, _>(ids(|plan| plan.request.event_id))
+        .bind::<Array<Text>, _>(planned.iter().map(|plan| &*plan.request.stream_id).collect::<Vec<_>>())
+        .bind::<Array<Bool>, _>(planned.iter().map(|plan| plan.to_send.is_rescue).collect::<Vec<_>>())
+        .bind::<Array<BigInt>, _>(planned.iter().map(total).collect::<Vec<_>>())
+        .bind::<Array<Integer>, _>(planned.iter().map(|p| milliseconds(p.deadlines.running)).collect::<Vec<_>>())
+        .bind::<SqlUuid, _>(instance)
+        .execute(&mut &*connection)
+        .await?;
+    Ok(())
+}

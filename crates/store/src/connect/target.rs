@@ -1,0 +1,184 @@
+//! Reads `DATABASE_URL`. tokio-postgres parses it, except for the parameters of libpq that it does not know.
+//!
+//! Errors name the wrong part and never quote the URL: it holds a password.
+
+use std::net::IpAddr;
+use std::path::PathBuf;
+use std::time::Duration;
+
+use judge_relay_base::tls::PostgresTls;
+use percent_encoding::percent_decode_str;
+use tokio_postgres::Config;
+use tokio_postgres::config::{Host, SslMode};
+
+const PORT: u16 = 5432;
+/// For one server's whole exchange, unless the URL has `connect_timeout`.
+const CONNECT_LIMIT: Duration = Duration::from_secs(3);
+/// Finds connections that a firewall has dropped while their server is well.
+const KEEPALIVE: Duration = Duration::from_secs(10);
+
+/// One host of the URL.
+pub(super) struct Endpoint {
+    pub(super) host: Host,
+    /// `hostaddr`: used instead of resolving the name.
+    pub(super) address: Option<IpAddr>,
+    pub(super) port: u16,
+}
+
+impl std::fmt::Display for Endpoint {
+    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        match &self.host {
+            Host::Tcp(name) => write!(f, "{name}:{}", self.port),
+            Host::Unix(directory) => write!(f, "{}:{}", directory.display(), self.port),
+        }
+    }
+}
+
+/// What a URL says.
+pub(super) struct Target {
+    pub(super) endpoints: Vec<Endpoint>,
+    /// Everything that is the same for all hosts, without a host.
+    pub(super) common: Config,
+    pub(super) tls: PostgresTls,
+    /// The settings in `options`. They are applied after connecting, because poolers refuse that parameter.
+    pub(super) settings: Vec<(String, String)>,
+    pub(super) connect_limit: Duration,
+}
+
+impl Target {
+    /// The error continues a sentence that begins with the variable's name.
+    pub(super) fn parse(url: &str) -> Result<Target, String> {
+        let is_url = url.starts_with("postgres://") || url.starts_with("postgresql://");
+        if !is_url && (url.contains("://") || !url.contains('=')) {
+            return Err("must begin with postgres:// or postgresql://".to_owned());
+        }
+        let (rest, tls) = if is_url { take_tls(url)? } else { (url.to_owned(), PostgresTls::default()) };
+        let parsed: Config = rest.parse().map_err(|error| match std::error::Error::source(&error) {
+            Some(cause) if is_url => format!("cannot be used: {cause}; correct or remove that part"),
+            _ => "must look like postgres://user:password@host:5432/database".to_owned(),
+        })?;
+        if parsed.get_ssl_mode() != SslMode::Disable && (tls.ca_file.is_some() || tls.identity.is_some()) {
+            tls.client_config().map_err(|error| format!("cannot be used: {error:#}"))?;
+        }
+        let mut common = without_hosts(&parsed);
+        let (settings, others) = split_options(parsed.get_options().unwrap_or_default());
+        if !others.is_empty() {
+            // Some providers route by them.
+            common.options(others.join(" "));
+        }
+        let connect_limit = parsed.get_connect_timeout().copied().unwrap_or(CONNECT_LIMIT).min(Duration::from_hours(1));
+        Ok(Target { endpoints: endpoints(&parsed)?, common, tls, settings, connect_limit })
+    }
+}
+
+/// Splits a URL into what tokio-postgres understands and the TLS parameters.
+fn take_tls(url: &str) -> Result<(String, PostgresTls), String> {
+    let (credentials, rest) = url.split_at(url.find('@').map_or(0, |at| at + 1));
+    let (location, query) = rest.split_once('?').unwrap_or((rest, ""));
+    let names = query.split('&').filter_map(|pair| pair.split('=').next());
+    if names.chain([location]).any(|part| part.contains('@')) {
+        return Err("has more than one @; write an @ in the user, password or database as %40".to_owned());
+    }
+    let (mut tls, mut certificate, mut key, mut kept) = (PostgresTls::default(), None, None, Vec::new());
+    for pair in query.split('&').filter(|pair| !pair.is_empty()) {
+        let (name, value) = pair.split_once('=').ok_or("has a parameter without a value; write name=value")?;
+        let path = (!value.is_empty()).then(|| PathBuf::from(&*percent_decode_str(value).decode_utf8_lossy()));
+        match (name, value) {
+            ("sslmode", "disable" | "prefer" | "require") => kept.push(pair),
+            ("sslmode", "verify-ca" | "verify-full") | ("sslrootcert", "system") | ("ssl", "true") => {
+                tls.ignores_name = value == "verify-ca";
+                kept.push("sslmode=require");
+            }
+            ("sslmode", _) => {
+                return Err("has an unknown sslmode; use disable, prefer, require, verify-ca or verify-full".to_owned());
+            }
+            ("sslrootcert", _) => tls.ca_file = path,
+            ("sslcert", _) => certificate = path,
+            ("sslkey", _) => key = path,
+            ("target_session_attrs", "primary") => kept.push("target_session_attrs=read-write"),
+            // This is already the default behaviour.
+            ("gssencmode", "disable" | "prefer") | ("sslsni", "1") | ("client_encoding", "utf8" | "UTF8") => {}
+            _ => kept.push(pair),
+        }
+    }
+    if certificate.is_some() != key.is_some() {
+        return Err("must have both sslcert and sslkey, or neither".to_owned());
+    }
+    tls.identity = certificate.zip(key);
+    Ok((format!("{credentials}{location}?{}", kept.join("&")), tls))
+}
+
+fn endpoints(config: &Config) -> Result<Vec<Endpoint>, String> {
+    let (addresses, ports) = (config.get_hostaddrs(), config.get_ports());
+    let mut hosts = config.get_hosts().to_vec();
+    if hosts.is_empty() {
+        hosts.extend(addresses.iter().map(|address| Host::Tcp(address.to_string())));
+    }
+    let is_malformed =
+        |host: &Host| matches!(host, Host::Tcp(name) if name.is_empty() || name.contains([' ', '<', '$']));
+    if hosts.is_empty() || hosts.iter().any(is_malformed) {
+        return Err("must name a host: postgres://user:password@host:5432/database".to_owned());
+    }
+    if ports.len() > 1 && ports.len() != hosts.len() {
+        return Err("must have one port, or one for each host".to_owned());
+    }
+    if !addresses.is_empty() && addresses.len() != hosts.len() {
+        return Err("must have one hostaddr for each host, or none".to_owned());
+    }
+    let endpoint = |(at, host): (usize, Host)| {
+        let port = ports.get(at).or(ports.first()).copied().unwrap_or(PORT);
+        Endpoint { host, address: addresses.get(at).copied(), port }
+    };
+    Ok(hosts.into_iter().enumerate().map(endpoint).collect())
+}
+
+/// A `Config` cannot forget its hosts, so the rest is copied.
+fn without_hosts(from: &Config) -> Config {
+    let mut to = Config::new();
+    let keepalives_idle = Some(from.get_keepalives_idle()).filter(|idle| *idle != to.get_keepalives_idle());
+    to.ssl_mode(from.get_ssl_mode())
+        .ssl_negotiation(from.get_ssl_negotiation())
+        .channel_binding(from.get_channel_binding())
+        .target_session_attrs(from.get_target_session_attrs())
+        .keepalives(from.get_keepalives())
+        .keepalives_idle(keepalives_idle.unwrap_or(KEEPALIVE))
+        .keepalives_interval(from.get_keepalives_interval().unwrap_or(KEEPALIVE))
+        .keepalives_retries(from.get_keepalives_retries().unwrap_or(3));
+    if let Some(user) = from.get_user() {
+        to.user(user);
+    }
+    if let Some(password) = from.get_password() {
+        to.password(password);
+    }
+    if let Some(database) = from.get_dbname() {
+        to.dbname(database);
+    }
+    if let Some(limit) = from.get_tcp_user_timeout() {
+        to.tcp_user_timeout(*limit);
+    }
+    to
+}
+
+/// Separates `-c name=value` and `--name=value` from other words. A backslash escapes the next character, as in PostgreSQL.
+fn split_options(options: &str) -> (Vec<(String, String)>, Vec<String>) {
+    let (mut words, mut word, mut characters) = (Vec::new(), String::new(), options.chars());
+    while let Some(character) = characters.next() {
+        match character {
+            '\\' => word.extend(characters.next()),
+            _ if character.is_ascii_whitespace() => words.push(std::mem::take(&mut word)),
+            _ => word.push(character),
+        }
+    }
+    let mut words = words.into_iter().chain([word]).filter(|word| !word.is_empty());
+    let (mut settings, mut others) = (Vec::new(), Vec::new());
+    while let Some(mut word) = words.next() {
+        if word == "-c" {
+            word.extend(words.next());
+        }
+        match word.strip_prefix("-c").or(word.strip_prefix("--")).and_then(|pair| pair.split_once('=')) {
+            Some((name, value)) => settings.push((name.replace('-', "_"), value.to_owned())),
+            None => others.push(word),
+        }
+    }
+    (settings, others)
+}

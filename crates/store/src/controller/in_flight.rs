@@ -1,0 +1,38 @@
+//! The jobs that the controller has, as far as PostgreSQL knows.
+
+use std::collections::HashMap;
+
+use diesel::sql_types::{Bool, Nullable, Text, Timestamptz};
+use diesel_async::RunQueryDsl;
+use judge_relay_protocol::controller::Time;
+use judge_relay_protocol::controller::limit::Unstarted;
+use serde::Deserialize;
+
+use crate::reports::decoded;
+use crate::sql::template;
+use crate::statement::statement;
+use crate::{Pool, StoreResult};
+
+/// A subquery for the attempts of these jobs.
+pub const JOBS: &str = include_str!("jobs.sql");
+
+/// Jobs in flight whose deadline has not passed.
+#[derive(Clone, Debug, Default, Deserialize)]
+pub struct InFlight {
+    /// When they were counted.
+    pub at: Time,
+    /// How many of each lane.
+    pub lanes: HashMap<String, i64>,
+    /// Those that have not started, oldest first.
+    pub unstarted: Vec<Unstarted>,
+}
+
+/// Counts the jobs. The unstarted ones are listed only `with_unstarted`, and without those answered before `started_until`.
+pub async fn count(pool: &Pool, with_unstarted: bool, started_until: Option<Time>) -> StoreResult<InFlight> {
+    let counted: String = statement::<Text>(template!("in_flight.sql", jobs = JOBS))
+        .bind::<Bool, _>(with_unstarted)
+        .bind::<Nullable<Timestamptz>, _>(started_until)
+        .get_result(&mut pool.get().await?)
+        .await?;
+    decoded(&counted)
+}

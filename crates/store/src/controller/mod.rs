@@ -1,0 +1,110 @@
+//! Where the model of the controller is stored: `controller_state` and `controller_reports`, one row each.
+
+pub mod held;
+pub mod in_flight;
+pub mod status;
+
+use diesel::QueryDsl;
+use diesel::sql_types::{Jsonb, Nullable, Text, Timestamptz};
+use diesel_async::{AsyncConnection, AsyncPgConnection, RunQueryDsl};
+use judge_relay_protocol::controller::report::Report;
+use judge_relay_protocol::controller::{Model, Time};
+use serde_json::{Value, json};
+
+use super::schema::controller_reports;
+use super::statement::{command, statement};
+use super::{Pool, StoreResult};
+
+const READ: &str = "select model, last_heard_at, started_until, clock_timestamp() from controller_state";
+/// The outer query reads the clock after the wait for the lock.
+const LOCK: &str = "select *, clock_timestamp() from (select model, last_heard_at, started_until from controller_state for update) locked";
+
+async fn load(connection: &AsyncPgConnection, sql: &'static str) -> StoreResult<(Model, Time)> {
+    let (model, last_heard_at, started_until, now): (Value, Option<Time>, Option<Time>, Time) =
+        statement::<(Jsonb, Nullable<Timestamptz>, Nullable<Timestamptz>, Timestamptz)>(sql)
+            .get_result(&mut &*connection)
+            .await?;
+    // The model can be learned again, so an unreadable one is reset and times in the future (after a clock jump) are
+    // dropped. Neither may block verdicts.
+    let past = |at: Option<Time>| at.filter(|at| *at <= now);
+    let model = serde_json::from_value(model).unwrap_or_default();
+    Ok((Model { last_heard_at: past(last_heard_at), started_until: past(started_until), ..model }, now))
+}
+
+/// The model, and the database's time.
+pub async fn read(pool: &Pool) -> StoreResult<(Model, Time)> {
+    read_in(&*pool.get().await?).await
+}
+
+pub(super) async fn read_in(connection: &AsyncPgConnection) -> StoreResult<(Model, Time)> {
+    load(connection, READ).await
+}
+
+/// Reads the model and locks it until the end of the transaction: after submissions, before attempts.
+pub(super) async fn lock(connection: &AsyncPgConnection) -> StoreResult<(Model, Time)> {
+    load(connection, LOCK).await
+}
+
+/// Writes the model that the caller has locked.
+pub(super) async fn write(connection: &mut AsyncPgConnection, model: &Model) -> StoreResult<()> {
+    command("update controller_state set model = $1, state = $2, last_heard_at = $3, started_until = $4")
+        .bind::<Jsonb, _>(json!(model))
+        .bind::<Text, _>(model.state().as_str())
+        .bind::<Nullable<Timestamptz>, _>(model.last_heard_at)
+        .bind::<Nullable<Timestamptz>, _>(model.started_until)
+        .execute(connection)
+        .await?;
+    Ok(())
+}
+
+/// Changes the model under its lock. The commit does not wait for the disk.
+pub async fn change<T: Send>(pool: &Pool, change: impl FnOnce(&mut Model, Time) -> T + Send) -> StoreResult<T> {
+    let mut connection = pool.get().await?;
+    connection
+        .transaction(async |connection| {
+            command("set local synchronous_commit = off").execute(connection).await?;
+            let (before, now) = lock(connection).await?;
+            let mut model = before.clone();
+            let result = change(&mut model, now);
+            if model != before {
+                write(connection, &model).await?;
+            }
+            Ok(result)
+        })
+        .await
+}
+
+fn report_of(stored: Option<Value>) -> Option<Report> {
+    serde_json::from_value(stored?).ok()
+}
+
+/// The controller's last report, however old.
+pub async fn report(pool: &Pool) -> StoreResult<Option<Report>> {
+    Ok(report_of(
+        controller_reports::table.select(controller_reports::report).get_result(&mut pool.get().await?).await?,
+    ))
+}
+
+/// Claims the next poll for this replica, unless another poll began within the last second. Returns the last report and
+/// the time.
+pub async fn claim_poll(pool: &Pool) -> StoreResult<Option<(Report, Time)>> {
+    let sql = "update controller_reports set polled_at = clock_timestamp()
+               where (polled_at is null or polled_at not between clock_timestamp() - interval '950 ms' and clock_timestamp())
+                 and (select set_config('synchronous_commit', 'off', true)) is not null
+               returning report, polled_at";
+    let mut claimed: Vec<(Option<Value>, Time)> =
+        statement::<(Nullable<Jsonb>, Timestamptz)>(sql).load(&mut pool.get().await?).await?;
+    Ok(claimed.pop().map(|(report, at)| (report_of(report).unwrap_or_default(), at)))
+}
+
+/// Stores what a poll found.
+pub async fn store_poll(pool: &Pool, polled: &Result<Report, String>) -> StoreResult<()> {
+    let sql = "update controller_reports set report = coalesce($1, report), error = $2
+               where (select set_config('synchronous_commit', 'off', true)) is not null";
+    command(sql)
+        .bind::<Nullable<Jsonb>, _>(polled.as_ref().ok().map(|report| json!(report)))
+        .bind::<Nullable<Text>, _>(polled.as_ref().err())
+        .execute(&mut pool.get().await?)
+        .await?;
+    Ok(())
+}

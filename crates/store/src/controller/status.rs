@@ -1,0 +1,100 @@
+//! The controller's status, as `/v1/status`, `judge-relay status`, the dashboard and the metrics show it.
+
+use std::time::Duration;
+
+use chrono::{DateTime, Utc};
+use diesel::sql_types::{BigInt, Nullable, Text};
+use diesel_async::RunQueryDsl;
+use judge_relay_protocol::controller::report::Judger;
+use judge_relay_protocol::controller::{Availability, elapsed};
+use serde::Serialize;
+use utoipa::ToSchema;
+
+use super::in_flight;
+use crate::statement::statement;
+use crate::{Pool, StoreResult};
+
+/// Without the observer key, no judger is assumed when nothing runs and a job has waited this long.
+const NO_JUDGER_AFTER: Duration = Duration::from_secs(30);
+
+/// What is known of the controller and the judgers behind it.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, ToSchema)]
+pub struct ControllerStatus {
+    /// The database's time when this was read.
+    #[serde(skip)]
+    pub now: DateTime<Utc>,
+    /// Its state.
+    pub state: Availability,
+    /// Since when it has been unavailable; null while it is available.
+    pub since: Option<DateTime<Utc>>,
+    /// Why it is not available, and what to do. Only the environment's administrator sees error texts here.
+    pub cause: Option<String>,
+    /// The cause without error texts.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub summary: Option<String>,
+    /// When a callback last arrived; null: never.
+    pub last_heard_at: Option<DateTime<Utc>>,
+    /// Since when the judgers have failed every job; null while they work.
+    pub failing_since: Option<DateTime<Utc>>,
+    /// Different submissions that ended in a system error since a verdict last came; not counted beyond `JUDGE_RELAY_STREAK_MAX`.
+    pub failing: usize,
+    /// Submissions that failed by the judgers' fault and wait for their retry; counted up to 100,000.
+    pub held: i64,
+    /// Several problems ended in system errors within the last minute: at least one judger is broken.
+    pub judgers_at_fault: bool,
+    /// No judger is connected. Without the observer key: nothing runs, and a job has not started after 30 s.
+    pub no_judger: bool,
+    /// Finishes arrive without updates, so only `JUDGE_RELAY_IN_FLIGHT_CAP` limits the controller's queue.
+    pub updates_missing: bool,
+    /// Jobs that were sent and have not started.
+    pub unstarted: usize,
+    /// The connected judgers. Null without a current answer to the observer key, like the next two fields.
+    pub judgers: Option<Vec<Judger>>,
+    /// Jobs in the controller's queue, of all its clients.
+    pub queued: Option<usize>,
+    /// Jobs that neither wait nor run: undelivered results and lost jobs.
+    pub undelivered: Option<usize>,
+    /// More than 20 of these, for a minute.
+    pub undelivered_pile_up: bool,
+    /// Why the observer key gets no answer.
+    pub observer_error: Option<String>,
+}
+
+/// Reads the status.
+pub async fn read(pool: &Pool) -> StoreResult<ControllerStatus> {
+    let (model, now) = super::read(pool).await?;
+    let jobs = in_flight::count(pool, true, model.started_until).await?;
+    let report = super::report(pool).await?.filter(|report| report.is_fresh(now));
+    let (held, observer_error) =
+        statement::<(BigInt, Nullable<Text>)>(include_str!("status.sql")).get_result(&mut pool.get().await?).await?;
+    let since = model.outage().and_then(|outage| outage.changed_at);
+    let lasted = elapsed(since.unwrap_or(now), now);
+    let is_long_ago = |at| elapsed(at, now) >= NO_JUDGER_AFTER;
+    let nothing_starts = model.reserve.has_updates()
+        && usize::try_from(jobs.lanes.values().sum::<i64>()) == Ok(jobs.unstarted.len())
+        && jobs.unstarted.iter().any(|job| job.answered_at.is_some_and(is_long_ago))
+        && model.last_heard_at.is_none_or(is_long_ago);
+    Ok(ControllerStatus {
+        now,
+        state: model.state(),
+        since,
+        cause: model.fault().map(|fault| fault.cause_after(lasted).to_owned()),
+        summary: model.fault().and_then(|fault| fault.summary_after(lasted)).map(str::to_owned),
+        last_heard_at: model.last_heard_at,
+        failing_since: model.judging.changed_at.filter(|_| model.judging.is_active()),
+        failing: model.failures.consecutive.len(),
+        held,
+        judgers_at_fault: model.failures.are_widespread(now),
+        no_judger: match &report {
+            Some(report) => !report.has_judger(),
+            None => nothing_starts && !model.requests.is_active(),
+        },
+        updates_missing: !model.reserve.has_updates(),
+        unstarted: jobs.unstarted.len(),
+        queued: report.as_ref().map(|report| report.queued),
+        undelivered: report.as_ref().map(|report| report.undelivered),
+        undelivered_pile_up: report.as_ref().is_some_and(|report| report.has_pile()),
+        judgers: report.map(|report| report.judgers),
+        observer_error,
+    })
+}

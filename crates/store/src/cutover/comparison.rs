@@ -1,0 +1,179 @@
+//! Stores the old pipeline's verdicts of shadow submissions, and compares them with those of this service.
+
+use chrono::{DateTime, Utc};
+use diesel::sql_types::{BigInt, Jsonb, Nullable, Text, Timestamptz, Uuid as SqlUuid};
+use diesel_async::RunQueryDsl;
+use judge_relay_protocol::import::ForeignStatus as Status;
+use serde::{Deserialize, Serialize};
+use utoipa::ToSchema;
+use uuid::Uuid;
+
+use crate::reports::decoded;
+use crate::statement::statement;
+use crate::{Pool, StoreResult};
+
+/// The most shadows that one statement compares.
+pub const SCAN_MAX: i64 = 50_000;
+/// The most old verdicts that one statement stores.
+pub const ATTACH_MAX: usize = 500;
+
+/// The old pipeline's result for a shadow submission.
+#[derive(Clone, Debug, Default, Serialize, ToSchema)]
+pub struct OldVerdict {
+    /// The shadow's key. Give this or `external_id`; the key wins.
+    pub idempotency_key: Option<String>,
+    /// The shadow's external id. If several shadows have it, the newest is meant.
+    pub external_id: Option<String>,
+    /// A verdict, its usual abbreviation such as `WA`, or `system_error`.
+    #[schema(example = "wrong_answer")]
+    pub verdict: String,
+    /// Run time in milliseconds.
+    #[schema(minimum = 0)]
+    pub time_ms: Option<i64>,
+    /// Memory in bytes.
+    #[schema(minimum = 0)]
+    pub memory_bytes: Option<i64>,
+    /// When the old pipeline finished it.
+    pub judged_at: Option<DateTime<Utc>>,
+}
+
+/// The stored name of an old status; none if it is not a result.
+pub fn old_verdict_name(status: Status) -> Option<&'static str> {
+    match status {
+        Status::Verdict(verdict) => Some(verdict.as_str()),
+        Status::SystemError => Some("system_error"),
+        Status::Open | Status::Cancelled => None,
+    }
+}
+
+/// `attached`; `live`: ignored, because the submission is live; `unknown`: no such submission has arrived.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+#[serde(rename_all = "snake_case")]
+pub enum Attachment {
+    /// Stored with the shadow. It replaces an earlier one.
+    Attached,
+    /// Ignored.
+    Live,
+    /// Not stored.
+    Unknown,
+}
+
+/// Stores up to [`ATTACH_MAX`] old verdicts, and returns their outcomes in order. It writes to no submission.
+pub async fn attach(pool: &Pool, tenant: &str, verdicts: &[OldVerdict]) -> StoreResult<Vec<Attachment>> {
+    let text: String = statement::<Text>(include_str!("attach.sql"))
+        .bind::<Text, _>(tenant)
+        .bind::<Jsonb, _>(serde_json::json!(verdicts))
+        .get_result(&mut pool.get().await?)
+        .await?;
+    decoded(&text)
+}
+
+/// Numbers of shadows. Each is in exactly one of them.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+pub struct Agreement {
+    /// Both verdicts are the same.
+    pub same: i64,
+    /// The verdicts differ.
+    pub different: i64,
+    /// This service could not judge it.
+    pub parked: i64,
+    /// This service has not judged it yet.
+    pub open: i64,
+    /// It is judged here, but no old verdict is attached.
+    pub without_old_verdict: i64,
+    /// It was cancelled here.
+    pub cancelled: i64,
+}
+
+impl Agreement {
+    /// The share of the same verdicts among same, different and parked. It is rounded down, so 100 means all.
+    pub fn percent(&self) -> Option<f64> {
+        Some((self.same * 10_000).checked_div(self.same + self.different + self.parked)? as f64 / 100.0)
+    }
+
+    /// Adds the numbers of another page.
+    pub fn add(&mut self, other: Agreement) {
+        self.same += other.same;
+        self.different += other.different;
+        self.parked += other.parked;
+        self.open += other.open;
+        self.without_old_verdict += other.without_old_verdict;
+        self.cancelled += other.cancelled;
+    }
+}
+
+/// A shadow whose verdicts differ, or that is parked.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+pub struct ShadowDifference {
+    /// The shadow's id.
+    pub id: Uuid,
+    /// Its key.
+    pub idempotency_key: String,
+    /// The judge's own id.
+    pub external_id: Option<String>,
+    /// The problem.
+    pub problem_id: String,
+    /// The user.
+    pub user_id: String,
+    /// Its `submitted_at`, or else when it arrived.
+    pub submitted_at: DateTime<Utc>,
+    /// The old pipeline's verdict.
+    pub old_verdict: Option<String>,
+    /// The old pipeline's run time in milliseconds.
+    pub old_time_ms: Option<i64>,
+    /// The old pipeline's memory in bytes.
+    pub old_memory_bytes: Option<i64>,
+    /// When the old pipeline finished it.
+    pub old_judged_at: Option<DateTime<Utc>>,
+    /// The verdict here. Null: it is parked.
+    pub verdict: Option<String>,
+    /// Longest time of a case here, in milliseconds.
+    pub time_max_ms: Option<i64>,
+    /// Time of all cases here, in milliseconds.
+    pub time_total_ms: Option<i64>,
+    /// Most memory of a case here, in bytes.
+    pub memory_max_bytes: Option<i64>,
+    /// When it was judged here.
+    pub judged_at: Option<DateTime<Utc>>,
+}
+
+/// Which shadows are compared.
+#[derive(Clone, Debug, Default)]
+pub struct Filter {
+    /// Submitted at or after this time.
+    pub from: Option<DateTime<Utc>>,
+    /// Submitted before this time.
+    pub to: Option<DateTime<Utc>>,
+    /// Of this problem.
+    pub problem_id: Option<String>,
+    /// Where the previous page ended.
+    pub after: Option<Uuid>,
+}
+
+/// The comparison of up to [`SCAN_MAX`] shadows.
+#[derive(Clone, Debug, Deserialize)]
+pub struct Comparison {
+    /// Of all shadows that were scanned.
+    pub agreement: Agreement,
+    /// Newest first.
+    pub differences: Vec<ShadowDifference>,
+    /// Were all remaining shadows scanned?
+    pub is_complete: bool,
+    /// Where the next page begins.
+    pub next: Option<Uuid>,
+}
+
+/// Compares the next shadows, and lists up to `limit` differences.
+pub async fn compare(pool: &Pool, tenant: &str, filter: &Filter, limit: i64) -> StoreResult<Comparison> {
+    let text: String = statement::<Text>(include_str!("compare.sql"))
+        .bind::<Text, _>(tenant)
+        .bind::<SqlUuid, _>(filter.after.unwrap_or(Uuid::max()))
+        .bind::<BigInt, _>(SCAN_MAX)
+        .bind::<BigInt, _>(limit)
+        .bind::<Nullable<Timestamptz>, _>(filter.from)
+        .bind::<Nullable<Timestamptz>, _>(filter.to)
+        .bind::<Nullable<Text>, _>(&filter.problem_id)
+        .get_result(&mut pool.get().await?)
+        .await?;
+    decoded(&text)
+}

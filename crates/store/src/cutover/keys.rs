@@ -1,0 +1,75 @@
+//! Cancels an idempotency key, so that a caller who got no answer can use its old pipeline instead.
+
+use diesel::sql_types::Text;
+use diesel::{ExpressionMethods, NullableExpressionMethods, OptionalExtension, QueryDsl};
+use diesel_async::{AsyncConnection, RunQueryDsl};
+use judge_relay_protocol::SubmissionId;
+use serde::Serialize;
+use utoipa::ToSchema;
+use uuid::Uuid;
+
+use crate::operator::Answered;
+use crate::operator::audit::{self, Action, DONE};
+use crate::rejudge_batches::shadows::tenant_of_shadows;
+use crate::schema::{submission_keys, submissions};
+use crate::sql::clock_timestamp;
+use crate::statement::statement;
+use crate::{Pool, StoreResult, cancel};
+
+/// A key that has no live verdict and will get none.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, ToSchema)]
+pub struct CancelledKey {
+    /// The key.
+    pub idempotency_key: String,
+    /// Its submission or shadow. Null: the key had not arrived.
+    pub submission_id: Option<Uuid>,
+}
+
+/// Waits for a request that is storing this key, and makes later ones wait.
+const LOCK: &str = "
+    insert into submission_keys as k (tenant, idempotency_key, mode) values ($1, $2, 'live')
+    on conflict (tenant, idempotency_key) do update set mode = k.mode returning mode";
+
+/// Cancels the key and its open submission. It can be repeated, and is refused if the submission has a live verdict.
+pub async fn cancel(pool: &Pool, tenant: &str, key: &str, by: &str) -> StoreResult<Answered<CancelledKey>> {
+    let mut connection = pool.get().await?;
+    connection
+        .transaction(async |connection| {
+            let mode: String =
+                statement::<Text>(LOCK).bind::<Text, _>(tenant).bind::<Text, _>(key).get_result(connection).await?;
+            let stored_under = if mode == "live" { tenant.to_owned() } else { tenant_of_shadows(tenant) };
+            let found: Option<(Uuid, Option<String>)> = submissions::table
+                .filter(submissions::tenant.eq(&stored_under))
+                .filter(submissions::idempotency_key.eq(key))
+                .select((submissions::id, submissions::verdict))
+                .for_update()
+                .get_result(connection)
+                .await
+                .optional()?;
+            match found {
+                Some((id, Some(_))) if mode == "live" => {
+                    return Ok(Answered::Refused(format!(
+                        "submission {id} has a live verdict; do not judge it elsewhere"
+                    )));
+                }
+                Some((id, None)) => _ = cancel::withdraw(connection, &stored_under, &[SubmissionId(id)], by).await?,
+                _ => {}
+            }
+            let changed = diesel::update(submission_keys::table.find((tenant, key)))
+                .filter(submission_keys::cancelled_at.is_null())
+                .set(submission_keys::cancelled_at.eq(clock_timestamp().nullable()))
+                .execute(connection)
+                .await?;
+            let submission_id = found.map(|(id, _)| id);
+            if changed > 0 {
+                let details = serde_json::json!({ "tenant": tenant, "submission": submission_id });
+                audit::record(
+                    connection,
+                    &Action { actor: by, action: "key.cancel", target: key, outcome: DONE, details },
+                )
+                .await?;
+            }
+            Ok(Answered::Done(CancelledKey { idempotency_key: key.to_owned(), submission_id }))
+        })
+        .await
+}

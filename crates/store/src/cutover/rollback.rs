@@ -1,0 +1,137 @@
+//! Rollback: gives a tenant's submissions back to its old pipeline.
+//!
+//! Every step can be repeated. The list is read from the tables, so a second run also shows what an interrupted one cancelled.
+
+use std::time::Duration;
+
+use chrono::{DateTime, Utc};
+use diesel::sql_types::{Array, Text};
+use diesel::{ExpressionMethods, QueryDsl};
+use diesel_async::{AsyncConnection, RunQueryDsl};
+use judge_relay_protocol::SubmissionId;
+use serde::{Deserialize, Serialize};
+use tokio::time::Instant;
+use uuid::Uuid;
+
+use super::Change;
+use crate::rejudge_batches::{self, Control};
+use crate::reports::decoded;
+use crate::schema::{self, submissions};
+use crate::statement::{command, statement};
+use crate::{Pool, StoreResult, cancel};
+
+const LOOK_EVERY: Duration = Duration::from_millis(50);
+
+/// The transactions that have decided a mode and not ended. They take this lock before they read the rule.
+const SUBMITTING: &str = "
+    select virtualtransaction from pg_locks
+    where relation = 'submission_keys'::regclass and mode = 'RowExclusiveLock'
+      and database = (select oid from pg_database where datname = current_database())";
+
+/// What one run did, beside cancelling submissions.
+#[derive(Clone, Debug, Serialize)]
+pub struct RolledBack {
+    /// Submissions whose rejudge was open. They keep their verdict.
+    pub cancelled_rejudges: Vec<Uuid>,
+    /// Rejudge batches that would have opened more.
+    pub cancelled_batches: Vec<Uuid>,
+    /// Transactions that submitted before the rollback and are still open. They may yet commit live submissions.
+    pub open_transactions: usize,
+}
+
+/// Sets the rule to "none live", waits up to `patience` for submissions that are being stored, and cancels the open ones.
+pub async fn roll_back(pool: &Pool, tenant: &str, by: &str, patience: Duration) -> StoreResult<RolledBack> {
+    stop_live_intake(pool, tenant, by).await?;
+    let open_transactions = wait_for_submitters(pool, patience).await?;
+    let cancelled_batches: Vec<Uuid> = schema::rejudge_batches::table
+        .filter(schema::rejudge_batches::tenant.eq(tenant))
+        .filter(schema::rejudge_batches::state.eq_any(["running", "paused"]))
+        .filter(schema::rejudge_batches::is_shadow.eq(false))
+        .select(schema::rejudge_batches::id)
+        .load(&mut pool.get().await?)
+        .await?;
+    for batch in &cancelled_batches {
+        rejudge_batches::control(pool, tenant, *batch, Control::Cancel, by).await?;
+    }
+    // This reads all of the tenant's submissions, because the indexed sets of open work would miss an orphaned one.
+    let open: Vec<(Uuid, bool)> = submissions::table
+        .filter(submissions::tenant.eq(tenant))
+        .filter(submissions::state.eq_any(["pending", "judging", "parked"]))
+        .select((submissions::id, submissions::verdict.is_not_null()))
+        .load(&mut pool.get().await?)
+        .await?;
+    for some in open.chunks(cancel::TOGETHER_MAX) {
+        let ids: Vec<SubmissionId> = some.iter().map(|(id, _)| SubmissionId(*id)).collect();
+        cancel::cancel_many(pool, tenant, &ids, by, "rollback").await?;
+    }
+    let cancelled_rejudges = open.into_iter().filter(|(_, has_verdict)| *has_verdict).map(|(id, _)| id).collect();
+    Ok(RolledBack { cancelled_rejudges, cancelled_batches, open_transactions })
+}
+
+async fn stop_live_intake(pool: &Pool, tenant: &str, by: &str) -> StoreResult<()> {
+    let mut connection = pool.get().await?;
+    connection
+        .transaction(async |connection| {
+            super::write(connection, tenant, &Change::none_live(), by, "cutover.rollback").await?;
+            let sql = "update cutover_rules set rolled_back_at = coalesce(rolled_back_at, clock_timestamp()) where tenant = $1";
+            command(sql).bind::<Text, _>(tenant).execute(connection).await?;
+            Ok(())
+        })
+        .await
+}
+
+/// Returns how many are left. It polls, because waiting for a lock would block all new submissions meanwhile.
+async fn wait_for_submitters(pool: &Pool, patience: Duration) -> StoreResult<usize> {
+    let (deadline, mut connection) = (Instant::now() + patience, pool.get().await?);
+    let mut earlier: Vec<String> = statement::<Text>(SUBMITTING).load(&mut connection).await?;
+    while !earlier.is_empty() && Instant::now() < deadline {
+        tokio::time::sleep(LOOK_EVERY).await;
+        let current: Vec<String> = statement::<Text>(SUBMITTING).load(&mut connection).await?;
+        earlier.retain(|transaction| current.contains(transaction));
+    }
+    Ok(earlier.len())
+}
+
+/// The submissions that are open in the old pipeline.
+#[derive(Clone, Debug, Default)]
+pub struct OldOpen {
+    /// Those that are named by their idempotency key.
+    pub keys: Vec<String>,
+    /// Those that are named by their external id.
+    pub external_ids: Vec<String>,
+}
+
+/// A live submission that the rollback cancelled, or that is open in the old pipeline.
+#[derive(Clone, Debug, Serialize, Deserialize)]
+pub struct Listed {
+    /// Its id.
+    pub id: Uuid,
+    /// Its key.
+    pub idempotency_key: String,
+    /// The judge's own id.
+    pub external_id: Option<String>,
+    /// The user.
+    pub user_id: String,
+    /// The problem.
+    pub problem_id: String,
+    /// When it arrived.
+    pub created_at: DateTime<Utc>,
+    /// Its state here.
+    pub state: String,
+    /// Its verdict here.
+    pub verdict: Option<String>,
+    /// Does the export name it?
+    #[serde(skip_serializing)]
+    pub is_open_there: bool,
+}
+
+/// Lists them, oldest first.
+pub async fn list(pool: &Pool, tenant: &str, old: &OldOpen) -> StoreResult<Vec<Listed>> {
+    let rows: Vec<String> = statement::<Text>(include_str!("rolled_back.sql"))
+        .bind::<Text, _>(tenant)
+        .bind::<Array<Text>, _>(&old.keys)
+        .bind::<Array<Text>, _>(&old.external_ids)
+        .load(&mut pool.get().await?)
+        .await?;
+    rows.iter().map(|text| decoded(text)).collect()
+}

@@ -1,0 +1,54 @@
+//! Checks whether PostgreSQL would accept a submission, and stores each replica's findings in `instances.troubles`.
+
+use diesel::sql_types::{Bool, Integer, Jsonb, Text, Uuid as SqlUuid};
+use diesel_async::{RunQueryDsl, SimpleAsyncConnection};
+use judge_relay_protocol::health::{Cause, Report, Trouble};
+use uuid::Uuid;
+
+use crate::instances::DEAD_AFTER_SECONDS;
+use crate::reports::decoded;
+use crate::statement::{command, statement};
+use crate::{Pool, StoreResult};
+
+const WRITE_BLOCKERS: &str = "
+    select current_setting('transaction_read_only')::bool,
+           exists (select 1 from pg_stat_activity
+                   where wait_event = 'SyncRep' and query_start < clock_timestamp() - interval '2 seconds')";
+
+/// Why a reachable server cannot commit, if it reports a reason.
+pub async fn write_blocker(pool: &Pool) -> StoreResult<Option<Cause>> {
+    let (is_read_only, waits): (bool, bool) =
+        statement::<(Bool, Bool)>(WRITE_BLOCKERS).get_result(&mut pool.get().await?).await?;
+    Ok(is_read_only.then_some(Cause::PostgresReadOnly).or(waits.then_some(Cause::PostgresNoStandby)))
+}
+
+/// EXPLAIN needs the locks and privileges of the insert, and writes nothing. The statements are one implicit transaction.
+const TRY_INSERTS: &str = "
+    select set_config('lock_timeout', '500ms', true);
+    explain insert into submissions default values;
+    explain insert into judge_requests default values;
+    explain insert into outbox_events default values";
+
+/// Fails if a table that a submission needs is locked, missing or not writable for this role.
+pub async fn try_inserts(pool: &Pool) -> StoreResult<()> {
+    Ok(pool.get().await?.batch_execute(TRY_INSERTS).await?)
+}
+
+/// Stores the problems that one replica has found.
+pub async fn write(pool: &Pool, instance: Uuid, troubles: &[Trouble]) -> StoreResult<()> {
+    command("update instances set troubles = $2 where instance_id = $1 and troubles <> $2")
+        .bind::<SqlUuid, _>(instance)
+        .bind::<Jsonb, _>(serde_json::json!(troubles))
+        .execute(&mut pool.get().await?)
+        .await?;
+    Ok(())
+}
+
+/// The reports of the live replicas that have found problems.
+pub async fn reports(pool: &Pool) -> StoreResult<Vec<Report>> {
+    let sql = "select json_build_object('hostname', hostname, 'troubles', troubles)::text from instances
+               where troubles <> '[]' and abs(extract(epoch from clock_timestamp() - heartbeat_at)) < $1";
+    let rows: Vec<String> =
+        statement::<Text>(sql).bind::<Integer, _>(DEAD_AFTER_SECONDS).load(&mut pool.get().await?).await?;
+    rows.iter().map(|text| decoded(text)).collect()
+}

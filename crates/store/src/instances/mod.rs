@@ -1,0 +1,106 @@
+//! The replicas of the service (`instances`): their heartbeats, their [`actors`] and their [`health_checks`].
+
+pub mod actors;
+pub mod health_checks;
+
+use chrono::{DateTime, Utc};
+use diesel::QueryDsl;
+use diesel::sql_types::{Bool, Integer, Text, Uuid as SqlUuid};
+use diesel_async::RunQueryDsl;
+use serde::{Deserialize, Serialize};
+use utoipa::ToSchema;
+use uuid::Uuid;
+
+use super::reports::decoded;
+use super::schema::instances;
+use super::statement::{command, statement};
+use super::{Pool, StoreResult};
+
+/// A replica is dead if its last heartbeat is older than this. Heartbeats are sent every two seconds.
+pub const DEAD_AFTER_SECONDS: i32 = 6;
+
+/// A longer gap between two heartbeats starts a new series. The margin to [`DEAD_AFTER_SECONDS`] exceeds one period
+/// plus one retry delay, so no replica looks dead after an outage that was too short to break a series.
+const GAP_SECONDS: i32 = 3;
+
+/// Records a heartbeat of this replica.
+pub async fn heartbeat(pool: &Pool, instance: Uuid, hostname: &str) -> StoreResult<()> {
+    let sql = include_str!("heartbeat.sql");
+    command(sql)
+        .bind::<SqlUuid, _>(instance)
+        .bind::<Text, _>(hostname)
+        .bind::<Text, _>(judge_relay_base::version::get())
+        .bind::<Integer, _>(GAP_SECONDS)
+        .execute(&mut pool.get().await?)
+        .await?;
+    Ok(())
+}
+
+/// The replicas with a fresh heartbeat. A heartbeat far in the future is not fresh: the clock has jumped back since.
+pub async fn alive(pool: &Pool) -> StoreResult<Vec<Uuid>> {
+    let sql = "select instance_id from instances
+               where heartbeat_at > clock_timestamp() - $1 * interval '1 second'
+                 and heartbeat_at < clock_timestamp() + $1 * interval '1 second'";
+    let alive = statement::<SqlUuid>(sql).bind::<Integer, _>(DEAD_AFTER_SECONDS).load(&mut pool.get().await?).await?;
+    Ok(alive)
+}
+
+/// A replica of the service.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+pub struct InstanceReport {
+    /// Its id, which identifies its leases and its stream consumers.
+    pub instance_id: Uuid,
+    /// Its host; in Kubernetes the pod.
+    pub hostname: String,
+    /// The version of the software.
+    pub version: String,
+    /// The start of its current unbroken series of heartbeats.
+    pub started_at: DateTime<Utc>,
+    /// Its last heartbeat.
+    pub heartbeat_at: DateTime<Utc>,
+    /// Whether its heartbeat is fresh. Other replicas take over the work of a dead one.
+    pub is_alive: bool,
+    /// Whether its actors may be crashed for drills; null if it has not reported yet.
+    pub drills: Option<bool>,
+    /// The names of its actors that are not running; empty for a healthy replica.
+    pub troubled_actors: Vec<String>,
+    /// Attempts that it is sending, or was sending when it died.
+    pub sending: i64,
+}
+
+/// Lists the live replicas, and those that died without a shutdown within the last day, newest first.
+pub async fn list(pool: &Pool) -> StoreResult<Vec<InstanceReport>> {
+    let sql = include_str!("list.sql");
+    let rows: Vec<String> =
+        statement::<Text>(sql).bind::<Integer, _>(DEAD_AFTER_SECONDS).load(&mut pool.get().await?).await?;
+    rows.iter().map(|text| decoded(text)).collect()
+}
+
+/// Whether this replica may treat others as dead. Its own heartbeats must have been unbroken for
+/// [`DEAD_AFTER_SECONDS`], because all heartbeats are old after an outage of PostgreSQL.
+pub async fn may_declare_others_dead(pool: &Pool, instance: Uuid) -> StoreResult<bool> {
+    let sql = "select exists (
+                   select 1 from instances
+                   where instance_id = $1 and started_at <= clock_timestamp() - $2 * interval '1 second'
+                     and heartbeat_at > clock_timestamp() - $3 * interval '1 second'
+                     and heartbeat_at <= clock_timestamp())";
+    let may = statement::<Bool>(sql)
+        .bind::<SqlUuid, _>(instance)
+        .bind::<Integer, _>(DEAD_AFTER_SECONDS)
+        .bind::<Integer, _>(GAP_SECONDS)
+        .get_result(&mut pool.get().await?)
+        .await?;
+    Ok(may)
+}
+
+/// Removes this replica's row, so that others can take over its work immediately.
+pub async fn leave(pool: &Pool, instance: Uuid) -> StoreResult<()> {
+    diesel::delete(instances::table.find(instance)).execute(&mut pool.get().await?).await?;
+    Ok(())
+}
+
+/// Checks that PostgreSQL accepts writes, with an update that changes nothing.
+pub async fn takes_writes(pool: &Pool) -> StoreResult<()> {
+    command("update controller_state set only_row = only_row").execute(&mut pool.get().await?).await?;
+    Ok(())
+}

@@ -1,0 +1,126 @@
+//! The audit log (`operator_actions`). Each entry is written in the transaction of its action.
+
+use chrono::{DateTime, Utc};
+use diesel::ExpressionMethods;
+use diesel::sql_types::{Array, BigInt, Nullable, Text, Timestamptz, Uuid as SqlUuid};
+use diesel_async::{AsyncPgConnection, RunQueryDsl};
+use serde::{Deserialize, Serialize};
+use utoipa::ToSchema;
+use uuid::Uuid;
+
+use crate::reports::decoded;
+use crate::schema::operator_actions;
+use crate::sql::template;
+use crate::statement::statement;
+use crate::{Pool, StoreResult};
+
+/// The outcome of a successful action.
+pub const DONE: &str = "done";
+
+/// An operator action to record.
+#[derive(Clone, Debug)]
+pub struct Action<'a> {
+    /// The name of the token, or the user of the command line.
+    pub actor: &'a str,
+    /// The action, as `<object>.<verb>`.
+    pub action: &'static str,
+    /// The object of the action.
+    pub target: &'a str,
+    /// [`DONE`], or why nothing was done.
+    pub outcome: &'a str,
+    /// Counts and other details.
+    pub details: serde_json::Value,
+}
+
+/// Adds an entry to the audit log.
+pub async fn record(connection: &mut AsyncPgConnection, action: &Action<'_>) -> StoreResult<()> {
+    diesel::insert_into(operator_actions::table)
+        .values((
+            operator_actions::id.eq(Uuid::now_v7()),
+            operator_actions::actor.eq(action.actor),
+            operator_actions::action.eq(action.action),
+            operator_actions::target.eq(action.target),
+            operator_actions::outcome.eq(action.outcome),
+            operator_actions::details.eq(&action.details),
+        ))
+        .execute(connection)
+        .await?;
+    Ok(())
+}
+
+/// An operator action that was executed or refused.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+pub struct RecordedAction {
+    /// Its id.
+    pub id: Uuid,
+    /// When it happened.
+    pub at: DateTime<Utc>,
+    /// The name of the token, or the user of the command line.
+    pub actor: String,
+    /// The action, as `<object>.<verb>`.
+    #[schema(example = "lane.pause")]
+    pub action: String,
+    /// The object of the action.
+    pub target: String,
+    /// `done`, or why nothing was done.
+    pub outcome: String,
+    /// The tenant; null if the action concerns all tenants.
+    pub tenant: Option<String>,
+    /// Counts and other details.
+    #[schema(value_type = Object)]
+    pub details: serde_json::Value,
+}
+
+/// A filter on the audit log. All given conditions must match.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct Filter {
+    /// By this token or person.
+    pub actor: Option<String>,
+    /// This action, such as `lane.pause`, or all actions with a prefix, such as `lane`.
+    pub action: Option<String>,
+    /// With this target.
+    pub target: Option<String>,
+    /// Each word of this text is part of the actor, action, target, outcome or reason. The case of ASCII letters is ignored.
+    pub search: Option<String>,
+    /// Actions that match the search whatever their words, because their translation has its text.
+    pub also_actions: Vec<String>,
+    /// At this time or later.
+    pub from: Option<DateTime<Utc>>,
+    /// Before this time.
+    pub to: Option<DateTime<Utc>>,
+    /// Only those older than this one.
+    pub before: Option<Uuid>,
+}
+
+impl Filter {
+    /// The variant of the list statement that uses the best index for this filter. Public so that tests can check its plan.
+    pub fn sql(&self) -> &'static str {
+        if self.target.is_some() {
+            template!("audit_list.sql", index_condition = "target = $3")
+        } else if self.actor.is_some() {
+            template!("audit_list.sql", index_condition = "actor = $4")
+        } else if self.action.is_some() {
+            template!("audit_list.sql", index_condition = "split_part(action, '.', 1) = split_part($5, '.', 1)")
+        } else {
+            template!("audit_list.sql", index_condition = "true")
+        }
+    }
+}
+
+/// Lists up to `limit` entries that concern this tenant or all tenants, newest first.
+pub async fn list(pool: &Pool, tenant: &str, filter: &Filter, limit: i64) -> StoreResult<Vec<RecordedAction>> {
+    let rows: Vec<String> = statement::<Text>(filter.sql())
+        .bind::<Text, _>(tenant)
+        .bind::<SqlUuid, _>(filter.before.unwrap_or(Uuid::max()))
+        .bind::<Nullable<Text>, _>(filter.target.as_deref())
+        .bind::<Nullable<Text>, _>(filter.actor.as_deref())
+        .bind::<Nullable<Text>, _>(filter.action.as_deref())
+        .bind::<Nullable<Timestamptz>, _>(filter.from)
+        .bind::<Nullable<Timestamptz>, _>(filter.to)
+        .bind::<BigInt, _>(limit)
+        .bind::<Array<Text>, _>(filter.search.iter().flat_map(|text| text.split_whitespace()).collect::<Vec<_>>())
+        .bind::<Array<Text>, _>(&filter.also_actions)
+        .load(&mut pool.get().await?)
+        .await?;
+    rows.iter().map(|text| decoded(text)).collect()
+}

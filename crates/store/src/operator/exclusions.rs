@@ -1,0 +1,97 @@
+//! Exclusion: a judged submission leaves the counters, or returns to them. Its verdict and its history stay.
+//!
+//! Triggers on `submissions` move the counters and the record of accepts.
+
+use std::collections::HashMap;
+
+use diesel_async::{AsyncConnection, AsyncPgConnection};
+use judge_relay_protocol::SubmissionId;
+use judge_relay_protocol::submission::operator;
+
+use super::Answered;
+use super::audit::{self, Action, DONE};
+use crate::selection::EXCLUDED;
+use crate::{Pool, StoreResult, transitions};
+
+/// The two directions.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Change {
+    /// Out of the counters.
+    Exclude,
+    /// Back into them.
+    Include,
+}
+
+impl Change {
+    /// The name in events and responses.
+    pub const fn outcome(self) -> &'static str {
+        match self {
+            Change::Exclude => "excluded",
+            Change::Include => "included",
+        }
+    }
+
+    /// The state filter for a selection that has none. An exclusion also selects unfinished submissions and reports
+    /// them as refused, because they will count once they are judged.
+    pub const fn default_state(self) -> Option<&'static str> {
+        match self {
+            Change::Exclude => None,
+            Change::Include => Some(EXCLUDED),
+        }
+    }
+}
+
+/// A request to exclude or include submissions.
+#[derive(Clone, Copy, Debug)]
+pub struct Command<'a> {
+    /// Which direction.
+    pub change: Change,
+    /// The tenant.
+    pub tenant: &'a str,
+    /// The operator, for the audit log.
+    pub by: &'a str,
+    /// The reason that the operator gave.
+    pub reason: Option<&'a str>,
+    /// The target for the audit log: an id or a selection.
+    pub target: &'a str,
+}
+
+/// Excludes or includes submissions in one transaction, with the audit log. The answers are in the order of `ids`.
+pub async fn change(pool: &Pool, ids: &[SubmissionId], asked: &Command<'_>) -> StoreResult<Vec<Answered<()>>> {
+    let mut connection = pool.get().await?;
+    connection.transaction(async |connection| change_in(connection, ids, asked).await).await
+}
+
+async fn change_in(
+    connection: &mut AsyncPgConnection,
+    ids: &[SubmissionId],
+    asked: &Command<'_>,
+) -> StoreResult<Vec<Answered<()>>> {
+    let excludes = asked.change == Change::Exclude;
+    let found = super::lock(connection, asked.tenant, ids).await?;
+    let (mut done, mut generations, mut refused) = (Vec::new(), Vec::new(), HashMap::new());
+    for (id, row) in &found {
+        if let Err(refusal) = operator::set_excluded(&row.standing, row.is_excluded, excludes) {
+            refused.insert(*id, refusal.to_string());
+        } else {
+            done.push(id.0);
+            generations.push(operator::rejudge(&row.standing, row.newest_heard).0);
+        }
+    }
+    transitions::set_excluded(connection, &done, &generations, asked).await?;
+    let outcome = if done.is_empty() { refused.values().next().map(String::as_str) } else { Some(DONE) };
+    if let Some(outcome) = outcome {
+        let details = serde_json::json!({
+            "tenant": asked.tenant, "count": done.len(), "refused": refused.len(), "reason": asked.reason, "submissions": done,
+        });
+        let action = if excludes { "submission.exclude" } else { "submission.include" };
+        let action = Action { actor: asked.by, action, target: asked.target, outcome, details };
+        audit::record(connection, &action).await?;
+    }
+    let answer = |id: &SubmissionId| match refused.get(id) {
+        Some(reason) => Answered::Refused(reason.clone()),
+        None if found.contains_key(id) => Answered::Done(()),
+        None => Answered::Missing,
+    };
+    Ok(ids.iter().map(answer).collect())
+}

@@ -1,0 +1,134 @@
+//! Operator commands on submissions, and what all commands share: locking, outcomes, idempotency keys and the [`audit`]
+//! log.
+
+pub mod audit;
+pub mod cancel;
+pub mod exclusions;
+pub mod redrive;
+pub mod rejudge;
+
+use std::collections::HashMap;
+
+use diesel::sql_types::{Array, Binary, Bool, Integer, Nullable, Text, Uuid as SqlUuid};
+use diesel::{ExpressionMethods, QueryDsl};
+use diesel_async::{AsyncPgConnection, RunQueryDsl};
+use judge_relay_protocol::submission::Standing;
+use judge_relay_protocol::{Generation, SubmissionId};
+use sha2::{Digest, Sha256};
+use uuid::Uuid;
+
+use super::statement::statement;
+use super::{StoreError, StoreResult};
+use crate::schema::submissions;
+
+/// A submission that was read under its row lock.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct LockedSubmission {
+    /// Its state, generation and budgets.
+    pub standing: Standing,
+    /// The generation of the current verdict.
+    pub verdict_generation: Option<Generation>,
+    /// The highest generation that a finish named although the database does not know it. PostgreSQL lost that
+    /// generation in a failover.
+    pub newest_heard: Option<Generation>,
+    /// Is it left out of the counters?
+    pub is_excluded: bool,
+}
+
+/// The outcome of a command for one object.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum Answered<T> {
+    /// It was done.
+    Done(T),
+    /// Nothing was changed, for this reason.
+    Refused(String),
+    /// The tenant has no such object.
+    Missing,
+}
+
+const READ: &str = "
+    select s.id, s.state, s.generation, s.last_generation, s.attempts_used, s.rescues_used, s.verdict_generation,
+           (select max(r.generation) from results r where r.submission_id = s.id and r.disposition = 'future'), s.excluded_at is not null
+    from submissions s where s.id = any($1) and s.tenant = $2";
+
+type Types = (SqlUuid, Text, Integer, Integer, Integer, Integer, Nullable<Integer>, Nullable<Integer>, Bool);
+type Row = (Uuid, String, i32, i32, i32, i32, Option<i32>, Option<i32>, bool);
+
+/// Locks a tenant's submissions in id order, like every other writer. A second statement reads them, so that its
+/// snapshot is newer than the locks.
+pub(super) async fn lock(
+    connection: &mut AsyncPgConnection,
+    tenant: &str,
+    ids: &[SubmissionId],
+) -> StoreResult<HashMap<SubmissionId, LockedSubmission>> {
+    let ids: Vec<Uuid> = ids.iter().map(|id| id.0).collect();
+    submissions::table
+        .filter(submissions::id.eq_any(&ids))
+        .filter(submissions::tenant.eq(tenant))
+        .select(submissions::id)
+        .order(submissions::id)
+        .for_update()
+        .execute(connection)
+        .await?;
+    let rows: Vec<Row> =
+        statement::<Types>(READ).bind::<Array<SqlUuid>, _>(&ids).bind::<Text, _>(tenant).load(connection).await?;
+    rows.into_iter().map(from_row).collect()
+}
+
+fn from_row(row: Row) -> StoreResult<(SubmissionId, LockedSubmission)> {
+    let (id, state, generation, last_generation, attempts, rescues, verdict_generation, newest_heard, is_excluded) =
+        row;
+    let unknown = |_| StoreError::Refused(format!("submission {id} has a state this version does not know"));
+    let standing = Standing {
+        state: state.parse().map_err(unknown)?,
+        generation: Generation(generation),
+        last_generation: Generation(last_generation),
+        attempts_used: attempts.unsigned_abs(),
+        rescues_used: rescues.unsigned_abs(),
+    };
+    let (verdict_generation, newest_heard) = (verdict_generation.map(Generation), newest_heard.map(Generation));
+    Ok((SubmissionId(id), LockedSubmission { standing, verdict_generation, newest_heard, is_excluded }))
+}
+
+/// The outcome of creating a command with an idempotency key.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Creation {
+    /// The command is stored and will be executed.
+    New,
+    /// The key exists with the same content; this is the id of the earlier command.
+    Known(Uuid),
+    /// The key exists with different content.
+    KeyTaken(Uuid),
+}
+
+/// The SHA-256 of a command's content. JSON fields are sorted, so their order does not matter.
+pub(super) fn hash_of(content: &serde_json::Value) -> [u8; 32] {
+    Sha256::digest(content.to_string()).into()
+}
+
+/// Compares `hash` with that of the command on whose key an insert has just conflicted. `sql` selects its id and hash
+/// by tenant (`$1`) and key (`$2`).
+pub(super) async fn find_by_key(
+    connection: &mut AsyncPgConnection,
+    sql: &'static str,
+    tenant: &str,
+    key: &str,
+    hash: &[u8; 32],
+) -> StoreResult<Creation> {
+    let (id, known): (Uuid, Vec<u8>) =
+        statement::<(SqlUuid, Binary)>(sql).bind::<Text, _>(tenant).bind::<Text, _>(key).get_result(connection).await?;
+    Ok(if known == hash { Creation::Known(id) } else { Creation::KeyTaken(id) })
+}
+
+#[cfg(test)]
+mod tests {
+    use serde_json::json;
+
+    use super::*;
+
+    #[test]
+    fn the_hash_depends_on_field_values_but_not_on_their_order() {
+        assert_eq!(hash_of(&json!({"a": 1, "b": 2})), hash_of(&json!({"b": 2, "a": 1})));
+        assert_ne!(hash_of(&json!({"a": 1})), hash_of(&json!({"a": 2})));
+    }
+}

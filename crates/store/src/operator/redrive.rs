@@ -1,0 +1,166 @@
+//! Redrive: requeues parked submissions in the same generation with a fresh budget, and releases their quarantined
+//! outbox rows.
+
+use std::collections::{HashMap, HashSet};
+
+use diesel::sql_types::{Array, BigInt, Integer, Nullable, Text, Uuid as SqlUuid};
+use diesel::{ExpressionMethods, JoinOnDsl, NullableExpressionMethods, QueryDsl};
+use diesel_async::{AsyncConnection, AsyncPgConnection, RunQueryDsl};
+use judge_relay_protocol::SubmissionId;
+use judge_relay_protocol::model::Cause;
+use judge_relay_protocol::submission::operator;
+use uuid::Uuid;
+
+use super::Answered;
+use super::audit::{self, Action, DONE};
+use crate::schema::{dead_letters, submissions};
+use crate::statement::statement;
+use crate::transitions::{self, BudgetChange, Requeue};
+use crate::{Pool, StoreResult};
+
+/// The maximum number of submissions that one transaction redrives.
+pub const TOGETHER_MAX: usize = 500;
+
+/// What a redrive did.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Redriven {
+    /// It is pending again, with a new intent.
+    Again,
+    /// It was not parked, but it had quarantined rows, which are due again.
+    Released,
+}
+
+/// A redrive request, as the audit log records it.
+#[derive(Clone, Copy, Debug)]
+pub struct Command<'a> {
+    /// The tenant.
+    pub tenant: &'a str,
+    /// The operator, for the audit log.
+    pub by: &'a str,
+    /// The action's name.
+    pub action: &'static str,
+    /// The target: a submission, a cause class or a number of dead letters.
+    pub target: &'a str,
+}
+
+/// Redrives up to [`TOGETHER_MAX`] submissions in one transaction, and returns the outcomes in the order of `ids`.
+pub async fn redrive(pool: &Pool, ids: &[SubmissionId], command: &Command<'_>) -> StoreResult<Vec<Answered<Redriven>>> {
+    let mut connection = pool.get().await?;
+    connection.transaction(async |connection| redrive_locked(connection, ids, command).await).await
+}
+
+async fn redrive_locked(
+    connection: &mut AsyncPgConnection,
+    ids: &[SubmissionId],
+    command: &Command<'_>,
+) -> StoreResult<Vec<Answered<Redriven>>> {
+    let found = super::lock(connection, command.tenant, ids).await?;
+    let released = release(connection, found.keys()).await?;
+    let mut answered: HashMap<SubmissionId, Answered<Redriven>> = HashMap::new();
+    for (id, row) in &found {
+        let answer = match operator::redrive(&row.standing) {
+            Ok(()) => Answered::Done(Redriven::Again),
+            Err(_) if released.contains(&id.0) => Answered::Done(Redriven::Released),
+            Err(refusal) => Answered::Refused(refusal.to_string()),
+        };
+        answered.insert(*id, answer);
+    }
+    let parked: Vec<Uuid> =
+        answered.iter().filter(|(_, one)| **one == Answered::Done(Redriven::Again)).map(|(id, _)| id.0).collect();
+    transitions::end_open_work(connection, &parked, "redriven", command.by).await?;
+    transitions::requeue(connection, &Requeue::at_once(&parked, Cause::Redrive, BudgetChange::Reset)).await?;
+    let answers = ids.iter().map(|id| answered.get(id).cloned().unwrap_or(Answered::Missing)).collect::<Vec<_>>();
+    record(connection, &answered, command).await?;
+    Ok(answers)
+}
+
+async fn release(
+    connection: &mut AsyncPgConnection,
+    ids: impl Iterator<Item = &SubmissionId>,
+) -> StoreResult<HashSet<Uuid>> {
+    let ids: Vec<Uuid> = ids.map(|id| id.0).collect();
+    let released: Vec<Uuid> = statement::<SqlUuid>(include_str!("redrive_release.sql"))
+        .bind::<Array<SqlUuid>, _>(ids)
+        .load(connection)
+        .await?;
+    Ok(released.into_iter().collect())
+}
+
+async fn record(
+    connection: &mut AsyncPgConnection,
+    answered: &HashMap<SubmissionId, Answered<Redriven>>,
+    command: &Command<'_>,
+) -> StoreResult<()> {
+    let done = answered.values().filter(|one| matches!(one, Answered::Done(_))).count();
+    let refusal = answered.values().find_map(|one| match one {
+        Answered::Refused(reason) => Some(reason.as_str()),
+        _ => None,
+    });
+    let outcome = match (done, refusal) {
+        (0, Some(reason)) => reason,
+        (0, None) => return Ok(()),
+        _ => DONE,
+    };
+    let details = serde_json::json!({
+        "tenant": command.tenant, "count": done, "refused": answered.len() - done,
+        "submissions": answered.iter().filter(|(_, one)| matches!(one, Answered::Done(_))).map(|(id, _)| id).collect::<Vec<_>>(),
+    });
+    let action = Action { actor: command.by, action: command.action, target: command.target, outcome, details };
+    audit::record(connection, &action).await
+}
+
+/// A dead letter and its submission.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct DeadLetterRef {
+    /// The dead letter's id.
+    pub id: Uuid,
+    /// Its submission.
+    pub submission: SubmissionId,
+    /// Why it was written.
+    pub cause_class: String,
+    /// The operator or actor that resolved it, if any.
+    pub resolved_by: Option<String>,
+}
+
+fn from_row((id, submission, cause_class, resolved_by): (Uuid, Uuid, String, Option<String>)) -> DeadLetterRef {
+    DeadLetterRef { id, submission: SubmissionId(submission), cause_class, resolved_by }
+}
+
+type DeadLetterTypes = (SqlUuid, SqlUuid, Text, Nullable<Text>);
+
+/// Reads those of the dead letters whose submission belongs to the tenant.
+pub async fn dead_letters_by_id(pool: &Pool, tenant: &str, ids: &[Uuid]) -> StoreResult<Vec<DeadLetterRef>> {
+    let rows = dead_letters::table
+        .inner_join(submissions::table.on(dead_letters::submission_id.eq(submissions::id.nullable())))
+        .filter(dead_letters::id.eq_any(ids))
+        .filter(submissions::tenant.eq(tenant))
+        .select((dead_letters::id, submissions::id, dead_letters::cause_class, dead_letters::resolved_by))
+        .load(&mut pool.get().await?)
+        .await?;
+    Ok(rows.into_iter().map(from_row).collect())
+}
+
+/// Returns the oldest `limit` open dead letters of a cause whose submission is parked, and their total number.
+pub async fn dead_letters_by_cause(
+    pool: &Pool,
+    tenant: &str,
+    cause: &str,
+    limit: i32,
+) -> StoreResult<(Vec<DeadLetterRef>, i64)> {
+    let page = "select d.id, d.submission_id, d.cause_class, d.resolved_by
+                from dead_letters d join submissions s on s.id = d.submission_id
+                where d.cause_class = $1 and d.resolved_at is null and s.tenant = $2 and s.state = 'parked'
+                order by d.created_at, d.id limit $3";
+    let number = "select count(*) from dead_letters d join submissions s on s.id = d.submission_id
+                  where d.cause_class = $1 and d.resolved_at is null and s.tenant = $2 and s.state = 'parked'";
+    let mut connection = pool.get().await?;
+    let rows = statement::<DeadLetterTypes>(page)
+        .bind::<Text, _>(cause)
+        .bind::<Text, _>(tenant)
+        .bind::<Integer, _>(limit)
+        .load(&mut connection)
+        .await?;
+    let number: i64 =
+        statement::<BigInt>(number).bind::<Text, _>(cause).bind::<Text, _>(tenant).get_result(&mut connection).await?;
+    Ok((rows.into_iter().map(from_row).collect(), number))
+}

@@ -1,0 +1,185 @@
+//! Rejudge: starts a new generation of a submission. The current verdict stays until the new one arrives.
+
+use std::collections::HashMap;
+
+use diesel::sql_types::{Binary, Bool, Integer, Nullable, Text, Uuid as SqlUuid};
+use diesel::{BoolExpressionMethods, ExpressionMethods, JoinOnDsl, NullableExpressionMethods, QueryDsl};
+use diesel_async::{AsyncConnection, AsyncPgConnection, RunQueryDsl};
+use judge_relay_protocol::heng::request::{JudgeRequest, Patch};
+use judge_relay_protocol::submission::{State, operator};
+use judge_relay_protocol::{Generation, SubmissionId};
+use uuid::Uuid;
+
+use super::audit::{self, Action, DONE};
+use super::{Answered, Creation, hash_of};
+use crate::schema::{judge_requests, rejudge_keys, submissions};
+use crate::statement::statement;
+use crate::{Pool, StoreError, StoreResult, cutover, transitions};
+
+/// The lane of rejudges unless another one is named.
+pub const LANE: &str = "rejudge";
+
+/// Why a submission without a request is refused.
+pub const NO_REQUEST: &str =
+    "it cannot be rejudged: it has no request text; add one with `submissions import --update`";
+
+/// Why a submission that another pipeline has taken over is refused.
+const HANDED_OVER: &str = "it was handed over to the old pipeline, so a verdict here would count it twice";
+
+/// How urgent a rejudge is. Each priority stands for one of the three standard lanes.
+#[derive(
+    Clone, Copy, Debug, PartialEq, Eq, serde::Serialize, serde::Deserialize, utoipa::ToSchema, clap::ValueEnum,
+)]
+#[serde(rename_all = "snake_case")]
+pub enum Priority {
+    /// Lane `rejudge`: after new submissions.
+    Low,
+    /// Lane `default`: with ordinary submissions.
+    Normal,
+    /// Lane `contest`: with contest submissions.
+    High,
+}
+
+impl Priority {
+    /// The lane that it stands for.
+    pub const fn lane(self) -> &'static str {
+        match self {
+            Priority::Low => LANE,
+            Priority::Normal => "default",
+            Priority::High => "contest",
+        }
+    }
+}
+
+/// A submission to rejudge.
+#[derive(Clone, Debug)]
+pub struct RejudgeItem {
+    /// Its id.
+    pub submission: SubmissionId,
+    /// The generation that the caller read. Nothing happens if the submission has left it.
+    pub from: Generation,
+    /// The new request; `None` reuses that of generation `from`.
+    pub request: Option<JudgeRequest>,
+}
+
+/// The tenant, lane and operator of a rejudge.
+#[derive(Clone, Copy, Debug)]
+pub struct Command<'a> {
+    /// The tenant.
+    pub tenant: &'a str,
+    /// The lane to wait in.
+    pub lane: &'a str,
+    /// The operator, for the audit log.
+    pub by: &'a str,
+}
+
+/// Starts new generations in the caller's transaction and returns them. It skips submissions that belong to another
+/// tenant, have changed generation or have no request. Fails with `Refused` if one was handed over to another pipeline.
+pub(crate) async fn start_generations(
+    connection: &mut AsyncPgConnection,
+    items: &[RejudgeItem],
+    command: &Command<'_>,
+    batch: Option<Uuid>,
+) -> StoreResult<HashMap<SubmissionId, Generation>> {
+    let ids: Vec<SubmissionId> = items.iter().map(|item| item.submission).collect();
+    let found = super::lock(connection, command.tenant, &ids).await?;
+    let has_cancelled = found.values().any(|row| row.standing.state == State::Cancelled);
+    if has_cancelled && cutover::is_any_handed_over(connection, found.keys()).await? {
+        return Err(StoreError::Refused(HANDED_OVER.to_owned()));
+    }
+    let planned: Vec<(&RejudgeItem, Generation)> = items
+        .iter()
+        .filter_map(|item| {
+            let row = found.get(&item.submission).filter(|row| row.standing.generation == item.from)?;
+            Some((item, operator::rejudge(&row.standing, row.newest_heard)))
+        })
+        .collect();
+    transitions::rejudge(connection, &planned, command, batch).await
+}
+
+/// Rejudges one submission and writes the audit log.
+pub async fn rejudge(pool: &Pool, item: RejudgeItem, command: &Command<'_>) -> StoreResult<Answered<Generation>> {
+    let mut connection = pool.get().await?;
+    connection.transaction(async |connection| rejudge_in(connection, item, command).await).await
+}
+
+/// The same, once per idempotency key. For a key that is known, the answer has the generation that its first use started.
+pub async fn rejudge_once(
+    pool: &Pool,
+    item: RejudgeItem,
+    command: &Command<'_>,
+    key: &str,
+    patch: Option<&Patch>,
+) -> StoreResult<(Creation, Answered<Generation>)> {
+    // The update changes nothing; it waits for a concurrent use of the key, and returns its row.
+    const TAKE: &str = "
+        insert into rejudge_keys as k (tenant, idempotency_key, submission_id, body_hash) values ($1, $2, $3, $4)
+        on conflict (tenant, idempotency_key) do update set generation = k.generation
+        returning submission_id, submission_id = $3 and body_hash = $4, generation";
+    let hash = hash_of(&serde_json::json!({ "lane": command.lane, "patch": patch.map(Patch::sorted) }));
+    let key_row = rejudge_keys::table.find((command.tenant, key));
+    let mut connection = pool.get().await?;
+    connection
+        .transaction(async |connection| {
+            let (id, is_same, earlier): (Uuid, bool, Option<i32>) =
+                statement::<(SqlUuid, Bool, Nullable<Integer>)>(TAKE)
+                    .bind::<Text, _>(command.tenant)
+                    .bind::<Text, _>(key)
+                    .bind::<SqlUuid, _>(item.submission.0)
+                    .bind::<Binary, _>(hash.to_vec())
+                    .get_result(connection)
+                    .await?;
+            if let Some(generation) = earlier {
+                let creation = if is_same { Creation::Known(id) } else { Creation::KeyTaken(id) };
+                return Ok((creation, Answered::Done(Generation(generation))));
+            }
+            let answered = rejudge_in(connection, item, command).await?;
+            match &answered {
+                Answered::Done(generation) => {
+                    diesel::update(key_row).set(rejudge_keys::generation.eq(generation.0)).execute(connection).await?
+                }
+                _ => diesel::delete(key_row).execute(connection).await?,
+            };
+            Ok((Creation::New, answered))
+        })
+        .await
+}
+
+async fn rejudge_in(
+    connection: &mut AsyncPgConnection,
+    item: RejudgeItem,
+    command: &Command<'_>,
+) -> StoreResult<Answered<Generation>> {
+    let is_patched = item.request.is_some();
+    let (id, from) = (item.submission, item.from);
+    let mut started = match start_generations(connection, &[item], command, None).await {
+        Err(StoreError::Refused(why)) if why == HANDED_OVER => return Ok(Answered::Refused(why)),
+        started => started?,
+    };
+    let Some(generation) = started.remove(&id) else {
+        let reason = "it changed while its request was read, or has no request text; try again".to_owned();
+        return Ok(Answered::Refused(reason));
+    };
+    let details = serde_json::json!({
+        "tenant": command.tenant, "count": 1, "from_generation": from, "generation": generation,
+        "lane": command.lane, "patched": is_patched,
+    });
+    let action =
+        Action { actor: command.by, action: "submission.rejudge", target: &id.to_string(), outcome: DONE, details };
+    audit::record(connection, &action).await?;
+    Ok(Answered::Done(generation))
+}
+
+/// A submission's current generation, and its request if that is stored.
+pub async fn request(pool: &Pool, tenant: &str, id: SubmissionId) -> StoreResult<Option<(Generation, Option<String>)>> {
+    let is_current =
+        judge_requests::submission_id.eq(submissions::id).and(judge_requests::generation.eq(submissions::generation));
+    let rows: Vec<(i32, Option<String>)> = submissions::table
+        .left_join(judge_requests::table.on(is_current))
+        .filter(submissions::id.eq(id.0))
+        .filter(submissions::tenant.eq(tenant))
+        .select((submissions::generation, judge_requests::body.nullable()))
+        .load(&mut pool.get().await?)
+        .await?;
+    Ok(rows.into_iter().next().map(|(generation, body)| (Generation(generation), body)))
+}

@@ -1,0 +1,175 @@
+//! The outbox (`outbox_events`): intents and events that must reach Redis, and their leases.
+//!
+//! A row is inserted in the transaction of the change that it reports. It is then leased, and finally published,
+//! released, superseded or quarantined.
+
+mod heads;
+
+use std::time::Duration;
+
+use diesel::sql_types::{Array, BigInt, Bool, Integer, Jsonb, SmallInt, Text, Uuid as SqlUuid};
+use diesel_async::RunQueryDsl;
+use judge_relay_protocol::outgoing::EVENTS;
+use judge_relay_protocol::{Fence, Generation};
+use uuid::Uuid;
+
+pub use self::heads::{Head, Heads};
+use super::statement::command;
+use super::{Pool, StoreResult};
+
+/// An intent whose fair tag is this far above its lane's clock waits behind all others. Its claim does not move the clock.
+pub(super) const BEHIND: i64 = 1 << 40;
+
+/// A row that this process may publish until its lease ends.
+#[derive(Clone, Debug, PartialEq)]
+pub struct Leased {
+    /// The row.
+    pub event_id: Uuid,
+    /// Names the lease in every write-back.
+    pub fence: Fence,
+    /// The aggregate that it belongs to.
+    pub aggregate_id: Uuid,
+    /// Its sequence number within the aggregate.
+    pub aggregate_sequence: i64,
+    /// The aggregate's generation.
+    pub generation: Generation,
+    /// `judge:<lane>` or `events`.
+    pub destination: String,
+    /// The type of the event or intent.
+    pub event_type: String,
+    /// Version of the payload's form.
+    pub schema_version: i16,
+    /// Why it was written.
+    pub cause: String,
+    /// Ids and verdicts.
+    pub payload: serde_json::Value,
+    /// When it happened, milliseconds since 1970.
+    pub occurred_ms: i64,
+    /// How often it was replayed; 0 for the first publication.
+    pub replay: i32,
+}
+
+pub type LeasedTypes = (SqlUuid, BigInt, SqlUuid, BigInt, Integer, Text, Text, SmallInt, Text, Jsonb, BigInt, Integer);
+
+#[derive(diesel::Queryable)]
+pub struct LeasedRow {
+    event_id: Uuid,
+    fence: i64,
+    aggregate_id: Uuid,
+    aggregate_sequence: i64,
+    generation: i32,
+    destination: String,
+    event_type: String,
+    schema_version: i16,
+    cause: String,
+    payload: serde_json::Value,
+    occurred_ms: i64,
+    replay: i32,
+}
+
+impl From<LeasedRow> for Leased {
+    fn from(row: LeasedRow) -> Leased {
+        Leased {
+            event_id: row.event_id,
+            fence: Fence(row.fence),
+            aggregate_id: row.aggregate_id,
+            aggregate_sequence: row.aggregate_sequence,
+            generation: Generation(row.generation),
+            destination: row.destination,
+            event_type: row.event_type,
+            schema_version: row.schema_version,
+            cause: row.cause,
+            payload: row.payload,
+            occurred_ms: row.occurred_ms,
+            replay: row.replay,
+        }
+    }
+}
+
+/// Leases up to `room` due rows of each destination, after a scan from the start. Repeated claims should keep their [`Heads`].
+pub async fn claim_lanes(
+    pool: &Pool,
+    owner: Uuid,
+    lease: Duration,
+    rooms: &[(String, i32)],
+) -> StoreResult<Vec<Leased>> {
+    let mut limits: Vec<_> =
+        rooms.iter().map(|(destination, room)| (&**destination, room.unsigned_abs() as usize)).collect();
+    let (mut heads, mut claimed) = (Heads::default(), Vec::new());
+    loop {
+        heads.refresh(pool, limits.iter().map(|(_, limit)| *limit).max().unwrap_or_default()).await?;
+        let rows = heads.claim(pool, owner, lease, &limits).await?;
+        for (destination, limit) in &mut limits {
+            *limit -= rows.iter().filter(|row| row.destination == *destination).count();
+        }
+        claimed.extend(rows);
+        if !heads.may_hide_due_rows() {
+            return Ok(claimed);
+        }
+    }
+}
+
+/// The same for the events.
+pub async fn claim_events(pool: &Pool, owner: Uuid, lease: Duration, limit: i32) -> StoreResult<Vec<Leased>> {
+    claim_lanes(pool, owner, lease, &[(EVENTS.to_owned(), limit)]).await
+}
+
+/// A row that entered its stream.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Published {
+    /// The row.
+    pub event_id: Uuid,
+    /// The lease under which it was published.
+    pub fence: Fence,
+    /// The id of its stream entry.
+    pub stream_id: String,
+}
+
+/// Marks rows as published and returns their number. A row whose fence has changed has another owner and is skipped.
+pub async fn mark_published(pool: &Pool, published: &[Published]) -> StoreResult<usize> {
+    let marked = command(include_str!("mark_published.sql"))
+        .bind::<Array<SqlUuid>, _>(published.iter().map(|row| row.event_id).collect::<Vec<_>>())
+        .bind::<Array<BigInt>, _>(published.iter().map(|row| row.fence.0).collect::<Vec<_>>())
+        .bind::<Array<Text>, _>(published.iter().map(|row| &*row.stream_id).collect::<Vec<_>>())
+        .execute(&mut pool.get().await?)
+        .await?;
+    Ok(marked)
+}
+
+/// A row that did not enter its stream.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Unpublished {
+    /// The row.
+    pub event_id: Uuid,
+    /// The lease under which it was tried.
+    pub fence: Fence,
+    /// What went wrong.
+    pub error: String,
+    /// It can never be published as it is.
+    pub is_poison: bool,
+}
+
+/// Gives leases up: rows are due again after `delay`, or quarantined when they are poison.
+pub async fn release(pool: &Pool, rows: &[Unpublished], delay: Duration) -> StoreResult<usize> {
+    let released = command(include_str!("release.sql"))
+        .bind::<Array<SqlUuid>, _>(rows.iter().map(|row| row.event_id).collect::<Vec<_>>())
+        .bind::<Array<BigInt>, _>(rows.iter().map(|row| row.fence.0).collect::<Vec<_>>())
+        .bind::<Array<Text>, _>(rows.iter().map(|row| &*row.error).collect::<Vec<_>>())
+        .bind::<Array<Bool>, _>(rows.iter().map(|row| row.is_poison).collect::<Vec<_>>())
+        .bind::<Integer, _>(milliseconds(delay))
+        .execute(&mut pool.get().await?)
+        .await?;
+    Ok(released)
+}
+
+/// Gives up every lease of one process: its rows are due at once.
+pub async fn release_all(pool: &Pool, owner: Uuid) -> StoreResult<usize> {
+    let sql = "update outbox_events set claimed_by = null, claim_until = null
+               where claimed_by = $1 and published_at is null and superseded_at is null and quarantined_at is null";
+    Ok(command(sql).bind::<SqlUuid, _>(owner).execute(&mut pool.get().await?).await?)
+}
+
+/// Milliseconds as SQL's integer; longer than 24 days saturates.
+pub fn milliseconds(duration: Duration) -> i32 {
+    i32::try_from(duration.as_millis()).unwrap_or(i32::MAX)
+}

@@ -1,0 +1,235 @@
+//! Connection pools for PostgreSQL.
+//!
+//! The thread that opened a connection drives it. If another thread uses it, each answer wakes both threads, which
+//! takes longer than most statements. A pool is therefore divided into parts, and each thread uses only one.
+
+use std::ops::{Deref, DerefMut};
+use std::sync::atomic::{AtomicUsize, Ordering};
+use std::sync::{Arc, Mutex, OnceLock, PoisonError};
+use std::time::Duration;
+
+use diesel::sql_types::Bool;
+use diesel_async::{AsyncPgConnection, RunQueryDsl};
+use judge_relay_base::stale_connections::StaleConnectionCheck;
+use judge_relay_protocol::position::Timeline;
+use thread_local::ThreadLocal;
+
+use super::connect::{Cause, ConnectError, Connector, Owner, Purpose, Session};
+use super::statement::{command, statement};
+use super::{StoreError, StoreResult};
+
+/// Connections may lead to a server that a failover has made a standby.
+pub(super) static NO_WRITES: StaleConnectionCheck = StaleConnectionCheck::none();
+
+/// A borrowed connection. When dropped it goes back, or is closed if it is broken or still owes an answer.
+pub struct Connection<'a>(bb8::PooledConnection<'a, Manager>);
+
+impl Deref for Connection<'_> {
+    type Target = AsyncPgConnection;
+
+    fn deref(&self) -> &AsyncPgConnection {
+        &self.0
+    }
+}
+
+impl DerefMut for Connection<'_> {
+    fn deref_mut(&mut self) -> &mut AsyncPgConnection {
+        &mut self.0
+    }
+}
+
+/// How a pool is made.
+#[derive(Clone, Debug)]
+pub struct PoolOptions {
+    /// Shown by PostgreSQL in `pg_stat_activity`.
+    pub application_name: &'static str,
+    /// Most connections.
+    pub size: u32,
+    /// Longest wait for a connection.
+    pub connect_limit: Duration,
+    /// Longest run of one statement; the server ends it.
+    pub statement_limit: Duration,
+}
+
+/// The connections of one thread, or of several if there are more threads than parts.
+pub struct Part {
+    manager: Manager,
+    options: PoolOptions,
+    pool: OnceLock<bb8::Pool<Manager>>,
+}
+
+impl Part {
+    /// A reserved part keeps a connection when PostgreSQL has too few for everybody.
+    pub fn new(connector: &Connector, options: PoolOptions, is_reserved: bool) -> Part {
+        static PARTS: AtomicUsize = AtomicUsize::new(0);
+        let purpose = Purpose {
+            application_name: options.application_name,
+            statement_limit: Some(options.statement_limit),
+            owner: Some(Owner { id: PARTS.fetch_add(1, Ordering::Relaxed), is_reserved }),
+        };
+        let manager = Manager { connector: connector.clone(), purpose, failure: Arc::default() };
+        Part { manager, options, pool: OnceLock::new() }
+    }
+
+    fn pool(&self) -> &bb8::Pool<Manager> {
+        self.pool.get_or_init(|| {
+            bb8::Pool::builder()
+                .max_size(self.options.size)
+                .connection_timeout(self.options.connect_limit)
+                .idle_timeout(Some(Duration::from_secs(300)))
+                // The most recently used connection has the statements prepared. The extra ones from a burst stay idle
+                // and time out.
+                .queue_strategy(bb8::QueueStrategy::Lifo)
+                .build_unchecked(self.manager.clone())
+        })
+    }
+
+    /// bb8 itself reports nothing but a time-out.
+    fn why_none(&self) -> String {
+        let failure = self.manager.failure.lock().unwrap_or_else(PoisonError::into_inner).clone();
+        let PoolOptions { size, connect_limit, .. } = self.options;
+        match failure {
+            _ if self.pool().state().connections == size => format!(
+                "all {size} for this kind of work stayed busy for {connect_limit:?}; look for slow statements, or raise \
+                 JUDGE_RELAY_DATABASE_CONNECTIONS"
+            ),
+            Some(failure) => failure.text,
+            None => format!("no answer within {connect_limit:?}"),
+        }
+    }
+}
+
+/// Connections with a limit on every wait. Clones share them.
+#[derive(Clone)]
+pub struct Pool(Arc<Shared>);
+
+struct Shared {
+    connector: Connector,
+    parts: Vec<Part>,
+    part_of_thread: ThreadLocal<usize>,
+    next_part: AtomicUsize,
+    reserved: Option<Pool>,
+}
+
+impl Pool {
+    /// A pool of one part that connects when first asked: PostgreSQL may be down now.
+    pub fn new(url: &str, options: &PoolOptions) -> StoreResult<Pool> {
+        let connector = connector(url)?;
+        Ok(Pool::divided(&connector, vec![Part::new(&connector, options.clone(), false)], None))
+    }
+
+    /// A pool of one or more parts, which threads get in turn unless they are [assigned](Pool::assign_thread).
+    pub fn divided(connector: &Connector, parts: Vec<Part>, reserved: Option<Pool>) -> Pool {
+        let (part_of_thread, next_part) = Default::default();
+        Pool(Arc::new(Shared { connector: connector.clone(), parts, part_of_thread, next_part, reserved }))
+    }
+
+    /// Gives this thread that part. Call it before the thread's first use of the pool.
+    pub fn assign_thread(&self, part: usize) {
+        self.0.part_of_thread.get_or(|| part);
+    }
+
+    /// The connections that are kept for taking submissions; the pool itself if there are none.
+    pub fn reserved(&self) -> &Pool {
+        self.0.reserved.as_ref().unwrap_or(self)
+    }
+
+    /// A connection, within the pool's limit. Never call it while holding one: a part may have only one.
+    pub async fn get(&self) -> StoreResult<Connection<'_>> {
+        let Shared { connector, parts, part_of_thread, next_part, .. } = &*self.0;
+        let none = |why: String| StoreError::Unavailable(format!("no connection: {why}"));
+        if let Some(reason) = connector.on_hold() {
+            return Err(none(reason.text));
+        }
+        let part = &parts[part_of_thread.get_or(|| next_part.fetch_add(1, Ordering::Relaxed)) % parts.len()];
+        part.pool().get().await.map(Connection).map_err(|_| none(part.why_none()))
+    }
+
+    /// Whether PostgreSQL answers `select 1`.
+    pub async fn answers(&self) -> bool {
+        let Ok(mut connection) = self.get().await else { return false };
+        command("select 1").execute(&mut connection).await.is_ok()
+    }
+
+    /// Connections open and idle.
+    pub fn usage(&self) -> (u32, u32) {
+        let states = self.0.parts.iter().filter_map(|part| part.pool.get()).map(bb8::Pool::state);
+        states.fold((0, 0), |(open, idle), state| (open + state.connections, idle + state.idle_connections))
+    }
+
+    /// What opens its connections.
+    pub fn connector(&self) -> &Connector {
+        &self.0.connector
+    }
+
+    /// See [`Connector::require_timeline`].
+    pub fn require_timeline(&self, timeline: Timeline) {
+        self.connector().require_timeline(timeline);
+    }
+
+    /// See [`Connector::accept_timeline`].
+    pub fn accept_timeline(&self, timeline: Timeline) {
+        self.connector().accept_timeline(timeline);
+    }
+
+    /// See [`Connector::known_timeline`].
+    pub fn known_timeline(&self) -> Option<Timeline> {
+        self.connector().known_timeline()
+    }
+
+    /// See [`Connector::outdated_server`].
+    pub fn outdated_server(&self) -> Option<Timeline> {
+        self.connector().outdated_server()
+    }
+}
+
+#[derive(Clone)]
+struct Manager {
+    connector: Connector,
+    purpose: Purpose,
+    /// Of the last attempt to connect.
+    failure: Arc<Mutex<Option<ConnectError>>>,
+}
+
+impl bb8::ManageConnection for Manager {
+    type Connection = Session;
+    type Error = Cause;
+
+    async fn connect(&self) -> Result<Session, Cause> {
+        let opened = self.connector.open_pooled(self.purpose).await;
+        *self.failure.lock().unwrap_or_else(PoisonError::into_inner) = opened.as_ref().err().cloned();
+        let mut session = opened.map_err(|error| error.cause)?;
+        session.set_idle(true);
+        Ok(session)
+    }
+
+    /// Asks the server only after another connection was refused a write.
+    async fn is_valid(&self, session: &mut Session) -> Result<(), Cause> {
+        if !session.set_idle(false) {
+            return Err(Cause::Unreachable);
+        }
+        if !NO_WRITES.reaches(session.made_at) {
+            return Ok(());
+        }
+        let question = statement::<Bool>("select current_setting('transaction_read_only')::bool");
+        match question.get_result::<bool>(&mut session.connection).await {
+            Ok(false) => Ok(()),
+            Ok(true) => Err(Cause::ReadOnly),
+            Err(_) => Err(Cause::Unreachable),
+        }
+    }
+
+    fn has_broken(&self, session: &mut Session) -> bool {
+        !session.set_idle(true)
+    }
+}
+
+/// The connector of a URL.
+pub fn connector(url: &str) -> StoreResult<Connector> {
+    Connector::new(url).map_err(|problem| StoreError::Unavailable(format!("DATABASE_URL {problem}")))
+}
+
+/// A single connection outside any pool, for tools.
+pub async fn single(url: &str) -> StoreResult<Session> {
+    Ok(connector(url)?.single().await?)
+}

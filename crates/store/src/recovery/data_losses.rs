@@ -1,0 +1,190 @@
+//! The `data_losses` and `missing_submissions` tables: what PostgreSQL has lost, as far as it is known.
+
+use chrono::{DateTime, Utc};
+use diesel::sql_types::{Array, BigInt, Bool, Nullable, Text, Uuid as SqlUuid};
+use diesel::{ExpressionMethods, NullableExpressionMethods, QueryDsl};
+use diesel_async::{AsyncConnection, RunQueryDsl};
+use serde::{Deserialize, Serialize};
+use utoipa::ToSchema;
+use uuid::Uuid;
+
+use crate::dead_letters::TenantScope;
+use crate::operator::audit::{self, Action, DONE};
+use crate::reports::decoded;
+use crate::schema::data_losses;
+use crate::sql::clock_timestamp;
+use crate::statement::{command, statement};
+use crate::{Pool, StoreResult};
+
+/// The note that accompanies every list of losses or missing submissions.
+pub const NOTE: &str = "The list of missing submissions may be incomplete. Clients must repeat all requests of the lost time range \
+                        with the same idempotency keys.";
+
+/// A time range whose commits PostgreSQL has lost.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+pub struct DataLoss {
+    /// Its id.
+    pub id: Uuid,
+    /// Requests that were answered before this are safe; null: the start is unknown.
+    pub lost_from: Option<DateTime<Utc>>,
+    /// Requests that were sent after this are safe.
+    pub lost_until: DateTime<Utc>,
+    /// When the service noticed it.
+    pub found_at: DateTime<Utc>,
+    /// When the streams had been searched for missing submissions; null: the search runs. Callbacks can add more later.
+    pub searched_at: Option<DateTime<Utc>>,
+    /// Submissions that are known to be missing, and that the caller may see.
+    pub missing: i64,
+    /// Submissions of all tenants that were sent to the controller again because their result was lost.
+    pub resent: i64,
+    /// When an operator marked it as handled.
+    pub acknowledged_at: Option<DateTime<Utc>>,
+}
+
+/// A submission that a stream or a callback names, and that the database does not have.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+pub struct MissingSubmission {
+    /// The id that its client was given.
+    pub submission_id: Uuid,
+    /// `events`, `work_stream` or `callback`.
+    pub found_in: String,
+    /// Its tenant; known only from an event.
+    pub tenant: Option<String>,
+    /// Its external id; known only from an event.
+    pub external_id: Option<String>,
+}
+
+impl MissingSubmission {
+    /// A missing submission of which only the id is known.
+    pub fn bare(submission_id: Uuid, found_in: &str) -> MissingSubmission {
+        MissingSubmission { submission_id, found_in: found_in.to_owned(), tenant: None, external_id: None }
+    }
+}
+
+/// A loss, confirmed or not, for which evidence is still collected.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Deserialize)]
+pub struct Recent {
+    /// Its id.
+    pub id: Uuid,
+    /// Milliseconds since the lost range began, if that is known.
+    pub began_ms_ago: Option<u64>,
+    /// Is it confirmed and not acknowledged?
+    pub is_open: bool,
+    /// Have the streams been searched?
+    pub is_searched: bool,
+}
+
+/// The losses of the last day and those that were never searched, the oldest first.
+pub async fn recent(pool: &Pool) -> StoreResult<Vec<Recent>> {
+    let sql = "select json_build_object('id', id, 'is_open', is_confirmed and acknowledged_at is null,
+                          'is_searched', searched_at is not null,
+                          'began_ms_ago', abs(extract(epoch from clock_timestamp() - lost_from) * 1000)::bigint)::text
+               from data_losses where searched_at is null or lost_until > clock_timestamp() - interval '1 day'
+               order by after_number";
+    let rows: Vec<String> = statement::<Text>(sql).load(&mut pool.get().await?).await?;
+    rows.iter().map(|text| decoded(text)).collect()
+}
+
+/// Records those of the `named` submissions that the database lacks. Any such submission confirms the loss.
+pub async fn note_missing(pool: &Pool, loss: Uuid, named: &[MissingSubmission]) -> StoreResult<()> {
+    if named.is_empty() {
+        return Ok(());
+    }
+    command(include_str!("data_losses_note_missing.sql"))
+        .bind::<SqlUuid, _>(loss)
+        .bind::<Array<SqlUuid>, _>(named.iter().map(|one| one.submission_id).collect::<Vec<_>>())
+        .bind::<Array<Text>, _>(named.iter().map(|one| &*one.found_in).collect::<Vec<_>>())
+        .bind::<Array<Nullable<Text>>, _>(named.iter().map(|one| one.tenant.as_deref()).collect::<Vec<_>>())
+        .bind::<Array<Nullable<Text>>, _>(named.iter().map(|one| one.external_id.as_deref()).collect::<Vec<_>>())
+        .execute(&mut pool.get().await?)
+        .await?;
+    Ok(())
+}
+
+/// Records that the search of the streams has ended.
+pub async fn searched(pool: &Pool, loss: Uuid) -> StoreResult<()> {
+    diesel::update(data_losses::table.find(loss))
+        .filter(data_losses::searched_at.is_null())
+        .set(data_losses::searched_at.eq(clock_timestamp().nullable()))
+        .execute(&mut pool.get().await?)
+        .await?;
+    Ok(())
+}
+
+/// The newest 100 confirmed losses; with `only_open` those that nobody has acknowledged.
+pub async fn list(pool: &Pool, scope: TenantScope<'_>, only_open: bool) -> StoreResult<Vec<DataLoss>> {
+    let sql = "select row_to_json(r)::text from (
+                   select l.*, (select count(*) from missing_submissions m
+                                where m.loss_id = l.id and coalesce(m.tenant = $1, $2)) as missing
+                   from data_losses l where is_confirmed and not ($3 and acknowledged_at is not null)
+                   order by after_number desc limit 100
+               ) r";
+    let rows: Vec<String> = statement::<Text>(sql)
+        .bind::<Text, _>(scope.tenant)
+        .bind::<Bool, _>(scope.include_unowned)
+        .bind::<Bool, _>(only_open)
+        .load(&mut pool.get().await?)
+        .await?;
+    rows.iter().map(|text| decoded(text)).collect()
+}
+
+/// Up to `limit` missing submissions of a loss, in the order of their ids. `None`: there is no such loss.
+pub async fn missing(
+    pool: &Pool,
+    loss: Uuid,
+    scope: TenantScope<'_>,
+    after: Option<Uuid>,
+    limit: i64,
+) -> StoreResult<Option<Vec<MissingSubmission>>> {
+    let sql = "select to_json(array(
+                   select row_to_json(m) from missing_submissions m
+                   where m.loss_id = $1 and coalesce(m.tenant = $2, $3) and m.submission_id > $4
+                   order by m.submission_id limit $5))::text
+               from data_losses where id = $1 and is_confirmed";
+    let mut rows: Vec<String> = statement::<Text>(sql)
+        .bind::<SqlUuid, _>(loss)
+        .bind::<Text, _>(scope.tenant)
+        .bind::<Bool, _>(scope.include_unowned)
+        .bind::<SqlUuid, _>(after.unwrap_or_default())
+        .bind::<BigInt, _>(limit)
+        .load(&mut pool.get().await?)
+        .await?;
+    rows.pop().map(|text| decoded(&text)).transpose()
+}
+
+/// Marks a loss as handled. False: there is no such loss.
+pub async fn acknowledge(pool: &Pool, loss: Uuid, actor: &str) -> StoreResult<bool> {
+    let sql = "update data_losses set acknowledged_at = coalesce(acknowledged_at, clock_timestamp()) where id = $1 and is_confirmed";
+    let target = loss.to_string();
+    let action = Action {
+        actor,
+        action: "data_loss.acknowledge",
+        target: &target,
+        outcome: DONE,
+        details: serde_json::json!({}),
+    };
+    let mut connection = pool.get().await?;
+    connection
+        .transaction(async |connection| {
+            let exists = command(sql).bind::<SqlUuid, _>(loss).execute(connection).await? > 0;
+            if exists {
+                audit::record(connection, &action).await?;
+            }
+            Ok(exists)
+        })
+        .await
+}
+
+/// Writes to the audit log that an operator has accepted the server with this timeline.
+pub async fn record_acceptance(pool: &Pool, timeline: u32, actor: &str, reason: Option<&str>) -> StoreResult<()> {
+    let target = format!("timeline {timeline}");
+    let action = Action {
+        actor,
+        action: "server.accept",
+        target: &target,
+        outcome: DONE,
+        details: serde_json::json!({ "reason": reason }),
+    };
+    let mut connection = pool.get().await?;
+    audit::record(&mut connection, &action).await
+}

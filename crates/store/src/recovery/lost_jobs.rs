@@ -1,0 +1,149 @@
+//! Jobs that the controller has lost. `protocol::controller::lost` computes the cutoff times; this module finds the
+//! jobs, and requeues or parks their submissions.
+
+use std::time::Duration;
+
+use diesel::sql_types::{Array, Bool, Integer, Nullable, Timestamptz, Uuid as SqlUuid};
+use diesel_async::{AsyncConnection, RunQueryDsl};
+use judge_relay_protocol::controller::lost::Lost;
+use judge_relay_protocol::controller::{Model, Time};
+use judge_relay_protocol::model::Cause;
+use judge_relay_protocol::retry::Backoff;
+use judge_relay_protocol::submission::Budget;
+use judge_relay_protocol::{Generation, JudgeId, SubmissionId};
+use uuid::Uuid;
+
+use crate::controller::in_flight::JOBS;
+use crate::outbox::milliseconds;
+use crate::sql::template;
+use crate::statement::{command, statement};
+use crate::transitions::{self, BudgetChange, Park, Requeue};
+use crate::{Pool, StoreResult};
+
+/// A job to be given up.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct Job {
+    /// Its attempt.
+    pub judge_id: JudgeId,
+    /// The submission.
+    pub submission: SubmissionId,
+    /// The generation.
+    pub generation: Generation,
+    /// Does the attempt count against the submission?
+    pub is_counted: bool,
+}
+
+impl Job {
+    fn new((judge_id, submission, generation): (Uuid, Uuid, i32), is_counted: bool) -> Job {
+        Job {
+            judge_id: JudgeId(judge_id),
+            submission: SubmissionId(submission),
+            generation: Generation(generation),
+            is_counted,
+        }
+    }
+}
+
+/// Notes which jobs a later one has overtaken. `ceiling` is the longest deadline.
+pub async fn mark_overtaken(pool: &Pool, model: &Model, ceiling: Duration) -> StoreResult<()> {
+    command(template!("lost_jobs_mark_overtaken.sql", jobs = JOBS))
+        .bind::<Nullable<Timestamptz>, _>(model.started_until)
+        .bind::<Integer, _>(milliseconds(ceiling))
+        .execute(&mut pool.get().await?)
+        .await?;
+    Ok(())
+}
+
+/// Finds up to `limit` lost jobs, except those of the `skipped` submissions.
+pub async fn find(
+    pool: &Pool,
+    model: &Model,
+    lost: Lost,
+    skipped: &[SubmissionId],
+    limit: i32,
+) -> StoreResult<Vec<Job>> {
+    let rows: Vec<((Uuid, Uuid, i32), Time, bool)> =
+        statement::<((SqlUuid, SqlUuid, Integer), Timestamptz, Bool)>(template!("lost_jobs_find.sql", jobs = JOBS))
+            .bind::<Nullable<Timestamptz>, _>(lost.overtaken_before)
+            .bind::<Nullable<Timestamptz>, _>(lost.deadline_before)
+            .bind::<Nullable<Timestamptz>, _>(lost.accepted_before)
+            .bind::<Bool, _>(model.reserve.has_updates())
+            .bind::<Array<SqlUuid>, _>(skipped.iter().map(|submission| submission.0).collect::<Vec<_>>())
+            .bind::<Integer, _>(limit)
+            .load(&mut pool.get().await?)
+            .await?;
+    Ok(rows
+        .into_iter()
+        .map(|(ids, sent_at, is_proven)| Job::new(ids, !is_proven && model.is_available_since(sent_at)))
+        .collect())
+}
+
+/// The live attempt that has been overdue longest.
+pub async fn most_overdue(pool: &Pool) -> StoreResult<Option<Job>> {
+    let sql = include_str!("lost_jobs_most_overdue.sql");
+    let mut rows = statement::<(SqlUuid, SqlUuid, Integer)>(sql).load(&mut pool.get().await?).await?;
+    Ok(rows.pop().map(|ids| Job::new(ids, false)))
+}
+
+/// Whether a job that was sent after `since` is still within its deadline. Such a job serves as the probe.
+pub async fn has_probe(pool: &Pool, since: Option<Time>) -> StoreResult<bool> {
+    let sql = "select exists (select 1 from judge_attempts where finished_at is null and started_at > $1 and deadline_at > clock_timestamp())";
+    Ok(statement::<Bool>(sql).bind::<Nullable<Timestamptz>, _>(since).get_result(&mut pool.get().await?).await?)
+}
+
+/// A row that another transaction has locked is left to the next pass.
+const LOCK: &str = "
+    select a.judge_id, s.attempts_used from judge_attempts a join submissions s on s.id = a.submission_id
+    where a.judge_id = any($1) and s.id = any($2) and a.state in ('sending', 'accepted', 'ambiguous')
+      and s.state in ('pending', 'judging') and s.generation = a.generation
+    for update of s, a skip locked";
+
+/// Gives up jobs: requeues their submissions, or parks those whose budget is spent. Returns the number of submissions.
+///
+/// Fails with `Refused` if the rows of a job violate a constraint. Retry one by one to find that job.
+pub async fn give_up(pool: &Pool, jobs: &[Job], budget: Budget, backoff: Backoff, random: f64) -> StoreResult<usize> {
+    let judge_ids: Vec<Uuid> = jobs.iter().map(|job| job.judge_id.0).collect();
+    let mut connection = pool.get().await?;
+    connection
+        .transaction(async |connection| {
+            let locked: Vec<(Uuid, i32)> = statement::<(SqlUuid, Integer)>(LOCK)
+                .bind::<Array<SqlUuid>, _>(&judge_ids)
+                .bind::<Array<SqlUuid>, _>(jobs.iter().map(|job| job.submission.0).collect::<Vec<_>>())
+                .load(connection)
+                .await?;
+            let (mut counted, mut uncounted, mut again, mut parks) = (Vec::new(), Vec::new(), Vec::new(), Vec::new());
+            for (judge_id, used) in &locked {
+                let Some(job) = jobs.iter().find(|job| job.judge_id.0 == *judge_id) else { continue };
+                let (submission, used) = (job.submission.0, used.unsigned_abs());
+                if !job.is_counted {
+                    uncounted.push(*judge_id);
+                    again.extend(Requeue::at_once(&[submission], Cause::Deadline, BudgetChange::Refund));
+                } else if used < budget.attempts_max {
+                    counted.push(*judge_id);
+                    let retry = backoff.counted_retry(used, budget.attempts_max, random);
+                    again.push(Requeue { submission, cause: Cause::Deadline, budget: BudgetChange::Keep, retry });
+                } else {
+                    parks.push(park(job));
+                }
+            }
+            transitions::close_attempts(connection, &counted, "deadline").await?;
+            transitions::close_attempts(connection, &uncounted, "probe").await?;
+            transitions::requeue(connection, &again).await?;
+            transitions::park(connection, &parks).await?;
+            transitions::forget_withdrawn(connection, &judge_ids).await?;
+            Ok(locked.len())
+        })
+        .await
+}
+
+fn park(job: &Job) -> Park {
+    Park {
+        submission: job.submission,
+        generation: job.generation,
+        boundary: "Reconciler",
+        cause_class: "attempt_budget_spent".to_owned(),
+        summary: "no result of its last attempt came, although later jobs were judged",
+        message: format!("no result of its last attempt {} came, although later jobs were judged", job.judge_id),
+        event_id: None,
+    }
+}

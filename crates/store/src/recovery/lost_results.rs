@@ -1,0 +1,79 @@
+//! Finishes that were confirmed to the controller and then lost by PostgreSQL. The controller will not repeat them, so their
+//! submissions are judged again without waiting for a deadline.
+
+use diesel::sql_types::{Array, Bool, Integer, Nullable, Uuid as SqlUuid};
+use diesel::{BoolExpressionMethods, ExpressionMethods, QueryDsl};
+use diesel_async::{AsyncConnection, RunQueryDsl};
+use judge_relay_protocol::model::Cause;
+use judge_relay_protocol::{Generation, JudgeId, SubmissionId};
+use uuid::Uuid;
+
+use crate::schema::data_losses;
+use crate::statement::{command, statement};
+use crate::transitions::{self, BudgetChange, Requeue};
+use crate::{Pool, StoreResult};
+
+/// A finish that was answered with 2xx.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct Confirmed {
+    /// The submission.
+    pub submission: SubmissionId,
+    /// The generation.
+    pub generation: Generation,
+    /// The attempt.
+    pub judge_id: JudgeId,
+    /// It went to Redis, so its absence does not prove that PostgreSQL lost anything.
+    pub was_buffered: bool,
+}
+
+const LOCK: &str =
+    "select id from submissions where id = any($1) and state in ('pending', 'judging') order by id for update";
+
+/// These intents were published during the lost time range, so their deduplication keys would suppress them now.
+const SUPERSEDE: &str = "
+    update outbox_events
+    set superseded_at = clock_timestamp(), claimed_by = null, claim_until = null, claim_fence = claim_fence + 1
+    where aggregate_id = any($1) and destination <> 'events'
+      and published_at is null and superseded_at is null and quarantined_at is null";
+
+/// Requeues the submissions that are open again despite these finishes, and returns their number. It costs them no
+/// attempt.
+pub async fn requeue(pool: &Pool, loss: Uuid, finishes: &[Confirmed]) -> StoreResult<usize> {
+    let ids: Vec<Uuid> = finishes.iter().map(|finish| finish.submission.0).collect();
+    let mut connection = pool.get().await?;
+    connection
+        .transaction(async |connection| {
+            let locked: Vec<Uuid> = statement::<SqlUuid>(LOCK).bind::<Array<SqlUuid>, _>(&ids).load(connection).await?;
+            let open: Vec<(Uuid, Option<Uuid>, bool)> =
+                statement::<(SqlUuid, Nullable<SqlUuid>, Bool)>(include_str!("lost_results_find.sql"))
+                    .bind::<Array<SqlUuid>, _>(&ids)
+                    .bind::<Array<Integer>, _>(finishes.iter().map(|finish| finish.generation.0).collect::<Vec<_>>())
+                    .bind::<Array<SqlUuid>, _>(finishes.iter().map(|finish| finish.judge_id.0).collect::<Vec<_>>())
+                    .bind::<Array<Bool>, _>(finishes.iter().map(|finish| finish.was_buffered).collect::<Vec<_>>())
+                    .bind::<Array<SqlUuid>, _>(&locked)
+                    .load(connection)
+                    .await?;
+            if open.is_empty() {
+                return Ok(0);
+            }
+            let (judging, attempts): (Vec<Uuid>, Vec<Uuid>) =
+                open.iter().filter_map(|(id, live, _)| Some((*id, (*live)?))).unzip();
+            let pending: Vec<Uuid> = open.iter().filter(|(_, live, _)| live.is_none()).map(|(id, ..)| *id).collect();
+            command(SUPERSEDE).bind::<Array<SqlUuid>, _>(&pending).execute(connection).await?;
+            // As for any lost job that is not the submission's fault.
+            transitions::close_attempts(connection, &attempts, "probe").await?;
+            let mut again = Requeue::at_once(&judging, Cause::Deadline, BudgetChange::Refund);
+            again.extend(Requeue::at_once(&pending, Cause::Loss, BudgetChange::Keep));
+            let due = transitions::requeue(connection, &again).await?;
+            let proves_loss = open.iter().any(|(.., was_buffered)| !was_buffered);
+            diesel::update(data_losses::table.find(loss))
+                .set((
+                    data_losses::resent.eq(data_losses::resent + i64::try_from(due).unwrap_or_default()),
+                    data_losses::is_confirmed.eq(data_losses::is_confirmed.or::<_, Bool>(proves_loss)),
+                ))
+                .execute(connection)
+                .await?;
+            Ok(due)
+        })
+        .await
+}

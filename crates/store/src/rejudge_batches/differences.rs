@@ -1,0 +1,98 @@
+//! The submissions whose verdict a batch changed, would change, or found to be unstable.
+
+use clap::builder::PossibleValuesParser;
+use diesel::sql_types::{BigInt, Nullable, Text, Uuid as SqlUuid};
+use diesel_async::RunQueryDsl;
+use judge_relay_protocol::Verdict;
+use serde::{Deserialize, Serialize};
+use utoipa::{IntoParams, ToSchema};
+use uuid::Uuid;
+
+use crate::reports::decoded;
+use crate::statement::statement;
+use crate::{Pool, StoreResult};
+
+/// The values of [`Filter::change`].
+pub const CHANGES: [&str; 3] = ["loses_accepted", "gains_accepted", "unstable"];
+
+/// A submission whose verdict a batch changed, would change, or found to be unstable.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+pub struct Difference {
+    /// The submission.
+    pub submission_id: Uuid,
+    /// The verdict when the item started.
+    pub before: Option<String>,
+    /// The new verdict: that of the last run.
+    pub after: String,
+    /// `judged`: the new verdict is in effect or, in a shadow batch, not applied yet. After a shadow batch is applied:
+    /// `applied`, `excluded` or `overtaken`.
+    #[schema(example = "judged")]
+    pub state: String,
+    /// In a shadow batch, the copy that was judged. Read it like a submission to see its cases.
+    pub shadow_id: Option<Uuid>,
+    /// The verdict of each run, in order.
+    pub runs: Vec<String>,
+    /// Whether the runs have different verdicts.
+    pub unstable: bool,
+    /// The id assigned by the online judge. This and the following fields are null once the submission is deleted.
+    pub external_id: Option<String>,
+    /// The user.
+    pub user_id: Option<String>,
+    /// The user's display name.
+    pub user_name: Option<String>,
+    /// The problem.
+    pub problem_id: Option<String>,
+    /// The problem's display name.
+    pub problem_name: Option<String>,
+    /// The language of the program.
+    pub language: Option<String>,
+}
+
+/// A difference must match all given conditions.
+#[derive(Clone, Debug, Default, PartialEq, Eq, clap::Args, IntoParams)]
+#[into_params(parameter_in = Query)]
+pub struct Filter {
+    /// The kind of change: loses_accepted, gains_accepted, or unstable (the runs have different verdicts).
+    #[arg(long, value_parser = CHANGES, hide_possible_values = true)]
+    pub change: Option<String>,
+    /// With this verdict before the rejudge.
+    #[arg(long, value_name = "VERDICT", value_parser = PossibleValuesParser::new(Verdict::ALL.map(Verdict::as_str)))]
+    pub old_verdict: Option<String>,
+    /// With this verdict after it.
+    #[arg(long, value_name = "VERDICT", value_parser = PossibleValuesParser::new(Verdict::ALL.map(Verdict::as_str)))]
+    pub new_verdict: Option<String>,
+    /// Of this user.
+    #[arg(long = "user")]
+    pub user_id: Option<String>,
+    /// For this problem.
+    #[arg(long = "problem")]
+    pub problem_id: Option<String>,
+    /// In this language.
+    #[arg(long)]
+    pub language: Option<String>,
+}
+
+/// Lists the differences of a batch in id order, starting after `after`.
+pub async fn list(
+    pool: &Pool,
+    tenant: &str,
+    batch: Uuid,
+    filter: &Filter,
+    after: Option<Uuid>,
+    limit: i64,
+) -> StoreResult<Vec<Difference>> {
+    let rows: Vec<String> = statement::<Text>(include_str!("differences.sql"))
+        .bind::<SqlUuid, _>(batch)
+        .bind::<Text, _>(tenant)
+        .bind::<SqlUuid, _>(after.unwrap_or(Uuid::nil()))
+        .bind::<BigInt, _>(limit)
+        .bind::<Nullable<Text>, _>(&filter.change)
+        .bind::<Nullable<Text>, _>(&filter.old_verdict)
+        .bind::<Nullable<Text>, _>(&filter.new_verdict)
+        .bind::<Nullable<Text>, _>(&filter.user_id)
+        .bind::<Nullable<Text>, _>(&filter.problem_id)
+        .bind::<Nullable<Text>, _>(&filter.language)
+        .load(&mut pool.get().await?)
+        .await?;
+    rows.iter().map(|text| decoded(text)).collect()
+}

@@ -1,0 +1,48 @@
+//! Further runs of a shadow batch, which reveal unstable verdicts. Each run is a rejudge of the item's shadow, so all runs have the
+//! same request, and applying the batch takes the last one.
+
+use diesel::sql_types::{Integer, Uuid as SqlUuid};
+use diesel::{ExpressionMethods, QueryDsl};
+use diesel_async::{AsyncConnection, RunQueryDsl};
+use judge_relay_protocol::{Generation, SubmissionId};
+use uuid::Uuid;
+
+use super::shadows::tenant_of_shadows;
+use crate::rejudge::{self, Command, RejudgeItem};
+use crate::schema::rejudge_batches as batches;
+use crate::statement::statement;
+use crate::{Pool, StoreResult};
+
+/// The maximum number of runs.
+pub const REPEAT_MAX: i32 = 20;
+
+/// Records up to `limit` finished runs and starts the next ones, in one transaction. Returns their number.
+pub async fn start_next_runs(pool: &Pool, batch: Uuid, limit: i32) -> StoreResult<usize> {
+    let mut connection = pool.get().await?;
+    connection
+        .transaction(async |connection| {
+            let found: Vec<(String, String, String, i32)> = batches::table
+                .find(batch)
+                .filter(batches::state.eq("running"))
+                .select((batches::tenant, batches::lane, batches::created_by, batches::repeat))
+                .for_update()
+                .skip_locked()
+                .load(connection)
+                .await?;
+            let Some((tenant, lane, by, repeat)) = found.into_iter().next() else { return Ok(0) };
+            let judged: Vec<(Uuid, i32)> = statement::<(SqlUuid, Integer)>(include_str!("record_runs.sql"))
+                .bind::<SqlUuid, _>(batch)
+                .bind::<Integer, _>(repeat)
+                .bind::<Integer, _>(limit)
+                .load(connection)
+                .await?;
+            let item = |(id, from)| RejudgeItem { submission: SubmissionId(id), from: Generation(from), request: None };
+            let items: Vec<RejudgeItem> = judged.into_iter().map(item).collect();
+            if !items.is_empty() {
+                let command = Command { tenant: &tenant_of_shadows(&tenant), lane: &lane, by: &by };
+                rejudge::start_generations(connection, &items, &command, None).await?;
+            }
+            Ok(items.len())
+        })
+        .await
+}

@@ -1,0 +1,252 @@
+//! Shadow batches: each submission is judged again as a separate copy, its *shadow*, and keeps its current verdict. An
+//! operator then applies or discards the differences.
+//!
+//! A shadow is an ordinary submission, so system errors, deadlines, losses and retries need no special rules. Only its
+//! tenant (`~shadow:…`) differs: it is in no real tenant's lists or counters, and its events are superseded when they
+//! are written.
+
+use std::collections::HashMap;
+use std::time::Duration;
+
+use bytes::Bytes;
+use chrono::{DateTime, Utc};
+use diesel::sql_types::{Array, Binary, Integer, Nullable, Text, Uuid as SqlUuid};
+use diesel::{ExpressionMethods, QueryDsl};
+use diesel_async::{AsyncConnection, AsyncPgConnection, RunQueryDsl};
+use judge_relay_protocol::heng::request::JudgeRequest;
+use judge_relay_protocol::heng::result::parse_finish;
+use judge_relay_protocol::submission::Applied;
+use judge_relay_protocol::{Generation, JudgeId, SubmissionId, Verdict};
+use sha2::{Digest, Sha256};
+use uuid::Uuid;
+
+use crate::operator::Answered;
+use crate::operator::audit::{self, Action, DONE};
+use crate::rejudge::{self, Command, RejudgeItem};
+use crate::results::{self, Incoming, Rules, Via};
+use crate::schema::{rejudge_batches, submissions};
+use crate::sql::clock_timestamp;
+use crate::statement::{command, statement};
+use crate::{Pool, StoreError, StoreResult, cancel, cutover};
+
+/// The hidden tenant of a tenant's shadows. The statements that write events check for the same prefix.
+pub fn tenant_of_shadows(tenant: &str) -> String {
+    format!("~shadow:{tenant}")
+}
+
+/// Begins the shadows of these items inside the caller's transaction; returns how many.
+pub(super) async fn begin(
+    connection: &mut AsyncPgConnection,
+    batch: Uuid,
+    items: &[RejudgeItem],
+    command_of: &Command<'_>,
+) -> StoreResult<usize> {
+    let fact = |pick: fn(&JudgeRequest) -> u32| {
+        let number = |item: &RejudgeItem| item.request.as_ref().map(|r| i32::try_from(pick(r)).unwrap_or(i32::MAX));
+        items.iter().map(number).collect::<Vec<_>>()
+    };
+    let fresh = || items.iter().map(|_| Uuid::now_v7()).collect::<Vec<_>>();
+    let begun = command(include_str!("begin_shadows.sql"))
+        .bind::<SqlUuid, _>(batch)
+        .bind::<Text, _>(tenant_of_shadows(command_of.tenant))
+        .bind::<Array<SqlUuid>, _>(items.iter().map(|item| item.submission.0).collect::<Vec<_>>())
+        .bind::<Array<Integer>, _>(items.iter().map(|item| item.from.0).collect::<Vec<_>>())
+        .bind::<Array<Nullable<Text>>, _>(
+            items.iter().map(|item| item.request.as_ref().map(|request| &*request.text)).collect::<Vec<_>>(),
+        )
+        .bind::<Array<Nullable<Integer>>, _>(fact(|request| request.facts.cases))
+        .bind::<Array<Nullable<Integer>>, _>(fact(|request| request.facts.cpu_time_ms))
+        .bind::<Array<Nullable<Integer>>, _>(fact(|request| request.facts.compile_time_ms))
+        .bind::<Array<SqlUuid>, _>(fresh())
+        .bind::<Array<SqlUuid>, _>(fresh())
+        .bind::<Text, _>(command_of.lane)
+        .execute(connection)
+        .await?;
+    Ok(begun)
+}
+
+/// Cancels the shadows of a cancelled batch, and parked shadows, whose dead letters would name submissions that no user
+/// made. Returns their number.
+pub async fn withdraw(pool: &Pool, batch: Uuid, limit: i32) -> StoreResult<usize> {
+    let sql = include_str!("obsolete_shadows.sql");
+    let found: Vec<(Uuid, String)> = statement::<(SqlUuid, Text)>(sql)
+        .bind::<SqlUuid, _>(batch)
+        .bind::<Integer, _>(limit)
+        .load(&mut pool.get().await?)
+        .await?;
+    let Some((_, tenant)) = found.as_slice().first() else { return Ok(0) };
+    let ids: Vec<SubmissionId> = found.iter().map(|(id, _)| SubmissionId(*id)).collect();
+    let target = format!("shadows of batch {batch}");
+    let answered = cancel::cancel_many(pool, &tenant_of_shadows(tenant), &ids, "judge-relay", &target).await?;
+    Ok(answered.iter().filter(|answer| matches!(answer, Answered::Done(_))).count())
+}
+
+/// Starts applying a compared batch, leaving out the submissions in `except`, and writes the audit log.
+pub async fn apply(pool: &Pool, tenant: &str, id: Uuid, except: &[Uuid], by: &str) -> StoreResult<Answered<()>> {
+    let mut connection = pool.get().await?;
+    connection
+        .transaction(async |connection| {
+            let batch = rejudge_batches::table.find(id);
+            let found: Vec<(String, bool)> = batch
+                .filter(rejudge_batches::tenant.eq(tenant))
+                .select((rejudge_batches::state, rejudge_batches::is_shadow))
+                .for_update()
+                .load(connection)
+                .await?;
+            let Some((state, is_shadow)) = found.into_iter().next() else { return Ok(Answered::Missing) };
+            let refusal = match (is_shadow, &*state) {
+                (true, "compared") => None,
+                (false, _) => Some("it is not a shadow batch, so its verdicts take effect as they arrive".to_owned()),
+                (true, _) => Some(format!("it is {state}; only a batch that is compared can be applied")),
+            };
+            let mut excluded = 0;
+            if refusal.is_none() {
+                let sql = "update rejudge_items set state = 'excluded', updated_at = clock_timestamp()
+                           where batch_id = $1 and submission_id = any($2) and state = 'judged'";
+                excluded =
+                    command(sql).bind::<SqlUuid, _>(id).bind::<Array<SqlUuid>, _>(except).execute(connection).await?;
+                diesel::update(batch)
+                    .set((
+                        rejudge_batches::state.eq("applying"),
+                        rejudge_batches::finished_at.eq(None::<DateTime<Utc>>),
+                        rejudge_batches::updated_at.eq(clock_timestamp()),
+                    ))
+                    .execute(connection)
+                    .await?;
+            }
+            let details = serde_json::json!({ "tenant": tenant, "state_before": state, "excluded": excluded });
+            let (outcome, target) = (refusal.as_deref().unwrap_or(DONE), id.to_string());
+            let action = Action { actor: by, action: "rejudge_batch.apply", target: &target, outcome, details };
+            audit::record(connection, &action).await?;
+            Ok(refusal.map_or(Answered::Done(()), Answered::Refused))
+        })
+        .await
+}
+
+/// A shadow's result, to be applied to the original submission.
+struct Judged {
+    submission: SubmissionId,
+    from: Generation,
+    judge_id: Uuid,
+    body: Vec<u8>,
+    request: String,
+    verdict_order: Vec<Verdict>,
+}
+
+/// Applies the next verdicts of a batch. One transaction starts a new generation of each submission, applies the
+/// verdict as usual and marks the item. A submission that was rejudged or cancelled meanwhile is skipped.
+///
+/// Returns the number of items handled, or `None` if the batch is locked or not being applied.
+pub async fn apply_next(pool: &Pool, batch: Uuid, rules: &Rules, limit: i32) -> StoreResult<Option<usize>> {
+    let mut connection = pool.get().await?;
+    connection
+        .transaction(async |connection| {
+            let found: Vec<(String, String, String)> = rejudge_batches::table
+                .find(batch)
+                .filter(rejudge_batches::state.eq("applying"))
+                .select((rejudge_batches::tenant, rejudge_batches::lane, rejudge_batches::created_by))
+                .for_update()
+                .skip_locked()
+                .load(connection)
+                .await?;
+            let Some((tenant, lane, by)) = found.into_iter().next() else { return Ok(None) };
+            type Types = (SqlUuid, Integer, SqlUuid, Binary, Text, Nullable<Array<Text>>);
+            type Row = (Uuid, i32, Uuid, Vec<u8>, String, Option<Vec<String>>);
+            let rows: Vec<Row> = statement::<Types>(include_str!("judged_shadows.sql"))
+                .bind::<SqlUuid, _>(batch)
+                .bind::<Integer, _>(limit)
+                .load(connection)
+                .await?;
+            let judged = |(id, from, judge_id, body, request, order)| Judged {
+                submission: SubmissionId(id),
+                from: Generation(from),
+                judge_id,
+                body,
+                request,
+                verdict_order: cutover::stored_order(order),
+            };
+            let rows: Vec<Judged> = rows.into_iter().map(judged).collect();
+            let command = Command { tenant: &tenant, lane: &lane, by: &by };
+            apply_these(connection, batch, &rows, &command, rules).await?;
+            Ok(Some(rows.len()))
+        })
+        .await
+}
+
+/// The submission whose shadow's verdict is the next to be applied.
+pub async fn first_judged(pool: &Pool, batch: Uuid) -> StoreResult<Option<SubmissionId>> {
+    let sql = "select submission_id from rejudge_items
+               where batch_id = $1 and state = 'judged' and shadow_id is not null order by submission_id limit 1";
+    let found: Vec<Uuid> = statement::<SqlUuid>(sql).bind::<SqlUuid, _>(batch).load(&mut pool.get().await?).await?;
+    Ok(found.into_iter().next().map(SubmissionId))
+}
+
+async fn apply_these(
+    connection: &mut AsyncPgConnection,
+    batch: Uuid,
+    rows: &[Judged],
+    by: &Command<'_>,
+    rules: &Rules,
+) -> StoreResult<()> {
+    let to_item = |row: &Judged| {
+        let request = JudgeRequest::parse(row.request.as_bytes())
+            .map_err(|_| StoreError::Refused(format!("the request of {}'s shadow cannot be read", row.submission)))?;
+        Ok(RejudgeItem { submission: row.submission, from: row.from, request: Some(request) })
+    };
+    let items: Vec<RejudgeItem> = rows.iter().map(to_item).collect::<StoreResult<_>>()?;
+    let cancelled = cancelled_among(connection, &items).await?;
+    let items: Vec<RejudgeItem> = items.into_iter().filter(|item| !cancelled.contains(&item.submission.0)).collect();
+    let started = rejudge::start_generations(connection, &items, by, None).await?;
+    let finish = |row: &Judged| {
+        let generation = *started.get(&row.submission)?;
+        // Derive a new judge id, because the shadow's own id is already in the inbox.
+        let judge_id = JudgeId(JudgeId(row.judge_id).derived(row.submission.0.as_bytes()));
+        Some(Incoming {
+            judge_id,
+            submission: row.submission,
+            generation,
+            report: parse_finish(&row.body),
+            body: Bytes::copy_from_slice(&row.body),
+            body_hash: Sha256::digest(&row.body).into(),
+            age: Duration::ZERO,
+            via: Via::Shadow,
+        })
+    };
+    let incoming: Vec<Incoming> = rows.iter().filter_map(finish).collect();
+    let orders = rows.iter().map(|row| (row.submission.0, row.verdict_order.clone())).collect();
+    let done = results::apply_in(connection, &incoming, orders, rules, 0.0).await?;
+    if let Some(other) = done.applied.iter().find(|applied| !matches!(applied, Applied::Verdict(_))) {
+        return Err(StoreError::Refused(format!("a shadow's verdict could not be applied: {}", other.disposition())));
+    }
+    mark(connection, batch, rows, &started).await
+}
+
+/// Locks the submissions in id order, like every other writer, and returns the cancelled ones.
+async fn cancelled_among(connection: &mut AsyncPgConnection, items: &[RejudgeItem]) -> StoreResult<Vec<Uuid>> {
+    let ids: Vec<Uuid> = items.iter().map(|item| item.submission.0).collect();
+    let named = submissions::table.filter(submissions::id.eq_any(&ids)).select(submissions::id);
+    named.clone().order(submissions::id).for_update().execute(connection).await?;
+    Ok(named.filter(submissions::state.eq("cancelled")).load(connection).await?)
+}
+
+async fn mark(
+    connection: &mut AsyncPgConnection,
+    batch: Uuid,
+    rows: &[Judged],
+    started: &HashMap<SubmissionId, Generation>,
+) -> StoreResult<()> {
+    let sql = "update rejudge_items i
+               set state = case when m.generation is null then 'overtaken' else 'applied' end,
+                   generation = coalesce(m.generation, i.generation), updated_at = clock_timestamp()
+               from unnest($2::uuid[], $3::int[]) as m (id, generation)
+               where i.batch_id = $1 and i.submission_id = m.id and i.state = 'judged'";
+    command(sql)
+        .bind::<SqlUuid, _>(batch)
+        .bind::<Array<SqlUuid>, _>(rows.iter().map(|row| row.submission.0).collect::<Vec<_>>())
+        .bind::<Array<Nullable<Integer>>, _>(
+            rows.iter().map(|row| started.get(&row.submission).map(|generation| generation.0)).collect::<Vec<_>>(),
+        )
+        .execute(connection)
+        .await?;
+    Ok(())
+}

@@ -1,0 +1,225 @@
+//! The bounded steps of a rejudge batch. Each is one transaction under the batch's row lock; a replica skips a batch
+//! that is locked. All progress is in the tables, so any replica can continue after a crash.
+
+use std::collections::HashMap;
+
+use diesel::sql_types::{Array, BigInt, Bool, Integer, Nullable, Text, Uuid as SqlUuid};
+use diesel::{ExpressionMethods, QueryDsl};
+use diesel_async::{AsyncConnection, AsyncPgConnection, RunQueryDsl};
+use judge_relay_protocol::{Generation, SubmissionId};
+use uuid::Uuid;
+
+use super::shadows;
+use crate::rejudge::{self, Command, RejudgeItem};
+use crate::schema::rejudge_batches;
+use crate::selection::{self, Selection};
+use crate::statement::{command, statement};
+use crate::{Pool, StoreError, StoreResult};
+
+/// A batch that is not finished.
+#[derive(Clone, Debug, PartialEq)]
+pub struct Open {
+    /// Its id.
+    pub id: Uuid,
+    /// The tenant.
+    pub tenant: String,
+    /// Whether it may start more items.
+    pub is_running: bool,
+    /// Whether it judges shadow copies and keeps the current verdicts.
+    pub is_shadow: bool,
+    /// Whether it judges each shadow several times.
+    pub is_repeated: bool,
+    /// Are the verdicts of its shadows being applied?
+    pub is_applying: bool,
+    /// Whether the selection is complete.
+    pub is_selected: bool,
+    /// The patch for every request.
+    pub patch: Option<String>,
+}
+
+/// Lists unfinished batches, oldest first. Active ones come before the others, so that paused batches cannot starve
+/// them.
+pub async fn open(pool: &Pool, limit: i32) -> StoreResult<Vec<Open>> {
+    let sql = "select id, tenant, state, is_shadow, repeat > 1, selected_at is not null, patch
+               from rejudge_batches where finished_at is null order by state not in ('running', 'applying'), id limit $1";
+    type Types = (SqlUuid, Text, Text, Bool, Bool, Bool, Nullable<Text>);
+    type Row = (Uuid, String, String, bool, bool, bool, Option<String>);
+    let rows: Vec<Row> = statement::<Types>(sql).bind::<Integer, _>(limit).load(&mut pool.get().await?).await?;
+    let open = |(id, tenant, state, is_shadow, is_repeated, is_selected, patch): Row| Open {
+        id,
+        tenant,
+        is_running: state == "running",
+        is_applying: state == "applying",
+        is_shadow,
+        is_repeated,
+        is_selected,
+        patch,
+    };
+    Ok(rows.into_iter().map(open).collect())
+}
+
+/// Adds the next submissions to a running batch and returns their number. `None` if the batch is locked or not running.
+pub async fn select(pool: &Pool, batch: Uuid, limit: i32) -> StoreResult<Option<usize>> {
+    let mut connection = pool.get().await?;
+    connection
+        .transaction(async |connection| {
+            let found: Vec<(String, serde_json::Value)> = rejudge_batches::table
+                .find(batch)
+                .filter(rejudge_batches::state.eq("running"))
+                .filter(rejudge_batches::selected_at.is_null())
+                .select((rejudge_batches::tenant, rejudge_batches::selection))
+                .for_update()
+                .skip_locked()
+                .load(connection)
+                .await?;
+            let Some((tenant, selection)) = found.into_iter().next() else { return Ok(None) };
+            let selection: Selection = serde_json::from_value(selection).map_err(|error| {
+                StoreError::Refused(format!("the selection of batch {batch} cannot be read: {error}"))
+            })?;
+            let found = selection::add_batch_items(connection, batch, &tenant, &selection, limit).await?;
+            let is_complete = found.len() < usize::try_from(limit).unwrap_or(usize::MAX);
+            let moved = "update rejudge_batches
+                         set selected_until = coalesce($2, selected_until), item_count = item_count + $3,
+                             selected_at = case when $4 then clock_timestamp() end, updated_at = clock_timestamp()
+                         where id = $1";
+            command(moved)
+                .bind::<SqlUuid, _>(batch)
+                .bind::<Nullable<SqlUuid>, _>(found.last().copied())
+                .bind::<Integer, _>(i32::try_from(found.len()).unwrap_or(i32::MAX))
+                .bind::<Bool, _>(is_complete)
+                .execute(connection)
+                .await?;
+            Ok(Some(found.len()))
+        })
+        .await
+}
+
+/// An item that may be begun now.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Next {
+    /// Its submission.
+    pub submission: SubmissionId,
+    /// The submission's generation; `None` if the submission no longer exists.
+    pub from: Option<Generation>,
+    /// Whether its request is stored.
+    pub has_request: bool,
+    /// The request, if the batch has a patch.
+    pub body: Option<String>,
+}
+
+/// Returns up to `limit` waiting items that the batch may start now.
+pub async fn next(pool: &Pool, batch: Uuid, limit: i32) -> StoreResult<Vec<Next>> {
+    let sql = include_str!("next_items.sql");
+    type Types = (SqlUuid, Nullable<Integer>, Bool, Nullable<Text>);
+    let rows: Vec<(Uuid, Option<i32>, bool, Option<String>)> = statement::<Types>(sql)
+        .bind::<SqlUuid, _>(batch)
+        .bind::<Integer, _>(limit)
+        .load(&mut pool.get().await?)
+        .await?;
+    let next = |(id, generation, has_request, body): (Uuid, Option<i32>, bool, Option<String>)| Next {
+        submission: SubmissionId(id),
+        from: generation.map(Generation),
+        has_request,
+        body,
+    };
+    Ok(rows.into_iter().map(next).collect())
+}
+
+/// Starts and marks these items in one transaction, and returns their number. It skips items that no longer wait, whose
+/// submission has changed, or that exceed `open_max`. `None` if the batch is locked or not running.
+pub async fn begin(pool: &Pool, batch: Uuid, items: &[RejudgeItem]) -> StoreResult<Option<usize>> {
+    let mut connection = pool.get().await?;
+    connection
+        .transaction(async |connection| {
+            let found: Vec<(String, String, String, i32, bool)> = rejudge_batches::table
+                .find(batch)
+                .filter(rejudge_batches::state.eq("running"))
+                .select((
+                    rejudge_batches::tenant,
+                    rejudge_batches::lane,
+                    rejudge_batches::created_by,
+                    rejudge_batches::open_max,
+                    rejudge_batches::is_shadow,
+                ))
+                .for_update()
+                .skip_locked()
+                .load(connection)
+                .await?;
+            let Some((tenant, lane, by, open_max, is_shadow)) = found.into_iter().next() else { return Ok(None) };
+            let items = still_waiting(connection, batch, items, open_max).await?;
+            let command = Command { tenant: &tenant, lane: &lane, by: &by };
+            if is_shadow {
+                return shadows::begin(connection, batch, &items, &command).await.map(Some);
+            }
+            let started = rejudge::start_generations(connection, &items, &command, Some(batch)).await?;
+            mark_begun(connection, batch, &started).await?;
+            Ok(Some(started.len()))
+        })
+        .await
+}
+
+/// Reads with a snapshot that is newer than the lock, so that items that another replica has started are not started
+/// again.
+async fn still_waiting(
+    connection: &mut AsyncPgConnection,
+    batch: Uuid,
+    items: &[RejudgeItem],
+    open_max: i32,
+) -> StoreResult<Vec<RejudgeItem>> {
+    let waiting = "select submission_id from rejudge_items
+                   where batch_id = $1 and state = 'waiting' and submission_id = any($2)";
+    let begun = "select count(*) from rejudge_items where batch_id = $1 and state = 'begun'";
+    let ids: Vec<Uuid> = items.iter().map(|item| item.submission.0).collect();
+    let waiting: Vec<Uuid> =
+        statement::<SqlUuid>(waiting).bind::<SqlUuid, _>(batch).bind::<Array<SqlUuid>, _>(ids).load(connection).await?;
+    let begun: i64 = statement::<BigInt>(begun).bind::<SqlUuid, _>(batch).get_result(connection).await?;
+    let room = usize::try_from(i64::from(open_max) - begun).unwrap_or(0);
+    Ok(items.iter().filter(|item| waiting.contains(&item.submission.0)).take(room).cloned().collect())
+}
+
+async fn mark_begun(
+    connection: &mut AsyncPgConnection,
+    batch: Uuid,
+    started: &HashMap<SubmissionId, Generation>,
+) -> StoreResult<()> {
+    let sql = "update rejudge_items i
+               set state = 'begun', generation = m.generation, verdict_before = s.verdict, updated_at = clock_timestamp()
+               from unnest($2::uuid[], $3::int[]) as m (id, generation) join submissions s using (id)
+               where i.batch_id = $1 and i.submission_id = m.id and i.state = 'waiting'";
+    command(sql)
+        .bind::<SqlUuid, _>(batch)
+        .bind::<Array<SqlUuid>, _>(started.keys().map(|id| id.0).collect::<Vec<_>>())
+        .bind::<Array<Integer>, _>(started.values().map(|generation| generation.0).collect::<Vec<_>>())
+        .execute(connection)
+        .await?;
+    Ok(())
+}
+
+/// Marks items that cannot be started or applied as failed, each with its reason. The other items continue.
+pub async fn fail(pool: &Pool, batch: Uuid, failed: &[(SubmissionId, String)]) -> StoreResult<usize> {
+    let sql = "update rejudge_items i set state = 'failed', message = f.message, updated_at = clock_timestamp()
+               from unnest($2::uuid[], $3::text[]) as f (id, message)
+               where i.batch_id = $1 and i.submission_id = f.id
+                 and (i.state, (select b.state from rejudge_batches b where b.id = $1))
+                     in (('waiting', 'running'), ('judged', 'applying'))";
+    let marked = command(sql)
+        .bind::<SqlUuid, _>(batch)
+        .bind::<Array<SqlUuid>, _>(failed.iter().map(|item| item.0.0).collect::<Vec<_>>())
+        .bind::<Array<Text>, _>(failed.iter().map(|item| &*item.1).collect::<Vec<_>>())
+        .execute(&mut pool.get().await?)
+        .await?;
+    Ok(marked)
+}
+
+/// Records how started items ended, and returns the new state of each.
+pub async fn settle(pool: &Pool, batch: Uuid) -> StoreResult<Vec<String>> {
+    let sql = include_str!("settle.sql");
+    Ok(statement::<Text>(sql).bind::<SqlUuid, _>(batch).load(&mut pool.get().await?).await?)
+}
+
+/// Finishes a batch that has no work left, and returns whether this call did. A shadow batch then waits for an
+/// operator.
+pub async fn finish(pool: &Pool, batch: Uuid) -> StoreResult<bool> {
+    let sql = include_str!("finish.sql");
+    Ok(command(sql).bind::<SqlUuid, _>(batch).execute(&mut pool.get().await?).await? > 0)
+}

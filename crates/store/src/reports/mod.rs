@@ -1,0 +1,262 @@
+//! Reads a submission with its whole history, for the API, the CLI and the dashboard. The callers interpret the rows.
+
+use chrono::{DateTime, Utc};
+use diesel::sql_types::{Text, Uuid as SqlUuid};
+use diesel_async::RunQueryDsl;
+use serde::Deserialize;
+use serde::de::DeserializeOwned;
+use uuid::Uuid;
+
+use super::statement::statement;
+use super::{Pool, StoreError, StoreResult};
+
+/// A row of `submissions`. States and verdicts are the stored strings.
+#[derive(Clone, Debug, PartialEq, Deserialize)]
+pub struct SubmissionRow {
+    /// Its id.
+    pub id: Uuid,
+    /// The caller's own id.
+    pub external_id: Option<String>,
+    /// The user.
+    pub user_id: String,
+    /// The problem.
+    pub problem_id: String,
+    /// The contest.
+    pub contest_id: Option<String>,
+    /// The latest display name of the user.
+    pub user_name: Option<String>,
+    /// The latest display name of the problem.
+    pub problem_name: Option<String>,
+    /// The latest display name of the contest.
+    pub contest_name: Option<String>,
+    /// The course.
+    pub course_id: Option<String>,
+    /// The lane.
+    pub lane: String,
+    /// Its state.
+    pub state: String,
+    /// The current generation.
+    pub generation: i32,
+    /// The current verdict.
+    pub verdict: Option<String>,
+    /// The generation of the current verdict.
+    pub verdict_generation: Option<i32>,
+    /// The attempt that produced the current verdict.
+    pub verdict_judge_id: Option<Uuid>,
+    /// Longest time of a case, milliseconds.
+    pub time_max_ms: Option<i64>,
+    /// Time of all cases together, milliseconds.
+    pub time_total_ms: Option<i64>,
+    /// Most memory of a case, bytes.
+    pub memory_max_bytes: Option<i64>,
+    /// Attempts of the current generation that count.
+    pub attempts_used: i32,
+    /// When it was submitted.
+    pub created_at: DateTime<Utc>,
+    /// When its state or generation last changed.
+    pub updated_at: DateTime<Utc>,
+    /// When the current verdict was applied.
+    pub judged_at: Option<DateTime<Utc>>,
+    /// Since when it is left out of the counters.
+    pub excluded_at: Option<DateTime<Utc>>,
+    /// The reason.
+    pub exclusion_reason: Option<String>,
+    /// When retention last deleted its history. Lists do not read this column.
+    pub swept_at: Option<DateTime<Utc>>,
+}
+
+/// A row of the outbox.
+#[derive(Clone, Debug, PartialEq, Deserialize)]
+pub struct IntentRow {
+    /// The generation.
+    pub generation: i32,
+    /// `judge:<lane>` or `events`.
+    pub destination: String,
+    /// The type of the event or intent.
+    pub event_type: String,
+    /// `excluded` or `included`, if the event reports that.
+    pub change: Option<String>,
+    /// Why it was written.
+    pub cause: String,
+    /// When it was written.
+    pub occurred_at: DateTime<Utc>,
+    /// When it is due.
+    pub available_at: DateTime<Utc>,
+    /// The host of the process that holds its lease, if that process is known.
+    pub claimed_host: Option<String>,
+    /// The process that holds its lease.
+    pub claimed_by: Option<Uuid>,
+    /// When it was last leased.
+    pub claimed_at: Option<DateTime<Utc>>,
+    /// When the lease ends.
+    pub claim_until: Option<DateTime<Utc>>,
+    /// When it was marked as published.
+    pub published_at: Option<DateTime<Utc>>,
+    /// Its stream entry.
+    pub stream_id: Option<String>,
+    /// When it was superseded.
+    pub superseded_at: Option<DateTime<Utc>>,
+    /// When it was found to be unpublishable.
+    pub quarantined_at: Option<DateTime<Utc>>,
+    /// How often it was leased.
+    pub attempt_count: i32,
+    /// The last error.
+    pub last_error: Option<String>,
+}
+
+/// A row of the attempts.
+#[derive(Clone, Debug, PartialEq, Deserialize)]
+pub struct AttemptRow {
+    /// Its id.
+    pub judge_id: Uuid,
+    /// The generation.
+    pub generation: i32,
+    /// `live` or `shadow`.
+    pub purpose: String,
+    /// Its state.
+    pub state: String,
+    /// Why it was closed.
+    pub close_reason: Option<String>,
+    /// Whether it repeats an attempt whose sender died.
+    pub is_rescue: bool,
+    /// The host of the process that sent it, if that process is known.
+    pub host: Option<String>,
+    /// The status of the controller's answer.
+    pub http_status: Option<i32>,
+    /// The controller's answer when it was not 201.
+    pub answer: Option<String>,
+    /// When its row was written, before it was sent.
+    pub started_at: DateTime<Utc>,
+    /// When the answer came, or the first callback.
+    pub answered_at: Option<DateTime<Utc>>,
+    /// How long the answer took.
+    pub answer_ms: Option<i32>,
+    /// The newest progress update.
+    pub progress: Option<String>,
+    /// When it arrived.
+    pub progress_at: Option<DateTime<Utc>>,
+    /// When it finished or was closed.
+    pub finished_at: Option<DateTime<Utc>>,
+    /// The deadline for its next callback.
+    pub deadline_at: DateTime<Utc>,
+    /// How many identical copies of its finish arrived.
+    pub duplicate_count: i32,
+    /// How many conflicting finishes arrived.
+    pub conflict_count: i32,
+}
+
+/// A row of the results, without its body.
+#[derive(Clone, Debug, PartialEq, Deserialize)]
+pub struct ResultRow {
+    /// The attempt.
+    pub judge_id: Uuid,
+    /// The generation.
+    pub generation: i32,
+    /// Its effect, for example `applied`.
+    pub disposition: String,
+    /// Why it did not become a verdict.
+    pub reason: Option<String>,
+    /// `callback` or `stream`.
+    pub via: String,
+    /// When it arrived.
+    pub received_at: DateTime<Utc>,
+    /// When it was stored.
+    pub applied_at: DateTime<Utc>,
+}
+
+/// A dead letter of the submission.
+#[derive(Clone, Debug, PartialEq, Deserialize)]
+pub struct DeadLetterRow {
+    /// The actor that gave up.
+    pub boundary: String,
+    /// The cause by which dead letters are grouped.
+    pub cause_class: String,
+    /// What happened, without error texts of the controller, a judger or a store.
+    pub summary: String,
+    /// What happened. Only operators see error texts here; others get the summary.
+    pub message: String,
+    /// When it happened.
+    pub created_at: DateTime<Utc>,
+    /// When it was resolved.
+    pub resolved_at: Option<DateTime<Utc>>,
+    /// The operator or actor that resolved it.
+    pub resolved_by: Option<String>,
+    /// How it was resolved.
+    pub resolution: Option<String>,
+}
+
+/// All rows of one submission, from one snapshot.
+#[derive(Clone, Debug, PartialEq, Deserialize)]
+pub struct Journey {
+    /// The database's time of the snapshot.
+    pub now: DateTime<Utc>,
+    /// Is it judged only for comparison?
+    #[serde(default)]
+    pub is_shadow: bool,
+    /// Is its lane paused?
+    pub lane_paused: bool,
+    /// When it was imported, if another system has judged it.
+    pub imported_at: Option<DateTime<Utc>>,
+    /// Without a request it cannot be rejudged.
+    pub has_request: bool,
+    /// Why nothing can be sent to the controller, if a live replica reports a reason.
+    pub blocked_by: Option<String>,
+    /// The submission.
+    pub submission: SubmissionRow,
+    /// Its newest outbox rows, the oldest of them first.
+    pub intents: Vec<IntentRow>,
+    /// Its newest attempts, the oldest of them first.
+    pub attempts: Vec<AttemptRow>,
+    /// Its newest results, the oldest of them first.
+    pub results: Vec<ResultRow>,
+    /// Its newest dead letters, the oldest of them first.
+    pub dead_letters: Vec<DeadLetterRow>,
+    /// The controller's report for the current verdict.
+    pub report: Option<StoredReport>,
+}
+
+/// The report of a result.
+#[derive(Clone, Debug, PartialEq, Deserialize)]
+pub struct StoredReport {
+    /// The id of the result, whose report never changes.
+    pub id: Uuid,
+    /// The order by which a failing case was chosen; none: the first one decided.
+    pub verdict_order: Option<Vec<String>>,
+    /// Its size as it was received.
+    pub bytes: usize,
+    /// The report itself, if it is small. A large one is read with [`report`].
+    pub content: Option<serde_json::Value>,
+}
+
+/// The journey of a tenant's submission; none when that tenant has no such submission.
+pub async fn journey(pool: &Pool, tenant: &str, id: Uuid) -> StoreResult<Option<Journey>> {
+    let rows: Vec<String> = statement::<Text>(include_str!("journey.sql"))
+        .bind::<SqlUuid, _>(id)
+        .bind::<Text, _>(tenant)
+        .load(&mut pool.get().await?)
+        .await?;
+    rows.into_iter().next().map(|text| decoded(&text)).transpose()
+}
+
+/// The report of a result, unless retention has removed it.
+pub async fn report(pool: &Pool, result: Uuid) -> StoreResult<Option<serde_json::Value>> {
+    let sql = "select report::text from results where id = $1 and report is not null";
+    let rows: Vec<String> = statement::<Text>(sql).bind::<SqlUuid, _>(result).load(&mut pool.get().await?).await?;
+    rows.into_iter().next().map(|text| decoded(&text)).transpose()
+}
+
+/// The report for the current verdict. It is read as text, which keeps every digit of its numbers.
+pub async fn report_text(pool: &Pool, tenant: &str, id: Uuid) -> StoreResult<Option<String>> {
+    let sql = "select r.report::text from submissions s
+               join results r on r.judge_id = s.verdict_judge_id and r.submission_id = s.id and r.disposition = 'applied'
+               where s.id = $1 and s.tenant in ($2, '~shadow:' || $2) and r.report is not null
+               order by r.applied_at desc limit 1";
+    let rows: Vec<String> =
+        statement::<Text>(sql).bind::<SqlUuid, _>(id).bind::<Text, _>(tenant).load(&mut pool.get().await?).await?;
+    Ok(rows.into_iter().next())
+}
+
+/// Decodes a row that a statement returned as JSON. Wide rows use JSON so that columns are matched by name.
+pub fn decoded<Row: DeserializeOwned>(text: &str) -> StoreResult<Row> {
+    serde_json::from_str(text).map_err(|error| StoreError::Refused(format!("a row cannot be decoded: {error}")))
+}

@@ -1,0 +1,247 @@
+//! Writes the effects of decided finishes: attempts, results, verdicts, counter deltas, retries and parkings.
+
+use std::collections::HashMap;
+
+use diesel::sql_types::{Array, Binary, Bool, Integer, Nullable, Text, Uuid as SqlUuid};
+use diesel_async::{AsyncPgConnection, RunQueryDsl};
+use judge_relay_protocol::Verdict;
+use judge_relay_protocol::model::Cause;
+use judge_relay_protocol::submission::{Applied, Deltas, State, deltas};
+use uuid::Uuid;
+
+use super::{Blame, Decided, Row, Rules};
+use crate::outbox::milliseconds;
+use crate::statement::command;
+use crate::transitions::{self, BudgetChange, Judge, Park, Requeue};
+use crate::{StoreError, StoreResult};
+
+/// Writes all effects of a batch.
+pub(super) async fn write(
+    connection: &mut AsyncPgConnection,
+    decided: &[Decided<'_>],
+    rows: &HashMap<Uuid, Row>,
+    before: &HashMap<Uuid, Option<Verdict>>,
+    blame: Option<&Blame>,
+    rules: &Rules,
+    random: f64,
+) -> StoreResult<()> {
+    lock_attempts(connection, decided).await?;
+    write_verdicts(connection, decided, rows, before).await?;
+    let judged = decided.iter().filter(|one| matches!(one.applied, Applied::Verdict(_)));
+    let judged: Vec<Uuid> = judged.map(|one| one.incoming.submission.0).collect();
+    transitions::end_overtaken_work(connection, &judged).await?;
+    write_retries(connection, decided, rows, blame, rules, random).await?;
+    let finished: Vec<Uuid> = decided.iter().map(|one| one.incoming.judge_id.0).collect();
+    transitions::forget_withdrawn(connection, &finished).await?;
+    write_parks(connection, decided).await
+}
+
+/// Locks the attempts of these finishes and the live attempts that they overtake, in id order. The submissions' locks
+/// are not enough, because the outcomes of POSTs are written without them.
+async fn lock_attempts(connection: &mut AsyncPgConnection, decided: &[Decided<'_>]) -> StoreResult<()> {
+    let sql = "
+        select a.judge_id from judge_attempts a
+        where a.judge_id = any($1::uuid[] || array(
+            select b.judge_id from judge_attempts b where b.submission_id = any($2::uuid[]) and b.purpose = 'live' and b.finished_at is null))
+        order by a.judge_id for update";
+    command(sql)
+        .bind::<Array<SqlUuid>, _>(decided.iter().map(|one| one.incoming.judge_id.0).collect::<Vec<_>>())
+        .bind::<Array<SqlUuid>, _>(decided.iter().map(|one| one.incoming.submission.0).collect::<Vec<_>>())
+        .execute(connection)
+        .await?;
+    Ok(())
+}
+
+/// Writes attempts, results, verdicts and counter deltas in one round trip. Verdicts of live attempts need no more.
+pub(super) async fn write_verdicts(
+    shared: &AsyncPgConnection,
+    decided: &[Decided<'_>],
+    rows: &HashMap<Uuid, Row>,
+    before: &HashMap<Uuid, Option<Verdict>>,
+) -> StoreResult<()> {
+    let verdicts: Vec<Judge<'_>> = decided
+        .iter()
+        .filter_map(|one| {
+            let Applied::Verdict(verdict) = one.applied else { return None };
+            Some(Judge { finish: one.incoming, verdict, row: rows.get(&one.incoming.submission.0)? })
+        })
+        .collect();
+    // All are awaited even if one fails.
+    let (attempts, results, verdicts, counters) = tokio::join!(
+        biased;
+        write_attempts(shared, decided),
+        write_results(shared, decided, rows),
+        transitions::judge(shared, &verdicts),
+        write_counter_deltas(shared, decided, rows, before),
+    );
+    StoreError::cause_among([attempts, results, verdicts, counters])
+}
+
+async fn write_attempts(connection: &AsyncPgConnection, decided: &[Decided<'_>]) -> StoreResult<()> {
+    // One row per attempt: the effect if there is one, and the repetitions counted.
+    let mut folded: Vec<(&Decided<'_>, i32, i32)> = Vec::with_capacity(decided.len());
+    let mut place: HashMap<Uuid, usize> = HashMap::new();
+    for one in decided.iter().filter(|one| one.attempt_is_known || one.applied.has_effect()) {
+        let same = i32::from(one.applied == Applied::Duplicate);
+        // A finish that is not stored still counts as a conflict.
+        let other = i32::from(one.applied == Applied::Conflicting || !one.is_kept && one.applied != Applied::Duplicate);
+        match place.get(&one.incoming.judge_id.0) {
+            Some(&index) => {
+                let row = &mut folded[index];
+                *row = (if one.applied.has_effect() { one } else { row.0 }, row.1 + same, row.2 + other);
+            }
+            None => {
+                place.insert(one.incoming.judge_id.0, folded.len());
+                folded.push((one, same, other));
+            }
+        }
+    }
+    if folded.is_empty() {
+        return Ok(());
+    }
+    let state = |row: &(&Decided<'_>, i32, i32)| match row.0.applied {
+        Applied::Verdict(_) => ("finished", None),
+        Applied::Retry(_) | Applied::Park(_) | Applied::Held(_) => ("closed", Some("system_error")),
+        // Only reached for attempts whose row exists: nothing but the counts is taken from this.
+        _ => ("closed", Some("late")),
+    };
+    let hash = |row: &(&Decided<'_>, i32, i32)| row.0.applied.has_effect().then(|| row.0.incoming.body_hash.to_vec());
+    command(include_str!("end_attempts.sql"))
+        .bind::<Array<SqlUuid>, _>(folded.iter().map(|row| row.0.incoming.judge_id.0).collect::<Vec<_>>())
+        .bind::<Array<SqlUuid>, _>(folded.iter().map(|row| row.0.incoming.submission.0).collect::<Vec<_>>())
+        .bind::<Array<Integer>, _>(folded.iter().map(|row| row.0.incoming.generation.0).collect::<Vec<_>>())
+        .bind::<Array<Text>, _>(folded.iter().map(|row| state(row).0).collect::<Vec<_>>())
+        .bind::<Array<Nullable<Text>>, _>(folded.iter().map(|row| state(row).1).collect::<Vec<_>>())
+        .bind::<Array<Nullable<Binary>>, _>(folded.iter().map(hash).collect::<Vec<_>>())
+        .bind::<Array<Integer>, _>(folded.iter().map(|row| row.1).collect::<Vec<_>>())
+        .bind::<Array<Integer>, _>(folded.iter().map(|row| row.2).collect::<Vec<_>>())
+        .execute(&mut &*connection)
+        .await?;
+    Ok(())
+}
+
+/// Stores the finishes, except duplicates and those beyond an attempt's limit, which are only counted.
+async fn write_results(
+    connection: &AsyncPgConnection,
+    decided: &[Decided<'_>],
+    rows: &HashMap<Uuid, Row>,
+) -> StoreResult<()> {
+    let kept: Vec<&Decided<'_>> = decided.iter().filter(|one| one.is_kept).collect();
+    if kept.is_empty() {
+        return Ok(());
+    }
+    let reason = |one: &&Decided<'_>| match &one.applied {
+        Applied::Retry(reason) | Applied::Park(reason) | Applied::Held(reason) => Some(reason.clone()),
+        _ => None,
+    };
+    let order = |one: &&Decided<'_>| {
+        let order = &rows.get(&one.incoming.submission.0)?.verdict_order;
+        Some(order.iter().map(|verdict| verdict.as_str()).collect::<Vec<_>>().join(","))
+    };
+    command(include_str!("insert.sql"))
+        .bind::<Array<SqlUuid>, _>(kept.iter().map(|_| Uuid::now_v7()).collect::<Vec<_>>())
+        .bind::<Array<SqlUuid>, _>(kept.iter().map(|one| one.incoming.judge_id.0).collect::<Vec<_>>())
+        .bind::<Array<SqlUuid>, _>(kept.iter().map(|one| one.incoming.submission.0).collect::<Vec<_>>())
+        .bind::<Array<Integer>, _>(kept.iter().map(|one| one.incoming.generation.0).collect::<Vec<_>>())
+        .bind::<Array<Text>, _>(kept.iter().map(|one| one.applied.disposition()).collect::<Vec<_>>())
+        .bind::<Array<Nullable<Text>>, _>(kept.iter().map(reason).collect::<Vec<_>>())
+        .bind::<Array<Binary>, _>(kept.iter().map(|one| &one.incoming.body[..]).collect::<Vec<_>>())
+        .bind::<Array<Binary>, _>(kept.iter().map(|one| &one.incoming.body_hash[..]).collect::<Vec<_>>())
+        .bind::<Array<Text>, _>(kept.iter().map(|one| &*one.incoming.report.sanitised).collect::<Vec<_>>())
+        .bind::<Array<Bool>, _>(kept.iter().map(|one| one.incoming.report.sanitised_changed).collect::<Vec<_>>())
+        .bind::<Array<Text>, _>(kept.iter().map(|one| one.incoming.via.as_str()).collect::<Vec<_>>())
+        .bind::<Array<Integer>, _>(kept.iter().map(|one| milliseconds(one.incoming.age)).collect::<Vec<_>>())
+        .bind::<Array<Nullable<Text>>, _>(kept.iter().map(order).collect::<Vec<_>>())
+        .execute(&mut &*connection)
+        .await?;
+    Ok(())
+}
+
+const COUNTER_DELTAS: &str = "
+    insert into counter_moves (id, tenants, user_ids, problem_ids, contest_ids, course_ids, submits, accepts, eligible)
+    values ($1, $2, $3, $4, $5, $6, $7, $8, $9)";
+
+/// Appends the difference between each new verdict and the one that was counted before. `store::counters` sums the
+/// deltas later, so that no verdict waits for the row of a user or a problem.
+async fn write_counter_deltas(
+    connection: &AsyncPgConnection,
+    decided: &[Decided<'_>],
+    rows: &HashMap<Uuid, Row>,
+    before: &HashMap<Uuid, Option<Verdict>>,
+) -> StoreResult<()> {
+    let moved = |one: &Decided<'_>| {
+        let Applied::Verdict(verdict) = one.applied else { return None };
+        let row = rows.get(&one.incoming.submission.0).filter(|row| !row.tenant.starts_with("~shadow:"))?;
+        let counted = before.get(&one.incoming.submission.0).copied().flatten();
+        let deltas = deltas(counted, verdict);
+        (deltas != Deltas::default()).then_some((row, deltas))
+    };
+    let moved: Vec<_> = decided.iter().filter_map(moved).collect();
+    if moved.is_empty() {
+        return Ok(());
+    }
+    command(COUNTER_DELTAS)
+        .bind::<SqlUuid, _>(Uuid::now_v7())
+        .bind::<Array<Text>, _>(moved.iter().map(|(row, _)| &*row.tenant).collect::<Vec<_>>())
+        .bind::<Array<Text>, _>(moved.iter().map(|(row, _)| &*row.user_id).collect::<Vec<_>>())
+        .bind::<Array<Text>, _>(moved.iter().map(|(row, _)| &*row.problem_id).collect::<Vec<_>>())
+        .bind::<Array<Nullable<Text>>, _>(moved.iter().map(|(row, _)| row.contest_id.as_deref()).collect::<Vec<_>>())
+        .bind::<Array<Nullable<Text>>, _>(moved.iter().map(|(row, _)| row.course_id.as_deref()).collect::<Vec<_>>())
+        .bind::<Array<Integer>, _>(moved.iter().map(|(_, delta)| delta.submits).collect::<Vec<_>>())
+        .bind::<Array<Integer>, _>(moved.iter().map(|(_, delta)| delta.accepts).collect::<Vec<_>>())
+        .bind::<Array<Integer>, _>(moved.iter().map(|(_, delta)| delta.eligible).collect::<Vec<_>>())
+        .execute(&mut &*connection)
+        .await?;
+    Ok(())
+}
+
+async fn write_retries(
+    connection: &mut AsyncPgConnection,
+    decided: &[Decided<'_>],
+    rows: &HashMap<Uuid, Row>,
+    blame: Option<&Blame>,
+    rules: &Rules,
+    random: f64,
+) -> StoreResult<()> {
+    let Some(blame) = blame else { return Ok(()) };
+    let mut all: Vec<Requeue> = Vec::new();
+    for one in decided {
+        let submission = one.incoming.submission.0;
+        // A later finish of the same batch may have judged it: then nothing is to be tried again.
+        let Some(row) = rows.get(&submission).filter(|row| row.standing.state == State::Pending) else { continue };
+        let (cause, retry) = match one.applied {
+            Applied::Retry(_) => (
+                Cause::SystemError,
+                rules.retry.counted_retry(row.standing.attempts_used, rules.budget.attempts_max, random),
+            ),
+            Applied::Held(_) => (Cause::JudgeUnhealthy, blame.uncounted_retry(submission, rules, random)),
+            _ => continue,
+        };
+        // An attempt whose row was lost took nothing from the budget.
+        let is_refunded = cause == Cause::JudgeUnhealthy && one.attempt_is_known;
+        let budget = if is_refunded { BudgetChange::Refund } else { BudgetChange::Keep };
+        match all.iter_mut().find(|earlier| earlier.submission == submission) {
+            Some(earlier) if is_refunded => earlier.budget = budget,
+            Some(_) => {}
+            None => all.push(Requeue { submission, cause, budget, retry }),
+        }
+    }
+    transitions::requeue(connection, &all).await.map(drop)
+}
+
+async fn write_parks(connection: &mut AsyncPgConnection, decided: &[Decided<'_>]) -> StoreResult<()> {
+    let park = |one: &Decided<'_>| match &one.applied {
+        Applied::Park(reason) => Some(Park {
+            submission: one.incoming.submission,
+            generation: one.incoming.generation,
+            boundary: "ResultApplier",
+            cause_class: "attempt_budget_spent".to_owned(),
+            summary: "the last of its attempts ended in a system error",
+            message: format!("the last of its attempts ended in a system error: {reason}"),
+            event_id: None,
+        }),
+        _ => None,
+    };
+    let parks: Vec<Park> = decided.iter().filter_map(park).collect();
+    transitions::park(connection, &parks).await
+}

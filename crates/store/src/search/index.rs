@@ -1,0 +1,120 @@
+//! The indexer: moves the changes that triggers have queued into the search index and the counts, newest first.
+//!
+//! StatisticsKeeper runs it in the background. A search also takes one step first, so that it finds what was just submitted.
+
+use std::collections::BTreeSet;
+
+use diesel::Queryable;
+use diesel::sql_types::{Array, BigInt, Bool, Nullable, Text, Uuid as SqlUuid};
+use diesel_async::{AsyncConnection, AsyncPgConnection, RunQueryDsl, SimpleAsyncConnection};
+use serde_json::{Value, json};
+use uuid::Uuid;
+
+use super::text::{fold, stored_tokens};
+use crate::statement::{command, statement};
+use crate::{Pool, StoreResult};
+
+/// The query whether there is work, for statements that run anyway.
+pub(crate) const HAS_WORK: &str = include_str!("has_work.sql");
+/// Submissions, and names, in one step.
+const STEP: i64 = 1_000;
+/// One indexer at a time. A lost commit only repeats the step.
+const BEGIN: &str = "set local synchronous_commit = off;
+                     select pg_advisory_xact_lock(1936023922, 'submission_changes'::regclass::integer)";
+
+#[derive(Queryable)]
+struct Changed {
+    tenant: String,
+    id: Uuid,
+    exists: bool,
+    external_id: Option<String>,
+    user_id: Option<String>,
+    problem_id: Option<String>,
+    contest_id: Option<String>,
+    language: Option<String>,
+}
+
+/// Takes one step, after waiting for a step of another connection. Returns whether a backlog remains.
+pub async fn step(pool: &Pool) -> StoreResult<bool> {
+    let mut connection = pool.get().await?;
+    if !statement::<Bool>(HAS_WORK).get_result::<bool>(&mut connection).await? {
+        return Ok(false);
+    }
+    connection
+        .transaction(async |connection| {
+            connection.batch_execute(BEGIN).await?;
+            // What arrives during the step is no backlog.
+            let newest: Option<i64> =
+                statement::<Nullable<BigInt>>("select max(id) from submission_changes").get_result(connection).await?;
+            index_submissions(connection).await?;
+            let has_more_names = index_names(connection).await?;
+            let has_more: bool = statement::<Bool>("select max(id) is not null from submission_changes where id <= $1")
+                .bind::<Nullable<BigInt>, _>(newest)
+                .get_result(connection)
+                .await?;
+            Ok(has_more || has_more_names)
+        })
+        .await
+}
+
+async fn index_submissions(connection: &mut AsyncPgConnection) -> StoreResult<()> {
+    type Maybe = Nullable<Text>;
+    type Types = (Text, SqlUuid, Bool, Maybe, Maybe, Maybe, Maybe, Maybe);
+    let changed: Vec<Changed> =
+        statement::<Types>(include_str!("take_changes.sql")).bind::<BigInt, _>(STEP).load(connection).await?;
+    let (added, deleted): (Vec<_>, Vec<_>) = changed.into_iter().partition(|row| row.exists);
+    if !deleted.is_empty() {
+        command(include_str!("remove_submissions.sql"))
+            .bind::<Array<Text>, _>(deleted.iter().map(|row| &*row.tenant).collect::<Vec<_>>())
+            .bind::<Array<SqlUuid>, _>(deleted.iter().map(|row| row.id).collect::<Vec<_>>())
+            .execute(connection)
+            .await?;
+    }
+    if !added.is_empty() {
+        command(include_str!("add_submissions.sql"))
+            .bind::<Text, _>(added.iter().map(index_row).collect::<Value>().to_string())
+            .bind::<Text, _>(dictionary_rows(&added).to_string())
+            .execute(connection)
+            .await?;
+    }
+    Ok(())
+}
+
+fn index_row(row: &Changed) -> Value {
+    let text = fold(row.external_id.as_deref().unwrap_or_default());
+    json!({
+        "tenant": row.tenant, "submission_id": row.id, "user_id": row.user_id, "problem_id": row.problem_id,
+        "contest_id": row.contest_id, "language": row.language, "search_text": text,
+        "tokens": stored_tokens(&row.tenant, &text, row.language.as_deref()),
+    })
+}
+
+fn dictionary_rows(rows: &[Changed]) -> Value {
+    let mut used = BTreeSet::new();
+    for row in rows {
+        let ids = [
+            ("user", &row.user_id),
+            ("problem", &row.problem_id),
+            ("contest", &row.contest_id),
+            ("language", &row.language),
+        ];
+        used.extend(ids.into_iter().filter_map(|(kind, id)| Some((&row.tenant, kind, id.as_deref()?))));
+    }
+    used.into_iter()
+        .map(|(tenant, kind, id)| json!({ "tenant": tenant, "kind": kind, "id": id, "search_text": fold(id) }))
+        .collect()
+}
+
+/// Returns whether there may be more.
+async fn index_names(connection: &mut AsyncPgConnection) -> StoreResult<bool> {
+    let sql = "select version, coalesce(name, id) from names where search_text is null order by version desc limit $1";
+    let new: Vec<(i64, String)> = statement::<(BigInt, Text)>(sql).bind::<BigInt, _>(STEP).load(connection).await?;
+    if !new.is_empty() {
+        command(include_str!("index_names.sql"))
+            .bind::<Array<BigInt>, _>(new.iter().map(|(version, _)| *version).collect::<Vec<_>>())
+            .bind::<Array<Text>, _>(new.iter().map(|(_, name)| fold(name)).collect::<Vec<_>>())
+            .execute(connection)
+            .await?;
+    }
+    Ok(i64::try_from(new.len()) == Ok(STEP))
+}

@@ -1,0 +1,196 @@
+//! Filters on submissions, shared by lists, counts, previews and bulk commands.
+//!
+//! No request scans millions of rows. The state has no index, so open submissions are found through the tables that
+//! refer to them (`open_ids.sql`). Every other scan uses the most selective index and ends after [`SCANNED_MAX`] rows.
+
+mod pages;
+mod preview;
+pub mod queued;
+mod search;
+pub(super) mod windows;
+
+use chrono::{DateTime, TimeDelta, Utc};
+use diesel::sql_types::{Integer, Uuid as SqlUuid};
+use diesel_async::{AsyncPgConnection, RunQueryDsl};
+use judge_relay_protocol::submission::State;
+pub use pages::{Page, page};
+pub use preview::{COUNTED_MAX, Count, Group, Preview, count, preview};
+pub use search::{Found, look_up};
+use serde::{Deserialize, Serialize};
+use uuid::Uuid;
+
+use super::StoreResult;
+use super::statement::statement;
+use crate::sql::template;
+
+/// The maximum number of rows that one request scans.
+pub const SCANNED_MAX: i64 = 50_000;
+
+/// The state filter that matches all unfinished submissions.
+const OPEN: &str = "open";
+
+/// The state filter that matches excluded submissions, whatever their state.
+pub const EXCLUDED: &str = "excluded";
+
+/// The valid values of the state filter.
+pub fn states() -> Vec<&'static str> {
+    State::ALL.map(State::as_str).into_iter().chain([OPEN, EXCLUDED]).collect()
+}
+
+/// A filter on the submissions of one tenant. All given conditions must match. Commands that change submissions reject
+/// an empty filter.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(default)]
+pub struct Selection {
+    /// Only these submissions.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub ids: Option<Vec<Uuid>>,
+    /// For this problem.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub problem_id: Option<String>,
+    /// Of this user.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub user_id: Option<String>,
+    /// In this contest.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub contest_id: Option<String>,
+    /// In this course.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub course_id: Option<String>,
+    /// With this external id.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub external_id: Option<String>,
+    /// In this lane.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub lane: Option<String>,
+    /// With this current verdict.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub verdict: Option<String>,
+    /// In this state, [`OPEN`] or [`EXCLUDED`]. A rejudge batch includes cancelled submissions only if this is
+    /// `cancelled`.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub state: Option<String>,
+    /// Pending or judging, and unchanged for longer than so many seconds.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub stuck_seconds: Option<i32>,
+    /// Submitted at this time or later.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub from: Option<DateTime<Utc>>,
+    /// Submitted before this time.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub to: Option<DateTime<Utc>>,
+}
+
+impl Selection {
+    /// Whether no condition is set.
+    pub fn is_everything(&self) -> bool {
+        *self == Selection::default()
+    }
+
+    /// Does a command apply to a match in this state? It leaves out cancelled submissions unless it names them.
+    pub fn commands(&self, state: &str) -> bool {
+        state != "cancelled" || self.state.as_deref() == Some("cancelled")
+    }
+
+    pub(super) fn to_json(&self) -> serde_json::Value {
+        // Serialising strings and timestamps cannot fail.
+        serde_json::to_value(self).unwrap_or_default()
+    }
+
+    /// Picks the variant with the most selective index. A generic plan cannot know which parameters are null.
+    fn narrowest(&self, variants: [&'static str; 6]) -> &'static str {
+        let [ids, external_id, user, problem, contest, tenant] = variants;
+        match self {
+            Selection { ids: Some(_), .. } => ids,
+            Selection { external_id: Some(_), .. } => external_id,
+            Selection { user_id: Some(_), .. } => user,
+            Selection { problem_id: Some(_), .. } => problem,
+            Selection { contest_id: Some(_), .. } => contest,
+            _ => tenant,
+        }
+    }
+
+    /// Whether it matches only unfinished submissions.
+    fn is_open_only(&self) -> bool {
+        self.stuck_seconds.is_some() || matches!(self.state.as_deref(), Some("pending" | "judging" | "parked" | OPEN))
+    }
+
+    /// The id range that covers the time range. An id starts with the time of the replica that created it, whose clock
+    /// may be hours off, so the range has a margin of one day. The statement compares the exact times too.
+    fn id_range(&self) -> (Uuid, Uuid) {
+        let id = |at: DateTime<Utc>| {
+            let milliseconds = u128::try_from(at.timestamp_millis()).unwrap_or(0) & ((1 << 48) - 1);
+            Uuid::from_u128(milliseconds << 80)
+        };
+        let (from, to) =
+            (self.from.map(|at| id(at - TimeDelta::days(1))), self.to.map(|at| id(at + TimeDelta::days(1))));
+        (from.unwrap_or(Uuid::nil()), to.unwrap_or(Uuid::max()))
+    }
+}
+
+/// The variants of a statement over `matching.sql`, one for each index, in the order that [`Selection::narrowest`] expects.
+macro_rules! for_each_index {
+    ($file:literal, $scan_limit:expr) => {{
+        use $crate::selection::matching;
+        [
+            template!($file, matching = matching("id = any($2)", $scan_limit)),
+            template!($file, matching = matching("external_id = $11", $scan_limit)),
+            template!($file, matching = matching("user_id = $3", $scan_limit)),
+            template!($file, matching = matching("problem_id = $4", $scan_limit)),
+            template!($file, matching = matching("contest_id = $5", $scan_limit)),
+            template!($file, matching = matching("true", $scan_limit)),
+        ]
+    }};
+}
+use for_each_index;
+
+/// Ends the index scan of `matching.sql` after the newest `$16` rows.
+const SCAN_NEWEST: &str = "order by id desc limit $16";
+const SCAN_ALL: &str = "";
+
+fn matching(index_condition: &str, scan_limit: &str) -> String {
+    format!(include_str!("matching.sql"), index_condition = index_condition, scan_limit = scan_limit)
+}
+
+/// Binds the parameters of `matching.sql`. It is a macro because each bind changes the statement's type.
+macro_rules! bind_selection {
+    ($statement:expr, $tenant:expr, $selection:expr, $range:expr) => {{
+        use diesel::sql_types::{Array, Integer, Nullable, Text, Timestamptz, Uuid as SqlUuid};
+        $statement
+            .bind::<Text, _>($tenant)
+            .bind::<Nullable<Array<SqlUuid>>, _>($selection.ids.as_deref())
+            .bind::<Nullable<Text>, _>($selection.user_id.as_deref())
+            .bind::<Nullable<Text>, _>($selection.problem_id.as_deref())
+            .bind::<Nullable<Text>, _>($selection.contest_id.as_deref())
+            .bind::<Nullable<Text>, _>($selection.course_id.as_deref())
+            .bind::<Nullable<Text>, _>($selection.verdict.as_deref())
+            .bind::<Nullable<Text>, _>($selection.state.as_deref())
+            .bind::<Nullable<Timestamptz>, _>($selection.from)
+            .bind::<Nullable<Timestamptz>, _>($selection.to)
+            .bind::<Nullable<Text>, _>($selection.external_id.as_deref())
+            .bind::<Nullable<Text>, _>($selection.lane.as_deref())
+            .bind::<Nullable<Integer>, _>($selection.stuck_seconds)
+            .bind::<SqlUuid, _>($range.0)
+            .bind::<SqlUuid, _>($range.1)
+    }};
+}
+use bind_selection;
+
+/// Adds the next matches after the batch's cursor as items, and returns their ids. Fewer than `limit` means that the
+/// selection is complete.
+pub(super) async fn add_batch_items(
+    connection: &mut AsyncPgConnection,
+    batch: Uuid,
+    tenant: &str,
+    selection: &Selection,
+    limit: i32,
+) -> StoreResult<Vec<Uuid>> {
+    let sql = selection.narrowest(for_each_index!("add_batch_items.sql", SCAN_ALL));
+    let mut found: Vec<Uuid> = bind_selection!(statement::<SqlUuid>(sql), tenant, selection, selection.id_range())
+        .bind::<SqlUuid, _>(batch)
+        .bind::<Integer, _>(limit)
+        .load(connection)
+        .await?;
+    found.sort_unstable();
+    Ok(found)
+}

@@ -1,0 +1,123 @@
+//! Counts the selected submissions: exactly while that is cheap, and otherwise as a flagged estimate.
+
+use diesel::sql_types::{BigInt, Bool, Nullable, Text};
+use diesel_async::{AsyncPgConnection, RunQueryDsl};
+use serde::Serialize;
+use utoipa::ToSchema;
+
+use super::pages::{page, scan_end, with_open_ids};
+use super::{SCAN_ALL, SCAN_NEWEST, SCANNED_MAX, Selection, bind_selection, for_each_index};
+use crate::reports::SubmissionRow;
+use crate::sql::template;
+use crate::statement::statement;
+use crate::{Pool, StoreResult};
+
+/// No count is exact beyond this.
+pub const COUNTED_MAX: i64 = 10_000;
+/// The number of examples in a preview.
+const EXAMPLES: i64 = 5;
+
+/// A number of submissions.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, ToSchema)]
+pub struct Count {
+    /// How many submissions.
+    pub count: i64,
+    /// False if there are too many to count, so that `count` is an estimate from the database's statistics.
+    pub is_exact: bool,
+}
+
+/// Submissions with the same state and current verdict.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, ToSchema, diesel::Queryable)]
+#[schema(as = PreviewGroup)]
+pub struct Group {
+    /// The state.
+    pub state: String,
+    /// The current verdict.
+    pub verdict: Option<String>,
+    /// How many submissions.
+    pub count: i64,
+}
+
+/// The submissions that a command would affect.
+#[derive(Clone, Debug, PartialEq)]
+pub struct Preview {
+    /// A number of submissions.
+    pub total: Count,
+    /// The counted submissions by state and verdict, largest group first.
+    pub by: Vec<Group>,
+    /// The newest few.
+    pub examples: Vec<SubmissionRow>,
+    /// For a rejudge: how many of the counted submissions have no request.
+    pub without_request: Option<i64>,
+}
+
+/// Counts a tenant's submissions that match the selection.
+pub async fn count(pool: &Pool, tenant: &str, selection: &Selection) -> StoreResult<Count> {
+    Ok(count_groups(&mut *pool.get().await?, tenant, selection, true).await?.0)
+}
+
+/// Previews the submissions that a command would affect. Cancelled ones are left out unless the selection names them.
+pub async fn preview(pool: &Pool, tenant: &str, selection: &Selection) -> StoreResult<Preview> {
+    let (total, by) = count_groups(&mut *pool.get().await?, tenant, selection, false).await?;
+    let mut examples = page(pool, tenant, selection, None, EXAMPLES * 4).await?.rows;
+    examples.retain(|row| selection.commands(&row.state));
+    examples.truncate(usize::try_from(EXAMPLES).unwrap_or(usize::MAX));
+    Ok(Preview { total, by, examples, without_request: None })
+}
+
+pub(super) async fn count_groups(
+    connection: &mut AsyncPgConnection,
+    tenant: &str,
+    selection: &Selection,
+    with_cancelled: bool,
+) -> StoreResult<(Count, Vec<Group>)> {
+    let selection = with_open_ids(connection, selection).await?;
+    let range = selection.id_range();
+    type Types = (Text, Nullable<Text>, BigInt);
+    let sql = selection.narrowest(for_each_index!("count.sql", SCAN_NEWEST));
+    let rows: Vec<(String, Option<String>, i64)> = bind_selection!(statement::<Types>(sql), tenant, selection, range)
+        .bind::<BigInt, _>(SCANNED_MAX)
+        .bind::<Bool, _>(with_cancelled)
+        .bind::<BigInt, _>(COUNTED_MAX + 1)
+        .load(connection)
+        .await?;
+    let by: Vec<Group> = rows.into_iter().map(|(state, verdict, count)| Group { state, verdict, count }).collect();
+    let count: i64 = by.iter().map(|group| group.count).sum();
+    if count <= COUNTED_MAX && scan_end(connection, tenant, &selection, range).await?.is_none() {
+        return Ok((Count { count, is_exact: true }, by));
+    }
+    let sql = selection.narrowest(for_each_index!("estimate.sql", SCAN_ALL));
+    let plan: Vec<String> = bind_selection!(statement::<Text>(sql), tenant, selection, range)
+        .bind::<Bool, _>(with_cancelled)
+        .load(connection)
+        .await?;
+    let estimate = plan.as_slice().first().and_then(|line| rows_of(line)).unwrap_or(0);
+    Ok((Count { count: estimate.max(count), is_exact: false }, by))
+}
+
+pub(super) async fn count_without_request(pool: &Pool, tenant: &str, selection: &Selection) -> StoreResult<i64> {
+    let mut connection = pool.get().await?;
+    let selection = with_open_ids(&mut connection, selection).await?;
+    let sql = selection.narrowest(for_each_index!("without_request.sql", SCAN_NEWEST));
+    Ok(bind_selection!(statement::<BigInt>(sql), tenant, selection, selection.id_range())
+        .bind::<BigInt, _>(SCANNED_MAX)
+        .bind::<BigInt, _>(COUNTED_MAX)
+        .get_result(&mut connection)
+        .await?)
+}
+
+/// The number of rows that a line of a plan expects.
+fn rows_of(line: &str) -> Option<i64> {
+    line.split_once("rows=")?.1.split(' ').next()?.parse().ok()
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn the_first_line_of_a_plan_says_how_many_rows_are_expected() {
+        assert_eq!(rows_of("Seq Scan on submissions  (cost=0.00..1.50 rows=1234567 width=4)"), Some(1_234_567));
+        assert_eq!(rows_of("nothing of the kind"), None);
+    }
+}

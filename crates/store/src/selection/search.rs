@@ -1,0 +1,136 @@
+//! The search by an external id, or by the first digits of a submission's, an attempt's or an event's id.
+//!
+//! Attempts and events have no index by tenant. A text that matches few of them is resolved through their primary keys. Otherwise the
+//! search scans the tenant's own submissions, a bounded number at a time, so the size of other tenants never adds to its cost.
+
+use diesel::sql_types::{Array, BigInt, Bool, Nullable, Text, Uuid as SqlUuid};
+use diesel_async::{AsyncPgConnection, RunQueryDsl};
+use uuid::Uuid;
+
+use crate::statement::statement;
+use crate::{Pool, StoreResult};
+
+/// Submissions that one call finds.
+const FOUND_MAX: u16 = 200;
+/// Submissions that one call scans.
+const SCANNED_MAX: u16 = 2_000;
+/// From this many matches in one index, the search scans.
+const PROBED_MAX: u16 = 16;
+/// A shorter prefix is useless, because ids of the same day share their first digits.
+const DIGITS_MIN: usize = 6;
+/// Ids begin with 48 bits of milliseconds. A submission is older than its attempts and events, give or take a minute of clock skew.
+const SKEW: u128 = 60_000 << 80;
+
+/// One step of a search.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Found {
+    /// The submissions, the newest first.
+    pub ids: Vec<Uuid>,
+    /// The search stopped at its limit, and continues before this submission of the tenant.
+    pub next: Option<Uuid>,
+}
+
+/// The tenant's submissions older than `before` that match `text`: their whole external id, or six or more of the first digits of an id,
+/// with or without dashes.
+pub async fn look_up(pool: &Pool, tenant: &str, text: &str, before: Option<Uuid>) -> StoreResult<Found> {
+    let (first, last) = ids_beginning_with(text).unzip();
+    let mut search = Search { tenant, text, first, last, before: before.unwrap_or(Uuid::max()) };
+    let mut connection = pool.get().await?;
+    let probed = search.probe(&mut connection).await?;
+    let mut found = if probed.iter().all(|ids| ids.len() < usize::from(PROBED_MAX)) {
+        search.resolve(&mut connection, &probed.concat()).await?
+    } else {
+        let [by_external_id, ..] = &probed;
+        if let Some(last) = last.filter(|_| by_external_id.is_empty()) {
+            search.before = search.before.min(Uuid::from_u128(last.as_u128().saturating_add(SKEW)));
+        }
+        search.scan(&mut connection).await?
+    };
+    if found.ids.len() > usize::from(FOUND_MAX) {
+        found.ids.truncate(FOUND_MAX.into());
+        found.next = found.ids.last().copied();
+    }
+    Ok(found)
+}
+
+struct Search<'a> {
+    tenant: &'a str,
+    text: &'a str,
+    first: Option<Uuid>,
+    last: Option<Uuid>,
+    before: Uuid,
+}
+
+/// Binds `$1` to `$3`.
+macro_rules! bind_search {
+    ($statement:expr, $search:expr) => {
+        $statement
+            .bind::<Text, _>($search.tenant)
+            .bind::<Nullable<SqlUuid>, _>($search.first)
+            .bind::<Nullable<SqlUuid>, _>($search.last)
+    };
+}
+
+impl Search<'_> {
+    async fn probe(&self, connection: &mut AsyncPgConnection) -> StoreResult<[Vec<Uuid>; 3]> {
+        type Ids = Array<SqlUuid>;
+        let probed: (Vec<Uuid>, Vec<Uuid>, Vec<Uuid>) =
+            bind_search!(statement::<(Ids, Ids, Ids)>(include_str!("search_probe.sql")), self)
+                .bind::<Text, _>(self.text)
+                .bind::<BigInt, _>(i64::from(PROBED_MAX))
+                .get_result(connection)
+                .await?;
+        Ok(probed.into())
+    }
+
+    async fn resolve(&self, connection: &mut AsyncPgConnection, probed: &[Uuid]) -> StoreResult<Found> {
+        let ids = bind_search!(statement::<SqlUuid>(include_str!("search_resolve.sql")), self)
+            .bind::<Array<SqlUuid>, _>(probed)
+            .bind::<SqlUuid, _>(self.before)
+            .bind::<BigInt, _>(i64::from(FOUND_MAX))
+            .load(connection)
+            .await?;
+        Ok(Found { ids, next: None })
+    }
+
+    async fn scan(&self, connection: &mut AsyncPgConnection) -> StoreResult<Found> {
+        let rows: Vec<(Uuid, bool)> = bind_search!(statement::<(SqlUuid, Bool)>(include_str!("search_scan.sql")), self)
+            .bind::<Text, _>(self.text)
+            .bind::<SqlUuid, _>(self.before)
+            .bind::<BigInt, _>(i64::from(SCANNED_MAX))
+            .load(connection)
+            .await?;
+        let next = rows.get(usize::from(SCANNED_MAX) - 1).map(|(id, _)| *id);
+        Ok(Found { ids: rows.into_iter().filter_map(|(id, matches)| matches.then_some(id)).collect(), next })
+    }
+}
+
+/// The lowest and the highest id with this prefix, or `None` if the text is not a prefix of an id.
+fn ids_beginning_with(text: &str) -> Option<(Uuid, Uuid)> {
+    let digits: String = text.trim().chars().filter(|character| *character != '-').collect();
+    if !(DIGITS_MIN..=32).contains(&digits.len()) || !digits.chars().all(|digit| digit.is_ascii_hexdigit()) {
+        return None;
+    }
+    let filled = |with: char| {
+        let text: String = digits.chars().chain(std::iter::repeat(with)).take(32).collect();
+        Uuid::try_parse(&text).ok()
+    };
+    Some((filled('0')?, filled('f')?))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn an_id_is_known_by_its_beginning_with_and_without_dashes() {
+        let (first, last) = ids_beginning_with(" 0192F3a4-5b ").expect("a beginning");
+        assert_eq!(first.to_string(), "0192f3a4-5b00-0000-0000-000000000000");
+        assert_eq!(last.to_string(), "0192f3a4-5bff-ffff-ffff-ffffffffffff");
+        let whole = Uuid::from_u128(7);
+        assert_eq!(ids_beginning_with(&whole.simple().to_string()), Some((whole, whole)));
+        for text in ["", "01234", "a-user", "0123456789abcdef0123456789abcdef0"] {
+            assert_eq!(ids_beginning_with(text), None, "{text}");
+        }
+    }
+}

@@ -1,0 +1,149 @@
+//! Statistics (`journey_statistics`): how many submissions passed or failed each stage, and how long it took.
+//!
+//! They are computed every few seconds from the rows that the stages write anyway. The counts and their watermark
+//! commit together, so nothing is counted twice, and a crash loses nothing that is still in the tables.
+
+pub mod markers;
+mod series;
+
+use std::ops::Range;
+
+use chrono::{DateTime, TimeDelta, Utc};
+use diesel::sql_types::{Array, Bool, Double, Integer, Timestamptz};
+use diesel::{ExpressionMethods, QueryDsl};
+use diesel_async::{AsyncConnection, AsyncPgConnection, RunQueryDsl};
+use judge_relay_protocol::histogram;
+
+use self::series::Cell;
+pub use self::series::{Bin, Figures, LaneFigures, Point, Stage, StageStatistics, Statistics};
+use super::schema::{journey_statistics as cells, journey_statistics_mark as mark};
+use super::search::index;
+use super::sql::template;
+use super::statement::{command, statement};
+use super::{Pool, StoreResult, clock};
+
+/// The period and resolution of a query.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Span {
+    /// The last hour by the minute.
+    Hour,
+    /// The last day by ten minutes.
+    Day,
+    /// The last thirty days by four hours.
+    Month,
+}
+
+impl Span {
+    /// All of them.
+    pub const ALL: [Span; 3] = [Span::Hour, Span::Day, Span::Month];
+
+    /// Its name in the API.
+    pub const fn as_str(self) -> &'static str {
+        match self {
+            Span::Hour => "hour",
+            Span::Day => "day",
+            Span::Month => "month",
+        }
+    }
+
+    /// Seconds of one point, and how many points there are.
+    pub const fn points(self) -> (i32, i32) {
+        match self {
+            Span::Hour => (60, 60),
+            Span::Day => (600, 144),
+            Span::Month => (14_400, 180),
+        }
+    }
+
+    /// The finest resolution that `expire_journey_statistics.sql` keeps for this long.
+    pub fn finest_kept(age: TimeDelta) -> Span {
+        match age.num_hours() {
+            ..3 => Span::Hour,
+            3..72 => Span::Day,
+            _ => Span::Month,
+        }
+    }
+}
+
+/// The longest range that one transaction counts, so that catching up after an outage takes small steps.
+const RANGE_MINUTES_MAX: i32 = 10;
+
+/// The work that is left after [`count`].
+#[derive(Clone, Copy, Debug, Default)]
+pub struct Remaining {
+    /// Another time range is ready.
+    pub has_range: bool,
+    /// The search indexer has work.
+    pub has_search_work: bool,
+}
+
+/// Counts the next time range, unless another replica is doing so.
+pub async fn count(pool: &Pool) -> StoreResult<Remaining> {
+    let mut connection = pool.get().await?;
+    connection.transaction(async |connection| count_in(connection).await).await
+}
+
+async fn count_in(connection: &mut AsyncPgConnection) -> StoreResult<Remaining> {
+    let locked: Vec<bool> = mark::table.select(mark::only_row).for_update().skip_locked().load(connection).await?;
+    if locked.is_empty() {
+        return Ok(Remaining::default());
+    }
+    // A generic plan would expect the range to cover much of the tables, and would scan them fully.
+    command("set local plan_cache_mode = force_custom_plan").execute(connection).await?;
+    let (since, until, has_range, has_search_work): (DateTime<Utc>, DateTime<Utc>, bool, bool) =
+        statement::<(Timestamptz, Timestamptz, Bool, Bool)>(template!(
+            "next_range.sql",
+            has_search_work = index::HAS_WORK
+        ))
+        .bind::<Integer, _>(RANGE_MINUTES_MAX)
+        .get_result(connection)
+        .await?;
+    command(include_str!("count.sql"))
+        .bind::<Timestamptz, _>(since)
+        .bind::<Timestamptz, _>(until)
+        .bind::<Array<Double>, _>(histogram::limits())
+        .bind::<Array<Integer>, _>(Span::ALL.map(|span| span.points().0).to_vec())
+        .execute(connection)
+        .await?;
+    diesel::update(mark::table)
+        .set((mark::counted_until.eq(until), mark::noted_until.eq(until)))
+        .execute(connection)
+        .await?;
+    Ok(Remaining { has_range, has_search_work })
+}
+
+/// The statistics of the last hour, day or month, of all lanes together or of one.
+pub async fn read(pool: &Pool, span: Span, lane: Option<&str>) -> StoreResult<Statistics> {
+    let ((step, points), now) = (span.points(), clock::now(pool).await?);
+    let from = now - TimeDelta::seconds(step.into()) * (points - 1);
+    read_range(pool, span, from..now + TimeDelta::microseconds(1), lane).await
+}
+
+/// The statistics of the points that overlap a range, in the resolution of `span`.
+pub async fn read_range(
+    pool: &Pool,
+    span: Span,
+    range: Range<DateTime<Utc>>,
+    lane: Option<&str>,
+) -> StoreResult<Statistics> {
+    type Row = (DateTime<Utc>, String, String, i64, i64, Vec<i64>);
+    let step = span.points().0;
+    // Every step divides a day, so this agrees with the bins of `count.sql`.
+    let first = range.start.timestamp() - range.start.timestamp().rem_euclid(step.into());
+    let begins = (0..).map_while(|point| DateTime::from_timestamp(first + point * i64::from(step), 0));
+    let begins: Vec<DateTime<Utc>> = begins.take_while(|at| *at < range.end).collect();
+    let mut connection = pool.get().await?;
+    let counted_until = mark::table.select(mark::counted_until).get_result(&mut connection).await?;
+    let rows: Vec<Row> = cells::table
+        .select((cells::from_at, cells::lane, cells::stage, cells::passed, cells::failed, cells::histogram))
+        .filter(cells::span_seconds.eq(step))
+        .filter(cells::from_at.ge(DateTime::from_timestamp(first, 0).unwrap_or(range.start)))
+        .filter(cells::from_at.lt(range.end))
+        .load(&mut connection)
+        .await?;
+    let cell = |(from_at, lane, stage, passed, failed, histogram): Row| {
+        Some(Cell { from_at, lane, stage: Stage::of(&stage)?, passed, failed, histogram })
+    };
+    let cells: Vec<Cell> = rows.into_iter().filter_map(cell).collect();
+    Ok(series::arrange(span, lane, &begins, counted_until, &cells))
+}

@@ -1,0 +1,224 @@
+//! Turns statistics rows into one gapless time series per stage, with totals by lane.
+
+use std::collections::BTreeMap;
+
+use chrono::{DateTime, Utc};
+use judge_relay_protocol::histogram::{self, Percentile};
+use serde::Serialize;
+use utoipa::ToSchema;
+
+use super::Span;
+
+/// A stage of the journey.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, ToSchema)]
+#[serde(rename_all = "snake_case")]
+#[schema(as = MeasuredStage)]
+pub enum Stage {
+    /// Accepted submissions; this stage has no duration.
+    Submit,
+    /// From the submit, retry or rejudge to the POST. Failed: the controller rejected it or was unavailable, or the
+    /// sender died.
+    Post,
+    /// From the POST to the callback with a verdict. Failed: system errors and deadlines.
+    Judge,
+    /// From the callback until it is applied. Failed: finishes that conflict with the verdict or name an unknown
+    /// generation.
+    Apply,
+    /// From the submit, or the rejudge, to the verdict. Failed: dead letters of submissions.
+    Verdict,
+}
+
+impl Stage {
+    /// All of them, in the order of the journey.
+    pub const ALL: [Stage; 5] = [Stage::Submit, Stage::Post, Stage::Judge, Stage::Apply, Stage::Verdict];
+
+    /// The stored name.
+    pub const fn as_str(self) -> &'static str {
+        match self {
+            Stage::Submit => "submit",
+            Stage::Post => "post",
+            Stage::Judge => "judge",
+            Stage::Apply => "apply",
+            Stage::Verdict => "verdict",
+        }
+    }
+
+    pub(super) fn of(name: &str) -> Option<Stage> {
+        Stage::ALL.into_iter().find(|stage| stage.as_str() == name)
+    }
+}
+
+/// A row of the table.
+pub(super) struct Cell {
+    pub(super) from_at: DateTime<Utc>,
+    pub(super) lane: String,
+    pub(super) stage: Stage,
+    pub(super) passed: i64,
+    pub(super) failed: i64,
+    pub(super) histogram: Vec<i64>,
+}
+
+/// What passed, what failed, and how long it took.
+#[derive(Clone, Debug, Default, PartialEq, Serialize, ToSchema)]
+pub struct Figures {
+    /// How many passed.
+    pub passed: i64,
+    /// How many failed; some of them pass later.
+    pub failed: i64,
+    /// The median duration of those that passed.
+    pub p50: Option<Percentile>,
+    /// The 95th percentile of the duration.
+    pub p95: Option<Percentile>,
+    /// The 99th percentile of the duration.
+    pub p99: Option<Percentile>,
+}
+
+/// The figures of one span of time.
+#[derive(Clone, Debug, PartialEq, Serialize, ToSchema)]
+pub struct Point {
+    /// Its beginning; it lasts for `step_seconds`, the last one until now.
+    pub from: DateTime<Utc>,
+    /// Its figures.
+    #[serde(flatten)]
+    pub figures: Figures,
+}
+
+/// The figures of one lane.
+#[derive(Clone, Debug, PartialEq, Serialize, ToSchema)]
+pub struct LaneFigures {
+    /// Its name.
+    #[schema(example = "default")]
+    pub lane: String,
+    /// Its figures.
+    #[serde(flatten)]
+    pub figures: Figures,
+}
+
+/// A bin of a histogram that is not empty.
+#[derive(Clone, Copy, Debug, PartialEq, Serialize, ToSchema)]
+pub struct Bin {
+    /// The lower bound in milliseconds, inclusive.
+    pub from_ms: f64,
+    /// The upper bound in milliseconds, exclusive; null for the last bin.
+    pub to_ms: Option<f64>,
+    /// The count.
+    pub count: i64,
+}
+
+/// A stage over the whole span.
+#[derive(Clone, Debug, PartialEq, Serialize, ToSchema)]
+pub struct StageStatistics {
+    /// The stage.
+    pub stage: Stage,
+    /// Its figures over the whole span.
+    #[serde(flatten)]
+    pub figures: Figures,
+    /// How long those that passed took; empty for `submit`.
+    pub histogram: Vec<Bin>,
+    /// The time series, without gaps.
+    pub points: Vec<Point>,
+    /// The totals of the span for every lane, regardless of the lane filter.
+    pub lanes: Vec<LaneFigures>,
+}
+
+/// The statistics of the last hour, day or month.
+#[derive(Clone, Debug, PartialEq, Serialize, ToSchema)]
+pub struct Statistics {
+    /// hour, day or month.
+    #[schema(example = "hour")]
+    pub span: &'static str,
+    /// The lane that was asked for; null: all together.
+    pub lane: Option<String>,
+    /// Seconds from one point to the next.
+    pub step_seconds: i32,
+    /// The time up to which everything is counted; normally a few seconds ago.
+    pub counted_until: DateTime<Utc>,
+    /// The stages in the order of the journey.
+    pub stages: Vec<StageStatistics>,
+}
+
+impl Statistics {
+    /// The figures of one stage.
+    pub fn stage(&self, stage: Stage) -> Option<&StageStatistics> {
+        self.stages.iter().find(|one| one.stage == stage)
+    }
+
+    /// The count of some consecutive points as a rate, over the part of their time that is counted. `None` while that
+    /// part is so short that the rate would be noise.
+    pub fn per_minute(&self, from: DateTime<Utc>, points: usize, count: i64) -> Option<f64> {
+        let seconds = (self.counted_until - from).as_seconds_f64().min(f64::from(self.step_seconds) * points as f64);
+        (seconds >= f64::from(self.step_seconds) / 4.0).then(|| count as f64 * 60.0 / seconds)
+    }
+}
+
+#[derive(Default)]
+struct Sum {
+    passed: i64,
+    failed: i64,
+    histogram: Vec<i64>,
+}
+
+impl Sum {
+    fn add(&mut self, cell: &Cell) {
+        self.passed += cell.passed;
+        self.failed += cell.failed;
+        histogram::add(&mut self.histogram, &cell.histogram);
+    }
+
+    /// The `submit` stage has no duration, and therefore no percentiles.
+    fn figures(&self, stage: Stage) -> Figures {
+        let percentile =
+            |share| (stage != Stage::Submit).then(|| histogram::percentile(&self.histogram, share)).flatten();
+        let (p50, p95, p99) = (percentile(0.5), percentile(0.95), percentile(0.99));
+        Figures { passed: self.passed, failed: self.failed, p50, p95, p99 }
+    }
+
+    fn bins(&self, stage: Stage) -> Vec<Bin> {
+        let counts = self.histogram.iter().enumerate().filter(|(_, count)| stage != Stage::Submit && **count > 0);
+        let bin = |(bin, count): (usize, &i64)| {
+            let (from_ms, to_ms) = histogram::bounds(bin);
+            Bin { from_ms, to_ms, count: *count }
+        };
+        counts.map(bin).collect()
+    }
+}
+
+/// Arranges cells as the points that begin at these times.
+pub(super) fn arrange(
+    span: Span,
+    lane: Option<&str>,
+    begins: &[DateTime<Utc>],
+    counted_until: DateTime<Utc>,
+    cells: &[Cell],
+) -> Statistics {
+    let step_seconds = span.points().0;
+    let stage = |stage: Stage| {
+        let (mut whole, mut lanes, mut points) = (Sum::default(), BTreeMap::new(), BTreeMap::new());
+        for cell in cells.iter().filter(|cell| cell.stage == stage) {
+            lanes.entry(cell.lane.clone()).or_insert_with(Sum::default).add(cell);
+            if lane.is_none_or(|lane| lane == cell.lane) {
+                whole.add(cell);
+                points.entry(cell.from_at).or_insert_with(Sum::default).add(cell);
+            }
+        }
+        let point = |from: &DateTime<Utc>| Point {
+            from: *from,
+            figures: points.get(from).map(|sum| sum.figures(stage)).unwrap_or_default(),
+        };
+        let of_lane = |(lane, sum): (String, Sum)| LaneFigures { lane, figures: sum.figures(stage) };
+        StageStatistics {
+            stage,
+            figures: whole.figures(stage),
+            histogram: whole.bins(stage),
+            points: begins.iter().map(point).collect(),
+            lanes: lanes.into_iter().map(of_lane).collect(),
+        }
+    };
+    Statistics {
+        span: span.as_str(),
+        lane: lane.map(str::to_owned),
+        step_seconds,
+        counted_until,
+        stages: Stage::ALL.map(stage).into(),
+    }
+}

@@ -1,0 +1,220 @@
+//! Stores new submissions with their requests, once per idempotency key. Their later changes of state are in
+//! `transitions`.
+
+use std::collections::HashMap;
+
+use chrono::{DateTime, Utc};
+use diesel::sql_types::{Array, Binary, Nullable, Text, Uuid as SqlUuid};
+use diesel::{ExpressionMethods, QueryDsl};
+use diesel_async::RunQueryDsl;
+use judge_relay_protocol::heng::request::JudgeRequest;
+use judge_relay_protocol::{Generation, SubmissionId};
+use serde::{Deserialize, Serialize};
+use sha2::{Digest, Sha256};
+use utoipa::ToSchema;
+use uuid::Uuid;
+
+use super::rejudge_batches::shadows::tenant_of_shadows;
+use super::schema::submissions;
+use super::statement::statement;
+use super::{Pool, StoreResult, transitions};
+
+/// A validated submission, ready to be stored.
+#[derive(Clone, Debug)]
+pub struct NewSubmission {
+    /// Its id, unless the idempotency key exists.
+    pub id: SubmissionId,
+    /// The caller's key.
+    pub idempotency_key: String,
+    /// Its hash with the request's fields in the caller's order. Earlier versions know only this one.
+    pub body_hash: [u8; 32],
+    /// Its hash with the request's fields sorted.
+    pub content_hash: [u8; 32],
+    /// The caller's own id.
+    pub external_id: Option<String>,
+    /// The user.
+    pub user_id: String,
+    /// The problem.
+    pub problem_id: String,
+    /// The contest.
+    pub contest_id: Option<String>,
+    /// The course.
+    pub course_id: Option<String>,
+    /// The lane.
+    pub lane: String,
+    /// The canonical text to be sent.
+    pub request: String,
+    /// Cases of the request.
+    pub case_count: i32,
+    /// CPU limit of the user's program, milliseconds.
+    pub cpu_time_ms: i32,
+    /// CPU limit of its compiler, milliseconds.
+    pub compile_time_ms: i32,
+    /// What a retry need not repeat.
+    pub options: SubmitOptions,
+}
+
+/// The fields of a submission that are not part of its hashes.
+#[derive(Clone, Debug, Default)]
+pub struct SubmitOptions {
+    /// When the user submitted it, for the cutover rule.
+    pub submitted_at: Option<DateTime<Utc>>,
+    /// Overrides the cutover rule.
+    pub mode: Option<Mode>,
+    /// The user's display name.
+    pub user_name: Option<String>,
+    /// The problem's display name.
+    pub problem_name: Option<String>,
+    /// The contest's display name.
+    pub contest_name: Option<String>,
+}
+
+/// Whose verdict counts: that of judge-relay (`live`), or that of the old pipeline (`shadow`).
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+#[serde(rename_all = "snake_case")]
+#[schema(as = SubmissionMode)]
+pub enum Mode {
+    /// It is counted, and has events.
+    Live,
+    /// It is judged only for comparison.
+    Shadow,
+}
+
+impl Mode {
+    /// The name in the database and the API.
+    pub const fn as_str(self) -> &'static str {
+        match self {
+            Mode::Live => "live",
+            Mode::Shadow => "shadow",
+        }
+    }
+
+    /// Parses the name.
+    pub fn of(name: &str) -> Option<Mode> {
+        [Mode::Live, Mode::Shadow].into_iter().find(|mode| mode.as_str() == name)
+    }
+}
+
+impl NewSubmission {
+    /// SHA-256 over its ids, its lane and `request`. Each is preceded by its length, so that different submissions never have the same
+    /// input. `enqueue()` computes the same in SQL.
+    pub fn hash_with(&self, request: &str) -> [u8; 32] {
+        let mut hash = Sha256::new();
+        hash.update(b"judge-relay submission 1");
+        let fields: [Option<&str>; 7] = [
+            Some(&self.problem_id),
+            Some(&self.user_id),
+            self.contest_id.as_deref(),
+            self.course_id.as_deref(),
+            Some(&self.lane),
+            self.external_id.as_deref(),
+            Some(request),
+        ];
+        for field in fields {
+            match field {
+                None => hash.update([0]),
+                Some(text) => {
+                    hash.update([1]);
+                    hash.update((text.len() as u64).to_be_bytes());
+                    hash.update(text.as_bytes());
+                }
+            }
+        }
+        hash.finalize().into()
+    }
+
+    /// Is it a retry of the submission that has its key?
+    fn repeats(&self, (_, _, _, body_hash, content_hash, request): &Known) -> bool {
+        // A row of an earlier version: its hash shows that the other fields are the same, its text that the request is.
+        let has_same_content = |stored: &str| {
+            *body_hash == self.hash_with(stored)
+                && JudgeRequest::read(stored).is_ok_and(|stored| self.hash_with(&stored.sorted) == self.content_hash)
+        };
+        match content_hash {
+            Some(hash) => *hash == self.content_hash,
+            None => *body_hash == self.body_hash || request.as_deref().is_some_and(has_same_content),
+        }
+    }
+}
+
+/// Why this tenant cannot have new submissions, if it cannot.
+pub fn tenant_problem(tenant: &str) -> Option<&'static str> {
+    tenant.starts_with("~shadow:").then_some("must not begin with ~shadow:, which is reserved for shadow rejudges")
+}
+
+/// The outcome for one submission of a batch.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum Submitted {
+    /// It and its outbox event were committed together.
+    New,
+    /// The key exists with the same body; this is the earlier submission.
+    Known(SubmissionId),
+    /// The key is known with another body.
+    KeyTaken(SubmissionId),
+    /// The key belongs to this shadow, which has the same body. It is new if the id is the item's.
+    Shadow(SubmissionId),
+    /// The caller has cancelled the key.
+    KeyCancelled,
+    /// No such lane.
+    NoLane,
+}
+
+/// A row of [`KNOWN`].
+type Known = (String, String, Uuid, Vec<u8>, Option<Vec<u8>>, Option<String>);
+
+const KNOWN: &str = "
+    select s.tenant, s.idempotency_key, s.id, s.body_hash, s.content_hash,
+           (select body from judge_requests r where s.content_hash is null and r.submission_id = s.id and r.generation = 1)
+    from unnest($1::text[], $2::text[]) as item (tenant, key)
+    join submissions s on s.tenant = item.tenant and s.idempotency_key = item.key";
+
+/// Stores the new submissions of one tenant, and returns the outcomes in the order of `items`.
+pub async fn submit(pool: &Pool, tenant: &str, items: &[NewSubmission]) -> StoreResult<Vec<Submitted>> {
+    submit_all(pool, &items.iter().map(|item| (tenant, item)).collect::<Vec<_>>()).await
+}
+
+/// Like [`submit`], with a tenant for each item.
+pub async fn submit_all(pool: &Pool, items: &[(&str, &NewSubmission)]) -> StoreResult<Vec<Submitted>> {
+    let mut connection = pool.get().await?;
+    let decided = transitions::submit(&mut connection, items).await?;
+    let all = || items.iter().copied().zip(decided.iter().copied());
+    let stored_under = |tenant: &str, mode| match mode {
+        Some(Mode::Shadow) => tenant_of_shadows(tenant),
+        _ => tenant.to_owned(),
+    };
+    let (tenants, keys): (Vec<String>, Vec<&str>) = all()
+        .filter(|(_, (_, is_new))| !is_new)
+        .map(|((tenant, item), (mode, _))| (stored_under(tenant, mode), &*item.idempotency_key))
+        .unzip();
+    let mut known: Vec<Known> = Vec::new();
+    if !keys.is_empty() {
+        known = statement::<(Text, Text, SqlUuid, Binary, Nullable<Binary>, Nullable<Text>)>(KNOWN)
+            .bind::<Array<Text>, _>(tenants)
+            .bind::<Array<Text>, _>(keys)
+            .load(&mut connection)
+            .await?;
+    }
+    let known: HashMap<(&str, &str), &Known> = known.iter().map(|row| ((&*row.0, &*row.1), row)).collect();
+    let outcomes = all().map(|((tenant, item), (mode, is_new))| match mode {
+        None => Submitted::KeyCancelled,
+        Some(Mode::Live) if is_new => Submitted::New,
+        Some(Mode::Shadow) if is_new => Submitted::Shadow(item.id),
+        _ => match known.get(&(&*stored_under(tenant, mode), &*item.idempotency_key)) {
+            Some(row @ (_, _, id, ..)) if !item.repeats(row) => Submitted::KeyTaken(SubmissionId(*id)),
+            Some((_, _, id, ..)) if mode == Some(Mode::Shadow) => Submitted::Shadow(SubmissionId(*id)),
+            Some((_, _, id, ..)) => Submitted::Known(SubmissionId(*id)),
+            None => Submitted::NoLane,
+        },
+    });
+    Ok(outcomes.collect())
+}
+
+/// The current generation and state of each of these submissions.
+pub async fn states(pool: &Pool, ids: &[Uuid]) -> StoreResult<HashMap<Uuid, (Generation, String)>> {
+    let rows: Vec<(Uuid, i32, String)> = submissions::table
+        .filter(submissions::id.eq_any(ids))
+        .select((submissions::id, submissions::generation, submissions::state))
+        .load(&mut pool.get().await?)
+        .await?;
+    Ok(rows.into_iter().map(|(id, generation, state)| (id, (Generation(generation), state))).collect())
+}

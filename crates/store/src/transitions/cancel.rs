@@ -1,0 +1,37 @@
+//! Cancel: a submission is cancelled, or returns to its earlier verdict, and the consumers get an event.
+
+use diesel::sql_types::{Array, Integer, Text, Uuid as SqlUuid};
+use diesel_async::{AsyncPgConnection, RunQueryDsl};
+use judge_relay_protocol::SubmissionId;
+use uuid::Uuid;
+
+use crate::cancel::Withdrawn;
+use crate::statement::command;
+use crate::{StoreError, StoreResult};
+
+/// Cancels these generations and ends their open work.
+pub async fn cancel(
+    connection: &mut AsyncPgConnection,
+    done: &[(SubmissionId, Withdrawn)],
+    by: &str,
+) -> StoreResult<()> {
+    if done.is_empty() {
+        return Ok(());
+    }
+    let ids: Vec<Uuid> = done.iter().map(|one| one.0.0).collect();
+    super::end_open_work(connection, &ids, "cancelled", by).await?;
+    let written = command(include_str!("cancel.sql"))
+        .bind::<Array<SqlUuid>, _>(&ids)
+        .bind::<Array<Text>, _>(done.iter().map(|one| one.1.left.state.as_str()).collect::<Vec<_>>())
+        .bind::<Array<Integer>, _>(done.iter().map(|one| one.1.left.generation.0).collect::<Vec<_>>())
+        .bind::<Array<Integer>, _>(done.iter().map(|one| one.1.generation.0).collect::<Vec<_>>())
+        .bind::<Array<SqlUuid>, _>(done.iter().map(|_| Uuid::now_v7()).collect::<Vec<_>>())
+        .execute(connection)
+        .await?;
+    // The caller decided under locks that it still holds, so a row that does not match is a bug.
+    if written == done.len() {
+        Ok(())
+    } else {
+        Err(StoreError::Refused(format!("only {written} of {} submissions were cancelled", done.len())))
+    }
+}

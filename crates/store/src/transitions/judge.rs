@@ -1,0 +1,66 @@
+//! Judge: a submission gets its verdict, and the consumers get an event.
+
+use diesel::sql_types::{Array, BigInt, Integer, Jsonb, Nullable, Text, Uuid as SqlUuid};
+use diesel_async::{AsyncPgConnection, RunQueryDsl};
+use judge_relay_protocol::Verdict;
+use uuid::Uuid;
+
+use crate::StoreResult;
+use crate::results::{Incoming, Row};
+use crate::statement::command;
+
+/// A finish that is its submission's verdict.
+pub struct Judge<'a> {
+    pub finish: &'a Incoming,
+    pub verdict: Verdict,
+    /// The submission, as read under its lock.
+    pub row: &'a Row,
+}
+
+impl Judge<'_> {
+    fn payload(&self) -> serde_json::Value {
+        let Judge { finish, verdict, row } = self;
+        serde_json::json!({
+            "tenant": row.tenant,
+            "submission_id": finish.submission,
+            "external_id": row.external_id,
+            "user_id": row.user_id,
+            "problem_id": row.problem_id,
+            "contest_id": row.contest_id,
+            "course_id": row.course_id,
+            "generation": finish.generation,
+            "sequence": row.last_sequence + 1,
+            "verdict": verdict.as_str(),
+            "excluded": row.is_excluded,
+            "time_max_ms": finish.report.time_max_ms,
+            "time_total_ms": finish.report.time_total_ms,
+            "memory_max_bytes": finish.report.memory_max_bytes,
+        })
+    }
+}
+
+/// Stores the verdicts in one statement, which can be pipelined. Name a submission once at most.
+pub async fn judge(connection: &AsyncPgConnection, all: &[Judge<'_>]) -> StoreResult<()> {
+    if all.is_empty() {
+        return Ok(());
+    }
+    let finishes = || all.iter().map(|one| one.finish);
+    command(include_str!("judge.sql"))
+        .bind::<Array<SqlUuid>, _>(finishes().map(|one| one.submission.0).collect::<Vec<_>>())
+        .bind::<Array<Integer>, _>(finishes().map(|one| one.generation.0).collect::<Vec<_>>())
+        .bind::<Array<Text>, _>(all.iter().map(|one| one.verdict.as_str()).collect::<Vec<_>>())
+        .bind::<Array<SqlUuid>, _>(finishes().map(|one| one.judge_id.0).collect::<Vec<_>>())
+        .bind::<Array<Nullable<BigInt>>, _>(finishes().map(|one| one.report.time_max_ms).collect::<Vec<_>>())
+        .bind::<Array<Nullable<BigInt>>, _>(finishes().map(|one| one.report.time_total_ms).collect::<Vec<_>>())
+        .bind::<Array<Nullable<BigInt>>, _>(finishes().map(|one| one.report.memory_max_bytes).collect::<Vec<_>>())
+        .bind::<Array<SqlUuid>, _>(all.iter().map(|_| Uuid::now_v7()).collect::<Vec<_>>())
+        .bind::<Array<Jsonb>, _>(all.iter().map(Judge::payload).collect::<Vec<_>>())
+        .execute(&mut &*connection)
+        .await?;
+    Ok(())
+}
+
+/// Ends what these submissions' verdicts have overtaken. The verdict of a live attempt leaves nothing open, and can do without.
+pub async fn end_overtaken_work(connection: &mut AsyncPgConnection, ids: &[Uuid]) -> StoreResult<()> {
+    super::end(connection, ids, "overtaken", "judge-relay", "a late verdict came").await
+}

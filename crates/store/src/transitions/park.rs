@@ -1,0 +1,55 @@
+//! Park: a submission stops with a dead letter and an event, until a person acts or a late verdict arrives.
+
+use diesel::sql_types::{Array, Bool, Integer, Nullable, Text, Uuid as SqlUuid};
+use diesel_async::{AsyncPgConnection, RunQueryDsl};
+use judge_relay_protocol::{Generation, SubmissionId};
+use uuid::Uuid;
+
+use crate::StoreResult;
+use crate::statement::command;
+
+/// A submission to park.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Park {
+    /// The submission.
+    pub submission: SubmissionId,
+    /// The submission's generation.
+    pub generation: Generation,
+    /// The actor that gave up.
+    pub boundary: &'static str,
+    /// The cause by which dead letters are grouped.
+    pub cause_class: String,
+    /// What happened, without third-party text. It goes into the event, which the consumers of all tenants can read.
+    pub summary: &'static str,
+    /// What happened, for the tenant's operators. It may quote the controller, a judger or a store.
+    pub message: String,
+    /// The intent that led here.
+    pub event_id: Option<Uuid>,
+}
+
+/// Parks submissions inside the caller's transaction.
+pub async fn park(connection: &mut AsyncPgConnection, parks: &[Park]) -> StoreResult<()> {
+    park_with(connection, parks, true).await
+}
+
+/// Parks submissions. `with_dead_letters` is false if the caller has written them already.
+pub async fn park_with(connection: &mut AsyncPgConnection, parks: &[Park], with_dead_letters: bool) -> StoreResult<()> {
+    if parks.is_empty() {
+        return Ok(());
+    }
+    let fresh = || parks.iter().map(|_| Uuid::now_v7()).collect::<Vec<_>>();
+    command(include_str!("park.sql"))
+        .bind::<Array<SqlUuid>, _>(parks.iter().map(|park| park.submission.0).collect::<Vec<_>>())
+        .bind::<Array<Integer>, _>(parks.iter().map(|park| park.generation.0).collect::<Vec<_>>())
+        .bind::<Array<Text>, _>(parks.iter().map(|park| park.boundary).collect::<Vec<_>>())
+        .bind::<Array<Text>, _>(parks.iter().map(|park| &*park.cause_class).collect::<Vec<_>>())
+        .bind::<Array<Text>, _>(parks.iter().map(|park| &*park.message).collect::<Vec<_>>())
+        .bind::<Array<Nullable<SqlUuid>>, _>(parks.iter().map(|park| park.event_id).collect::<Vec<_>>())
+        .bind::<Array<SqlUuid>, _>(fresh())
+        .bind::<Array<SqlUuid>, _>(fresh())
+        .bind::<Bool, _>(with_dead_letters)
+        .bind::<Array<Text>, _>(parks.iter().map(|park| park.summary).collect::<Vec<_>>())
+        .execute(connection)
+        .await?;
+    Ok(())
+}

@@ -1,0 +1,50 @@
+//! Rejudge: a submission is pending in a new generation. Its verdict stays until the new one arrives.
+
+use std::collections::HashMap;
+
+use diesel::sql_types::{Array, Integer, Nullable, Text, Uuid as SqlUuid};
+use diesel_async::{AsyncPgConnection, RunQueryDsl};
+use judge_relay_protocol::heng::request::JudgeRequest;
+use judge_relay_protocol::model::Cause;
+use judge_relay_protocol::{Generation, SubmissionId};
+use uuid::Uuid;
+
+use super::{BudgetChange, Requeue};
+use crate::StoreResult;
+use crate::rejudge::{Command, RejudgeItem};
+use crate::statement::statement;
+
+/// Starts the planned generations, ends the open work of the previous ones and requeues. Returns the generations that were started.
+pub async fn rejudge(
+    connection: &mut AsyncPgConnection,
+    planned: &[(&RejudgeItem, Generation)],
+    command: &Command<'_>,
+    batch: Option<Uuid>,
+) -> StoreResult<HashMap<SubmissionId, Generation>> {
+    if planned.is_empty() {
+        return Ok(HashMap::new());
+    }
+    let fact = |pick: fn(&JudgeRequest) -> u32| {
+        let number = |item: &(&RejudgeItem, Generation)| {
+            item.0.request.as_ref().map(|request| i32::try_from(pick(request)).unwrap_or(i32::MAX))
+        };
+        planned.iter().map(number).collect::<Vec<_>>()
+    };
+    let text = |item: &(&RejudgeItem, Generation)| item.0.request.as_ref().map(|request| request.text.clone());
+    let started: Vec<(Uuid, i32)> = statement::<(SqlUuid, Integer)>(include_str!("rejudge.sql"))
+        .bind::<Array<SqlUuid>, _>(planned.iter().map(|item| item.0.submission.0).collect::<Vec<_>>())
+        .bind::<Array<Integer>, _>(planned.iter().map(|item| item.0.from.0).collect::<Vec<_>>())
+        .bind::<Array<Integer>, _>(planned.iter().map(|item| item.1.0).collect::<Vec<_>>())
+        .bind::<Array<Nullable<Text>>, _>(planned.iter().map(text).collect::<Vec<_>>())
+        .bind::<Array<Nullable<Integer>>, _>(fact(|request| request.facts.cases))
+        .bind::<Array<Nullable<Integer>>, _>(fact(|request| request.facts.cpu_time_ms))
+        .bind::<Array<Nullable<Integer>>, _>(fact(|request| request.facts.compile_time_ms))
+        .bind::<Text, _>(command.lane)
+        .bind::<Nullable<SqlUuid>, _>(batch)
+        .load(connection)
+        .await?;
+    let ids: Vec<Uuid> = started.iter().map(|(id, _)| *id).collect();
+    super::end_open_work(connection, &ids, "rejudged", command.by).await?;
+    super::requeue(connection, &Requeue::at_once(&ids, Cause::Rejudge, BudgetChange::Reset)).await?;
+    Ok(started.into_iter().map(|(id, generation)| (SubmissionId(id), Generation(generation))).collect())
+}

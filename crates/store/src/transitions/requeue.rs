@@ -1,0 +1,78 @@
+//! Requeue: a submission becomes pending and gets its next intent.
+
+use std::time::Duration;
+
+use diesel::sql_types::{Array, BigInt, Integer, Text, Uuid as SqlUuid};
+use diesel_async::{AsyncPgConnection, RunQueryDsl};
+use judge_relay_protocol::model::Cause;
+use judge_relay_protocol::retry::{Place, Retry};
+use uuid::Uuid;
+
+use crate::StoreResult;
+use crate::outbox::{BEHIND, milliseconds};
+use crate::statement::command;
+
+/// What a requeue does to the budgets. An attempt is counted when it begins.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum BudgetChange {
+    /// Nothing.
+    Keep,
+    /// The last attempt does not count.
+    Refund,
+    /// The last attempt counts as a rescue instead.
+    Rescue,
+    /// Both budgets are whole again.
+    Reset,
+}
+
+/// A submission to be sent again.
+#[derive(Clone, Copy, Debug)]
+pub struct Requeue {
+    pub submission: Uuid,
+    pub cause: Cause,
+    pub budget: BudgetChange,
+    pub retry: Retry,
+}
+
+impl Requeue {
+    /// These submissions, due now and in their place.
+    pub fn at_once(ids: &[Uuid], cause: Cause, budget: BudgetChange) -> Vec<Requeue> {
+        ids.iter()
+            .map(|&submission| Requeue { submission, cause, budget, retry: Retry::after(Duration::ZERO) })
+            .collect()
+    }
+
+    /// Intents with the same fair tag leave in the order of their ids. One that keeps its place begins like its submission's id.
+    fn event_id(&self) -> Uuid {
+        let mut id = Uuid::now_v7().into_bytes();
+        if self.retry.place == Place::Kept {
+            // Time and counter; the last four bytes are random.
+            id[..12].copy_from_slice(&self.submission.as_bytes()[..12]);
+        }
+        Uuid::from_bytes(id)
+    }
+}
+
+/// Makes submissions pending with a new intent each, and returns how many. Name a submission once at most.
+pub async fn requeue(connection: &mut AsyncPgConnection, all: &[Requeue]) -> StoreResult<usize> {
+    if all.is_empty() {
+        return Ok(0);
+    }
+    let budget = |one: &Requeue| match one.budget {
+        BudgetChange::Keep => "keep",
+        BudgetChange::Refund => "refund",
+        BudgetChange::Rescue => "rescue",
+        BudgetChange::Reset => "reset",
+    };
+    let behind = |one: &Requeue| if one.retry.place == Place::Behind { BEHIND } else { 0 };
+    let requeued = command(include_str!("requeue.sql"))
+        .bind::<Array<SqlUuid>, _>(all.iter().map(|one| one.submission).collect::<Vec<_>>())
+        .bind::<Array<SqlUuid>, _>(all.iter().map(Requeue::event_id).collect::<Vec<_>>())
+        .bind::<Array<Text>, _>(all.iter().map(|one| one.cause.as_str()).collect::<Vec<_>>())
+        .bind::<Array<Text>, _>(all.iter().map(budget).collect::<Vec<_>>())
+        .bind::<Array<Integer>, _>(all.iter().map(|one| milliseconds(one.retry.delay)).collect::<Vec<_>>())
+        .bind::<Array<BigInt>, _>(all.iter().map(behind).collect::<Vec<_>>())
+        .execute(connection)
+        .await?;
+    Ok(requeued)
+}

@@ -1,0 +1,224 @@
+//! Inspecting and repeating deliveries, and their retention.
+
+use chrono::{DateTime, Utc};
+use diesel::dsl::{exists, not, sql};
+use diesel::pg::Pg;
+use diesel::sql_types::{Array, BigInt, Jsonb, Nullable, Timestamptz, Uuid as SqlUuid};
+use diesel::{ExpressionMethods, NullableExpressionMethods, OptionalExtension, QueryDsl};
+use diesel_async::{AsyncConnection, AsyncPgConnection, RunQueryDsl};
+use serde::{Deserialize, Serialize};
+use serde_json::{Value, json};
+use utoipa::ToSchema;
+use uuid::Uuid;
+
+use super::endpoints::{Target, lock, record_action};
+use super::{WebhookAttempt, decode, set_heads_due};
+use crate::schema::{webhook_deliveries as deliveries, webhook_endpoints as endpoints};
+use crate::sql::clock_timestamp;
+use crate::statement::{command, statement};
+use crate::{Pool, StoreResult};
+
+/// The states of a delivery.
+pub const STATES: [&str; 3] = ["pending", "delivered", "parked"];
+/// Deliveries that one transaction repeats or deletes.
+const BATCH: i64 = 1_000;
+/// A dry run counts up to here.
+const COUNT_MAX: i64 = 100_000;
+
+/// One event for one endpoint.
+#[derive(Clone, Debug, Serialize, Deserialize, ToSchema)]
+pub struct WebhookDelivery {
+    /// The event's position in the event log.
+    pub position: i64,
+    /// The value of `webhook-id`.
+    pub event_id: Uuid,
+    /// The event's type.
+    pub event_type: String,
+    /// `submission`, or a type of the judge's own.
+    pub aggregate_type: String,
+    /// The id of the submission or other aggregate.
+    pub aggregate_id: String,
+    /// When the event was logged.
+    pub logged_at: DateTime<Utc>,
+    /// `pending`, `delivered` or `parked`.
+    pub state: String,
+    /// The earliest time of the next request. Null while a pending delivery waits for an earlier event of its aggregate.
+    pub due_at: Option<DateTime<Utc>>,
+    /// Requests since it was created or repeated.
+    pub requests: u32,
+    /// Failures that count towards parking it.
+    pub attempts_used: u32,
+    /// The last ten requests, the newest first.
+    pub history: Vec<WebhookAttempt>,
+}
+
+/// Which deliveries. All given conditions must hold.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, ToSchema)]
+pub struct DeliveryFilter {
+    /// Of this event.
+    pub event_id: Option<Uuid>,
+    /// Of this submission or other aggregate.
+    pub aggregate_id: Option<String>,
+    /// `pending`, `delivered` or `parked`.
+    pub state: Option<String>,
+    /// Of events logged at this time or later.
+    pub from: Option<DateTime<Utc>>,
+    /// Of events logged before this time.
+    pub to: Option<DateTime<Utc>>,
+}
+
+/// The result of a repeat.
+#[derive(Clone, Debug, Serialize, ToSchema)]
+pub struct RepeatedDeliveries {
+    /// How many were made pending. A dry run counts all that match, up to 100,000.
+    pub count: usize,
+    /// If more may match: send the request again with this as `after`.
+    pub next: Option<i64>,
+}
+
+impl DeliveryFilter {
+    /// The rule that it breaks as the selection of a repeat.
+    pub fn repeat_problem(&self) -> Option<&'static str> {
+        if *self == DeliveryFilter::default() {
+            return Some("must name an event, an aggregate, a state or a time range");
+        }
+        self.from.zip(self.to).filter(|(from, to)| from >= to).map(|_| "must have `from` before `to`")
+    }
+
+    /// Selects the positions of the matching deliveries whose events still exist.
+    async fn query(
+        &self,
+        connection: &mut AsyncPgConnection,
+        endpoint: Uuid,
+    ) -> StoreResult<deliveries::BoxedQuery<'_, Pg, BigInt>> {
+        let storable = |at: DateTime<Utc>| at.max(DateTime::UNIX_EPOCH);
+        let bounds = "select greatest(position, case when $1 is not null then event_log_position_before($1) end),
+                             case when $2 is not null then event_log_position_before($2) end from event_log_start";
+        let (after, through): (i64, Option<i64>) = statement::<(BigInt, Nullable<BigInt>)>(bounds)
+            .bind::<Nullable<Timestamptz>, _>(self.from.map(storable))
+            .bind::<Nullable<Timestamptz>, _>(self.to.map(storable))
+            .get_result(connection)
+            .await?;
+        let mut query = deliveries::table
+            .select(deliveries::position)
+            .filter(deliveries::endpoint_id.eq(endpoint))
+            .filter(deliveries::position.between(after + 1, through.unwrap_or(i64::MAX)))
+            .into_boxed();
+        if let Some(id) = self.event_id {
+            query = query.filter(deliveries::event_id.eq(id));
+        }
+        if let Some(id) = &self.aggregate_id {
+            query = query.filter(deliveries::aggregate_id.eq(id));
+        }
+        if let Some(state) = &self.state {
+            query = query.filter(deliveries::state.eq(state));
+        }
+        // The best index depends on the values.
+        command("set local plan_cache_mode = force_custom_plan").execute(connection).await?;
+        Ok(query)
+    }
+}
+
+/// A page of an endpoint's deliveries before a position, the newest first. `None`: there is no such endpoint.
+pub async fn list(
+    pool: &Pool,
+    target: Target<'_>,
+    filter: &DeliveryFilter,
+    before: Option<i64>,
+    limit: i64,
+) -> StoreResult<Option<Vec<WebhookDelivery>>> {
+    let mut connection = pool.get().await?;
+    let list = connection.transaction(async |connection| {
+        let named =
+            endpoints::table.filter(endpoints::tenant.eq(target.tenant)).filter(endpoints::name.eq(target.name));
+        let id = named.filter(endpoints::deleted_at.is_null()).select(endpoints::id).get_result::<Uuid>(connection);
+        let Some(id) = id.await.optional()? else { return Ok(None) };
+        let page = filter.query(connection, id).await?.filter(deliveries::position.lt(before.unwrap_or(i64::MAX)));
+        let positions: Vec<i64> = page.order(deliveries::position.desc()).limit(limit).load(connection).await?;
+        let rows = statement::<Jsonb>(include_str!("deliveries.sql")).bind::<SqlUuid, _>(id);
+        let rows: Vec<Value> = rows.bind::<Array<BigInt>, _>(positions).load(connection).await?;
+        rows.into_iter().map(decode).collect::<StoreResult<_>>().map(Some)
+    });
+    list.await
+}
+
+/// Makes the next matching deliveries after a position pending, with all their attempts. `None`: there is no such endpoint.
+pub async fn repeat(
+    pool: &Pool,
+    target: Target<'_>,
+    filter: &DeliveryFilter,
+    after: i64,
+    dry_run: bool,
+) -> StoreResult<Option<RepeatedDeliveries>> {
+    let mut connection = pool.get().await?;
+    let repeat = connection.transaction(async |connection| {
+        let Some((id, _)) = lock(connection, target).await? else { return Ok(None) };
+        let rest = filter.query(connection, id).await?.filter(deliveries::position.gt(after));
+        let limit = if dry_run { COUNT_MAX } else { BATCH };
+        let positions: Vec<i64> = rest.order(deliveries::position).limit(limit).load(connection).await?;
+        let count = positions.len();
+        if dry_run {
+            return Ok(Some(RepeatedDeliveries { count, next: None }));
+        }
+        // A repeated event goes before the later ones of its aggregate that are still pending.
+        set_heads_due(connection, id, &positions, false).await?;
+        diesel::update(deliveries::table)
+            .filter(deliveries::endpoint_id.eq(id))
+            .filter(deliveries::position.eq_any(&positions))
+            .set((
+                deliveries::state.eq("pending"),
+                deliveries::requests.eq(0),
+                deliveries::attempts_used.eq(0),
+                deliveries::successes_seen.eq(None::<i64>),
+            ))
+            .execute(connection)
+            .await?;
+        set_heads_due(connection, id, &positions, true).await?;
+        record_action(connection, target, "webhook.repeat", json!({ "count": count, "selection": filter })).await?;
+        Ok(Some(RepeatedDeliveries { count, next: positions.last().copied().filter(|_| count as i64 == BATCH) }))
+    });
+    repeat.await
+}
+
+/// Deletes a batch of each endpoint's deliveries whose events are gone, and deleted endpoints. Returns the number of deliveries.
+pub async fn sweep(pool: &Pool) -> StoreResult<usize> {
+    let ids: Vec<Uuid> = endpoints::table.select(endpoints::id).load(&mut pool.get().await?).await?;
+    let mut deleted = 0;
+    for id in ids {
+        deleted += pool.get().await?.transaction(async |connection| sweep_endpoint(connection, id).await).await?;
+    }
+    Ok(deleted)
+}
+
+async fn sweep_endpoint(connection: &mut AsyncPgConnection, id: Uuid) -> StoreResult<usize> {
+    let endpoint = endpoints::table.find(id);
+    let columns = (endpoints::deleted_at.is_not_null(), sql::<BigInt>("(select position from event_log_start)"));
+    let locked = endpoint.select(columns).for_no_key_update().get_result::<(bool, i64)>(connection).await.optional()?;
+    let Some((is_deleted, start)) = locked else { return Ok(0) };
+    let own = deliveries::table.filter(deliveries::endpoint_id.eq(id));
+    let positions: Vec<i64> = own
+        .filter(deliveries::position.le(if is_deleted { i64::MAX } else { start }))
+        .select(deliveries::position)
+        .order(deliveries::position)
+        .limit(BATCH)
+        .load(connection)
+        .await?;
+    if let Some(last) = positions.last() {
+        let batch = own.filter(deliveries::position.le(last));
+        // Parked first, so that the next events of their aggregates become heads.
+        let parked = (deliveries::state.eq("parked"), deliveries::due_at.eq(None::<DateTime<Utc>>));
+        let expired =
+            diesel::update(batch.filter(deliveries::state.eq("pending"))).set(parked).execute(connection).await?;
+        if expired > 0 {
+            set_heads_due(connection, id, &positions, true).await?;
+            let due = endpoints::next_step_at.eq(clock_timestamp().nullable());
+            let counted = endpoints::expired.eq(endpoints::expired + expired as i64);
+            diesel::update(endpoint).set((due, counted)).execute(connection).await?;
+        }
+        diesel::delete(batch).execute(connection).await?;
+    }
+    if is_deleted {
+        diesel::delete(endpoint.filter(not(exists(own)))).execute(connection).await?;
+    }
+    Ok(positions.len())
+}

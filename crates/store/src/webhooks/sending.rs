@@ -1,0 +1,292 @@
+//! One step of an endpoint, in one transaction: record finished requests, copy new events, lease the next deliveries.
+//!
+//! Any replica may take the next step. A result counts only while its lease is still in the endpoint's row.
+
+use std::time::Duration;
+
+use chrono::{DateTime, Utc};
+use diesel::sql_types::{Array, BigInt, Bool, Double, Integer, Jsonb, Nullable, Text, Timestamptz, Uuid as SqlUuid};
+use diesel_async::{AsyncConnection, AsyncPgConnection, RunQueryDsl};
+use judge_relay_protocol::webhook::delivery::{Decision, Health, Outcome, Rules, Selection, Start, Tries};
+use judge_relay_protocol::webhook::secrets::Secrets;
+use serde::{Deserialize, Serialize};
+use serde_json::{Value, json};
+use uuid::Uuid;
+
+use super::{WebhookAttempt, decode, set_heads_due};
+use crate::instances::DEAD_AFTER_SECONDS;
+use crate::statement::{command, statement};
+use crate::{Pool, StoreResult};
+
+/// While requests are in flight, their leases are checked this often.
+const LEASE_CHECK: Duration = Duration::from_secs(2);
+
+/// The replica that takes a step.
+pub struct Sender<'a> {
+    /// Its id in `instances`.
+    pub instance: Uuid,
+    /// The leases whose requests it is running. It has lost its others, in a crash of the actor or a failed step.
+    pub running: &'a [Uuid],
+    /// How long a new lease lasts.
+    pub lease: Duration,
+    /// The settings of the retries.
+    pub rules: &'a Rules,
+}
+
+/// A finished request.
+pub struct Finished {
+    /// Its lease.
+    pub lease: Uuid,
+    /// How it ended.
+    pub outcome: Outcome,
+    /// The same for people.
+    pub attempt: WebhookAttempt,
+}
+
+/// What a step has done.
+pub struct Step {
+    /// The endpoint afterwards.
+    pub endpoint: Endpoint,
+    /// What became of the finished requests, by event id.
+    pub decisions: Vec<(Uuid, Decision)>,
+    /// The requests to send.
+    pub leased: Vec<Lease>,
+}
+
+/// An endpoint as the sender needs it.
+#[derive(Deserialize)]
+pub struct Endpoint {
+    /// Its id.
+    pub id: Uuid,
+    /// Its tenant.
+    pub tenant: String,
+    /// Its name.
+    pub name: String,
+    /// Its URL.
+    pub url: String,
+    /// Does it get complete verdicts?
+    pub details: bool,
+    /// Its secrets.
+    pub secrets: Secrets,
+    /// The database's time at the start of the step.
+    pub now: DateTime<Utc>,
+    event_types: Vec<String>,
+    position: i64,
+    health: Health,
+    leases: Vec<Lease>,
+    disabled_reason: Option<String>,
+    last_attempt: Option<Value>,
+    test_id: Option<Uuid>,
+    test_result: Option<Value>,
+    live_replicas: Vec<Uuid>,
+}
+
+/// The right to send one request.
+#[derive(Clone, Serialize, Deserialize)]
+pub struct Lease {
+    /// New for each request.
+    pub id: Uuid,
+    /// The same for each request of an event.
+    pub event_id: Uuid,
+    /// The delivery; none for a test event.
+    pub head: Option<Head>,
+    owner: Uuid,
+    until: DateTime<Utc>,
+    start: Start,
+}
+
+/// The first pending delivery of an aggregate.
+#[derive(Clone, Serialize, Deserialize)]
+pub struct Head {
+    /// Its event's position in the log.
+    pub position: i64,
+    event_id: Uuid,
+    aggregate_type: String,
+    aggregate_id: String,
+    #[serde(flatten)]
+    tries: Tries,
+}
+
+/// Every endpoint with the seconds until its next step; none if it waits for an event.
+pub async fn schedule(pool: &Pool) -> StoreResult<Vec<(Uuid, Option<f64>)>> {
+    Ok(statement::<(SqlUuid, Nullable<Double>)>(include_str!("schedule.sql")).load(&mut pool.get().await?).await?)
+}
+
+/// Takes one step. `None`: the endpoint is locked or deleted, and nothing was recorded.
+pub async fn step(pool: &Pool, id: Uuid, sender: &Sender<'_>, finished: &[Finished]) -> StoreResult<Option<Step>> {
+    pool.get().await?.transaction(async |connection| step_in(connection, id, sender, finished).await).await
+}
+
+async fn step_in(
+    connection: &mut AsyncPgConnection,
+    id: Uuid,
+    sender: &Sender<'_>,
+    finished: &[Finished],
+) -> StoreResult<Option<Step>> {
+    let lock =
+        statement::<Jsonb>(include_str!("lock.sql")).bind::<SqlUuid, _>(id).bind::<Integer, _>(DEAD_AFTER_SECONDS);
+    let Some(row) = lock.load::<Value>(connection).await?.pop() else { return Ok(None) };
+    let mut step = Step { endpoint: decode(row)?, decisions: Vec::new(), leased: Vec::new() };
+    let mut changed = step.record(connection, sender.rules, finished).await?;
+    changed.extend(step.endpoint.copy_events(connection).await?);
+    set_heads_due(connection, id, &changed, true).await?;
+    step.endpoint.drop_lost_leases(sender);
+    let next_due = match step.endpoint.disabled_reason {
+        None => step.lease_deliveries(connection, sender).await?,
+        Some(_) => None,
+    };
+    let Endpoint { test_id, test_result, leases, .. } = &step.endpoint;
+    if let Some(test) = test_id.filter(|_| test_result.is_none() && leases.iter().all(|lease| lease.head.is_some())) {
+        step.lease(sender, test, None);
+    }
+    step.endpoint.save(connection, next_due).await?;
+    Ok(Some(step))
+}
+
+impl Step {
+    /// Returns the positions of the deliveries that it changed.
+    async fn record(
+        &mut self,
+        connection: &mut AsyncPgConnection,
+        rules: &Rules,
+        finished: &[Finished],
+    ) -> StoreResult<Vec<i64>> {
+        let (endpoint, mut rows, mut positions) = (&mut self.endpoint, Vec::new(), Vec::new());
+        for Finished { lease, outcome, attempt } in finished {
+            let Some(lease) = endpoint.leases.extract_if(.., |held| held.id == *lease).next() else { continue };
+            let Some(Head { position, mut tries, .. }) = lease.head else {
+                if endpoint.test_id == Some(lease.event_id) {
+                    endpoint.test_result = Some(json!(attempt));
+                }
+                continue;
+            };
+            let random = judge_relay_base::jitter::fraction();
+            let decision = endpoint.health.record(rules, &mut tries, lease.start, *outcome, endpoint.now, random);
+            let (state, due_at) = match decision {
+                Decision::Delivered => ("delivered", None),
+                Decision::Park => ("parked", None),
+                Decision::Retry(at) => ("pending", Some(at)),
+                Decision::Disable(reason) => {
+                    endpoint.disabled_reason.get_or_insert_with(|| reason.to_owned());
+                    ("pending", Some(endpoint.now))
+                }
+            };
+            rows.push(json!({
+                "position": position, "state": state, "due_at": due_at, "attempt": attempt,
+                "requests": tries.requests, "attempts_used": tries.attempts_used, "successes_seen": tries.successes_seen,
+            }));
+            positions.push(position);
+            endpoint.last_attempt = Some(json!(attempt));
+            self.decisions.push((lease.event_id, decision));
+        }
+        if !rows.is_empty() {
+            let record = command(include_str!("record.sql")).bind::<SqlUuid, _>(endpoint.id);
+            record.bind::<Jsonb, _>(Value::Array(rows)).execute(connection).await?;
+        }
+        Ok(positions)
+    }
+
+    /// Returns when more will be due, unless that depends on a request in flight.
+    async fn lease_deliveries(
+        &mut self,
+        connection: &mut AsyncPgConnection,
+        sender: &Sender<'_>,
+    ) -> StoreResult<Option<DateTime<Utc>>> {
+        let endpoint = &self.endpoint;
+        let (wanted, heads) = match endpoint.health.select(sender.rules, endpoint.leases.len(), endpoint.now) {
+            Selection::Wait(until) => return Ok(Some(until)),
+            Selection::Due(0) => return Ok(None),
+            Selection::Due(limit) => (limit, endpoint.heads(connection, limit, false).await?),
+            Selection::Oldest => (1, endpoint.heads(connection, 1, true).await?),
+            Selection::LeastTried { untried_only } => {
+                let query = statement::<Jsonb>(include_str!("least_tried.sql")).bind::<SqlUuid, _>(endpoint.id);
+                let found: Vec<Value> = query.bind::<Bool, _>(untried_only).load(connection).await?;
+                (1, if found.is_empty() { endpoint.heads(connection, 1, true).await? } else { found })
+            }
+        };
+        for head in heads {
+            let head: Head = decode(head)?;
+            self.lease(sender, head.event_id, Some(head));
+        }
+        if self.leased.len() == wanted {
+            return Ok(None);
+        }
+        let sql = "select min(due_at) filter (where due_at > $2), count(*) from webhook_deliveries
+                   where endpoint_id = $1 and due_at is not null and position > (select position from event_log_start)
+                     and position <> all($3)";
+        let in_flight = self.endpoint.leases.iter().filter_map(|lease| Some(lease.head.as_ref()?.position));
+        let (next_due, waiting): (Option<DateTime<Utc>>, i64) = statement::<(Nullable<Timestamptz>, BigInt)>(sql)
+            .bind::<SqlUuid, _>(self.endpoint.id)
+            .bind::<Timestamptz, _>(self.endpoint.now)
+            .bind::<Array<BigInt>, _>(in_flight.collect::<Vec<_>>())
+            .get_result(connection)
+            .await?;
+        if waiting == 0 && self.endpoint.leases.is_empty() {
+            // Days without events must not count as days of failure.
+            self.endpoint.health.reset();
+        }
+        Ok(next_due)
+    }
+
+    fn lease(&mut self, sender: &Sender<'_>, event_id: Uuid, head: Option<Head>) {
+        let position = head.as_ref().map_or(0, |head| head.position);
+        let (until, start) = (self.endpoint.now + sender.lease, self.endpoint.health.start(position));
+        let lease = Lease { id: Uuid::new_v4(), event_id, head, owner: sender.instance, until, start };
+        self.endpoint.leases.push(lease.clone());
+        self.leased.push(lease);
+    }
+}
+
+impl Endpoint {
+    /// A disabled endpoint gets deliveries too, so that its backlog and its losses can be seen.
+    async fn copy_events(&mut self, connection: &mut AsyncPgConnection) -> StoreResult<Vec<i64>> {
+        let (position, copied) = statement::<(BigInt, Array<BigInt>)>(include_str!("copy.sql"))
+            .bind::<SqlUuid, _>(self.id)
+            .bind::<Text, _>(&self.tenant)
+            .bind::<BigInt, _>(self.position)
+            .bind::<Array<Text>, _>(&self.event_types)
+            .get_result::<(i64, Vec<i64>)>(connection)
+            .await?;
+        self.position = position;
+        Ok(copied)
+    }
+
+    fn drop_lost_leases(&mut self, sender: &Sender<'_>) {
+        self.leases.retain(|lease| {
+            if lease.owner == sender.instance {
+                sender.running.contains(&lease.id)
+            } else {
+                lease.until > self.now && self.live_replicas.contains(&lease.owner)
+            }
+        });
+    }
+
+    async fn heads(&self, connection: &mut AsyncPgConnection, limit: usize, is_probe: bool) -> StoreResult<Vec<Value>> {
+        Ok(statement::<Jsonb>(include_str!("heads.sql"))
+            .bind::<SqlUuid, _>(self.id)
+            .bind::<BigInt, _>(limit as i64)
+            .bind::<Bool, _>(is_probe)
+            .bind::<Jsonb, _>(json!(self.leases))
+            .load(connection)
+            .await?)
+    }
+
+    async fn save(&self, connection: &mut AsyncPgConnection, next_due: Option<DateTime<Utc>>) -> StoreResult<()> {
+        let lease_check = (!self.leases.is_empty()).then(|| self.now + LEASE_CHECK);
+        let sql = "update webhook_endpoints
+                   set position = $2, health = $3, leases = $4, next_step_at = $5, disabled_reason = $6, last_attempt = $7, test_result = $8
+                   where id = $1";
+        command(sql)
+            .bind::<SqlUuid, _>(self.id)
+            .bind::<BigInt, _>(self.position)
+            .bind::<Jsonb, _>(json!(self.health))
+            .bind::<Jsonb, _>(json!(self.leases))
+            .bind::<Nullable<Timestamptz>, _>(next_due.into_iter().chain(lease_check).min())
+            .bind::<Nullable<Text>, _>(&self.disabled_reason)
+            .bind::<Nullable<Jsonb>, _>(&self.last_attempt)
+            .bind::<Nullable<Jsonb>, _>(&self.test_result)
+            .execute(connection)
+            .await?;
+        Ok(())
+    }
+}

@@ -1,0 +1,241 @@
+//! Opens, checks and closes connections to Redis.
+//!
+//! A connection with an outstanding reply is never reused. When one fails, all are closed: they lead to the same
+//! server, and detecting each failure separately would cost a timeout each.
+
+use std::ops::{Deref, DerefMut};
+use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::time::Duration;
+
+use bb8::ManageConnection;
+use bb8_redis::RedisConnectionManager;
+use judge_relay_base::stale_connections::monotonic_ms;
+use redis::aio::{ConnectionLike, MultiplexedConnection};
+use redis::{Cmd, ConnectionInfo, Pipeline, RedisFuture, RedisResult, Value};
+
+use super::address::{Address, Route, tcp, trusting};
+use super::diagnosis::explain;
+use super::error::NO_WRITES;
+use super::scripts;
+use super::sentinel::{Master, Sentinels};
+
+/// For the whole exchange with one server: TCP, TLS, login and scripts.
+const CONNECT_LIMIT: Duration = Duration::from_secs(2);
+/// A connection is pinged before use at most this often: a ping costs as much as most commands.
+const PING_EVERY_MS: u64 = 5_000;
+/// A master that is cut off from its Sentinels continues taking writes, so they are asked again this often.
+const ASK_SENTINELS_EVERY_MS: u64 = 2_000;
+/// Work continues with the known master if they take longer.
+const ASK_SENTINELS_LIMIT: Duration = Duration::from_millis(400);
+
+/// Makes the connections of one pool, on all its threads.
+#[derive(Clone)]
+pub(super) struct Connections(Arc<Shared>);
+
+struct Shared {
+    address: Address,
+    sentinels: Sentinels,
+    response_limit: Duration,
+    known: Mutex<Known>,
+}
+
+#[derive(Default)]
+struct Known {
+    /// Connections of an earlier generation are closed instead of used.
+    generation: u64,
+    master: Option<Master>,
+    master_asked_at: u64,
+    /// The error of the last connection attempt; bb8 itself only reports a timeout.
+    failure: Option<String>,
+}
+
+impl Connections {
+    pub(super) fn new(url: &str, response_limit: Duration) -> anyhow::Result<Connections> {
+        let address = Address::parse(url).map_err(|problem| anyhow::anyhow!("REDIS_URL {problem:#}"))?;
+        Ok(Connections(Arc::new(Shared {
+            address,
+            sentinels: Sentinels::default(),
+            response_limit,
+            known: Mutex::default(),
+        })))
+    }
+
+    /// Why the pool had no connection.
+    pub(super) fn failure(&self) -> String {
+        let unknown = "no answer in time; if Redis runs, check host, port and TLS (redis:// or rediss://) in REDIS_URL";
+        self.known().failure.clone().unwrap_or_else(|| unknown.to_owned())
+    }
+
+    fn known(&self) -> MutexGuard<'_, Known> {
+        self.0.known.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+
+    /// The server to connect to, and the generation of connections to it.
+    async fn server(&self) -> Result<(ConnectionInfo, u64), String> {
+        let (sentinels, name, login, has_tls) = match &self.0.address.route {
+            Route::Server(server) => return Ok((*server.clone(), self.known().generation)),
+            Route::Sentinels { sentinels, master, login, has_tls } => (sentinels, master, login, *has_tls),
+        };
+        let named = self.0.sentinels.master(sentinels, name, self.0.address.ca_file.as_ref()).await;
+        let mut known = self.known();
+        // Without any Sentinel there is no failover either.
+        let master = named.or_else(|failure| known.master.clone().ok_or(failure))?;
+        if known.master.replace(master.clone()).is_some_and(|before| before != master) {
+            log::info!("Redis's master is now {}:{}", master.0, master.1);
+            known.generation += 1;
+        }
+        Ok((tcp(&master.0, master.1, has_tls, login).map_err(|error| error.to_string())?, known.generation))
+    }
+
+    async fn follow_sentinels(&self) {
+        {
+            let mut known = self.known();
+            if known.master.is_none() || monotonic_ms() < known.master_asked_at + ASK_SENTINELS_EVERY_MS {
+                return;
+            }
+            known.master_asked_at = monotonic_ms();
+        }
+        drop(tokio::time::timeout(ASK_SENTINELS_LIMIT, self.server()).await);
+    }
+
+    async fn open(&self) -> Result<Pooled, String> {
+        let made_at = monotonic_ms();
+        let (server, generation) = self.server().await?;
+        let exchange = async {
+            let manager = RedisConnectionManager::new(trusting(server.clone(), self.0.address.ca_file.as_ref())?)?;
+            let mut connection = manager.connect().await?;
+            connection.set_response_timeout(self.0.response_limit);
+            // A restarted server has no scripts. Load them now, so that no batch fails on that.
+            scripts::load(&connection).await?;
+            let is_usable = matches!(self.0.address.route, Route::Server(_)) || is_master(&mut connection).await?;
+            RedisResult::Ok(is_usable.then_some(connection))
+        };
+        let inner = tokio::time::timeout(CONNECT_LIMIT, exchange)
+            .await
+            .unwrap_or_else(|elapsed| Err(std::io::Error::from(elapsed).into()))
+            .map_err(|error| explain(&server, &error))?
+            .ok_or_else(|| format!("{}: the Sentinels name it as master, but it is a replica", server.addr()))?;
+        Ok(Pooled {
+            connection: Watched { inner, state: State::Ready },
+            generation,
+            made_at,
+            pinged_at: monotonic_ms(),
+        })
+    }
+}
+
+impl ManageConnection for Connections {
+    type Connection = Pooled;
+    type Error = ();
+
+    async fn connect(&self) -> Result<Pooled, ()> {
+        let opened = self.open().await;
+        self.known().failure = opened.as_ref().err().cloned();
+        opened.map_err(drop)
+    }
+
+    async fn is_valid(&self, pooled: &mut Pooled) -> Result<(), ()> {
+        self.follow_sentinels().await;
+        if pooled.generation != self.known().generation {
+            return Err(());
+        }
+        pooled.set_response_timeout(self.0.response_limit);
+        let may_be_replica = NO_WRITES.reaches(pooled.made_at);
+        if !may_be_replica && monotonic_ms() < pooled.pinged_at + PING_EVERY_MS {
+            return Ok(());
+        }
+        // Set first, because the pool may time out before the reply does.
+        pooled.state = State::Failed;
+        redis::cmd("PING").exec_async(&mut pooled.inner).await.map_err(drop)?;
+        if may_be_replica && !is_master(&mut pooled.inner).await.map_err(drop)? {
+            return Err(());
+        }
+        pooled.state = State::Ready;
+        pooled.pinged_at = monotonic_ms();
+        Ok(())
+    }
+
+    fn has_broken(&self, pooled: &mut Pooled) -> bool {
+        if pooled.state == State::Failed {
+            let mut known = self.known();
+            known.generation = known.generation.max(pooled.generation + 1);
+        }
+        pooled.state != State::Ready
+    }
+}
+
+async fn is_master(connection: &mut MultiplexedConnection) -> RedisResult<bool> {
+    let role: Vec<Value> = redis::cmd("ROLE").query_async(connection).await?;
+    Ok(matches!(role.first(), Some(Value::BulkString(word)) if word == b"master"))
+}
+
+/// A connection with what its pool knows about it.
+pub(super) struct Pooled {
+    connection: Watched,
+    generation: u64,
+    made_at: u64,
+    pinged_at: u64,
+}
+
+impl Deref for Pooled {
+    type Target = Watched;
+
+    fn deref(&self) -> &Watched {
+        &self.connection
+    }
+}
+
+impl DerefMut for Pooled {
+    fn deref_mut(&mut self) -> &mut Watched {
+        &mut self.connection
+    }
+}
+
+/// A connection that remembers how its last command ended.
+pub(super) struct Watched {
+    inner: MultiplexedConnection,
+    state: State,
+}
+
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum State {
+    Ready,
+    /// A reply is outstanding, even if the caller has stopped waiting.
+    Waiting,
+    Failed,
+}
+
+impl State {
+    async fn during<T>(&mut self, command: RedisFuture<'_, T>) -> RedisResult<T> {
+        let before = std::mem::replace(self, State::Waiting);
+        let answer = command.await;
+        let has_failed = answer.as_ref().is_err_and(|error| error.is_io_error() || error.is_unrecoverable_error());
+        *self = if has_failed { State::Failed } else { before };
+        answer
+    }
+}
+
+impl Watched {
+    pub(super) fn set_response_timeout(&mut self, limit: Duration) {
+        self.inner.set_response_timeout(limit);
+    }
+}
+
+impl ConnectionLike for Watched {
+    fn req_packed_command<'a>(&'a mut self, command: &'a Cmd) -> RedisFuture<'a, Value> {
+        Box::pin(self.state.during(self.inner.req_packed_command(command)))
+    }
+
+    fn req_packed_commands<'a>(
+        &'a mut self,
+        pipeline: &'a Pipeline,
+        offset: usize,
+        count: usize,
+    ) -> RedisFuture<'a, Vec<Value>> {
+        Box::pin(self.state.during(self.inner.req_packed_commands(pipeline, offset, count)))
+    }
+
+    fn get_db(&self) -> i64 {
+        self.inner.get_db()
+    }
+}

@@ -1,0 +1,52 @@
+//! Classifies Redis errors by the reaction that they need. It uses the error code, never the text.
+
+use judge_relay_base::stale_connections::StaleConnectionCheck;
+use redis::RedisError;
+
+/// The error codes of a server that was demoted in a failover.
+const TAKES_NO_WRITES: [&str; 2] = ["READONLY", "MASTERDOWN"];
+
+/// Connections may lead to such a server.
+pub(super) static NO_WRITES: StaleConnectionCheck = StaleConnectionCheck::none();
+
+/// Redis's code for a stream or a group that is not there.
+const NO_GROUP: &str = "NOGROUP";
+
+/// A Redis error, classified by the reaction that it needs.
+#[derive(Debug, thiserror::Error)]
+pub enum StreamError {
+    /// Redis did not answer, or refused for a reason of its own. It may have happened; try again later.
+    #[error("Redis is unavailable: {0}")]
+    Unavailable(String),
+    /// The stream or its group is gone: record the loss, create it, make the lost work due again.
+    #[error("stream {0} or its group is missing")]
+    Missing(String),
+    /// The stream has reached its size limit.
+    #[error("stream {0} is full")]
+    Full(String),
+}
+
+/// The result of a stream operation.
+pub type StreamResult<T> = Result<T, StreamError>;
+
+/// Starts the stale-connection check if the error code shows a read-only server.
+pub(super) fn note_code(refusal: &str) {
+    if refusal.split(' ').next().is_some_and(|code| TAKES_NO_WRITES.contains(&code)) {
+        NO_WRITES.note();
+    }
+}
+
+/// A failed pipeline has no code of its own. A missing group in any of its commands takes precedence.
+pub(super) fn classify(error: RedisError, key: &str) -> StreamError {
+    let message = error.to_string();
+    let code = error.code().map(str::to_owned).or_else(|| {
+        let failures = error.into_server_errors()?;
+        failures.iter().for_each(|(_, failure)| note_code(failure.code()));
+        failures.iter().find_map(|(_, failure)| (failure.code() == NO_GROUP).then(|| NO_GROUP.to_owned()))
+    });
+    note_code(code.as_deref().unwrap_or_default());
+    match code.as_deref() {
+        Some(NO_GROUP) => StreamError::Missing(key.to_owned()),
+        _ => StreamError::Unavailable(message),
+    }
+}

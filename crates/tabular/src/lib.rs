@@ -1,0 +1,148 @@
+//! Reads tables as spreadsheets and database tools export them: delimited text and JSON, in bounded memory.
+//!
+//! The form of a file is detected. A value with two possible meanings is refused with the option that settles it.
+
+mod cells;
+mod columns;
+mod delimited;
+mod json;
+mod options;
+mod row;
+mod status;
+mod text;
+mod time;
+mod write;
+
+use std::collections::BTreeSet;
+use std::io::Read;
+
+pub use columns::Column;
+pub use options::{DateOrder, Escapes, Options, StatusCodes};
+pub use row::Row;
+pub use time::Zone;
+pub use write::{BOM, csv_line};
+
+use self::columns::Columns;
+use self::delimited::Table;
+pub use self::status::status_named;
+use self::text::Text;
+
+/// Why a file cannot be read any further.
+#[derive(Debug, thiserror::Error)]
+pub enum Error {
+    /// The input failed.
+    #[error("the file cannot be read: {0}")]
+    Io(#[from] std::io::Error),
+    /// The cause, and what to do.
+    #[error("{0}")]
+    Format(String),
+}
+
+/// What the reader has detected and left out, for the user to check.
+#[derive(Clone, Debug, Default, serde::Serialize)]
+pub struct Notes {
+    /// Format and encoding.
+    pub format: String,
+    /// The first columns of the file that are not used.
+    pub ignored_columns: BTreeSet<String>,
+    /// The first lines that were taken for titles, totals or comments.
+    pub skipped_lines: Vec<u64>,
+}
+
+impl Notes {
+    const LISTED_MAX: usize = 50;
+
+    fn ignore(&mut self, column: &str) {
+        if self.ignored_columns.len() < Self::LISTED_MAX && !column.is_empty() && !write::is_annotation(column) {
+            self.ignored_columns.insert(column.chars().take(64).collect());
+        }
+    }
+
+    fn skip(&mut self, line: u64) {
+        if self.skipped_lines.len() < Self::LISTED_MAX {
+            self.skipped_lines.push(line);
+        }
+    }
+}
+
+/// The rows of a file. An error ends them; a damaged row does not.
+pub struct Reader<'a> {
+    text: Text<'a>,
+    columns: Columns,
+    /// `None` for JSON and for an empty file.
+    table: Option<Table>,
+    notes: Notes,
+    has_failed: bool,
+}
+
+impl<'a> Reader<'a> {
+    /// Detects the format and reads the header. An empty file has no rows.
+    pub fn new(input: impl Read + 'a, columns: &'static [Column], options: &Options) -> Result<Self, Error> {
+        let columns = Columns::new(columns, options)?;
+        let (mut text, mut notes) = (Text::new(Box::new(input), options.encoding)?, Notes::default());
+        let table = if text.rest().trim().is_empty() || json::is_json(text.rest()) {
+            json::check_mapped(text.rest(), &columns)?;
+            None
+        } else {
+            Some(Table::open(&mut text, &columns, options, &mut notes)?)
+        };
+        Ok(Reader { text, columns, table, notes, has_failed: false })
+    }
+
+    /// The notes on the rows so far.
+    pub fn notes(&self) -> Notes {
+        let format = self.table.as_ref().map_or_else(|| "JSON".to_owned(), Table::describe);
+        Notes { format: format!("{format}, {}", self.text.describe()), ..self.notes.clone() }
+    }
+
+    /// The extension and the first line of a file for [`Row::refused`]. It can be read with the same options.
+    pub fn refused_file(&self) -> (&'static str, String) {
+        self.table.as_ref().map_or(("jsonl", String::new()), |table| ("csv", write::refused_header(&table.header)))
+    }
+
+    /// About how many bytes of the input the rows so far have taken.
+    pub fn bytes_read(&self) -> u64 {
+        self.text.position()
+    }
+}
+
+impl Iterator for Reader<'_> {
+    type Item = Result<Row, Error>;
+
+    fn next(&mut self) -> Option<Self::Item> {
+        if self.has_failed {
+            return None;
+        }
+        let row = match &mut self.table {
+            Some(table) => table.next(&mut self.text, &self.columns, &mut self.notes),
+            None => json::next(&mut self.text, &self.columns, &mut self.notes),
+        };
+        self.has_failed = row.is_err();
+        row.transpose()
+    }
+}
+
+/// A value for a message: quoted, escaped and of limited length.
+pub fn quoted(value: &str) -> String {
+    let start: String = value.chars().take(60).collect();
+    format!("{start:?}{}", if start.len() < value.len() { "…" } else { "" })
+}
+
+/// Replaces full-width characters and no-break spaces, and converts to lower case.
+fn plain(text: &str) -> String {
+    use unicode_normalization::UnicodeNormalization;
+    if text.is_ascii() { text.to_ascii_lowercase() } else { text.nfkc().flat_map(char::to_lowercase).collect() }
+}
+
+/// The form in which names are compared: letters and digits only, if there are any.
+fn folded(name: &str) -> String {
+    let mut folded = plain(name.trim());
+    if folded.contains(char::is_alphanumeric) {
+        folded.retain(char::is_alphanumeric);
+    }
+    folded
+}
+
+fn is_digits(text: &str) -> bool {
+    !text.is_empty() && text.bytes().all(|byte| byte.is_ascii_digit())
+}

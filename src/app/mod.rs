@@ -1,0 +1,277 @@
+//! Wires up the pools, the supervised actors and the HTTP server, and orders their start-up and shutdown.
+
+pub mod callback_endpoint;
+pub mod pools;
+mod startup;
+
+use std::net::{SocketAddr, TcpListener};
+use std::sync::Arc;
+use std::sync::atomic::{AtomicUsize, Ordering};
+use std::time::Duration;
+
+use actix_web::dev::ServerHandle;
+use actix_web::{App as WebApp, HttpServer, web};
+use anyhow::Context as _;
+use judge_relay_api::{Api, ApiOptions};
+use judge_relay_config::Config;
+use judge_relay_store::{Pool, instances, lanes, outbox};
+use judge_relay_stream::{StreamError, StreamOptions, Streams};
+use judge_relay_supervision::{Registry, Watchdog, exit_process_hook, exit_stuck_process};
+use tokio::time::Instant;
+use uuid::Uuid;
+
+use self::callback_endpoint::CallbackEndpoint;
+pub use self::startup::Unsupported;
+use crate::actors::Engine;
+use crate::actors::callback_verifier::CallbackVerifier;
+use crate::app::pools::Pools;
+
+/// A thread that makes no progress for this long ends the process.
+const STUCK_AFTER: Duration = Duration::from_secs(60);
+/// Timeout for releasing this process's pending entries in Redis at shutdown.
+const GIVE_UP_LIMIT: Duration = Duration::from_secs(1);
+/// Shutdown timeout of a process that was never ready. It only has to finish buffering callbacks in Redis.
+const EARLY_STOP_LIMIT: Duration = Duration::from_millis(500);
+
+/// A service that was built and has not been run.
+pub struct App {
+    config: Arc<Config>,
+    engine: Arc<Engine>,
+    registry: Registry,
+    pools: Pools,
+    edge_streams: Streams,
+    listener: TcpListener,
+    verifier: actix::Addr<CallbackVerifier>,
+    _watchdog: Watchdog,
+}
+
+impl App {
+    /// Opens the port and starts the actors; no store has to be reachable. Must be called inside an actix system.
+    pub fn build(config: Config) -> anyhow::Result<App> {
+        judge_relay_base::version::set(crate::VERSION);
+        let config = Arc::new(config);
+        let listener = TcpListener::bind(&config.listen)
+            .with_context(|| format!("JUDGE_RELAY_LISTEN: cannot listen on {}", config.listen))?;
+        let registry = Registry::new(exit_process_hook());
+        let watchdog = Watchdog::start(STUCK_AFTER, exit_stuck_process).context("the watchdog cannot start")?;
+        let pools = Pools::new(&config)?;
+        let engine = Arc::new(engine(&config, pools.engine.clone())?);
+        let edge_streams = streams(&config, 2)?;
+        startup::hold(&engine, &registry);
+        let verifier = crate::actors::start::all(&engine, pools.heartbeat.clone(), &registry, &watchdog)?;
+        Ok(App { config, engine, registry, pools, edge_streams, listener, verifier, _watchdog: watchdog })
+    }
+
+    /// The address that the server listens on.
+    pub fn address(&self) -> std::io::Result<SocketAddr> {
+        self.listener.local_addr()
+    }
+
+    /// The registry of supervised actors.
+    pub fn registry(&self) -> Registry {
+        self.registry.clone()
+    }
+
+    /// Runs until `shutdown` completes, then drains. Intake stops at once; callbacks are accepted until the end.
+    pub async fn run(self, shutdown: impl Future<Output = ()>) -> anyhow::Result<()> {
+        let api = self.api();
+        let server = self.server(api.clone())?;
+        let handle = server.handle();
+        let serving = async { server.await.context("the HTTP server failed") };
+        tokio::pin!(serving);
+        tokio::select! {
+            ended = &mut serving => return ended,
+            Err(unsupported) = startup::run(&self.engine, &self.registry) => return Err(unsupported.into()),
+            () = shutdown => {}
+        }
+        if self.registry.on_hold().is_some() {
+            log::info!("stopping before PostgreSQL was ready");
+            drop(tokio::time::timeout(EARLY_STOP_LIMIT, async { tokio::join!(handle.stop(true), serving) }).await);
+            return Ok(());
+        }
+        log::info!("draining");
+        // Keep polling the server: dropping it would refuse the callbacks of jobs in flight.
+        let ((), ended) = tokio::join!(self.drain_and_leave(handle, &api), serving);
+        ended
+    }
+
+    async fn drain_and_leave(&self, server: ServerHandle, api: &Api) {
+        let last = last_quarter(&self.config);
+        let last_begins = Instant::now() + self.config.pace.drain - last;
+        finish_work_in_flight(&self.config, &self.engine, &self.pools.heartbeat, &self.registry).await;
+        // A statement on an unresponsive store never ends by itself, so one timeout covers all of this.
+        let give_back = tokio::time::timeout(last, give_back_and_leave(&self.engine));
+        let (given_back, ()) =
+            tokio::join!(give_back, stop_serving(&server, api, last_begins.min(Instant::now() + last)));
+        match given_back {
+            Ok(()) => log::info!("drained"),
+            Err(_) => log::warn!(
+                "drained, but a store did not answer within {last:?}; the leases will expire, and other replicas \
+                 will take over the pending entries when this replica's heartbeat is stale"
+            ),
+        }
+    }
+
+    fn api(&self) -> web::Data<Api> {
+        let engine = Arc::clone(&self.engine);
+        web::Data::new(Api::new(ApiOptions {
+            pool: self.pools.edge.clone(),
+            streams: self.edge_streams.clone(),
+            registry: self.registry.clone(),
+            admin_token_hashes: self.config.admin_token_hashes.clone(),
+            admin_tenant: self.config.admin_tenant.clone(),
+            wake: Arc::new(move || engine.signals.poller.wake()),
+            has_backlog: Arc::clone(&self.engine.signals.has_backlog),
+            health: Arc::clone(&self.engine.health),
+            metrics: metrics(self.registry.clone()),
+            body_limits: judge_relay_api::BodyLimits::default(),
+            store_limit: judge_relay_api::STORE_LIMIT,
+            secure_cookies: self.config.secure_cookies,
+            access: self.config.access.clone(),
+            events: judge_relay_api::EventOptions {
+                config: self.config.events,
+                keys: self.config.callbacks.keys.clone(),
+                logged: Arc::clone(&self.engine.signals.logged),
+            },
+        }))
+    }
+
+    fn server(&self, api: web::Data<Api>) -> anyhow::Result<actix_web::dev::Server> {
+        let endpoint = web::Data::new(CallbackEndpoint::new(Arc::clone(&self.config), self.verifier.clone()));
+        let panels = web::Data::new(judge_relay_dashboard::Panels::default());
+        let server = HttpServer::new(move || {
+            let (api, endpoint, panels) = (api.clone(), endpoint.clone(), panels.clone());
+            WebApp::new()
+                .wrap(actix_web::middleware::from_fn(judge_relay_api::limit_anonymous))
+                .configure(|service| callback_endpoint::configure(service, endpoint))
+                .configure(|service| judge_relay_dashboard::configure(service, panels))
+                .configure(|service| judge_relay_api::configure(service, api))
+        });
+        let connections = judge_relay_api::Connections::new(&self.config.access);
+        let server = server
+            .on_connect(move |stream, data| connections.admit(stream, data))
+            .workers(self.config.http_workers)
+            // Longer than the controller's five seconds, so that this side never closes a connection that the
+            // controller is reusing.
+            .keep_alive(Duration::from_secs(75))
+            .client_request_timeout(self.config.access.anonymous_timeout)
+            // Lets callbacks in progress finish. The unit is seconds, and 0 would abort them.
+            .shutdown_timeout(last_quarter(&self.config).as_secs().max(1))
+            .disable_signals()
+            .listen(self.listener.try_clone().context("the listening socket cannot be shared")?)
+            .context("the HTTP server cannot listen")?;
+        Ok(server.run())
+    }
+}
+
+fn engine(config: &Arc<Config>, pool: Pool) -> anyhow::Result<Engine> {
+    Ok(Engine {
+        config: Arc::clone(config),
+        pool,
+        streams: streams(config, 4)?,
+        instance: Uuid::new_v4(),
+        dispatching: AtomicUsize::new(0),
+        signals: Default::default(),
+        evidence: Default::default(),
+        health: Default::default(),
+    })
+}
+
+fn streams(config: &Config, size: u32) -> anyhow::Result<Streams> {
+    let (connect_limit, response_limit) = (Duration::from_secs(1), Duration::from_secs(2));
+    let options = StreamOptions { prefix: config.redis_prefix.clone(), size, connect_limit, response_limit };
+    Streams::new(config.redis_url.expose(), &options)
+}
+
+/// The part of the drain timeout that remains after the actors' share.
+fn last_quarter(config: &Config) -> Duration {
+    config.pace.drain / 4
+}
+
+/// Stops all intake and finishes the work in flight, within three quarters of the drain timeout.
+async fn finish_work_in_flight(config: &Config, engine: &Engine, heartbeat: &Pool, registry: &Registry) {
+    registry.drain();
+    let finished = async {
+        if let Err(busy) = registry.drained(config.pace.drain / 2).await {
+            log::warn!("still busy after {:?}: {}", config.pace.drain / 2, busy.join(", "));
+        }
+        while engine.dispatching.load(Ordering::Relaxed) > 0 {
+            tokio::time::sleep(Duration::from_millis(20)).await;
+        }
+    };
+    // Heartbeat drains like every actor. Without heartbeats, other replicas would resend the work that is still in flight here.
+    let beating = async {
+        loop {
+            if let Err(error) = instances::heartbeat(heartbeat, engine.instance, "draining").await {
+                log::debug!("no heartbeat while draining: {error}");
+            }
+            tokio::time::sleep(Duration::from_secs(2)).await;
+        }
+    };
+    let limit = config.pace.drain - last_quarter(config);
+    tokio::select! {
+        () = finished => {}
+        () = beating => {}
+        () = tokio::time::sleep(limit) => log::warn!("POSTs are still in flight; another replica will send those submissions again"),
+    }
+}
+
+/// Stops the HTTP server when its requests have ended, or at `deadline`.
+///
+/// actix-web ends an idle worker at once. That closes the PostgreSQL connections which the worker opened, although
+/// requests on other workers may be using them.
+async fn stop_serving(server: &ServerHandle, api: &Api, deadline: Instant) {
+    server.pause().await;
+    if tokio::time::timeout_at(deadline, api.idle()).await.is_err() {
+        log::debug!("requests are still in flight while the HTTP server stops");
+    }
+    server.stop(true).await;
+}
+
+/// Releases unfinished work and marks this process as stopped. If a step fails, other replicas find the work later.
+async fn give_back_and_leave(engine: &Engine) {
+    if let Err(error) = outbox::release_all(&engine.pool, engine.instance).await {
+        log::debug!("cannot release the leases, so they will expire: {error}");
+    }
+    let mut destinations: Vec<String> = lanes::list(&engine.pool)
+        .await
+        .map(|lanes| lanes.into_iter().map(|lane| format!("judge:{}", lane.name)).collect())
+        .unwrap_or_default();
+    destinations.push("results".to_owned());
+    let giving_up = async {
+        for destination in destinations {
+            if let Err(error) = engine.streams.give_up(&destination, &engine.consumer()).await {
+                log::debug!(
+                    "cannot release the pending entries of {destination}; another replica will take them over: \
+                     {error}"
+                );
+                if matches!(error, StreamError::Unavailable(_)) {
+                    break;
+                }
+            }
+        }
+    };
+    // The rest of the drain timeout is needed to deregister.
+    if tokio::time::timeout(GIVE_UP_LIMIT, giving_up).await.is_err() {
+        log::debug!("Redis does not answer; another replica will take over the pending entries");
+    }
+    if let Err(error) = instances::leave(&engine.pool, engine.instance).await {
+        log::debug!("cannot deregister this replica; it counts as alive until its heartbeat is stale: {error}");
+    }
+}
+
+/// Renders the metrics, adding the registry's current state on each request.
+fn metrics(registry: Registry) -> Arc<dyn Fn() -> String + Send + Sync> {
+    use judge_relay_base::telemetry::METRICS;
+    Arc::new(move || {
+        for actor in registry.snapshot() {
+            let is_up = matches!(actor.state, judge_relay_supervision::ActorState::Running);
+            METRICS.actor_up.with_label_values(&[&actor.name]).set(i64::from(is_up));
+            METRICS
+                .actor_restarts
+                .with_label_values(&[&actor.name])
+                .set(i64::try_from(actor.restarts).unwrap_or(i64::MAX));
+        }
+        METRICS.render()
+    })
+}

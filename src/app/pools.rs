@@ -1,0 +1,69 @@
+//! Divides `JUDGE_RELAY_DATABASE_CONNECTIONS` among the kinds of work of one process, so that none can starve another.
+
+use std::time::Duration;
+
+use judge_relay_api::STORE_LIMIT;
+use judge_relay_config::{CONNECTIONS_MIN, Config};
+use judge_relay_store::pool::{Part, PoolOptions, connector};
+use judge_relay_store::{Pool, StoreResult};
+
+/// The threads of the actors, in the order of their parts of the engine's pool.
+pub(crate) const ACTOR_THREADS: [&str; 3] = ["relay", "dispatch", "results"];
+
+/// Connections for each kind of work.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct Shares {
+    /// Taking submissions.
+    pub intake: u32,
+    /// Applying callbacks.
+    pub results: u32,
+    /// Sending jobs to the controller.
+    pub dispatch: u32,
+    /// Every other route, and the dashboard.
+    pub reads: u32,
+    /// The outbox and all periodic actors.
+    pub relay: u32,
+}
+
+impl Shares {
+    /// Each gets one, and the rest is divided 3 : 1 : 2 : 3 : 4.
+    pub fn of(total: u32) -> Shares {
+        let rest = total.saturating_sub(CONNECTIONS_MIN);
+        let [intake, results, dispatch, reads] = [3, 1, 2, 3].map(|weight| rest * weight / 13);
+        let relay = rest - intake - results - dispatch - reads;
+        Shares { intake: intake + 1, results: results + 1, dispatch: dispatch + 1, reads: reads + 1, relay: relay + 1 }
+    }
+}
+
+/// The pools of one process.
+pub(crate) struct Pools {
+    pub(crate) engine: Pool,
+    /// Of the HTTP server; intake uses its reserved pool.
+    pub(crate) edge: Pool,
+    pub(crate) heartbeat: Pool,
+}
+
+impl Pools {
+    pub(crate) fn new(config: &Config) -> StoreResult<Pools> {
+        let connector = connector(config.database_url.expose())?;
+        let shares = Shares::of(config.database_connections);
+        let part = |application_name, statement_limit, size, is_reserved| {
+            let connect_limit = Duration::from_millis(1_500);
+            Part::new(&connector, PoolOptions { application_name, size, connect_limit, statement_limit }, is_reserved)
+        };
+        let engine = |size, is_reserved| part("judge-relay engine", Duration::from_secs(10), size, is_reserved);
+        let edge = |size, is_reserved| part("judge-relay edge", STORE_LIMIT, size, is_reserved);
+        let heartbeat = part("judge-relay heartbeat", Duration::from_secs(2), 1, false);
+
+        // Two or more each, so that a batch does not hold up single submissions.
+        let parts = (shares.intake / 2).clamp(1, u32::try_from(config.http_workers).unwrap_or(1));
+        let intake = (0..parts).map(|number| edge((shares.intake + number) / parts, true)).collect();
+        let actors = vec![engine(shares.relay, false), engine(shares.dispatch, false), engine(shares.results, true)];
+        let pool = |parts, reserved| Pool::divided(&connector, parts, reserved);
+        Ok(Pools {
+            engine: pool(actors, None),
+            edge: pool(vec![edge(shares.reads, false)], Some(pool(intake, None))),
+            heartbeat: pool(vec![heartbeat], None),
+        })
+    }
+}

@@ -1,0 +1,162 @@
+//! From the open port to readiness: waits for a supported, writable and migrated database, and checks Redis.
+//!
+//! Until then no actor runs a pass and the pools hand out no connections. Callbacks are buffered in Redis meanwhile.
+
+use std::time::Duration;
+
+use judge_relay_base::retries::Retries;
+use judge_relay_config::CONNECTIONS_MIN;
+use judge_relay_store::connect::{Cause, ConnectError, ServerFacts};
+use judge_relay_store::{StoreError, migrations};
+use judge_relay_supervision::Registry;
+
+use crate::actors::{Engine, health_reporter, loss_detector, reconciler};
+use crate::app::pools::Shares;
+
+/// A migration takes locks that the running replicas need, so one that failed is not repeated at once.
+const MIGRATE_AGAIN: Duration = Duration::from_secs(5);
+/// Redis knows which servers are outdated. Each try takes a second if it does not answer; then the start continues without it.
+const TIMELINE_TRIES: u32 = 5;
+/// A store that the service cannot work with; the process ends with the exit code of a wrong configuration.
+#[derive(Debug, thiserror::Error)]
+#[error("{0}")]
+pub struct Unsupported(String);
+
+/// Why the database cannot be used yet.
+struct NotYet {
+    /// For `/readyz`.
+    reason: &'static str,
+    error: ConnectError,
+}
+
+impl NotYet {
+    fn because(reason: &'static str) -> NotYet {
+        NotYet { reason, error: ConnectError { cause: Cause::Unreachable, text: reason.to_owned() } }
+    }
+
+    fn hold(&self, engine: &Engine, registry: &Registry) {
+        engine.pool.connector().hold_pools(Some(self.error.clone()));
+        registry.hold(Some(self.reason));
+    }
+}
+
+impl From<ConnectError> for NotYet {
+    fn from(error: ConnectError) -> NotYet {
+        NotYet { reason: error.cause.sentence(), error }
+    }
+}
+
+impl From<StoreError> for NotYet {
+    fn from(error: StoreError) -> NotYet {
+        let error = ConnectError { cause: Cause::Unreachable, text: error.to_string() };
+        NotYet { reason: "the database cannot be migrated; the log has the error", error }
+    }
+}
+
+/// Call it before the actors start.
+pub(crate) fn hold(engine: &Engine, registry: &Registry) {
+    NotYet::because("PostgreSQL has not been reached yet").hold(engine, registry);
+}
+
+/// Returns when both stores were reached, however long that takes. Readiness waits for PostgreSQL only.
+pub(crate) async fn run(engine: &Engine, registry: &Registry) -> Result<(), Unsupported> {
+    let postgresql = async {
+        tokio::select! {
+            reached = wait_for_postgresql(engine, registry) => reached,
+            never = health_reporter::report_during_start(engine) => match never {},
+        }
+    };
+    tokio::try_join!(postgresql, check_redis(engine)).map(drop)
+}
+
+async fn wait_for_postgresql(engine: &Engine, registry: &Registry) -> Result<(), Unsupported> {
+    let mut retries = Retries::default();
+    loop {
+        match prepare_postgresql(engine, registry).await {
+            Ok(facts) => break report(&facts, engine.config.database_connections),
+            Err(NotYet { error, .. }) if error.cause == Cause::Unsupported => return Err(Unsupported(error.text)),
+            Err(not_yet) => {
+                not_yet.hold(engine, registry);
+                retries.wait(format!("waiting for PostgreSQL: {}", not_yet.error)).await;
+            }
+        }
+    }
+    engine.pool.connector().hold_pools(None);
+    if let Err(error) = reconciler::create_streams(engine).await {
+        log::debug!("cannot create the streams; Reconciler will retry: {error:#}");
+    }
+    registry.hold(None);
+    if let Ok(Some(warning)) = judge_relay_store::privileges::schema_warning(&engine.pool).await {
+        log::warn!("{warning}");
+    }
+    Ok(())
+}
+
+async fn prepare_postgresql(engine: &Engine, registry: &Registry) -> Result<ServerFacts, NotYet> {
+    let connector = engine.pool.connector();
+    for _ in 0..TIMELINE_TRIES {
+        if loss_detector::require_known_timeline(connector, &engine.streams, &engine.evidence).await.is_some() {
+            break;
+        }
+    }
+    let facts = connector.check_requirements().await?;
+    if facts.is_read_only {
+        let text = "DATABASE_URL leads to a standby or a read-only database; it must lead to the primary".to_owned();
+        return Err(ConnectError { cause: Cause::ReadOnly, text }.into());
+    }
+    let mut session = connector.single().await?;
+    if migrations::are_applied(&mut session).await? {
+        return Ok(facts);
+    }
+    if !engine.config.migrate_at_start {
+        return Err(NotYet::because("the database is not migrated; run `judge-relay migrate`"));
+    }
+    NotYet::because("the database is being migrated").hold(engine, registry);
+    match migrations::apply(session).await.map_err(NotYet::from) {
+        Ok(applied) if applied.is_empty() => {}
+        Ok(applied) => log::info!("applied {} migrations: {}", applied.len(), applied.join(", ")),
+        Err(failed) => {
+            failed.hold(engine, registry);
+            tokio::time::sleep(MIGRATE_AGAIN).await;
+            return Err(failed);
+        }
+    }
+    Ok(facts)
+}
+
+fn report(facts: &ServerFacts, most: u32) {
+    let ServerFacts { version, connections_allowed, connections_free, .. } = *facts;
+    let Shares { intake, results, .. } = Shares::of(most);
+    log::info!(
+        "PostgreSQL {version} has {connections_free} of {connections_allowed} connections available; this replica opens at most {most}, \
+         of which {intake} are reserved for submissions and {results} for callbacks"
+    );
+    if connections_free < most {
+        log::warn!(
+            "only {connections_free} connections are available; raise PostgreSQL's limit, or lower JUDGE_RELAY_DATABASE_CONNECTIONS \
+             (now {most}, at least {CONNECTIONS_MIN}) until all replicas fit"
+        );
+    }
+    if !facts.is_durable {
+        log::error!(
+            "PostgreSQL runs with fsync or synchronous_commit off: a crash loses what was acknowledged; turn both on"
+        );
+    }
+}
+
+async fn check_redis(engine: &Engine) -> Result<(), Unsupported> {
+    let mut retries = Retries::default();
+    loop {
+        match engine.streams.unsupported().await {
+            Ok(Some(why)) => return Err(Unsupported(why)),
+            Ok(None) => break,
+            Err(error) => retries.wait(error.to_string()).await,
+        }
+    }
+    if let Ok((Some(policy), _)) = engine.streams.settings().await
+        && policy != "noeviction"
+    {
+        log::error!("Redis evicts keys ({policy}): set maxmemory-policy noeviction");
+    }
+    Ok(())
+}

@@ -1,0 +1,150 @@
+//! `drill`: options and output. The drills are in `judge_relay_lab::drill`.
+
+use std::path::PathBuf;
+use std::pin::pin;
+use std::process::ExitCode;
+
+use clap::{Args, Subcommand};
+use judge_relay_base::telemetry::logging;
+use judge_relay_cli::output::fail;
+use judge_relay_cli::{asked_to_stop, err, out};
+use judge_relay_lab::drill::{self, DRILLS, Drill, Options, Report};
+
+/// The conventional exit code after Ctrl-C.
+const INTERRUPTED: u8 = 130;
+
+/// The subcommands of `drill`.
+#[derive(Subcommand)]
+pub(super) enum DrillCommand {
+    /// List the drills with their descriptions.
+    List,
+    /// Run drills, one after another.
+    Run(RunOptions),
+}
+
+/// Which drills, and how.
+#[derive(Args)]
+pub(super) struct RunOptions {
+    /// Names of drills; `drill list` shows them.
+    #[arg(required_unless_present = "all", conflicts_with = "all", value_parser = named)]
+    names: Vec<&'static Drill>,
+    /// Run every drill.
+    #[arg(long)]
+    all: bool,
+    /// Random seed. The same seed injects the same faults in the same order.
+    #[arg(long, value_name = "N", default_value_t = 1)]
+    seed: u64,
+    /// Number of submissions [default: depends on the drill].
+    #[arg(long, value_name = "N", value_parser = clap::value_parser!(u32).range(1..=1_000_000))]
+    count: Option<u32>,
+    /// Number of replicas [default: depends on the drill].
+    #[arg(long, value_name = "N", value_parser = clap::value_parser!(u32).range(1..=16))]
+    replicas: Option<u32>,
+    /// Spread the submissions over this many seconds [default: depends on the drill]. Without --count, their number scales with it.
+    #[arg(long, value_name = "SECONDS", value_parser = clap::value_parser!(u32).range(1..=86_400))]
+    duration: Option<u32>,
+    /// Run only this variant; `drill list` shows the drills that have variants.
+    #[arg(long, value_name = "NAME", conflicts_with = "all")]
+    variant: Option<String>,
+    /// For drills with variants on a debug build or a busy machine: longer jobs, shorter deadlines, looser limits on times, no baseline run.
+    #[arg(long)]
+    short: bool,
+    /// Print the result as JSON.
+    #[arg(long)]
+    json: bool,
+    /// Also write drills.json, drills.html and the logs of the replicas into this directory.
+    #[arg(long, value_name = "DIR")]
+    report: Option<PathBuf>,
+}
+
+/// The end of `--help`.
+pub(super) const HELP: &str = "Each drill starts a private PostgreSQL and Redis, several replicas and a fake heng-controller. It submits continuously with idempotency keys, retrying after a 503 or a timeout, and injects faults into the real processes. When all work is finished, an oracle checks every guarantee against the tables, the streams and the controller's records. A drill needs no configuration and leaves nothing behind, even after Ctrl-C.
+
+The controller repeats failed callbacks after 2 to 3.5 s, not after 40 to 70 s as the real one does. Retry delays and deadlines are also shorter than in production, so recovery is faster here.
+
+PostgreSQL and Redis must be installed, not running: apt-get install postgresql redis-server. Use a release build for meaningful timings.
+
+Exit codes: 0 every drill's oracle is clean, 1 one is not (the output says why), 130 Ctrl-C.";
+
+fn named(name: &str) -> Result<&'static Drill, String> {
+    let found = DRILLS.iter().find(|drill| drill.name == name);
+    let names = || DRILLS.iter().map(|drill| drill.name).collect::<Vec<_>>().join(", ");
+    let drill = found.ok_or_else(|| format!("there is no such drill; there are: {}", names()))?;
+    drill.lacks().map_or(Ok(drill), |why| Err(why.to_owned()))
+}
+
+/// Runs the subcommand.
+pub(super) fn drill(command: DrillCommand) -> ExitCode {
+    match command {
+        DrillCommand::List => list(),
+        DrillCommand::Run(options) => run(options),
+    }
+}
+
+fn list() -> ExitCode {
+    for drill in DRILLS {
+        let Drill { name, boundary, what, size, .. } = drill;
+        out!("{name}\n  boundary: {boundary}\n  {what}");
+        let load = match drill.variants().join(", ") {
+            variants if variants.is_empty() => format!("{} s of load", size.seconds),
+            variants => format!("variants: {variants}"),
+        };
+        out!("  {} submissions, {} replicas, {load}", size.count, size.replicas);
+        if let Some(why) = drill.lacks() {
+            out!("  cannot run: {why}");
+        }
+        out!("");
+    }
+    ExitCode::SUCCESS
+}
+
+fn run(arguments: RunOptions) -> ExitCode {
+    logging::start("error");
+    let options = Options {
+        drills: if arguments.all { DRILLS.iter().collect() } else { arguments.names },
+        seed: arguments.seed,
+        count: arguments.count.map(|count| count as usize),
+        replicas: arguments.replicas.map(|replicas| replicas as usize),
+        seconds: arguments.duration.map(f64::from),
+        variant: arguments.variant,
+        is_short: arguments.short,
+        directory: arguments.report,
+    };
+    if let Some(variant) = options.variant.as_deref()
+        && let Some(drill) = options.drills.iter().find(|drill| !drill.variants().contains(&variant))
+    {
+        return fail(&format!("{} has no variant {variant}; `drill list` shows the variants", drill.name));
+    }
+    if let Some(directory) = &options.directory
+        && let Err(error) = std::fs::create_dir_all(directory)
+    {
+        return fail(&format!("{} cannot be created: {error}", directory.display()));
+    }
+    let ran = actix::System::new().block_on(async {
+        let interrupted = pin!(asked_to_stop());
+        tokio::select! {
+            // Dropping the running drill ends every process that it started.
+            () = interrupted => None,
+            ran = drill::run(&options, &say) => Some(ran),
+        }
+    });
+    match ran {
+        // A store that is just being started blocks a thread; it ends with the process.
+        None => std::process::exit(i32::from(INTERRUPTED)),
+        Some(Err(error)) => fail(&format!("{error:#}")),
+        Some(Ok(report)) => show(&report, arguments.json),
+    }
+}
+
+fn say(drill: &str, text: &str) {
+    err!("{drill}: {text}");
+}
+
+fn show(report: &Report, as_json: bool) -> ExitCode {
+    match serde_json::to_string_pretty(report) {
+        Ok(text) if as_json => out!("{text}"),
+        Ok(_) => out!("{}", judge_relay_base::table::fitted(report.table().trim_end())),
+        Err(error) => return fail(&error.to_string()),
+    }
+    if report.ok { ExitCode::SUCCESS } else { ExitCode::FAILURE }
+}

@@ -1,0 +1,72 @@
+//! The command line: the commands that run a server or a tool. The operator commands are in `judge_relay_cli`.
+
+#[cfg(feature = "lab")]
+mod bench;
+#[cfg(feature = "lab")]
+mod demo;
+#[cfg(feature = "lab")]
+mod drill;
+mod fake_controller;
+mod serve;
+
+use std::process::ExitCode;
+
+use clap::{CommandFactory, Parser, Subcommand};
+use judge_relay_cli::output::{self, fail, print};
+
+/// Delivers the submissions of an online judge to heng-controller and applies each verdict exactly once.
+#[derive(Parser)]
+#[command(name = "judge-relay", version, about)]
+#[cfg_attr(feature = "lab", command(after_help = "Try it without any configuration: judge-relay demo"))]
+struct Cli {
+    #[command(subcommand)]
+    command: Command,
+}
+
+#[derive(Subcommand)]
+enum Command {
+    /// Run the service. Configured by environment variables only; see `serve --help` for all of them.
+    #[command(after_long_help = serve::variables_help())]
+    Serve,
+    #[command(flatten)]
+    Operator(Box<judge_relay_cli::Command>),
+    /// Print the OpenAPI document of the HTTP API.
+    Openapi,
+    /// Run a local demo. Needs no configuration.
+    #[cfg(feature = "lab")]
+    #[command(after_long_help = demo::HELP)]
+    Demo(demo::DemoOptions),
+    /// Run failure drills on this machine. Needs no configuration.
+    #[cfg(feature = "lab")]
+    #[command(subcommand, after_long_help = drill::HELP)]
+    Drill(drill::DrillCommand),
+    /// Run a fake heng-controller that simulates judging, for testing.
+    #[command(after_long_help = fake_controller::HELP)]
+    FakeController(fake_controller::FakeControllerOptions),
+    /// Benchmark this version against baselines, with private stores and a fake controller.
+    #[cfg(feature = "lab")]
+    #[command(after_long_help = bench::HELP)]
+    Bench(bench::Arguments),
+}
+
+/// Every command with its options; the manual is checked against it.
+pub fn definition() -> clap::Command {
+    Cli::command()
+}
+
+/// Runs the command that the command line names.
+pub fn run() -> ExitCode {
+    let code = match Cli::parse().command {
+        Command::Serve => serve::serve(),
+        Command::Operator(command) => judge_relay_cli::execute(&command),
+        Command::Openapi => print(&judge_relay_api::document()),
+        #[cfg(feature = "lab")]
+        Command::Demo(options) => demo::demo(&options),
+        #[cfg(feature = "lab")]
+        Command::Drill(command) => drill::drill(command),
+        Command::FakeController(options) => fake_controller::fake_controller(options),
+        #[cfg(feature = "lab")]
+        Command::Bench(arguments) => bench::bench(&arguments),
+    };
+    output::failure().map_or(code, |error| fail(&format!("standard output cannot be written: {error}")))
+}

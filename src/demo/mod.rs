@@ -1,0 +1,222 @@
+//! The demo: a private installation, a simulated back end, a faulty controller, and a final reconciliation.
+//!
+//! It runs the real service and uses only its HTTP API. The store counts, and the report compares.
+
+mod client;
+mod progress;
+mod report;
+pub mod stack;
+
+use std::time::{Duration, Instant};
+
+use anyhow::Context;
+use judge_relay_fake_controller::{
+    Config as FakeConfig, DuplicateAfter, DuplicateFinish, JournalDetail, LoseAnswer, OddBody, StatusAnswer, Switches,
+    Timing, When,
+};
+use judge_relay_lab::sql::totals::{self, Progress};
+use judge_relay_lab::stores::{Listen, StoreOptions};
+use judge_relay_lab::workload;
+use judge_relay_protocol::outgoing;
+use judge_relay_store::pool::PoolOptions;
+use judge_relay_store::{Pool, lanes, outbox};
+use judge_relay_stream::{StreamOptions, Streams};
+pub use report::{Check, Report, Wanted};
+
+use self::client::{Answers, Client};
+use self::progress::Display;
+use self::report::Observed;
+use crate::demo::stack::{Stack, StackOptions};
+
+/// Without any change for this long, the demo gives up.
+const STANDSTILL: Duration = Duration::from_secs(60);
+const LOOK_EVERY: Duration = Duration::from_millis(200);
+/// The controller sends failed callbacks again after 40 to 70 seconds; here after 2 to 3.5.
+const RETRY_CLOCK: f64 = 0.05;
+/// The share of jobs that get a second finish.
+const SECOND_FINISHES: f64 = 0.06;
+/// A case of the judge's own failure, as the judger reports it.
+const JUDGE_FAILED: &str = r#"{"result":{"cases":[{"kind":"SystemError","time":0,"memory":0}]}}"#;
+
+/// What the demo does.
+#[derive(Clone, Debug)]
+pub struct Options {
+    /// How many submissions.
+    pub count: usize,
+    /// How many requests at once.
+    pub concurrency: usize,
+    /// The random seed for the sources and the controller's faults.
+    pub seed: u64,
+    /// Does the judge fail for some submissions every time? They end parked.
+    pub hopeless: bool,
+}
+
+/// Starts everything; takes a few seconds. Errors: PostgreSQL or Redis is not installed, or something does not start.
+pub async fn start(options: &Options) -> anyhow::Result<Stack> {
+    // The waits of a production system would make a demo of minutes.
+    let mut variables = vec![("JUDGE_RELAY_RETRY_BASE_MS", "200"), ("JUDGE_RELAY_RETRY_MAX_MS", "1000")];
+    variables.extend([
+        ("HENG_OBSERVER_AK", FakeConfig::OBSERVER_ACCESS_KEY),
+        ("HENG_OBSERVER_SK", FakeConfig::OBSERVER_SECRET_KEY),
+    ]);
+    // The injected system errors hit several problems, and would be reported as a broken judger. Hopeless submissions would not be parked.
+    variables.push(("JUDGE_RELAY_STREAK_MAX", "1000"));
+    variables.push(("JUDGE_RELAY_WEBHOOK_ALLOW", "loopback"));
+    let options = StackOptions {
+        // Over TCP, because redis-cli takes no URL of a Unix socket.
+        stores: StoreOptions::durable().listen(Listen::Loopback),
+        controller: controller(options.seed),
+        variables: variables.into_iter().map(|(name, value)| (name.to_owned(), value.to_owned())).collect(),
+    };
+    tokio::task::spawn_blocking(move || Stack::start(options)).await?
+}
+
+/// Submits everything, waits until all is settled, and compares every count. Errors: the service or a store does not answer.
+pub async fn run(stack: &Stack, options: &Options) -> anyhow::Result<Report> {
+    let plan = workload::plan(options.count, options.seed, options.hopeless);
+    let observer = Observer::new(stack)?;
+    let mut display = Display::new(options.count);
+    display.say(&format!("submitting {} to {}", options.count, stack.base_url()));
+    let client = Client::new(stack.base_url());
+    // In two parts, because a finish that differs from one that reported the judge's own failure is a first verdict, not a second.
+    let (first, second) = plan.split_at(workload::with_judge_failures(options.count));
+    observer.until(&mut display, Box::pin(client.submit(first, options.concurrency))).await?;
+    let mut gave_up = observer.until_settled(&mut display, first.len()).await?;
+    if gave_up.is_none() {
+        stack.controller.set(change_trouble);
+        observer.until(&mut display, Box::pin(client.submit(second, options.concurrency))).await?;
+        gave_up = observer.until_settled(&mut display, options.count).await?;
+    }
+    display.close();
+    Ok(Report::of(observer.observe(options.count, client.answers(), gave_up).await?))
+}
+
+/// Ends everything at once, without a drain: nobody will read these stores again.
+pub fn abandon(stack: Stack) {
+    // The service would complain about its stores until the process ends, which is a moment later.
+    log::set_max_level(log::LevelFilter::Off);
+    let Stack { service, controller, redis, postgres } = stack;
+    std::mem::forget(service);
+    drop(controller);
+    drop(redis);
+    drop(postgres);
+}
+
+/// Stops injecting faults, so that a user's own submission gets the verdict that its source asks for, without delay.
+pub fn stop_faults(stack: &Stack) {
+    stack.controller.set(|switches| *switches = without_faults());
+}
+
+fn without_faults() -> Switches {
+    Switches { judge_parallel: 128, judge_seconds: 0.02, cb_workers: 16, ..Switches::default() }
+}
+
+/// A controller with a moderate rate of faults.
+fn controller(seed: u64) -> FakeConfig {
+    let switches = Switches {
+        create_lose_answer: When::Chance(0.03).with(LoseAnswer::Close),
+        cb_before_201: When::Chance(0.03).into(),
+        cb_dup_finish: When::Chance(SECOND_FINISHES).into(),
+        cb_late_update: When::Chance(0.03).into(),
+        cb_abort_after_send: When::Chance(0.005).into(),
+        cb_odd_body: When::Chance(0.02).with(OddBody::Text(JUDGE_FAILED.to_owned())),
+        ..without_faults()
+    };
+    let timing = Timing { judging_scale: 1.0, ..Timing::scaled(RETRY_CLOCK) };
+    FakeConfig { timing, seed, switches, journal: JournalDetail::Records { max: 200_000 }, ..FakeConfig::default() }
+}
+
+/// For the second part: second finishes differ from the first, the judge no longer fails, and the controller asks for a pause.
+fn change_trouble(switches: &mut Switches) {
+    let differing = DuplicateFinish { differ: true, after: DuplicateAfter::Acknowledged };
+    switches.cb_dup_finish = When::Chance(SECOND_FINISHES).with(differing);
+    switches.cb_odd_body = When::Never.into();
+    switches.create_status =
+        When::Next(3).with(StatusAnswer { status: 429, retry_after: Some(1), ..StatusAnswer::default() });
+}
+
+/// Looks at the stores and the controller from outside the service.
+struct Observer<'a> {
+    stack: &'a Stack,
+    pool: Pool,
+    streams: Streams,
+}
+
+impl<'a> Observer<'a> {
+    fn new(stack: &'a Stack) -> anyhow::Result<Observer<'a>> {
+        let pool = PoolOptions {
+            application_name: "judge-relay demo",
+            size: 2,
+            connect_limit: Duration::from_secs(10),
+            statement_limit: Duration::from_secs(60),
+        };
+        let streams = StreamOptions {
+            prefix: "{judge-relay}".to_owned(),
+            size: 2,
+            connect_limit: Duration::from_secs(10),
+            response_limit: Duration::from_secs(30),
+        };
+        Ok(Observer {
+            stack,
+            pool: Pool::new(&stack.postgres.url(), &pool)?,
+            streams: Streams::new(&stack.redis.url(), &streams)?,
+        })
+    }
+
+    /// Shows progress until something is done.
+    async fn until<T>(
+        &self,
+        display: &mut Display,
+        mut done: impl Future<Output = anyhow::Result<T>> + Unpin,
+    ) -> anyhow::Result<T> {
+        loop {
+            match tokio::time::timeout(LOOK_EVERY, &mut done).await {
+                Ok(done) => return done,
+                Err(_) => display.show(&totals::progress(&self.pool).await?),
+            }
+        }
+    }
+
+    /// Waits until nothing is in progress anywhere; says why when it gave up.
+    async fn until_settled(&self, display: &mut Display, count: usize) -> anyhow::Result<Option<String>> {
+        let count = i64::try_from(count).context("so many submissions cannot be counted")?;
+        let (mut before, mut moved_at) = (Progress::default(), Instant::now());
+        loop {
+            let progress = totals::progress(&self.pool).await?;
+            display.show(&progress);
+            let is_settled = progress.submitted == count && progress.judged + progress.parked == count;
+            if is_settled
+                && progress.unpublished == 0
+                && self.stack.controller.with_journal(|journal| journal.is_quiet())
+            {
+                return Ok(None);
+            }
+            if progress != before {
+                (before, moved_at) = (progress, Instant::now());
+            } else if moved_at.elapsed() > STANDSTILL {
+                let pending = self.stack.controller.with_journal(|journal| journal.pending);
+                return Ok(Some(format!(
+                    "nothing moved for {STANDSTILL:?}; {before:?}, at the controller {pending:?}"
+                )));
+            }
+            tokio::time::sleep(LOOK_EVERY).await;
+        }
+    }
+
+    async fn observe(&self, count: usize, answers: Answers, gave_up: Option<String>) -> anyhow::Result<Observed> {
+        let mut work_in_streams = self.streams.depth("results").await?.length;
+        for lane in lanes::list(&self.pool).await? {
+            work_in_streams += self.streams.depth(&format!("judge:{}", lane.name)).await?.length;
+        }
+        Ok(Observed {
+            count,
+            answers,
+            totals: totals::read(&self.pool).await?,
+            standings: totals::standings(&self.pool).await?,
+            events_in_stream: self.streams.depth(outgoing::EVENTS).await?.length,
+            work_in_streams,
+            journal: self.stack.controller.journal(),
+            gave_up,
+        })
+    }
+}
