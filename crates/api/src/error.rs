@@ -8,7 +8,7 @@ use actix_web::error::{PayloadError, ResponseError};
 use actix_web::http::header::{ALLOW, CONTENT_TYPE, RETRY_AFTER, WWW_AUTHENTICATE};
 use actix_web::http::{Method, StatusCode};
 use actix_web::{HttpResponse, HttpResponseBuilder};
-use judge_relay_operations::InvalidField;
+use judge_relay_operations::{InvalidField, OperationError};
 use judge_relay_protocol::SubmissionId;
 use judge_relay_protocol::cursor::Cursor;
 use judge_relay_store::StoreError;
@@ -327,6 +327,19 @@ impl From<StoreError> for ApiError {
                 log::error!("a request was answered 500: {cause}");
                 ApiError::Internal
             }
+        }
+    }
+}
+
+impl From<OperationError> for ApiError {
+    fn from(error: OperationError) -> Self {
+        match error {
+            OperationError::Invalid(problems) => ApiError::Invalid(problems),
+            OperationError::NotFound(what) => ApiError::NotFound(what),
+            OperationError::NoSuchName(what, names) => ApiError::NoSuchName(what, names),
+            OperationError::NotNow(reason) => ApiError::NotNow(reason),
+            OperationError::KeyTaken(what, id) => ApiError::CommandKeyTaken(what, id),
+            OperationError::Store(error) => error.into(),
         }
     }
 }

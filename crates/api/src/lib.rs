@@ -39,6 +39,7 @@ pub use auth::{Caller, Permission};
 pub use error::{ApiError, PROBLEM_JSON, ProblemDetails};
 pub use intake::Intake;
 use judge_relay_config::AccessConfig;
+use judge_relay_operations::Session;
 use judge_relay_store::{Pool, StoreError, StoreResult, lanes};
 use judge_relay_stream::Streams;
 use judge_relay_supervision::Registry;
@@ -166,6 +167,11 @@ impl Api {
     /// Returns when no request is being handled.
     pub async fn idle(&self) {
         self.in_flight.none().await;
+    }
+
+    /// For the operations of this caller.
+    pub fn session<'a>(&'a self, caller: &'a Caller) -> Session<'a> {
+        Session { pool: &self.pool, tenant: &caller.tenant, by: &caller.name, store_limit: self.store_limit }
     }
 
     /// Runs a store call with the timeout.

@@ -3,11 +3,11 @@
 use std::process::ExitCode;
 
 use clap::{Args, Subcommand};
-use judge_relay_store::lanes::{self, Change, LaneReport};
-use judge_relay_store::operator::Answered;
-use judge_relay_store::{Pool, StoreResult};
+use judge_relay_operations::command::Nullable;
+use judge_relay_operations::lanes::{self, SetLane};
+use judge_relay_store::lanes::{self as store, LaneReport};
 
-use super::operation::{self, CommandOutput, Operation, actor, refused, table};
+use super::operation::{self, CommandOutput, Operation, table};
 
 /// The arguments of the command.
 #[derive(Args)]
@@ -43,7 +43,7 @@ enum Verb {
 #[group(required = true, multiple = true)]
 struct Numbers {
     /// The lane's share of the dispatches while several lanes have a backlog.
-    #[arg(long, value_parser = clap::value_parser!(i32).range(1..=i64::from(lanes::WEIGHT_MAX)))]
+    #[arg(long, value_parser = clap::value_parser!(i32).range(1..=i64::from(store::WEIGHT_MAX)))]
     weight: Option<i32>,
     /// Maximum number of its jobs at the controller; `none`: only the global cap applies.
     #[arg(long, value_name = "NUMBER|none", value_parser = cap)]
@@ -74,33 +74,24 @@ fn cap(text: &str) -> Result<Cap, String> {
 
 /// Runs the subcommand and shows the lanes.
 pub(super) fn lanes(arguments: &Arguments) -> ExitCode {
-    arguments.operation.run(async |pool| match &arguments.verb {
-        Verb::List => all(pool).await,
-        Verb::Pause { names } => change(pool, names, Change::paused(true)).await,
-        Verb::Resume { names } => change(pool, names, Change::paused(false)).await,
-        Verb::Set(Setting { name, numbers }) => {
-            let Numbers { weight, in_flight_cap, reserve } = *numbers;
-            let in_flight_cap = in_flight_cap.map(|Cap(cap)| cap);
-            change(pool, std::slice::from_ref(name), Change { weight, in_flight_cap, reserve, paused: None }).await
-        }
+    arguments.operation.operate(async |session| {
+        let set_paused = async |names: &[String], paused| {
+            lanes::set_paused(session, &names.iter().map(String::as_str).collect::<Vec<_>>(), paused).await
+        };
+        Ok(show(&match &arguments.verb {
+            Verb::List => store::report(session.pool).await?,
+            Verb::Pause { names } => set_paused(names, true).await?,
+            Verb::Resume { names } => set_paused(names, false).await?,
+            Verb::Set(Setting { name, numbers }) => {
+                let Numbers { weight, in_flight_cap, reserve } = *numbers;
+                let in_flight_cap = Nullable(in_flight_cap.map(|Cap(cap)| cap));
+                lanes::set(session, name, SetLane { weight, in_flight_cap, reserve }.into()).await?
+            }
+        }))
     })
 }
 
-async fn change(pool: &Pool, names: &[String], change: Change) -> StoreResult<CommandOutput> {
-    let known: Vec<String> = lanes::list(pool).await?.into_iter().map(|lane| lane.name).collect();
-    if let Some(unknown) = names.iter().find(|name| !known.contains(name)) {
-        return Ok(refused(format!("there is no lane {unknown}; the lanes are {}", known.join(", "))));
-    }
-    for name in names {
-        if lanes::change(pool, name, change, &actor()).await? == Answered::Missing {
-            return Ok(refused(format!("there is no lane {name} any more")));
-        }
-    }
-    all(pool).await
-}
-
-async fn all(pool: &Pool) -> StoreResult<CommandOutput> {
-    let rows = lanes::report(pool).await?;
+fn show(rows: &[LaneReport]) -> CommandOutput {
     let row = |lane: &LaneReport| {
         let cap = lane.in_flight_cap.map_or_else(|| "none".to_owned(), |cap| cap.to_string());
         let paused = if lane.paused { "paused" } else { "" };
@@ -112,5 +103,5 @@ async fn all(pool: &Pool) -> StoreResult<CommandOutput> {
     };
     let head = ["lane", "weight", "cap", "reserve", "waiting", "at the controller", "paused"];
     let text = table(&head, &rows.iter().map(row).collect::<Vec<_>>());
-    Ok(CommandOutput::of(&rows, text, true))
+    CommandOutput::of(&rows, text, true)
 }

@@ -11,6 +11,7 @@ use clap::Args;
 pub(super) use judge_relay_base::table::table;
 use judge_relay_base::telemetry::logging;
 use judge_relay_base::visible;
+use judge_relay_operations::{OperationError, Outcome, Session};
 use judge_relay_store::pool::PoolOptions;
 use judge_relay_store::{Pool, StoreError, StoreResult};
 use judge_relay_stream::Streams;
@@ -66,6 +67,14 @@ impl Operation {
         self.run_for_any_tenant(async |pool| match self.unknown_tenant(pool).await? {
             Some(refusal) => Ok(refusal),
             None => work(pool).await,
+        })
+    }
+
+    /// Runs an operation for the tenant, and prints its output or why it was refused.
+    pub(super) fn operate(&self, work: impl AsyncFnOnce(Session<'_>) -> Outcome<CommandOutput>) -> ExitCode {
+        self.run(async |pool| {
+            let session = Session { pool, tenant: &self.tenant, by: &actor(), store_limit: Duration::MAX };
+            work(session).await.or_else(refusal)
         })
     }
 
@@ -134,6 +143,22 @@ impl Operation {
 /// The output of a refused command.
 pub(super) fn refused(why: String) -> CommandOutput {
     CommandOutput { json: serde_json::json!({ "refused": why }), text: visible::line(&why), is_done: false }
+}
+
+/// The output of an operation that did nothing. An error of the store stays an error.
+pub(super) fn refusal(error: OperationError) -> StoreResult<CommandOutput> {
+    Ok(refused(match error {
+        OperationError::Invalid(problems) => {
+            problems.iter().map(|problem| format!("{} {}", problem.path, problem.rule)).collect::<Vec<_>>().join("; ")
+        }
+        OperationError::NotFound(what) => format!("there is no such {what}"),
+        OperationError::NoSuchName(what, names) => {
+            format!("there is no such {what}; the {what}s are {}", names.join(", "))
+        }
+        OperationError::NotNow(reason) => reason,
+        OperationError::KeyTaken(what, id) => format!("{what} {id} was made with this key and other options"),
+        OperationError::Store(error) => return Err(error),
+    }))
 }
 
 /// The actor for the audit log: the operating system user, if the environment names one.

@@ -2,6 +2,8 @@
 //! input, call this crate and print the result.
 
 pub mod archive;
+pub mod command;
+mod error;
 pub mod events;
 pub mod fields;
 pub mod health;
@@ -9,12 +11,16 @@ pub mod import;
 mod invalid;
 pub mod json_list;
 pub mod known_timeline;
+pub mod lanes;
 pub mod redaction;
 pub mod rejudge_items;
 pub mod self_test;
+mod session;
 pub mod status;
 pub mod streams;
 pub mod submissions;
 pub mod tokens;
 
+pub use error::{OperationError, Outcome, done};
 pub use invalid::InvalidField;
+pub use session::Session;

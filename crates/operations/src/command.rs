@@ -1,0 +1,188 @@
+//! Commands, each declared once: [`command!`](crate::command!) makes the struct, its JSON reader and its OpenAPI schema.
+//!
+//! serde's derive would stop at the first problem, and the API lists all of them. The reader checks only the types. The rules for
+//! values are in the operation, so they also hold for a command that the command line has built.
+
+use chrono::{DateTime, Utc};
+use serde::de::DeserializeOwned;
+use serde_json::value::RawValue;
+use uuid::Uuid;
+
+use crate::InvalidField;
+use crate::fields::{Fields, id_problem, parse_time};
+
+/// Declares a command. A field that is no `Option` must be given.
+#[macro_export]
+macro_rules! command {
+    ($(#[$meta:meta])* pub struct $name:ident { $($(#[$field_meta:meta])* pub $field:ident: $kind:ty,)+ }) => {
+        #[derive(Clone, Debug, Default, utoipa::ToSchema)]
+        $(#[$meta])*
+        pub struct $name {
+            $($(#[$field_meta])* pub $field: $kind,)+
+        }
+
+        impl $crate::command::Command for $name {
+            const FIELDS: &[&str] = &[$(stringify!($field)),+];
+
+            fn from_fields(fields: &mut $crate::fields::Fields<'_>) -> Self {
+                $name { $($field: $crate::command::Field::read(fields, stringify!($field)),)+ }
+            }
+        }
+    };
+}
+
+/// A struct that [`command!`](crate::command!) has declared.
+pub trait Command: Default {
+    const FIELDS: &[&str];
+
+    /// A field that cannot be read is reported, and gets its default.
+    fn from_fields(fields: &mut Fields<'_>) -> Self;
+
+    /// Reads the object at `path`.
+    fn read_at(raw: &RawValue, path: &str) -> Input<Self> {
+        match Fields::of(raw, path, Self::FIELDS) {
+            Ok(mut fields) => Input { command: Self::from_fields(&mut fields), problems: fields.into_problems() },
+            Err(problem) => Input { command: Self::default(), problems: vec![problem] },
+        }
+    }
+
+    /// Reads a request's body.
+    fn read(raw: &RawValue) -> Input<Self> {
+        Self::read_at(raw, "$")
+    }
+}
+
+/// A command before its validation, with the problems that reading it has shown.
+#[derive(Clone, Debug)]
+pub struct Input<C> {
+    command: C,
+    problems: Vec<InvalidField>,
+}
+
+impl<C> From<C> for Input<C> {
+    fn from(command: C) -> Self {
+        Input { command, problems: Vec::new() }
+    }
+}
+
+impl<C> Input<C> {
+    /// The result of `validate`, unless it or the reader has found a problem.
+    pub fn validated<T>(self, validate: impl FnOnce(C, &mut Validation) -> T) -> Result<T, Vec<InvalidField>> {
+        let mut validation = Validation(self.problems);
+        let valid = validate(self.command, &mut validation);
+        if validation.0.is_empty() { Ok(valid) } else { Err(validation.0) }
+    }
+}
+
+/// The problems of a command so far. Paths are those of the JSON body; the command line prints them as its options.
+pub struct Validation(Vec<InvalidField>);
+
+impl Validation {
+    /// Records a broken rule, unless that value, a part of it or the object around it is already reported.
+    pub fn report(&mut self, path: &str, rule: impl Into<String>) {
+        let is_within = |inner: &str, outer: &str| {
+            inner.strip_prefix(outer).is_some_and(|rest| rest.is_empty() || rest.starts_with(['.', '[']))
+        };
+        if !self.0.iter().any(|known| is_within(&known.path, path) || is_within(path, &known.path)) {
+            self.0.push(InvalidField::new(path, rule));
+        }
+    }
+
+    /// Checks an id, if there is one.
+    pub fn id(&mut self, path: &str, id: Option<&str>) {
+        if let Some(rule) = id.and_then(id_problem) {
+            self.report(path, rule);
+        }
+    }
+
+    /// Checks a number, if there is one.
+    pub fn range(&mut self, path: &str, number: Option<i32>, min: i32, max: i32) {
+        if number.is_some_and(|number| !(min..=max).contains(&number)) {
+            self.report(path, format!("must be a whole number between {min} and {max}"));
+        }
+    }
+}
+
+/// The type of a field's value.
+pub trait Value: Sized {
+    /// `None`: the field is missing or null, or it has another type, which is then reported.
+    fn read(fields: &mut Fields<'_>, name: &str) -> Option<Self>;
+}
+
+/// The type of a field: a [`Value`] that must be given, or an `Option` of one.
+pub trait Field {
+    fn read(fields: &mut Fields<'_>, name: &str) -> Self;
+}
+
+impl<T: Value + Default> Field for T {
+    fn read(fields: &mut Fields<'_>, name: &str) -> T {
+        fields.required_raw(name).and_then(|_| Value::read(fields, name)).unwrap_or_default()
+    }
+}
+
+impl<T: Value> Field for Option<T> {
+    fn read(fields: &mut Fields<'_>, name: &str) -> Option<T> {
+        T::read(fields, name)
+    }
+}
+
+/// A field of a change, where null removes the setting and a missing field keeps it.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub struct Nullable<T>(pub Option<Option<T>>);
+
+impl<T: Value> Field for Nullable<T> {
+    fn read(fields: &mut Fields<'_>, name: &str) -> Nullable<T> {
+        Nullable(if fields.is_null(name) { Some(None) } else { T::read(fields, name).map(Some) })
+    }
+}
+
+impl<C: Command> Value for C {
+    fn read(fields: &mut Fields<'_>, name: &str) -> Option<C> {
+        let Input { command, problems } = C::read_at(fields.raw(name)?, &fields.path_of(name));
+        fields.report_all(problems);
+        Some(command)
+    }
+}
+
+impl Value for String {
+    fn read(fields: &mut Fields<'_>, name: &str) -> Option<String> {
+        fields.text(name)
+    }
+}
+
+impl Value for DateTime<Utc> {
+    fn read(fields: &mut Fields<'_>, name: &str) -> Option<DateTime<Utc>> {
+        fields.parsed(name, parse_time)
+    }
+}
+
+/// Any JSON, with its text as it came.
+impl Value for Box<RawValue> {
+    fn read(fields: &mut Fields<'_>, name: &str) -> Option<Box<RawValue>> {
+        fields.raw(name).map(RawValue::to_owned)
+    }
+}
+
+/// Deserialises a field. `rule` is the error for a value of another type.
+pub fn typed<T: DeserializeOwned>(fields: &mut Fields<'_>, name: &str, rule: &str) -> Option<T> {
+    serde_json::from_str(fields.raw(name)?.get()).map_err(|_| fields.report(name, rule)).ok()
+}
+
+/// Implements [`Value`] with serde.
+macro_rules! values {
+    ($($kind:ty: $rule:literal,)+) => {$(
+        impl Value for $kind {
+            fn read(fields: &mut Fields<'_>, name: &str) -> Option<$kind> {
+                typed(fields, name, $rule)
+            }
+        }
+    )+};
+}
+
+values! {
+    bool: "must be true or false",
+    i32: "must be a whole number below 2147483648",
+    Uuid: "must be an id",
+    Vec<Uuid>: "must be a list of ids",
+    Vec<String>: "must be a list of strings",
+}

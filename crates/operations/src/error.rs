@@ -1,0 +1,46 @@
+//! Why an operation did nothing. Each front end turns this into its own status code or exit code.
+
+use judge_relay_store::StoreError;
+use judge_relay_store::operator::Answered;
+use uuid::Uuid;
+
+use crate::InvalidField;
+
+/// The result of an operation.
+pub type Outcome<T> = Result<T, OperationError>;
+
+#[derive(Debug)]
+pub enum OperationError {
+    /// The command breaks rules; all that were found are listed.
+    Invalid(Vec<InvalidField>),
+    /// The tenant has no such thing. Another tenant's is indistinguishable from a missing one.
+    NotFound(&'static str),
+    /// An unknown name of this kind, and the valid ones.
+    NoSuchName(&'static str, Vec<String>),
+    /// The current state does not allow it. The text says why.
+    NotNow(String),
+    /// The idempotency key belongs to another command: its kind and id.
+    KeyTaken(&'static str, Uuid),
+    Store(StoreError),
+}
+
+impl From<StoreError> for OperationError {
+    fn from(error: StoreError) -> Self {
+        OperationError::Store(error)
+    }
+}
+
+impl From<Vec<InvalidField>> for OperationError {
+    fn from(problems: Vec<InvalidField>) -> Self {
+        OperationError::Invalid(problems)
+    }
+}
+
+/// Converts the store's answer to a command on one `what`.
+pub fn done<T>(answered: Answered<T>, what: &'static str) -> Outcome<T> {
+    match answered {
+        Answered::Done(done) => Ok(done),
+        Answered::Refused(reason) => Err(OperationError::NotNow(reason)),
+        Answered::Missing => Err(OperationError::NotFound(what)),
+    }
+}
