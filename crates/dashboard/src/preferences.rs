@@ -27,6 +27,9 @@ pub(super) struct Preferences {
 }
 
 impl Preferences {
+    #[cfg(test)]
+    pub(super) const DEFAULT: Preferences = Preferences { language: Language::English, colours: None, zone: Tz::UTC };
+
     /// Reads the cookies, falling back to the browser's preferences.
     pub(super) fn of(request: &HttpRequest) -> Preferences {
         let chosen = cookie(request, LANGUAGE).and_then(|word| Language::of(&word));
