@@ -109,7 +109,7 @@ fn files_routes_and_variables_in_the_text_exist() {
         } else if first.starts_with("JUDGE_RELAY_") || first.starts_with("HENG_") {
             VARIABLES.iter().any(|variable| variable.name == first)
         } else if let Some((method, path)) = code.split_once(' ').filter(|(_, path)| path.starts_with("/v1/")) {
-            endpoints.iter().any(|known| known.method == method && path.split('?').next() == Some(known.path))
+            endpoints.iter().any(|known| known.method == method && path.split('?').next() == Some(&known.path))
         } else {
             true
         }

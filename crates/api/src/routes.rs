@@ -1,4 +1,5 @@
-//! The route table. Routes are mounted from it, and the OpenAPI document is tested against it.
+//! The list of handlers, which gives both the router and the OpenAPI document. Method and path are in each handler's
+//! `#[utoipa::path]`.
 //!
 //! The callback endpoint is mounted separately.
 
@@ -8,132 +9,143 @@ use actix_web::http::header::{CACHE_CONTROL, HeaderValue};
 use actix_web::http::{ConnectionType, Method};
 use actix_web::middleware::{Next, from_fn};
 use actix_web::{HttpRequest, HttpResponse, ResponseError, Route, web};
+use utoipa::openapi::HttpMethod;
 
 use super::error::ApiError;
-use super::{Api, admin, feed, listing, live_status, ops, reads, submissions, tokens};
+use super::{Api, admin, cutover, feed, listing, live_status, ops, own_events, reads, submissions, tokens};
+
+/// Makes [`endpoints`] and [`Documented`] from a list of `module => handler`.
+macro_rules! routes {
+    ($($($module:ident)::+ => $handler:ident,)+) => {
+        /// All routes. GET routes also answer HEAD.
+        pub fn endpoints() -> Vec<Endpoint> {
+            pastey::paste! {
+                vec![$(Endpoint::of::<$($module::)+[<__path_ $handler>]>(|route| route.to($($module::)+$handler))),+]
+            }
+        }
+
+        /// The routes as a part of the OpenAPI document.
+        #[derive(utoipa::OpenApi)]
+        #[openapi(paths($($($module::)+$handler),+))]
+        pub(super) struct Documented;
+    };
+}
+
+// The first path that matches wins. `{id}:cancel` must precede `{id}`, which would take the verb as part of the id.
+routes! {
+    submissions => submit,
+    listing => list,
+    listing => count,
+    submissions => submit_batch,
+    own_events => publish_event,
+    admin::submissions => cancel_own,
+    reads => read,
+    feed => read_result,
+    live_status => sign_url,
+    live_status => follow,
+    live_status => preflight,
+    feed => list_events,
+    cutover => cancel_key,
+    cutover => attach,
+    admin::cutover => read,
+    admin::cutover => update,
+    admin::cutover => differences,
+    admin::readers => list,
+    admin::readers => forget,
+    admin::many => redrive,
+    admin::many => cancel,
+    admin::exclusions => exclude_submissions,
+    admin::exclusions => include_submissions,
+    admin::exclusions => exclude_submission,
+    admin::exclusions => include_submission,
+    admin::submissions => redrive,
+    admin::submissions => rejudge,
+    admin::submissions => cancel,
+    admin::texts => request,
+    admin::texts => source,
+    admin::texts => report,
+    admin::dead_letter_redrives => redrive_dead_letters,
+    admin::dismissals => dismiss,
+    admin::dead_letter_reads => list,
+    admin::dead_letter_reads => read,
+    admin::dead_letter_reads => groups,
+    admin::quarantine => list,
+    admin::quarantine => skip,
+    admin::quarantine => repair,
+    admin::quarantine => read,
+    admin::batches => make,
+    admin::batches => list,
+    admin::batches => pause,
+    admin::batches => resume,
+    admin::batches => cancel,
+    admin::shadows => apply,
+    admin::shadows => differences,
+    admin::batches => read,
+    admin::replays => make,
+    admin::replays => list,
+    admin::replays => cancel,
+    admin::replays => read,
+    admin::statistics => read,
+    admin::lanes => list,
+    admin::lanes => pause,
+    admin::lanes => resume,
+    admin::lanes => set,
+    admin::actors => restart,
+    admin::actors => crash,
+    admin::actors => list,
+    admin::outbox => summary,
+    admin::outbox => rows,
+    admin::outbox => read,
+    admin::streams => list,
+    admin::streams => instances,
+    admin::data_losses => list,
+    admin::data_losses => missing,
+    admin::audit => list,
+    admin::webhooks => create,
+    admin::webhooks => list,
+    admin::webhooks => enable,
+    admin::webhooks => disable,
+    admin::webhooks => send_test,
+    admin::webhooks => rotate,
+    admin::webhooks => repeat,
+    admin::webhooks => list_deliveries,
+    admin::webhooks => read,
+    admin::webhooks => update,
+    admin::webhooks => delete,
+    tokens => make,
+    tokens => list,
+    tokens => rotate,
+    tokens => set_token,
+    tokens => revoke,
+    ops => status,
+    ops => healthz,
+    ops => readyz,
+    ops => metrics,
+    ops => openapi_json,
+}
 
 /// One method on one path.
 #[derive(Clone, Debug)]
 pub struct Endpoint {
-    /// The method.
     pub method: Method,
-    /// The path, with parameters in braces.
-    pub path: &'static str,
+    /// With parameters in braces.
+    pub path: String,
     mount: fn(Route) -> Route,
 }
 
-/// All routes. GET routes also answer HEAD.
-pub fn endpoints() -> Vec<Endpoint> {
-    let get = |path, mount| Endpoint { method: Method::GET, path, mount };
-    let post = |path, mount| Endpoint { method: Method::POST, path, mount };
-    vec![
-        post("/v1/submissions", |route| route.to(submissions::submit)),
-        get("/v1/submissions", |route| route.to(listing::list)),
-        get("/v1/submissions:count", |route| route.to(listing::count)),
-        post("/v1/submissions:batch", |route| route.to(submissions::submit_batch)),
-        post("/v1/events", |route| route.to(super::own_events::publish_event)),
-        // Must precede the route without a verb, which would parse the verb as part of the id.
-        post("/v1/submissions/{id}:cancel", |route| route.to(admin::submissions::cancel_own)),
-        get("/v1/submissions/{id}", |route| route.to(reads::read)),
-        get("/v1/submissions/{id}/results/{generation}", |route| route.to(feed::read_result)),
-        get("/v1/submissions/{id}/live-url", |route| route.to(live_status::sign_url)),
-        get("/v1/submissions/{id}/live", |route| route.to(live_status::follow)),
-        Endpoint {
-            method: Method::OPTIONS,
-            path: "/v1/submissions/{id}/live",
-            mount: |route| route.to(live_status::preflight),
-        },
-        get("/v1/events", |route| route.to(feed::list_events)),
-        post("/v1/keys:cancel", |route| route.to(super::cutover::cancel_key)),
-        post("/v1/old-verdicts", |route| route.to(super::cutover::attach)),
-        get("/v1/admin/cutover", |route| route.to(admin::cutover::read)),
-        Endpoint { method: Method::PATCH, path: "/v1/admin/cutover", mount: |route| route.to(admin::cutover::update) },
-        get("/v1/admin/cutover/differences", |route| route.to(admin::cutover::differences)),
-        get("/v1/admin/readers", |route| route.to(admin::readers::list)),
-        Endpoint {
-            method: Method::DELETE,
-            path: "/v1/admin/readers/{name}",
-            mount: |route| route.to(admin::readers::forget),
-        },
-        post("/v1/admin/submissions:redrive", |route| route.to(admin::many::redrive)),
-        post("/v1/admin/submissions:cancel", |route| route.to(admin::many::cancel)),
-        post("/v1/admin/submissions:exclude", |route| route.to(admin::exclusions::exclude_submissions)),
-        post("/v1/admin/submissions:include", |route| route.to(admin::exclusions::include_submissions)),
-        post("/v1/admin/submissions/{id}:exclude", |route| route.to(admin::exclusions::exclude_submission)),
-        post("/v1/admin/submissions/{id}:include", |route| route.to(admin::exclusions::include_submission)),
-        post("/v1/admin/submissions/{id}:redrive", |route| route.to(admin::submissions::redrive)),
-        post("/v1/admin/submissions/{id}:rejudge", |route| route.to(admin::submissions::rejudge)),
-        post("/v1/admin/submissions/{id}:cancel", |route| route.to(admin::submissions::cancel)),
-        get("/v1/admin/submissions/{id}/request", |route| route.to(admin::texts::request)),
-        get("/v1/admin/submissions/{id}/source", |route| route.to(admin::texts::source)),
-        get("/v1/admin/submissions/{id}/report", |route| route.to(admin::texts::report)),
-        post("/v1/admin/dead-letters:redrive", |route| route.to(admin::dead_letter_redrives::redrive_dead_letters)),
-        post("/v1/admin/dead-letters:dismiss", |route| route.to(admin::dismissals::dismiss)),
-        get("/v1/admin/dead-letters", |route| route.to(admin::dead_letter_reads::list)),
-        get("/v1/admin/dead-letters/{id}", |route| route.to(admin::dead_letter_reads::read)),
-        get("/v1/admin/dead-letter-groups", |route| route.to(admin::dead_letter_reads::groups)),
-        get("/v1/admin/quarantine", |route| route.to(admin::quarantine::list)),
-        post("/v1/admin/quarantine:skip", |route| route.to(admin::quarantine::skip)),
-        post("/v1/admin/quarantine/{id}:repair", |route| route.to(admin::quarantine::repair)),
-        get("/v1/admin/quarantine/{id}", |route| route.to(admin::quarantine::read)),
-        post("/v1/admin/rejudge-batches", |route| route.to(admin::batches::make)),
-        get("/v1/admin/rejudge-batches", |route| route.to(admin::batches::list)),
-        post("/v1/admin/rejudge-batches/{id}:pause", |route| route.to(admin::batches::pause)),
-        post("/v1/admin/rejudge-batches/{id}:resume", |route| route.to(admin::batches::resume)),
-        post("/v1/admin/rejudge-batches/{id}:cancel", |route| route.to(admin::batches::cancel)),
-        post("/v1/admin/rejudge-batches/{id}:apply", |route| route.to(admin::shadows::apply)),
-        get("/v1/admin/rejudge-batches/{id}/differences", |route| route.to(admin::shadows::differences)),
-        get("/v1/admin/rejudge-batches/{id}", |route| route.to(admin::batches::read)),
-        post("/v1/admin/event-replays", |route| route.to(admin::replays::make)),
-        get("/v1/admin/event-replays", |route| route.to(admin::replays::list)),
-        post("/v1/admin/event-replays/{id}:cancel", |route| route.to(admin::replays::cancel)),
-        get("/v1/admin/event-replays/{id}", |route| route.to(admin::replays::read)),
-        get("/v1/admin/statistics", |route| route.to(admin::statistics::read)),
-        get("/v1/admin/lanes", |route| route.to(admin::lanes::list)),
-        post("/v1/admin/lanes/{name}:pause", |route| route.to(admin::lanes::pause)),
-        post("/v1/admin/lanes/{name}:resume", |route| route.to(admin::lanes::resume)),
-        Endpoint { method: Method::PATCH, path: "/v1/admin/lanes/{name}", mount: |route| route.to(admin::lanes::set) },
-        post("/v1/admin/actors/{name}:restart", |route| route.to(admin::actors::restart)),
-        post("/v1/admin/actors/{name}:crash", |route| route.to(admin::actors::crash)),
-        get("/v1/admin/actors", |route| route.to(admin::actors::list)),
-        get("/v1/admin/outbox", |route| route.to(admin::outbox::summary)),
-        get("/v1/admin/outbox/rows", |route| route.to(admin::outbox::rows)),
-        get("/v1/admin/outbox/rows/{id}", |route| route.to(admin::outbox::read)),
-        get("/v1/admin/streams", |route| route.to(admin::streams::list)),
-        get("/v1/admin/instances", |route| route.to(admin::streams::instances)),
-        get("/v1/admin/data-losses", |route| route.to(admin::data_losses::list)),
-        get("/v1/admin/data-losses/{id}/submissions", |route| route.to(admin::data_losses::missing)),
-        get("/v1/admin/audit", |route| route.to(admin::audit::list)),
-        post("/v1/admin/webhooks", |route| route.to(admin::webhooks::create)),
-        get("/v1/admin/webhooks", |route| route.to(admin::webhooks::list)),
-        post("/v1/admin/webhooks/{name}:enable", |route| route.to(admin::webhooks::enable)),
-        post("/v1/admin/webhooks/{name}:disable", |route| route.to(admin::webhooks::disable)),
-        post("/v1/admin/webhooks/{name}:test", |route| route.to(admin::webhooks::send_test)),
-        post("/v1/admin/webhooks/{name}:rotate", |route| route.to(admin::webhooks::rotate)),
-        post("/v1/admin/webhooks/{name}:repeat", |route| route.to(admin::webhooks::repeat)),
-        get("/v1/admin/webhooks/{name}/deliveries", |route| route.to(admin::webhooks::list_deliveries)),
-        get("/v1/admin/webhooks/{name}", |route| route.to(admin::webhooks::read)),
-        Endpoint {
-            method: Method::PATCH,
-            path: "/v1/admin/webhooks/{name}",
-            mount: |route| route.to(admin::webhooks::update),
-        },
-        Endpoint {
-            method: Method::DELETE,
-            path: "/v1/admin/webhooks/{name}",
-            mount: |route| route.to(admin::webhooks::delete),
-        },
-        post("/v1/admin/tokens", |route| route.to(tokens::make)),
-        get("/v1/admin/tokens", |route| route.to(tokens::list)),
-        post("/v1/admin/tokens/{name}:rotate", |route| route.to(tokens::rotate)),
-        Endpoint { method: Method::PATCH, path: "/v1/admin/tokens/{name}", mount: |route| route.to(tokens::set_token) },
-        Endpoint { method: Method::DELETE, path: "/v1/admin/tokens/{name}", mount: |route| route.to(tokens::revoke) },
-        get("/v1/status", |route| route.to(ops::status)),
-        get("/healthz", |route| route.to(ops::healthz)),
-        get("/readyz", |route| route.to(ops::readyz)),
-        get("/metrics", |route| route.to(ops::metrics)),
-        get("/openapi.json", |route| route.to(ops::openapi_json)),
-    ]
+impl Endpoint {
+    /// `P` is the type that `#[utoipa::path]` generates for the handler.
+    fn of<P: utoipa::Path>(mount: fn(Route) -> Route) -> Endpoint {
+        let method = match P::methods().first() {
+            Some(HttpMethod::Post) => Method::POST,
+            Some(HttpMethod::Put) => Method::PUT,
+            Some(HttpMethod::Patch) => Method::PATCH,
+            Some(HttpMethod::Delete) => Method::DELETE,
+            Some(HttpMethod::Options) => Method::OPTIONS,
+            _ => Method::GET,
+        };
+        Endpoint { method, path: P::path(), mount }
+    }
 }
 
 /// Mounts the API, with 404 for any other path.
@@ -155,7 +167,7 @@ pub fn mount(config: &mut web::ServiceConfig) {
 }
 
 fn resource(endpoints: &[&Endpoint]) -> impl actix_web::dev::HttpServiceFactory + 'static {
-    let path = endpoints.first().map_or("", |endpoint| endpoint.path);
+    let path = endpoints.first().map_or("", |endpoint| &endpoint.path);
     let mut resource = web::resource(path);
     let mut allowed = Vec::new();
     for endpoint in endpoints {

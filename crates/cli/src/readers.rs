@@ -4,7 +4,7 @@ use std::process::ExitCode;
 
 use clap::{Args, Subcommand};
 use judge_relay_protocol::consumer_lag::ConsumerLag;
-use judge_relay_store::consumer_lag::{self};
+use judge_relay_store::consumer_lag;
 use judge_relay_store::event_log::feed;
 
 use super::operation::{self, CommandOutput, Operation, actor, refused, table};

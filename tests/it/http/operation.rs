@@ -35,7 +35,7 @@ fn documented() -> BTreeSet<(String, String)> {
 
 #[test]
 fn the_document_has_every_address_of_the_service_and_no_other() {
-    let served = endpoints().into_iter().map(|endpoint| (endpoint.method.to_string(), endpoint.path.to_owned()));
+    let served = endpoints().into_iter().map(|endpoint| (endpoint.method.to_string(), endpoint.path));
     let callbacks = CALLBACK_PATHS.map(|path| ("POST".to_owned(), path.to_owned()));
     assert_eq!(documented(), served.chain(callbacks).collect());
 }

@@ -99,7 +99,7 @@ fn every_address_for_operators_has_its_command() {
         ADDRESSES.iter().map(|(method, path, ..)| ((*method).to_owned(), *path)).collect();
     let endpoints = endpoints();
     let served = endpoints.iter().filter(|endpoint| endpoint.path.starts_with("/v1/admin/"));
-    assert_eq!(served.map(|endpoint| (endpoint.method.to_string(), endpoint.path)).collect::<BTreeSet<_>>(), listed);
+    assert_eq!(served.map(|endpoint| (endpoint.method.to_string(), &*endpoint.path)).collect::<BTreeSet<_>>(), listed);
     let commands: BTreeSet<&str> =
         ADDRESSES.iter().map(|(.., command)| *command).chain(OTHER_READS.map(|(_, command)| command)).collect();
     for command in commands {

@@ -2,7 +2,7 @@
 
 use actix_web::{HttpRequest, HttpResponse, web};
 use judge_relay_protocol::consumer_lag::ConsumerLag;
-use judge_relay_store::consumer_lag::{self};
+use judge_relay_store::consumer_lag;
 use judge_relay_store::event_log::feed;
 use serde::Serialize;
 use utoipa::ToSchema;
