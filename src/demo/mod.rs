@@ -19,7 +19,7 @@ use judge_relay_lab::stores::{Listen, StoreOptions};
 use judge_relay_lab::workload;
 use judge_relay_protocol::outgoing;
 use judge_relay_store::pool::PoolOptions;
-use judge_relay_store::{Pool, lanes, outbox};
+use judge_relay_store::{Pool, lanes};
 use judge_relay_stream::{StreamOptions, Streams};
 pub use report::{Check, Report, Wanted};
 

@@ -14,7 +14,6 @@ use judge_relay_protocol::token::hash_of;
 use judge_relay_store::StoreError;
 use judge_relay_store::tokens::{self, Token};
 use subtle::ConstantTimeEq;
-use utoipa::ToSchema;
 
 use super::limits::connections;
 use super::limits::lookups::Lookups;

@@ -339,6 +339,9 @@ impl From<OperationError> for ApiError {
             OperationError::NoSuchName(what, names) => ApiError::NoSuchName(what, names),
             OperationError::NotNow(reason) => ApiError::NotNow(reason),
             OperationError::KeyTaken(what, id) => ApiError::CommandKeyTaken(what, id),
+            OperationError::TokenNameTaken(_) => ApiError::TokenNameTaken,
+            OperationError::Forbidden(roles) => ApiError::Forbidden(roles),
+            OperationError::NeedsSharedControls => ApiError::NeedsSharedControls,
             OperationError::Store(error) => error.into(),
         }
     }

@@ -157,6 +157,9 @@ pub(super) fn refusal(error: OperationError) -> StoreResult<CommandOutput> {
         }
         OperationError::NotNow(reason) => reason,
         OperationError::KeyTaken(what, id) => format!("{what} {id} was made with this key and other options"),
+        OperationError::TokenNameTaken(name) => format!("a live token is called {name}; rotate or revoke it"),
+        OperationError::Forbidden(roles) => format!("this needs one of the roles {roles}"),
+        OperationError::NeedsSharedControls => "this needs the right shared_controls".to_owned(),
         OperationError::Store(error) => return Err(error),
     }))
 }

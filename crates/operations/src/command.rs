@@ -11,7 +11,7 @@ use uuid::Uuid;
 use crate::InvalidField;
 use crate::fields::{Fields, id_problem, parse_time};
 
-/// Declares a command. A field that is no `Option` must be given.
+/// Declares a command. A field that is no `Option` must be given. `impl Type { fields }` makes a struct of the store one.
 #[macro_export]
 macro_rules! command {
     ($(#[$meta:meta])* pub struct $name:ident { $($(#[$field_meta:meta])* pub $field:ident: $kind:ty,)+ }) => {
@@ -21,6 +21,9 @@ macro_rules! command {
             $($(#[$field_meta])* pub $field: $kind,)+
         }
 
+        $crate::command!(impl $name { $($field),+ });
+    };
+    (impl $name:ident { $($field:ident),+ }) => {
         impl $crate::command::Command for $name {
             const FIELDS: &[&str] = &[$(stringify!($field)),+];
 
@@ -65,12 +68,17 @@ impl<C> From<C> for Input<C> {
     }
 }
 
-impl<C> Input<C> {
-    /// The result of `validate`, unless it or the reader has found a problem.
+impl<C: Command> Input<C> {
+    /// The result of `validate`, unless it or the reader has found a problem. Problems come in the order of the fields.
     pub fn validated<T>(self, validate: impl FnOnce(C, &mut Validation) -> T) -> Result<T, Vec<InvalidField>> {
         let mut validation = Validation(self.problems);
         let valid = validate(self.command, &mut validation);
-        if validation.0.is_empty() { Ok(valid) } else { Err(validation.0) }
+        let Validation(mut problems) = validation;
+        problems.sort_by_key(|problem| {
+            let field = problem.path.split(['.', '[']).nth(1);
+            C::FIELDS.iter().position(|known| Some(*known) == field)
+        });
+        if problems.is_empty() { Ok(valid) } else { Err(problems) }
     }
 }
 
@@ -78,14 +86,24 @@ impl<C> Input<C> {
 pub struct Validation(Vec<InvalidField>);
 
 impl Validation {
-    /// Records a broken rule, unless that value, a part of it or the object around it is already reported.
-    pub fn report(&mut self, path: &str, rule: impl Into<String>) {
+    /// Whether that value, a part of it or the object around it is already reported.
+    pub fn is_reported(&self, path: &str) -> bool {
         let is_within = |inner: &str, outer: &str| {
             inner.strip_prefix(outer).is_some_and(|rest| rest.is_empty() || rest.starts_with(['.', '[']))
         };
-        if !self.0.iter().any(|known| is_within(&known.path, path) || is_within(path, &known.path)) {
+        self.0.iter().any(|known| is_within(&known.path, path) || is_within(path, &known.path))
+    }
+
+    /// Records a broken rule, unless the value [is reported](Self::is_reported).
+    pub fn report(&mut self, path: &str, rule: impl Into<String>) {
+        if !self.is_reported(path) {
             self.0.push(InvalidField::new(path, rule));
         }
+    }
+
+    /// The value, or `None` after recording the rule that it breaks.
+    pub fn parsed<T>(&mut self, path: &str, parsed: Result<T, impl Into<String>>) -> Option<T> {
+        parsed.map_err(|rule| self.report(path, rule)).ok()
     }
 
     /// Checks an id, if there is one.
@@ -127,7 +145,7 @@ impl<T: Value> Field for Option<T> {
 }
 
 /// A field of a change, where null removes the setting and a missing field keeps it.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, serde::Serialize)]
 pub struct Nullable<T>(pub Option<Option<T>>);
 
 impl<T: Value> Field for Nullable<T> {
@@ -153,6 +171,14 @@ impl Value for String {
 impl Value for DateTime<Utc> {
     fn read(fields: &mut Fields<'_>, name: &str) -> Option<DateTime<Utc>> {
         fields.parsed(name, parse_time)
+    }
+}
+
+/// A larger number counts as the largest.
+impl Value for i64 {
+    fn read(fields: &mut Fields<'_>, name: &str) -> Option<i64> {
+        let number: i128 = typed(fields, name, "must be an integer number")?;
+        Some(i64::try_from(number).unwrap_or(if number < 0 { i64::MIN } else { i64::MAX }))
     }
 }
 

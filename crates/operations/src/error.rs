@@ -21,6 +21,12 @@ pub enum OperationError {
     NotNow(String),
     /// The idempotency key belongs to another command: its kind and id.
     KeyTaken(&'static str, Uuid),
+    /// A live token has this name.
+    TokenNameTaken(String),
+    /// The operator may not do it. The text says which roles may.
+    Forbidden(&'static str),
+    /// The operator may not control what all tenants share, or give that right.
+    NeedsSharedControls,
     Store(StoreError),
 }
 

@@ -3,7 +3,6 @@
 use diesel::sql_types::{BigInt, Double, Text};
 use diesel_async::RunQueryDsl;
 use judge_relay_protocol::consumer_lag::ConsumerLag;
-use utoipa::ToSchema;
 
 use super::statement::statement;
 use super::{Pool, StoreResult};
