@@ -144,7 +144,7 @@ async fn tables(engine: &Engine, metrics: &Metrics) -> anyhow::Result<()> {
         metrics.outbox_oldest_seconds.with_label_values(&[&row.destination]).set(row.oldest_seconds);
     }
     for endpoint in &webhooks {
-        let state = if endpoint.is_disabled_by_hand() { "manual" } else { &endpoint.state };
+        let state = if endpoint.is_disabled_by_hand() { "manual" } else { endpoint.state.as_str() };
         metrics.webhook_endpoint_state.with_label_values(&[&*endpoint.tenant, &endpoint.name, state]).set(1);
     }
     for (kind, label, value) in &counts {

@@ -99,7 +99,7 @@ impl Steward {
     async fn report(&mut self) -> anyhow::Result<()> {
         let actors: Vec<ActorSnapshot> = self.registry.snapshot().into_iter().map(snapshot_of).collect();
         let keys = |actor: &ActorSnapshot| {
-            (actor.state.clone(), actor.restarts, actor.consecutive_errors > 0, actor.blocked_by.is_some())
+            (actor.state.to_string(), actor.restarts, actor.consecutive_errors > 0, actor.blocked_by.is_some())
         };
         let keys: Vec<StatusKey> = actors.iter().map(keys).collect();
         let is_known =
@@ -131,7 +131,7 @@ pub fn snapshot_of(status: ActorStatus) -> ActorSnapshot {
     };
     ActorSnapshot {
         name: status.name,
-        state: word(serde_json::json!(status.state)),
+        state: status.state.into(),
         waits_for: status.waits_for,
         blocked_by: status.blocked_by.as_deref().map(sanitised),
         restarts: status.restarts,

@@ -160,7 +160,7 @@ pub async fn holder(api: &Api, token: &str) -> Result<Caller, ApiError> {
 
 fn caller_of(row: Token) -> Result<Caller, ApiError> {
     let unknown = || StoreError::Refused(format!("token {:?} has a role this version does not know", row.name));
-    let role = Role::of(&row.role).ok_or_else(unknown)?;
+    let role = row.role.known().ok_or_else(unknown)?;
     Ok(Caller {
         name: row.name,
         tenant: row.tenant,

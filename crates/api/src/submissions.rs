@@ -14,6 +14,7 @@ use judge_relay_operations::submissions::body as submission_body;
 use judge_relay_operations::submissions::body::{BatchBody, Checked, SubmissionBody};
 use judge_relay_protocol::submission::State;
 use judge_relay_protocol::{Generation, SubmissionId};
+use judge_relay_store::OrUnknown;
 use judge_relay_store::submissions::{Mode, NewSubmission, Submitted, states, submit_all, tenant_problem};
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
@@ -35,8 +36,8 @@ pub struct AcceptedSubmission {
     #[schema(value_type = i32)]
     pub generation: Generation,
     /// Its current state: `pending` if it is new.
-    #[schema(example = "pending")]
-    pub state: String,
+    #[schema(value_type = String, example = "pending")]
+    pub state: OrUnknown<State>,
     /// The URL of the submission.
     pub status_url: String,
     /// Decided once for the key. It is `live` unless the tenant has a cutover rule or the request asks for a shadow.
@@ -46,7 +47,7 @@ pub struct AcceptedSubmission {
 impl AcceptedSubmission {
     fn of(id: SubmissionId, mode: Mode) -> Self {
         let status_url = reads::url_of(id);
-        Self { id, generation: Generation(1), state: State::Pending.as_str().to_owned(), status_url, mode }
+        Self { id, generation: Generation(1), state: State::Pending.into(), status_url, mode }
     }
 }
 

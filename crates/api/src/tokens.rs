@@ -98,7 +98,7 @@ pub async fn make(api: web::Data<Api>, request: HttpRequest, body: web::Payload)
         caller.must(Permission::SharedControls)?;
     }
     let secret = fresh_token();
-    let row = TokenRow { name: new.name, tenant: new.tenant, role: new.role.as_str().to_owned() };
+    let row = TokenRow { name: new.name, tenant: new.tenant, role: new.role };
     let settings = Settings { shared_controls: new.shared_controls, expires_at: Some(new.expires_at) };
     match api.within_limit(store::create(&api.pool, &caller.name, &row, settings, &hash_of(&secret))).await {
         Ok(token) => created(token, secret),
@@ -110,7 +110,7 @@ pub async fn make(api: web::Data<Api>, request: HttpRequest, body: web::Payload)
 
 fn created(stored: Token, token: String) -> Result<HttpResponse, ApiError> {
     let Token { name, tenant, role, shared_controls, expires_at, .. } = stored;
-    let role = Role::of(&role).ok_or(ApiError::Internal)?;
+    let role = role.known().ok_or(ApiError::Internal)?;
     Ok(HttpResponse::Created().json(MadeToken { name, tenant, role, shared_controls, expires_at, token }))
 }
 

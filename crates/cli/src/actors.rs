@@ -129,7 +129,7 @@ fn actor_table(processes: &[InstanceActors]) -> String {
         let error = actor.last_pass.as_ref().and_then(|pass| pass.error.as_deref());
         let failure = actor.last_failure.as_ref();
         let failure = failure.map(|failure| format!("{} at {}: {}", failure.kind, time(failure.at), failure.text));
-        let mut cells = vec![process.hostname.clone(), actor.name.clone(), actor.state.clone()];
+        let mut cells = vec![process.hostname.clone(), actor.name.clone(), actor.state.to_string()];
         let waits_for = actor.blocked_by.as_ref().unwrap_or(&actor.waits_for);
         cells.extend([actor.restarts.to_string(), waits_for.clone()]);
         cells.push(error.map(|error| format!("passes fail: {error}")).or(failure).unwrap_or_default());

@@ -81,7 +81,11 @@ pub(super) fn number(count: Count) -> String {
 /// Shows which submissions a command would affect.
 pub(super) fn preview(found: &Preview, would_be: &str) -> CommandOutput {
     let group = |group: &selection::Group| {
-        vec![group.state.clone(), group.verdict.clone().unwrap_or_default(), group.count.to_string()]
+        vec![
+            group.state.to_string(),
+            group.verdict.as_ref().map(ToString::to_string).unwrap_or_default(),
+            group.count.to_string(),
+        ]
     };
     let by = table(&["state", "verdict", "submissions"], &found.by.iter().map(group).collect::<Vec<_>>());
     let examples: Vec<_> = found.examples.iter().map(|row| row.id).collect();
@@ -134,13 +138,14 @@ pub(super) fn named(id: &str, name: Option<&str>) -> String {
 /// Submissions as a table.
 pub(super) fn submissions(rows: &[SubmissionRow]) -> String {
     let row = |row: &SubmissionRow| {
-        let verdict = row.verdict.clone().unwrap_or_default() + row.excluded_at.map_or("", |_| " (excluded)");
+        let verdict = row.verdict.as_ref().map(ToString::to_string).unwrap_or_default()
+            + row.excluded_at.map_or("", |_| " (excluded)");
         let mut cells = vec![row.id.to_string(), time(row.created_at)];
         cells.extend([
             named(&row.user_id, row.user_name.as_deref()),
             named(&row.problem_id, row.problem_name.as_deref()),
         ]);
-        cells.extend([row.lane.clone(), row.state.clone(), verdict, row.generation.to_string()]);
+        cells.extend([row.lane.clone(), row.state.to_string(), verdict, row.generation.to_string()]);
         cells
     };
     let head = ["submission", "submitted", "user", "problem", "lane", "state", "verdict", "generation"];

@@ -163,7 +163,7 @@ async fn show(pool: &Pool, tenant: &str, id: Uuid) -> StoreResult<CommandOutput>
 fn replay_table(rows: &[Replay]) -> String {
     let row = |row: &Replay| {
         let submissions = if row.is_selected { row.submissions.to_string() } else { format!("{}…", row.submissions) };
-        let mut cells = vec![row.id.to_string(), row.state.clone(), time(row.created_at), submissions];
+        let mut cells = vec![row.id.to_string(), row.state.to_string(), time(row.created_at), submissions];
         cells.extend([row.waiting, row.begun, row.events].map(|number| number.to_string()));
         cells.extend([row.created_by.clone(), row.reason.clone().unwrap_or_default()]);
         cells

@@ -322,14 +322,18 @@ async fn diff(pool: &Pool, tenant: &str, id: Uuid, filter: &Filter) -> StoreResu
     let row = |row: &Difference| {
         vec![
             row.submission_id.to_string(),
-            row.before.clone().unwrap_or_default(),
-            row.after.clone(),
-            row.state.clone(),
+            row.before.as_ref().map(ToString::to_string).unwrap_or_default(),
+            row.after.to_string(),
+            row.state.to_string(),
             row.external_id.clone().unwrap_or_default(),
             conditions::named(row.user_id.as_deref().unwrap_or_default(), row.user_name.as_deref()),
             conditions::named(row.problem_id.as_deref().unwrap_or_default(), row.problem_name.as_deref()),
             row.language.clone().unwrap_or_default(),
-            if row.unstable { row.runs.join(", ") } else { String::new() },
+            if row.unstable {
+                row.runs.iter().map(|run| run.as_str()).collect::<Vec<_>>().join(", ")
+            } else {
+                String::new()
+            },
         ]
     };
     let head = ["submission", "before", "after", "is", "external id", "user", "problem", "language", "unstable runs"];
@@ -369,7 +373,7 @@ fn batch_table(rows: &[BatchRow]) -> String {
         let items = &row.items;
         let other = items.cancelled + items.overtaken + items.excluded;
         let numbers = [items.waiting, items.begun, items.judged, items.applied, items.parked, other, items.failed];
-        let mut cells = vec![row.id.to_string(), row.state.clone(), selected];
+        let mut cells = vec![row.id.to_string(), row.state.to_string(), selected];
         cells.extend(numbers.map(|number| number.to_string()));
         cells.extend([row.created_by.clone(), row.reason.clone().unwrap_or_default()]);
         cells

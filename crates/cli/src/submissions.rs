@@ -209,7 +209,7 @@ async fn show(pool: &Pool, tenant: &str, id: Uuid, (request, report): (bool, boo
 impl Story {
     fn text(&self) -> String {
         let Story { summary, place, timeline, .. } = self;
-        let mut verdict = summary.verdict.as_deref().unwrap_or("none").to_owned();
+        let mut verdict = summary.verdict.as_ref().map_or("none", |verdict| verdict.as_str()).to_owned();
         if summary.excluded_at.is_some() {
             verdict += &format!(", excluded: {}", summary.exclusion_reason.as_deref().unwrap_or("no reason given"));
         }

@@ -146,7 +146,7 @@ async fn make(pool: &Pool, tenant: &str, name: &str, role: Role, settings: Setti
         return Ok(refused("--shared-controls needs the role operator or admin".to_owned()));
     }
     let secret = fresh_token();
-    let row = TokenRow { name: name.to_owned(), tenant: tenant.to_owned(), role: role.as_str().to_owned() };
+    let row = TokenRow { name: name.to_owned(), tenant: tenant.to_owned(), role };
     match store::create(pool, &actor(), &row, settings, &hash_of(&secret)).await {
         Ok(token) => Ok(made(&token, &secret)),
         Err(StoreError::Refused(_)) => Ok(refused(format!("a live token is called {name}; rotate or revoke it"))),
@@ -191,7 +191,7 @@ fn yes_or_no(value: bool) -> &'static str {
 fn token_table(rows: &[TokenReport]) -> String {
     let row = |row: &TokenReport| {
         let used = row.last_used_at.map_or_else(|| "never".to_owned(), time);
-        let mut cells = vec![row.name.clone(), row.role.clone(), time(row.created_at), used];
+        let mut cells = vec![row.name.clone(), row.role.to_string(), time(row.created_at), used];
         cells.extend([expiry(row.expires_at), yes_or_no(row.shared_controls).to_owned()]);
         cells.push(if row.is_replaced { "has a successor: revoke it with --older" } else { "" }.to_owned());
         cells

@@ -222,7 +222,14 @@ fn describe(attempt: &WebhookAttempt) -> String {
 fn list(endpoints: &[WebhookEndpoint]) -> CommandOutput {
     let row = |one: &WebhookEndpoint| {
         let lag = format!("{:.0} s", one.lag_seconds);
-        vec![one.name.clone(), one.state.clone(), one.pending.to_string(), lag, one.parked.to_string(), one.url.clone()]
+        vec![
+            one.name.clone(),
+            one.state.to_string(),
+            one.pending.to_string(),
+            lag,
+            one.parked.to_string(),
+            one.url.clone(),
+        ]
     };
     let rows: Vec<_> = endpoints.iter().map(row).collect();
     CommandOutput::of(&endpoints, table(&["name", "state", "pending", "lag", "parked", "url"], &rows), true)
@@ -235,7 +242,7 @@ fn show(endpoint: &WebhookEndpoint) -> CommandOutput {
         ("URL", Some(endpoint.url.clone())),
         ("Event types", Some(endpoint.event_types.join(", "))),
         ("Details", Some(if endpoint.details { "yes" } else { "no" }.to_owned())),
-        ("State", Some(endpoint.state.clone())),
+        ("State", Some(endpoint.state.to_string())),
         ("Reason", endpoint.disabled_reason.clone()),
         ("Failing since", endpoint.failing_since.map(time)),
         ("Paused until", endpoint.paused_until.map(time)),
@@ -256,7 +263,7 @@ fn list_deliveries(deliveries: &[WebhookDelivery]) -> CommandOutput {
             one.position.to_string(),
             one.event_id.to_string(),
             one.event_type.clone(),
-            one.state.clone(),
+            one.state.to_string(),
             one.requests.to_string(),
             last,
         ]

@@ -45,7 +45,6 @@ pub struct Config {
     pub redis_url: Secret,
     /// The prefix of every Redis key.
     pub redis_prefix: String,
-    /// The controller.
     pub controller: ControllerConfig,
     /// The callback endpoint.
     pub callbacks: CallbackConfig,
@@ -177,7 +176,6 @@ impl std::fmt::Debug for Secret {
 /// One variable, for `--help` and docs/configuration.md.
 #[derive(Clone, Copy, Debug)]
 pub struct Variable {
-    /// Its name.
     pub name: &'static str,
     /// Its value when unset; none: it must be set.
     pub default: Option<&'static str>,

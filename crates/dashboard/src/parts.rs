@@ -1,5 +1,7 @@
 //! Small components of pages: times, badges, buttons, empty tables and pagers.
 
+use std::fmt::Display;
+
 use chrono::{DateTime, SecondsFormat, TimeDelta, Timelike, Utc};
 use judge_relay_api::paging::time_of;
 pub(super) use judge_relay_operations::status::number;
@@ -60,7 +62,8 @@ pub(super) fn rate(value: f64) -> String {
 }
 
 /// A state or a verdict, in its colour.
-pub(super) fn badge(context: &PageContext, word: &str) -> Markup {
+pub(super) fn badge(context: &PageContext, word: impl Display) -> Markup {
+    let word = &*word.to_string();
     let colour = match word {
         "judged" | "accepted" | "running" | "done" | "applied" | "active" | "delivered" => "good",
         "parked" | "failing" | "stopped" | "system_error" | "disabled" => "bad",
@@ -73,7 +76,7 @@ pub(super) fn badge(context: &PageContext, word: &str) -> Markup {
 }
 
 /// The badge of a verdict. Only *accepted* is green; the others are neutral, because they are not faults of the service.
-pub(super) fn verdict(context: &PageContext, verdict: Option<&str>) -> Markup {
+pub(super) fn verdict(context: &PageContext, verdict: Option<impl Display>) -> Markup {
     html! { @if let Some(verdict) = verdict { (badge(context, verdict)) } @else { "–" } }
 }
 

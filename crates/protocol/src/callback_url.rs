@@ -169,12 +169,10 @@ impl AuthenticCallback {
         self.kind
     }
 
-    /// The submission.
     pub fn submission(&self) -> SubmissionId {
         self.submission
     }
 
-    /// The generation.
     pub fn generation(&self) -> Generation {
         self.generation
     }

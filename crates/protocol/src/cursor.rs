@@ -18,7 +18,6 @@ const FORMAT: u8 = 1;
 pub struct Cursor {
     /// The event's position.
     pub position: i64,
-    /// Its id.
     pub id: Uuid,
     /// When it was logged.
     pub logged_at: DateTime<Utc>,

@@ -28,13 +28,9 @@ pub struct OldSubmission {
     pub external_id: String,
     /// Its idempotency key.
     pub key: String,
-    /// The user.
     pub user_id: String,
-    /// The problem.
     pub problem_id: String,
-    /// The contest.
     pub contest_id: Option<String>,
-    /// The course.
     pub course_id: Option<String>,
     /// `None` if it ended without one. It is then stored as cancelled.
     pub verdict: Option<Verdict>,

@@ -30,13 +30,16 @@ pub mod heng;
 
 pub mod consumer_lag;
 pub mod health;
+pub mod named;
 pub mod position;
 pub mod random;
+pub mod states;
 pub mod token;
 
 use std::fmt;
 use std::str::FromStr;
 
+use named::named_enum;
 use serde::{Deserialize, Serialize};
 use uuid::Uuid;
 
@@ -114,67 +117,36 @@ impl Serialize for JudgeId {
 #[serde(transparent)]
 pub struct Fence(pub i64);
 
-/// What a judging says of a submission. System errors of the judge are never a verdict.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
-#[serde(rename_all = "snake_case")]
-pub enum Verdict {
-    /// Every case was accepted, and there were at least as many as the request has.
-    Accepted,
-    /// A case's output is wrong.
-    WrongAnswer,
-    /// A case's output is right but for its layout.
-    PresentationError,
-    /// A case ran too long.
-    TimeLimitExceeded,
-    /// A case used too much memory.
-    MemoryLimitExceeded,
-    /// A case printed too much.
-    OutputLimitExceeded,
-    /// The program failed on a case.
-    RuntimeError,
-    /// The source does not compile.
-    CompileError,
-    /// The compiler ran too long.
-    CompileTimeLimitExceeded,
-    /// The compiler used too much memory.
-    CompileMemoryLimitExceeded,
-    /// The compiler wrote too much.
-    CompileFileLimitExceeded,
+named_enum! {
+    /// What a judging says of a submission. System errors of the judge are never a verdict.
+    #[derive(PartialOrd, Ord)]
+    pub enum Verdict {
+        /// Every case was accepted, and there were at least as many as the request has.
+        Accepted = "accepted",
+        /// A case's output is wrong.
+        WrongAnswer = "wrong_answer",
+        /// A case's output is right but for its layout.
+        PresentationError = "presentation_error",
+        /// A case ran too long.
+        TimeLimitExceeded = "time_limit_exceeded",
+        /// A case used too much memory.
+        MemoryLimitExceeded = "memory_limit_exceeded",
+        /// A case printed too much.
+        OutputLimitExceeded = "output_limit_exceeded",
+        /// The program failed on a case.
+        RuntimeError = "runtime_error",
+        /// The source does not compile.
+        CompileError = "compile_error",
+        /// The compiler ran too long.
+        CompileTimeLimitExceeded = "compile_time_limit_exceeded",
+        /// The compiler used too much memory.
+        CompileMemoryLimitExceeded = "compile_memory_limit_exceeded",
+        /// The compiler wrote too much.
+        CompileFileLimitExceeded = "compile_file_limit_exceeded",
+    }
 }
 
 impl Verdict {
-    /// All verdicts, in the order of their declaration.
-    pub const ALL: [Verdict; 11] = [
-        Verdict::Accepted,
-        Verdict::WrongAnswer,
-        Verdict::PresentationError,
-        Verdict::TimeLimitExceeded,
-        Verdict::MemoryLimitExceeded,
-        Verdict::OutputLimitExceeded,
-        Verdict::RuntimeError,
-        Verdict::CompileError,
-        Verdict::CompileTimeLimitExceeded,
-        Verdict::CompileMemoryLimitExceeded,
-        Verdict::CompileFileLimitExceeded,
-    ];
-
-    /// The name used in the database, the API and the metrics.
-    pub const fn as_str(self) -> &'static str {
-        match self {
-            Verdict::Accepted => "accepted",
-            Verdict::WrongAnswer => "wrong_answer",
-            Verdict::PresentationError => "presentation_error",
-            Verdict::TimeLimitExceeded => "time_limit_exceeded",
-            Verdict::MemoryLimitExceeded => "memory_limit_exceeded",
-            Verdict::OutputLimitExceeded => "output_limit_exceeded",
-            Verdict::RuntimeError => "runtime_error",
-            Verdict::CompileError => "compile_error",
-            Verdict::CompileTimeLimitExceeded => "compile_time_limit_exceeded",
-            Verdict::CompileMemoryLimitExceeded => "compile_memory_limit_exceeded",
-            Verdict::CompileFileLimitExceeded => "compile_file_limit_exceeded",
-        }
-    }
-
     /// Did the program run at all? Only then the submission counts in a contest's or course's standings.
     pub const fn is_eligible(self) -> bool {
         match self {
@@ -193,47 +165,13 @@ impl Verdict {
     }
 }
 
-impl fmt::Display for Verdict {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.write_str(self.as_str())
-    }
-}
-
-/// The text is not the name of a verdict.
-#[derive(Debug, PartialEq, Eq)]
-pub struct NotAVerdict;
-
-impl FromStr for Verdict {
-    type Err = NotAVerdict;
-
-    fn from_str(text: &str) -> Result<Self, NotAVerdict> {
-        Verdict::ALL.into_iter().find(|verdict| verdict.as_str() == text).ok_or(NotAVerdict)
-    }
-}
-
-/// Which of the two callbacks of an attempt.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
-#[serde(rename_all = "snake_case")]
-pub enum CallbackKind {
-    /// Progress: a hint, may be lost, repeated or late.
-    Update,
-    /// The result.
-    Finish,
-}
-
-impl CallbackKind {
-    /// The name in the callback's path and in its tag.
-    pub const fn as_str(self) -> &'static str {
-        match self {
-            CallbackKind::Update => "update",
-            CallbackKind::Finish => "finish",
-        }
-    }
-}
-
-impl fmt::Display for CallbackKind {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.write_str(self.as_str())
+named_enum! {
+    /// Which of the two callbacks of an attempt.
+    pub enum CallbackKind {
+        /// Progress: a hint, may be lost, repeated or late.
+        Update = "update",
+        /// The result.
+        Finish = "finish",
     }
 }
 

@@ -35,13 +35,9 @@ pub fn unpublishable(destination: &str, payload: &Value) -> Option<String> {
 pub struct RowFacts {
     /// `judge:<lane>` or `events`.
     pub destination: String,
-    /// The event type.
     pub event_type: String,
-    /// The tenant.
     pub tenant: String,
-    /// The submission.
     pub submission: SubmissionId,
-    /// The generation.
     pub generation: Generation,
     /// Its position among the submission's events.
     pub sequence: i64,

@@ -18,7 +18,7 @@ pub mod statement;
 
 pub mod migrations;
 
-#[allow(missing_docs, unreachable_pub)]
+#[allow(unreachable_pub)]
 pub mod schema;
 
 pub mod lanes;
@@ -95,7 +95,10 @@ pub mod counters;
 pub mod reconciliation;
 
 mod error;
+mod or_unknown;
+mod standing;
 
 pub use error::{StoreError, StoreResult};
 pub use operator::{cancel, exclusions, redrive, rejudge};
+pub use or_unknown::OrUnknown;
 pub use pool::{Connection, Pool};

@@ -6,24 +6,25 @@ use chrono::{DateTime, Utc};
 use diesel::sql_types::{Array, BigInt, Bool, Integer, Nullable, Text, Timestamptz, Uuid as SqlUuid};
 use diesel::{ExpressionMethods, OptionalExtension, QueryDsl, Queryable};
 use diesel_async::RunQueryDsl;
+use judge_relay_protocol::Verdict;
+use judge_relay_protocol::submission::State;
 use serde::Serialize;
 use uuid::Uuid;
 
 use super::schema::submissions;
 use super::statement::statement;
 use super::{Pool, StoreResult};
+use crate::OrUnknown;
 
 /// The part of a submission whose change ends a wait. Browsers see all of it.
 #[derive(Clone, Debug, PartialEq, Eq, Queryable, Serialize)]
 pub struct LiveStatus {
     /// The submission.
     pub id: Uuid,
-    /// Its state.
-    pub state: String,
-    /// Its generation.
+    pub state: OrUnknown<State>,
     pub generation: i32,
     /// Its current verdict, which is of an earlier generation during a rejudge.
-    pub verdict: Option<String>,
+    pub verdict: Option<OrUnknown<Verdict>>,
     /// Has an operator excluded it?
     pub excluded: bool,
 }
@@ -31,13 +32,13 @@ pub struct LiveStatus {
 impl LiveStatus {
     /// A text that differs between two statuses of a submission.
     pub fn version(&self) -> String {
-        let verdict = self.verdict.as_deref().unwrap_or("none");
+        let verdict = self.verdict.as_ref().map_or("none", OrUnknown::as_str);
         format!("{}.{}.{verdict}.{}", self.generation, self.state, u8::from(self.excluded))
     }
 
     /// Can only an operator change it further?
     pub fn is_final(&self) -> bool {
-        matches!(&*self.state, "judged" | "cancelled")
+        self.state.is_any_of(&[State::Judged, State::Cancelled])
     }
 }
 

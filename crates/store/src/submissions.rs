@@ -8,6 +8,7 @@ use diesel::sql_types::{Array, Binary, Nullable, Text, Uuid as SqlUuid};
 use diesel::{ExpressionMethods, QueryDsl};
 use diesel_async::RunQueryDsl;
 use judge_relay_protocol::heng::request::JudgeRequest;
+use judge_relay_protocol::submission::State;
 use judge_relay_protocol::{Generation, SubmissionId};
 use serde::{Deserialize, Serialize};
 use sha2::{Digest, Sha256};
@@ -18,6 +19,7 @@ use super::rejudge_batches::shadows::tenant_of_shadows;
 use super::schema::submissions;
 use super::statement::statement;
 use super::{Pool, StoreResult, transitions};
+use crate::OrUnknown;
 
 /// A validated submission, ready to be stored.
 #[derive(Clone, Debug)]
@@ -32,15 +34,10 @@ pub struct NewSubmission {
     pub content_hash: [u8; 32],
     /// The caller's own id.
     pub external_id: Option<String>,
-    /// The user.
     pub user_id: String,
-    /// The problem.
     pub problem_id: String,
-    /// The contest.
     pub contest_id: Option<String>,
-    /// The course.
     pub course_id: Option<String>,
-    /// The lane.
     pub lane: String,
     /// The canonical text to be sent.
     pub request: String,
@@ -124,7 +121,7 @@ impl NewSubmission {
     }
 
     /// Is it a retry of the submission that has its key?
-    fn repeats(&self, (_, _, _, body_hash, content_hash, request): &Known) -> bool {
+    fn repeats(&self, Known { body_hash, content_hash, request, .. }: &Known) -> bool {
         // A row of an earlier version: its hash shows that the other fields are the same, its text that the request is.
         let has_same_content = |stored: &str| {
             *body_hash == self.hash_with(stored)
@@ -160,7 +157,15 @@ pub enum Submitted {
 }
 
 /// A row of [`KNOWN`].
-type Known = (String, String, Uuid, Vec<u8>, Option<Vec<u8>>, Option<String>);
+#[derive(diesel::Queryable)]
+struct Known {
+    tenant: String,
+    key: String,
+    id: Uuid,
+    body_hash: Vec<u8>,
+    content_hash: Option<Vec<u8>>,
+    request: Option<String>,
+}
 
 const KNOWN: &str = "
     select s.tenant, s.idempotency_key, s.id, s.body_hash, s.content_hash,
@@ -194,15 +199,15 @@ pub async fn submit_all(pool: &Pool, items: &[(&str, &NewSubmission)]) -> StoreR
             .load(&mut connection)
             .await?;
     }
-    let known: HashMap<(&str, &str), &Known> = known.iter().map(|row| ((&*row.0, &*row.1), row)).collect();
+    let known: HashMap<(&str, &str), &Known> = known.iter().map(|row| ((&*row.tenant, &*row.key), row)).collect();
     let outcomes = all().map(|((tenant, item), (mode, is_new))| match mode {
         None => Submitted::KeyCancelled,
         Some(Mode::Live) if is_new => Submitted::New,
         Some(Mode::Shadow) if is_new => Submitted::Shadow(item.id),
         _ => match known.get(&(&*stored_under(tenant, mode), &*item.idempotency_key)) {
-            Some(row @ (_, _, id, ..)) if !item.repeats(row) => Submitted::KeyTaken(SubmissionId(*id)),
-            Some((_, _, id, ..)) if mode == Some(Mode::Shadow) => Submitted::Shadow(SubmissionId(*id)),
-            Some((_, _, id, ..)) => Submitted::Known(SubmissionId(*id)),
+            Some(row) if !item.repeats(row) => Submitted::KeyTaken(SubmissionId(row.id)),
+            Some(row) if mode == Some(Mode::Shadow) => Submitted::Shadow(SubmissionId(row.id)),
+            Some(row) => Submitted::Known(SubmissionId(row.id)),
             None => Submitted::NoLane,
         },
     });
@@ -210,8 +215,8 @@ pub async fn submit_all(pool: &Pool, items: &[(&str, &NewSubmission)]) -> StoreR
 }
 
 /// The current generation and state of each of these submissions.
-pub async fn states(pool: &Pool, ids: &[Uuid]) -> StoreResult<HashMap<Uuid, (Generation, String)>> {
-    let rows: Vec<(Uuid, i32, String)> = submissions::table
+pub async fn states(pool: &Pool, ids: &[Uuid]) -> StoreResult<HashMap<Uuid, (Generation, OrUnknown<State>)>> {
+    let rows: Vec<(Uuid, i32, OrUnknown<State>)> = submissions::table
         .filter(submissions::id.eq_any(ids))
         .select((submissions::id, submissions::generation, submissions::state))
         .load(&mut pool.get().await?)

@@ -15,9 +15,7 @@ pub const SCHEMA_VERSION: i16 = 1;
 pub struct Entry {
     /// Its stream's key.
     pub key: String,
-    /// Its id.
     pub id: String,
-    /// Its fields.
     pub fields: Vec<(String, Vec<u8>)>,
 }
 
@@ -79,9 +77,7 @@ pub struct EventOut {
     pub aggregate_id: Uuid,
     /// Its position among the aggregate's events.
     pub sequence: i64,
-    /// The generation.
     pub generation: Generation,
-    /// The event type.
     pub event_type: String,
     /// The version of the entry format.
     pub schema_version: i16,
@@ -124,7 +120,6 @@ pub struct JudgeRequested {
     pub event_id: Uuid,
     /// What is to be judged.
     pub submission: SubmissionId,
-    /// The generation.
     pub generation: Generation,
     /// When it was requested, milliseconds since 1970.
     pub occurred_ms: i64,

@@ -23,7 +23,6 @@ pub enum Appended {
 /// An entry that was read and not acknowledged.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Pending {
-    /// Its id.
     pub id: String,
     /// The consumer that read it last.
     pub consumer: String,

@@ -8,10 +8,11 @@ use std::time::{Duration, Instant, SystemTime};
 use chrono::{DateTime, Utc};
 use tokio::sync::Notify;
 
+use super::ActorState;
 use super::outage::{Announcement, Outage};
 use super::policy::Policy;
 use super::registry::{Fault, Registry};
-use super::status::{ActorState, ActorStatus, FailureKind, FailureStatus, PassOutcome, PassStatus};
+use super::status::{ActorStatus, FailureKind, FailureStatus, PassOutcome, PassStatus};
 
 /// An external command for an actor's supervisor.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

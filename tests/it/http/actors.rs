@@ -2,6 +2,7 @@
 //!
 //! `operate::actors` tests the effect of commands.
 
+use judge_relay_protocol::states::ActorState;
 use judge_relay_store::instances::actors::{ActorSnapshot, report};
 use judge_relay_store::instances::heartbeat;
 use serde_json::{Value, json};
@@ -17,7 +18,7 @@ async fn live(scene: &Scene) -> Uuid {
     let instance = Uuid::new_v4();
     let actor = ActorSnapshot {
         name: "OutboxPoller".to_owned(),
-        state: "running".to_owned(),
+        state: ActorState::Running.into(),
         waits_for: "work".to_owned(),
         blocked_by: None,
         restarts: 0,

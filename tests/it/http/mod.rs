@@ -244,7 +244,7 @@ pub fn event_options() -> judge_relay_api::EventOptions {
 }
 
 pub async fn token_row(pool: &Pool, token: &str, tenant: &str, role: &str) -> StoreResult<()> {
-    let row = TokenRow { name: format!("{role} of {tenant}"), tenant: tenant.to_owned(), role: role.to_owned() };
+    let row = TokenRow { name: format!("{role} of {tenant}"), tenant: tenant.to_owned(), role: role.parse().unwrap() };
     let settings = Settings { shared_controls: Some(matches!(role, "operator" | "admin")), expires_at: None };
     create(pool, "the test", &row, settings, &hash_of(token)).await.map(drop)
 }

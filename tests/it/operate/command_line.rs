@@ -66,7 +66,7 @@ async fn a_token_is_made_replaced_and_revoked_and_the_record_says_who_did() {
     assert_eq!(run(&database, &["tokens", "revoke", "backend", "--older"]).status.code(), Some(0));
     let mut valid = find(&database.pool, &[older, newer]).await.unwrap();
     let (gone, alive) = (valid.remove(&older[..]), valid.remove(&newer[..]));
-    assert_eq!((gone, alive.map(|row| row.role)), (None, Some("client".to_owned())));
+    assert_eq!((gone, alive.map(|row| row.role.to_string())), (None, Some("client".to_owned())));
     assert_eq!(run(&database, &["tokens", "rotate", "nobody"]).status.code(), Some(1));
     assert_eq!(run(&database, &["tokens", "make", "environment-admin", "--role", "admin"]).status.code(), Some(2));
     let (record, _) = json_of(&database, &["audit", "--json", "--actor", "command line of ann", "--action", "token"]);

@@ -5,10 +5,10 @@ use std::time::{Duration, Instant};
 use judge_relay::actors::rejudge_runner::pass;
 use judge_relay_protocol::heng::request::Patch;
 use judge_relay_store::operator::Answered;
-use judge_relay_store::rejudge_batches as batches;
 use judge_relay_store::rejudge_batches::{BatchRow, Control, NewBatch};
 use judge_relay_store::selection::{Count, Group, Selection, preview};
 use judge_relay_store::submissions::NewSubmission;
+use judge_relay_store::{OrUnknown, rejudge_batches as batches};
 use judge_relay_supervision::Progress;
 use uuid::Uuid;
 
@@ -111,7 +111,7 @@ fn a_batch_rejudges_what_was_selected_and_says_what_it_changed() {
             )
             .await;
         let counted = preview(&relay.engine().pool, TENANT, &for_problem("p")).await.unwrap();
-        let group = Group { state: "judged".to_owned(), verdict: Some("accepted".to_owned()), count: 7 };
+        let group = Group { state: OrUnknown::named("judged"), verdict: Some(OrUnknown::named("accepted")), count: 7 };
         assert_eq!((counted.by, counted.total), (vec![group], Count { count: 7, is_exact: true }));
         let id = make(relay, for_problem("p"), None, 1_000).await;
         let batch = run_to_the_end(relay, id).await;

@@ -71,7 +71,7 @@ async fn run_until(relay: &Relay, id: Uuid, state: &str) -> BatchRow {
     loop {
         while pass(relay.engine()).await.expect("PostgreSQL answers") == Progress::More {}
         let batch = read(relay, id).await;
-        if batch.state == state && batch.finished_at.is_some() {
+        if batch.state.as_str() == state && batch.finished_at.is_some() {
             relay.run_until_settled().await;
             return batch;
         }
@@ -112,7 +112,9 @@ fn nothing_that_stands_is_touched_until_an_operator_applies_the_differences() {
             differences::list(&relay.engine().pool, TENANT, id, &Default::default(), None, 10).await.unwrap();
         let differences: Vec<_> = differences
             .iter()
-            .map(|row| (row.submission_id, row.before.as_deref(), &*row.after, &*row.state))
+            .map(|row| {
+                (row.submission_id, row.before.as_ref().map(|one| one.as_str()), row.after.as_str(), row.state.as_str())
+            })
             .collect();
         let expected = |id: &SubmissionId| (id.0, Some("wrong_answer"), "accepted", "judged");
         assert_eq!(differences, ids[..3].iter().map(expected).collect::<Vec<_>>());
@@ -139,7 +141,7 @@ fn what_was_rejudged_or_cancelled_meanwhile_is_left_out_and_reported() {
         changes_its_mind(relay, &ids, "ac").await;
         let id = make(relay, "p").await;
         let started = Instant::now();
-        while read(relay, id).await.state != "compared" {
+        while read(relay, id).await.state.as_str() != "compared" {
             pass(relay.engine()).await.unwrap();
             relay.round().await;
             assert!(started.elapsed() < PATIENCE, "{:#?}", read(relay, id).await);

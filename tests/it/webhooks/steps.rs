@@ -98,7 +98,7 @@ async fn a_rejected_event_holds_only_its_aggregate_until_it_is_parked() {
         .await;
     endpoint.play(&[("a1=500", "a2"), ("a2=200", "")]).await;
     let read = endpoint.read().await;
-    assert_eq!((&*read.state, read.pending, read.parked, endpoint.next_step_in().await), ("active", 0, 1, None));
+    assert_eq!((read.state.as_str(), read.pending, read.parked, endpoint.next_step_in().await), ("active", 0, 1, None));
 }
 
 #[actix::test]
@@ -117,7 +117,7 @@ async fn an_outage_retries_only_the_oldest_uses_no_attempts_and_disables_after_f
     endpoint.play(&[("", "a1 b1 c1"), ("b1=0", ""), ("a1=0 c1=0", "a1")]).await;
     endpoint.has_failed_for("119 hours").await;
     endpoint.play(&[("a1=0", "a1"); 15]).await;
-    assert_eq!(endpoint.read().await.state, "failing");
+    assert_eq!(endpoint.read().await.state.as_str(), "failing");
     endpoint.has_failed_for("121 hours").await;
     endpoint.play(&[("a1=0", "")]).await;
     assert_eq!(endpoint.read().await.disabled_reason.as_deref(), Some("failing"));
@@ -150,7 +150,7 @@ async fn the_only_event_that_is_in_flight_when_an_outage_begins_is_not_parked() 
         endpoint.play(&[("", "a1 b1"), (answers, "a1")]).await;
         endpoint.play(&[("a1=502", "a1"); 8]).await;
         let read = endpoint.read().await;
-        assert_eq!((&*read.state, read.pending, read.parked), ("failing", 1, 0), "{answers}");
+        assert_eq!((read.state.as_str(), read.pending, read.parked), ("failing", 1, 0), "{answers}");
     }
 }
 
@@ -242,5 +242,5 @@ async fn a_late_success_at_the_start_of_an_outage_parks_nothing() {
         probe = endpoint.step(&format!("{probe}=500")).await;
     }
     let read = endpoint.read().await;
-    assert_eq!((&*read.state, read.pending, read.parked), ("failing", 2, 0));
+    assert_eq!((read.state.as_str(), read.pending, read.parked), ("failing", 2, 0));
 }

@@ -4,10 +4,11 @@ use actix_web::http::header::LOCATION;
 use actix_web::{HttpRequest, HttpResponse, web};
 use chrono::{DateTime, Utc};
 use judge_relay_operations::rejudge_items;
+use judge_relay_protocol::states::BatchState;
 use judge_relay_store::operator::Creation;
-use judge_relay_store::rejudge_batches as store;
 use judge_relay_store::rejudge_batches::{BatchRow, Control, NewBatch, patch_check};
 use judge_relay_store::selection::queued;
+use judge_relay_store::{OrUnknown, rejudge_batches as store};
 use serde::Serialize;
 use utoipa::ToSchema;
 use uuid::Uuid;
@@ -34,8 +35,8 @@ pub struct BatchAnswer {
     pub id: Uuid,
     /// running, paused, cancelled or done. A shadow batch can also be compared (all items are rejudged; apply or cancel
     /// it) or applying.
-    #[schema(example = "running")]
-    pub state: String,
+    #[schema(value_type = String, example = "running")]
+    pub state: OrUnknown<BatchState>,
     /// Whether the current verdicts stay unchanged until the batch is applied.
     pub shadow: bool,
     /// How often each submission is judged.

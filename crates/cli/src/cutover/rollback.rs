@@ -4,6 +4,7 @@ use std::path::PathBuf;
 use std::time::Duration;
 
 use clap::Args;
+use judge_relay_protocol::submission::State;
 use judge_relay_store::cutover::rollback as store;
 use judge_relay_store::cutover::rollback::{Listed, OldOpen, RolledBack};
 use judge_relay_store::{Pool, StoreResult};
@@ -60,9 +61,9 @@ pub(super) async fn rollback(pool: &Pool, tenant: &str, asked: &Rollback) -> Sto
     let patience = Duration::from_secs(asked.wait.into());
     let done = again(async || store::roll_back(pool, tenant, &actor(), patience).await).await?;
     let line = |submission: Listed| {
-        let (side, action) = match (submission.is_open_there, &*submission.state) {
+        let (side, action) = match (submission.is_open_there, submission.state.known()) {
             (false, _) => ("neither", "queue"),
-            (true, "cancelled") => ("both", "keep"),
+            (true, Some(State::Cancelled)) => ("both", "keep"),
             (true, _) => ("both", "remove"),
         };
         Line { submission, side: asked.old_open.is_some().then_some(side), action }

@@ -124,7 +124,7 @@ fn table(context: &PageContext, rows: &[ShadowDifference], names: &Names) -> Mar
                     td { (named(Kind::Problem, &row.problem_id)) }
                     td { (named(Kind::User, &row.user_id)) }
                     td { (verdict(context, row.old_verdict.as_deref())) (run_time(row.old_time_ms)) }
-                    td { (badge(context, row.verdict.as_deref().unwrap_or("parked"))) (run_time(row.time_max_ms)) }
+                    td { (badge(context, row.verdict.as_ref().map_or("parked", |verdict| verdict.as_str()))) (run_time(row.time_max_ms)) }
                     td { (time(context, row.submitted_at)) }
                 }
             } }

@@ -4,6 +4,7 @@ use judge_relay_api::admin::batches::{BatchAnswer, ChangeAnswer};
 use judge_relay_api::admin::shadows::requested_differences;
 use judge_relay_api::error::ApiError;
 use judge_relay_api::paging::next_cursor;
+use judge_relay_protocol::states::{BatchState, ItemState};
 use judge_relay_store::rejudge_batches::differences as store;
 use judge_relay_store::rejudge_batches::differences::Difference;
 use maud::{Markup, html};
@@ -22,7 +23,7 @@ pub(super) async fn section(context: &PageContext, batch: &BatchAnswer) -> Resul
     let rows = store::list(&context.api.pool, &context.caller.tenant, batch.id, &filter, after, limit + 1);
     let mut rows = context.api.store(rows).await?;
     let next = next_cursor(&mut rows, limit, |row| row.submission_id);
-    let has_boxes = batch.state == "compared" && context.may_operate();
+    let has_boxes = batch.state == BatchState::Compared && context.may_operate();
     Ok(html! {
         section.sheet.bare #differences {
             h2 { (context.label(L::WhichChanged)) }
@@ -74,7 +75,7 @@ fn line(context: &PageContext, batch: &BatchAnswer, row: &Difference, has_boxes:
         ("problem_id", &row.problem_id, &row.problem_name),
         ("language", &row.language, &None),
     ];
-    let mut runs: Vec<&String> = row.runs.iter().collect();
+    let mut runs: Vec<&str> = row.runs.iter().map(|run| run.as_str()).collect();
     runs.sort();
     html! { tr data-key=(row.submission_id) {
         // An unstable submission whose last run has the old verdict does not change.
@@ -83,7 +84,7 @@ fn line(context: &PageContext, batch: &BatchAnswer, row: &Difference, has_boxes:
         } } }
         td { (external_link(context, row.submission_id, row.external_id.as_deref())) }
         @for (filter, id, name) in linked { td { @if let Some(id) = id { (name_link(context, filter, id, name.as_deref())) } @else { "–" } } }
-        td { (verdict(context, row.before.as_deref())) }
+        td { (verdict(context, row.before.as_ref())) }
         td {
             a.new-verdict href=(context.to(&format!("submissions/{}", row.shadow_id.unwrap_or(row.submission_id)))) { (badge(context, &row.after)) }
             @if row.unstable {
@@ -91,30 +92,30 @@ fn line(context: &PageContext, batch: &BatchAnswer, row: &Difference, has_boxes:
                 @for same in runs.chunk_by(PartialEq::eq) { small.below { (same.len()) " × " (context.preferences.word(same[0])) } }
             }
         }
-        @if batch.shadow { td { (context.label(outcome(&batch.state, &row.state))) } }
+        @if batch.shadow { td { (context.label(outcome(batch.state.known(), row.state.known()))) } }
     } }
 }
 
 /// The outcome for a shadow's verdict.
-fn outcome(batch: &str, item: &str) -> L {
+fn outcome(batch: Option<BatchState>, item: Option<ItemState>) -> L {
     match (item, batch) {
-        ("applied", _) => L::Applied,
-        ("excluded", _) => L::LeftOutByOperator,
-        ("overtaken", _) => L::MovedOnMeanwhile,
-        ("failed", _) => L::Failed,
-        (_, "applying") => L::Waiting,
-        (_, "cancelled") => L::Discarded,
+        (Some(ItemState::Applied), _) => L::Applied,
+        (Some(ItemState::Excluded), _) => L::LeftOutByOperator,
+        (Some(ItemState::Overtaken), _) => L::MovedOnMeanwhile,
+        (Some(ItemState::Failed), _) => L::Failed,
+        (_, Some(BatchState::Applying)) => L::Waiting,
+        (_, Some(BatchState::Cancelled)) => L::Discarded,
         _ => L::NotApplied,
     }
 }
 
 /// A sentence that describes the state of a shadow batch.
 pub(super) fn shadow_state_label(batch: &BatchAnswer) -> L {
-    match &*batch.state {
-        "compared" => L::ShadowWaits,
-        "applying" => L::ShadowIsOnItsWay,
-        "done" => L::ShadowIsApplied,
-        "cancelled" => L::ShadowIsDiscarded,
+    match batch.state.known() {
+        Some(BatchState::Compared) => L::ShadowWaits,
+        Some(BatchState::Applying) => L::ShadowIsOnItsWay,
+        Some(BatchState::Done) => L::ShadowIsApplied,
+        Some(BatchState::Cancelled) => L::ShadowIsDiscarded,
         _ => L::ShadowJudges,
     }
 }
@@ -126,12 +127,12 @@ pub(super) fn decision(context: &PageContext, batch: &BatchAnswer, name: &str) -
     let gives_up = fill(context.label(L::DiscardAsks), &[&number(changed)]);
     html! {
         @if context.may_operate() {
-            @if batch.state == "compared" {
+            @if batch.state == BatchState::Compared {
                 form.act data-url=(call("apply")) data-changes=(changed) data-confirm=(context.named(L::ApplyBatch, name))
                     data-ask={ (context.label(L::ApplyAsks)) @if let Some(unstable @ 1..) = batch.unstable { " " (context.named(L::UnstableAreApplied, &number(unstable))) } }
                     { button { (context.label(L::Apply)) } }
             }
-            @if matches!(&*batch.state, "running" | "paused" | "compared") {
+            @if batch.state.is_any_of(&[BatchState::Running, BatchState::Paused, BatchState::Compared]) {
                 form.act data-url=(call("cancel")) data-confirm=(context.named(L::DiscardBatch, name))
                     data-ask=(gives_up) { button.danger { (context.label(L::Discard)) } }
             }

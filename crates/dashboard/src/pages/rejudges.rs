@@ -4,6 +4,7 @@ use judge_relay_api::admin::batches::BatchAnswer;
 use judge_relay_api::admin::id_in;
 use judge_relay_api::error::ApiError;
 use judge_relay_api::paging::{next_cursor, place_of};
+use judge_relay_protocol::states::BatchState;
 use judge_relay_store::names::{self, Kind, Names};
 use judge_relay_store::rejudge_batches as store;
 use judge_relay_store::search::choices;
@@ -107,11 +108,11 @@ fn table(context: &PageContext, batches: &[BatchAnswer], names: &Names) -> Marku
 }
 
 fn mark(context: &PageContext, batch: &BatchAnswer) -> Markup {
-    html! { @if batch.shadow && matches!(&*batch.state, "running" | "paused") { " " span.badge { (context.label(L::OnlyCompares)) } } }
+    html! { @if batch.shadow && batch.state.is_any_of(&[BatchState::Running, BatchState::Paused]) { " " span.badge { (context.label(L::OnlyCompares)) } } }
 }
 
 fn progress(context: &PageContext, batch: &BatchAnswer) -> Markup {
-    let to_apply = if batch.state == "applying" { batch.items.judged } else { 0 };
+    let to_apply = if batch.state == BatchState::Applying { batch.items.judged } else { 0 };
     let open = batch.items.waiting + batch.items.begun + to_apply;
     let over = i64::from(batch.count) - open;
     html! {
@@ -180,9 +181,9 @@ fn controls(context: &PageContext, batch: &BatchAnswer, name: &str) -> Markup {
     };
     html! {
         div.bar {
-            @if batch.state == "running" { (button("pause", [L::Pause, L::PauseBatch, L::PauseBatchAsks], "plain")) }
-            @if batch.state == "paused" { (button("resume", [L::Resume, L::ResumeBatch, L::ResumeBatchAsks], "")) }
-            @if batch.shadow { (decision(context, batch, name)) } @else if matches!(&*batch.state, "running" | "paused") {
+            @if batch.state == BatchState::Running { (button("pause", [L::Pause, L::PauseBatch, L::PauseBatchAsks], "plain")) }
+            @if batch.state == BatchState::Paused { (button("resume", [L::Resume, L::ResumeBatch, L::ResumeBatchAsks], "")) }
+            @if batch.shadow { (decision(context, batch, name)) } @else if batch.state.is_any_of(&[BatchState::Running, BatchState::Paused]) {
                 (button("cancel", [L::Stop, L::CancelBatch, L::CancelBatchAsks], "danger"))
             }
         }

@@ -3,6 +3,7 @@
 use judge_relay_api::admin::id_in;
 use judge_relay_api::error::ApiError;
 use judge_relay_api::paging::{next_cursor, place_of};
+use judge_relay_protocol::states::ReplayState;
 use judge_relay_store::event_replays as store;
 use judge_relay_store::event_replays::Replay;
 use maud::{Markup, html};
@@ -86,7 +87,7 @@ pub(super) async fn replay(context: &PageContext, id: &str) -> Result<Page, ApiE
         )
     };
     let body = html! {
-        div.lead { h1 { (verbatim(&name(&replay))) " " (badge(context, &replay.state)) } @if replay.state == "running" { (cancel.of(context)) } }
+        div.lead { h1 { (verbatim(&name(&replay))) " " (badge(context, &replay.state)) } @if replay.state == ReplayState::Running { (cancel.of(context)) } }
         section.sheet.stack {
             progress max=(replay.submissions.max(1)) value=(over) aria-label=(context.label(L::Progress)) {}
             dl.facts {

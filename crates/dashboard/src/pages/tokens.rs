@@ -44,7 +44,7 @@ fn table(context: &PageContext, tokens: &[TokenReport]) -> Markup {
             tbody { @for token in tokens {
                 tr data-key={ (token.name) " " (token.created_at) } {
                     td { (verbatim(&token.name)) @if token.is_replaced { " " span.badge.warn { (context.label(L::Replaced)) } } }
-                    td { (context.preferences.word(&token.role)) @if token.shared_controls { " " span.badge { (context.label(L::SharedControls)) } } }
+                    td { (context.preferences.word(token.role.as_str())) @if token.shared_controls { " " span.badge { (context.label(L::SharedControls)) } } }
                     td { (time(context, token.created_at)) }
                     td { (maybe_time(context, token.last_used_at)) }
                     td { (maybe_time(context, token.expires_at))

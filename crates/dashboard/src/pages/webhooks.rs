@@ -4,6 +4,7 @@ use chrono::TimeDelta;
 use judge_relay_api::admin::webhooks::{find, find_deliveries};
 use judge_relay_api::auth::Permission;
 use judge_relay_api::error::ApiError;
+use judge_relay_protocol::states::DeliveryState;
 use judge_relay_protocol::webhook::secrets::{OVERLAP_SECONDS, OVERLAP_SECONDS_MAX};
 use judge_relay_store::webhooks::WebhookAttempt;
 use judge_relay_store::webhooks::deliveries::{STATES, WebhookDelivery};
@@ -146,7 +147,7 @@ fn delivery(context: &PageContext, name: &str, row: &WebhookDelivery) -> Markup 
         tr data-key=(row.position) {
             td { (copyable(context, &row.event_id.to_string())) br; (verbatim(&row.event_type)) " " (time(context, row.logged_at)) }
             td { (copyable(context, &row.aggregate_id)) br; (verbatim(&row.aggregate_type)) }
-            td { @if row.state == "pending" { span.badge { (context.label(L::Waiting)) } } @else { (badge(context, &row.state)) } }
+            td { @if row.state == DeliveryState::Pending { span.badge { (context.label(L::Waiting)) } } @else { (badge(context, &row.state)) } }
             td { @if let Some(last) = row.history.first() {
                 details { summary { (context.message(&last.summary())) } @for one in &row.history { p { (attempt(context, one)) } } }
             } @else { "–" } }

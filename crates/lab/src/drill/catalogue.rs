@@ -52,7 +52,6 @@ pub(super) enum Kind {
 /// One drill.
 #[derive(Clone, Copy, Debug)]
 pub struct Drill {
-    /// Its name.
     pub name: &'static str,
     /// The boundary that it is about.
     pub boundary: &'static str,

@@ -39,7 +39,6 @@ const DEEDS: [ActorAction; 3] = [ActorAction::Panic, ActorAction::Stop, ActorAct
 /// How long an actor took to work again.
 #[derive(Clone, Debug, PartialEq, Serialize)]
 pub struct Recovery {
-    /// The actor.
     pub actor: String,
     /// How it failed.
     pub how: ActorAction,

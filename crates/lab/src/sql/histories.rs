@@ -13,7 +13,6 @@ use uuid::Uuid;
 pub struct History {
     /// The submission.
     pub id: Uuid,
-    /// Its state.
     pub state: String,
     /// The current generation.
     pub generation: i32,
@@ -30,11 +29,9 @@ pub struct History {
 /// An outbox row.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Deserialize)]
 pub struct OutboxRecord {
-    /// Its id.
     pub event_id: Uuid,
     /// Its sequence number, starting at 1.
     pub sequence: i64,
-    /// The generation.
     pub generation: i32,
     /// Why it was written.
     pub cause: String,
@@ -53,9 +50,7 @@ pub struct OutboxRecord {
 /// An attempt.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Deserialize)]
 pub struct AttemptRecord {
-    /// Its id.
     pub judge_id: Uuid,
-    /// The generation.
     pub generation: i32,
     /// Its intent; `None` if the attempt was recreated from a callback URL.
     pub event_id: Option<Uuid>,
@@ -63,7 +58,6 @@ pub struct AttemptRecord {
     pub stream_id: Option<String>,
     /// Whether it repeats an attempt whose sender died.
     pub is_rescue: bool,
-    /// Its state.
     pub state: String,
     /// Why it was closed.
     pub close_reason: Option<String>,
@@ -80,7 +74,6 @@ pub struct AttemptRecord {
 pub struct ResultRecord {
     /// The attempt.
     pub judge_id: Uuid,
-    /// The generation.
     pub generation: i32,
     /// Its effect, for example `applied`.
     pub disposition: String,

@@ -12,6 +12,7 @@ mod texts;
 use chrono::{DateTime, Utc};
 use judge_relay_base::telemetry::{METRICS, by_label};
 use judge_relay_protocol::controller::Availability;
+use judge_relay_protocol::states::{ActorState, EndpointState};
 use judge_relay_store::controller::status::{self, ControllerStatus};
 use judge_relay_store::dead_letters::{self, Filter, Group, TenantScope};
 use judge_relay_store::instances::actors::{self, ActorSnapshot, InstanceActors};
@@ -210,9 +211,11 @@ impl Facts {
                 found.push(Problem { urgent, ..Problem::note(code, text, values, advice).on("webhooks") });
             };
             let (urgent, pending) = (!endpoint.is_disabled_by_hand(), endpoint.pending);
-            match endpoint.state.as_str() {
-                "failing" => report(urgent, "webhook_failing", T::WebhookFails, pending, T::WebhookFailsAdvice),
-                "disabled" => {
+            match endpoint.state.known() {
+                Some(EndpointState::Failing) => {
+                    report(urgent, "webhook_failing", T::WebhookFails, pending, T::WebhookFailsAdvice)
+                }
+                Some(EndpointState::Disabled) => {
                     report(urgent, "webhook_disabled", T::WebhookIsDisabled, pending, T::WebhookIsDisabledAdvice)
                 }
                 _ => {}
@@ -268,7 +271,7 @@ impl Facts {
                     Value::verbatim(&process.hostname),
                     Value::message(last_error(actor)),
                 ];
-                let urgent = matches!(actor.state.as_str(), "failing" | "stopped");
+                let urgent = actor.state.is_any_of(&[ActorState::Failing, ActorState::Stopped]);
                 found.push(Problem {
                     urgent,
                     ..Problem::note("actor_failing", T::ActorFails, values, T::ActorAdvice).on("actors")
@@ -289,7 +292,8 @@ impl Redact for Facts {
 
 /// Whether this actor should be reported.
 fn is_unhealthy(actor: &ActorSnapshot) -> bool {
-    matches!(actor.state.as_str(), "backing_off" | "failing" | "stopped") || actor.consecutive_errors >= ERRORS
+    actor.state.is_any_of(&[ActorState::BackingOff, ActorState::Failing, ActorState::Stopped])
+        || actor.consecutive_errors >= ERRORS
 }
 
 /// The actor's last error.

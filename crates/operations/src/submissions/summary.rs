@@ -1,6 +1,9 @@
 //! A submission as lists show it.
 
 use chrono::{DateTime, Utc};
+use judge_relay_protocol::Verdict;
+use judge_relay_protocol::submission::State;
+use judge_relay_store::OrUnknown;
 use judge_relay_store::reports::SubmissionRow;
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
@@ -30,13 +33,13 @@ pub struct SubmissionSummary {
     /// Its lane.
     pub lane: String,
     /// pending, judging, judged, parked or cancelled.
-    #[schema(example = "judged")]
-    pub state: String,
+    #[schema(value_type = String, example = "judged")]
+    pub state: OrUnknown<State>,
     /// The current generation; a rejudge increments it.
     pub generation: i32,
     /// The current verdict. During a rejudge it belongs to an older generation.
-    #[schema(example = "accepted")]
-    pub verdict: Option<String>,
+    #[schema(value_type = Option<String>, example = "accepted")]
+    pub verdict: Option<OrUnknown<Verdict>>,
     /// The generation of the current verdict.
     pub verdict_generation: Option<i32>,
     /// Longest time of a case, milliseconds.

@@ -35,7 +35,6 @@ pub enum Answer {
 /// An HTTP response.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Response {
-    /// Its status.
     pub status: u16,
     /// The beginning of its body.
     pub text: String,

@@ -22,7 +22,6 @@ const RECENT_MAX: usize = 128;
 pub struct Failure {
     /// Its attempt.
     pub judge_id: Uuid,
-    /// Its submission.
     pub submission: SubmissionId,
     /// Identifies the tenant and problem.
     pub problem: Uuid,

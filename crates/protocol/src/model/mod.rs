@@ -65,7 +65,6 @@ pub enum Fate {
 /// A row of the outbox. Its index is its sequence, counted from 0.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 pub struct OutboxRow {
-    /// The generation.
     pub generation: i32,
     /// Why it was written, which also says what it is.
     pub cause: Cause,
@@ -80,9 +79,7 @@ pub struct OutboxRow {
 /// A row of the attempts.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 pub struct Attempt {
-    /// The generation.
     pub generation: i32,
-    /// Its state.
     pub state: AttemptState,
     /// The entry that started it; `None` if it was recreated from a callback's URL.
     pub entry: Option<Entry>,
@@ -97,7 +94,6 @@ pub struct Attempt {
 /// Everything that PostgreSQL holds of one submission.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub struct Rows {
-    /// Its state.
     pub state: State,
     /// The current generation.
     pub generation: i32,

@@ -8,122 +8,61 @@ pub mod operator;
 #[cfg(test)]
 mod tests;
 
-use std::fmt;
-use std::str::FromStr;
-
 use super::heng::result::Outcome;
+use super::named::named_enum;
 use super::{Generation, JudgeId, Verdict};
 
-/// The state of a submission, as stored in the database.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
-pub enum State {
-    /// Its intent waits in the outbox or in a stream. In: submit, system error, a failed POST, redrive, rejudge. Out: an
-    /// attempt begins, a late verdict, cancel, park. A crash here loses nothing: the row is the intent.
-    Pending,
-    /// An attempt is, or may be, at the controller. In: the attempt row. Out: a verdict, a system error, a refusal, cancel. A
-    /// crash here is found through the stream entry (not yet acked) or the attempt's deadline.
-    Judging,
-    /// The current generation has its verdict. In: a usable finish, the cancel of a rejudge. Out: only a rejudge.
-    Judged,
-    /// The budget is spent or the row was refused; a dead letter says why. Out: a usable late verdict, redrive, rejudge, cancel.
-    Parked,
-    /// An operator or the judge cancelled it before it had any verdict. Out: only a rejudge.
-    Cancelled,
+named_enum! {
+    /// The state of a submission, as stored in the database.
+    pub enum State {
+        /// Its intent waits in the outbox or in a stream. In: submit, system error, a failed POST, redrive, rejudge. Out: an
+        /// attempt begins, a late verdict, cancel, park. A crash here loses nothing: the row is the intent.
+        Pending = "pending",
+        /// An attempt is, or may be, at the controller. In: the attempt row. Out: a verdict, a system error, a refusal, cancel. A
+        /// crash here is found through the stream entry (not yet acked) or the attempt's deadline.
+        Judging = "judging",
+        /// The current generation has its verdict. In: a usable finish, the cancel of a rejudge. Out: only a rejudge.
+        Judged = "judged",
+        /// The budget is spent or the row was refused; a dead letter says why. Out: a usable late verdict, redrive, rejudge, cancel.
+        Parked = "parked",
+        /// An operator or the judge cancelled it before it had any verdict. Out: only a rejudge.
+        Cancelled = "cancelled",
+    }
 }
 
 impl State {
-    /// All states, in the order of their declaration.
-    pub const ALL: [State; 5] = [State::Pending, State::Judging, State::Judged, State::Parked, State::Cancelled];
-
-    /// The name used in the database, the API and the metrics.
-    pub const fn as_str(self) -> &'static str {
-        match self {
-            State::Pending => "pending",
-            State::Judging => "judging",
-            State::Judged => "judged",
-            State::Parked => "parked",
-            State::Cancelled => "cancelled",
-        }
-    }
-
     /// Whether the submission still awaits a verdict.
     pub const fn is_open(self) -> bool {
         matches!(self, State::Pending | State::Judging)
     }
 }
 
-impl fmt::Display for State {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.write_str(self.as_str())
+named_enum! {
+    /// The state of an attempt, as stored in the database.
+    pub enum AttemptState {
+        /// The row is written. After a crash it is unknown whether the POST was sent.
+        Sending = "sending",
+        /// The controller answered 201, or a callback came.
+        Accepted = "accepted",
+        /// The POST went out and its answer is unknown; the callback will tell.
+        Ambiguous = "ambiguous",
+        /// Its verdict was applied.
+        Finished = "finished",
+        /// Over without a verdict of its own: refused, system error, superseded, lost.
+        Closed = "closed",
     }
-}
-
-/// The text is not the name of a state.
-#[derive(Debug, PartialEq, Eq)]
-pub struct NotAState;
-
-impl FromStr for State {
-    type Err = NotAState;
-
-    fn from_str(text: &str) -> Result<Self, NotAState> {
-        State::ALL.into_iter().find(|state| state.as_str() == text).ok_or(NotAState)
-    }
-}
-
-/// The state of an attempt, as stored in the database.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
-pub enum AttemptState {
-    /// The row is written. After a crash it is unknown whether the POST was sent.
-    Sending,
-    /// The controller answered 201, or a callback came.
-    Accepted,
-    /// The POST went out and its answer is unknown; the callback will tell.
-    Ambiguous,
-    /// Its verdict was applied.
-    Finished,
-    /// Over without a verdict of its own: refused, system error, superseded, lost.
-    Closed,
 }
 
 impl AttemptState {
-    /// All states, in the order of their declaration.
-    pub const ALL: [AttemptState; 5] = [
-        AttemptState::Sending,
-        AttemptState::Accepted,
-        AttemptState::Ambiguous,
-        AttemptState::Finished,
-        AttemptState::Closed,
-    ];
-
-    /// The name used in the database, the API and the metrics.
-    pub const fn as_str(self) -> &'static str {
-        match self {
-            AttemptState::Sending => "sending",
-            AttemptState::Accepted => "accepted",
-            AttemptState::Ambiguous => "ambiguous",
-            AttemptState::Finished => "finished",
-            AttemptState::Closed => "closed",
-        }
-    }
-
     /// Whether the attempt still awaits its result.
     pub const fn is_live(self) -> bool {
         matches!(self, AttemptState::Sending | AttemptState::Accepted | AttemptState::Ambiguous)
     }
 }
 
-impl FromStr for AttemptState {
-    type Err = NotAState;
-
-    fn from_str(text: &str) -> Result<Self, NotAState> {
-        AttemptState::ALL.into_iter().find(|state| state.as_str() == text).ok_or(NotAState)
-    }
-}
-
 /// A submission's state as read under its row lock.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Standing {
-    /// Its state.
     pub state: State,
     /// The current generation.
     pub generation: Generation,
@@ -138,9 +77,7 @@ pub struct Standing {
 /// A submission's live attempt, as seen when starting another.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct LiveAttempt {
-    /// Its id.
     pub judge_id: JudgeId,
-    /// Its state.
     pub state: AttemptState,
     /// Did this very stream entry begin it?
     pub begun_by_this_entry: bool,

@@ -28,7 +28,6 @@ pub struct Queued {
 /// An event from the archive.
 #[derive(Clone, Debug)]
 pub struct Restored {
-    /// Its id.
     pub event_id: Uuid,
     /// Whether it belongs to `own_events` rather than `outbox_events`.
     pub is_own: bool,

@@ -2,32 +2,30 @@
 
 use std::collections::{HashMap, HashSet};
 
+use diesel::Queryable;
 use diesel::sql_types::{Array, BigInt, Bool, Double, Integer, Nullable, Text, Uuid as SqlUuid};
 use diesel_async::{AsyncPgConnection, RunQueryDsl};
 use judge_relay_protocol::deadline::{DeadlinePolicy, Deadlines};
 use judge_relay_protocol::heng::request::JudgeRequest;
 use judge_relay_protocol::retry::Backoff;
-use judge_relay_protocol::submission::{
-    AttemptState, Begin, Budget, LiveAttempt, NoNeed, Standing, State, begin as decide,
-};
+use judge_relay_protocol::submission::{AttemptState, Begin, Budget, LiveAttempt, NoNeed, Standing, begin as decide};
 use judge_relay_protocol::{Generation, JudgeId, SubmissionId};
 use uuid::Uuid;
 
 use crate::outbox::milliseconds;
 use crate::sql::template;
+use crate::standing::{StandingRow, StandingTypes};
 use crate::statement::{command, statement};
 use crate::transaction::Transaction;
 use crate::transitions::{self, Park};
-use crate::{Pool, StoreError, StoreResult};
+use crate::{OrUnknown, Pool, StoreError, StoreResult};
 
 /// A stream entry that asks for a judging.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Request {
     /// The outbox row behind the entry.
     pub event_id: Uuid,
-    /// The submission.
     pub submission: SubmissionId,
-    /// The generation.
     pub generation: Generation,
     /// The entry's id in its stream.
     pub stream_id: String,
@@ -49,9 +47,7 @@ pub enum Begun {
 pub struct ToSend {
     /// Its id in the callback URLs.
     pub judge_id: JudgeId,
-    /// The submission.
     pub submission: SubmissionId,
-    /// The generation.
     pub generation: Generation,
     /// The canonical request text, without callback URLs.
     pub body: String,
@@ -78,34 +74,20 @@ pub(super) const LOCK: &str = "select s.id from submissions s where s.id = any($
 
 type ReadTypes = (
     SqlUuid,
-    Text,
-    Integer,
-    Integer,
-    Integer,
-    Integer,
+    StandingTypes,
     Nullable<Text>,
-    Nullable<Integer>,
-    Nullable<Integer>,
-    Nullable<Integer>,
-    Nullable<SqlUuid>,
-    Nullable<Text>,
-    Nullable<Text>,
+    Nullable<(Integer, Integer, Integer)>,
+    Nullable<(SqlUuid, Text, Nullable<Text>)>,
 );
-type ReadRow = (
-    Uuid,
-    String,
-    i32,
-    i32,
-    i32,
-    i32,
-    Option<String>,
-    Option<i32>,
-    Option<i32>,
-    Option<i32>,
-    Option<Uuid>,
-    Option<String>,
-    Option<String>,
-);
+
+#[derive(Queryable)]
+struct ReadRow {
+    id: Uuid,
+    standing: StandingRow,
+    body: Option<String>,
+    facts: Option<(i32, i32, i32)>,
+    live: Option<(Uuid, OrUnknown<AttemptState>, Option<String>)>,
+}
 
 /// A locked submission with its request and live attempt.
 struct Locked {
@@ -116,28 +98,15 @@ struct Locked {
     live: Option<(JudgeId, AttemptState, Option<String>)>,
 }
 
-fn locked(row: ReadRow) -> StoreResult<(Uuid, Locked)> {
-    let (id, state, generation, last, attempts, rescues, body, cases, cpu, compile, judge_id, live_state, stream_id) =
-        row;
-    let unknown = |_| StoreError::Refused(format!("submission {id} has a state this version does not know"));
-    let standing = Standing {
-        state: state.parse::<State>().map_err(unknown)?,
-        generation: Generation(generation),
-        last_generation: Generation(last),
-        attempts_used: attempts.unsigned_abs(),
-        rescues_used: rescues.unsigned_abs(),
-    };
-    let facts = match (cases, cpu, compile) {
-        (Some(cases), Some(cpu), Some(compile)) => {
-            Some((cases.unsigned_abs(), cpu.unsigned_abs(), compile.unsigned_abs()))
+fn locked(ReadRow { id, standing, body, facts, live }: ReadRow) -> StoreResult<(Uuid, Locked)> {
+    let facts = facts.map(|(cases, cpu, compile)| (cases.unsigned_abs(), cpu.unsigned_abs(), compile.unsigned_abs()));
+    let live = match live {
+        Some((judge_id, state, entry)) => {
+            Some((JudgeId(judge_id), state.required(format_args!("attempt {judge_id}"))?, entry))
         }
-        _ => None,
+        None => None,
     };
-    let live = match (judge_id, live_state) {
-        (Some(judge_id), Some(state)) => Some((JudgeId(judge_id), state.parse().map_err(unknown)?, stream_id)),
-        _ => None,
-    };
-    Ok((id, Locked { standing, body, facts, live }))
+    Ok((id, Locked { standing: standing.of_submission(id)?, body, facts, live }))
 }
 
 /// A decided attempt, before its row is written.

@@ -2,6 +2,7 @@
 
 use std::time::Duration;
 
+use diesel::Queryable;
 use diesel::sql_types::{Array, Bool, Integer, Nullable, Text, Timestamptz, Uuid as SqlUuid};
 use diesel_async::{AsyncConnection, AsyncPgConnection, RunQueryDsl};
 use judge_relay_protocol::controller::answer::SendOutcome;
@@ -24,9 +25,7 @@ use crate::{Pool, StoreResult};
 pub struct Sent {
     /// The attempt.
     pub judge_id: JudgeId,
-    /// The submission.
     pub submission: SubmissionId,
-    /// The generation.
     pub generation: Generation,
     /// How it ended.
     pub outcome: SendOutcome,
@@ -133,17 +132,26 @@ pub struct Progressed {
 
 /// Stores the newest progress of each attempt; at most one per attempt.
 pub async fn progress(pool: &Pool, progress: &[Progress]) -> StoreResult<Progressed> {
-    let rows: Vec<(Uuid, bool, bool, Time, Time, Time, Time)> =
-        statement::<(SqlUuid, Bool, Bool, Timestamptz, Timestamptz, Timestamptz, Timestamptz)>(include_str!(
-            "record_progress.sql"
-        ))
-        .bind::<Array<SqlUuid>, _>(progress.iter().map(|row| row.judge_id.0).collect::<Vec<_>>())
-        .bind::<Array<Text>, _>(progress.iter().map(|row| &*row.state).collect::<Vec<_>>())
-        .bind::<Array<Bool>, _>(progress.iter().map(|row| row.is_running).collect::<Vec<_>>())
-        .load(&mut pool.get().await?)
-        .await?;
+    #[derive(Queryable)]
+    struct Row {
+        judge_id: Uuid,
+        is_stored: bool,
+        is_first: bool,
+        sent_at: Time,
+        answered_at: Time,
+        last_finish_at: Time,
+        now: Time,
+    }
+    let rows: Vec<Row> = statement::<(SqlUuid, Bool, Bool, Timestamptz, Timestamptz, Timestamptz, Timestamptz)>(
+        include_str!("record_progress.sql"),
+    )
+    .bind::<Array<SqlUuid>, _>(progress.iter().map(|row| row.judge_id.0).collect::<Vec<_>>())
+    .bind::<Array<Text>, _>(progress.iter().map(|row| &*row.state).collect::<Vec<_>>())
+    .bind::<Array<Bool>, _>(progress.iter().map(|row| row.is_running).collect::<Vec<_>>())
+    .load(&mut pool.get().await?)
+    .await?;
     let mut progressed = Progressed::default();
-    for (judge_id, is_stored, is_first, sent_at, answered_at, last_finish_at, now) in rows {
+    for Row { judge_id, is_stored, is_first, sent_at, answered_at, last_finish_at, now } in rows {
         if !is_stored {
             progressed.locked.push(JudgeId(judge_id));
         } else if is_first {

@@ -3,6 +3,7 @@
 use chrono::{DateTime, Utc};
 use diesel::sql_types::{BigInt, Jsonb, Nullable, Text, Timestamptz, Uuid as SqlUuid};
 use diesel_async::RunQueryDsl;
+use judge_relay_protocol::Verdict;
 use judge_relay_protocol::import::ForeignStatus as Status;
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
@@ -10,7 +11,7 @@ use uuid::Uuid;
 
 use crate::reports::decoded;
 use crate::statement::statement;
-use crate::{Pool, StoreResult};
+use crate::{OrUnknown, Pool, StoreResult};
 
 /// The most shadows that one statement compares.
 pub const SCAN_MAX: i64 = 50_000;
@@ -126,7 +127,8 @@ pub struct ShadowDifference {
     /// When the old pipeline finished it.
     pub old_judged_at: Option<DateTime<Utc>>,
     /// The verdict here. Null: it is parked.
-    pub verdict: Option<String>,
+    #[schema(value_type = Option<String>)]
+    pub verdict: Option<OrUnknown<Verdict>>,
     /// Longest time of a case here, in milliseconds.
     pub time_max_ms: Option<i64>,
     /// Time of all cases here, in milliseconds.

@@ -8,7 +8,8 @@ use chrono::{DateTime, Utc};
 use diesel::sql_types::{Array, Text};
 use diesel::{ExpressionMethods, QueryDsl};
 use diesel_async::{AsyncConnection, RunQueryDsl};
-use judge_relay_protocol::SubmissionId;
+use judge_relay_protocol::submission::State;
+use judge_relay_protocol::{SubmissionId, Verdict};
 use serde::{Deserialize, Serialize};
 use tokio::time::Instant;
 use uuid::Uuid;
@@ -18,7 +19,7 @@ use crate::rejudge_batches::{self, Control};
 use crate::reports::decoded;
 use crate::schema::{self, submissions};
 use crate::statement::{command, statement};
-use crate::{Pool, StoreResult, cancel};
+use crate::{OrUnknown, Pool, StoreResult, cancel};
 
 const LOOK_EVERY: Duration = Duration::from_millis(50);
 
@@ -104,22 +105,18 @@ pub struct OldOpen {
 /// A live submission that the rollback cancelled, or that is open in the old pipeline.
 #[derive(Clone, Debug, Serialize, Deserialize)]
 pub struct Listed {
-    /// Its id.
     pub id: Uuid,
-    /// Its key.
     pub idempotency_key: String,
     /// The judge's own id.
     pub external_id: Option<String>,
-    /// The user.
     pub user_id: String,
-    /// The problem.
     pub problem_id: String,
     /// When it arrived.
     pub created_at: DateTime<Utc>,
     /// Its state here.
-    pub state: String,
+    pub state: OrUnknown<State>,
     /// Its verdict here.
-    pub verdict: Option<String>,
+    pub verdict: Option<OrUnknown<Verdict>>,
     /// Does the export name it?
     #[serde(skip_serializing)]
     pub is_open_there: bool,

@@ -7,6 +7,7 @@ use diesel::sql_types::{Array, BigInt, Binary, Bool, Nullable, Text, Timestamptz
 use diesel::upsert::DecoratableTarget;
 use diesel::{ExpressionMethods, NullableExpressionMethods, QueryDsl};
 use diesel_async::{AsyncConnection, AsyncPgConnection, RunQueryDsl};
+use judge_relay_protocol::submission::State;
 use judge_relay_protocol::{Generation, SubmissionId};
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
@@ -20,6 +21,7 @@ use super::sql::{clock_timestamp, template};
 use super::statement::statement;
 use super::transitions::{Park, park_with};
 use super::{Pool, StoreResult};
+use crate::OrUnknown;
 
 /// An item that cannot be processed and is to be dead-lettered.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -157,7 +159,8 @@ pub struct DeadLetter {
     /// The submission's problem.
     pub problem_id: Option<String>,
     /// The submission's current state.
-    pub submission_state: Option<String>,
+    #[schema(value_type = Option<String>)]
+    pub submission_state: Option<OrUnknown<State>>,
     /// Whether its submission is parked until a redrive, rejudge or cancel. If so, the dead letter cannot be dismissed.
     pub is_waited_for: bool,
     /// The size of its payload in bytes; null if it has none.
@@ -269,7 +272,6 @@ pub struct Dismissal<'a> {
     pub scope: TenantScope<'a>,
     /// The operator, for the audit log.
     pub by: &'a str,
-    /// The reason.
     pub reason: &'a str,
     /// The target for the audit log: an id, a cause class or a number of dead letters.
     pub target: &'a str,
@@ -282,7 +284,6 @@ pub struct Dismissal<'a> {
 pub struct Handled {
     /// The dead letter.
     pub id: Uuid,
-    /// Its submission.
     pub submission_id: Option<Uuid>,
     /// Its cause.
     pub cause_class: Option<String>,

@@ -32,7 +32,6 @@ pub enum After {
 pub struct Page {
     /// The position after which it begins.
     pub after: i64,
-    /// The events.
     pub events: Vec<LoggedEvent>,
     /// Where the next page begins. It passes the events of other tenants, so a tenant without events keeps a fresh cursor.
     pub next: Cursor,

@@ -41,11 +41,9 @@ impl FromSql<Jsonb, Pg> for Payload {
 /// A row of the log.
 #[derive(Clone, Debug, Queryable, Serialize, Deserialize)]
 pub struct LoggedEvent {
-    /// Its position.
     pub position: i64,
     /// The event's id.
     pub id: Uuid,
-    /// Its tenant.
     pub tenant: String,
     /// The kind of object that it concerns.
     pub aggregate_type: String,
@@ -53,7 +51,6 @@ pub struct LoggedEvent {
     pub aggregate_id: String,
     /// What happened.
     pub event_type: String,
-    /// The payload.
     pub payload: Payload,
     /// Its place among the events of its aggregate.
     pub sequence: i64,

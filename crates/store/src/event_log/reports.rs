@@ -12,9 +12,7 @@ use crate::{Pool, StoreResult};
 pub struct Verdict<'a> {
     /// The submission's tenant.
     pub tenant: &'a str,
-    /// The submission.
     pub submission: Uuid,
-    /// The generation.
     pub generation: i32,
 }
 

@@ -10,6 +10,7 @@ use chrono::{DateTime, Utc};
 use diesel::sql_types::{Array, BigInt, Binary, Jsonb, Nullable, Text, Timestamptz, Uuid as SqlUuid};
 use diesel::{ExpressionMethods, OptionalExtension, QueryDsl};
 use diesel_async::{AsyncConnection, AsyncPgConnection, RunQueryDsl};
+use judge_relay_protocol::states::ReplayState;
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 use uuid::Uuid;
@@ -22,6 +23,7 @@ use super::schema::event_replays;
 use super::sql::{clock_timestamp, template};
 use super::statement::{command, statement};
 use super::{Pool, StoreResult};
+use crate::OrUnknown;
 
 /// The maximum number of events that can be listed by id.
 pub const IDS_MAX: usize = 5_000;
@@ -118,7 +120,6 @@ pub async fn preview(pool: &Pool, tenant: &str, selection: &Selection) -> StoreR
 pub struct NewReplay {
     /// Its id, unless the idempotency key exists.
     pub id: Uuid,
-    /// The tenant.
     pub tenant: String,
     /// The reason that the operator gave.
     pub reason: Option<String>,
@@ -192,14 +193,17 @@ pub async fn cancel(pool: &Pool, tenant: &str, id: Uuid, by: &str) -> StoreResul
         .transaction(async |connection| {
             let replay = event_replays::table.find(id);
             let locked = replay.filter(event_replays::tenant.eq(tenant)).select(event_replays::state).for_update();
-            let Some(state) = locked.get_result::<String>(connection).await.optional()? else {
+            let Some(state) = locked.get_result::<OrUnknown<ReplayState>>(connection).await.optional()? else {
                 return Ok(Answered::Missing);
             };
-            let is_possible = state == "running";
+            let is_possible = state == ReplayState::Running;
             let refusal = format!("it is {state}; only a replay that is running can be cancelled");
             if is_possible {
                 diesel::update(replay)
-                    .set((event_replays::state.eq("cancelled"), event_replays::updated_at.eq(clock_timestamp())))
+                    .set((
+                        event_replays::state.eq(ReplayState::Cancelled.as_str()),
+                        event_replays::updated_at.eq(clock_timestamp()),
+                    ))
                     .execute(connection)
                     .await?;
             }
@@ -218,8 +222,8 @@ pub struct Replay {
     /// Its id.
     pub id: Uuid,
     /// running, cancelled or done.
-    #[schema(example = "running")]
-    pub state: String,
+    #[schema(value_type = String, example = "running")]
+    pub state: OrUnknown<ReplayState>,
     /// The reason that the operator gave.
     pub reason: Option<String>,
     /// The operator who created it.

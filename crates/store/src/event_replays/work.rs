@@ -3,6 +3,7 @@
 use diesel::sql_types::{BigInt, Integer, Uuid as SqlUuid};
 use diesel::{ExpressionMethods, QueryDsl};
 use diesel_async::RunQueryDsl;
+use judge_relay_protocol::states::ReplayState;
 use uuid::Uuid;
 
 use crate::schema::event_replays;
@@ -12,7 +13,6 @@ use crate::{Pool, StoreResult};
 /// A replay that is not finished.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Open {
-    /// Its id.
     pub id: Uuid,
     /// Whether it may start more items.
     pub is_running: bool,
@@ -28,7 +28,7 @@ pub async fn open(pool: &Pool, limit: i32) -> StoreResult<Vec<Open>> {
         .filter(event_replays::finished_at.is_null())
         .select((
             event_replays::id,
-            event_replays::state.eq("running"),
+            event_replays::state.eq(ReplayState::Running.as_str()),
             event_replays::selected_at.is_not_null(),
             event_replays::problem_id.is_not_null(),
         ))

@@ -3,6 +3,7 @@
 use std::collections::HashSet;
 
 use chrono::{DateTime, Utc};
+use diesel::Queryable;
 use diesel::sql_types::{Array, BigInt, Bool, Integer, Nullable, Text, Timestamptz, Uuid as SqlUuid};
 use diesel_async::{AsyncConnection, AsyncPgConnection, RunQueryDsl};
 use judge_relay_protocol::Verdict;
@@ -38,10 +39,16 @@ pub async fn plan(
     items: &[&OldSubmission],
     policy: &Policy,
 ) -> StoreResult<(Vec<Decision>, Vec<String>)> {
-    type Hash = Nullable<BigInt>;
-    type Types = (Nullable<SqlUuid>, Hash, Hash, Hash, Bool, Nullable<SqlUuid>, Nullable<Bool>, Nullable<Bool>);
-    type Row = (Option<Uuid>, Option<i64>, Option<i64>, Option<i64>, bool, Option<Uuid>, Option<bool>, Option<bool>);
-    let rows: Vec<(Row, Option<String>)> = statement::<(Types, Nullable<Text>)>(include_str!("look_up.sql"))
+    type Types =
+        (Nullable<(SqlUuid, BigInt, BigInt, Nullable<BigInt>)>, Bool, Nullable<(SqlUuid, Bool, Bool)>, Nullable<Text>);
+    #[derive(Queryable)]
+    struct Row {
+        earlier_import: Option<(Uuid, i64, i64, Option<i64>)>,
+        can_change: bool,
+        other: Option<(Uuid, bool, bool)>,
+        shadow_key: Option<String>,
+    }
+    let rows: Vec<Row> = statement::<Types>(include_str!("look_up.sql"))
         .bind::<Text, _>(tenant)
         .bind::<Array<Text>, _>(column(items, |item| &*item.external_id))
         .bind::<Array<Text>, _>(column(items, |item| &*item.key))
@@ -49,17 +56,17 @@ pub async fn plan(
         .bind::<Array<Text>, _>(column(items, |item| &*item.problem_id))
         .load(connection)
         .await?;
-    let stored = |row: Row| match row {
-        (Some(id), Some(identity), Some(result), request, can_change, ..) => {
-            Stored::Imported { id, hashes: Hashes { identity, result, request }, can_change }
+    let stored = |row: &Row| match (row.earlier_import, row.other) {
+        (Some((id, identity, result, request)), _) => {
+            Stored::Imported { id, hashes: Hashes { identity, result, request }, can_change: row.can_change }
         }
-        (.., Some(id), Some(is_same), Some(is_cancelled)) => Stored::Other { id, is_same, is_cancelled },
+        (_, Some((id, is_same, is_cancelled))) => Stored::Other { id, is_same, is_cancelled },
         _ => Stored::Nothing,
     };
     Ok(items
         .iter()
         .zip(rows)
-        .map(|(item, (row, key))| (decide(item, &stored(row), policy), key.unwrap_or_else(|| item.key.clone())))
+        .map(|(item, row)| (decide(item, &stored(&row), policy), row.shadow_key.unwrap_or_else(|| item.key.clone())))
         .unzip())
 }
 

@@ -6,6 +6,7 @@ use chrono::{DateTime, Utc};
 use diesel::sql_types::{Array, Bool, Integer, Jsonb, Text, Uuid as SqlUuid};
 use diesel::{ExpressionMethods, NullableExpressionMethods, QueryDsl};
 use diesel_async::{AsyncConnection, AsyncPgConnection, RunQueryDsl};
+use judge_relay_protocol::states::ActorState;
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 use uuid::Uuid;
@@ -16,7 +17,7 @@ use crate::reports::decoded;
 use crate::schema::actor_orders;
 use crate::sql::clock_timestamp;
 use crate::statement::{command, statement};
-use crate::{Pool, StoreError, StoreResult};
+use crate::{OrUnknown, Pool, StoreError, StoreResult};
 
 /// One actor as its replica reported it. The replica may run another version, so the values are plain strings.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
@@ -26,8 +27,8 @@ pub struct ActorSnapshot {
     #[schema(example = "OutboxPoller")]
     pub name: String,
     /// `starting`, `running`, `backing_off`, `failing`, `draining` or `stopped`.
-    #[schema(example = "running")]
-    pub state: String,
+    #[schema(value_type = String, example = "running")]
+    pub state: OrUnknown<ActorState>,
     /// What it is waiting for.
     pub waits_for: String,
     /// The external problem that blocks it, if any.
@@ -148,11 +149,9 @@ impl ActorAction {
 /// An operator's request for an actor.
 #[derive(Clone, Copy, Debug)]
 pub struct CommandRequest<'a> {
-    /// The actor.
     pub actor: &'a str,
     /// The target replica; `None` for all live ones.
     pub instance: Option<Uuid>,
-    /// The action.
     pub action: ActorAction,
     /// The operator, for the audit log.
     pub by: &'a str,
@@ -270,9 +269,7 @@ async fn insert_commands(
 /// A command that its replica has not acknowledged yet.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct PendingCommand {
-    /// Its id.
     pub id: Uuid,
-    /// The actor.
     pub actor: String,
     /// The action; `None` if this version does not know it.
     pub action: Option<ActorAction>,

@@ -86,9 +86,7 @@ pub async fn report(pool: &Pool) -> StoreResult<Vec<LaneReport>> {
 /// The submission that has waited longest for its first verdict.
 #[derive(Clone, Debug, PartialEq, Eq, diesel::Queryable)]
 pub struct OldestWaiting {
-    /// Its id.
     pub id: uuid::Uuid,
-    /// Its tenant.
     pub tenant: String,
     /// When it was submitted.
     pub created_at: DateTime<Utc>,

@@ -46,7 +46,6 @@ impl Change {
 pub struct Command<'a> {
     /// Which direction.
     pub change: Change,
-    /// The tenant.
     pub tenant: &'a str,
     /// The operator, for the audit log.
     pub by: &'a str,

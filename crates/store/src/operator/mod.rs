@@ -10,16 +10,17 @@ pub mod rejudge;
 use std::collections::HashMap;
 
 use diesel::sql_types::{Array, Binary, Bool, Integer, Nullable, Text, Uuid as SqlUuid};
-use diesel::{ExpressionMethods, QueryDsl};
+use diesel::{ExpressionMethods, QueryDsl, Queryable};
 use diesel_async::{AsyncPgConnection, RunQueryDsl};
 use judge_relay_protocol::submission::Standing;
 use judge_relay_protocol::{Generation, SubmissionId};
 use sha2::{Digest, Sha256};
 use uuid::Uuid;
 
+use super::StoreResult;
 use super::statement::statement;
-use super::{StoreError, StoreResult};
 use crate::schema::submissions;
+use crate::standing::{StandingRow, StandingTypes};
 
 /// A submission that was read under its row lock.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -51,8 +52,16 @@ const READ: &str = "
            (select max(r.generation) from results r where r.submission_id = s.id and r.disposition = 'future'), s.excluded_at is not null
     from submissions s where s.id = any($1) and s.tenant = $2";
 
-type Types = (SqlUuid, Text, Integer, Integer, Integer, Integer, Nullable<Integer>, Nullable<Integer>, Bool);
-type Row = (Uuid, String, i32, i32, i32, i32, Option<i32>, Option<i32>, bool);
+type Types = (SqlUuid, StandingTypes, Nullable<Integer>, Nullable<Integer>, Bool);
+
+#[derive(Queryable)]
+struct Row {
+    id: Uuid,
+    standing: StandingRow,
+    verdict_generation: Option<i32>,
+    newest_heard: Option<i32>,
+    is_excluded: bool,
+}
 
 /// Locks a tenant's submissions in id order, like every other writer. A second statement reads them, so that its
 /// snapshot is newer than the locks.
@@ -76,16 +85,8 @@ pub(super) async fn lock(
 }
 
 fn from_row(row: Row) -> StoreResult<(SubmissionId, LockedSubmission)> {
-    let (id, state, generation, last_generation, attempts, rescues, verdict_generation, newest_heard, is_excluded) =
-        row;
-    let unknown = |_| StoreError::Refused(format!("submission {id} has a state this version does not know"));
-    let standing = Standing {
-        state: state.parse().map_err(unknown)?,
-        generation: Generation(generation),
-        last_generation: Generation(last_generation),
-        attempts_used: attempts.unsigned_abs(),
-        rescues_used: rescues.unsigned_abs(),
-    };
+    let Row { id, standing, verdict_generation, newest_heard, is_excluded } = row;
+    let standing = standing.of_submission(id)?;
     let (verdict_generation, newest_heard) = (verdict_generation.map(Generation), newest_heard.map(Generation));
     Ok((SubmissionId(id), LockedSubmission { standing, verdict_generation, newest_heard, is_excluded }))
 }

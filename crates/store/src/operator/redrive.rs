@@ -33,7 +33,6 @@ pub enum Redriven {
 /// A redrive request, as the audit log records it.
 #[derive(Clone, Copy, Debug)]
 pub struct Command<'a> {
-    /// The tenant.
     pub tenant: &'a str,
     /// The operator, for the audit log.
     pub by: &'a str,
@@ -114,7 +113,6 @@ async fn record(
 pub struct DeadLetterRef {
     /// The dead letter's id.
     pub id: Uuid,
-    /// Its submission.
     pub submission: SubmissionId,
     /// Why it was written.
     pub cause_class: String,

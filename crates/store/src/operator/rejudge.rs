@@ -65,7 +65,6 @@ pub struct RejudgeItem {
 /// The tenant, lane and operator of a rejudge.
 #[derive(Clone, Copy, Debug)]
 pub struct Command<'a> {
-    /// The tenant.
     pub tenant: &'a str,
     /// The lane to wait in.
     pub lane: &'a str,

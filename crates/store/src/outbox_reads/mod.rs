@@ -107,7 +107,6 @@ pub struct Condition<'a> {
 /// Rows, and where the next page begins. A page may be short, or empty, and not the last.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct OutboxPage {
-    /// The rows.
     pub rows: Vec<OutboxRow>,
     /// `after` of the next page; none on the last one.
     pub next: Option<Uuid>,

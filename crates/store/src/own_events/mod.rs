@@ -42,7 +42,6 @@ pub struct NewEvent<'a> {
 /// A committed event.
 #[derive(Clone, Copy, Debug, Deserialize)]
 pub struct Committed {
-    /// Its id.
     pub event_id: Uuid,
     /// Its number within its aggregate.
     pub sequence: i64,

@@ -3,10 +3,11 @@
 
 use chrono::{DateTime, Utc};
 use diesel::sql_types::{Array, BigInt, Bool, Integer, Jsonb, Nullable, Text, Uuid as SqlUuid};
-use diesel::{ExpressionMethods, QueryDsl};
+use diesel::{ExpressionMethods, QueryDsl, Queryable};
 use diesel_async::{AsyncConnection, AsyncPgConnection, RunQueryDsl};
 use judge_relay_protocol::heng::json::Problem;
 use judge_relay_protocol::outgoing::{self, RowFacts};
+use judge_relay_protocol::submission::State;
 use judge_relay_protocol::{Generation, SubmissionId};
 use serde::{Deserialize, Serialize};
 use serde_json::value::RawValue;
@@ -22,6 +23,7 @@ use super::schema::outbox_events;
 use super::sql::template;
 use super::statement::{command, statement};
 use super::{Pool, StoreResult};
+use crate::OrUnknown;
 
 /// The maximum number of rows that one transaction skips.
 pub const TOGETHER_MAX: usize = 500;
@@ -40,7 +42,8 @@ pub struct Quarantined {
     /// The submission's problem.
     pub problem_id: Option<String>,
     /// The submission's current state.
-    pub submission_state: Option<String>,
+    #[schema(value_type = Option<String>)]
+    pub submission_state: Option<OrUnknown<State>>,
     /// `judge:<lane>`, `events` or `own-events`.
     #[schema(example = "events")]
     pub destination: String,
@@ -105,7 +108,6 @@ pub async fn sweep(pool: &Pool) -> StoreResult<Vec<(Uuid, String)>> {
 /// A request to replace the payload of a row.
 #[derive(Clone, Copy, Debug)]
 pub struct Repair<'a> {
-    /// The tenant.
     pub tenant: &'a str,
     /// The operator, for the audit log.
     pub by: &'a str,
@@ -136,7 +138,19 @@ struct Row {
 }
 
 type RowTypes = (SqlUuid, SqlUuid, Integer, BigInt, Text, Text, Bool, Bool, Nullable<Text>);
-type RowTuple = (Uuid, Uuid, i32, i64, String, String, bool, bool, Option<String>);
+
+#[derive(Queryable)]
+struct LockedRow {
+    event_id: Uuid,
+    submission: Uuid,
+    generation: i32,
+    sequence: i64,
+    destination: String,
+    event_type: String,
+    is_quarantined: bool,
+    blocks_judging: bool,
+    standing: Option<String>,
+}
 
 /// Locks the submissions of these rows first, like every other writer, and then the rows.
 async fn lock(connection: &mut AsyncPgConnection, tenant: &str, ids: &[Uuid]) -> StoreResult<Vec<Row>> {
@@ -148,24 +162,15 @@ async fn lock(connection: &mut AsyncPgConnection, tenant: &str, ids: &[Uuid]) ->
         .await?;
     let submissions: Vec<SubmissionId> = submissions.into_iter().map(SubmissionId).collect();
     operator::lock(connection, tenant, &submissions).await?;
-    let rows: Vec<RowTuple> = statement::<RowTypes>(include_str!("lock.sql"))
+    let rows: Vec<LockedRow> = statement::<RowTypes>(include_str!("lock.sql"))
         .bind::<Array<SqlUuid>, _>(ids)
         .bind::<Text, _>(tenant)
         .load(connection)
         .await?;
-    let row = |row: RowTuple| {
-        let (
-            event_id,
-            submission,
-            generation,
-            sequence,
-            destination,
-            event_type,
-            is_quarantined,
-            blocks_judging,
-            standing,
-        ) = row;
-        let (submission, generation) = (SubmissionId(submission), Generation(generation));
+    let row = |row: LockedRow| {
+        let LockedRow { event_id, sequence, destination, event_type, is_quarantined, blocks_judging, standing, .. } =
+            row;
+        let (submission, generation) = (SubmissionId(row.submission), Generation(row.generation));
         let tenant = tenant.to_owned();
         let facts = RowFacts { destination, event_type, tenant, submission, generation, sequence, standing };
         Row { event_id, is_quarantined, blocks_judging, facts: Some(facts) }
@@ -228,7 +233,6 @@ async fn repair_in(connection: &mut AsyncPgConnection, repair: &Repair<'_>) -> S
 /// A request never to publish some rows.
 #[derive(Clone, Copy, Debug)]
 pub struct Skip<'a> {
-    /// The tenant.
     pub tenant: &'a str,
     /// The operator, for the audit log.
     pub by: &'a str,

@@ -64,7 +64,6 @@ impl MissingSubmission {
 /// A loss, confirmed or not, for which evidence is still collected.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Deserialize)]
 pub struct Recent {
-    /// Its id.
     pub id: Uuid,
     /// Milliseconds since the lost range began, if that is known.
     pub began_ms_ago: Option<u64>,

@@ -25,9 +25,7 @@ use crate::{Pool, StoreResult};
 pub struct Job {
     /// Its attempt.
     pub judge_id: JudgeId,
-    /// The submission.
     pub submission: SubmissionId,
-    /// The generation.
     pub generation: Generation,
     /// Does the attempt count against the submission?
     pub is_counted: bool,

@@ -16,9 +16,7 @@ use crate::{Pool, StoreResult};
 /// A finish that was answered with 2xx.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Confirmed {
-    /// The submission.
     pub submission: SubmissionId,
-    /// The generation.
     pub generation: Generation,
     /// The attempt.
     pub judge_id: JudgeId,

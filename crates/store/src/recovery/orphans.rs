@@ -22,7 +22,6 @@ use crate::{Pool, StoreResult};
 /// An attempt whose sender died before it recorded the answer.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct UnansweredAttempt {
-    /// Its id.
     pub judge_id: JudgeId,
     /// The intent that asked for it.
     pub event_id: Uuid,

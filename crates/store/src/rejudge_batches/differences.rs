@@ -4,13 +4,14 @@ use clap::builder::PossibleValuesParser;
 use diesel::sql_types::{BigInt, Nullable, Text, Uuid as SqlUuid};
 use diesel_async::RunQueryDsl;
 use judge_relay_protocol::Verdict;
+use judge_relay_protocol::states::ItemState;
 use serde::{Deserialize, Serialize};
 use utoipa::{IntoParams, ToSchema};
 use uuid::Uuid;
 
 use crate::reports::decoded;
 use crate::statement::statement;
-use crate::{Pool, StoreResult};
+use crate::{OrUnknown, Pool, StoreResult};
 
 /// The values of [`Filter::change`].
 pub const CHANGES: [&str; 3] = ["loses_accepted", "gains_accepted", "unstable"];
@@ -21,17 +22,20 @@ pub struct Difference {
     /// The submission.
     pub submission_id: Uuid,
     /// The verdict when the item started.
-    pub before: Option<String>,
+    #[schema(value_type = Option<String>)]
+    pub before: Option<OrUnknown<Verdict>>,
     /// The new verdict: that of the last run.
-    pub after: String,
+    #[schema(value_type = String)]
+    pub after: OrUnknown<Verdict>,
     /// `judged`: the new verdict is in effect or, in a shadow batch, not applied yet. After a shadow batch is applied:
     /// `applied`, `excluded` or `overtaken`.
-    #[schema(example = "judged")]
-    pub state: String,
+    #[schema(value_type = String, example = "judged")]
+    pub state: OrUnknown<ItemState>,
     /// In a shadow batch, the copy that was judged. Read it like a submission to see its cases.
     pub shadow_id: Option<Uuid>,
     /// The verdict of each run, in order.
-    pub runs: Vec<String>,
+    #[schema(value_type = Vec<String>)]
+    pub runs: Vec<OrUnknown<Verdict>>,
     /// Whether the runs have different verdicts.
     pub unstable: bool,
     /// The id assigned by the online judge. This and the following fields are null once the submission is deleted.

@@ -15,6 +15,7 @@ use diesel::sql_types::{BigInt, Text, Uuid as SqlUuid};
 use diesel::{ExpressionMethods, OptionalExtension, QueryDsl};
 use diesel_async::{AsyncConnection, AsyncPgConnection, RunQueryDsl};
 use judge_relay_protocol::heng::request::Patch;
+use judge_relay_protocol::states::BatchState;
 use serde::{Deserialize, Serialize};
 use uuid::Uuid;
 
@@ -26,13 +27,12 @@ use super::selection::{Selection, queued};
 use super::sql::clock_timestamp;
 use super::statement::statement;
 use super::{Pool, StoreResult};
+use crate::OrUnknown;
 
 /// A batch to create.
 #[derive(Clone, Debug)]
 pub struct NewBatch {
-    /// Its id.
     pub id: Uuid,
-    /// The tenant.
     pub tenant: String,
     /// The reason that the operator gave.
     pub reason: Option<String>,
@@ -143,11 +143,12 @@ pub enum Control {
 
 impl Control {
     /// The states that allow the command, the resulting state, and the action's name in the audit log.
-    const fn rule(self) -> (&'static [&'static str], &'static str, &'static str) {
+    const fn rule(self) -> (&'static [BatchState], BatchState, &'static str) {
+        use BatchState::{Cancelled, Compared, Paused, Running};
         match self {
-            Control::Pause => (&["running"], "paused", "rejudge_batch.pause"),
-            Control::Resume => (&["paused"], "running", "rejudge_batch.resume"),
-            Control::Cancel => (&["running", "paused", "compared"], "cancelled", "rejudge_batch.cancel"),
+            Control::Pause => (&[Running], Paused, "rejudge_batch.pause"),
+            Control::Resume => (&[Paused], Running, "rejudge_batch.resume"),
+            Control::Cancel => (&[Running, Paused, Compared], Cancelled, "rejudge_batch.cancel"),
         }
     }
 }
@@ -160,15 +161,16 @@ pub async fn control(pool: &Pool, tenant: &str, id: Uuid, control: Control, by: 
             let (possible_in, after, name) = control.rule();
             let batch = rejudge_batches::table.find(id);
             let locked = batch.filter(rejudge_batches::tenant.eq(tenant)).select(rejudge_batches::state).for_update();
-            let Some(state) = locked.get_result::<String>(connection).await.optional()? else {
+            let Some(state) = locked.get_result::<OrUnknown<BatchState>>(connection).await.optional()? else {
                 return Ok(Answered::Missing);
             };
-            let is_possible = possible_in.contains(&&*state);
+            let is_possible = state.is_any_of(possible_in);
+            let possible_in: Vec<&str> = possible_in.iter().map(|state| state.as_str()).collect();
             let refusal =
                 format!("it is {state}; only a batch that is {} can become {after}", possible_in.join(" or "));
             if is_possible {
                 diesel::update(batch)
-                    .set((rejudge_batches::state.eq(after), rejudge_batches::updated_at.eq(clock_timestamp())))
+                    .set((rejudge_batches::state.eq(after.as_str()), rejudge_batches::updated_at.eq(clock_timestamp())))
                     .execute(connection)
                     .await?;
             }
@@ -219,7 +221,6 @@ pub struct Change {
 /// An item that could not be begun.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Failure {
-    /// The submission.
     pub submission_id: Uuid,
     /// The reason.
     pub message: String,
@@ -228,7 +229,6 @@ pub struct Failure {
 /// A batch and its progress.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub struct BatchRow {
-    /// Its id.
     pub id: Uuid,
     /// The reason that the operator gave.
     pub reason: Option<String>,
@@ -245,7 +245,7 @@ pub struct BatchRow {
     /// At most so many of its generations are open at once.
     pub open_max: i32,
     /// running, paused, cancelled or done; of a shadow batch also compared and applying.
-    pub state: String,
+    pub state: OrUnknown<BatchState>,
     /// Does it judge shadows?
     pub is_shadow: bool,
     /// How often each shadow is judged.

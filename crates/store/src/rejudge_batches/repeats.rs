@@ -4,6 +4,7 @@
 use diesel::sql_types::{Integer, Uuid as SqlUuid};
 use diesel::{ExpressionMethods, QueryDsl};
 use diesel_async::{AsyncConnection, RunQueryDsl};
+use judge_relay_protocol::states::BatchState;
 use judge_relay_protocol::{Generation, SubmissionId};
 use uuid::Uuid;
 
@@ -23,7 +24,7 @@ pub async fn start_next_runs(pool: &Pool, batch: Uuid, limit: i32) -> StoreResul
         .transaction(async |connection| {
             let found: Vec<(String, String, String, i32)> = batches::table
                 .find(batch)
-                .filter(batches::state.eq("running"))
+                .filter(batches::state.eq(BatchState::Running.as_str()))
                 .select((batches::tenant, batches::lane, batches::created_by, batches::repeat))
                 .for_update()
                 .skip_locked()

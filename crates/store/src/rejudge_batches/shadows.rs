@@ -11,12 +11,13 @@ use std::time::Duration;
 use bytes::Bytes;
 use chrono::{DateTime, Utc};
 use diesel::sql_types::{Array, Binary, Integer, Nullable, Text, Uuid as SqlUuid};
-use diesel::{ExpressionMethods, QueryDsl};
+use diesel::{ExpressionMethods, QueryDsl, Queryable};
 use diesel_async::{AsyncConnection, AsyncPgConnection, RunQueryDsl};
 use judge_relay_protocol::heng::request::JudgeRequest;
 use judge_relay_protocol::heng::result::parse_finish;
+use judge_relay_protocol::states::BatchState;
 use judge_relay_protocol::submission::Applied;
-use judge_relay_protocol::{Generation, JudgeId, SubmissionId, Verdict};
+use judge_relay_protocol::{Generation, JudgeId, SubmissionId};
 use sha2::{Digest, Sha256};
 use uuid::Uuid;
 
@@ -27,7 +28,7 @@ use crate::results::{self, Incoming, Rules, Via};
 use crate::schema::{rejudge_batches, submissions};
 use crate::sql::clock_timestamp;
 use crate::statement::{command, statement};
-use crate::{Pool, StoreError, StoreResult, cancel, cutover};
+use crate::{OrUnknown, Pool, StoreError, StoreResult, cancel, cutover};
 
 /// The hidden tenant of a tenant's shadows. The statements that write events check for the same prefix.
 pub fn tenant_of_shadows(tenant: &str) -> String {
@@ -87,15 +88,15 @@ pub async fn apply(pool: &Pool, tenant: &str, id: Uuid, except: &[Uuid], by: &st
     connection
         .transaction(async |connection| {
             let batch = rejudge_batches::table.find(id);
-            let found: Vec<(String, bool)> = batch
+            let found: Vec<(OrUnknown<BatchState>, bool)> = batch
                 .filter(rejudge_batches::tenant.eq(tenant))
                 .select((rejudge_batches::state, rejudge_batches::is_shadow))
                 .for_update()
                 .load(connection)
                 .await?;
             let Some((state, is_shadow)) = found.into_iter().next() else { return Ok(Answered::Missing) };
-            let refusal = match (is_shadow, &*state) {
-                (true, "compared") => None,
+            let refusal = match (is_shadow, state.known()) {
+                (true, Some(BatchState::Compared)) => None,
                 (false, _) => Some("it is not a shadow batch, so its verdicts take effect as they arrive".to_owned()),
                 (true, _) => Some(format!("it is {state}; only a batch that is compared can be applied")),
             };
@@ -107,7 +108,7 @@ pub async fn apply(pool: &Pool, tenant: &str, id: Uuid, except: &[Uuid], by: &st
                     command(sql).bind::<SqlUuid, _>(id).bind::<Array<SqlUuid>, _>(except).execute(connection).await?;
                 diesel::update(batch)
                     .set((
-                        rejudge_batches::state.eq("applying"),
+                        rejudge_batches::state.eq(BatchState::Applying.as_str()),
                         rejudge_batches::finished_at.eq(None::<DateTime<Utc>>),
                         rejudge_batches::updated_at.eq(clock_timestamp()),
                     ))
@@ -124,13 +125,14 @@ pub async fn apply(pool: &Pool, tenant: &str, id: Uuid, except: &[Uuid], by: &st
 }
 
 /// A shadow's result, to be applied to the original submission.
+#[derive(Queryable)]
 struct Judged {
-    submission: SubmissionId,
-    from: Generation,
+    submission: Uuid,
+    from: i32,
     judge_id: Uuid,
     body: Vec<u8>,
     request: String,
-    verdict_order: Vec<Verdict>,
+    verdict_order: Option<Vec<String>>,
 }
 
 /// Applies the next verdicts of a batch. One transaction starts a new generation of each submission, applies the
@@ -143,7 +145,7 @@ pub async fn apply_next(pool: &Pool, batch: Uuid, rules: &Rules, limit: i32) -> 
         .transaction(async |connection| {
             let found: Vec<(String, String, String)> = rejudge_batches::table
                 .find(batch)
-                .filter(rejudge_batches::state.eq("applying"))
+                .filter(rejudge_batches::state.eq(BatchState::Applying.as_str()))
                 .select((rejudge_batches::tenant, rejudge_batches::lane, rejudge_batches::created_by))
                 .for_update()
                 .skip_locked()
@@ -151,21 +153,11 @@ pub async fn apply_next(pool: &Pool, batch: Uuid, rules: &Rules, limit: i32) -> 
                 .await?;
             let Some((tenant, lane, by)) = found.into_iter().next() else { return Ok(None) };
             type Types = (SqlUuid, Integer, SqlUuid, Binary, Text, Nullable<Array<Text>>);
-            type Row = (Uuid, i32, Uuid, Vec<u8>, String, Option<Vec<String>>);
-            let rows: Vec<Row> = statement::<Types>(include_str!("judged_shadows.sql"))
+            let rows: Vec<Judged> = statement::<Types>(include_str!("judged_shadows.sql"))
                 .bind::<SqlUuid, _>(batch)
                 .bind::<Integer, _>(limit)
                 .load(connection)
                 .await?;
-            let judged = |(id, from, judge_id, body, request, order)| Judged {
-                submission: SubmissionId(id),
-                from: Generation(from),
-                judge_id,
-                body,
-                request,
-                verdict_order: cutover::stored_order(order),
-            };
-            let rows: Vec<Judged> = rows.into_iter().map(judged).collect();
             let command = Command { tenant: &tenant, lane: &lane, by: &by };
             apply_these(connection, batch, &rows, &command, rules).await?;
             Ok(Some(rows.len()))
@@ -191,19 +183,19 @@ async fn apply_these(
     let to_item = |row: &Judged| {
         let request = JudgeRequest::parse(row.request.as_bytes())
             .map_err(|_| StoreError::Refused(format!("the request of {}'s shadow cannot be read", row.submission)))?;
-        Ok(RejudgeItem { submission: row.submission, from: row.from, request: Some(request) })
+        Ok(RejudgeItem { submission: SubmissionId(row.submission), from: Generation(row.from), request: Some(request) })
     };
     let items: Vec<RejudgeItem> = rows.iter().map(to_item).collect::<StoreResult<_>>()?;
     let cancelled = cancelled_among(connection, &items).await?;
     let items: Vec<RejudgeItem> = items.into_iter().filter(|item| !cancelled.contains(&item.submission.0)).collect();
     let started = rejudge::start_generations(connection, &items, by, None).await?;
     let finish = |row: &Judged| {
-        let generation = *started.get(&row.submission)?;
+        let generation = *started.get(&SubmissionId(row.submission))?;
         // Derive a new judge id, because the shadow's own id is already in the inbox.
-        let judge_id = JudgeId(JudgeId(row.judge_id).derived(row.submission.0.as_bytes()));
+        let judge_id = JudgeId(JudgeId(row.judge_id).derived(row.submission.as_bytes()));
         Some(Incoming {
             judge_id,
-            submission: row.submission,
+            submission: SubmissionId(row.submission),
             generation,
             report: parse_finish(&row.body),
             body: Bytes::copy_from_slice(&row.body),
@@ -213,7 +205,7 @@ async fn apply_these(
         })
     };
     let incoming: Vec<Incoming> = rows.iter().filter_map(finish).collect();
-    let orders = rows.iter().map(|row| (row.submission.0, row.verdict_order.clone())).collect();
+    let orders = rows.iter().map(|row| (row.submission, cutover::stored_order(row.verdict_order.clone()))).collect();
     let done = results::apply_in(connection, &incoming, orders, rules, 0.0).await?;
     if let Some(other) = done.applied.iter().find(|applied| !matches!(applied, Applied::Verdict(_))) {
         return Err(StoreError::Refused(format!("a shadow's verdict could not be applied: {}", other.disposition())));
@@ -242,9 +234,11 @@ async fn mark(
                where i.batch_id = $1 and i.submission_id = m.id and i.state = 'judged'";
     command(sql)
         .bind::<SqlUuid, _>(batch)
-        .bind::<Array<SqlUuid>, _>(rows.iter().map(|row| row.submission.0).collect::<Vec<_>>())
+        .bind::<Array<SqlUuid>, _>(rows.iter().map(|row| row.submission).collect::<Vec<_>>())
         .bind::<Array<Nullable<Integer>>, _>(
-            rows.iter().map(|row| started.get(&row.submission).map(|generation| generation.0)).collect::<Vec<_>>(),
+            rows.iter()
+                .map(|row| started.get(&SubmissionId(row.submission)).map(|generation| generation.0))
+                .collect::<Vec<_>>(),
         )
         .execute(connection)
         .await?;

@@ -4,8 +4,9 @@
 use std::collections::HashMap;
 
 use diesel::sql_types::{Array, BigInt, Bool, Integer, Nullable, Text, Uuid as SqlUuid};
-use diesel::{ExpressionMethods, QueryDsl};
+use diesel::{ExpressionMethods, QueryDsl, Queryable};
 use diesel_async::{AsyncConnection, AsyncPgConnection, RunQueryDsl};
+use judge_relay_protocol::states::BatchState;
 use judge_relay_protocol::{Generation, SubmissionId};
 use uuid::Uuid;
 
@@ -17,11 +18,9 @@ use crate::statement::{command, statement};
 use crate::{Pool, StoreError, StoreResult};
 
 /// A batch that is not finished.
-#[derive(Clone, Debug, PartialEq)]
+#[derive(Clone, Debug, PartialEq, Queryable)]
 pub struct Open {
-    /// Its id.
     pub id: Uuid,
-    /// The tenant.
     pub tenant: String,
     /// Whether it may start more items.
     pub is_running: bool,
@@ -40,22 +39,10 @@ pub struct Open {
 /// Lists unfinished batches, oldest first. Active ones come before the others, so that paused batches cannot starve
 /// them.
 pub async fn open(pool: &Pool, limit: i32) -> StoreResult<Vec<Open>> {
-    let sql = "select id, tenant, state, is_shadow, repeat > 1, selected_at is not null, patch
+    let sql = "select id, tenant, state = 'running', is_shadow, repeat > 1, state = 'applying', selected_at is not null, patch
                from rejudge_batches where finished_at is null order by state not in ('running', 'applying'), id limit $1";
-    type Types = (SqlUuid, Text, Text, Bool, Bool, Bool, Nullable<Text>);
-    type Row = (Uuid, String, String, bool, bool, bool, Option<String>);
-    let rows: Vec<Row> = statement::<Types>(sql).bind::<Integer, _>(limit).load(&mut pool.get().await?).await?;
-    let open = |(id, tenant, state, is_shadow, is_repeated, is_selected, patch): Row| Open {
-        id,
-        tenant,
-        is_running: state == "running",
-        is_applying: state == "applying",
-        is_shadow,
-        is_repeated,
-        is_selected,
-        patch,
-    };
-    Ok(rows.into_iter().map(open).collect())
+    type Types = (SqlUuid, Text, Bool, Bool, Bool, Bool, Bool, Nullable<Text>);
+    Ok(statement::<Types>(sql).bind::<Integer, _>(limit).load(&mut pool.get().await?).await?)
 }
 
 /// Adds the next submissions to a running batch and returns their number. `None` if the batch is locked or not running.
@@ -65,7 +52,7 @@ pub async fn select(pool: &Pool, batch: Uuid, limit: i32) -> StoreResult<Option<
         .transaction(async |connection| {
             let found: Vec<(String, serde_json::Value)> = rejudge_batches::table
                 .find(batch)
-                .filter(rejudge_batches::state.eq("running"))
+                .filter(rejudge_batches::state.eq(BatchState::Running.as_str()))
                 .filter(rejudge_batches::selected_at.is_null())
                 .select((rejudge_batches::tenant, rejudge_batches::selection))
                 .for_update()
@@ -97,7 +84,6 @@ pub async fn select(pool: &Pool, batch: Uuid, limit: i32) -> StoreResult<Option<
 /// An item that may be begun now.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Next {
-    /// Its submission.
     pub submission: SubmissionId,
     /// The submission's generation; `None` if the submission no longer exists.
     pub from: Option<Generation>,
@@ -133,7 +119,7 @@ pub async fn begin(pool: &Pool, batch: Uuid, items: &[RejudgeItem]) -> StoreResu
         .transaction(async |connection| {
             let found: Vec<(String, String, String, i32, bool)> = rejudge_batches::table
                 .find(batch)
-                .filter(rejudge_batches::state.eq("running"))
+                .filter(rejudge_batches::state.eq(BatchState::Running.as_str()))
                 .select((
                     rejudge_batches::tenant,
                     rejudge_batches::lane,

@@ -3,25 +3,24 @@
 use chrono::{DateTime, Utc};
 use diesel::sql_types::{Text, Uuid as SqlUuid};
 use diesel_async::RunQueryDsl;
+use judge_relay_protocol::Verdict;
+use judge_relay_protocol::submission::{AttemptState, State};
 use serde::Deserialize;
 use serde::de::DeserializeOwned;
 use uuid::Uuid;
 
 use super::statement::statement;
 use super::{Pool, StoreError, StoreResult};
+use crate::OrUnknown;
 
 /// A row of `submissions`. States and verdicts are the stored strings.
 #[derive(Clone, Debug, PartialEq, Deserialize)]
 pub struct SubmissionRow {
-    /// Its id.
     pub id: Uuid,
     /// The caller's own id.
     pub external_id: Option<String>,
-    /// The user.
     pub user_id: String,
-    /// The problem.
     pub problem_id: String,
-    /// The contest.
     pub contest_id: Option<String>,
     /// The latest display name of the user.
     pub user_name: Option<String>,
@@ -29,16 +28,13 @@ pub struct SubmissionRow {
     pub problem_name: Option<String>,
     /// The latest display name of the contest.
     pub contest_name: Option<String>,
-    /// The course.
     pub course_id: Option<String>,
-    /// The lane.
     pub lane: String,
-    /// Its state.
-    pub state: String,
+    pub state: OrUnknown<State>,
     /// The current generation.
     pub generation: i32,
     /// The current verdict.
-    pub verdict: Option<String>,
+    pub verdict: Option<OrUnknown<Verdict>>,
     /// The generation of the current verdict.
     pub verdict_generation: Option<i32>,
     /// The attempt that produced the current verdict.
@@ -59,7 +55,6 @@ pub struct SubmissionRow {
     pub judged_at: Option<DateTime<Utc>>,
     /// Since when it is left out of the counters.
     pub excluded_at: Option<DateTime<Utc>>,
-    /// The reason.
     pub exclusion_reason: Option<String>,
     /// When retention last deleted its history. Lists do not read this column.
     pub swept_at: Option<DateTime<Utc>>,
@@ -68,7 +63,6 @@ pub struct SubmissionRow {
 /// A row of the outbox.
 #[derive(Clone, Debug, PartialEq, Deserialize)]
 pub struct IntentRow {
-    /// The generation.
     pub generation: i32,
     /// `judge:<lane>` or `events`.
     pub destination: String,
@@ -100,21 +94,17 @@ pub struct IntentRow {
     pub quarantined_at: Option<DateTime<Utc>>,
     /// How often it was leased.
     pub attempt_count: i32,
-    /// The last error.
     pub last_error: Option<String>,
 }
 
 /// A row of the attempts.
 #[derive(Clone, Debug, PartialEq, Deserialize)]
 pub struct AttemptRow {
-    /// Its id.
     pub judge_id: Uuid,
-    /// The generation.
     pub generation: i32,
     /// `live` or `shadow`.
     pub purpose: String,
-    /// Its state.
-    pub state: String,
+    pub state: OrUnknown<AttemptState>,
     /// Why it was closed.
     pub close_reason: Option<String>,
     /// Whether it repeats an attempt whose sender died.
@@ -150,7 +140,6 @@ pub struct AttemptRow {
 pub struct ResultRow {
     /// The attempt.
     pub judge_id: Uuid,
-    /// The generation.
     pub generation: i32,
     /// Its effect, for example `applied`.
     pub disposition: String,
@@ -201,7 +190,6 @@ pub struct Journey {
     pub has_request: bool,
     /// Why nothing can be sent to the controller, if a live replica reports a reason.
     pub blocked_by: Option<String>,
-    /// The submission.
     pub submission: SubmissionRow,
     /// Its newest outbox rows, the oldest of them first.
     pub intents: Vec<IntentRow>,

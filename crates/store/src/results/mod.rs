@@ -56,9 +56,7 @@ impl Via {
 pub struct Incoming {
     /// The attempt.
     pub judge_id: JudgeId,
-    /// The submission.
     pub submission: SubmissionId,
-    /// The generation.
     pub generation: Generation,
     /// The parsed body.
     pub report: Report,

@@ -4,18 +4,20 @@
 use std::collections::HashMap;
 use std::time::Duration;
 
-use diesel::sql_types::{Array, Binary, Bool, Integer, Nullable, Text, Timestamptz, Uuid as SqlUuid};
+use diesel::Queryable;
+use diesel::sql_types::{Array, BigInt, Binary, Bool, Integer, Nullable, Text, Timestamptz, Uuid as SqlUuid};
 use diesel_async::{AsyncPgConnection, RunQueryDsl};
+use judge_relay_protocol::Verdict;
 use judge_relay_protocol::controller::limit::Start;
 use judge_relay_protocol::controller::{Model, Time, elapsed};
 use judge_relay_protocol::heng::request::JudgeRequest;
 use judge_relay_protocol::submission::{AttemptState, Standing};
-use judge_relay_protocol::{Generation, Verdict};
 use uuid::Uuid;
 
 use super::Incoming;
+use crate::standing::{StandingRow, StandingTypes};
 use crate::statement::{command, statement};
-use crate::{StoreError, StoreResult, controller, cutover};
+use crate::{OrUnknown, StoreResult, controller, cutover};
 
 /// The fields of a locked submission that its verdict needs.
 pub struct Row {
@@ -46,15 +48,51 @@ pub(super) struct AttemptRow {
 const LOCK: &str = "select judged.id from submissions judged where judged.id = any($1) order by judged.id for update";
 
 type SubmissionTypes = (
-    (SqlUuid, Text, Nullable<Text>, Text, Text, Nullable<Text>, Nullable<Text>),
-    (Text, Integer, Integer, Integer, Integer, Nullable<Text>, diesel::sql_types::BigInt),
-    (Nullable<Integer>, Nullable<Text>, Bool, Bool, Nullable<Array<Text>>),
+    SqlUuid,
+    Text,
+    Nullable<Text>,
+    Text,
+    Text,
+    Nullable<Text>,
+    Nullable<Text>,
+    StandingTypes,
+    Nullable<Text>,
+    BigInt,
+    Nullable<Integer>,
+    Nullable<Text>,
+    Bool,
+    Bool,
+    Nullable<Array<Text>>,
 );
-type SubmissionRow = (
-    (Uuid, String, Option<String>, String, String, Option<String>, Option<String>),
-    (String, i32, i32, i32, i32, Option<String>, i64),
-    (Option<i32>, Option<String>, bool, bool, Option<Vec<String>>),
-);
+
+#[derive(Queryable)]
+struct SubmissionColumns {
+    id: Uuid,
+    tenant: String,
+    external_id: Option<String>,
+    user_id: String,
+    problem_id: String,
+    contest_id: Option<String>,
+    course_id: Option<String>,
+    standing: StandingRow,
+    counted: Option<OrUnknown<Verdict>>,
+    last_sequence: i64,
+    case_count: Option<i32>,
+    body: Option<String>,
+    needs_operator: bool,
+    is_excluded: bool,
+    verdict_order: Option<Vec<String>>,
+}
+
+#[derive(Queryable)]
+struct AttemptColumns {
+    judge_id: Uuid,
+    state: OrUnknown<AttemptState>,
+    finish_hash: Option<Vec<u8>>,
+    /// Null unless this finish is the attempt's first callback.
+    sent_at: Option<Time>,
+    answered_at: Option<Time>,
+}
 
 const READ_ATTEMPTS: &str = "
     select judge_id, state, finish_hash,
@@ -67,17 +105,17 @@ pub(super) type Read = (HashMap<Uuid, Row>, HashMap<Uuid, AttemptRow>, Model, Ve
 pub(super) async fn lock_and_read(shared: &AsyncPgConnection, incoming: &[Incoming]) -> StoreResult<Read> {
     let ids: Vec<Uuid> = incoming.iter().map(|one| one.submission.0).collect();
     let judge_ids: Vec<Uuid> = incoming.iter().map(|one| one.judge_id.0).collect();
-    type AttemptTypes = ((SqlUuid, Text, Nullable<Binary>), Nullable<Timestamptz>, Nullable<Timestamptz>);
+    type AttemptTypes = (SqlUuid, Text, Nullable<Binary>, Nullable<Timestamptz>, Nullable<Timestamptz>);
     // `biased` sends the lock first. Without it, `join!` rotates the order in which it polls.
     let (lock, rows, attempts, model) = tokio::join!(
         biased;
         command(LOCK).bind::<Array<SqlUuid>, _>(&ids).execute(&mut &*shared),
         statement::<SubmissionTypes>(include_str!("read_submissions.sql"))
             .bind::<Array<SqlUuid>, _>(&ids)
-            .load::<SubmissionRow>(&mut &*shared),
+            .load::<SubmissionColumns>(&mut &*shared),
         statement::<AttemptTypes>(READ_ATTEMPTS)
             .bind::<Array<SqlUuid>, _>(&judge_ids)
-            .load::<((Uuid, String, Option<Vec<u8>>), Option<Time>, Option<Time>)>(&mut &*shared),
+            .load::<AttemptColumns>(&mut &*shared),
         controller::read_in(shared),
     );
     lock?;
@@ -85,7 +123,7 @@ pub(super) async fn lock_and_read(shared: &AsyncPgConnection, incoming: &[Incomi
     let (attempts, (model, now)) = (attempts?, model?);
     let starts = attempts
         .iter()
-        .filter_map(|((judge_id, ..), sent_at, answered_at)| {
+        .filter_map(|AttemptColumns { judge_id, sent_at, answered_at, .. }| {
             Some(Start {
                 judge_id: *judge_id,
                 sent_at: (*sent_at)?,
@@ -94,51 +132,33 @@ pub(super) async fn lock_and_read(shared: &AsyncPgConnection, incoming: &[Incomi
             })
         })
         .collect();
-    let attempts = attempts.into_iter().map(|row| attempt_row(row.0)).collect::<StoreResult<_>>()?;
+    let attempts = attempts.into_iter().map(attempt_row).collect::<StoreResult<_>>()?;
     Ok((rows, attempts, model, starts))
 }
 
-fn submission_row(row: SubmissionRow) -> StoreResult<(Uuid, Row)> {
-    let (
-        (id, tenant, external_id, user_id, problem_id, contest_id, course_id),
-        (state, generation, last_generation, attempts_used, rescues_used, counted, last_sequence),
-        (case_count, body, needs_operator, is_excluded, verdict_order),
-    ) = row;
-    let unknown =
-        || StoreError::Refused(format!("submission {id} has a state or verdict that this version does not know"));
-    let standing = Standing {
-        state: state.parse().map_err(|_| unknown())?,
-        generation: Generation(generation),
-        last_generation: Generation(last_generation),
-        attempts_used: attempts_used.unsigned_abs(),
-        rescues_used: rescues_used.unsigned_abs(),
-    };
-    let counted = counted.map(|name| name.parse().map_err(|_| unknown())).transpose()?;
+fn submission_row(columns: SubmissionColumns) -> StoreResult<(Uuid, Row)> {
+    let SubmissionColumns { id, body, .. } = columns;
     // A request that was written through SQL may have no case count. If it is unreadable too, it can never be
     // `accepted`.
     let from_body = || body.and_then(|body| JudgeRequest::read(&body).ok()).map_or(u32::MAX, |read| read.facts.cases);
-    let case_count = case_count.map_or_else(from_body, i32::unsigned_abs);
     let row = Row {
-        tenant,
-        external_id,
-        user_id,
-        problem_id,
-        contest_id,
-        course_id,
-        standing,
-        counted,
-        last_sequence,
-        case_count,
-        is_excluded,
-        needs_operator,
-        verdict_order: cutover::stored_order(verdict_order),
+        tenant: columns.tenant,
+        external_id: columns.external_id,
+        user_id: columns.user_id,
+        problem_id: columns.problem_id,
+        contest_id: columns.contest_id,
+        course_id: columns.course_id,
+        standing: columns.standing.of_submission(id)?,
+        counted: columns.counted.map(|verdict| verdict.required(format_args!("submission {id}"))).transpose()?,
+        last_sequence: columns.last_sequence,
+        case_count: columns.case_count.map_or_else(from_body, i32::unsigned_abs),
+        is_excluded: columns.is_excluded,
+        needs_operator: columns.needs_operator,
+        verdict_order: cutover::stored_order(columns.verdict_order),
     };
     Ok((id, row))
 }
 
-fn attempt_row((judge_id, state, finish_hash): (Uuid, String, Option<Vec<u8>>)) -> StoreResult<(Uuid, AttemptRow)> {
-    let state = state
-        .parse()
-        .map_err(|_| StoreError::Refused(format!("attempt {judge_id} has a state this version does not know")))?;
-    Ok((judge_id, AttemptRow { state, finish_hash }))
+fn attempt_row(AttemptColumns { judge_id, state, finish_hash, .. }: AttemptColumns) -> StoreResult<(Uuid, AttemptRow)> {
+    Ok((judge_id, AttemptRow { state: state.required(format_args!("attempt {judge_id}"))?, finish_hash }))
 }

@@ -33,7 +33,6 @@ pub struct Keep {
 /// Rows that were removed.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Swept {
-    /// The table.
     pub table: String,
     /// The count.
     pub rows: usize,

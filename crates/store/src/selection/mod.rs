@@ -21,6 +21,7 @@ use uuid::Uuid;
 
 use super::StoreResult;
 use super::statement::statement;
+use crate::OrUnknown;
 use crate::sql::template;
 
 /// The maximum number of rows that one request scans.
@@ -88,8 +89,8 @@ impl Selection {
     }
 
     /// Does a command apply to a match in this state? It leaves out cancelled submissions unless it names them.
-    pub fn commands(&self, state: &str) -> bool {
-        state != "cancelled" || self.state.as_deref() == Some("cancelled")
+    pub fn commands(&self, state: &OrUnknown<State>) -> bool {
+        *state != State::Cancelled || self.state.as_deref() == Some("cancelled")
     }
 
     pub(super) fn to_json(&self) -> serde_json::Value {

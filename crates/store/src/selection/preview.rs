@@ -2,6 +2,8 @@
 
 use diesel::sql_types::{BigInt, Bool, Nullable, Text};
 use diesel_async::{AsyncPgConnection, RunQueryDsl};
+use judge_relay_protocol::Verdict;
+use judge_relay_protocol::submission::State;
 use serde::Serialize;
 use utoipa::ToSchema;
 
@@ -10,7 +12,7 @@ use super::{SCAN_ALL, SCAN_NEWEST, SCANNED_MAX, Selection, bind_selection, for_e
 use crate::reports::SubmissionRow;
 use crate::sql::template;
 use crate::statement::statement;
-use crate::{Pool, StoreResult};
+use crate::{OrUnknown, Pool, StoreResult};
 
 /// No count is exact beyond this.
 pub const COUNTED_MAX: i64 = 10_000;
@@ -31,9 +33,11 @@ pub struct Count {
 #[schema(as = PreviewGroup)]
 pub struct Group {
     /// The state.
-    pub state: String,
+    #[schema(value_type = String)]
+    pub state: OrUnknown<State>,
     /// The current verdict.
-    pub verdict: Option<String>,
+    #[schema(value_type = Option<String>)]
+    pub verdict: Option<OrUnknown<Verdict>>,
     /// How many submissions.
     pub count: i64,
 }
@@ -75,13 +79,12 @@ pub(super) async fn count_groups(
     let range = selection.id_range();
     type Types = (Text, Nullable<Text>, BigInt);
     let sql = selection.narrowest(for_each_index!("count.sql", SCAN_NEWEST));
-    let rows: Vec<(String, Option<String>, i64)> = bind_selection!(statement::<Types>(sql), tenant, selection, range)
+    let by: Vec<Group> = bind_selection!(statement::<Types>(sql), tenant, selection, range)
         .bind::<BigInt, _>(SCANNED_MAX)
         .bind::<Bool, _>(with_cancelled)
         .bind::<BigInt, _>(COUNTED_MAX + 1)
         .load(connection)
         .await?;
-    let by: Vec<Group> = rows.into_iter().map(|(state, verdict, count)| Group { state, verdict, count }).collect();
     let count: i64 = by.iter().map(|group| group.count).sum();
     if count <= COUNTED_MAX && scan_end(connection, tenant, &selection, range).await?.is_none() {
         return Ok((Count { count, is_exact: true }, by));

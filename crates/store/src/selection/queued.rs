@@ -11,7 +11,7 @@ use super::{Count, OPEN, Preview, SCAN_ALL, Selection, bind_selection, for_each_
 use crate::reports::SubmissionRow;
 use crate::sql::template;
 use crate::statement::command;
-use crate::{Pool, StoreResult};
+use crate::{OrUnknown, Pool, StoreResult};
 
 /// The maximum number of examples in a preview.
 const LISTED_MAX: i64 = 100;
@@ -51,10 +51,12 @@ pub async fn preview_batch(
     let Some(unfinished) = unfinished(selection) else { return Ok((all, None)) };
     let (mut total, groups) = count_groups(&mut *pool.get().await?, tenant, &unfinished, false).await?;
     // A submission that is being rejudged has a verdict, so the filter may match it already.
-    let (matched, missed): (Vec<_>, Vec<_>) = groups.into_iter().partition(|group| group.verdict == selection.verdict);
+    let (matched, missed): (Vec<_>, Vec<_>) = groups
+        .into_iter()
+        .partition(|group| group.verdict.as_ref().map(OrUnknown::as_str) == selection.verdict.as_deref());
     total.count -= matched.iter().map(|group| group.count).sum::<i64>();
     let mut examples = page(pool, tenant, &unfinished, None, LISTED_MAX).await?.rows;
-    examples.retain(|row| row.verdict != selection.verdict);
+    examples.retain(|row| row.verdict.as_ref().map(OrUnknown::as_str) != selection.verdict.as_deref());
     if included {
         all.total = Count { count: all.total.count + total.count, is_exact: all.total.is_exact && total.is_exact };
         all.by.extend(missed);

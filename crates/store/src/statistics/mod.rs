@@ -126,7 +126,15 @@ pub async fn read_range(
     range: Range<DateTime<Utc>>,
     lane: Option<&str>,
 ) -> StoreResult<Statistics> {
-    type Row = (DateTime<Utc>, String, String, i64, i64, Vec<i64>);
+    #[derive(diesel::Queryable)]
+    struct Row {
+        from_at: DateTime<Utc>,
+        lane: String,
+        stage: String,
+        passed: i64,
+        failed: i64,
+        histogram: Vec<i64>,
+    }
     let step = span.points().0;
     // Every step divides a day, so this agrees with the bins of `count.sql`.
     let first = range.start.timestamp() - range.start.timestamp().rem_euclid(step.into());
@@ -141,7 +149,7 @@ pub async fn read_range(
         .filter(cells::from_at.lt(range.end))
         .load(&mut connection)
         .await?;
-    let cell = |(from_at, lane, stage, passed, failed, histogram): Row| {
+    let cell = |Row { from_at, lane, stage, passed, failed, histogram }| {
         Some(Cell { from_at, lane, stage: Stage::of(&stage)?, passed, failed, histogram })
     };
     let cells: Vec<Cell> = rows.into_iter().filter_map(cell).collect();

@@ -12,7 +12,6 @@ use super::{Pool, StoreResult};
 /// A replication slot.
 #[derive(Clone, Debug, Deserialize)]
 pub struct Slot {
-    /// Its name.
     pub name: String,
     /// Whether a reader is connected.
     pub is_active: bool,
@@ -45,7 +44,6 @@ impl Disk {
 /// One of this service's tables, by PostgreSQL's statistics.
 #[derive(Clone, Debug, Deserialize)]
 pub struct Table {
-    /// Its name.
     pub name: String,
     /// Live rows.
     pub live_rows: i64,
@@ -60,7 +58,6 @@ pub struct Storage {
     pub slots: Vec<Slot>,
     /// The disk, if a replica knows its size.
     pub disk: Option<Disk>,
-    /// The tables.
     pub tables: Vec<Table>,
     /// For how long the oldest row has waited for the archive.
     #[serde(skip)]

@@ -8,6 +8,7 @@ use chrono::{DateTime, Utc};
 use diesel::sql_types::{Array, Binary, Bool, Nullable, Text, Timestamptz};
 use diesel::{ExpressionMethods, NullableExpressionMethods, QueryDsl};
 use diesel_async::{AsyncConnection, AsyncPgConnection, RunQueryDsl};
+use judge_relay_protocol::token::Role;
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
@@ -17,6 +18,7 @@ use super::schema::api_tokens;
 use super::sql::clock_timestamp;
 use super::statement::{command, statement};
 use super::{Pool, StoreError, StoreResult};
+use crate::OrUnknown;
 
 /// The identity of a token.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -25,8 +27,7 @@ pub struct TokenRow {
     pub name: String,
     /// The tenant whose submissions it can read and create.
     pub tenant: String,
-    /// client, viewer, operator or admin.
-    pub role: String,
+    pub role: Role,
 }
 
 /// The settings of a token. What is `None` gets its default in a new token, and stays as it is in an existing one.
@@ -41,12 +42,9 @@ pub struct Settings {
 /// A stored token.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub struct Token {
-    /// Its name.
     pub name: String,
-    /// Its tenant.
     pub tenant: String,
-    /// Its role.
-    pub role: String,
+    pub role: OrUnknown<Role>,
     /// May it control lanes and actors?
     pub shared_controls: bool,
     /// When it expires.
@@ -82,8 +80,8 @@ pub struct TokenReport {
     /// The tenant whose submissions it can read and create.
     pub tenant: String,
     /// client, viewer, operator or admin.
-    #[schema(example = "client")]
-    pub role: String,
+    #[schema(value_type = String, example = "client")]
+    pub role: OrUnknown<Role>,
     /// When it was created.
     pub created_at: DateTime<Utc>,
     /// When it was last used, to the minute; null: never.
@@ -117,7 +115,7 @@ pub async fn create(pool: &Pool, by: &str, row: &TokenRow, settings: Settings, h
                 .bind::<Binary, _>(&hash[..])
                 .bind::<Text, _>(&row.name)
                 .bind::<Text, _>(&row.tenant)
-                .bind::<Text, _>(&row.role)
+                .bind::<Text, _>(row.role.as_str())
                 .bind::<Nullable<Bool>, _>(settings.shared_controls)
                 .bind::<Nullable<Timestamptz>, _>(settings.expires_at.flatten())
                 .get_result(connection)
@@ -216,7 +214,7 @@ fn refusal(by: Manager<'_>, token: &Token, has_two: bool, change: Change<'_>) ->
         Change::Rotate(_) if token.tenant.starts_with("~shadow:") => {
             "tenants that begin with ~shadow: get no new tokens; read them with JUDGE_RELAY_ADMIN_TOKEN"
         }
-        Change::Set(_) if has_right_afterwards && !matches!(&*token.role, "operator" | "admin") => {
+        Change::Set(_) if has_right_afterwards && !token.role.known().is_some_and(Role::operates) => {
             "only tokens of role operator or admin can have shared_controls"
         }
         Change::RevokeOlder if !has_two => "only one live token has this name",
@@ -242,7 +240,7 @@ async fn apply(
                 .values((
                     api_tokens::name.eq(&token.name),
                     api_tokens::tenant.eq(&token.tenant),
-                    api_tokens::role.eq(&token.role),
+                    api_tokens::role.eq(token.role.as_str()),
                     api_tokens::token_hash.eq(&hash[..]),
                     api_tokens::place.eq(2),
                 ))

@@ -11,7 +11,6 @@ use crate::statement::command;
 /// A submission to park.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Park {
-    /// The submission.
     pub submission: SubmissionId,
     /// The submission's generation.
     pub generation: Generation,

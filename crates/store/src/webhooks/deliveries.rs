@@ -6,6 +6,7 @@ use diesel::pg::Pg;
 use diesel::sql_types::{Array, BigInt, Jsonb, Nullable, Timestamptz, Uuid as SqlUuid};
 use diesel::{ExpressionMethods, NullableExpressionMethods, OptionalExtension, QueryDsl};
 use diesel_async::{AsyncConnection, AsyncPgConnection, RunQueryDsl};
+use judge_relay_protocol::states::DeliveryState;
 use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
 use utoipa::ToSchema;
@@ -16,7 +17,7 @@ use super::{WebhookAttempt, decode, set_heads_due};
 use crate::schema::{webhook_deliveries as deliveries, webhook_endpoints as endpoints};
 use crate::sql::clock_timestamp;
 use crate::statement::{command, statement};
-use crate::{Pool, StoreResult};
+use crate::{OrUnknown, Pool, StoreResult};
 
 /// The states of a delivery.
 pub const STATES: [&str; 3] = ["pending", "delivered", "parked"];
@@ -41,7 +42,8 @@ pub struct WebhookDelivery {
     /// When the event was logged.
     pub logged_at: DateTime<Utc>,
     /// `pending`, `delivered` or `parked`.
-    pub state: String,
+    #[schema(value_type = String)]
+    pub state: OrUnknown<DeliveryState>,
     /// The earliest time of the next request. Null while a pending delivery waits for an earlier event of its aggregate.
     pub due_at: Option<DateTime<Utc>>,
     /// Requests since it was created or repeated.
@@ -166,7 +168,7 @@ pub async fn repeat(
             .filter(deliveries::endpoint_id.eq(id))
             .filter(deliveries::position.eq_any(&positions))
             .set((
-                deliveries::state.eq("pending"),
+                deliveries::state.eq(DeliveryState::Pending.as_str()),
                 deliveries::requests.eq(0),
                 deliveries::attempts_used.eq(0),
                 deliveries::successes_seen.eq(None::<i64>),
@@ -206,9 +208,12 @@ async fn sweep_endpoint(connection: &mut AsyncPgConnection, id: Uuid) -> StoreRe
     if let Some(last) = positions.last() {
         let batch = own.filter(deliveries::position.le(last));
         // Parked first, so that the next events of their aggregates become heads.
-        let parked = (deliveries::state.eq("parked"), deliveries::due_at.eq(None::<DateTime<Utc>>));
-        let expired =
-            diesel::update(batch.filter(deliveries::state.eq("pending"))).set(parked).execute(connection).await?;
+        let parked =
+            (deliveries::state.eq(DeliveryState::Parked.as_str()), deliveries::due_at.eq(None::<DateTime<Utc>>));
+        let expired = diesel::update(batch.filter(deliveries::state.eq(DeliveryState::Pending.as_str())))
+            .set(parked)
+            .execute(connection)
+            .await?;
         if expired > 0 {
             set_heads_due(connection, id, &positions, true).await?;
             let due = endpoints::next_step_at.eq(clock_timestamp().nullable());

@@ -5,6 +5,7 @@ use diesel::dsl::sql;
 use diesel::sql_types::{BigInt, Jsonb, Nullable, Text};
 use diesel::{ExpressionMethods, NullableExpressionMethods, OptionalExtension, QueryDsl};
 use diesel_async::{AsyncConnection, AsyncPgConnection, RunQueryDsl};
+use judge_relay_protocol::states::EndpointState;
 use judge_relay_protocol::webhook::delivery::Health;
 use judge_relay_protocol::webhook::parse_url;
 use judge_relay_protocol::webhook::secrets::Secrets;
@@ -22,7 +23,7 @@ use crate::schema::{
 };
 use crate::sql::clock_timestamp;
 use crate::statement::{command, statement};
-use crate::{Pool, StoreResult};
+use crate::{OrUnknown, Pool, StoreResult};
 
 /// Each endpoint costs a row per event, and connections.
 const PER_TENANT_MAX: usize = 20;
@@ -41,7 +42,8 @@ pub struct WebhookEndpoint {
     /// Do verdicts include cases and compiler message?
     pub details: bool,
     /// `active`, `failing` or `disabled`.
-    pub state: String,
+    #[schema(value_type = String)]
+    pub state: OrUnknown<EndpointState>,
     /// `manual`, `gone` (it answered 410) or `failing`.
     pub disabled_reason: Option<String>,
     /// The first failure since the last success.
@@ -92,9 +94,7 @@ pub struct WebhookSettings {
 /// Who acts on which endpoint.
 #[derive(Clone, Copy)]
 pub struct Target<'a> {
-    /// Its tenant.
     pub tenant: &'a str,
-    /// Its name.
     pub name: &'a str,
     /// For the audit log.
     pub by: &'a str,

@@ -7,6 +7,7 @@ use std::time::Duration;
 use chrono::{DateTime, Utc};
 use diesel::sql_types::{Array, BigInt, Bool, Double, Integer, Jsonb, Nullable, Text, Timestamptz, Uuid as SqlUuid};
 use diesel_async::{AsyncConnection, AsyncPgConnection, RunQueryDsl};
+use judge_relay_protocol::states::DeliveryState;
 use judge_relay_protocol::webhook::delivery::{Decision, Health, Outcome, Rules, Selection, Start, Tries};
 use judge_relay_protocol::webhook::secrets::Secrets;
 use serde::{Deserialize, Serialize};
@@ -35,7 +36,6 @@ pub struct Sender<'a> {
 
 /// A finished request.
 pub struct Finished {
-    /// Its lease.
     pub lease: Uuid,
     /// How it ended.
     pub outcome: Outcome,
@@ -56,17 +56,13 @@ pub struct Step {
 /// An endpoint as the sender needs it.
 #[derive(Deserialize)]
 pub struct Endpoint {
-    /// Its id.
     pub id: Uuid,
-    /// Its tenant.
     pub tenant: String,
-    /// Its name.
     pub name: String,
     /// Its URL.
     pub url: String,
     /// Does it get complete verdicts?
     pub details: bool,
-    /// Its secrets.
     pub secrets: Secrets,
     /// The database's time at the start of the step.
     pub now: DateTime<Utc>,
@@ -163,12 +159,12 @@ impl Step {
             let random = judge_relay_base::jitter::fraction();
             let decision = endpoint.health.record(rules, &mut tries, lease.start, *outcome, endpoint.now, random);
             let (state, due_at) = match decision {
-                Decision::Delivered => ("delivered", None),
-                Decision::Park => ("parked", None),
-                Decision::Retry(at) => ("pending", Some(at)),
+                Decision::Delivered => (DeliveryState::Delivered.as_str(), None),
+                Decision::Park => (DeliveryState::Parked.as_str(), None),
+                Decision::Retry(at) => (DeliveryState::Pending.as_str(), Some(at)),
                 Decision::Disable(reason) => {
                     endpoint.disabled_reason.get_or_insert_with(|| reason.to_owned());
-                    ("pending", Some(endpoint.now))
+                    (DeliveryState::Pending.as_str(), Some(endpoint.now))
                 }
             };
             rows.push(json!({

@@ -125,7 +125,7 @@ fn a_problems_events_come_again_with_their_ids_in_their_order_and_take_no_second
         assert_eq!(preview, Preview { selected: 6, submissions: 3, events: 6 });
         let id = make(&pool, for_problem("p")).await;
         let replay = finished(relay, id).await;
-        assert_eq!((&*replay.state, replay.submissions, replay.events), ("done", 3, 6), "{replay:?}");
+        assert_eq!((replay.state.as_str(), replay.submissions, replay.events), ("done", 3, 6), "{replay:?}");
 
         let after = seen(relay).await;
         let again = &after[before.len()..];

@@ -144,7 +144,7 @@ async fn an_event_that_was_leased_meanwhile_and_came_out_first_goes_out_again() 
     database.mark(&again[0], "9-1").await;
     settle(&database.pool, id, 10).await.unwrap();
     assert!(finish(&database.pool, id).await.unwrap());
-    assert_eq!(read(&database.pool, id).await.state, "done");
+    assert_eq!(read(&database.pool, id).await.state.as_str(), "done");
 }
 
 #[tokio::test]
@@ -173,5 +173,5 @@ async fn a_cancelled_replay_begins_nothing_more_and_ends_when_what_was_begun_is_
     settle(&database.pool, id, 10).await.unwrap();
     assert!(finish(&database.pool, id).await.unwrap());
     let replay = read(&database.pool, id).await;
-    assert_eq!((&*replay.state, replay.events, replay.waiting), ("cancelled", 1, 2));
+    assert_eq!((replay.state.as_str(), replay.events, replay.waiting), ("cancelled", 1, 2));
 }

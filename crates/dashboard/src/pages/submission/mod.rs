@@ -8,6 +8,7 @@ mod source;
 use judge_relay_api::error::ApiError;
 use judge_relay_api::reads::{self, SubmissionAnswer};
 use judge_relay_api::report;
+use judge_relay_protocol::submission::State;
 use judge_relay_store::programs::{self, Outline};
 use maud::{Markup, html};
 use serde_json::Value;
@@ -36,7 +37,7 @@ pub(super) async fn page(context: &PageContext, id: &str) -> Result<Page, ApiErr
             div {
                 h1 {
                     (context.label(L::Submission)) " " (verbatim(&name)) (copy(context, &name)) " "
-                    @if summary.state != "judged" { (badge(context, &summary.state)) " " }
+                    @if summary.state != State::Judged { (badge(context, &summary.state)) " " }
                     @if let Some(verdict) = &summary.verdict { (badge(context, verdict)) }
                     @if summary.excluded_at.is_some() { " " (badge(context, "excluded")) }
                 }
@@ -46,7 +47,7 @@ pub(super) async fn page(context: &PageContext, id: &str) -> Result<Page, ApiErr
             }
             @if may_act { (buttons(context, &answer, &name, outline.has_request)) }
         }
-        @if summary.state != "judged" { (current_status(context, &answer)) }
+        @if summary.state != State::Judged { (current_status(context, &answer)) }
         section.sheet data-key="facts" { (facts(context, &answer, &outline)) }
         (source)
         @if answer.report_truncated { (super::json::truncation_notice(context, &whole_report(context, &answer))) }
@@ -55,7 +56,7 @@ pub(super) async fn page(context: &PageContext, id: &str) -> Result<Page, ApiErr
             section.sheet #compiler data-key="compiler" { h2 { (context.label(L::Compiler)) } div.scroll.capped { pre.code { (message) } } }
         }
         section.sheet #history data-key="history" { h2 { (context.label(L::SubmissionHistory)) } (history::list(context, &answer.timeline)) }
-        @if summary.state == "judged" { (current_status(context, &answer)) }
+        @if summary.state == State::Judged { (current_status(context, &answer)) }
         (records::tables(context, &journey))
         @if may_act && outline.has_request { section.sheet data-key="rejudge" { (with_changes(context, &answer, &lanes)) } }
     };
@@ -88,7 +89,7 @@ fn buttons(context: &PageContext, answer: &SubmissionAnswer, name: &str, has_req
 fn as_selection(answer: &SubmissionAnswer) -> Markup {
     html! {
         input type="hidden" name="selection.ids" data-kind="item" value=(answer.summary.id);
-        input type="hidden" name="selection.state" value=(if answer.summary.state == "cancelled" { "cancelled" } else { "" });
+        input type="hidden" name="selection.state" value=(if answer.summary.state == State::Cancelled { "cancelled" } else { "" });
     }
 }
 
@@ -98,7 +99,7 @@ fn with_changes(context: &PageContext, answer: &SubmissionAnswer, lanes: &[Strin
         div.bar {
             button { (context.label(L::Preview)) }
             // Applying a comparison skips cancelled submissions.
-            @if answer.summary.state != "cancelled" { (rejudge_form::compare_box(context)) }
+            @if answer.summary.state != State::Cancelled { (rejudge_form::compare_box(context)) }
         }
     };
     rejudge_form::batch_form(

@@ -1,6 +1,7 @@
 //! The rows behind the history of a submission: attempts, callbacks and outbox rows.
 
 use judge_relay_operations::submissions::history::attempt_name;
+use judge_relay_protocol::submission::AttemptState;
 use judge_relay_store::reports::{AttemptRow, IntentRow, Journey, ResultRow};
 use maud::{Markup, html};
 
@@ -55,7 +56,7 @@ fn attempts(context: &PageContext, attempts: &[AttemptRow]) -> Markup {
 
 /// Elsewhere on these pages `accepted` is a verdict.
 fn state_of(attempt: &AttemptRow) -> &str {
-    if attempt.state == "accepted" { "at_controller" } else { &attempt.state }
+    if attempt.state == AttemptState::Accepted { "at_controller" } else { attempt.state.as_str() }
 }
 
 fn callbacks(context: &PageContext, results: &[ResultRow]) -> Markup {

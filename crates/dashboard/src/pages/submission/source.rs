@@ -105,7 +105,7 @@ fn truncation_notice(context: &PageContext) -> Markup {
 async fn diff(context: &PageContext, previous: &SubmissionRow, new: &Listing) -> Result<Markup, ApiError> {
     let about = html! {
         span { (context.label(L::PreviousSubmission)) } (external_link(context, previous.id, previous.external_id.as_deref()))
-        (badge(context, previous.verdict.as_ref().unwrap_or(&previous.state))) (time(context, previous.created_at))
+        (badge(context, previous.verdict.as_ref().map_or(previous.state.as_str(), |verdict| verdict.as_str()))) (time(context, previous.created_at))
     };
     let Some(Program { source: Source::Text(text), extension }) = program(context, previous).await? else {
         return Ok(html! { div.table-notice { (about) } (empty(context, L::SourceIsNotStored)) });

@@ -111,9 +111,14 @@ pub(super) async fn counts(
             &all
         };
         let has_state = |group: &Group| {
-            matches!(state, "" | EXCLUDED) || group.state == state || state == "open" && is_open(&group.state)
+            matches!(state, "" | EXCLUDED)
+                || group.state.as_str() == state
+                || state == "open" && is_open(group.state.as_str())
         };
-        Some(counts.sum(|group| has_state(group) && (verdict.is_empty() || group.verdict.as_deref() == Some(verdict))))
+        Some(counts.sum(|group| {
+            has_state(group)
+                && (verdict.is_empty() || group.verdict.as_ref().is_some_and(|its| its.as_str() == verdict))
+        }))
     };
     let link = |filter, value, count: Option<Count>| {
         let label = match value {

@@ -10,6 +10,7 @@ use judge_relay_api::error::ApiError;
 use judge_relay_api::listing::{Asked, patience};
 use judge_relay_api::paging::{Parameters, cursor_of};
 use judge_relay_api::query::Query;
+use judge_relay_protocol::submission::State;
 use judge_relay_store::programs::{self, Outline};
 use judge_relay_store::reports::SubmissionRow;
 use judge_relay_store::search::Search;
@@ -110,10 +111,10 @@ fn line(context: &PageContext, row: &SubmissionRow, outline: &Outline) -> Markup
                 @if let Some(contest) = &row.contest_id { small.below { (name_link(context, "contest_id", contest, row.contest_name.as_deref())) } }
             }
             td {
-                @if row.state != "judged" { (badge(context, &row.state)) " " }
+                @if row.state != State::Judged { (badge(context, &row.state)) " " }
                 @if let Some(verdict) = &row.verdict { (badge(context, verdict)) " " }
                 @if row.excluded_at.is_some() { (badge(context, "excluded")) }
-                @if matches!(&*row.state, "pending" | "judging" | "parked") {
+                @if row.state.is_any_of(&[State::Pending, State::Judging, State::Parked]) {
                     small.below.alarm[unchanged > SLOW_AFTER] { (context.named(L::InStateFor, &span(context.preferences, unchanged))) " · " (verbatim(&row.lane)) }
                 } @else if row.generation > 1 { small.below { (context.label(L::WasRejudged)) } }
             }

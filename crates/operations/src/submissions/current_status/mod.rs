@@ -6,6 +6,7 @@
 mod tests;
 
 use chrono::{DateTime, Duration, Utc};
+use judge_relay_protocol::submission::{AttemptState, State};
 use judge_relay_store::reports::{AttemptRow, IntentRow, Journey};
 use serde::Serialize;
 use utoipa::ToSchema;
@@ -66,10 +67,10 @@ const NO_REQUEST: &str = "Nothing. It cannot be rejudged: it was imported withou
 
 /// Derives the current status from one snapshot of the submission's rows.
 pub fn current_status(journey: &Journey) -> CurrentStatus {
-    match journey.submission.state.as_str() {
-        "judged" => judged(journey),
-        "parked" => parked(journey),
-        "cancelled" => CurrentStatus {
+    match journey.submission.state.known() {
+        Some(State::Judged) => judged(journey),
+        Some(State::Parked) => parked(journey),
+        Some(State::Cancelled) => CurrentStatus {
             stage: Stage::Cancelled,
             holder: format!("nobody: it was cancelled at {}", at_text(journey.submission.updated_at)),
             next: if journey.has_request { "Nothing. An operator can still rejudge it." } else { NO_REQUEST }
@@ -84,15 +85,14 @@ pub fn current_status(journey: &Journey) -> CurrentStatus {
 }
 
 fn live_attempt(journey: &Journey) -> Option<&AttemptRow> {
-    let is_live = |attempt: &&AttemptRow| {
-        attempt.purpose == "live" && matches!(attempt.state.as_str(), "sending" | "accepted" | "ambiguous")
-    };
+    let is_live =
+        |attempt: &&AttemptRow| attempt.purpose == "live" && attempt.state.known().is_some_and(AttemptState::is_live);
     journey.attempts.iter().rfind(is_live)
 }
 
 fn judged(journey: &Journey) -> CurrentStatus {
     let submission = &journey.submission;
-    let verdict = submission.verdict.as_deref().unwrap_or("unknown");
+    let verdict = submission.verdict.as_ref().map_or("unknown", |verdict| verdict.as_str());
     let since = submission.judged_at.map(|at| format!(" since {}", at_text(at))).unwrap_or_default();
     let waiting = journey.intents.iter().find(|intent| intent.destination == "events" && is_open(intent));
     let next = match waiting {
@@ -138,8 +138,8 @@ fn at_attempt(journey: &Journey, attempt: &AttemptRow) -> CurrentStatus {
     let name = attempt_name(attempt.judge_id);
     let since = at_text(attempt.answered_at.unwrap_or(attempt.started_at));
     let deadline = at_text(attempt.deadline_at);
-    match attempt.state.as_str() {
-        "sending" => CurrentStatus {
+    match attempt.state.known() {
+        Some(AttemptState::Sending) => CurrentStatus {
             stage: Stage::BeingSent,
             holder: format!("{}, which is sending it as attempt {name} since {since}", host_text(attempt.host.as_deref())),
             next: "The controller answers. If the sending process dies first, another one closes this attempt and sends a \
@@ -147,7 +147,7 @@ fn at_attempt(journey: &Journey, attempt: &AttemptRow) -> CurrentStatus {
                 .to_owned(),
             next_at: None,
         },
-        "ambiguous" => {
+        Some(AttemptState::Ambiguous) => {
             let answer = attempt.answer.as_deref().unwrap_or("no answer");
             CurrentStatus {
                 stage: Stage::AnswerAmbiguous,
@@ -195,7 +195,7 @@ fn pending(journey: &Journey) -> CurrentStatus {
     let Some(intent) = journey.intents.iter().rfind(wanted) else { return unheld(journey) };
     if let (Some(published), Some(entry)) = (intent.published_at, &intent.stream_id) {
         // If the entry was consumed and its attempt has ended, only Reconciler can requeue the submission.
-        return if journey.submission.state == "judging" {
+        return if journey.submission.state == State::Judging {
             unheld(journey)
         } else {
             in_stream(journey, intent, published, entry)

@@ -1,5 +1,6 @@
 //! Tests the timeline with constructed rows.
 
+use judge_relay_store::OrUnknown;
 use judge_relay_store::reports::SubmissionRow;
 
 use super::*;
@@ -9,7 +10,7 @@ pub fn later(seconds: i64) -> DateTime<Utc> {
 }
 
 pub fn journey(state: &str) -> Journey {
-    let verdict = (state == "judged").then(|| "accepted".to_owned());
+    let verdict = (state == "judged").then(|| OrUnknown::named("accepted"));
     let submission = SubmissionRow {
         id: Uuid::nil(),
         external_id: None,
@@ -21,7 +22,7 @@ pub fn journey(state: &str) -> Journey {
         contest_name: None,
         course_id: None,
         lane: "default".to_owned(),
-        state: state.to_owned(),
+        state: OrUnknown::named(state),
         generation: 1,
         verdict_generation: verdict.as_ref().map(|_| 1),
         verdict,
@@ -81,7 +82,7 @@ pub fn attempt(state: &str) -> AttemptRow {
         judge_id: Uuid::from_u128(7),
         generation: 1,
         purpose: "live".to_owned(),
-        state: state.to_owned(),
+        state: OrUnknown::named(state),
         close_reason: None,
         is_rescue: false,
         host: Some("pod-7".to_owned()),

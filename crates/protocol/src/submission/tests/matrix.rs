@@ -254,6 +254,6 @@ fn names_round_trip() {
     for state in AttemptState::ALL {
         assert_eq!(state.as_str().parse(), Ok(state));
     }
-    assert_eq!("Pending".parse::<State>(), Err(NotAState));
-    assert_eq!("".parse::<AttemptState>(), Err(NotAState));
+    assert_eq!("Pending".parse::<State>(), Err(crate::named::UnknownName));
+    assert_eq!("".parse::<AttemptState>(), Err(crate::named::UnknownName));
 }

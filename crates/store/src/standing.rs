@@ -1,0 +1,32 @@
+//! The columns of a submission that every decision about it reads.
+
+use diesel::Queryable;
+use diesel::sql_types::{Integer, Text};
+use judge_relay_protocol::Generation;
+use judge_relay_protocol::submission::{Standing, State};
+use uuid::Uuid;
+
+use crate::{OrUnknown, StoreResult};
+
+pub(crate) type StandingTypes = (Text, Integer, Integer, Integer, Integer);
+
+#[derive(Queryable)]
+pub(crate) struct StandingRow {
+    state: OrUnknown<State>,
+    generation: i32,
+    last_generation: i32,
+    attempts_used: i32,
+    rescues_used: i32,
+}
+
+impl StandingRow {
+    pub(crate) fn of_submission(&self, id: Uuid) -> StoreResult<Standing> {
+        Ok(Standing {
+            state: self.state.required(format_args!("submission {id}"))?,
+            generation: Generation(self.generation),
+            last_generation: Generation(self.last_generation),
+            attempts_used: self.attempts_used.unsigned_abs(),
+            rescues_used: self.rescues_used.unsigned_abs(),
+        })
+    }
+}
