@@ -1,12 +1,19 @@
 //! What the previous version left in the tables continues after the migration.
 
+use std::collections::BTreeSet;
 use std::process::Command;
+use std::time::{Duration, Instant};
 
 use judge_relay::actors::rejudge_runner;
 use judge_relay_store::migrations;
+use serde_json::Value;
 
+use crate::faults::service::Service;
 use crate::harness::command::run;
-use crate::harness::engine::{Options, on_relay};
+use crate::harness::database::{TestDatabase, until};
+use crate::harness::engine::{Options, PATIENCE, on_relay};
+use crate::harness::settled::violations;
+use crate::webhooks::receiver::Receiver;
 
 #[test]
 fn held_submissions_and_live_attempts_of_the_previous_version_are_judged() {
@@ -28,37 +35,44 @@ fn held_submissions_and_live_attempts_of_the_previous_version_are_judged() {
                 relay.round().await;
             }
         };
-        tokio::time::timeout(crate::harness::engine::PATIENCE, judged).await.unwrap();
+        tokio::time::timeout(PATIENCE, judged).await.unwrap();
         assert_eq!(relay.jobs(), 2);
     });
+}
+
+/// Replaces the database with a dump, and checks that the migrations change none of its values.
+async fn restore_and_migrate(database: &TestDatabase, fixture: &str) {
+    let url = &database.stores.database_url;
+    database.execute("drop schema public cascade; create schema public").await;
+    // Older versions of psql do not know \restrict.
+    let restore = r#"gunzip -c "$1" | grep -v '^\\.*restrict' | psql -X -v ON_ERROR_STOP=1 "$2""#;
+    let dump = format!("{}/tests/fixtures/{fixture}.sql.gz", env!("CARGO_MANIFEST_DIR"));
+    let restored = Command::new("sh").args(["-c", restore, "sh", &dump, url]).output().unwrap();
+    assert!(restored.status.success(), "{restored:?}");
+
+    // Every column of these tables, as the dump has them.
+    let contents = "select format('select row(%s)::text collate \"C\" from %I order by 1', string_agg(quote_ident(column_name), ','), table_name)
+                    from information_schema.columns where table_schema = 'public' and table_name in ('submissions', 'judge_requests',
+                        'judge_attempts', 'results', 'outbox_events', 'dead_letters', 'rejudge_batches', 'rejudge_items',
+                        'event_replays', 'api_tokens', 'operator_actions', 'lanes', 'event_log', 'feed_readers', 'own_events',
+                        'webhook_endpoints', 'webhook_deliveries', 'imported_submissions', 'submission_keys', 'cutover_rules',
+                        'display_names', 'my_cursor', 'my_board') group by table_name";
+    let contents = database.rows(contents).await.join(";");
+    let before = database.rows(&contents).await;
+    migrations::run(url).await.unwrap();
+    assert_eq!(database.rows(&contents).await, before);
 }
 
 /// `format-1.sql.gz` is a dump of a database that commit ee8b46a wrote, with submissions in every state.
 #[test]
 fn a_database_of_the_first_release_keeps_its_data_and_its_open_work_is_finished() {
     on_relay(Options::default(), async |relay| {
-        let url = relay.database.stores.database_url.clone();
-        relay.database.execute("drop schema public cascade; create schema public").await;
-        // Older versions of psql do not know \restrict.
-        let restore = r#"gunzip -c "$1" | grep -v '^\\.*restrict' | psql -X -v ON_ERROR_STOP=1 "$2""#;
-        let dump = concat!(env!("CARGO_MANIFEST_DIR"), "/tests/fixtures/format-1.sql.gz");
-        let restored = Command::new("sh").args(["-c", restore, "sh", dump, &url]).output().unwrap();
-        assert!(restored.status.success(), "{restored:?}");
+        restore_and_migrate(&relay.database, "format-1").await;
         let states = "select state, count(*) from submissions where tenant = 'default' group by 1 order by 1";
         assert_eq!(
             relay.database.rows(states).await,
             ["cancelled 1", "judged 14", "judging 2", "parked 2", "pending 4"]
         );
-
-        // Every column of these tables, as the dump has them.
-        let contents = "select format('select row(%s)::text collate \"C\" from %I order by 1', string_agg(quote_ident(column_name), ','), table_name)
-                        from information_schema.columns where table_schema = 'public' and table_name in ('submissions', 'judge_requests',
-                            'judge_attempts', 'results', 'outbox_events', 'dead_letters', 'rejudge_batches', 'rejudge_items',
-                            'event_replays', 'api_tokens', 'operator_actions', 'lanes') group by table_name";
-        let contents = relay.database.rows(contents).await.join(";");
-        let before = relay.database.rows(&contents).await;
-        migrations::run(&url).await.unwrap();
-        assert_eq!(relay.database.rows(&contents).await, before);
 
         // The migration has closed the service's connections.
         while !relay.engine().pool.answers().await {}
@@ -95,4 +109,59 @@ fn a_database_of_the_first_release_keeps_its_data_and_its_open_work_is_finished(
             .await;
         relay.run_until_settled().await;
     });
+}
+
+/// `format-2.sql.gz` is a dump of a database that commit ffaa490 wrote. It adds imports, shadows, own events, a disabled webhook
+/// endpoint, and a user's own table and view.
+#[actix::test]
+async fn a_database_of_the_second_release_keeps_its_data_and_its_consumers_continue() {
+    let (database, receiver) = (TestDatabase::fresh().await, Receiver::start().await);
+    restore_and_migrate(&database, "format-2").await;
+    let states = "select string_agg(state || ' ' || count, ', ' order by state)
+                  from (select state, count(*) from submissions where tenant = 'default' group by 1) counted";
+    assert_eq!(database.row(states).await, "cancelled 1, judged 26, parked 2, pending 4");
+    assert_eq!(database.row("select count(*) from webhook_deliveries where state = 'pending'").await, "33");
+    database.execute(&format!("update webhook_endpoints set url = '{}'", receiver.url())).await;
+    let variables = [
+        ("DATABASE_URL", &*database.stores.database_url),
+        ("JUDGE_RELAY_WEBHOOK_ALLOW", "127.0.0.1"),
+        // The dump grows older.
+        ("JUDGE_RELAY_KEEP_EVENTS_DAYS", "0"),
+        ("JUDGE_RELAY_KEEP_HISTORY_DAYS", "0"),
+    ];
+    let service = Service::start(&variables, "judge_relay=info").await;
+    let operate = |command: &str| {
+        let output = run(&database, &command.split(' ').collect::<Vec<_>>());
+        assert!(output.status.success(), "{command}: {output:?}");
+    };
+
+    operate("lanes resume default");
+    let batch = database.row("select id from rejudge_batches where state = 'compared'").await;
+    operate(&format!("rejudge --tenant default apply {batch}"));
+    until(&database.client, states, "cancelled 1, judged 30, parked 2").await;
+    until(&database.client, "select count(*) from rejudge_items where state = 'applied'", "4").await;
+    until(&database.client, "select count(*) from event_log", "41").await;
+
+    let cursor = database.row("select cursor from my_cursor").await;
+    let page = service.get(&format!("/v1/events?after={cursor}")).await.unwrap();
+    let page: Value = serde_json::from_str(&page.text).unwrap();
+    let read: Vec<&str> = page["items"].as_array().unwrap().iter().map(|event| event["id"].as_str().unwrap()).collect();
+    assert_eq!(read, database.rows("select id from event_log where position > 5 order by position").await);
+
+    operate("webhooks --tenant default enable backend");
+    let mut missed: BTreeSet<String> = database.rows("select id from event_log").await.into_iter().collect();
+    while !missed.is_empty() {
+        missed.remove(&receiver.answer(200).await.headers["webhook-id"]);
+    }
+
+    let recount = "select problem_id, count(*), count(*) filter (where verdict = 'accepted') from submissions
+                   where tenant = 'default' and verdict is not null and excluded_at is null group by 1 order by 1";
+    let board = database.rows("select problem_id, submits, accepts from my_board order by 1").await;
+    assert_eq!(board, database.rows(recount).await);
+    // The oracle recounts the other counters. It also reports events that are still on their way to Redis.
+    let started = Instant::now();
+    while let found @ [_, ..] = &violations(&database.client).await[..] {
+        assert!(started.elapsed() < PATIENCE, "{found:#?}");
+        tokio::time::sleep(Duration::from_millis(50)).await;
+    }
 }
