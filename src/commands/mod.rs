@@ -32,6 +32,12 @@ enum Command {
     Operator(Box<judge_relay_cli::Command>),
     /// Print the OpenAPI document of the HTTP API.
     Openapi,
+    /// Print the script that completes commands and options in a shell.
+    #[command(after_help = "For the current bash session: source <(judge-relay completions bash)")]
+    Completions {
+        /// The shell.
+        shell: clap_complete::Shell,
+    },
     /// Run a local demo. Needs no configuration.
     #[cfg(feature = "lab")]
     #[command(after_long_help = demo::HELP)]
@@ -60,6 +66,7 @@ pub fn run() -> ExitCode {
         Command::Serve => serve::serve(),
         Command::Operator(command) => judge_relay_cli::execute(&command),
         Command::Openapi => print(&judge_relay_api::document()),
+        Command::Completions { shell } => completions(shell),
         #[cfg(feature = "lab")]
         Command::Demo(options) => demo::demo(&options),
         #[cfg(feature = "lab")]
@@ -69,4 +76,12 @@ pub fn run() -> ExitCode {
         Command::Bench(arguments) => bench::bench(&arguments),
     };
     output::failure().map_or(code, |error| fail(&format!("standard output cannot be written: {error}")))
+}
+
+fn completions(shell: clap_complete::Shell) -> ExitCode {
+    // `generate` panics if it cannot write, as into a closed pipe.
+    let mut script = Vec::new();
+    clap_complete::generate(shell, &mut definition(), "judge-relay", &mut script);
+    output::to_stdout(format_args!("{}", String::from_utf8_lossy(&script).trim_end()));
+    ExitCode::SUCCESS
 }

@@ -158,7 +158,9 @@ async fn schema_matches_the_migrations() {
     for (name, query) in READABLE {
         // Later versions leave out the table in front of many columns.
         if name == "views" && !["14", "15"].contains(&&*version) {
-            eprintln!("docs/schema/views.sql is compared and written only on PostgreSQL 14 and 15, and this is {version}");
+            eprintln!(
+                "docs/schema/views.sql is compared and written only on PostgreSQL 14 and 15, and this is {version}"
+            );
             continue;
         }
         let header = format!(

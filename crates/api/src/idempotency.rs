@@ -1,6 +1,7 @@
 //! The header `Idempotency-Key`: the caller's own name for a request, so that it can be sent again.
 
-use actix_web::HttpRequest;
+use actix_web::http::header::LOCATION;
+use actix_web::{HttpRequest, HttpResponse, HttpResponseBuilder};
 use judge_relay_operations::InvalidField;
 use judge_relay_operations::submissions::body::key_problem;
 
@@ -32,4 +33,14 @@ pub(super) fn optional_key(request: &HttpRequest) -> Result<Option<String>, Inva
 /// The key in the header, which must be there exactly once.
 pub(super) fn required_key(request: &HttpRequest) -> Result<String, InvalidField> {
     optional_key(request)?.ok_or_else(|| problem("must be given exactly once"))
+}
+
+/// The head of a 201 response. It is marked as a replay unless the resource is new.
+pub(super) fn created(location: String, is_new: bool) -> HttpResponseBuilder {
+    let mut response = HttpResponse::Created();
+    response.insert_header((LOCATION, location));
+    if !is_new {
+        response.insert_header((REPLAYED, "true"));
+    }
+    response
 }

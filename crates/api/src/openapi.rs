@@ -20,10 +20,6 @@ pub fn document() -> serde_json::Value {
     super::openapi_clients::completed(serde_json::json!(Document::openapi().merge_from(Documented::openapi())))
 }
 
-/// Names the schema of what a rejudge may change.
-#[derive(utoipa::ToSchema)]
-pub(super) struct RequestPatch {}
-
 #[derive(OpenApi)]
 #[openapi(
     info(

@@ -5,6 +5,7 @@ use base64::Engine;
 use base64::engine::general_purpose::URL_SAFE_NO_PAD;
 use chrono::{DateTime, Utc};
 use judge_relay_operations::InvalidField;
+use judge_relay_operations::submissions::selection::SECONDS_RULE;
 use url::form_urlencoded;
 use uuid::Uuid;
 
@@ -14,9 +15,6 @@ use super::query::{Query, problem};
 pub(super) const LIMIT_DEFAULT: i64 = 50;
 /// The maximum page size.
 const LIMIT_MAX: i64 = 200;
-
-/// The error for an invalid number of seconds.
-pub(super) const SECONDS_RULE: &str = "must be a whole number of seconds, 0 or more";
 
 /// A page and the cursor of the next one.
 pub(super) struct Paged<Row> {

@@ -3,15 +3,16 @@
 use chrono::{DateTime, Utc};
 use clap::Args;
 use clap::builder::PossibleValuesParser;
-use judge_relay_protocol::{SubmissionId, Verdict};
+use judge_relay_operations::submissions::body::Scope;
+use judge_relay_operations::submissions::selection::{SelectSubmissions, TimeBound};
 use judge_relay_store::reports::SubmissionRow;
-use judge_relay_store::selection::{self, Count, Preview, Selection};
-use judge_relay_store::{Pool, StoreResult};
+use judge_relay_store::selection::{self, Count, Preview};
 
-use super::operation::{CommandOutput, refused, table, time};
+use super::operation::{CommandOutput, table, time};
+use super::values::{self, VerdictName};
 
 /// A submission must match all given conditions.
-#[derive(Args)]
+#[derive(Args, Default, PartialEq)]
 pub(super) struct Conditions {
     /// For this problem.
     #[arg(long, help_heading = "Conditions")]
@@ -31,8 +32,8 @@ pub(super) struct Conditions {
     /// In this lane.
     #[arg(long, value_name = "LANE", help_heading = "Conditions")]
     in_lane: Option<String>,
-    /// With this current verdict.
-    #[arg(long, value_parser = PossibleValuesParser::new(Verdict::ALL.map(Verdict::as_str)), help_heading = "Conditions")]
+    /// With this current verdict. Abbreviations such as WA work too.
+    #[arg(long, value_parser = VerdictName, help_heading = "Conditions")]
     verdict: Option<String>,
     /// In this state; open: pending, judging or parked; excluded: left out of the counters.
     #[arg(long, value_parser = PossibleValuesParser::new(selection::states()), help_heading = "Conditions")]
@@ -40,38 +41,35 @@ pub(super) struct Conditions {
     /// Pending or judging, and unchanged for more than this many seconds.
     #[arg(long, value_name = "SECONDS", value_parser = clap::value_parser!(i32).range(0..), help_heading = "Conditions")]
     stuck: Option<i32>,
-    /// Submitted at this time or later: 2030-01-31T12:00:00Z.
-    #[arg(long, help_heading = "Conditions")]
+    /// Submitted at this time or later: 2030-01-31 or 2030-01-31T12:00:00Z.
+    #[arg(long, value_name = "TIME", value_parser = values::time, help_heading = "Conditions")]
     from: Option<DateTime<Utc>>,
     /// Submitted before this time.
-    #[arg(long, help_heading = "Conditions")]
+    #[arg(long, value_name = "TIME", value_parser = values::time, help_heading = "Conditions")]
     to: Option<DateTime<Utc>>,
 }
 
 impl Conditions {
-    pub(super) fn selection(&self) -> Selection {
-        Selection {
+    pub(super) fn selection(&self) -> SelectSubmissions {
+        SelectSubmissions {
             ids: None,
             problem_id: self.problem.clone(),
             user_id: self.user.clone(),
-            contest_id: self.contest.clone(),
-            course_id: self.course.clone(),
+            scope: Some(Scope { contest: self.contest.clone(), course: self.course.clone() }),
             external_id: self.external_id.clone(),
             lane: self.in_lane.clone(),
             verdict: self.verdict.clone(),
             state: self.state.clone(),
             stuck_seconds: self.stuck,
-            from: self.from,
-            to: self.to,
+            from: self.from.map(TimeBound),
+            to: self.to.map(TimeBound),
         }
     }
+
+    pub(super) fn is_empty(&self) -> bool {
+        *self == Conditions::default()
+    }
 }
-
-/// The error of a command that requires a condition and got none.
-pub(super) const NOTHING_NAMED: &str = "name at least one condition: --problem, --user, --contest, --state …";
-
-/// Page size.
-const TOGETHER: i64 = 500;
 
 /// Formats a count, marking it if it is not exact.
 pub(super) fn number(count: Count) -> String {
@@ -97,39 +95,6 @@ pub(super) fn preview(found: &Preview, would_be: &str) -> CommandOutput {
     CommandOutput { json, text, is_done: true }
 }
 
-/// Applies a command to a selection, page by page. `Err` is the output of a dry run, or of a call without conditions.
-pub(super) async fn each<Line>(
-    pool: &Pool,
-    tenant: &str,
-    mut selection: Selection,
-    default_state: Option<&str>,
-    dry_run: bool,
-    would_be: &str,
-    work: impl AsyncFn(&[SubmissionId], &str) -> StoreResult<Vec<Line>>,
-) -> StoreResult<Result<Vec<Line>, CommandOutput>> {
-    if selection.is_everything() {
-        return Ok(Err(refused(format!("name submissions, or {NOTHING_NAMED}"))));
-    }
-    let target = serde_json::to_string(&selection).unwrap_or_default();
-    selection.state = selection.state.or_else(|| default_state.map(str::to_owned));
-    if dry_run {
-        return Ok(Err(preview(&selection::preview(pool, tenant, &selection).await?, would_be)));
-    }
-    let (mut lines, mut before) = (Vec::new(), None);
-    loop {
-        let page = selection::page(pool, tenant, &selection, before, TOGETHER).await?;
-        let ids: Vec<SubmissionId> =
-            page.rows.iter().filter(|row| selection.commands(&row.state)).map(|row| SubmissionId(row.id)).collect();
-        if !ids.is_empty() {
-            lines.extend(work(&ids, &target).await?);
-        }
-        match page.next {
-            Some(next) => before = Some(next),
-            None => return Ok(Ok(lines)),
-        }
-    }
-}
-
 /// An id with its display name, if it has one.
 pub(super) fn named(id: &str, name: Option<&str>) -> String {
     name.map_or_else(|| id.to_owned(), |name| format!("{id} ({name})"))
@@ -140,7 +105,7 @@ pub(super) fn submissions(rows: &[SubmissionRow]) -> String {
     let row = |row: &SubmissionRow| {
         let verdict = row.verdict.as_ref().map(ToString::to_string).unwrap_or_default()
             + row.excluded_at.map_or("", |_| " (excluded)");
-        let mut cells = vec![row.id.to_string(), time(row.created_at)];
+        let mut cells = vec![row.id.to_string(), row.external_id.clone().unwrap_or_default(), time(row.created_at)];
         cells.extend([
             named(&row.user_id, row.user_name.as_deref()),
             named(&row.problem_id, row.problem_name.as_deref()),
@@ -148,6 +113,6 @@ pub(super) fn submissions(rows: &[SubmissionRow]) -> String {
         cells.extend([row.lane.clone(), row.state.to_string(), verdict, row.generation.to_string()]);
         cells
     };
-    let head = ["submission", "submitted", "user", "problem", "lane", "state", "verdict", "generation"];
+    let head = ["submission", "external id", "submitted", "user", "problem", "lane", "state", "verdict", "generation"];
     table(&head, &rows.iter().map(row).collect::<Vec<_>>())
 }

@@ -3,14 +3,16 @@
 use std::process::ExitCode;
 
 use chrono::{DateTime, Utc};
-use clap::{Args, Subcommand, ValueEnum};
-use judge_relay_store::dead_letters::{self, DeadLetter, Dismissal, Filter, Group, Handled, TOGETHER_MAX, TenantScope};
-use judge_relay_store::operator::Answered;
-use judge_relay_store::{Pool, StoreResult};
-use serde::Serialize;
+use clap::{Args, Subcommand};
+use judge_relay_operations::dead_letters::{DismissDeadLetters, STATES, dismiss, is_open};
+use judge_relay_operations::{OperationError, Outcome};
+use judge_relay_store::Pool;
+use judge_relay_store::dead_letters::{self, DeadLetter, Filter, Group, TOGETHER_MAX, TenantScope};
 use uuid::Uuid;
 
-use super::operation::{self, CommandOutput, Operation, actor, refused, table, time};
+use super::bulk::{Line, all_dead_letters, output};
+use super::operation::{self, CommandOutput, Operation, table, time};
+use super::values;
 
 /// The arguments of the command.
 #[derive(Args)]
@@ -62,40 +64,29 @@ enum Verb {
     },
 }
 
-#[derive(Clone, Copy, ValueEnum)]
-enum State {
-    Open,
-    Resolved,
-    All,
-}
-
 #[derive(Args)]
 struct Conditions {
     /// In this state.
-    #[arg(long, value_enum, default_value = "open")]
-    state: State,
+    #[arg(long, value_parser = STATES, default_value = STATES[0])]
+    state: String,
     /// Of this cause.
-    #[arg(long)]
+    #[arg(long, value_parser = values::id)]
     cause_class: Option<String>,
     /// Written by this actor.
-    #[arg(long)]
+    #[arg(long, value_parser = values::id)]
     boundary: Option<String>,
     /// Of submissions for this problem.
-    #[arg(long)]
+    #[arg(long, value_parser = values::id)]
     problem: Option<String>,
-    /// Written at this time or later: 2030-01-31T12:00:00Z.
-    #[arg(long)]
+    /// Written at this time or later: 2030-01-31 or 2030-01-31T12:00:00Z.
+    #[arg(long, value_name = "TIME", value_parser = values::time)]
     since: Option<DateTime<Utc>>,
 }
 
 impl Conditions {
     fn filter(&self) -> Filter {
         Filter {
-            is_open: match self.state {
-                State::Open => Some(true),
-                State::Resolved => Some(false),
-                State::All => None,
-            },
+            is_open: is_open(&self.state),
             cause_class: self.cause_class.clone(),
             boundary: self.boundary.clone(),
             problem_id: self.problem.clone(),
@@ -108,15 +99,15 @@ impl Conditions {
 /// Runs the subcommand. It includes dead letters without a known submission, because the user has database access anyway.
 pub(super) fn dead_letters(arguments: &Arguments) -> ExitCode {
     let scope = TenantScope { tenant: &arguments.operation.tenant, include_unowned: true };
-    arguments.operation.run(async |pool| match &arguments.verb {
+    arguments.operation.operate(async |session| match &arguments.verb {
         Verb::List { which, limit, after } => {
             let filter = Filter { before: *after, ..which.filter() };
-            let rows = dead_letters::list(pool, scope, &filter, *limit).await?;
+            let rows = dead_letters::list(session.pool, scope, &filter, *limit).await?;
             let text = dead_letter_table(&rows);
             Ok(CommandOutput::of(&rows, text, true))
         }
         Verb::Groups { which } => {
-            let rows = dead_letters::groups(pool, scope, &which.filter()).await?;
+            let rows = dead_letters::groups(session.pool, scope, &which.filter()).await?;
             let row = |group: &Group| {
                 let mut cells = vec![group.cause_class.clone(), group.boundary.clone(), group.count.to_string()];
                 cells.extend([time(group.first_seen), time(group.last_seen), group.example.message.clone()]);
@@ -126,31 +117,25 @@ pub(super) fn dead_letters(arguments: &Arguments) -> ExitCode {
             let text = table(&head, &rows.iter().map(row).collect::<Vec<_>>());
             Ok(CommandOutput::of(&rows, text, true))
         }
-        Verb::Show { id } => show(pool, scope, *id).await,
+        Verb::Show { id } => show(session.pool, scope, *id).await,
         Verb::Dismiss { ids, cause_class, reason, dry_run } => {
-            let by = actor();
-            let dismissal = Dismissal { scope, by: &by, reason, target: "", dry_run: *dry_run };
-            match cause_class {
-                Some(cause) => dismiss_cause(pool, cause, dismissal).await,
-                None => {
-                    let mut handled = Vec::new();
-                    for ids in ids.chunks(TOGETHER_MAX) {
-                        let target = format!("{} dead letters", ids.len());
-                        handled.extend(
-                            dead_letters::dismiss(pool, ids, &Dismissal { target: &target, ..dismissal }).await?,
-                        );
-                    }
-                    Ok(said(&handled, *dry_run))
-                }
+            // There are either ids or a cause.
+            let pages =
+                ids.chunks(TOGETHER_MAX).map(|ids| Some(ids.to_vec())).chain(cause_class.as_ref().map(|_| None));
+            let mut answers = Vec::new();
+            for ids in pages {
+                let (cause_class, reason) = (cause_class.clone(), reason.clone());
+                let command = DismissDeadLetters { ids, cause_class, reason, dry_run: Some(*dry_run) };
+                answers.extend(all_dead_letters(async || dismiss(session, scope, command.clone().into()).await).await?);
             }
+            Ok(output("letter", answers.into_iter().map(|answer| Line::of_dead_letter(answer.dead_letter_id, answer))))
         }
     })
 }
 
-async fn show(pool: &Pool, scope: TenantScope<'_>, id: Uuid) -> StoreResult<CommandOutput> {
-    let Some((dead_letter, payload)) = dead_letters::read(pool, scope, id).await? else {
-        return Ok(refused(format!("tenant {} has no dead letter {id}", scope.tenant)));
-    };
+async fn show(pool: &Pool, scope: TenantScope<'_>, id: Uuid) -> Outcome<CommandOutput> {
+    let (dead_letter, payload) =
+        dead_letters::read(pool, scope, id).await?.ok_or(OperationError::NotFound("dead letter"))?;
     let payload = payload.map(|bytes| String::from_utf8_lossy(&bytes).into_owned());
     let mut text = dead_letter_table(std::slice::from_ref(&dead_letter));
     if let Some(payload) = &payload {
@@ -159,45 +144,6 @@ async fn show(pool: &Pool, scope: TenantScope<'_>, id: Uuid) -> StoreResult<Comm
     let mut said = CommandOutput::of(&dead_letter, text, true);
     said.json["payload"] = payload.into();
     Ok(said)
-}
-
-/// Works page by page; dismissed dead letters drop out of the query.
-async fn dismiss_cause(pool: &Pool, cause: &str, dismissal: Dismissal<'_>) -> StoreResult<CommandOutput> {
-    let target = format!("cause {cause}");
-    let dismissal = Dismissal { target: &target, ..dismissal };
-    let mut all: Vec<Handled> = Vec::new();
-    loop {
-        let (ids, _) = dead_letters::dismissable(pool, dismissal.scope, cause, TOGETHER_MAX).await?;
-        let handled = dead_letters::dismiss(pool, &ids, &dismissal).await?;
-        let has_moved = handled.iter().any(|one| one.answer == Answered::Done(()));
-        all.extend(handled);
-        if dismissal.dry_run || !has_moved {
-            return Ok(said(&all, dismissal.dry_run));
-        }
-    }
-}
-
-#[derive(Serialize)]
-struct Line {
-    id: Uuid,
-    outcome: &'static str,
-    reason: Option<String>,
-}
-
-fn said(handled: &[Handled], dry_run: bool) -> CommandOutput {
-    let line = |one: &Handled| {
-        let (outcome, reason) = match &one.answer {
-            Answered::Done(()) if dry_run => ("found", None),
-            Answered::Done(()) => ("dismissed", None),
-            Answered::Refused(reason) => ("refused", Some(reason.clone())),
-            Answered::Missing => ("not found", None),
-        };
-        Line { id: one.id, outcome, reason }
-    };
-    let lines: Vec<Line> = handled.iter().map(line).collect();
-    let row = |line: &Line| vec![line.id.to_string(), line.outcome.to_owned(), line.reason.clone().unwrap_or_default()];
-    let text = table(&["letter", "outcome", "reason"], &lines.iter().map(row).collect::<Vec<_>>());
-    CommandOutput::of(&lines, text, lines.iter().all(|line| !matches!(line.outcome, "refused" | "not found")))
 }
 
 fn dead_letter_table(rows: &[DeadLetter]) -> String {

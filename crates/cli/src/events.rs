@@ -4,13 +4,14 @@ use std::process::ExitCode;
 
 use chrono::{DateTime, Utc};
 use clap::{ArgGroup, Args, Subcommand};
-use judge_relay_operations::archive::events::Found;
-use judge_relay_store::event_replays::{IDS_MAX, NewReplay, Replay, Selection};
-use judge_relay_store::operator::{Answered, Creation};
-use judge_relay_store::{Pool, StoreResult, archive, event_replays as store};
+use judge_relay_operations::creation::Created;
+use judge_relay_operations::replays::{self, CreateReplay};
+use judge_relay_operations::{Outcome, Session};
+use judge_relay_store::event_replays::{self as store, Replay, Selection};
 use uuid::Uuid;
 
-use super::operation::{self, CommandOutput, Operation, actor, again, refused, table, time};
+use super::operation::{self, CommandOutput, Operation, operate_again, table, time};
+use super::values;
 
 /// The arguments of the command.
 #[derive(Args)]
@@ -62,11 +63,11 @@ struct ReplayArguments {
     /// Take the events from this archive directory or file; all of the tenant's, unless conditions are given.
     #[arg(long, value_name = "PATH")]
     from_archive: Option<String>,
-    /// Last published at this time or later: 2030-01-31T12:00:00Z.
-    #[arg(long)]
+    /// Last published at this time or later: 2030-01-31 or 2030-01-31T12:00:00Z.
+    #[arg(long, value_name = "TIME", value_parser = values::time)]
     from: Option<DateTime<Utc>>,
     /// Last published before this time.
-    #[arg(long)]
+    #[arg(long, value_name = "TIME", value_parser = values::time)]
     to: Option<DateTime<Utc>>,
     /// The reason, as free text.
     #[arg(long)]
@@ -81,83 +82,48 @@ struct ReplayArguments {
 
 /// Runs the subcommand.
 pub(super) fn events(arguments: &Arguments) -> ExitCode {
-    let tenant = &*arguments.operation.tenant;
-    arguments.operation.run(async |pool| match &arguments.verb {
-        Verb::Replay(asked) => match replay(pool, tenant, asked).await {
-            Ok(output) => Ok(output),
-            Err(error) => error.downcast().map_or_else(|error| Ok(refused(format!("{error:#}"))), Err),
-        },
+    arguments.operation.operate(async |session| match &arguments.verb {
+        Verb::Replay(options) => replay(session, options).await,
         Verb::List => {
-            let rows = store::list(pool, tenant, None, 100).await?;
-            let text = replay_table(&rows);
-            Ok(CommandOutput::of(&rows, text, true))
+            let rows = store::list(session.pool, session.tenant, None, 100).await?;
+            Ok(CommandOutput::of(&rows, replay_table(&rows), true))
         }
-        Verb::Show { id } => show(pool, tenant, *id).await,
-        Verb::Cancel { id } => match store::cancel(pool, tenant, *id, &actor()).await? {
-            Answered::Refused(why) => Ok(refused(why)),
-            Answered::Done(()) | Answered::Missing => show(pool, tenant, *id).await,
-        },
+        Verb::Show { id } => replays::read(session, *id).await.map(show),
+        Verb::Cancel { id } => replays::cancel(session, *id).await.map(show),
     })
 }
 
-async fn replay(pool: &Pool, tenant: &str, asked: &ReplayArguments) -> anyhow::Result<CommandOutput> {
-    if asked.ids.len() > IDS_MAX {
-        return Ok(refused(format!("at most {IDS_MAX} events can be named one by one")));
-    }
-    if asked.from.zip(asked.to).is_some_and(|(from, to)| from >= to) {
-        return Ok(refused("--to must be later than --from".to_owned()));
-    }
+async fn replay(session: Session<'_>, options: &ReplayArguments) -> Outcome<CommandOutput> {
     let selection = Selection {
-        ids: (!asked.ids.is_empty()).then(|| asked.ids.clone()),
-        problem_id: asked.problem.clone(),
-        aggregate_type: asked.aggregate_type.clone(),
-        aggregate_id: asked.aggregate_id.clone(),
-        from: asked.from,
-        to: asked.to,
+        ids: (!options.ids.is_empty()).then(|| options.ids.clone()),
+        problem_id: options.problem.clone(),
+        aggregate_type: options.aggregate_type.clone(),
+        aggregate_id: options.aggregate_id.clone(),
+        from: options.from,
+        to: options.to,
     };
-    if selection.lacks_aggregate_type() {
-        return Ok(refused("--aggregate-id needs the --aggregate-type of an own event".to_owned()));
-    }
-    let path = asked.from_archive.as_deref();
-    let archived = path.map(|path| Found::search(path.as_ref(), tenant, &selection)).transpose()?;
-    if asked.dry_run {
-        let counts = match &archived {
-            Some(found) => found.preview()?,
-            None => store::preview(pool, tenant, &selection).await?,
-        };
-        let text = format!(
-            "{} events are selected; {} events of {} submissions or aggregates would be sent",
-            counts.selected, counts.events, counts.submissions
-        );
-        let mut said = CommandOutput::of(&counts, text, true);
-        said.json["dry_run"] = true.into();
-        return Ok(said);
-    }
-    let new = NewReplay {
-        id: Uuid::now_v7(),
-        tenant: tenant.to_owned(),
-        reason: asked.reason.clone(),
-        created_by: actor(),
-        selection,
-        idempotency_key: Some(asked.idempotency_key.clone().unwrap_or_else(|| Uuid::new_v4().to_string())),
+    let command = CreateReplay { selection, reason: options.reason.clone(), dry_run: Some(options.dry_run) };
+    let key = values::idempotency_key(options.idempotency_key.as_deref());
+    let created = match &options.from_archive {
+        Some(path) => replays::create_from_archive(session, path, command.into(), key).await?,
+        None => operate_again(async || replays::create(session, command.clone().into(), key.clone()).await).await?,
     };
-    let creation = match path.zip(archived) {
-        Some((path, found)) => archive::replay(pool, &new, path, found.batches()).await?,
-        None => again(async || store::create(pool, &new).await).await?,
-    };
-    match creation {
-        Creation::New => Ok(show(pool, tenant, new.id).await?),
-        Creation::Known(id) => Ok(show(pool, tenant, id).await?),
-        Creation::KeyTaken(id) => Ok(refused(format!("replay {id} was made with this key and other conditions"))),
-    }
+    Ok(match created {
+        Created::Stored { row, .. } => show(row),
+        Created::DryRun(counts) => {
+            let text = format!(
+                "{} events are selected; {} events of {} submissions or aggregates would be sent",
+                counts.selected, counts.events, counts.submissions
+            );
+            let mut output = CommandOutput::of(&counts, text, true);
+            output.json["dry_run"] = true.into();
+            output
+        }
+    })
 }
 
-async fn show(pool: &Pool, tenant: &str, id: Uuid) -> StoreResult<CommandOutput> {
-    let Some(row) = store::read(pool, tenant, id).await? else {
-        return Ok(refused(format!("tenant {tenant} has no replay {id}")));
-    };
-    let text = replay_table(std::slice::from_ref(&row));
-    Ok(CommandOutput::of(&row, text, true))
+fn show(row: Replay) -> CommandOutput {
+    CommandOutput::of(&row, replay_table(std::slice::from_ref(&row)), true)
 }
 
 fn replay_table(rows: &[Replay]) -> String {

@@ -17,6 +17,8 @@ use judge_relay_store::{Pool, StoreError, StoreResult};
 use judge_relay_stream::Streams;
 use serde::Serialize;
 
+use super::refusal::describe;
+
 /// The end of each operator command's `--help`.
 pub(super) const HELP: &str = "Works on the database directly; the running replicas execute the work that it starts. Every action\nis \
      recorded in operator_actions.\n\nExit codes: 0 done, 1 something was refused or not found, 2 invalid command \
@@ -58,6 +60,11 @@ impl CommandOutput {
     /// Output whose JSON is `value`, or null if that cannot be serialised.
     pub(super) fn of(value: &impl Serialize, text: String, is_done: bool) -> CommandOutput {
         CommandOutput { json: serde_json::to_value(value).unwrap_or_default(), text, is_done }
+    }
+
+    /// Whether it only says why the command did nothing. A report on items of which some were refused is no refusal.
+    fn is_refusal(&self) -> bool {
+        self.json.as_object().is_some_and(|fields| fields.keys().eq(["refused"]))
     }
 }
 
@@ -133,6 +140,8 @@ impl Operation {
     pub(super) fn print(&self, said: &CommandOutput) -> ExitCode {
         if self.json {
             super::print(&said.json);
+        } else if said.is_refusal() {
+            return super::fail(&said.text);
         } else {
             out!("{}", visible::lines(&said.text));
         }
@@ -148,15 +157,15 @@ pub(super) fn refused(why: String) -> CommandOutput {
 /// The output of an operation that did nothing. An error of the store stays an error.
 pub(super) fn refusal(error: OperationError) -> StoreResult<CommandOutput> {
     Ok(refused(match error {
-        OperationError::Invalid(problems) => {
-            problems.iter().map(|problem| format!("{} {}", problem.path, problem.rule)).collect::<Vec<_>>().join("; ")
-        }
+        OperationError::Invalid(problems) => describe(&problems).replace('\n', "; "),
         OperationError::NotFound(what) => format!("there is no such {what}"),
         OperationError::NoSuchName(what, names) => {
             format!("there is no such {what}; the {what}s are {}", names.join(", "))
         }
         OperationError::NotNow(reason) => reason,
-        OperationError::KeyTaken(what, id) => format!("{what} {id} was made with this key and other options"),
+        OperationError::KeyTaken(what, id) => {
+            format!("{} {id} was made with this key and other options; use a new key", what.to_lowercase())
+        }
         OperationError::TokenNameTaken(name) => format!("a live token is called {name}; rotate or revoke it"),
         OperationError::Forbidden(roles) => format!("this needs one of the roles {roles}"),
         OperationError::NeedsSharedControls => "this needs the right shared_controls".to_owned(),
@@ -185,6 +194,15 @@ pub(super) async fn again<T>(work: impl AsyncFn() -> StoreResult<T>) -> StoreRes
             other => return other,
         }
     }
+}
+
+/// The same for an idempotent operation.
+pub(super) async fn operate_again<T>(operation: impl AsyncFn() -> Outcome<T>) -> Outcome<T> {
+    again(async || match operation().await {
+        Err(OperationError::Store(error)) => Err(error),
+        other => Ok(other),
+    })
+    .await?
 }
 
 /// Formats a time to the second.

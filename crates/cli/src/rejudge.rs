@@ -3,21 +3,23 @@
 use std::process::ExitCode;
 
 use clap::{Args, Subcommand};
-use judge_relay_operations::rejudge_items;
-use judge_relay_protocol::SubmissionId;
-use judge_relay_protocol::heng::json::Problem;
-use judge_relay_protocol::heng::request::Patch;
-use judge_relay_store::operator::{Answered, Creation};
-use judge_relay_store::rejudge::{Priority, RejudgeItem};
-use judge_relay_store::rejudge_batches::differences::{self, Difference, Filter};
+use judge_relay_operations::creation::Created;
+use judge_relay_operations::rejudge::{Rejudge, Rejudged, below_patch};
+use judge_relay_operations::rejudge_batches::{
+    self as batches, ApplyBatch, BatchPreview, CreateBatch, OPEN_DEFAULT, OPEN_MAX,
+};
+use judge_relay_operations::submissions::selection::{SelectSubmissions, resolve, resolve_all};
+use judge_relay_operations::{InvalidField, Outcome, Session};
+use judge_relay_store::rejudge::Priority;
+use judge_relay_store::rejudge_batches::differences::{CHANGES, Difference, Filter};
 use judge_relay_store::rejudge_batches::repeats::REPEAT_MAX;
-use judge_relay_store::rejudge_batches::{BatchRow, Control, NewBatch, patch_check};
-use judge_relay_store::selection::{Selection, queued};
-use judge_relay_store::{Pool, StoreResult, lanes, rejudge as single, rejudge_batches as batches};
+use judge_relay_store::rejudge_batches::{self as store, BatchRow, Control};
 use uuid::Uuid;
 
-use super::conditions::{self, Conditions, NOTHING_NAMED};
-use super::operation::{self, CommandOutput, Operation, actor, again, refused, table};
+use super::conditions::{self, Conditions};
+use super::operation::{self, CommandOutput, Operation, operate_again, table};
+use super::refusal::describe;
+use super::values::{self, VerdictName};
 
 /// The arguments of the command.
 #[derive(Args)]
@@ -33,8 +35,9 @@ pub struct Arguments {
 enum Verb {
     /// Rejudge one submission. Its current verdict stays until the new one arrives.
     Submission {
-        /// The submission.
-        id: Uuid,
+        /// The submission, by id or external id.
+        #[arg(value_parser = values::id)]
+        id: String,
         #[command(flatten)]
         how: How,
         /// The same key with the same submission and options returns the same rejudge [default: a new key].
@@ -70,15 +73,15 @@ enum Verb {
         /// The batch.
         id: Uuid,
         #[command(flatten)]
-        filter: Filter,
+        filter: DifferenceConditions,
     },
     /// Apply the verdicts of a compared shadow batch, each as a new generation.
     Apply {
         /// The batch.
         id: Uuid,
-        /// Leave out this submission; may be given several times.
-        #[arg(long = "except", value_name = "ID")]
-        but: Vec<Uuid>,
+        /// Leave out this submission, by id or external id; may be given several times.
+        #[arg(long, value_name = "ID", value_parser = values::id)]
+        except: Vec<String>,
     },
 }
 
@@ -96,8 +99,16 @@ struct How {
 }
 
 impl How {
-    fn lane(&self) -> &str {
-        self.lane.as_deref().unwrap_or(self.priority.lane())
+    /// Reads the patch file.
+    fn command(&self) -> Outcome<Rejudge> {
+        let read = |file: &std::path::PathBuf| {
+            let bytes = std::fs::read(file).map_err(|error| format!("{} cannot be read: {error}", file.display()))?;
+            serde_json::from_slice(super::without_byte_order_mark(&bytes))
+                .map_err(|error| format!("must be JSON: {error}"))
+        };
+        let patch =
+            self.patch.as_ref().map(read).transpose().map_err(|rule| vec![InvalidField::new("--patch", rule)])?;
+        Ok(Rejudge { priority: self.lane.is_none().then_some(self.priority), lane: self.lane.clone(), patch })
     }
 }
 
@@ -105,9 +116,9 @@ impl How {
 struct BatchArguments {
     #[command(flatten)]
     how: How,
-    /// These submissions; may be given several times.
-    #[arg(long = "id", value_name = "ID")]
-    ids: Vec<Uuid>,
+    /// These submissions, by id or external id; may be given several times.
+    #[arg(long = "id", value_name = "ID", value_parser = values::id)]
+    ids: Vec<String>,
     #[command(flatten)]
     conditions: Conditions,
     /// The reason, as free text.
@@ -117,7 +128,7 @@ struct BatchArguments {
     #[arg(long, value_name = "KEY")]
     idempotency_key: Option<String>,
     /// Maximum number of the batch's rejudges in progress at once.
-    #[arg(long, default_value_t = 1_000, value_parser = clap::value_parser!(i32).range(1..=100_000))]
+    #[arg(long, default_value_t = OPEN_DEFAULT, value_parser = clap::value_parser!(i32).range(1..=i64::from(OPEN_MAX)))]
     open_max: i32,
     /// Rejudge without changing the current verdicts. `diff` then shows what would change; finish with `apply` or `cancel`.
     #[arg(long)]
@@ -133,146 +144,88 @@ struct BatchArguments {
     dry_run: bool,
 }
 
-impl BatchArguments {
-    fn selection(&self) -> Selection {
-        let ids = (!self.ids.is_empty()).then(|| self.ids.clone());
-        Selection { ids, ..self.conditions.selection() }
-    }
+#[derive(Args, Clone)]
+struct DifferenceConditions {
+    /// The kind of change: loses_accepted, gains_accepted, or unstable (the runs have different verdicts).
+    #[arg(long, value_parser = CHANGES, hide_possible_values = true)]
+    change: Option<String>,
+    /// With this verdict before the rejudge.
+    #[arg(long, value_name = "VERDICT", value_parser = VerdictName)]
+    old_verdict: Option<String>,
+    /// With this verdict after it.
+    #[arg(long, value_name = "VERDICT", value_parser = VerdictName)]
+    new_verdict: Option<String>,
+    /// Of this user.
+    #[arg(long = "user", value_parser = values::id)]
+    user_id: Option<String>,
+    /// For this problem.
+    #[arg(long = "problem", value_parser = values::id)]
+    problem_id: Option<String>,
+    /// In this language.
+    #[arg(long, value_parser = values::id)]
+    language: Option<String>,
 }
 
 /// Runs the subcommand.
 pub(super) fn rejudge(arguments: &Arguments) -> ExitCode {
-    let tenant = &arguments.operation.tenant;
-    arguments.operation.run(async |pool| match &arguments.verb {
-        Verb::Submission { id, how, idempotency_key } => {
-            one(pool, tenant, SubmissionId(*id), how, idempotency_key.as_deref()).await
-        }
-        Verb::Batch(batch) => make(pool, tenant, batch).await,
+    arguments.operation.operate(async |session| match &arguments.verb {
+        Verb::Submission { id, how, idempotency_key } => one(session, id, how, idempotency_key.as_deref()).await,
+        Verb::Batch(batch) => create(session, batch).await,
         Verb::List => {
-            let rows = batches::list(pool, tenant, None, 100).await?;
+            let rows = store::list(session.pool, session.tenant, None, 100).await?;
             Ok(CommandOutput::of(&rows, batch_table(&rows), true))
         }
-        Verb::Show { id } => show(pool, tenant, *id).await,
-        Verb::Pause { id } => control(pool, tenant, *id, Control::Pause).await,
-        Verb::Resume { id } => control(pool, tenant, *id, Control::Resume).await,
-        Verb::Cancel { id } => control(pool, tenant, *id, Control::Cancel).await,
-        Verb::Diff { id, filter } => diff(pool, tenant, *id, filter).await,
-        Verb::Apply { id, but } => match batches::shadows::apply(pool, tenant, *id, but, &actor()).await? {
-            Answered::Refused(why) => Ok(refused(why)),
-            Answered::Done(()) | Answered::Missing => show(pool, tenant, *id).await,
-        },
-    })
-}
-
-fn in_words(problems: Vec<Problem>) -> String {
-    problems.into_iter().map(|problem| format!("patch {problem}")).collect::<Vec<_>>().join("\n")
-}
-
-/// Reads the patch file, and validates the patch and the lane.
-async fn checked(pool: &Pool, how: &How) -> StoreResult<Result<Option<Patch>, String>> {
-    let lanes: Vec<String> = lanes::list(pool).await?.into_iter().map(|lane| lane.name).collect();
-    if !lanes.iter().any(|lane| lane == how.lane()) {
-        return Ok(Err(format!("there is no lane {}; the lanes are {}", how.lane(), lanes.join(", "))));
-    }
-    let Some(file) = &how.patch else { return Ok(Ok(None)) };
-    Ok(match std::fs::read(file) {
-        Ok(bytes) => Patch::parse(&bytes).map(Some).map_err(in_words),
-        Err(error) => Err(format!("{} cannot be read: {error}", file.display())),
-    })
-}
-
-async fn one(pool: &Pool, tenant: &str, id: SubmissionId, how: &How, key: Option<&str>) -> StoreResult<CommandOutput> {
-    let patch = match checked(pool, how).await? {
-        Ok(patch) => patch,
-        Err(why) => return Ok(refused(why)),
-    };
-    let Some((from, text)) = single::request(pool, tenant, id).await? else {
-        return Ok(refused(format!("tenant {tenant} has no submission {id}")));
-    };
-    let Some(text) = text else { return Ok(refused(format!("submission {id}: {}", single::NO_REQUEST))) };
-    let request = match patch.as_ref().map(|patch| patch.apply(&text)).transpose() {
-        Ok(request) => request,
-        Err(problems) => return Ok(refused(in_words(problems))),
-    };
-    let by = actor();
-    let command = single::Command { tenant, lane: how.lane(), by: &by };
-    let item = RejudgeItem { submission: id, from, request };
-    let key = key.map_or_else(|| Uuid::new_v4().to_string(), str::to_owned);
-    let (made, answered) =
-        again(async || single::rejudge_once(pool, item.clone(), &command, &key, patch.as_ref()).await).await?;
-    if let Creation::KeyTaken(other) = made {
-        return Ok(refused(format!("this key belongs to another rejudge, of submission {other}; use a new key")));
-    }
-    match answered {
-        Answered::Done(generation) => {
-            let json = serde_json::json!({ "id": id, "generation": generation });
-            Ok(CommandOutput {
-                json,
-                text: format!("submission {id} is rejudged as generation {generation}"),
-                is_done: true,
-            })
+        Verb::Show { id } => batches::read(session, *id).await.map(show),
+        Verb::Pause { id } => batches::control(session, *id, Control::Pause).await.map(show),
+        Verb::Resume { id } => batches::control(session, *id, Control::Resume).await.map(show),
+        Verb::Cancel { id } => batches::control(session, *id, Control::Cancel).await.map(show),
+        Verb::Diff { id, filter } => diff(session, *id, filter.clone()).await,
+        Verb::Apply { id, except } => {
+            let except = Some(resolve_all(session, except).await?);
+            batches::apply(session, *id, ApplyBatch { except }.into()).await.map(show)
         }
-        Answered::Refused(why) => Ok(refused(why)),
-        Answered::Missing => Ok(refused(format!("tenant {tenant} has no submission {id}"))),
-    }
+    })
 }
 
-async fn make(pool: &Pool, tenant: &str, batch: &BatchArguments) -> StoreResult<CommandOutput> {
-    let selection = batch.selection();
-    if selection.is_everything() && !batch.dry_run {
-        return Ok(refused(NOTHING_NAMED.to_owned()));
-    }
-    let patch = match checked(pool, &batch.how).await? {
-        Ok(patch) => patch,
-        Err(why) => return Ok(refused(why)),
-    };
-    if batch.dry_run {
-        return preview(pool, tenant, &selection, queued::are_included(batch.include_queued, patch.is_some()), patch)
-            .await;
-    }
-    let new = NewBatch {
-        id: Uuid::now_v7(),
-        tenant: tenant.to_owned(),
+async fn one(session: Session<'_>, id: &str, how: &How, key: Option<&str>) -> Outcome<CommandOutput> {
+    let (id, command, key) = (resolve(session, id).await?, how.command()?, values::idempotency_key(key));
+    let rejudge =
+        async || judge_relay_operations::rejudge::rejudge(session, id, command.clone().into(), key.clone()).await;
+    let Rejudged { generation, .. } = operate_again(rejudge).await?;
+    let json = serde_json::json!({ "id": id, "generation": generation });
+    Ok(CommandOutput::of(&json, format!("submission {id} is rejudged as generation {generation}"), true))
+}
+
+async fn create(session: Session<'_>, batch: &BatchArguments) -> Outcome<CommandOutput> {
+    let Rejudge { priority, lane, patch } = batch.how.command()?;
+    let ids = Some(resolve_all(session, &batch.ids).await?).filter(|ids| !ids.is_empty());
+    let command = CreateBatch {
+        selection: SelectSubmissions { ids, ..batch.conditions.selection() },
+        patch,
+        priority,
+        lane,
         reason: batch.reason.clone(),
-        created_by: actor(),
-        selection,
-        patch: patch.map(|patch| patch.text),
-        lane: batch.how.lane().to_owned(),
-        open_max: batch.open_max,
-        is_shadow: batch.shadow,
-        repeat: batch.repeat.unwrap_or(1),
+        open_max: Some(batch.open_max),
+        shadow: Some(batch.shadow),
+        repeat: batch.repeat,
         include_queued: batch.include_queued,
-        idempotency_key: Some(batch.idempotency_key.clone().unwrap_or_else(|| Uuid::new_v4().to_string())),
+        dry_run: Some(batch.dry_run),
     };
-    match again(async || batches::create(pool, &new).await).await? {
-        Creation::New => {
-            rejudge_items::start_queued(pool, &new).await;
-            show(pool, tenant, new.id).await
-        }
-        Creation::Known(id) => show(pool, tenant, id).await,
-        Creation::KeyTaken(id) => Ok(refused(format!("batch {id} was made with this key and other conditions"))),
-    }
+    let key = values::idempotency_key(batch.idempotency_key.as_deref());
+    Ok(match operate_again(async || batches::create(session, command.clone().into(), key.clone()).await).await? {
+        Created::DryRun(found) => preview(found),
+        Created::Stored { row, .. } => show(row),
+    })
 }
 
-async fn preview(
-    pool: &Pool,
-    tenant: &str,
-    selection: &Selection,
-    included: bool,
-    patch: Option<Patch>,
-) -> StoreResult<CommandOutput> {
-    let (found, queued) = queued::preview_batch(pool, tenant, selection, included).await?;
+fn preview(BatchPreview { found, queued, patch }: BatchPreview) -> CommandOutput {
     let mut said = conditions::preview(&found, "rejudged");
     said.json["cannot_be_rejudged"] = found.without_request.into();
     if let Some(count @ 1..) = found.without_request {
         let bound = if found.total.is_exact { "" } else { "At least " };
         said.text += &format!("\n{bound}{count} of them cannot be rejudged: they were imported without a request.");
     }
-    if let Some(patch) = patch {
-        let check = patch_check::check(pool, tenant, selection, queued.as_ref(), patch).await?;
-        if check.fits_none() {
-            return Ok(refused(in_words(check.problems)));
-        }
+    if let Some(check) = patch {
         let problems: Vec<_> =
             check.problems.iter().map(|one| serde_json::json!({ "path": one.path, "rule": one.rule })).collect();
         said.json["patch"] =
@@ -280,39 +233,34 @@ async fn preview(
         said.text +=
             &format!("\n\nThe patch fits {} of the {} newest requests.", check.checked - check.failed, check.checked);
         if check.failed > 0 {
-            said.text += &format!(" The others would fail:\n{}", in_words(check.problems));
+            said.text += &format!(" The others would fail:\n{}", describe(&below_patch(check.problems)));
         }
     }
-    let Some(queued) = queued else { return Ok(said) };
+    let Some(queued) = queued else { return said };
     let ids: Vec<Uuid> = queued.examples.iter().map(|row| row.id).collect();
     said.json["queued"] = serde_json::json!({
-        "count": queued.total.count, "is_exact": queued.total.is_exact, "included": included, "examples": ids,
+        "count": queued.total.count, "is_exact": queued.total.is_exact, "included": queued.included, "examples": ids,
     });
     if queued.total.count > 0 {
-        let effect = match included {
+        let effect = match queued.included {
             true => "They are included; --include-queued=false leaves them out.",
             false => "They are not included; --include-queued rejudges them, too.",
         };
         let (count, list) = (conditions::number(queued.total), conditions::submissions(&queued.examples));
         said.text += &format!("\n\nStill queued with the old tests: {count}\n{effect}\n\n{list}");
     }
-    Ok(said)
-}
-
-async fn control(pool: &Pool, tenant: &str, id: Uuid, what: Control) -> StoreResult<CommandOutput> {
-    match batches::control(pool, tenant, id, what, &actor()).await? {
-        Answered::Refused(why) => Ok(refused(why)),
-        Answered::Done(()) | Answered::Missing => show(pool, tenant, id).await,
-    }
+    said
 }
 
 /// Lists all differences, page by page.
-async fn diff(pool: &Pool, tenant: &str, id: Uuid, filter: &Filter) -> StoreResult<CommandOutput> {
+async fn diff(session: Session<'_>, id: Uuid, conditions: DifferenceConditions) -> Outcome<CommandOutput> {
     const PAGE: i64 = 1_000;
+    let DifferenceConditions { change, old_verdict, new_verdict, user_id, problem_id, language } = conditions;
+    let filter = Filter { change, old_verdict, new_verdict, user_id, problem_id, language };
     let mut found: Vec<Difference> = Vec::new();
     loop {
         let after = found.last().map(|row| row.submission_id);
-        let page = differences::list(pool, tenant, id, filter, after, PAGE).await?;
+        let page = batches::differences(session, id, &filter, after, PAGE).await?;
         let is_last = page.len() < usize::try_from(PAGE).unwrap_or(usize::MAX);
         found.extend(page);
         if is_last {
@@ -341,10 +289,7 @@ async fn diff(pool: &Pool, tenant: &str, id: Uuid, filter: &Filter) -> StoreResu
     Ok(CommandOutput::of(&found, text, true))
 }
 
-async fn show(pool: &Pool, tenant: &str, id: Uuid) -> StoreResult<CommandOutput> {
-    let Some(row) = batches::read(pool, tenant, id).await? else {
-        return Ok(refused(format!("tenant {tenant} has no batch {id}")));
-    };
+fn show(row: BatchRow) -> CommandOutput {
     let mut text = batch_table(std::slice::from_ref(&row));
     if row.repeat > 1 {
         text += &format!("\n\nUnstable verdicts in {} runs: {}", row.repeat, row.unstable.unwrap_or(0));
@@ -359,7 +304,7 @@ async fn show(pool: &Pool, tenant: &str, id: Uuid) -> StoreResult<CommandOutput>
         let failures = row.failures.iter().map(|failed| vec![failed.submission_id.to_string(), failed.message.clone()]);
         text += &format!("\n\n{}", table(&["failed", "why"], &failures.collect::<Vec<_>>()));
     }
-    Ok(CommandOutput::of(&row, text, true))
+    CommandOutput::of(&row, text, true)
 }
 
 fn batch_table(rows: &[BatchRow]) -> String {

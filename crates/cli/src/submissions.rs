@@ -5,21 +5,24 @@ use std::process::ExitCode;
 use std::time::Duration;
 
 use clap::{Args, Subcommand};
-use judge_relay_operations::submissions::SubmissionSummary;
 use judge_relay_operations::submissions::body::read_submission;
 use judge_relay_operations::submissions::current_status::{CurrentStatus, current_status};
 use judge_relay_operations::submissions::history::{TimelineEvent, timeline};
+use judge_relay_operations::submissions::selection::{filter, resolve};
+use judge_relay_operations::submissions::{SubmissionSummary, submit};
+use judge_relay_operations::{OperationError, Outcome, Session, lanes};
 use judge_relay_protocol::SubmissionId;
 use judge_relay_store::search::{Search, Terms};
 use judge_relay_store::selection::{self, Selection};
-use judge_relay_store::submissions::{self, Mode, Submitted};
-use judge_relay_store::{Pool, StoreResult, lanes, rejudge, reports};
+use judge_relay_store::submissions::{self, Mode};
+use judge_relay_store::{Pool, rejudge, reports};
 use serde::Serialize;
 use serde_json::json;
 use uuid::Uuid;
 
 use super::conditions::{self, Conditions, number};
-use super::operation::{self, CommandOutput, Operation, refused, table, time};
+use super::operation::{self, CommandOutput, Operation, operate_again, refused, table, time};
+use super::values;
 
 /// The arguments of the command.
 #[derive(Args)]
@@ -47,8 +50,8 @@ enum Verb {
         #[arg(long, default_value_t = 50, value_parser = clap::value_parser!(i64).range(1..=10_000))]
         limit: i64,
         /// Continue after this submission, the last one of the previous page.
-        #[arg(long, value_name = "ID")]
-        after: Option<Uuid>,
+        #[arg(long, value_name = "ID", value_parser = values::id)]
+        after: Option<String>,
     },
     /// Count submissions. Counts above 10,000 are estimates and are marked as such.
     Count(Box<Conditions>),
@@ -73,8 +76,9 @@ enum Verb {
     Import(Box<super::import::Arguments>),
     /// Show a submission: its verdict, current status, next step and history.
     Show {
-        /// The submission.
-        id: Uuid,
+        /// The submission, by id or external id.
+        #[arg(value_parser = values::id)]
+        id: String,
         /// Also the request as it is sent to the controller, the program's source included.
         #[arg(long)]
         request: bool,
@@ -86,25 +90,30 @@ enum Verb {
 
 /// Runs the subcommand.
 pub(super) fn submissions(arguments: &Arguments) -> ExitCode {
-    let tenant = &*arguments.operation.tenant;
-    arguments.operation.run(async |pool| match &arguments.verb {
+    arguments.operation.operate(async |session @ Session { pool, tenant, .. }| match &arguments.verb {
         Verb::List { conditions, search, language, limit, after } => {
             let terms = Terms { text: search.clone().filter(|text| !text.is_empty()), language: language.clone() };
-            list(pool, tenant, &conditions.selection(), &terms, *limit, *after).await
+            let after = match after {
+                Some(after) => Some(resolve(session, after).await?.0),
+                None => None,
+            };
+            list(pool, tenant, &filter(session, conditions.selection()).await?, &terms, *limit, after).await
         }
         Verb::Count(conditions) => {
-            let count = selection::count(pool, tenant, &conditions.selection()).await?;
+            let count = selection::count(pool, tenant, &filter(session, conditions.selection()).await?).await?;
             Ok(CommandOutput::of(&count, number(count), true))
         }
         Verb::Find { text, after } => find(pool, tenant, text, *after).await,
-        Verb::Submit { file, key } => submit(pool, tenant, file, key).await,
-        Verb::Import(import) => super::import::import(pool, tenant, import).await,
-        Verb::Show { id, request, report } => show(pool, tenant, *id, (*request, *report)).await,
+        Verb::Submit { file, key } => submit(session, file, key).await,
+        Verb::Import(import) => Ok(super::import::import(pool, tenant, import).await?),
+        Verb::Show { id, request, report } => {
+            show(pool, tenant, resolve(session, id).await?.0, (*request, *report)).await
+        }
     })
 }
 
-async fn submit(pool: &Pool, tenant: &str, file: &Path, key: &str) -> StoreResult<CommandOutput> {
-    if let Some(rule) = submissions::tenant_problem(tenant) {
+async fn submit(session: Session<'_>, file: &Path, key: &str) -> Outcome<CommandOutput> {
+    if let Some(rule) = submissions::tenant_problem(session.tenant) {
         return Ok(refused(format!("--tenant {rule}")));
     }
     let read =
@@ -113,35 +122,21 @@ async fn submit(pool: &Pool, tenant: &str, file: &Path, key: &str) -> StoreResul
         Ok(body) => body,
         Err(error) => return Ok(refused(format!("{} cannot be read: {error}", file.display()))),
     };
-    let lanes: Vec<String> = lanes::list(pool).await?.into_iter().map(|lane| lane.name).collect();
-    let new = match read_submission(&body, key, &lanes) {
+    let new = match read_submission(&body, key, &lanes::names(session).await?) {
         Ok(new) => new,
         Err(problems) => {
             let lines: Vec<String> = problems.iter().map(|one| format!("{} {}", one.path, one.rule)).collect();
             return Ok(CommandOutput { json: json!({ "refused": problems }), text: lines.join("\n"), is_done: false });
         }
     };
-    let items = [new];
-    let became = operation::again(async || submissions::submit(pool, tenant, &items).await).await?;
-    let made = |id: SubmissionId, mode: Mode| {
-        let is_new = id == items[0].id;
-        let kind = if mode == Mode::Shadow { "shadow submission" } else { "submission" };
-        let text = format!("{kind} {id}{}", if is_new { "" } else { ", created earlier with this key" });
-        CommandOutput { json: json!({ "id": id, "replayed": !is_new, "mode": mode }), text, is_done: true }
-    };
-    Ok(match became.first() {
-        Some(Submitted::New) => made(items[0].id, Mode::Live),
-        Some(Submitted::Known(id)) => made(*id, Mode::Live),
-        Some(Submitted::Shadow(id)) => made(*id, Mode::Shadow),
-        Some(Submitted::KeyCancelled) => refused(format!("key {key} was cancelled; use a new key")),
-        Some(Submitted::KeyTaken(id)) => {
-            refused(format!("key {key} belongs to submission {id}, which has different content"))
-        }
-        Some(Submitted::NoLane) | None => refused(format!("lane {} was deleted just now", items[0].lane)),
-    })
+    let receipt = operate_again(async || submit::submit(session, &new).await).await?;
+    let kind = if receipt.mode == Mode::Shadow { "shadow submission" } else { "submission" };
+    let text =
+        format!("{kind} {}{}", receipt.id, if receipt.replayed { ", created earlier with this key" } else { "" });
+    Ok(CommandOutput::of(&receipt, text, true))
 }
 
-async fn find(pool: &Pool, tenant: &str, text: &str, after: Option<Uuid>) -> StoreResult<CommandOutput> {
+async fn find(pool: &Pool, tenant: &str, text: &str, after: Option<Uuid>) -> Outcome<CommandOutput> {
     let found = selection::look_up(pool, tenant, text, after).await?;
     if let Some(next) = found.next {
         err!("The search stopped at its limit. Continue it with --after {next}");
@@ -161,7 +156,7 @@ async fn list(
     terms: &Terms,
     limit: i64,
     before: Option<Uuid>,
-) -> StoreResult<CommandOutput> {
+) -> Outcome<CommandOutput> {
     let search = Search::start(pool, tenant, terms, Duration::MAX).await?;
     if search.is_indexing {
         err!("The running replicas are still building the search index, so matches may be missing.");
@@ -183,10 +178,8 @@ struct Story {
     timeline: Vec<TimelineEvent>,
 }
 
-async fn show(pool: &Pool, tenant: &str, id: Uuid, (request, report): (bool, bool)) -> StoreResult<CommandOutput> {
-    let Some(journey) = reports::journey(pool, tenant, id).await? else {
-        return Ok(refused(format!("tenant {tenant} has no submission {id}")));
-    };
+async fn show(pool: &Pool, tenant: &str, id: Uuid, (request, report): (bool, bool)) -> Outcome<CommandOutput> {
+    let journey = reports::journey(pool, tenant, id).await?.ok_or(OperationError::NotFound("submission"))?;
     let (place, timeline) = (current_status(&journey), timeline(&journey));
     let attempts_used = journey.submission.attempts_used;
     let story = Story { summary: journey.submission.into(), attempts_used, place, timeline };
@@ -216,8 +209,9 @@ impl Story {
         let next_at = place.next_at.map(|at| format!(" (at the latest {})", time(at))).unwrap_or_default();
         let user = conditions::named(&summary.user_id, summary.user_name.as_deref());
         let problem = conditions::named(&summary.problem_id, summary.problem_name.as_deref());
+        let external_id = summary.external_id.as_ref().map(|id| format!("external id {id}"));
         let facts = [
-            ("submission", summary.id.to_string()),
+            ("submission", conditions::named(&summary.id.to_string(), external_id.as_deref())),
             ("of", format!("user {user}, problem {problem}, lane {}", summary.lane)),
             ("state", format!("{}, generation {}, verdict {verdict}", summary.state, summary.generation)),
             ("held by", place.holder.clone()),

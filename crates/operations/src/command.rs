@@ -113,6 +113,18 @@ impl Validation {
         }
     }
 
+    /// Records all of these, also several problems of one value.
+    pub fn report_all(&mut self, problems: Vec<InvalidField>) {
+        self.0.extend(problems);
+    }
+
+    /// Checks the length of a list, if there is one.
+    pub fn count<T>(&mut self, path: &str, list: Option<&[T]>, max: usize) {
+        if list.is_some_and(|list| !(1..=max).contains(&list.len())) {
+            self.report(path, format!("must have 1 to {max} items"));
+        }
+    }
+
     /// Checks a number, if there is one.
     pub fn range(&mut self, path: &str, number: Option<i32>, min: i32, max: i32) {
         if number.is_some_and(|number| !(min..=max).contains(&number)) {

@@ -3,6 +3,8 @@
 
 pub mod archive;
 pub mod command;
+pub mod creation;
+pub mod dead_letters;
 mod error;
 pub mod events;
 pub mod fields;
@@ -13,7 +15,10 @@ pub mod json_list;
 pub mod known_timeline;
 pub mod lanes;
 pub mod redaction;
+pub mod rejudge;
+pub mod rejudge_batches;
 pub mod rejudge_items;
+pub mod replays;
 pub mod self_test;
 mod session;
 pub mod status;

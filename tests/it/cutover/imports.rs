@@ -44,7 +44,7 @@ fn what_the_old_pipeline_has_taken_over_is_not_rejudged() {
         let database = &relay.database;
         let rejudge = |id: SubmissionId| {
             let output = run(database, &["rejudge", "submission", &id.0.to_string()]);
-            String::from_utf8_lossy(&output.stdout).contains("handed over to the old pipeline")
+            String::from_utf8_lossy(&output.stderr).contains("handed over to the old pipeline")
         };
         let ids = database.submit_all(&["1", "2", "3", "4"].map(numbered)).await;
         cutover(database, "cancel-key key-1");

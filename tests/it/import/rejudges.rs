@@ -25,7 +25,9 @@ fn batches_rejudge_those_with_a_request_and_name_the_others() {
         let ids = database.rows("select id from submissions order by id").await;
         let batch = ["rejudge", "batch", "--problem", "p", "--reason", "new tests"];
         let preview = [&batch[..], &["--dry-run"]].concat();
-        for command in [&["rejudge", "submission", &ids[1]][..], &["submissions", "show", &ids[1]], &preview] {
+        let refused = run(database, &["rejudge", "submission", &ids[1]]);
+        assert!(String::from_utf8_lossy(&refused.stderr).contains(REFUSAL), "{refused:?}");
+        for command in [&["submissions", "show", &ids[1]][..], &preview] {
             let output = run(database, command);
             assert!(String::from_utf8_lossy(&output.stdout).contains(REFUSAL), "{output:?}");
         }

@@ -4,6 +4,7 @@
 mod actors;
 mod command_line;
 mod dead_letters;
+mod habits;
 mod lanes;
 mod quarantine;
 mod replays;

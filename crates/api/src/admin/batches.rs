@@ -1,29 +1,24 @@
 //! `/v1/admin/rejudge-batches`: creates, reads and controls batches. RejudgeRunner executes them.
 
-use actix_web::http::header::LOCATION;
 use actix_web::{HttpRequest, HttpResponse, web};
 use chrono::{DateTime, Utc};
-use judge_relay_operations::rejudge_items;
+use judge_relay_operations::creation::Created;
+use judge_relay_operations::rejudge_batches::{self as batches, CreateBatch};
 use judge_relay_protocol::states::BatchState;
-use judge_relay_store::operator::Creation;
-use judge_relay_store::rejudge_batches::{BatchRow, Control, NewBatch, patch_check};
-use judge_relay_store::selection::queued;
+use judge_relay_store::rejudge_batches::{BatchRow, Control};
 use judge_relay_store::{OrUnknown, rejudge_batches as store};
 use serde::Serialize;
 use utoipa::ToSchema;
 use uuid::Uuid;
 
-use super::batch_body::{self, BatchBody};
-use super::replays::both;
-use super::selection_body::{PatchAnswer, PreviewAnswer};
-use super::submissions::below_patch;
-use super::{done, id_in, known_tenant};
+use super::preview::PreviewAnswer;
+use super::{id_in, known_tenant};
 use crate::Api;
 use crate::answers::{ForOperators, ForViewers, WithBody};
-use crate::auth::{Caller, Permission, caller};
-use crate::body::read_json;
+use crate::auth::{Permission, caller};
+use crate::body::read_command;
 use crate::error::{ApiError, ProblemDetails};
-use crate::idempotency::{REPLAYED, optional_key};
+use crate::idempotency::{created, optional_key};
 use crate::paging::{Paged, place_of};
 use crate::query::Query;
 
@@ -174,7 +169,7 @@ pub struct BatchList {
         ("Idempotency-Key" = Option<String>, Header, description = "1 to 255 visible ASCII characters; the same key with the same body is the same batch"),
         ("tenant" = Option<String>, Query, description = "Another tenant; only for the environment's administrator token"),
     ),
-    request_body(content = BatchBody),
+    request_body(content = CreateBatch),
     responses(
         (status = 200, description = "A dry run: what would be rejudged", body = PreviewAnswer),
         (status = 201, description = "The batch is committed and starts running", body = BatchAnswer, headers(
@@ -188,56 +183,15 @@ pub struct BatchList {
 )]
 pub async fn make(api: web::Data<Api>, request: HttpRequest, body: web::Payload) -> Result<HttpResponse, ApiError> {
     let caller = caller(&api, &request, Permission::Operate).await?;
-    let body = read_json(&request, body, api.body_limits.single).await?;
-    let lanes = api.lane_names().await?;
-    let (asked, key) = both(batch_body::checked(&body, &lanes), optional_key(&request)).map_err(ApiError::Invalid)?;
+    let input = read_command(&api, &request, body).await?;
     known_tenant(&api, &caller).await?;
-    if asked.dry_run {
-        return Ok(HttpResponse::Ok().json(preview(&api, &caller.tenant, asked).await?));
-    }
-    let batch = NewBatch {
-        id: Uuid::now_v7(),
-        tenant: caller.tenant,
-        reason: asked.reason,
-        created_by: caller.name,
-        selection: asked.selection,
-        patch: asked.patch.map(|patch| patch.text),
-        lane: asked.lane,
-        open_max: asked.open_max,
-        is_shadow: asked.is_shadow,
-        repeat: asked.repeat,
-        include_queued: asked.include_queued,
-        idempotency_key: key,
-    };
-    let made = api.store(store::create(&api.pool, &batch)).await?;
-    let id = match made {
-        Creation::New => batch.id,
-        Creation::Known(id) => id,
-        Creation::KeyTaken(id) => return Err(ApiError::CommandKeyTaken("Batch", id)),
-    };
-    let row = api.store(store::read(&api.pool, &batch.tenant, id)).await?.ok_or(ApiError::Internal)?;
-    if made == Creation::New && row.items.waiting > 0 {
-        _ = tokio::time::timeout(api.store_limit, rejudge_items::start_queued(&api.pool, &batch)).await;
-        (api.wake)();
-    }
-    let mut response = HttpResponse::Created();
-    response.insert_header((LOCATION, format!("/v1/admin/rejudge-batches/{id}")));
-    if made != Creation::New {
-        response.insert_header((REPLAYED, "true"));
-    }
-    Ok(response.json(BatchAnswer::from(row)))
-}
-
-async fn preview(api: &Api, tenant: &str, asked: batch_body::Asked) -> Result<PreviewAnswer, ApiError> {
-    let included = queued::are_included(asked.include_queued, asked.patch.is_some());
-    let (found, queued) = api.store(queued::preview_batch(&api.pool, tenant, &asked.selection, included)).await?;
-    let Some(patch) = asked.patch else { return Ok(PreviewAnswer::of(found, queued)) };
-    let check = api.store(patch_check::check(&api.pool, tenant, &asked.selection, queued.as_ref(), patch)).await?;
-    if check.fits_none() {
-        return Err(ApiError::Invalid(below_patch(check.problems)));
-    }
-    let patch = PatchAnswer { checked: check.checked, failed: check.failed, problems: below_patch(check.problems) };
-    Ok(PreviewAnswer { patch: Some(patch), ..PreviewAnswer::of(found, queued) })
+    Ok(match batches::create(api.session(&caller), input, optional_key(&request)).await? {
+        Created::DryRun(preview) => HttpResponse::Ok().json(PreviewAnswer::from(preview)),
+        Created::Stored { row, is_new } => {
+            (api.wake)();
+            created(format!("/v1/admin/rejudge-batches/{}", row.id), is_new).json(BatchAnswer::from(row))
+        }
+    })
 }
 
 /// Lists the batches of the tenant, newest first.
@@ -278,11 +232,7 @@ pub async fn list(api: web::Data<Api>, request: HttpRequest) -> Result<HttpRespo
 )]
 pub async fn read(api: web::Data<Api>, request: HttpRequest, id: web::Path<String>) -> Result<HttpResponse, ApiError> {
     let caller = caller(&api, &request, Permission::ReadStatus).await?;
-    answer(&api, &caller, id_in(&id, "batch")?).await
-}
-
-pub async fn answer(api: &Api, caller: &Caller, id: Uuid) -> Result<HttpResponse, ApiError> {
-    let row = api.store(store::read(&api.pool, &caller.tenant, id)).await?.ok_or(ApiError::NotFound("batch"))?;
+    let row = batches::read(api.session(&caller), id_in(&id, "batch")?).await?;
     Ok(HttpResponse::Ok().json(BatchAnswer::from(caller.view(row))))
 }
 
@@ -305,9 +255,8 @@ macro_rules! controls {
         )]
         pub async fn $name(api: web::Data<Api>, request: HttpRequest, id: web::Path<String>) -> Result<HttpResponse, ApiError> {
             let caller = caller(&api, &request, Permission::Operate).await?;
-            let id = id_in(&id, "batch")?;
-            done(api.store(store::control(&api.pool, &caller.tenant, id, $control, &caller.name)).await?, "batch")?;
-            answer(&api, &caller, id).await
+            let row = batches::control(api.session(&caller), id_in(&id, "batch")?, $control).await?;
+            Ok(HttpResponse::Ok().json(BatchAnswer::from(row)))
         }
     )+};
 }

@@ -6,6 +6,7 @@ use actix_web::{HttpRequest, HttpResponse, web};
 use base64::Engine;
 use base64::engine::general_purpose::STANDARD;
 use judge_relay_operations::InvalidField;
+use judge_relay_operations::dead_letters::{STATES, is_open};
 use judge_relay_store::dead_letters::{self, DeadLetter, Filter, Group, TenantScope};
 use serde::Serialize;
 use utoipa::ToSchema;
@@ -79,13 +80,9 @@ pub fn whose(caller: &Caller) -> TenantScope<'_> {
 pub fn conditions(query: &Query, is_list: bool) -> Result<(Filter, i64), Vec<InvalidField>> {
     let known = ["state", "cause_class", "boundary", "problem_id", "since", "tenant", "limit", "after"];
     let mut parameters = Parameters::of(query, if is_list { &known } else { &known[..6] });
-    let is_open = match parameters.word("state", &["open", "resolved", "all"]).as_deref() {
-        Some("resolved") => Some(false),
-        Some("all") => None,
-        _ => Some(true),
-    };
+    let state = parameters.word("state", &STATES);
     let filter = Filter {
-        is_open,
+        is_open: is_open(state.as_deref().unwrap_or(STATES[0])),
         cause_class: parameters.id("cause_class"),
         boundary: parameters.id("boundary"),
         problem_id: parameters.id("problem_id"),

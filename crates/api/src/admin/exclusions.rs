@@ -1,43 +1,21 @@
 //! `:exclude` and `:include`, for one submission and for a selection.
 
 use actix_web::{HttpRequest, HttpResponse, web};
-use judge_relay_operations::InvalidField;
-use judge_relay_operations::fields::Fields;
+use judge_relay_operations::submissions::bulk::{self, SetManyExcluded};
+use judge_relay_operations::submissions::single::{self, SetExcluded};
 use judge_relay_protocol::SubmissionId;
-use judge_relay_store::exclusions::{self, Change, Command};
-use judge_relay_store::operator::Answered;
-use serde::{Deserialize, Serialize};
-use serde_json::value::RawValue;
+use judge_relay_store::exclusions::Change;
+use serde::Serialize;
 use utoipa::ToSchema;
 use uuid::Uuid;
 
-use super::many::{ManyOrPreview, execute};
-use super::selection_body::SelectionBody;
-use super::{done, id_in, optional_json};
+use super::bulk::{ManyOrPreview, execute};
+use super::id_in;
 use crate::answers::{ForOperators, WithBody};
 use crate::auth::{Permission, caller};
+use crate::body::optional_command;
 use crate::error::{ApiError, ProblemDetails};
 use crate::{Api, reads};
-
-/// The exclusion or inclusion of one submission.
-#[derive(Debug, Serialize, Deserialize, ToSchema)]
-pub struct ExclusionBody {
-    /// Why, in at most 128 characters.
-    pub reason: Option<String>,
-}
-
-/// The exclusion or inclusion of many submissions.
-#[derive(Debug, Serialize, Deserialize, ToSchema)]
-pub struct ExclusionsBody {
-    /// Which submissions: all given conditions must match; at least one is required.
-    pub selection: SelectionBody,
-    /// Why, in at most 128 characters.
-    pub reason: Option<String>,
-    /// Only show which submissions would be affected.
-    pub dry_run: Option<bool>,
-    /// `next` of the previous answer.
-    pub after: Option<Uuid>,
-}
 
 /// A submission after its exclusion or inclusion.
 #[derive(Clone, Debug, Serialize, ToSchema)]
@@ -57,7 +35,7 @@ pub struct ExclusionAnswer {
         ("id" = Uuid, Path, description = "The submission's id"),
         ("tenant" = Option<String>, Query, description = "Another tenant; only for the environment's administrator token"),
     ),
-    request_body(content = Option<ExclusionBody>),
+    request_body(content = Option<SetExcluded>),
     responses(
         (status = 200, description = "It is excluded", body = ExclusionAnswer),
         (status = 404, description = "The tenant has no such submission", body = ProblemDetails, content_type = "application/problem+json"),
@@ -79,7 +57,7 @@ pub async fn exclude_submission(
 #[utoipa::path(
     post, path = "/v1/admin/submissions:exclude", tag = "operators", security(("bearer" = [])),
     params(("tenant" = Option<String>, Query, description = "Another tenant; only for the environment's administrator token")),
-    request_body(content = ExclusionsBody),
+    request_body(content = SetManyExcluded),
     responses(
         (status = 200, description = "The outcome, or the preview of a dry run", body = ManyOrPreview),
         (status = 422, description = "The body is invalid; all problems are listed", body = ProblemDetails, content_type = "application/problem+json"),
@@ -101,7 +79,7 @@ pub async fn exclude_submissions(
         ("id" = Uuid, Path, description = "The submission's id"),
         ("tenant" = Option<String>, Query, description = "Another tenant; only for the environment's administrator token"),
     ),
-    request_body(content = Option<ExclusionBody>),
+    request_body(content = Option<SetExcluded>),
     responses(
         (status = 200, description = "It is included", body = ExclusionAnswer),
         (status = 404, description = "The tenant has no such submission", body = ProblemDetails, content_type = "application/problem+json"),
@@ -123,7 +101,7 @@ pub async fn include_submission(
 #[utoipa::path(
     post, path = "/v1/admin/submissions:include", tag = "operators", security(("bearer" = [])),
     params(("tenant" = Option<String>, Query, description = "Another tenant; only for the environment's administrator token")),
-    request_body(content = ExclusionsBody),
+    request_body(content = SetManyExcluded),
     responses(
         (status = 200, description = "The outcome, or the preview of a dry run", body = ManyOrPreview),
         (status = 422, description = "The body is invalid; all problems are listed", body = ProblemDetails, content_type = "application/problem+json"),
@@ -147,13 +125,8 @@ async fn one(
 ) -> Result<HttpResponse, ApiError> {
     let caller = caller(api, request, Permission::Operate).await?;
     let id = SubmissionId(id_in(id, "submission")?);
-    let body = optional_json(request, body, api.body_limits.single).await?;
-    let reason = body.as_deref().map_or(Ok(None), reason_in).map_err(ApiError::Invalid)?;
-    let target = id.to_string();
-    let command =
-        Command { change, tenant: &caller.tenant, by: &caller.name, reason: reason.as_deref(), target: &target };
-    let answered = api.store(exclusions::change(&api.pool, &[id], &command)).await?.pop();
-    done(answered.unwrap_or(Answered::Missing), "submission")?;
+    let input = optional_command(api, request, body).await?;
+    single::set_excluded(api.session(&caller), id, change, input).await?;
     (api.wake)();
     Ok(HttpResponse::Ok().json(ExclusionAnswer {
         id: id.0,
@@ -162,17 +135,6 @@ async fn one(
     }))
 }
 
-fn reason_in(body: &RawValue) -> Result<Option<String>, Vec<InvalidField>> {
-    let mut fields = Fields::of(body, "$", &["reason"]).map_err(|problem| vec![problem])?;
-    let reason = fields.id("reason");
-    let problems = fields.into_problems();
-    if problems.is_empty() { Ok(reason) } else { Err(problems) }
-}
-
 async fn many(api: &Api, request: &HttpRequest, body: web::Payload, change: Change) -> Result<HttpResponse, ApiError> {
-    execute(api, request, body, change.default_state(), true, async |caller, ids, target, reason| {
-        let command = Command { change, tenant: &caller.tenant, by: &caller.name, reason, target };
-        exclusions::change(&api.pool, ids, &command).await
-    })
-    .await
+    execute(api, request, body, async |session, input| bulk::set_excluded(session, change, input).await).await
 }

@@ -5,14 +5,13 @@
 pub mod actors;
 pub mod audit;
 pub mod batches;
+pub mod bulk;
 pub mod cutover;
 pub(super) mod data_losses;
+pub(super) mod dead_letter_actions;
 pub mod dead_letter_reads;
-pub(super) mod dead_letter_redrives;
-pub(super) mod dismissals;
 pub(super) mod exclusions;
 pub mod lanes;
-pub mod many;
 pub mod outbox;
 pub mod quarantine;
 pub mod readers;
@@ -24,8 +23,7 @@ pub mod submissions;
 pub mod texts;
 pub mod webhooks;
 
-mod batch_body;
-mod selection_body;
+mod preview;
 
 use judge_relay_operations::fields::Fields;
 use judge_relay_store::known_tenants;

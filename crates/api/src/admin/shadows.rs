@@ -1,22 +1,19 @@
 //! `/v1/admin/rejudge-batches/{id}/differences` and `:apply`: lists a batch's changes, and applies a shadow batch.
 
 use actix_web::{HttpRequest, HttpResponse, web};
-use judge_relay_operations::InvalidField;
-use judge_relay_operations::fields::Fields;
+use judge_relay_operations::rejudge_batches::{self as batches, ApplyBatch};
 use judge_relay_protocol::Verdict;
-use judge_relay_store::rejudge_batches as store;
 use judge_relay_store::rejudge_batches::differences::{CHANGES, Difference, Filter};
-use judge_relay_store::rejudge_batches::shadows;
-use serde::{Deserialize, Serialize};
-use serde_json::value::RawValue;
+use serde::Serialize;
 use utoipa::ToSchema;
 use uuid::Uuid;
 
-use super::batches::{self, BatchAnswer};
-use super::{done, id_in, optional_json, typed};
+use super::batches::BatchAnswer;
+use super::id_in;
 use crate::Api;
 use crate::answers::{ForOperators, ForViewers, WithBody};
 use crate::auth::{Permission, caller};
+use crate::body::optional_command;
 use crate::error::{ApiError, ProblemDetails};
 use crate::paging::{Paged, Parameters};
 use crate::query::Query;
@@ -30,14 +27,6 @@ pub struct DifferenceList {
     pub next: Option<String>,
     /// The URL of the next page; null on the last one.
     pub next_url: Option<String>,
-}
-
-/// Exceptions when applying a shadow batch.
-// Used only for the OpenAPI document.
-#[derive(Debug, Serialize, Deserialize, ToSchema)]
-pub struct ApplyBody {
-    /// Submissions whose verdict is to stay.
-    pub except: Option<Vec<Uuid>>,
 }
 
 /// Lists the submissions whose verdict a batch changed, or a shadow batch would change or found to be unstable.
@@ -65,8 +54,7 @@ pub async fn differences(
     let caller = caller(&api, &request, Permission::ReadStatus).await?;
     let id = id_in(&id, "batch")?;
     let (filter, after, limit) = requested_differences(&Query::parse(request.query_string()))?;
-    api.store(store::read(&api.pool, &caller.tenant, id)).await?.ok_or(ApiError::NotFound("batch"))?;
-    let rows = api.store(store::differences::list(&api.pool, &caller.tenant, id, &filter, after, limit + 1)).await?;
+    let rows = batches::differences(api.session(&caller), id, &filter, after, limit + 1).await?;
     let Paged { rows: items, next, next_url } = Paged::of(&request, rows, limit, |row| row.submission_id);
     Ok(HttpResponse::Ok().json(DifferenceList { items, next, next_url }))
 }
@@ -96,7 +84,7 @@ pub fn requested_differences(query: &Query) -> Result<(Filter, Option<Uuid>, i64
         ("id" = Uuid, Path, description = "The batch's id"),
         ("tenant" = Option<String>, Query, description = "Another tenant; only for the environment's administrator token"),
     ),
-    request_body(content = Option<ApplyBody>),
+    request_body(content = Option<ApplyBatch>),
     responses(
         (status = 200, description = "The verdicts are being applied", body = BatchAnswer),
         (status = 404, description = "The tenant has no such batch", body = ProblemDetails, content_type = "application/problem+json"),
@@ -113,15 +101,6 @@ pub async fn apply(
 ) -> Result<HttpResponse, ApiError> {
     let caller = caller(&api, &request, Permission::Operate).await?;
     let id = id_in(&id, "batch")?;
-    let body = optional_json(&request, body, api.body_limits.single).await?;
-    let but = body.as_deref().map_or(Ok(Vec::new()), exceptions).map_err(ApiError::Invalid)?;
-    done(api.store(shadows::apply(&api.pool, &caller.tenant, id, &but, &caller.name)).await?, "batch")?;
-    batches::answer(&api, &caller, id).await
-}
-
-fn exceptions(raw: &RawValue) -> Result<Vec<Uuid>, Vec<InvalidField>> {
-    let mut fields = Fields::of(raw, "$", &["except"]).map_err(|problem| vec![problem])?;
-    let but = typed(&mut fields, "except", "must be a list of ids").unwrap_or_default();
-    let problems = fields.into_problems();
-    if problems.is_empty() { Ok(but) } else { Err(problems) }
+    let input = optional_command(&api, &request, body).await?;
+    Ok(HttpResponse::Ok().json(BatchAnswer::from(batches::apply(api.session(&caller), id, input).await?)))
 }

@@ -1,24 +1,17 @@
 //! `POST /v1/admin/submissions/{id}:redrive`, `:rejudge`, `:cancel`, and `POST /v1/submissions/{id}:cancel` for the judge's back end.
 
 use actix_web::{HttpRequest, HttpResponse, web};
-use judge_relay_operations::InvalidField;
-use judge_relay_operations::fields::Fields;
-use judge_relay_operations::submissions::body::unknown_lane;
-use judge_relay_protocol::heng::request::Patch;
-use judge_relay_protocol::{Generation, SubmissionId};
-use judge_relay_store::cancel as store_cancel;
-use judge_relay_store::operator::{Answered, Creation};
-use judge_relay_store::redrive::{self, Redriven};
-use judge_relay_store::rejudge::{self, Priority, RejudgeItem};
-use serde::{Deserialize, Serialize};
-use serde_json::value::RawValue;
+use judge_relay_operations::rejudge::{self, Rejudge, Rejudged};
+use judge_relay_operations::submissions::single;
+use judge_relay_protocol::SubmissionId;
+use serde::Serialize;
 use utoipa::ToSchema;
 use uuid::Uuid;
 
-use super::replays::both;
-use super::{done, id_in, optional_json, typed};
+use super::id_in;
 use crate::answers::{ForOperators, WithBody, WithToken};
 use crate::auth::{Permission, caller};
+use crate::body::optional_command;
 use crate::error::{ApiError, ProblemDetails};
 use crate::idempotency::{REPLAYED, optional_key};
 use crate::{Api, reads};
@@ -60,20 +53,6 @@ pub struct CancelAnswer {
     pub status_url: String,
 }
 
-/// The options of a rejudge. All are optional.
-// Used only for the OpenAPI document.
-#[derive(Debug, Serialize, Deserialize, ToSchema)]
-pub struct RejudgeBody {
-    /// The priority; `low` if neither this nor `lane` is given. It is never lowered for submissions that wait for their first verdict.
-    pub priority: Option<Priority>,
-    /// The lane to wait in, instead of a priority.
-    pub lane: Option<String>,
-    /// Fields of the request to be replaced: `data`, `dynamicFiles`, `test` as wholes, and `limits` with the limits of `user`,
-    /// `spj` or `interactor`. The patched request is checked as at intake.
-    #[schema(value_type = Option<crate::openapi::RequestPatch>)]
-    pub patch: Option<Box<RawValue>>,
-}
-
 /// Sends a parked submission again: same generation, fresh budget. Rows in quarantine are due again.
 #[utoipa::path(
     post, path = "/v1/admin/submissions/{id}:redrive", tag = "operators", security(("bearer" = [])),
@@ -95,22 +74,9 @@ pub async fn redrive(
 ) -> Result<HttpResponse, ApiError> {
     let caller = caller(&api, &request, Permission::Operate).await?;
     let id = SubmissionId(id_in(&id, "submission")?);
-    let target = id.to_string();
-    let command =
-        redrive::Command { tenant: &caller.tenant, by: &caller.name, action: "submission.redrive", target: &target };
-    let answered = api.store(redrive::redrive(&api.pool, &[id], &command)).await?.pop().unwrap_or(Answered::Missing);
-    let redriven = done(answered, "submission")?;
+    let outcome = single::redrive(api.session(&caller), id).await?.outcome().to_owned();
     (api.wake)();
-    let outcome = outcome_name(redriven).to_owned();
     Ok(HttpResponse::Ok().json(RedriveAnswer { id: id.0, outcome, status_url: reads::url_of(id) }))
-}
-
-/// The API's name for the outcome of a redrive.
-pub(super) fn outcome_name(redriven: Redriven) -> &'static str {
-    match redriven {
-        Redriven::Again => "redriven",
-        Redriven::Released => "released",
-    }
 }
 
 /// Rejudges a submission in a new generation. The current verdict and the counters stay until the new verdict arrives.
@@ -121,7 +87,7 @@ pub(super) fn outcome_name(redriven: Redriven) -> &'static str {
         ("Idempotency-Key" = Option<String>, Header, description = "1 to 255 visible ASCII characters; the same key with the same submission and body is the same rejudge"),
         ("tenant" = Option<String>, Query, description = "Another tenant; only for the environment's administrator token"),
     ),
-    request_body(content = Option<RejudgeBody>),
+    request_body(content = Option<Rejudge>),
     responses(
         (status = 202, description = "The generation is committed with its intent", body = RejudgeAnswer, headers(
             ("Idempotency-Replayed" = bool, description = "Present when an earlier request started it"),
@@ -140,69 +106,15 @@ pub async fn rejudge(
 ) -> Result<HttpResponse, ApiError> {
     let caller = caller(&api, &request, Permission::Operate).await?;
     let id = SubmissionId(id_in(&id, "submission")?);
-    let body = optional_json(&request, body, api.body_limits.single).await?;
-    let lanes = api.lane_names().await?;
-    let asked = match &body {
-        Some(raw) => checked(raw, &lanes),
-        None => Ok((rejudge::LANE.to_owned(), None)),
-    };
-    let ((lane, patch), key) = both(asked, optional_key(&request)).map_err(ApiError::Invalid)?;
-    let found = api.store(rejudge::request(&api.pool, &caller.tenant, id)).await?;
-    let (from, text) = found.ok_or(ApiError::NotFound("submission"))?;
-    let text = text.ok_or_else(|| ApiError::NotNow(rejudge::NO_REQUEST.to_owned()))?;
-    let patched = patch.as_ref().map(|patch| patch.apply(&text)).transpose();
-    let patched = patched.map_err(|problems| ApiError::Invalid(below_patch(problems)))?;
-    let command = rejudge::Command { tenant: &caller.tenant, lane: &lane, by: &caller.name };
-    let item = RejudgeItem { submission: id, from, request: patched };
-    let (made, answered) = match &key {
-        Some(key) => api.store(rejudge::rejudge_once(&api.pool, item, &command, key, patch.as_ref())).await?,
-        None => (Creation::New, api.store(rejudge::rejudge(&api.pool, item, &command)).await?),
-    };
-    let mut response = HttpResponse::Accepted();
-    match made {
-        Creation::New => {}
-        Creation::Known(_) => _ = response.insert_header((REPLAYED, "true")),
-        Creation::KeyTaken(id) => return Err(ApiError::CommandKeyTaken("A rejudge of submission", id)),
-    }
-    let Generation(generation) = done(answered, "submission")?;
+    let input = optional_command(&api, &request, body).await?;
+    let Rejudged { generation, is_new } =
+        rejudge::rejudge(api.session(&caller), id, input, optional_key(&request)).await?;
     (api.wake)();
-    Ok(response.json(RejudgeAnswer { id: id.0, generation, status_url: reads::url_of(id) }))
-}
-
-fn checked(raw: &RawValue, lanes: &[String]) -> Result<(String, Option<Patch>), Vec<InvalidField>> {
-    let mut fields = Fields::of(raw, "$", &["priority", "lane", "patch"]).map_err(|problem| vec![problem])?;
-    let (lane, patch) = (lane_of(&mut fields, lanes), patch_of(&mut fields));
-    let problems = fields.into_problems();
-    if problems.is_empty() { Ok((lane, patch)) } else { Err(problems) }
-}
-
-/// The lane that a rejudge waits in.
-pub(super) fn lane_of(fields: &mut Fields<'_>, lanes: &[String]) -> String {
-    let priority: Option<Priority> = typed(fields, "priority", "must be low, normal or high");
-    let lane = fields.text("lane").unwrap_or_else(|| priority.map_or(rejudge::LANE, Priority::lane).to_owned());
-    if let Some(other) = priority.map(Priority::lane).filter(|other| *other != lane) {
-        fields.report("priority", format!("stands for lane {other}: give either priority or lane"));
+    let mut response = HttpResponse::Accepted();
+    if !is_new {
+        response.insert_header((REPLAYED, "true"));
     }
-    if !lanes.contains(&lane) {
-        fields.report("lane", unknown_lane(lanes));
-    }
-    lane
-}
-
-/// The patch, if there is one and it is well-formed.
-pub(super) fn patch_of(fields: &mut Fields<'_>) -> Option<Patch> {
-    let raw = fields.raw("patch")?;
-    match Patch::parse(raw.get().as_bytes()) {
-        Ok(patch) => Some(patch),
-        Err(problems) => {
-            fields.report_all(below_patch(problems));
-            None
-        }
-    }
-}
-
-pub(super) fn below_patch(problems: Vec<judge_relay_protocol::heng::json::Problem>) -> Vec<InvalidField> {
-    problems.into_iter().map(|problem| InvalidField::below("$.patch", problem)).collect()
+    Ok(response.json(RejudgeAnswer { id: id.0, generation: generation.0, status_url: reads::url_of(id) }))
 }
 
 /// Cancels a submission or its rejudge before the verdict. The counters and any previous verdict stay unchanged.
@@ -258,8 +170,7 @@ async fn withdraw(
 ) -> Result<HttpResponse, ApiError> {
     let caller = caller(api, request, permission).await?;
     let id = SubmissionId(id_in(id, "submission")?);
-    let answered = api.store(store_cancel::cancel(&api.pool, &caller.tenant, id, &caller.name)).await?;
-    let withdrawn = done(answered, "submission")?;
+    let withdrawn = single::cancel(api.session(&caller), id).await?;
     (api.wake)();
     Ok(HttpResponse::Ok().json(CancelAnswer {
         id: id.0,

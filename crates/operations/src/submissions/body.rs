@@ -81,7 +81,7 @@ pub struct SubmissionBody {
 }
 
 /// Where a submission counts.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 pub struct Scope {
     /// The judge's id of the contest.
     #[serde(skip_serializing_if = "Option::is_none")]
@@ -90,6 +90,8 @@ pub struct Scope {
     #[serde(skip_serializing_if = "Option::is_none")]
     pub course: Option<String>,
 }
+
+crate::command!(impl Scope { contest, course });
 
 /// A batch of submissions.
 // Used only for the OpenAPI document.

@@ -1,8 +1,12 @@
 //! Submissions as every front end takes and shows them.
 
 pub mod body;
+pub mod bulk;
 pub mod current_status;
 pub mod history;
+pub mod selection;
+pub mod single;
+pub mod submit;
 mod summary;
 
 pub use summary::SubmissionSummary;

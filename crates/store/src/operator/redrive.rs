@@ -30,6 +30,16 @@ pub enum Redriven {
     Released,
 }
 
+impl Redriven {
+    /// The name in responses.
+    pub const fn outcome(self) -> &'static str {
+        match self {
+            Redriven::Again => "redriven",
+            Redriven::Released => "released",
+        }
+    }
+}
+
 /// A redrive request, as the audit log records it.
 #[derive(Clone, Copy, Debug)]
 pub struct Command<'a> {

@@ -1,6 +1,5 @@
 //! The submissions whose verdict a batch changed, would change, or found to be unstable.
 
-use clap::builder::PossibleValuesParser;
 use diesel::sql_types::{BigInt, Nullable, Text, Uuid as SqlUuid};
 use diesel_async::RunQueryDsl;
 use judge_relay_protocol::Verdict;
@@ -53,26 +52,20 @@ pub struct Difference {
 }
 
 /// A difference must match all given conditions.
-#[derive(Clone, Debug, Default, PartialEq, Eq, clap::Args, IntoParams)]
+#[derive(Clone, Debug, Default, PartialEq, Eq, IntoParams)]
 #[into_params(parameter_in = Query)]
 pub struct Filter {
     /// The kind of change: loses_accepted, gains_accepted, or unstable (the runs have different verdicts).
-    #[arg(long, value_parser = CHANGES, hide_possible_values = true)]
     pub change: Option<String>,
     /// With this verdict before the rejudge.
-    #[arg(long, value_name = "VERDICT", value_parser = PossibleValuesParser::new(Verdict::ALL.map(Verdict::as_str)))]
     pub old_verdict: Option<String>,
     /// With this verdict after it.
-    #[arg(long, value_name = "VERDICT", value_parser = PossibleValuesParser::new(Verdict::ALL.map(Verdict::as_str)))]
     pub new_verdict: Option<String>,
     /// Of this user.
-    #[arg(long = "user")]
     pub user_id: Option<String>,
     /// For this problem.
-    #[arg(long = "problem")]
     pub problem_id: Option<String>,
     /// In this language.
-    #[arg(long)]
     pub language: Option<String>,
 }
 

@@ -1,0 +1,106 @@
+//! `POST /v1/admin/submissions:redrive` and `:cancel`: bulk commands on a selection. Bulk rejudges take the same
+//! selection; see `batches`.
+
+use actix_web::{HttpRequest, HttpResponse, web};
+use judge_relay_operations::command::{Command, Input};
+use judge_relay_operations::submissions::bulk::{self, Bulk, ChangeMany};
+use judge_relay_operations::{Outcome, Session};
+use judge_relay_store::operator::Answered;
+use serde::Serialize;
+use utoipa::ToSchema;
+use uuid::Uuid;
+
+use super::known_tenant;
+use super::preview::PreviewAnswer;
+use crate::Api;
+use crate::answers::{ForOperators, WithBody};
+use crate::auth::{Permission, caller};
+use crate::body::read_command;
+use crate::error::{ApiError, ProblemDetails};
+
+/// The outcome of a bulk command.
+#[derive(Clone, Debug, Serialize, ToSchema)]
+pub struct ManyAnswer {
+    /// Always false.
+    pub dry_run: bool,
+    /// How many submissions were changed.
+    pub done: usize,
+    /// The submissions that were refused, with the reasons.
+    pub refused: Vec<Refused>,
+    /// To continue, repeat the request with this value as `after`. Null: none are left.
+    pub next: Option<Uuid>,
+}
+
+/// A submission that was left as it is.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, ToSchema)]
+pub struct Refused {
+    /// The submission.
+    pub id: Uuid,
+    /// The reason.
+    pub reason: String,
+}
+
+/// Reads a bulk command, runs its operation and responds.
+pub(super) async fn execute<C: Command, T>(
+    api: &Api,
+    request: &HttpRequest,
+    body: web::Payload,
+    operation: impl AsyncFnOnce(Session<'_>, Input<C>) -> Outcome<Bulk<T>>,
+) -> Result<HttpResponse, ApiError> {
+    let caller = caller(api, request, Permission::Operate).await?;
+    let input = read_command(api, request, body).await?;
+    known_tenant(api, &caller).await?;
+    let answer = match operation(api.session(&caller), input).await? {
+        Bulk::DryRun(found) => ManyOrPreview::Preview(found.into()),
+        Bulk::Page { answers, next } => {
+            (api.wake)();
+            let mut page = ManyAnswer { dry_run: false, done: 0, refused: Vec::new(), next };
+            for (id, answer) in answers {
+                match answer {
+                    Answered::Done(_) => page.done += 1,
+                    Answered::Refused(reason) => page.refused.push(Refused { id: id.0, reason }),
+                    Answered::Missing => {}
+                }
+            }
+            ManyOrPreview::Done(page)
+        }
+    };
+    Ok(HttpResponse::Ok().json(answer))
+}
+
+/// Defines the handler of one bulk command.
+macro_rules! verbs {
+    ($($(#[doc = $help:literal])+ $name:ident $path:literal;)+) => {$(
+        $(#[doc = $help])+
+        #[utoipa::path(
+            post, path = $path, tag = "operators", security(("bearer" = [])),
+            params(("tenant" = Option<String>, Query, description = "Another tenant; only for the environment's administrator token")),
+            request_body(content = ChangeMany),
+            responses(
+                (status = 200, description = "The outcome, or the preview of a dry run", body = ManyOrPreview),
+                (status = 422, description = "The body is invalid; all problems are listed", body = ProblemDetails, content_type = "application/problem+json"),
+                ForOperators, WithBody,
+            )
+        )]
+        pub async fn $name(api: web::Data<Api>, request: HttpRequest, body: web::Payload) -> Result<HttpResponse, ApiError> {
+            execute(&api, &request, body, async |session, input| bulk::$name(session, input).await).await
+        }
+    )+};
+}
+
+/// The two forms of an answer.
+#[derive(Serialize, ToSchema)]
+#[serde(untagged)]
+pub enum ManyOrPreview {
+    /// It was done.
+    Done(ManyAnswer),
+    /// It was a dry run.
+    Preview(PreviewAnswer),
+}
+
+verbs! {
+    /// Sends the parked submissions of a selection again, 500 at a time, newest first.
+    redrive "/v1/admin/submissions:redrive";
+    /// Cancels the submissions of a selection before their verdict, 500 at a time, newest first.
+    cancel "/v1/admin/submissions:cancel";
+}

@@ -1,0 +1,160 @@
+//! Which submissions an operator means: by conditions, or by an id or external id.
+
+use chrono::{DateTime, Utc};
+use judge_relay_protocol::{SubmissionId, Verdict};
+use judge_relay_store::live_status;
+use judge_relay_store::selection::{self, Selection};
+use uuid::Uuid;
+
+use super::body::Scope;
+use crate::command::{Input, Validation, Value, typed};
+use crate::fields::Fields;
+use crate::{OperationError, Outcome, Session, command, lanes};
+
+const IDS_MAX: usize = 5_000;
+
+/// The rule for a number of seconds.
+pub const SECONDS_RULE: &str = "must be a whole number of seconds, 0 or more";
+
+command! {
+    /// Conditions on submissions.
+    #[schema(as = SelectionBody)]
+    pub struct SelectSubmissions {
+        /// These, at most 5000.
+        #[schema(max_items = 5_000)]
+        pub ids: Option<Vec<Uuid>>,
+        /// For this problem.
+        pub problem_id: Option<String>,
+        /// Of this user.
+        pub user_id: Option<String>,
+        /// In this contest, course, or both.
+        pub scope: Option<Scope>,
+        /// With this external id.
+        pub external_id: Option<String>,
+        /// In this lane.
+        pub lane: Option<String>,
+        /// With this current verdict.
+        pub verdict: Option<String>,
+        /// In this state, `open` (pending, judging or parked) or `excluded`. If it is not given, in every state that the command is for.
+        pub state: Option<String>,
+        /// Pending or judging, and unchanged for longer than this many seconds.
+        #[schema(minimum = 0)]
+        pub stuck_seconds: Option<i32>,
+        /// Submitted at this time or later.
+        #[schema(value_type = Option<DateTime<Utc>>)]
+        pub from: Option<TimeBound>,
+        /// Submitted before this time.
+        #[schema(value_type = Option<DateTime<Utc>>)]
+        pub to: Option<TimeBound>,
+    }
+}
+
+/// One end of a range of time. Unlike the time of an event, it may lie in any year.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct TimeBound(pub DateTime<Utc>);
+
+impl Value for TimeBound {
+    fn read(fields: &mut Fields<'_>, name: &str) -> Option<TimeBound> {
+        typed(fields, name, "must be a time with its offset: 2030-01-31T12:00:00Z").map(TimeBound)
+    }
+}
+
+/// The filter of a list or a count, which needs no condition.
+pub async fn filter(session: Session<'_>, conditions: SelectSubmissions) -> Outcome<Selection> {
+    let lanes = lanes::names(session).await?;
+    Ok(Input::from(conditions)
+        .validated(|conditions, validation| validate_conditions(conditions, &lanes, validation))?)
+}
+
+/// Validates the field `selection` of a command, which needs at least one condition.
+pub(crate) fn validate(conditions: SelectSubmissions, lanes: &[String], validation: &mut Validation) -> Selection {
+    let selection = validate_conditions(conditions, lanes, validation);
+    if selection.is_everything() {
+        validation.report("$.selection", "must name at least one condition");
+    }
+    selection
+}
+
+fn validate_conditions(conditions: SelectSubmissions, lanes: &[String], validation: &mut Validation) -> Selection {
+    let SelectSubmissions {
+        ids,
+        problem_id,
+        user_id,
+        scope,
+        external_id,
+        lane,
+        verdict,
+        state,
+        stuck_seconds,
+        from,
+        to,
+    } = conditions;
+    let Scope { contest: contest_id, course: course_id } = scope.unwrap_or_default();
+    validation.count("$.selection.ids", ids.as_deref(), IDS_MAX);
+    validation.id("$.selection.problem_id", problem_id.as_deref());
+    validation.id("$.selection.user_id", user_id.as_deref());
+    validation.id("$.selection.scope.contest", contest_id.as_deref());
+    validation.id("$.selection.scope.course", course_id.as_deref());
+    validation.id("$.selection.external_id", external_id.as_deref());
+    let words = [
+        ("$.selection.lane", &lane, lanes.iter().map(String::as_str).collect()),
+        ("$.selection.verdict", &verdict, Verdict::ALL.map(Verdict::as_str).to_vec()),
+        ("$.selection.state", &state, selection::states()),
+    ];
+    for (path, word, valid) in words {
+        if word.as_deref().is_some_and(|word| !valid.contains(&word)) {
+            validation.report(path, format!("must be one of: {}", valid.join(", ")));
+        }
+    }
+    if stuck_seconds.is_some_and(|seconds| seconds < 0) {
+        validation.report("$.selection.stuck_seconds", SECONDS_RULE);
+    }
+    let [from, to] = [from, to].map(|bound| bound.map(|TimeBound(at)| at));
+    Selection {
+        ids,
+        problem_id,
+        user_id,
+        contest_id,
+        course_id,
+        external_id,
+        lane,
+        verdict,
+        state,
+        stuck_seconds,
+        from,
+        to,
+    }
+}
+
+/// The submission with this id, or else the only one with this external id. An unknown UUID is returned as it is, so
+/// that the operation reports it as not found.
+pub async fn resolve(session: Session<'_>, text: &str) -> Outcome<SubmissionId> {
+    const LISTED_MAX: usize = 20;
+    let Session { pool, tenant, .. } = session;
+    let mut matches = session.store(live_status::with_external_ids(pool, tenant, &[text.to_owned()])).await?;
+    if let Ok(id) = Uuid::parse_str(text) {
+        let by_id = Selection { ids: Some(vec![id]), ..Selection::default() };
+        if matches.is_empty() || session.store(selection::count(pool, tenant, &by_id)).await?.count > 0 {
+            return Ok(SubmissionId(id));
+        }
+    }
+    matches.sort_unstable();
+    Err(OperationError::NotNow(match matches[..] {
+        [id] => return Ok(SubmissionId(id)),
+        [] => format!("tenant {tenant} has no submission with the id or external id {text}"),
+        _ => {
+            let (count, newest) = (matches.len(), matches.iter().rev().take(LISTED_MAX));
+            let ids = newest.map(Uuid::to_string).collect::<Vec<_>>().join(", ");
+            format!("{count} submissions have the external id {text}; name one by its id (newest first): {ids}")
+        }
+    }))
+}
+
+/// The ids that [`resolve`] finds for all of these.
+pub async fn resolve_all(session: Session<'_>, texts: &[String]) -> Outcome<Vec<Uuid>> {
+    let mut ids = Vec::new();
+    for text in texts {
+        ids.push(resolve(session, text).await?.0);
+    }
+    Ok(ids)
+}

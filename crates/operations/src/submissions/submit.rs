@@ -1,0 +1,32 @@
+//! Creates one submission for an operator. The API validates with the same [`body`](super::body), and writes in groups.
+
+use judge_relay_protocol::SubmissionId;
+use judge_relay_store::submissions::{self, Mode, NewSubmission, Submitted};
+use serde::Serialize;
+
+use crate::{OperationError, Outcome, Session};
+
+#[derive(Clone, Copy, Debug, Serialize)]
+pub struct Receipt {
+    pub id: SubmissionId,
+    /// Whether an earlier request with the same key has created it.
+    pub replayed: bool,
+    pub mode: Mode,
+}
+
+/// Stores a validated submission unless its key is known. A retry with the same value returns the same receipt.
+pub async fn submit(session: Session<'_>, new: &NewSubmission) -> Outcome<Receipt> {
+    let stored = session.store(submissions::submit(session.pool, session.tenant, std::slice::from_ref(new))).await?;
+    let receipt = |id, mode| Ok(Receipt { id, replayed: id != new.id, mode });
+    let (key, refuse) = (&new.idempotency_key, |why| Err(OperationError::NotNow(why)));
+    match stored.first() {
+        Some(Submitted::New) => receipt(new.id, Mode::Live),
+        Some(Submitted::Known(id)) => receipt(*id, Mode::Live),
+        Some(Submitted::Shadow(id)) => receipt(*id, Mode::Shadow),
+        Some(Submitted::KeyCancelled) => refuse(format!("key {key} was cancelled; use a new key")),
+        Some(Submitted::KeyTaken(id)) => {
+            refuse(format!("key {key} belongs to submission {id}, which has different content"))
+        }
+        Some(Submitted::NoLane) | None => refuse(format!("lane {} was deleted just now", new.lane)),
+    }
+}
