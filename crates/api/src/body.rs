@@ -39,11 +39,7 @@ pub(super) async fn optional_command<C: Command>(
 }
 
 /// A JSON body that may be left out. Many clients declare an empty body as JSON, or as a form.
-pub(super) async fn optional_json(
-    request: &HttpRequest,
-    body: Payload,
-    limit: usize,
-) -> Result<Option<Box<RawValue>>, ApiError> {
+async fn optional_json(request: &HttpRequest, body: Payload, limit: usize) -> Result<Option<Box<RawValue>>, ApiError> {
     let headers = request.headers();
     if headers.get(CONTENT_LENGTH).is_none_or(|length| length == "0") && !headers.contains_key(TRANSFER_ENCODING) {
         return Ok(None);

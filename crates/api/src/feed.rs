@@ -5,6 +5,7 @@ use std::time::Duration;
 use actix_web::{HttpRequest, HttpResponse, web};
 use judge_relay_operations::InvalidField;
 use judge_relay_operations::events::{self, Details, Event};
+use judge_relay_operations::readers::is_reader_name;
 use judge_relay_protocol::cursor::Cursor;
 use judge_relay_store::event_log::JUDGING;
 use judge_relay_store::event_log::feed::{self, After, READERS_MAX};
@@ -42,13 +43,6 @@ struct FeedRequest {
     reader: Option<String>,
     details: bool,
     judging: bool,
-}
-
-/// Can a reader have this name? It becomes a label of metrics and a part of paths.
-pub(super) fn is_reader_name(name: &str) -> bool {
-    name.len() <= 64
-        && name.starts_with(|first: char| first.is_ascii_alphanumeric())
-        && name.bytes().all(|byte| byte.is_ascii_alphanumeric() || b"._-".contains(&byte))
 }
 
 impl FeedRequest {

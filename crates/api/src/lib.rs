@@ -1,7 +1,7 @@
 //! The HTTP API under `/v1`, health checks and metrics.
 //!
-//! The callback endpoint is mounted separately. Handlers parse, validate, call the store once and respond; they decide
-//! no state transitions.
+//! The callback endpoint is mounted separately. Handlers authorise, parse, call an operation or read the store, and
+//! respond.
 
 pub mod admin;
 mod answers;

@@ -5,6 +5,7 @@ use base64::Engine;
 use base64::engine::general_purpose::URL_SAFE_NO_PAD;
 use chrono::{DateTime, Utc};
 use judge_relay_operations::InvalidField;
+use judge_relay_operations::fields::parse_search;
 use judge_relay_operations::submissions::selection::SECONDS_RULE;
 use url::form_urlencoded;
 use uuid::Uuid;
@@ -150,12 +151,8 @@ impl<'a> Parameters<'a> {
 
     /// Any non-empty text.
     pub fn text(&mut self, name: &str) -> Option<String> {
-        let found = self.query.single(name).and_then(|value| match value.map(str::trim) {
-            Some(text) if text.is_empty() || text.len() > 255 || text.contains('\0') => {
-                Err(problem(name, "must have 1 to 255 bytes"))
-            }
-            text => Ok(text.map(str::to_owned)),
-        });
+        let parse = |text| parse_search(text).map_err(|rule| problem(name, rule));
+        let found = self.query.single(name).and_then(|value| value.map(parse).transpose());
         self.kept(found)
     }
 

@@ -3,16 +3,14 @@
 use std::process::ExitCode;
 use std::time::{Duration, Instant};
 
-use clap::{Args, Subcommand, ValueEnum};
-use judge_relay_store::instances::actors as store;
-use judge_relay_store::instances::actors::{
-    ActorAction, ActorSnapshot, CommandRequest, InstanceActors, IssueOutcome, IssuedCommand,
-};
+use clap::{Args, Subcommand};
+use judge_relay_operations::actors::{self, CrashActor, InjectedFailure, IssuedCommands, RestartActor};
+use judge_relay_store::instances::actors::{self as store, ActorSnapshot, InstanceActors, IssuedCommand};
 use judge_relay_store::{Pool, StoreResult};
 use serde::Serialize;
 use uuid::Uuid;
 
-use super::operation::{self, CommandOutput, Operation, actor, refused, table, time};
+use super::operation::{self, CommandOutput, Operation, table, time};
 
 /// How long to wait for acknowledgements. A healthy process acknowledges within a second.
 const PATIENCE: Duration = Duration::from_secs(10);
@@ -46,43 +44,29 @@ enum Verb {
         name: String,
         /// The kind of failure.
         #[arg(long, value_enum)]
-        how: How,
+        how: InjectedFailure,
         /// Only in this process [default: all running processes].
         #[arg(long, value_name = "ID")]
         instance: Option<Uuid>,
     },
 }
 
-#[derive(Clone, Copy, ValueEnum)]
-enum How {
-    /// It panics.
-    Panic,
-    /// It stops itself.
-    Stop,
-    /// It hangs, which is detected after JUDGE_RELAY_HANG_AFTER_MS.
-    Hang,
-}
-
-impl From<How> for ActorAction {
-    fn from(how: How) -> ActorAction {
-        match how {
-            How::Panic => ActorAction::Panic,
-            How::Stop => ActorAction::Stop,
-            How::Hang => ActorAction::Hang,
-        }
-    }
-}
-
 /// Runs the subcommand.
 pub(super) fn actors(arguments: &Arguments) -> ExitCode {
-    arguments.operation.run(async |pool| match &arguments.verb {
-        Verb::List => {
-            let processes = store::list(pool).await?;
-            let text = actor_table(&processes);
-            Ok(CommandOutput::of(&processes, text, true))
-        }
-        Verb::Restart { name, instance } => order(pool, name, *instance, ActorAction::Restart).await,
-        Verb::Crash { name, how, instance } => order(pool, name, *instance, (*how).into()).await,
+    arguments.operation.operate(async |session| {
+        let issued = match arguments.verb {
+            Verb::List => {
+                let processes = store::list(session.pool).await?;
+                return Ok(CommandOutput::of(&processes, actor_table(&processes), true));
+            }
+            Verb::Restart { ref name, instance } => {
+                actors::restart(session, name, RestartActor { instance }.into()).await?
+            }
+            Verb::Crash { ref name, how, instance } => {
+                actors::crash(session, name, CrashActor { how, instance }.into()).await?
+            }
+        };
+        Ok(acknowledgements(session.pool, issued).await?)
     })
 }
 
@@ -94,15 +78,8 @@ struct Line {
     obeyed: bool,
 }
 
-async fn order(pool: &Pool, name: &str, instance: Option<Uuid>, action: ActorAction) -> StoreResult<CommandOutput> {
-    let by = actor();
-    let orders = match store::issue(pool, &CommandRequest { actor: name, instance, action, by: &by }).await? {
-        IssueOutcome::Issued(orders) => orders,
-        IssueOutcome::NoSuchActor(names) => {
-            return Ok(refused(format!("there is no actor {name}; the actors are {}", names.join(", "))));
-        }
-        IssueOutcome::Refused(why) => return Ok(refused(why)),
-    };
+async fn acknowledgements(pool: &Pool, issued: IssuedCommands) -> StoreResult<CommandOutput> {
+    let IssuedCommands { what: action, orders, .. } = issued;
     let ids: Vec<Uuid> = orders.iter().map(|order| order.id).collect();
     let began = Instant::now();
     let mut open = store::unacknowledged(pool, &ids).await?;

@@ -4,6 +4,7 @@ use std::process::ExitCode;
 
 use chrono::{DateTime, Utc};
 use clap::Args;
+use judge_relay_operations::fields::{parse_id, parse_search};
 use judge_relay_store::operator::audit as store;
 use judge_relay_store::operator::audit::{Filter, RecordedAction};
 use uuid::Uuid;
@@ -17,16 +18,16 @@ pub struct Arguments {
     #[command(flatten)]
     operation: Operation,
     /// By this token or user: a token's name, or `command line of ann`.
-    #[arg(long)]
+    #[arg(long, value_parser = parse_id)]
     actor: Option<String>,
     /// Of this kind: `lane.pause`, or `lane` for all actions on lanes.
-    #[arg(long)]
+    #[arg(long, value_parser = parse_id)]
     action: Option<String>,
     /// On this target: a submission id, a lane or an actor.
-    #[arg(long)]
+    #[arg(long, value_parser = parse_id)]
     target: Option<String>,
     /// Words that are all part of the actor, action, target, outcome or reason: `pause contest`.
-    #[arg(long, value_name = "WORDS")]
+    #[arg(long, value_name = "WORDS", value_parser = parse_search)]
     search: Option<String>,
     /// At this time or later: 2030-01-31T12:00:00Z.
     #[arg(long)]

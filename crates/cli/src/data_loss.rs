@@ -4,12 +4,12 @@ use std::process::ExitCode;
 
 use chrono::TimeDelta;
 use clap::{Args, Subcommand};
-use judge_relay_protocol::position::Timeline;
+use judge_relay_operations::{Outcome, data_losses};
 use judge_relay_store::dead_letters::TenantScope;
 use judge_relay_store::recovery::data_losses as store;
 use judge_relay_store::recovery::data_losses::{DataLoss, MissingSubmission, NOTE};
 use judge_relay_store::{Pool, StoreResult};
-use judge_relay_stream::{Position, StreamResult, Streams};
+use judge_relay_stream::Streams;
 use serde_json::json;
 use uuid::Uuid;
 
@@ -59,9 +59,9 @@ pub(super) fn data_loss(arguments: &Arguments) -> ExitCode {
         Verb::List => operation.run(async |pool| list(pool, whose).await),
         Verb::Show { id } => operation.run(async |pool| show(pool, whose, id).await),
         Verb::Acknowledge { id } => operation.run(async |pool| acknowledge(pool, id).await),
-        Verb::AcceptServer { ref reason } => {
-            operation.run_unchecked(async |pool, streams| accept_server(pool, streams, reason.as_deref()).await)
-        }
+        Verb::AcceptServer { ref reason } => operation.run_unchecked(async |pool, streams| {
+            accept_server(pool, streams, reason.as_deref()).await.or_else(operation::refusal)
+        }),
     }
 }
 
@@ -108,48 +108,16 @@ async fn acknowledge(pool: &Pool, id: Uuid) -> StoreResult<CommandOutput> {
     Ok(CommandOutput::of(&json!({ "acknowledged": id }), format!("Data loss {id} is acknowledged."), true))
 }
 
-async fn accept_server(pool: &Pool, streams: Option<&Streams>, reason: Option<&str>) -> StoreResult<CommandOutput> {
+async fn accept_server(pool: &Pool, streams: Option<&Streams>, reason: Option<&str>) -> Outcome<CommandOutput> {
     let Some(streams) = streams else {
         return Ok(refused(
             "Set REDIS_URL as the service has it: the replicas learn the decision from Redis.".to_owned(),
         ));
     };
-    match streams.position().await.map(|stored| stored.position()) {
-        Ok(Some(position)) => pool.require_timeline(position.server()),
-        Ok(None) => {
-            return Ok(refused(
-                "Redis has no record of a PostgreSQL server. Check REDIS_URL and JUDGE_RELAY_REDIS_PREFIX.".to_owned(),
-            ));
-        }
-        Err(error) => return Ok(refused(error.to_string())),
-    }
-    let Err(error) = pool.connector().check_requirements().await else {
-        return Ok(refused(
-            "DATABASE_URL leads to a server that is not outdated; there is nothing to accept.".to_owned(),
-        ));
-    };
-    let server = pool.outdated_server().ok_or(error)?;
-    if let Err(error) = announce(streams, server).await {
-        return Ok(refused(error.to_string()));
-    }
-    pool.accept_timeline(server);
-    store::record_acceptance(pool, server.number, &actor(), reason).await?;
+    let server = data_losses::accept_server(pool, streams, &actor(), reason).await?;
     let text = format!(
         "The server with timeline {} is accepted.\n`judge-relay status` will show what was lost.",
         server.number
     );
     Ok(CommandOutput::of(&json!({ "accepted_timeline": server.number }), text, true))
-}
-
-/// Lowers the timeline in Redis. The watermark stays, so the replicas find the loss.
-async fn announce(streams: &Streams, server: Timeline) -> StreamResult<()> {
-    loop {
-        let stored = streams.position().await?;
-        let watermark = stored.position().and_then(|position| position.watermark);
-        let accepted =
-            Position { system: server.system, timeline: server.number, watermark, acceptance: Some(Uuid::new_v4()) };
-        if streams.replace_position(&stored, &accepted).await? {
-            return Ok(());
-        }
-    }
 }

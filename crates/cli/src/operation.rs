@@ -79,10 +79,24 @@ impl Operation {
 
     /// Runs an operation for the tenant, and prints its output or why it was refused.
     pub(super) fn operate(&self, work: impl AsyncFnOnce(Session<'_>) -> Outcome<CommandOutput>) -> ExitCode {
-        self.run(async |pool| {
-            let session = Session { pool, tenant: &self.tenant, by: &actor(), store_limit: Duration::MAX };
-            work(session).await.or_else(refusal)
-        })
+        self.run(async |pool| self.in_session(pool, work).await)
+    }
+
+    /// Like `operate`, also for a tenant that does not exist yet.
+    pub(super) fn operate_for_any_tenant(
+        &self,
+        work: impl AsyncFnOnce(Session<'_>) -> Outcome<CommandOutput>,
+    ) -> ExitCode {
+        self.run_for_any_tenant(async |pool| self.in_session(pool, work).await)
+    }
+
+    async fn in_session(
+        &self,
+        pool: &Pool,
+        work: impl AsyncFnOnce(Session<'_>) -> Outcome<CommandOutput>,
+    ) -> StoreResult<CommandOutput> {
+        let session = Session { pool, tenant: &self.tenant, by: &actor(), store_limit: Duration::MAX };
+        work(session).await.or_else(refusal)
     }
 
     /// The refusal, if the tenant is neither known nor the configured one.

@@ -4,8 +4,10 @@ use std::process::ExitCode;
 
 use clap::builder::PossibleValuesParser;
 use clap::{Args, Subcommand};
+use judge_relay_operations::fields::parse_id;
+use judge_relay_operations::outbox::{self, OutboxFilter};
 use judge_relay_store::outbox_reads as store;
-use judge_relay_store::outbox_reads::{Condition, OutboxPage, OutboxRow, WAITING, Waiting};
+use judge_relay_store::outbox_reads::{OutboxPage, OutboxRow, WAITING, Waiting};
 use uuid::Uuid;
 
 use super::operation::{self, CommandOutput, Operation, refused, table, time};
@@ -27,7 +29,7 @@ enum Verb {
     /// List unpublished rows in publishing order, or all rows of a submission.
     List {
         /// `judge:<lane>`, or `events`.
-        #[arg(required_unless_present = "submission", conflicts_with = "submission")]
+        #[arg(value_parser = parse_id, required_unless_present = "submission", conflicts_with = "submission")]
         destination: Option<String>,
         /// Only rows in this state.
         #[arg(long, value_parser = PossibleValuesParser::new(WAITING), conflicts_with = "submission")]
@@ -52,26 +54,22 @@ enum Verb {
 /// Runs the subcommand.
 pub(super) fn outbox(arguments: &Arguments) -> ExitCode {
     let tenant = &*arguments.operation.tenant;
-    arguments.operation.run(async |pool| match &arguments.verb {
+    arguments.operation.operate(async |session| match &arguments.verb {
         Verb::Summary => {
-            let rows = store::summary(pool).await?;
+            let rows = store::summary(session.pool).await?;
             let text = summary_table(&rows);
             Ok(CommandOutput::of(&rows, text, true))
-        }
-        Verb::List { submission: Some(submission), .. } => {
-            let rows = store::of_submission(pool, tenant, *submission).await?;
-            Ok(page(&OutboxPage { rows, next: None }))
         }
         Verb::List { destination: Some(name), .. } if name == judge_relay_protocol::outgoing::OWN_EVENTS => {
             Ok(refused("own events are in the table own_events; see `outbox summary` and `quarantine list`".to_owned()))
         }
-        Verb::List { destination, state, limit, after, .. } => {
-            let destination = destination.as_deref().unwrap_or_default();
-            let condition = Condition { tenant, destination, state: state.as_deref(), after: *after };
-            Ok(page(&store::waiting(pool, &condition, *limit).await?))
+        Verb::List { destination, state, submission, limit, after } => {
+            let (destination, state) = (destination.as_deref(), state.as_deref());
+            let filter = OutboxFilter { submission: *submission, destination, state, after: *after };
+            Ok(page(&outbox::list(session, filter, *limit).await?))
         }
         Verb::Show { id } => {
-            let Some(row) = store::read(pool, tenant, *id).await? else {
+            let Some(row) = store::read(session.pool, tenant, *id).await? else {
                 return Ok(refused(format!("tenant {tenant} has no outbox row {id}")));
             };
             let host = row.claimed_host.clone().unwrap_or_default();

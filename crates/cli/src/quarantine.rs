@@ -1,16 +1,16 @@
 //! `quarantine`: lists, repairs and skips outbox rows that cannot be published.
 
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
 use std::process::ExitCode;
 
 use clap::{Args, Subcommand};
-use judge_relay_store::operator::Answered;
-use judge_relay_store::quarantine::{Quarantined, Repair, Skip, TOGETHER_MAX};
-use judge_relay_store::{Pool, StoreResult, quarantine as store};
-use serde::Serialize;
+use judge_relay_operations::fields::parse_id;
+use judge_relay_operations::quarantine::{self, RepairRow, SkipRows, SkippedRow};
+use judge_relay_operations::{OperationError, Outcome, Session};
+use judge_relay_store::quarantine::{self as store, Quarantined, TOGETHER_MAX};
 use uuid::Uuid;
 
-use super::operation::{self, CommandOutput, Operation, actor, refused, table, time};
+use super::operation::{self, CommandOutput, Operation, table, time};
 
 /// The arguments of the command.
 #[derive(Args)]
@@ -27,7 +27,7 @@ enum Verb {
     /// List rows, newest first, with what they block.
     List {
         /// Of submissions for this problem.
-        #[arg(long)]
+        #[arg(long, value_parser = parse_id)]
         problem: Option<String>,
         /// Maximum number of rows.
         #[arg(long, default_value_t = 50, value_parser = clap::value_parser!(i64).range(1..=10_000))]
@@ -69,93 +69,52 @@ enum Verb {
 
 /// Runs the subcommand.
 pub(super) fn quarantine(arguments: &Arguments) -> ExitCode {
-    let tenant = &*arguments.operation.tenant;
-    arguments.operation.run(async |pool| match &arguments.verb {
+    arguments.operation.operate(async |session| match &arguments.verb {
         Verb::List { problem, limit, after } => {
-            let rows = store::list(pool, tenant, problem.as_deref(), *after, *limit).await?;
-            let text = row_table(&rows);
-            Ok(CommandOutput::of(&rows, text, true))
+            let rows = store::list(session.pool, session.tenant, problem.as_deref(), *after, *limit).await?;
+            Ok(CommandOutput::of(&rows, row_table(&rows), true))
         }
-        Verb::Show { id } => show(pool, tenant, *id).await,
-        Verb::Repair { id, payload, reason } => {
-            let text = match std::fs::read(payload) {
-                Ok(text) => text,
-                Err(error) => return Ok(refused(format!("{} cannot be read: {error}", payload.display()))),
-            };
-            match serde_json::from_slice::<&serde_json::value::RawValue>(super::without_byte_order_mark(&text)) {
-                Ok(payload) => repair(pool, tenant, *id, payload.get(), reason.as_deref()).await,
-                Err(error) => Ok(refused(format!("{} is not JSON: {error}", payload.display()))),
-            }
-        }
-        Verb::Skip { ids, reason, dry_run } => {
-            let by = actor();
-            let asked = Skip { tenant, by: &by, reason, dry_run: *dry_run };
-            let mut lines = Vec::new();
-            for ids in ids.chunks(TOGETHER_MAX) {
-                let answers = store::skip(pool, ids, &asked).await?;
-                lines.extend(ids.iter().zip(answers).map(|(id, answer)| line(*id, answer, *dry_run)));
-            }
-            let row = |line: &Line| {
-                vec![line.event_id.to_string(), line.outcome.to_owned(), line.reason.clone().unwrap_or_default()]
-            };
-            let text = table(&["event", "outcome", "reason"], &lines.iter().map(row).collect::<Vec<_>>());
-            let is_done = lines.iter().all(|line| !matches!(line.outcome, "refused" | "not found"));
-            Ok(CommandOutput::of(&lines, text, is_done))
-        }
+        Verb::Show { id } => show(session, *id).await,
+        Verb::Repair { id, payload, reason } => repair(session, *id, payload, reason.clone()).await,
+        Verb::Skip { ids, reason, dry_run } => skip(session, ids, reason, *dry_run).await,
     })
 }
 
-#[derive(Serialize)]
-struct Line {
-    event_id: Uuid,
-    outcome: &'static str,
-    reason: Option<String>,
-}
-
-fn line(event_id: Uuid, answer: Answered<()>, dry_run: bool) -> Line {
-    let (outcome, reason) = match answer {
-        Answered::Done(()) if dry_run => ("found", None),
-        Answered::Done(()) => ("skipped", None),
-        Answered::Refused(reason) => ("refused", Some(reason)),
-        Answered::Missing => ("not found", None),
-    };
-    Line { event_id, outcome, reason }
-}
-
-async fn show(pool: &Pool, tenant: &str, id: Uuid) -> StoreResult<CommandOutput> {
-    let Some((row, payload)) = store::read(pool, tenant, id).await? else {
-        return Ok(refused(format!("tenant {tenant} has no row {id} in quarantine")));
-    };
+async fn show(Session { pool, tenant, .. }: Session<'_>, id: Uuid) -> Outcome<CommandOutput> {
+    let missing = || OperationError::NotNow(format!("tenant {tenant} has no row {id} in quarantine"));
+    let (row, payload) = store::read(pool, tenant, id).await?.ok_or_else(missing)?;
     let text = format!("{}\n\n{payload}", row_table(std::slice::from_ref(&row)));
-    let mut said = CommandOutput::of(&row, text, true);
-    said.json["payload"] = payload.get().parse().unwrap_or_else(|_| payload.get().into());
-    Ok(said)
+    let mut output = CommandOutput::of(&row, text, true);
+    output.json["payload"] = payload.get().parse().unwrap_or_else(|_| payload.get().into());
+    Ok(output)
 }
 
-async fn repair(
-    pool: &Pool,
-    tenant: &str,
-    event_id: Uuid,
-    payload: &str,
-    reason: Option<&str>,
-) -> StoreResult<CommandOutput> {
-    let by = actor();
-    match store::repair(pool, &Repair { tenant, by: &by, event_id, payload, reason }).await? {
-        Ok(Answered::Done(())) => {
-            let json = serde_json::json!({ "event_id": event_id, "outcome": "repaired" });
-            Ok(CommandOutput {
-                json,
-                text: format!("event {event_id} is due again with the new payload"),
-                is_done: true,
-            })
-        }
-        Ok(Answered::Refused(why)) => Ok(refused(why)),
-        Ok(Answered::Missing) => Ok(refused(format!("tenant {tenant} has no outbox row {event_id}"))),
-        Err(problems) => {
-            let problems = problems.into_iter().map(|problem| format!("payload {problem}"));
-            Ok(refused(problems.collect::<Vec<_>>().join("\n")))
-        }
+async fn repair(session: Session<'_>, id: Uuid, file: &Path, reason: Option<String>) -> Outcome<CommandOutput> {
+    let unusable = |why: String| OperationError::NotNow(format!("{} {why}", file.display()));
+    let text = std::fs::read(file).map_err(|error| unusable(format!("cannot be read: {error}")))?;
+    let payload = serde_json::from_slice(super::without_byte_order_mark(&text))
+        .map_err(|error| unusable(format!("is not JSON: {error}")))?;
+    let repaired = quarantine::repair(session, id, RepairRow { payload, reason }.into()).await;
+    let repaired =
+        repaired.map_err(|error| error.if_missing(format!("tenant {} has no outbox row {id}", session.tenant)))?;
+    Ok(CommandOutput::of(&repaired, format!("event {id} is due again with the new payload"), true))
+}
+
+async fn skip(session: Session<'_>, ids: &[Uuid], reason: &str, dry_run: bool) -> Outcome<CommandOutput> {
+    let (mut rows, mut skipped) = (Vec::new(), 0);
+    for ids in ids.chunks(TOGETHER_MAX) {
+        let command = SkipRows { ids: ids.to_vec(), reason: reason.to_owned(), dry_run: Some(dry_run) };
+        let answer = quarantine::skip(session, command.into()).await?;
+        skipped += answer.skipped;
+        rows.extend(answer.items);
     }
+    // Scripts know this outcome with a space.
+    rows.iter_mut().filter(|row| row.outcome == "not_found").for_each(|row| row.outcome = "not found");
+    let cells = |row: &SkippedRow| {
+        vec![row.event_id.to_string(), row.outcome.to_owned(), row.reason.clone().unwrap_or_default()]
+    };
+    let text = table(&["event", "outcome", "reason"], &rows.iter().map(cells).collect::<Vec<_>>());
+    Ok(CommandOutput::of(&rows, text, skipped == rows.len()))
 }
 
 fn row_table(rows: &[Quarantined]) -> String {

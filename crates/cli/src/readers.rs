@@ -3,11 +3,11 @@
 use std::process::ExitCode;
 
 use clap::{Args, Subcommand};
+use judge_relay_operations::readers;
 use judge_relay_protocol::consumer_lag::ConsumerLag;
 use judge_relay_store::consumer_lag;
-use judge_relay_store::event_log::feed;
 
-use super::operation::{self, CommandOutput, Operation, actor, refused, table};
+use super::operation::{self, CommandOutput, Operation, table};
 
 /// What to do.
 #[derive(Args)]
@@ -33,18 +33,18 @@ enum Verb {
 /// Runs the subcommand.
 pub(super) fn readers(arguments: &Arguments) -> ExitCode {
     let tenant = &*arguments.operation.tenant;
-    arguments.operation.run(async |pool| match &arguments.verb {
+    arguments.operation.operate(async |session| match &arguments.verb {
         Verb::List => {
-            let lags = consumer_lag::of_readers(pool, tenant).await?;
+            let lags = consumer_lag::of_readers(session.pool, tenant).await?;
             let row =
                 |lag: &ConsumerLag| vec![lag.name.clone(), lag.events.to_string(), format!("{:.1} s", lag.seconds)];
             let text = table(&["reader", "unread", "behind"], &lags.iter().map(row).collect::<Vec<_>>());
             Ok(CommandOutput::of(&lags, text, true))
         }
-        Verb::Forget { name } => Ok(if feed::forget_reader(pool, tenant, name, &actor()).await? {
-            CommandOutput::of(&serde_json::json!({"forgotten": name}), format!("Reader {name} is forgotten."), true)
-        } else {
-            refused(format!("tenant {tenant} has no reader {name:?}; see `judge-relay readers list`"))
-        }),
+        Verb::Forget { name } => {
+            let missing = format!("tenant {tenant} has no reader {name:?}; see `judge-relay readers list`");
+            readers::forget(session, name).await.map_err(|error| error.if_missing(missing))?;
+            Ok(CommandOutput::of(&serde_json::json!({"forgotten": name}), format!("Reader {name} is forgotten."), true))
+        }
     })
 }

@@ -5,6 +5,7 @@ use judge_relay_operations::InvalidField;
 /// The fields whose option has another name.
 const RENAMED: &[(&str, &str)] = &[
     ("$", "the command"),
+    ("$.contests", "--contest"),
     ("$.selection", "the command"),
     ("$.selection.ids", "--id"),
     ("$.selection.lane", "--in-lane"),

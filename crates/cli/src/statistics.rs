@@ -3,11 +3,11 @@
 use std::process::ExitCode;
 
 use clap::{Args, ValueEnum};
+use judge_relay_operations::lanes;
 use judge_relay_protocol::histogram::Percentile;
 use judge_relay_store::statistics::{self, Span, Stage, StageStatistics, Statistics};
-use judge_relay_store::{Pool, StoreResult, lanes};
 
-use super::operation::{self, CommandOutput, Operation, refused, table, time};
+use super::operation::{self, CommandOutput, Operation, table, time};
 
 /// What to show.
 #[derive(Args)]
@@ -37,16 +37,12 @@ pub(super) fn statistics(arguments: &Arguments) -> ExitCode {
         SpanArgument::Day => Span::Day,
         SpanArgument::Month => Span::Month,
     };
-    arguments.operation.run(async |pool| show(pool, span, arguments.lane.as_deref()).await)
-}
-
-async fn show(pool: &Pool, span: Span, lane: Option<&str>) -> StoreResult<CommandOutput> {
-    let known: Vec<String> = lanes::list(pool).await?.into_iter().map(|lane| lane.name).collect();
-    if let Some(unknown) = lane.filter(|lane| !known.iter().any(|known| known == lane)) {
-        return Ok(refused(format!("there is no lane {unknown}; the lanes are {}", known.join(", "))));
-    }
-    let found = statistics::read(pool, span, lane).await?;
-    Ok(CommandOutput::of(&found, text(&found), true))
+    let lane = arguments.lane.as_deref();
+    arguments.operation.operate(async |session| {
+        lanes::require(session, lane.as_slice()).await?;
+        let found = statistics::read(session.pool, span, lane).await?;
+        Ok(CommandOutput::of(&found, text(&found), true))
+    })
 }
 
 fn text(found: &Statistics) -> String {

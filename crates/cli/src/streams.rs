@@ -4,9 +4,9 @@ use std::process::ExitCode;
 use std::time::Duration;
 
 use clap::Args;
+use judge_relay_operations::lanes;
 use judge_relay_operations::streams::stream_reports;
 use judge_relay_store::instances::{self, InstanceReport};
-use judge_relay_store::lanes;
 use judge_relay_stream::{GroupReport, StreamOptions, StreamReport, Streams};
 
 use super::operation::{self, CommandOutput, Operation, refused, table, time};
@@ -35,11 +35,11 @@ pub struct InstanceArguments {
 
 /// Lists the streams.
 pub(super) fn streams(arguments: &StreamArguments) -> ExitCode {
-    arguments.operation.run(async |pool| {
+    arguments.operation.operate(async |session| {
         let limit = Duration::from_secs(3);
         let prefix = arguments.redis_prefix.clone();
         let options = StreamOptions { prefix, size: 1, connect_limit: limit, response_limit: limit };
-        let lanes: Vec<String> = lanes::list(pool).await?.into_iter().map(|lane| lane.name).collect();
+        let lanes = lanes::names(session).await?;
         let url = judge_relay_config::REDIS_URL.complete(&arguments.redis_url).map_err(anyhow::Error::msg);
         let streams = match url.and_then(|url| Streams::new(&url, &options)) {
             Ok(streams) => streams,

@@ -4,13 +4,17 @@ use std::process::ExitCode;
 
 use chrono::{DateTime, Utc};
 use clap::{Args, Subcommand, ValueEnum};
-use judge_relay_operations::tokens::rules::{name_problem, parse_expiry, token_tenant_problem};
-use judge_relay_operations::tokens::{Role, fresh_token};
-use judge_relay_protocol::token::hash_of;
-use judge_relay_store::tokens::{Change, Manager, Refusal, Settings, Token, TokenReport, TokenRow};
-use judge_relay_store::{Pool, StoreError, StoreResult, tokens as store};
+use judge_relay_operations::command::Nullable;
+use judge_relay_operations::fields::parse_time;
+use judge_relay_operations::tokens::rules::{expiry_problem, name_problem};
+use judge_relay_operations::tokens::{self, Authority, NewToken, Role, TokenSettings};
+use judge_relay_operations::{OperationError, Outcome, Session};
+use judge_relay_store::tokens::{self as store, Token, TokenReport};
 
-use super::operation::{self, CommandOutput, Operation, actor, refused, table, time};
+use super::operation::{self, CommandOutput, Operation, table, time};
+
+/// Whoever has the database's URL has every right, but names the tenant.
+const AUTHORITY: Authority = Authority { any_tenant: false, shared_controls: true };
 
 /// The arguments of the command.
 #[derive(Args)]
@@ -73,13 +77,6 @@ struct Options {
     no_expiry: bool,
 }
 
-impl Options {
-    fn settings(&self) -> Settings {
-        let expires_at = (self.no_expiry || self.expires_at.is_some()).then_some(self.expires_at);
-        Settings { shared_controls: self.shared_controls, expires_at }
-    }
-}
-
 #[derive(Clone, Copy, ValueEnum)]
 enum RoleName {
     /// The judge's back end: submits, and reads its submissions.
@@ -107,71 +104,59 @@ fn name(text: &str) -> Result<String, String> {
     name_problem(text).map_or_else(|| Ok(text.to_owned()), |rule| Err(rule.to_owned()))
 }
 
+fn parse_expiry(text: &str) -> Result<DateTime<Utc>, &'static str> {
+    parse_time(text).and_then(|at| expiry_problem(at).map_or(Ok(at), Err))
+}
+
 /// Runs the subcommand.
-pub(super) fn tokens(arguments: &Arguments) -> ExitCode {
-    let tenant = &*arguments.operation.tenant;
-    let work = async |pool: &Pool| match &arguments.verb {
+pub(super) fn tokens(Arguments { operation, verb }: &Arguments) -> ExitCode {
+    match verb {
+        // The first token creates its tenant.
+        Verb::Make { .. } => operation.operate_for_any_tenant(async |session| run(session, verb).await),
+        _ => operation.operate(async |session| run(session, verb).await),
+    }
+}
+
+async fn run(session: Session<'_>, verb: &Verb) -> Outcome<CommandOutput> {
+    let tenant = session.tenant;
+    let missing = |error: OperationError, name| error.if_missing(format!("tenant {tenant} has no live token {name}"));
+    Ok(match verb {
         Verb::List => {
-            let rows = store::list(pool, tenant).await?;
-            let text = token_table(&rows);
-            Ok(CommandOutput::of(&rows, text, true))
+            let rows = store::list(session.pool, tenant).await?;
+            CommandOutput::of(&rows, token_table(&rows), true)
         }
-        Verb::Make { name, role, options } => make(pool, tenant, name, (*role).into(), options.settings()).await,
+        Verb::Make { name, role, options } => {
+            let Options { shared_controls, expires_at, .. } = *options;
+            let new = NewToken {
+                name: name.clone(),
+                tenant: tenant.to_owned(),
+                role: (*role).into(),
+                shared_controls,
+                expires_at,
+            };
+            made(&tokens::create(session, AUTHORITY, new.into()).await?)
+        }
         Verb::Set { name, options } => {
-            let said = |token: &Token| CommandOutput::of(token, described(token), true);
-            change(pool, tenant, name, Change::Set(options.settings()), said).await
+            let Options { shared_controls, expires_at, no_expiry } = *options;
+            let expires_at = Nullable((no_expiry || expires_at.is_some()).then_some(expires_at));
+            let input = TokenSettings { shared_controls, expires_at }.into();
+            let token = tokens::set(session, AUTHORITY, name, input).await.map_err(|error| missing(error, name))?;
+            CommandOutput::of(&token, described(&token), true)
         }
         Verb::Rotate { name } => {
-            let secret = fresh_token();
-            change(pool, tenant, name, Change::Rotate(&hash_of(&secret)), |token| made(token, &secret)).await
+            made(&tokens::rotate(session, AUTHORITY, name).await.map_err(|error| missing(error, name))?)
         }
         Verb::Revoke { name, older } => {
+            tokens::revoke(session, AUTHORITY, name, *older).await.map_err(|error| missing(error, name))?;
             let text = format!("revoked; replicas that have cached {name} may accept it for up to ten more seconds");
-            let said = CommandOutput::of(&serde_json::json!({ "name": name, "outcome": "revoked" }), text, true);
-            change(pool, tenant, name, if *older { Change::RevokeOlder } else { Change::Revoke }, |_| said).await
+            CommandOutput::of(&serde_json::json!({ "name": name, "outcome": "revoked" }), text, true)
         }
-    };
-    // The first token creates its tenant.
-    match arguments.verb {
-        Verb::Make { .. } => arguments.operation.run_for_any_tenant(work),
-        _ => arguments.operation.run(work),
-    }
-}
-
-async fn make(pool: &Pool, tenant: &str, name: &str, role: Role, settings: Settings) -> StoreResult<CommandOutput> {
-    if let Some(rule) = token_tenant_problem(tenant) {
-        return Ok(refused(format!("--tenant {rule}")));
-    }
-    if settings.shared_controls == Some(true) && !role.operates() {
-        return Ok(refused("--shared-controls needs the role operator or admin".to_owned()));
-    }
-    let secret = fresh_token();
-    let row = TokenRow { name: name.to_owned(), tenant: tenant.to_owned(), role };
-    match store::create(pool, &actor(), &row, settings, &hash_of(&secret)).await {
-        Ok(token) => Ok(made(&token, &secret)),
-        Err(StoreError::Refused(_)) => Ok(refused(format!("a live token is called {name}; rotate or revoke it"))),
-        Err(error) => Err(error),
-    }
-}
-
-async fn change(
-    pool: &Pool,
-    tenant: &str,
-    name: &str,
-    change: Change<'_>,
-    said: impl FnOnce(&Token) -> CommandOutput,
-) -> StoreResult<CommandOutput> {
-    let by = Manager { name: &actor(), tenant: Some(tenant), shared_controls: true };
-    Ok(match store::change(pool, by, name, change).await? {
-        Ok(token) => said(&token),
-        Err(Refusal::Missing) => refused(format!("tenant {tenant} has no live token {name}")),
-        Err(refusal) => refused(refusal.to_string()),
     })
 }
 
-fn made(token: &Token, secret: &str) -> CommandOutput {
+fn made((token, secret): &(Token, String)) -> CommandOutput {
     let mut said = CommandOutput::of(token, format!("{secret}\n\nIt is shown only once: {}", described(token)), true);
-    said.json["token"] = secret.into();
+    said.json["token"] = secret.as_str().into();
     said
 }
 

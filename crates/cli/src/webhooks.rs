@@ -7,16 +7,17 @@ use chrono::{DateTime, Utc};
 use clap::{Args, Subcommand};
 use judge_relay_base::visible;
 use judge_relay_config as config;
+use judge_relay_operations::fields::parse_id;
+use judge_relay_operations::webhooks::{self, NewWebhook, WebhookRepeat, WebhookRotation};
+use judge_relay_operations::{OperationError, Outcome, Session};
+use judge_relay_protocol::webhook::parse_name;
 use judge_relay_protocol::webhook::secrets::{OVERLAP_SECONDS, OVERLAP_SECONDS_MAX};
-use judge_relay_protocol::webhook::{check_event_types, parse_name};
-use judge_relay_store::operator::Answered;
 use judge_relay_store::webhooks::WebhookAttempt;
-use judge_relay_store::webhooks::deliveries::{self, DeliveryFilter, RepeatedDeliveries, STATES, WebhookDelivery};
-use judge_relay_store::webhooks::endpoints::{self, Change, Target, WebhookEndpoint, WebhookSettings};
-use judge_relay_store::{Pool, StoreResult};
+use judge_relay_store::webhooks::deliveries::{DeliveryFilter, RepeatedDeliveries, STATES, WebhookDelivery};
+use judge_relay_store::webhooks::endpoints::{self, WebhookEndpoint, WebhookSettings};
 use uuid::Uuid;
 
-use super::operation::{self, CommandOutput, Operation, actor, refused, table, time};
+use super::operation::{self, CommandOutput, Operation, table, time};
 
 /// How long `test` waits for a replica to send the event.
 const TEST_WAIT: Duration = Duration::from_secs(30);
@@ -91,6 +92,7 @@ struct Settings {
     #[command(flatten)]
     endpoint: Name,
     /// Where events are sent. Set JUDGE_RELAY_WEBHOOK_ALLOW and JUDGE_RELAY_WEBHOOK_DENY here as for the service.
+    // No value parser: clap would print a refused URL, which may hold a password.
     #[arg(long)]
     url: Option<String>,
     /// The types that it gets, comma-separated. A new endpoint has '*': every type but SubmissionJudging.
@@ -109,7 +111,7 @@ struct Selection {
     #[arg(long, value_name = "ID")]
     event: Option<Uuid>,
     /// Of this submission or other aggregate.
-    #[arg(long, value_name = "ID")]
+    #[arg(long, value_name = "ID", value_parser = parse_id)]
     aggregate: Option<String>,
     /// In this state.
     #[arg(long, value_parser = STATES)]
@@ -123,15 +125,10 @@ struct Selection {
 }
 
 impl Settings {
-    /// Not a value parser: clap would print a refused URL, which may hold a password.
-    fn checked(&self) -> Result<WebhookSettings, String> {
-        let policy = config::webhook_addresses(&judge_relay_base::environment::from_process)?;
-        let url =
-            self.url.as_deref().map(|url| policy.parse_url(url)).transpose().map_err(|rule| format!("--url {rule}"))?;
-        let event_types: Option<Vec<_>> =
+    fn settings(&self) -> WebhookSettings {
+        let event_types =
             self.event_types.as_ref().map(|names| names.iter().map(|name| name.trim().to_owned()).collect());
-        event_types.as_deref().map(check_event_types).transpose().map_err(|rule| format!("--event-types {rule}"))?;
-        Ok(WebhookSettings { url, event_types, details: self.details })
+        WebhookSettings { url: self.url.clone(), event_types, details: self.details }
     }
 }
 
@@ -143,76 +140,67 @@ impl Selection {
 }
 
 /// Runs the subcommand.
-pub(super) fn webhooks(arguments: &Arguments) -> ExitCode {
-    let missing = || refused("the tenant has no such endpoint; `judge-relay webhooks list` shows the names".to_owned());
-    let Arguments { operation, verb } = arguments;
-    operation.run(async |pool| Ok(run(pool, &operation.tenant, &actor(), verb).await?.unwrap_or_else(missing)))
+pub(super) fn webhooks(Arguments { operation, verb }: &Arguments) -> ExitCode {
+    const MISSING: &str = "the tenant has no such endpoint; `judge-relay webhooks list` shows the names";
+    operation.operate(async |session| run(session, verb).await.map_err(|error| error.if_missing(MISSING)))
 }
 
-/// `None`: there is no such endpoint.
-async fn run<'a>(pool: &Pool, tenant: &'a str, by: &'a str, verb: &'a Verb) -> StoreResult<Option<CommandOutput>> {
-    let target = |endpoint: &'a Name| Target { tenant, name: &endpoint.name, by };
-    let (endpoint, change) = match verb {
-        Verb::List => return Ok(Some(list(&endpoints::list(pool, Some(tenant)).await?))),
-        Verb::Show(endpoint) => return Ok(endpoints::read(pool, tenant, &endpoint.name).await?.as_ref().map(show)),
-        Verb::Deliveries { selection, before, limit } => {
-            let found =
-                deliveries::list(pool, target(&selection.endpoint), &selection.filter(), *before, *limit).await?;
-            return Ok(found.as_deref().map(list_deliveries));
+async fn run(session: Session<'_>, verb: &Verb) -> Outcome<CommandOutput> {
+    let policy =
+        || config::webhook_addresses(&judge_relay_base::environment::from_process).map_err(OperationError::NotNow);
+    Ok(match verb {
+        Verb::List => list(&endpoints::list(session.pool, Some(session.tenant)).await?),
+        Verb::Show(Name { name }) => show(&webhooks::find(session, name).await?),
+        Verb::Create(given) => {
+            let WebhookSettings { url, event_types, details } = given.settings();
+            let new =
+                NewWebhook { name: given.endpoint.name.clone(), url: url.unwrap_or_default(), event_types, details };
+            show(&webhooks::create(session, &policy()?, new.into()).await?)
         }
-        Verb::Repeat { selection, dry_run } => {
-            return repeat(pool, target(&selection.endpoint), &selection.filter(), *dry_run).await;
+        Verb::Set(given) => {
+            show(&webhooks::update(session, &policy()?, &given.endpoint.name, given.settings().into()).await?)
         }
-        Verb::Create(settings) | Verb::Set(settings) => match settings.checked() {
-            Ok(checked) if matches!(verb, Verb::Create(_)) => (&settings.endpoint, Change::Create(checked)),
-            Ok(checked) => (&settings.endpoint, Change::Update(checked)),
-            Err(problem) => return Ok(Some(refused(problem))),
-        },
-        Verb::Delete(endpoint) => (endpoint, Change::Delete),
-        Verb::Enable(endpoint) => (endpoint, Change::Enable),
-        Verb::Disable(endpoint) => (endpoint, Change::Disable),
-        Verb::Rotate { endpoint, overlap_seconds } => (endpoint, Change::Rotate(*overlap_seconds)),
-        Verb::Test(endpoint) => (endpoint, Change::Test),
-    };
-    Ok(match (endpoints::change(pool, target(endpoint), &change).await?, change) {
-        (Answered::Done(_), Change::Test) => test_result(pool, target(endpoint)).await?,
-        (Answered::Done(done), Change::Delete) => {
-            Some(CommandOutput::of(&done, format!("Deleted {}.", done.name), true))
+        Verb::Delete(Name { name }) => {
+            CommandOutput::of(&webhooks::delete(session, name).await?, format!("Deleted {name}."), true)
         }
-        (Answered::Done(done), _) => Some(show(&done)),
-        (Answered::Refused(reason), _) => Some(refused(reason)),
-        (Answered::Missing, _) => None,
+        Verb::Enable(Name { name }) => show(&webhooks::enable(session, name).await?),
+        Verb::Disable(Name { name }) => show(&webhooks::disable(session, name).await?),
+        Verb::Rotate { endpoint, overlap_seconds } => {
+            let rotation = WebhookRotation { overlap_seconds: Some((*overlap_seconds).into()) };
+            show(&webhooks::rotate(session, &endpoint.name, rotation.into()).await?)
+        }
+        Verb::Test(Name { name }) => test(session, name).await?,
+        Verb::Deliveries { selection, before, limit } => list_deliveries(
+            &webhooks::deliveries(session, &selection.endpoint.name, &selection.filter(), *before, *limit).await?,
+        ),
+        Verb::Repeat { selection, dry_run } => repeat(session, selection, *dry_run).await?,
     })
 }
 
-async fn test_result(pool: &Pool, target: Target<'_>) -> StoreResult<Option<CommandOutput>> {
+async fn test(session: Session<'_>, name: &str) -> Outcome<CommandOutput> {
+    webhooks::send_test(session, name).await?;
     let began = Instant::now();
     while began.elapsed() < TEST_WAIT {
-        let Some(endpoint) = endpoints::read(pool, target.tenant, target.name).await? else { return Ok(None) };
+        let endpoint = webhooks::find(session, name).await?;
         if let Some(result) = &endpoint.test_result {
-            return Ok(Some(CommandOutput::of(&endpoint, describe(result), result.error.is_none())));
+            return Ok(CommandOutput::of(&endpoint, describe(result), result.error.is_none()));
         }
         tokio::time::sleep(Duration::from_millis(100)).await;
     }
-    Ok(Some(refused(format!("no result after {TEST_WAIT:?}; check that a replica runs, then see `webhooks show`"))))
+    Err(OperationError::NotNow(format!(
+        "no result after {TEST_WAIT:?}; check that a replica runs, then see `webhooks show`"
+    )))
 }
 
-async fn repeat(
-    pool: &Pool,
-    target: Target<'_>,
-    filter: &DeliveryFilter,
-    dry_run: bool,
-) -> StoreResult<Option<CommandOutput>> {
-    if let Some(rule) = filter.repeat_problem() {
-        return Ok(Some(refused(format!("the conditions {rule}; see --help"))));
-    }
+async fn repeat(session: Session<'_>, selection: &Selection, dry_run: bool) -> Outcome<CommandOutput> {
     let mut total = RepeatedDeliveries { count: 0, next: Some(0) };
-    while let Some(after) = total.next {
-        let Some(batch) = deliveries::repeat(pool, target, filter, after, dry_run).await? else { return Ok(None) };
+    while total.next.is_some() {
+        let command = WebhookRepeat { selection: selection.filter(), dry_run: Some(dry_run), after: total.next };
+        let batch = webhooks::repeat(session, &selection.endpoint.name, command.into()).await?;
         total = RepeatedDeliveries { count: total.count + batch.count, next: batch.next };
     }
     let text = format!("Deliveries that {} be sent again: {}", if dry_run { "would" } else { "will" }, total.count);
-    Ok(Some(CommandOutput::of(&total, text, total.count > 0 || filter.event_id.is_none())))
+    Ok(CommandOutput::of(&total, text, total.count > 0 || selection.event.is_none()))
 }
 
 fn describe(attempt: &WebhookAttempt) -> String {

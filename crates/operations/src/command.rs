@@ -106,9 +106,9 @@ impl Validation {
         parsed.map_err(|rule| self.report(path, rule)).ok()
     }
 
-    /// Checks an id, if there is one.
-    pub fn id(&mut self, path: &str, id: Option<&str>) {
-        if let Some(rule) = id.and_then(id_problem) {
+    /// Records the rule that a value breaks, if any.
+    pub fn check(&mut self, path: &str, broken: Option<&str>) {
+        if let Some(rule) = broken {
             self.report(path, rule);
         }
     }
@@ -123,6 +123,11 @@ impl Validation {
         if list.is_some_and(|list| !(1..=max).contains(&list.len())) {
             self.report(path, format!("must have 1 to {max} items"));
         }
+    }
+
+    /// Checks an id, if there is one.
+    pub fn id(&mut self, path: &str, id: Option<&str>) {
+        self.check(path, id.and_then(id_problem));
     }
 
     /// Checks a number, if there is one.

@@ -30,6 +30,13 @@ pub enum OperationError {
     Store(StoreError),
 }
 
+impl OperationError {
+    /// Replaces [`NotFound`](Self::NotFound) with a front end's own message, which can say where to look.
+    pub fn if_missing(self, message: impl Into<String>) -> Self {
+        if let OperationError::NotFound(_) = self { OperationError::NotNow(message.into()) } else { self }
+    }
+}
+
 impl From<StoreError> for OperationError {
     fn from(error: StoreError) -> Self {
         OperationError::Store(error)

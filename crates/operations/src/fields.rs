@@ -179,6 +179,18 @@ pub fn parse_time(text: &str) -> Result<DateTime<Utc>, &'static str> {
     time.ok_or("must be a time after 1970 with its offset: 2030-01-31T20:00:00+08:00")
 }
 
+/// The text, if it follows the rules of an id.
+pub fn parse_id(text: &str) -> Result<String, &'static str> {
+    id_problem(text).map_or_else(|| Ok(text.to_owned()), Err)
+}
+
+/// A text to search for, without the spaces around it.
+pub fn parse_search(text: &str) -> Result<String, &'static str> {
+    let text = text.trim();
+    let is_valid = (1..=255).contains(&text.len()) && !text.contains('\0');
+    is_valid.then(|| text.to_owned()).ok_or("must have 1 to 255 bytes")
+}
+
 /// The rule that an id breaks.
 pub fn id_problem(text: &str) -> Option<&'static str> {
     if text.is_empty() {

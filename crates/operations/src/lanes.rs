@@ -48,11 +48,15 @@ pub async fn names(session: Session<'_>) -> Outcome<Vec<String>> {
     Ok(session.store(lanes::list(session.pool)).await?.into_iter().map(|lane| lane.name).collect())
 }
 
-async fn change(session: Session<'_>, chosen: &[&str], change: Change) -> Outcome<Vec<LaneReport>> {
+/// Fails unless all these lanes exist.
+pub async fn require(session: Session<'_>, chosen: &[&str]) -> Outcome<()> {
     let known = names(session).await?;
-    if !chosen.iter().all(|name| known.iter().any(|known| known == name)) {
-        return Err(OperationError::NoSuchName("lane", known));
-    }
+    let are_known = chosen.iter().all(|name| known.iter().any(|known| known == name));
+    are_known.then_some(()).ok_or(OperationError::NoSuchName("lane", known))
+}
+
+async fn change(session: Session<'_>, chosen: &[&str], change: Change) -> Outcome<Vec<LaneReport>> {
+    require(session, chosen).await?;
     for name in chosen {
         done(session.store(lanes::change(session.pool, name, change, session.by)).await?, "lane")?;
     }

@@ -1,9 +1,12 @@
 //! What operators can do and see, whichever front end they use. The API, the command line and the dashboard parse their
 //! input, call this crate and print the result.
 
+pub mod actors;
 pub mod archive;
 pub mod command;
 pub mod creation;
+pub mod cutover;
+pub mod data_losses;
 pub mod dead_letters;
 mod error;
 pub mod events;
@@ -14,6 +17,10 @@ mod invalid;
 pub mod json_list;
 pub mod known_timeline;
 pub mod lanes;
+pub mod outbox;
+pub mod own_events;
+pub mod quarantine;
+pub mod readers;
 pub mod redaction;
 pub mod rejudge;
 pub mod rejudge_batches;
@@ -25,6 +32,7 @@ pub mod status;
 pub mod streams;
 pub mod submissions;
 pub mod tokens;
+pub mod webhooks;
 
 pub use error::{OperationError, Outcome, done};
 pub use invalid::InvalidField;

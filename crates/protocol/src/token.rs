@@ -7,9 +7,10 @@ use crate::named::named_enum;
 
 named_enum! {
     /// The role of a token.
-    #[derive(ToSchema)]
+    #[derive(Default, ToSchema)]
     pub enum Role {
         /// The judge's back end: submits, and reads its tenant's submissions.
+        #[default]
         Client = "client",
         /// Reads its tenant's submissions and the service's status.
         Viewer = "viewer",

@@ -8,5 +8,6 @@ mod habits;
 mod lanes;
 mod quarantine;
 mod replays;
+mod same_rules;
 mod statistics;
 mod status;

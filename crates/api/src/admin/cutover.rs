@@ -1,22 +1,19 @@
 //! `/v1/admin/cutover`: the tenant's cutover rule, and the comparison of its shadow submissions.
 
 use actix_web::{HttpRequest, HttpResponse, web};
-use chrono::{DateTime, Utc};
 use judge_relay_operations::InvalidField;
-use judge_relay_operations::fields::{Fields, id_problem};
-use judge_relay_operations::json_list::first_items;
+use judge_relay_operations::cutover::{self, SetCutover};
 use judge_relay_store::cutover as store;
+use judge_relay_store::cutover::CutoverRule;
 use judge_relay_store::cutover::comparison::{self, Agreement, Filter, ShadowDifference};
-use judge_relay_store::cutover::{CONTESTS_MAX, Change, CutoverRule};
 use serde::Serialize;
-use serde_json::value::RawValue;
 use utoipa::ToSchema;
 
-use super::{known_tenant, typed};
+use super::known_tenant;
 use crate::Api;
 use crate::answers::{ForOperators, ForViewers, WithBody};
 use crate::auth::{Permission, caller};
-use crate::body::read_json;
+use crate::body::read_command;
 use crate::error::{ApiError, ProblemDetails};
 use crate::paging::{Paged, Parameters};
 use crate::query::Query;
@@ -32,27 +29,11 @@ pub async fn read(api: web::Data<Api>, request: HttpRequest) -> Result<HttpRespo
     Ok(HttpResponse::Ok().json(api.store(store::rule(&api.pool, &caller.tenant)).await?))
 }
 
-/// Changes to the rule. Omitted fields stay unchanged.
-// Used only for the OpenAPI document.
-#[derive(Debug, Serialize, ToSchema)]
-pub struct CutoverBody {
-    /// Submissions before this time are shadows; null removes it. If nothing else is live, it sets `percent` to 100.
-    pub live_from: Option<DateTime<Utc>>,
-    /// Replaces the contests that are live.
-    #[schema(max_items = 1_000)]
-    pub contests: Option<Vec<String>>,
-    /// The percentage of users whose other submissions are live.
-    #[schema(minimum = 0, maximum = 100)]
-    pub percent: Option<i32>,
-    /// Failing verdicts, the highest first, or `["leverage"]`. Empty: the first failing case decides.
-    pub verdict_order: Option<Vec<String>>,
-}
-
 /// Changes the rule, for new keys and new results only.
 #[utoipa::path(
     patch, path = "/v1/admin/cutover", tag = "cutover", security(("bearer" = [])),
     params(("tenant" = Option<String>, Query, description = "Another tenant; only for the environment's administrator token")),
-    request_body(content = CutoverBody),
+    request_body(content = SetCutover),
     responses(
         (status = 200, description = "The rule as it is now", body = CutoverRule),
         (status = 422, description = "The body is invalid; all problems are listed", body = ProblemDetails, content_type = "application/problem+json"),
@@ -61,44 +42,9 @@ pub struct CutoverBody {
 )]
 pub async fn update(api: web::Data<Api>, request: HttpRequest, body: web::Payload) -> Result<HttpResponse, ApiError> {
     let caller = caller(&api, &request, Permission::Operate).await?;
-    let body = read_json(&request, body, api.body_limits.single).await?;
-    let change = change(&body).map_err(ApiError::Invalid)?;
+    let input = read_command(&api, &request, body).await?;
     known_tenant(&api, &caller).await?;
-    Ok(HttpResponse::Ok().json(api.store(store::change(&api.pool, &caller.tenant, &change, &caller.name)).await?))
-}
-
-fn change(raw: &RawValue) -> Result<Change, Vec<InvalidField>> {
-    const PERCENT: &str = "must be a whole number between 0 and 100";
-    let known = ["live_from", "contests", "percent", "verdict_order"];
-    let mut fields = Fields::of(raw, "$", &known).map_err(|problem| vec![problem])?;
-    let live_from = if fields.is_null("live_from") { Some(None) } else { fields.time("live_from").map(Some) };
-    let contests = texts(&mut fields, "contests");
-    let percent = typed(&mut fields, "percent", PERCENT);
-    if percent.is_some_and(|percent| !(0..=100).contains(&percent)) {
-        fields.report("percent", PERCENT);
-    }
-    let verdict_order = texts(&mut fields, "verdict_order").and_then(|names| {
-        let names: Vec<&str> = names.iter().map(String::as_str).collect();
-        store::parse_order(&names).map_err(|rule| fields.report("verdict_order", rule)).ok()
-    });
-    let change = fields.checked(Change { live_from, contests, percent, verdict_order })?;
-    if change == Change::default() {
-        return Err(vec![InvalidField::new("$", format!("must have at least one of {}", known.join(", ")))]);
-    }
-    Ok(change)
-}
-
-/// A list of texts that follow the rules of an id.
-fn texts(fields: &mut Fields<'_>, name: &str) -> Option<Vec<String>> {
-    let text = |item: &RawValue| serde_json::from_str::<String>(item.get()).ok().filter(|id| id_problem(id).is_none());
-    let texts = match first_items(fields.raw(name)?, CONTESTS_MAX) {
-        Ok((items, ..=CONTESTS_MAX)) => items.into_iter().map(text).collect(),
-        _ => None,
-    };
-    if texts.is_none() {
-        fields.report(name, format!("must be a list of at most {CONTESTS_MAX} texts, each of 1 to 128 characters"));
-    }
-    texts
+    Ok(HttpResponse::Ok().json(cutover::set(api.session(&caller), input).await?))
 }
 
 /// A page of the comparison.

@@ -1,7 +1,6 @@
 //! `/v1/admin/lanes`: backlog, weights, caps and pausing. All tenants share the lanes.
 
 use actix_web::{HttpRequest, HttpResponse, web};
-use judge_relay_operations::command::Command;
 use judge_relay_operations::lanes::{self, SetLane};
 use judge_relay_store::lanes as store;
 use judge_relay_store::lanes::LaneReport;
@@ -11,7 +10,7 @@ use utoipa::ToSchema;
 use crate::Api;
 use crate::answers::{ForSharedControls, ForViewers, WithBody};
 use crate::auth::{Permission, caller};
-use crate::body::read_json;
+use crate::body::read_command;
 use crate::error::{ApiError, ProblemDetails};
 
 /// All lanes.
@@ -81,8 +80,8 @@ pub async fn set(
     body: web::Payload,
 ) -> Result<HttpResponse, ApiError> {
     let caller = caller(&api, &request, Permission::SharedControls).await?;
-    let body = read_json(&request, body, api.body_limits.single).await?;
-    changed(&api, &name, lanes::set(api.session(&caller), &name, SetLane::read(&body)).await?)
+    let input = read_command(&api, &request, body).await?;
+    changed(&api, &name, lanes::set(api.session(&caller), &name, input).await?)
 }
 
 fn changed(api: &Api, name: &str, lanes: Vec<LaneReport>) -> Result<HttpResponse, ApiError> {

@@ -1,6 +1,4 @@
-//! `/v1/admin`: operator actions. Each is one call of the store, which also writes the audit log.
-//!
-//! What a submission's state allows is decided in `protocol::submission::operator`.
+//! `/v1/admin`: the routes for operators. The actions themselves are in `judge_relay_operations`.
 
 pub mod actors;
 pub mod audit;
@@ -25,13 +23,9 @@ pub mod webhooks;
 
 mod preview;
 
-use judge_relay_operations::fields::Fields;
 use judge_relay_store::known_tenants;
-use judge_relay_store::operator::Answered;
-use serde::de::DeserializeOwned;
 use uuid::Uuid;
 
-use super::body::optional_json;
 use super::error::ApiError;
 
 /// A command over a selection would succeed without any effect on a misspelt tenant.
@@ -47,23 +41,4 @@ async fn known_tenant(api: &super::Api, caller: &super::Caller) -> Result<(), Ap
 /// Parses an id in the path. A malformed id gives 404.
 pub fn id_in(address: &str, what: &'static str) -> Result<Uuid, ApiError> {
     Uuid::parse_str(address).map_err(|_| ApiError::NotFound(what))
-}
-
-/// Converts the outcome of an operator command into the API's result.
-pub fn done<T>(answered: Answered<T>, what: &'static str) -> Result<T, ApiError> {
-    match answered {
-        Answered::Done(done) => Ok(done),
-        Answered::Refused(reason) => Err(ApiError::NotNow(reason)),
-        Answered::Missing => Err(ApiError::NotFound(what)),
-    }
-}
-
-/// Deserialises a field. `rule` is the error for a value of another type.
-pub fn typed<T: DeserializeOwned>(fields: &mut Fields<'_>, name: &str, rule: &str) -> Option<T> {
-    let raw = fields.raw(name)?;
-    let value = serde_json::from_str(raw.get()).ok();
-    if value.is_none() {
-        fields.report(name, rule);
-    }
-    value
 }

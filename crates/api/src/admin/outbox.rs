@@ -1,8 +1,9 @@
 //! `/v1/admin/outbox`: counts, lists and reads outbox rows.
 
 use actix_web::{HttpRequest, HttpResponse, web};
+use judge_relay_operations::outbox::{self, OutboxFilter};
 use judge_relay_store::outbox_reads as store;
-use judge_relay_store::outbox_reads::{Condition, OutboxPage, OutboxRow, WAITING, Waiting, WholeOutboxRow};
+use judge_relay_store::outbox_reads::{OutboxPage, OutboxRow, WAITING, Waiting, WholeOutboxRow};
 use serde::Serialize;
 use utoipa::ToSchema;
 
@@ -12,7 +13,7 @@ use crate::answers::ForViewers;
 use crate::auth::{Caller, Permission, caller};
 use crate::error::{ApiError, ProblemDetails};
 use crate::paging::{Parameters, address_after, cursor_of};
-use crate::query::{Query, problem};
+use crate::query::Query;
 
 /// What waits to be published.
 #[derive(Clone, Debug, Serialize, ToSchema)]
@@ -64,22 +65,8 @@ pub async fn asked_for(api: &Api, caller: &Caller, query: &Query) -> Result<Outb
     let submission = parameters.uuid("submission_id");
     let asked = (parameters.after(), parameters.limit());
     let (after, limit) = parameters.checked(asked).map_err(ApiError::Invalid)?;
-    let page = match (submission, destination) {
-        (Some(submission), None) => {
-            let rows = api.store(store::of_submission(&api.pool, &caller.tenant, submission)).await?;
-            OutboxPage { rows, next: None }
-        }
-        (None, Some(destination)) => {
-            let (tenant, destination, state) = (&*caller.tenant, &*destination, state.as_deref());
-            let condition = Condition { tenant, destination, state, after };
-            api.store(store::waiting(&api.pool, &condition, limit)).await?
-        }
-        _ => {
-            let rule = "must be given, or else submission_id, and not both";
-            return Err(ApiError::Invalid(vec![problem("destination", rule)]));
-        }
-    };
-    Ok(caller.view(page))
+    let filter = OutboxFilter { submission, destination: destination.as_deref(), state: state.as_deref(), after };
+    Ok(caller.view(outbox::list(api.session(caller), filter, limit).await?))
 }
 
 /// Lists unpublished rows in publishing order, or all rows of a submission.

@@ -2,20 +2,18 @@
 
 use actix_web::{HttpRequest, HttpResponse, web};
 use judge_relay_operations::InvalidField;
-use judge_relay_operations::fields::Fields;
-use judge_relay_store::operator::Answered;
-use judge_relay_store::quarantine as store;
-use judge_relay_store::quarantine::{Quarantined, Repair, Skip, TOGETHER_MAX};
-use serde::{Deserialize, Serialize};
+use judge_relay_operations::quarantine::{self, RepairAnswer, RepairRow, SkipAnswer, SkipRows};
+use judge_relay_store::quarantine::{self as store, Quarantined};
+use serde::Serialize;
 use serde_json::value::RawValue;
 use utoipa::ToSchema;
 use uuid::Uuid;
 
-use super::{done, id_in, typed};
+use super::id_in;
 use crate::Api;
 use crate::answers::{ForOperators, ForViewers, WithBody};
 use crate::auth::{Caller, Permission, caller};
-use crate::body::read_json;
+use crate::body::read_command;
 use crate::error::{ApiError, ProblemDetails};
 use crate::paging::{Paged, Parameters};
 use crate::query::Query;
@@ -42,62 +40,6 @@ pub struct WholeRow {
     pub payload: Box<RawValue>,
     /// Is there a payload that the role may not see?
     pub payload_redacted: bool,
-}
-
-/// A replacement payload.
-// Used only for the OpenAPI document.
-#[derive(Debug, Serialize, Deserialize, ToSchema)]
-pub struct RepairBody {
-    /// The new payload. For a submission, it must agree with the row's tenant, submission, generation and sequence, and with the current verdict.
-    #[schema(value_type = Object)]
-    pub payload: Box<RawValue>,
-    /// The reason, as free text.
-    pub reason: Option<String>,
-}
-
-/// What a repair did.
-#[derive(Clone, Debug, Serialize, ToSchema)]
-pub struct RepairAnswer {
-    /// The row.
-    pub event_id: Uuid,
-    /// Always `repaired`: the row is due again in its original order, and the rows that it blocked follow.
-    pub outcome: &'static str,
-}
-
-/// Which rows.
-// Used only for the OpenAPI document.
-#[derive(Debug, Serialize, Deserialize, ToSchema)]
-pub struct SkipBody {
-    /// These rows, at most 500.
-    #[schema(max_items = 500)]
-    pub ids: Vec<Uuid>,
-    /// The reason, as free text.
-    pub reason: String,
-    /// Only show the outcome for each, without changing anything.
-    pub dry_run: Option<bool>,
-}
-
-/// The outcome for the rows.
-#[derive(Clone, Debug, Serialize, ToSchema)]
-pub struct SkipAnswer {
-    /// True if this was a dry run.
-    pub dry_run: bool,
-    /// How many were skipped, or would be.
-    pub skipped: usize,
-    /// Each row.
-    pub items: Vec<SkippedRow>,
-}
-
-/// The outcome for one row.
-#[derive(Clone, Debug, Serialize, ToSchema)]
-pub struct SkippedRow {
-    /// The row.
-    pub event_id: Uuid,
-    /// `skipped` (in a dry run `found`), `refused`, `not_found`.
-    #[schema(example = "skipped")]
-    pub outcome: &'static str,
-    /// Why it was refused.
-    pub reason: Option<String>,
 }
 
 /// Lists outbox rows in quarantine, newest first, with what they block.
@@ -166,7 +108,7 @@ pub async fn whole(api: &Api, caller: &Caller, id: &str) -> Result<WholeRow, Api
         ("id" = Uuid, Path, description = "The row's event id"),
         ("tenant" = Option<String>, Query, description = "Another tenant; only for the environment's administrator token"),
     ),
-    request_body(content = RepairBody),
+    request_body(content = RepairRow),
     responses(
         (status = 200, description = "It is due again", body = RepairAnswer),
         (status = 404, description = "The tenant has no such row", body = ProblemDetails, content_type = "application/problem+json"),
@@ -183,34 +125,17 @@ pub async fn repair(
 ) -> Result<HttpResponse, ApiError> {
     let caller = caller(&api, &request, Permission::Operate).await?;
     let event_id = id_in(&id, "outbox row")?;
-    let body = read_json(&request, body, api.body_limits.single).await?;
-    let (payload, reason) = repair_body(&body).map_err(ApiError::Invalid)?;
-    let (tenant, by, reason) = (&*caller.tenant, &*caller.name, reason.as_deref());
-    let repair = Repair { tenant, by, event_id, payload, reason };
-    let below = |problem| InvalidField::below("$.payload", problem);
-    let problems = |found: Vec<_>| ApiError::Invalid(found.into_iter().map(below).collect());
-    let repaired = api.store(store::repair(&api.pool, &repair)).await?;
-    done(repaired.map_err(problems)?, "outbox row")?;
+    let repaired =
+        quarantine::repair(api.session(&caller), event_id, read_command(&api, &request, body).await?).await?;
     (api.wake)();
-    Ok(HttpResponse::Ok().json(RepairAnswer { event_id, outcome: "repaired" }))
-}
-
-fn repair_body(raw: &RawValue) -> Result<(&str, Option<String>), Vec<InvalidField>> {
-    let mut fields = Fields::of(raw, "$", &["payload", "reason"]).map_err(|problem| vec![problem])?;
-    let reason = fields.id("reason");
-    let payload = fields.required_raw("payload").map(RawValue::get);
-    let problems = fields.into_problems();
-    match (problems.is_empty(), payload) {
-        (true, Some(payload)) => Ok((payload, reason)),
-        _ => Err(problems),
-    }
+    Ok(HttpResponse::Ok().json(repaired))
 }
 
 /// Skips quarantined rows, which unblocks later events of their submissions. Consumers never see a skipped event.
 #[utoipa::path(
     post, path = "/v1/admin/quarantine:skip", tag = "operators", security(("bearer" = [])),
     params(("tenant" = Option<String>, Query, description = "Another tenant; only for the environment's administrator token")),
-    request_body(content = SkipBody),
+    request_body(content = SkipRows),
     responses(
         (status = 200, description = "The outcome for each item", body = SkipAnswer),
         (status = 422, description = "The body is invalid; all problems are listed", body = ProblemDetails, content_type = "application/problem+json"),
@@ -219,39 +144,9 @@ fn repair_body(raw: &RawValue) -> Result<(&str, Option<String>), Vec<InvalidFiel
 )]
 pub async fn skip(api: web::Data<Api>, request: HttpRequest, body: web::Payload) -> Result<HttpResponse, ApiError> {
     let caller = caller(&api, &request, Permission::Operate).await?;
-    let body = read_json(&request, body, api.body_limits.single).await?;
-    let (ids, reason, dry_run) = skip_body(&body).map_err(ApiError::Invalid)?;
-    let asked = Skip { tenant: &caller.tenant, by: &caller.name, reason: &reason, dry_run };
-    let answers = api.store(store::skip(&api.pool, &ids, &asked)).await?;
-    let skipped = answers.iter().filter(|answer| **answer == Answered::Done(())).count();
-    if skipped > 0 && !dry_run {
+    let answer = quarantine::skip(api.session(&caller), read_command(&api, &request, body).await?).await?;
+    if answer.skipped > 0 && !answer.dry_run {
         (api.wake)();
     }
-    let item = |(event_id, answer)| {
-        let (outcome, reason) = match answer {
-            Answered::Done(()) if dry_run => ("found", None),
-            Answered::Done(()) => ("skipped", None),
-            Answered::Refused(reason) => ("refused", Some(reason)),
-            Answered::Missing => ("not_found", None),
-        };
-        SkippedRow { event_id, outcome, reason }
-    };
-    let items = ids.into_iter().zip(answers).map(item).collect();
-    Ok(HttpResponse::Ok().json(SkipAnswer { dry_run, skipped, items }))
-}
-
-fn skip_body(raw: &RawValue) -> Result<(Vec<Uuid>, String, bool), Vec<InvalidField>> {
-    let mut fields = Fields::of(raw, "$", &["ids", "reason", "dry_run"]).map_err(|problem| vec![problem])?;
-    let ids: Option<Vec<Uuid>> =
-        fields.required_raw("ids").and_then(|_| typed(&mut fields, "ids", "must be a list of ids"));
-    if ids.as_ref().is_some_and(|ids| !(1..=TOGETHER_MAX).contains(&ids.len())) {
-        fields.report("ids", format!("must have 1 to {TOGETHER_MAX} items"));
-    }
-    let reason = fields.required_id("reason");
-    let dry_run = typed(&mut fields, "dry_run", "must be true or false").unwrap_or(false);
-    let problems = fields.into_problems();
-    match (problems.is_empty(), ids, reason) {
-        (true, Some(ids), Some(reason)) => Ok((ids, reason, dry_run)),
-        _ => Err(problems),
-    }
+    Ok(HttpResponse::Ok().json(answer))
 }

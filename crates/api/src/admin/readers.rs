@@ -1,9 +1,9 @@
 //! `/v1/admin/readers`: the named readers of the tenant's feed.
 
 use actix_web::{HttpRequest, HttpResponse, web};
+use judge_relay_operations::readers;
 use judge_relay_protocol::consumer_lag::ConsumerLag;
 use judge_relay_store::consumer_lag;
-use judge_relay_store::event_log::feed;
 use serde::Serialize;
 use utoipa::ToSchema;
 
@@ -11,7 +11,6 @@ use crate::Api;
 use crate::answers::{ForOperators, ForViewers};
 use crate::auth::{Permission, caller};
 use crate::error::{ApiError, ProblemDetails};
-use crate::feed::is_reader_name;
 
 /// All readers of a tenant.
 #[derive(Debug, Serialize, ToSchema)]
@@ -47,8 +46,6 @@ pub async fn forget(
     name: web::Path<String>,
 ) -> Result<HttpResponse, ApiError> {
     let caller = caller(&api, &request, Permission::Operate).await?;
-    if is_reader_name(&name) && api.store(feed::forget_reader(&api.pool, &caller.tenant, &name, &caller.name)).await? {
-        return Ok(HttpResponse::NoContent().finish());
-    }
-    Err(ApiError::NotFound("reader"))
+    readers::forget(api.session(&caller), &name).await?;
+    Ok(HttpResponse::NoContent().finish())
 }

@@ -1,9 +1,9 @@
 //! `/v1/admin/streams` and `/v1/admin/instances`: the Redis streams with their consumers, and the replicas.
 
 use actix_web::{HttpRequest, HttpResponse, web};
+use judge_relay_operations::lanes;
 use judge_relay_operations::streams::stream_reports;
 use judge_relay_store::instances::{self, InstanceReport};
-use judge_relay_store::lanes;
 use judge_relay_stream::{StreamError, StreamReport};
 use serde::Serialize;
 use utoipa::ToSchema;
@@ -38,8 +38,8 @@ pub struct InstanceList {
     )
 )]
 pub async fn list(api: web::Data<Api>, request: HttpRequest) -> Result<HttpResponse, ApiError> {
-    caller(&api, &request, Permission::ReadStatus).await?;
-    let lanes: Vec<String> = api.store(lanes::list(&api.pool)).await?.into_iter().map(|lane| lane.name).collect();
+    let caller = caller(&api, &request, Permission::ReadStatus).await?;
+    let lanes = lanes::names(api.session(&caller)).await?;
     let reports = tokio::time::timeout(api.store_limit, stream_reports(&api.streams, &lanes)).await;
     let items = match reports {
         Ok(reports) => reports?,

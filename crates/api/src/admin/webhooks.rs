@@ -1,31 +1,23 @@
 //! `/v1/admin/webhooks`: a tenant's endpoints and their deliveries, for its administrators.
 
 use actix_web::{HttpRequest, HttpResponse, web};
-use chrono::{DateTime, Utc};
-use judge_relay_operations::InvalidField;
-use judge_relay_operations::fields::Fields;
-use judge_relay_protocol::webhook::secrets::{OVERLAP_SECONDS, OVERLAP_SECONDS_MAX};
-use judge_relay_protocol::webhook::{check_event_types, parse_name};
-use judge_relay_store::webhooks::deliveries::{self, DeliveryFilter, RepeatedDeliveries, STATES, WebhookDelivery};
-use judge_relay_store::webhooks::endpoints::{self, Change, Target, WebhookEndpoint, WebhookSettings};
+use judge_relay_operations::webhooks::{self, NewWebhook, WebhookRepeat, WebhookRotation};
+use judge_relay_store::webhooks::deliveries::{DeliveryFilter, RepeatedDeliveries, STATES, WebhookDelivery};
+use judge_relay_store::webhooks::endpoints::{self, WebhookEndpoint, WebhookSettings};
 use serde::Serialize;
-use serde_json::value::RawValue;
 use utoipa::{IntoParams, IntoResponses, ToSchema};
 use uuid::Uuid;
 
-use super::{done, known_tenant, typed};
+use super::known_tenant;
 use crate::Api;
 use crate::answers::{ForOperators, WithBody};
 use crate::auth::{Caller, Permission, caller};
-use crate::body::{optional_json, read_json};
+use crate::body::{optional_command, read_command};
 use crate::error::{ApiError, ProblemDetails};
 use crate::paging::{Parameters, address_after, next_cursor};
 use crate::query::Query;
 
 type Answer = Result<HttpResponse, ApiError>;
-
-const ENDPOINT: &str = "webhook endpoint";
-const BOOLEAN: &str = "must be true or false";
 
 #[derive(IntoParams)]
 #[into_params(parameter_in = Query)]
@@ -46,37 +38,6 @@ struct NoSuchEndpoint(ProblemDetails);
 #[response(status = 422, content_type = "application/problem+json")]
 #[expect(dead_code, reason = "only for the OpenAPI document")]
 struct Invalid(ProblemDetails);
-
-/// A new endpoint.
-#[derive(Serialize, ToSchema)]
-pub struct NewWebhook {
-    /// 1 to 64 ASCII letters, digits, `-` or `_`; unique in the tenant.
-    name: String,
-    /// Where events are sent.
-    url: String,
-    /// The types that it gets. The default, `*`, is every type but `SubmissionJudging`.
-    event_types: Option<Vec<String>>,
-    /// Include cases and compiler message in verdicts. The default is false.
-    details: Option<bool>,
-}
-
-/// A rotation of the secret.
-#[derive(Serialize, ToSchema)]
-pub struct WebhookRotation {
-    /// How long the older secrets keep signing: a day by default, at most 30 days. 0 ends them now.
-    overlap_seconds: Option<u32>,
-}
-
-/// Which deliveries to repeat.
-#[derive(ToSchema)]
-pub struct WebhookRepeat {
-    /// At least one condition.
-    selection: DeliveryFilter,
-    /// Only count them.
-    dry_run: Option<bool>,
-    /// `next` of the previous answer.
-    after: Option<i64>,
-}
 
 /// The endpoints of a tenant.
 #[derive(Serialize, ToSchema)]
@@ -109,16 +70,10 @@ pub struct WebhookDeliveryList {
 )]
 pub async fn create(api: web::Data<Api>, request: HttpRequest, body: web::Payload) -> Answer {
     let caller = caller(&api, &request, Permission::ManageTokens).await?;
-    let body = read_json(&request, body, api.body_limits.single).await?;
-    let (name, settings) = parse(&body, "$", &["name", "url", "event_types", "details"], |fields| {
-        let name = fields.required_raw("name").and_then(|_| fields.text("name"));
-        let name = name.and_then(|name| parse_name(&name).map_err(|rule| fields.report("name", rule)).ok());
-        fields.required_raw("url");
-        (name.unwrap_or_default(), settings_in(&api, fields))
-    })
-    .map_err(ApiError::Invalid)?;
+    let input = read_command(&api, &request, body).await?;
     known_tenant(&api, &caller).await?;
-    Ok(HttpResponse::Created().json(change(&api, &caller, &name, Change::Create(settings)).await?))
+    Ok(HttpResponse::Created()
+        .json(webhooks::create(api.session(&caller), &api.access.webhook_addresses, input).await?))
 }
 
 /// Lists the tenant's endpoints.
@@ -147,7 +102,7 @@ pub async fn list(api: web::Data<Api>, request: HttpRequest) -> Answer {
 )]
 pub async fn read(api: web::Data<Api>, request: HttpRequest, name: web::Path<String>) -> Answer {
     let caller = caller(&api, &request, Permission::ManageTokens).await?;
-    Ok(HttpResponse::Ok().json(find(&api, &caller, &name).await?))
+    Ok(HttpResponse::Ok().json(webhooks::find(api.session(&caller), &name).await?))
 }
 
 /// Changes an endpoint. New event types apply to new events; the other settings also apply to pending deliveries.
@@ -162,10 +117,9 @@ pub async fn read(api: web::Data<Api>, request: HttpRequest, name: web::Path<Str
 )]
 pub async fn update(api: web::Data<Api>, request: HttpRequest, name: web::Path<String>, body: web::Payload) -> Answer {
     let caller = caller(&api, &request, Permission::ManageTokens).await?;
-    let body = read_json(&request, body, api.body_limits.single).await?;
-    let settings = parse(&body, "$", &["url", "event_types", "details"], |fields| settings_in(&api, fields))
-        .map_err(ApiError::Invalid)?;
-    Ok(HttpResponse::Ok().json(change(&api, &caller, &name, Change::Update(settings)).await?))
+    let input = read_command(&api, &request, body).await?;
+    Ok(HttpResponse::Ok()
+        .json(webhooks::update(api.session(&caller), &api.access.webhook_addresses, &name, input).await?))
 }
 
 /// Deletes an endpoint with its deliveries.
@@ -179,7 +133,7 @@ pub async fn update(api: web::Data<Api>, request: HttpRequest, name: web::Path<S
 )]
 pub async fn delete(api: web::Data<Api>, request: HttpRequest, name: web::Path<String>) -> Answer {
     let caller = caller(&api, &request, Permission::ManageTokens).await?;
-    change(&api, &caller, &name, Change::Delete).await?;
+    webhooks::delete(api.session(&caller), &name).await?;
     Ok(HttpResponse::NoContent().finish())
 }
 
@@ -194,7 +148,7 @@ pub async fn delete(api: web::Data<Api>, request: HttpRequest, name: web::Path<S
 )]
 pub async fn enable(api: web::Data<Api>, request: HttpRequest, name: web::Path<String>) -> Answer {
     let caller = caller(&api, &request, Permission::ManageTokens).await?;
-    Ok(HttpResponse::Ok().json(change(&api, &caller, &name, Change::Enable).await?))
+    Ok(HttpResponse::Ok().json(webhooks::enable(api.session(&caller), &name).await?))
 }
 
 /// Stops sending to an endpoint. Its events wait until retention deletes them.
@@ -208,7 +162,7 @@ pub async fn enable(api: web::Data<Api>, request: HttpRequest, name: web::Path<S
 )]
 pub async fn disable(api: web::Data<Api>, request: HttpRequest, name: web::Path<String>) -> Answer {
     let caller = caller(&api, &request, Permission::ManageTokens).await?;
-    Ok(HttpResponse::Ok().json(change(&api, &caller, &name, Change::Disable).await?))
+    Ok(HttpResponse::Ok().json(webhooks::disable(api.session(&caller), &name).await?))
 }
 
 /// Sends one `WebhookTest` event, also to a disabled endpoint. It is not retried.
@@ -222,7 +176,7 @@ pub async fn disable(api: web::Data<Api>, request: HttpRequest, name: web::Path<
 )]
 pub async fn send_test(api: web::Data<Api>, request: HttpRequest, name: web::Path<String>) -> Answer {
     let caller = caller(&api, &request, Permission::ManageTokens).await?;
-    Ok(HttpResponse::Accepted().json(change(&api, &caller, &name, Change::Test).await?))
+    Ok(HttpResponse::Accepted().json(webhooks::send_test(api.session(&caller), &name).await?))
 }
 
 /// Adds a secret. Until the older ones expire, each request has a signature for each secret.
@@ -238,19 +192,8 @@ pub async fn send_test(api: web::Data<Api>, request: HttpRequest, name: web::Pat
 )]
 pub async fn rotate(api: web::Data<Api>, request: HttpRequest, name: web::Path<String>, body: web::Payload) -> Answer {
     let caller = caller(&api, &request, Permission::ManageTokens).await?;
-    let overlap_in = |fields: &mut Fields<'_>| {
-        let rule = format!("must be a whole number of seconds from 0 to {OVERLAP_SECONDS_MAX}");
-        let overlap = typed(fields, "overlap_seconds", &rule).unwrap_or(OVERLAP_SECONDS);
-        if overlap > OVERLAP_SECONDS_MAX {
-            fields.report("overlap_seconds", rule);
-        }
-        overlap
-    };
-    let overlap = match optional_json(&request, body, api.body_limits.single).await? {
-        Some(body) => parse(&body, "$", &["overlap_seconds"], overlap_in).map_err(ApiError::Invalid)?,
-        None => OVERLAP_SECONDS,
-    };
-    Ok(HttpResponse::Ok().json(change(&api, &caller, &name, Change::Rotate(overlap)).await?))
+    let input = optional_command(&api, &request, body).await?;
+    Ok(HttpResponse::Ok().json(webhooks::rotate(api.session(&caller), &name, input).await?))
 }
 
 /// Lists an endpoint's deliveries with their latest requests.
@@ -290,25 +233,8 @@ pub async fn list_deliveries(api: web::Data<Api>, request: HttpRequest, name: we
 )]
 pub async fn repeat(api: web::Data<Api>, request: HttpRequest, name: web::Path<String>, body: web::Payload) -> Answer {
     let caller = caller(&api, &request, Permission::ManageTokens).await?;
-    let body = read_json(&request, body, api.body_limits.single).await?;
-    let WebhookRepeat { selection, dry_run, after } = parse(&body, "$", &["selection", "dry_run", "after"], |fields| {
-        let selection = fields.required_raw("selection").map(selection_in);
-        WebhookRepeat {
-            selection: selection.and_then(|read| read.map_err(|all| fields.report_all(all)).ok()).unwrap_or_default(),
-            dry_run: typed(fields, "dry_run", BOOLEAN),
-            after: typed(fields, "after", "must be `next` of the previous answer"),
-        }
-    })
-    .map_err(ApiError::Invalid)?;
-    let repeat =
-        deliveries::repeat(&api.pool, target(&caller, &name)?, &selection, after.unwrap_or(0), dry_run == Some(true));
-    Ok(HttpResponse::Ok().json(api.store(repeat).await?.ok_or(ApiError::NotFound(ENDPOINT))?))
-}
-
-/// One of the caller's endpoints.
-pub async fn find(api: &Api, caller: &Caller, name: &str) -> Result<WebhookEndpoint, ApiError> {
-    let Target { tenant, name, .. } = target(caller, name)?;
-    api.store(endpoints::read(&api.pool, tenant, name)).await?.ok_or(ApiError::NotFound(ENDPOINT))
+    let input = read_command(&api, &request, body).await?;
+    Ok(HttpResponse::Ok().json(webhooks::repeat(api.session(&caller), &name, input).await?))
 }
 
 /// The page of deliveries that a query asks for, and the cursor of the next page.
@@ -330,53 +256,7 @@ pub async fn find_deliveries(
     // The cursors of all lists hold 128 bits; here they hold a position.
     let (before, limit) = (given.after().map(|cursor| cursor.as_u128() as i64), given.limit());
     given.checked(()).map_err(ApiError::Invalid)?;
-    let found = api.store(deliveries::list(&api.pool, target(caller, name)?, &filter, before, limit + 1)).await?;
-    let mut rows = found.ok_or(ApiError::NotFound(ENDPOINT))?;
+    let mut rows = webhooks::deliveries(api.session(caller), name, &filter, before, limit + 1).await?;
     let next = next_cursor(&mut rows, limit, |row| Uuid::from_u128(row.position as u128));
     Ok((rows, next))
-}
-
-fn target<'a>(caller: &'a Caller, name: &'a str) -> Result<Target<'a>, ApiError> {
-    parse_name(name).map_err(|_| ApiError::NotFound(ENDPOINT))?;
-    Ok(Target { tenant: &caller.tenant, name, by: &caller.name })
-}
-
-async fn change(api: &Api, caller: &Caller, name: &str, change: Change) -> Result<WebhookEndpoint, ApiError> {
-    done(api.store(endpoints::change(&api.pool, target(caller, name)?, &change)).await?, ENDPOINT)
-}
-
-fn parse<T>(
-    object: &RawValue,
-    path: &str,
-    known: &[&str],
-    read: impl FnOnce(&mut Fields<'_>) -> T,
-) -> Result<T, Vec<InvalidField>> {
-    let mut fields = Fields::of(object, path, known).map_err(|problem| vec![problem])?;
-    let value = read(&mut fields);
-    let problems = fields.into_problems();
-    if problems.is_empty() { Ok(value) } else { Err(problems) }
-}
-
-fn settings_in(api: &Api, fields: &mut Fields<'_>) -> WebhookSettings {
-    let url = fields.text("url").map(|text| api.access.webhook_addresses.parse_url(&text));
-    let url = url.and_then(|url| url.map_err(|rule| fields.report("url", rule)).ok());
-    let event_types: Option<Vec<String>> = typed(fields, "event_types", "must be an array of strings");
-    if let Some(Err(rule)) = event_types.as_deref().map(check_event_types) {
-        fields.report("event_types", rule);
-    }
-    WebhookSettings { url, event_types, details: typed(fields, "details", BOOLEAN) }
-}
-
-fn selection_in(object: &RawValue) -> Result<DeliveryFilter, Vec<InvalidField>> {
-    let filter = parse(object, "$.selection", &["event_id", "aggregate_id", "state", "from", "to"], |fields| {
-        let state = fields.text("state");
-        if state.as_deref().is_some_and(|state| !STATES.contains(&state)) {
-            fields.report("state", format!("must be one of: {}", STATES.join(", ")));
-        }
-        let [from, to] = ["from", "to"]
-            .map(|name| typed::<DateTime<Utc>>(fields, name, "must be a time with its offset: 2030-01-31T12:00:00Z"));
-        let event_id = typed(fields, "event_id", "must be a UUID");
-        DeliveryFilter { event_id, aggregate_id: fields.id("aggregate_id"), state, from, to }
-    })?;
-    filter.repeat_problem().map_or(Ok(filter), |rule| Err(vec![InvalidField::new("$.selection", rule)]))
 }

@@ -3,13 +3,14 @@
 use std::path::PathBuf;
 
 use clap::Args;
-use judge_relay_store::cutover::comparison::{self, ATTACH_MAX, Attachment, OldVerdict, old_verdict_name};
-use judge_relay_store::{Pool, StoreResult};
+use judge_relay_operations::cutover::{self, AttachVerdicts};
+use judge_relay_operations::{Outcome, Session};
+use judge_relay_store::cutover::comparison::{ATTACH_MAX, Attachment, OldVerdict, old_verdict_name};
 use judge_relay_tabular::{Column, Options, Row};
 use serde::Serialize;
 
 use super::files::{self, EXTERNAL_ID, KEY};
-use crate::operation::{CommandOutput, again};
+use crate::operation::{CommandOutput, operate_again};
 
 const COLUMNS: &[Column] = &[
     KEY,
@@ -39,7 +40,7 @@ struct Summary {
     unknown_lines: Vec<u64>,
 }
 
-pub(super) async fn attach(pool: &Pool, tenant: &str, asked: &Attach) -> StoreResult<CommandOutput> {
+pub(super) async fn attach(session: Session<'_>, asked: &Attach) -> Outcome<CommandOutput> {
     let rows = match files::read(&asked.file, COLUMNS, &asked.options, |row| old_verdict(row, &asked.options)) {
         Ok(rows) => rows,
         Err(why) => return Ok(files::unusable(why)),
@@ -48,7 +49,8 @@ pub(super) async fn attach(pool: &Pool, tenant: &str, asked: &Attach) -> StoreRe
         Summary { without_verdict: rows.iter().filter(|row| row.is_none()).count(), ..Summary::default() };
     for rows in rows.chunks(ATTACH_MAX) {
         let (lines, verdicts): (Vec<u64>, Vec<OldVerdict>) = rows.iter().flatten().cloned().unzip();
-        let outcomes = again(async || comparison::attach(pool, tenant, &verdicts).await).await?;
+        let command = AttachVerdicts { items: verdicts };
+        let outcomes = operate_again(async || cutover::attach(session, command.clone().into()).await).await?;
         for (line, outcome) in lines.into_iter().zip(outcomes) {
             match outcome {
                 Attachment::Attached => summary.attached += 1,

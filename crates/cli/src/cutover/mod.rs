@@ -10,14 +10,13 @@ use std::process::ExitCode;
 use chrono::{DateTime, Utc};
 use clap::{Args, Subcommand};
 use judge_relay_base::visible;
-use judge_relay_operations::fields::{id_problem, parse_time};
+use judge_relay_operations::command::Nullable;
+use judge_relay_operations::cutover::{self, CancelKey, SetCutover};
+use judge_relay_operations::fields::{parse_id, parse_time};
 use judge_relay_operations::submissions::body::key_problem;
-use judge_relay_protocol::Verdict;
-use judge_relay_store::cutover::{CONTESTS_MAX, Change, CutoverRule, keys};
-use judge_relay_store::operator::Answered;
-use judge_relay_store::{Pool, StoreResult, cutover as store};
+use judge_relay_store::cutover::{self as store, CutoverRule};
 
-use super::operation::{CommandOutput, Operation, actor, refused, time};
+use super::operation::{CommandOutput, Operation, refused, time};
 
 const HELP: &str = "Works on the database directly. Changes of the rule, cancelled keys and rollbacks are in the audit log.\n\n\
                     Exit codes: 0 done, 1 something was refused or is incomplete, 2 invalid command line.";
@@ -46,8 +45,8 @@ enum Verb {
     /// Choose which failing case decides the verdict of new results.
     VerdictOrder {
         /// `first`, `leverage`, or verdicts with commas, the highest first: runtime_error,wrong_answer.
-        #[arg(value_parser = |text: &str| store::parse_order(&text.split(',').collect::<Vec<_>>()).map(Order))]
-        order: Order,
+        #[arg(value_parser = |text: &str| store::parse_order(&text.split(',').collect::<Vec<_>>()).map(|_| text.to_owned()))]
+        order: String,
     },
     /// Attach the old pipeline's verdicts to shadow submissions, from CSV or JSON Lines.
     Attach(attach::Attach),
@@ -63,9 +62,6 @@ enum Verb {
     Rollback(rollback::Rollback),
 }
 
-#[derive(Clone)]
-struct Order(Vec<Verdict>);
-
 #[derive(Clone, Copy)]
 struct Watermark(Option<DateTime<Utc>>);
 
@@ -80,7 +76,7 @@ struct Conditions {
     #[arg(long, value_name = "TIME|none", value_parser = watermark)]
     live_from: Option<Watermark>,
     /// A contest that is live for all users. Repeat it for several; they replace the list.
-    #[arg(long, value_name = "ID", value_parser = |id: &str| id_problem(id).map_or_else(|| Ok(id.to_owned()), Err))]
+    #[arg(long, value_name = "ID", value_parser = parse_id)]
     contest: Vec<String>,
     /// Empty the list of contests.
     #[arg(long, conflicts_with = "contest")]
@@ -92,32 +88,41 @@ struct Conditions {
 
 /// Runs the subcommand.
 pub(super) fn cutover(arguments: &Arguments) -> ExitCode {
-    let tenant = &*arguments.operation.tenant;
-    arguments.operation.run(async |pool| {
-        let change = match &arguments.verb {
+    arguments.operation.operate(async |session| {
+        let (pool, tenant) = (session.pool, session.tenant);
+        let command = match &arguments.verb {
             Verb::Show => return Ok(shown(&store::rule(pool, tenant).await?)),
-            Verb::Attach(asked) => return attach::attach(pool, tenant, asked).await,
-            Verb::Report(asked) => return report::report(pool, tenant, asked).await,
-            Verb::CancelKey { key } => return cancel_key(pool, tenant, key).await,
-            Verb::Rollback(asked) => return rollback::rollback(pool, tenant, asked).await,
-            Verb::Shadow => Change::none_live(),
-            Verb::VerdictOrder { order } => Change { verdict_order: Some(order.0.clone()), ..Change::default() },
-            Verb::Set(asked) if asked.contest.len() > CONTESTS_MAX => {
-                return Ok(refused(format!("--contest may be given at most {CONTESTS_MAX} times; use --percent")));
+            Verb::Attach(arguments) => return attach::attach(session, arguments).await,
+            Verb::Report(arguments) => return Ok(report::report(pool, tenant, arguments).await?),
+            Verb::Rollback(arguments) => return Ok(rollback::rollback(pool, tenant, arguments).await?),
+            Verb::CancelKey { key } => {
+                let cancelled = cutover::cancel_key(session, CancelKey { idempotency_key: key.clone() }.into()).await?;
+                let text = format!("Key {key} is cancelled. The old pipeline may judge it.");
+                return Ok(CommandOutput::of(&cancelled, text, true));
             }
+            Verb::Shadow => SetCutover {
+                live_from: Nullable(Some(None)),
+                contests: Some(Vec::new()),
+                percent: Some(0),
+                verdict_order: None,
+            },
+            Verb::VerdictOrder { order } => SetCutover {
+                verdict_order: Some(order.split(',').map(str::to_owned).collect()),
+                ..SetCutover::default()
+            },
             Verb::Set(Conditions { live_from: Some(Watermark(None)), percent: None, .. })
                 if store::rule(pool, tenant).await?.live_from_is_future =>
             {
                 return Ok(refused(REMOVES_WATERMARK.to_owned()));
             }
-            Verb::Set(asked) => Change {
-                live_from: asked.live_from.map(|Watermark(time)| time),
-                contests: (asked.no_contests || !asked.contest.is_empty()).then(|| asked.contest.clone()),
-                percent: asked.percent,
+            Verb::Set(given) => SetCutover {
+                live_from: Nullable(given.live_from.map(|Watermark(time)| time)),
+                contests: (given.no_contests || !given.contest.is_empty()).then(|| given.contest.clone()),
+                percent: given.percent,
                 verdict_order: None,
             },
         };
-        Ok(shown(&store::change(pool, tenant, &change, &actor()).await?))
+        Ok(shown(&cutover::set(session, command.into()).await?))
     })
 }
 
@@ -142,14 +147,4 @@ fn shown(rule: &CutoverRule) -> CommandOutput {
         lines.push("Warning: --live-from is in the future, so nothing is live yet. Check its time zone.".to_owned());
     }
     CommandOutput::of(rule, lines.join("\n"), true)
-}
-
-async fn cancel_key(pool: &Pool, tenant: &str, key: &str) -> StoreResult<CommandOutput> {
-    Ok(match keys::cancel(pool, tenant, key, &actor()).await? {
-        Answered::Done(done) => {
-            CommandOutput::of(&done, format!("Key {key} is cancelled. The old pipeline may judge it."), true)
-        }
-        Answered::Refused(why) => refused(why),
-        Answered::Missing => refused(format!("key {key} was not found")),
-    })
 }

@@ -5,7 +5,7 @@ use std::path::PathBuf;
 
 use chrono::{DateTime, Utc};
 use clap::Args;
-use judge_relay_operations::fields::parse_time;
+use judge_relay_operations::fields::{parse_id, parse_time};
 use judge_relay_store::cutover::comparison::{self, Agreement, Filter, SCAN_MAX, ShadowDifference};
 use judge_relay_store::{Pool, StoreResult};
 use serde_json::json;
@@ -40,7 +40,7 @@ pub(super) struct Report {
     #[arg(long, value_name = "TIME", value_parser = parse_time)]
     to: Option<DateTime<Utc>>,
     /// Only this problem.
-    #[arg(long, value_name = "ID")]
+    #[arg(long, value_name = "ID", value_parser = parse_id)]
     problem: Option<String>,
     /// Write the differences, with all their fields, to this new file instead of the terminal.
     #[arg(long, value_name = "FILE")]

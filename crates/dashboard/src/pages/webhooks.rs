@@ -1,9 +1,10 @@
 //! The tenant's webhook endpoints, and one endpoint with its deliveries.
 
 use chrono::TimeDelta;
-use judge_relay_api::admin::webhooks::{find, find_deliveries};
+use judge_relay_api::admin::webhooks::find_deliveries;
 use judge_relay_api::auth::Permission;
 use judge_relay_api::error::ApiError;
+use judge_relay_operations::webhooks::find;
 use judge_relay_protocol::states::DeliveryState;
 use judge_relay_protocol::webhook::secrets::{OVERLAP_SECONDS, OVERLAP_SECONDS_MAX};
 use judge_relay_store::webhooks::WebhookAttempt;
@@ -51,7 +52,7 @@ pub(super) async fn page(context: &PageContext) -> Result<Page, ApiError> {
 /// The state and settings of one endpoint.
 pub(super) async fn endpoint(context: &PageContext, name: &str) -> Result<Page, ApiError> {
     context.caller.must(Permission::ManageTokens)?;
-    let endpoint = find(&context.api, &context.caller, name).await?;
+    let endpoint = find(context.api.session(&context.caller), name).await?;
     let url = |verb: &str| context.api(&format!("admin/webhooks/{name}{verb}"));
     let fact = |label, value: Markup| html! { div { dt { (context.label(label)) } dd { (value) } } };
     let reason = endpoint.disabled_reason.as_deref().map(|reason| match reason {

@@ -1,6 +1,6 @@
-//! The rules for a token's name, tenant and expiry date, shared by the API and the command line.
+//! The rules for a token's name, tenant and expiry date.
 
-use chrono::{DateTime, Datelike, Utc};
+use chrono::{DateTime, Utc};
 use icu_properties::CodePointSetData;
 use icu_properties::props::DefaultIgnorableCodePoint;
 use unicode_normalization::UnicodeNormalization;
@@ -49,11 +49,7 @@ pub fn token_tenant_problem(tenant: &str) -> Option<&'static str> {
     id_problem(tenant).or(tenant.starts_with("~shadow:").then_some(rule))
 }
 
-/// Reads an expiry date. Errors: the rule that it breaks.
-pub fn parse_expiry(text: &str) -> Result<DateTime<Utc>, &'static str> {
-    match DateTime::parse_from_rfc3339(text).map(|at| at.to_utc()) {
-        Ok(at) if at <= judge_relay_base::clock::now() => Err("must be in the future; to end a token now, revoke it"),
-        Ok(at) if at.year() < 9999 => Ok(at),
-        _ => Err("must be a time with an offset before the year 9999, such as 2030-01-31T12:00:00Z"),
-    }
+/// The rule that an expiry date breaks.
+pub fn expiry_problem(at: DateTime<Utc>) -> Option<&'static str> {
+    (at <= judge_relay_base::clock::now()).then_some("must be in the future; to end a token now, revoke it")
 }
