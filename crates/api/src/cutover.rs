@@ -8,10 +8,10 @@ use serde::Serialize;
 use utoipa::ToSchema;
 
 use super::Api;
-use super::answers::{WithBody, WithToken};
 use super::auth::{Permission, caller};
 use super::body::read_command;
 use super::error::{ApiError, ProblemDetails};
+use super::error_responses::{WithBody, WithToken};
 
 /// Cancels an idempotency key and its open submission, even if the key has not arrived. Later requests with it get 409.
 #[utoipa::path(

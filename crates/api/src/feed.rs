@@ -15,9 +15,9 @@ use tokio::time::Instant;
 use utoipa::ToSchema;
 
 use super::Api;
-use super::answers::{WithToken, WithWait};
 use super::auth::{Caller, Permission, caller};
 use super::error::{ApiError, ProblemDetails};
+use super::error_responses::{WithToken, WithWait};
 use super::paging::Parameters;
 use super::query::{Query, problem};
 use super::waits::{Outcome, Place, SECONDS_MAX, Seen};

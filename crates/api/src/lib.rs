@@ -4,11 +4,11 @@
 //! respond.
 
 pub mod admin;
-mod answers;
 pub mod auth;
 mod body;
 mod cutover;
 pub mod error;
+mod error_responses;
 mod feed;
 mod idempotency;
 mod in_flight;
@@ -16,9 +16,9 @@ mod intake;
 pub mod limits;
 pub mod listing;
 mod live_status;
+mod monitoring;
 mod openapi;
 mod openapi_clients;
-mod ops;
 mod own_events;
 pub mod paging;
 pub mod query;

@@ -14,9 +14,9 @@ use utoipa::{IntoParams, ToSchema};
 use uuid::Uuid;
 
 use super::Api;
-use super::answers::WithToken;
 use super::auth::{Permission, caller};
 use super::error::{ApiError, ProblemDetails};
+use super::error_responses::WithToken;
 use super::paging::{Paged, Parameters};
 use super::query::{Query, problem};
 

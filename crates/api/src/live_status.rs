@@ -19,9 +19,9 @@ use utoipa::ToSchema;
 use uuid::Uuid;
 
 use super::Api;
-use super::answers::WithToken;
 use super::auth::{Caller, Permission, caller};
 use super::error::{ApiError, ProblemDetails};
+use super::error_responses::WithToken;
 use super::limits::connections;
 use super::query::Query;
 use super::waits::{Outcome, Place, Seen};

@@ -7,10 +7,10 @@ use utoipa::ToSchema;
 use uuid::Uuid;
 
 use super::Api;
-use super::answers::WithBody;
 use super::auth::{Permission, caller};
 use super::body::read_command;
 use super::error::{ApiError, ProblemDetails};
+use super::error_responses::WithBody;
 use super::idempotency::{REPLAYED, required_key};
 
 /// A committed own event.

@@ -1,6 +1,6 @@
 //! `GET /v1/submissions/{id}`: a submission with its verdict, current status and history.
 //!
-//! Sources and request texts are never part of these answers; operators read them at `admin::texts`.
+//! Sources and request texts are never part of these answers; operators read them at `admin::submission_texts`.
 
 use actix_web::{HttpRequest, HttpResponse, web};
 use chrono::{DateTime, Utc};
@@ -16,9 +16,9 @@ use utoipa::ToSchema;
 use uuid::Uuid;
 
 use super::Api;
-use super::answers::WithWait;
 use super::auth::{Caller, Permission, caller};
 use super::error::{ApiError, ProblemDetails};
+use super::error_responses::WithWait;
 use super::live_status::wait_for_change;
 use super::paging::Parameters;
 use super::query::Query;

@@ -12,7 +12,7 @@ use actix_web::{HttpRequest, HttpResponse, ResponseError, Route, web};
 use utoipa::openapi::HttpMethod;
 
 use super::error::ApiError;
-use super::{Api, admin, cutover, feed, listing, live_status, ops, own_events, reads, submissions, tokens};
+use super::{Api, admin, cutover, feed, listing, live_status, monitoring, own_events, reads, submissions, tokens};
 
 /// Makes [`endpoints`] and [`Documented`] from a list of `module => handler`.
 macro_rules! routes {
@@ -61,9 +61,9 @@ routes! {
     admin::submissions => redrive,
     admin::submissions => rejudge,
     admin::submissions => cancel,
-    admin::texts => request,
-    admin::texts => source,
-    admin::texts => report,
+    admin::submission_texts => request,
+    admin::submission_texts => source,
+    admin::submission_texts => report,
     admin::dead_letter_actions => redrive_dead_letters,
     admin::dead_letter_actions => dismiss,
     admin::dead_letter_reads => list,
@@ -117,11 +117,11 @@ routes! {
     tokens => rotate,
     tokens => set_token,
     tokens => revoke,
-    ops => status,
-    ops => healthz,
-    ops => readyz,
-    ops => metrics,
-    ops => openapi_json,
+    monitoring => status,
+    monitoring => healthz,
+    monitoring => readyz,
+    monitoring => metrics,
+    monitoring => openapi_json,
 }
 
 /// One method on one path.

@@ -19,10 +19,10 @@ use judge_relay_store::submissions::{Mode, NewSubmission, Submitted, states, sub
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
-use super::answers::WithBody;
 use super::auth::{Permission, caller};
 use super::body::read_json;
 use super::error::{ApiError, ProblemDetails};
+use super::error_responses::WithBody;
 use super::idempotency::{REPLAYED, required_key};
 use super::{Api, reads};
 

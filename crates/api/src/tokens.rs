@@ -13,10 +13,10 @@ use serde::Serialize;
 use utoipa::ToSchema;
 
 use super::Api;
-use super::answers::{WithBody, WithToken};
 use super::auth::{Caller, Permission, caller, tenant_asked_for};
 use super::body::read_command;
 use super::error::{ApiError, ProblemDetails};
+use super::error_responses::{WithBody, WithToken};
 use super::paging::Parameters;
 use super::query::Query;
 

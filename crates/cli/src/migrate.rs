@@ -41,7 +41,7 @@ pub(super) fn migrate(arguments: &Arguments) -> ExitCode {
 async fn run(connector: &Connector, wait: Duration) -> ExitCode {
     let (began, mut retries) = (Instant::now(), Retries::default());
     let connect = async || {
-        super::known_server::consult_redis(connector).await;
+        super::outdated_server::consult_redis(connector).await;
         if connector.check_requirements().await?.is_read_only {
             return Err(ConnectError { cause: Cause::ReadOnly, text: "it is a standby or read-only".to_owned() });
         }

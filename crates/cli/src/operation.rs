@@ -142,7 +142,7 @@ impl Operation {
         };
         let worked = actix::System::new().block_on(async {
             let pool = Pool::new(&url, &options)?;
-            let streams = super::known_server::consult_redis(pool.connector()).await;
+            let streams = super::outdated_server::consult_redis(pool.connector()).await;
             work(&pool, streams.as_ref()).await
         });
         match worked {

@@ -7,10 +7,10 @@ use serde::Serialize;
 use utoipa::ToSchema;
 
 use crate::Api;
-use crate::answers::{ForSharedControls, ForViewers, WithBody};
 use crate::auth::{Permission, caller};
 use crate::body::{optional_command, read_command};
 use crate::error::{ApiError, ProblemDetails};
+use crate::error_responses::{ForSharedControls, ForViewers, WithBody};
 
 /// The actors of all live processes.
 #[derive(Clone, Debug, Serialize, ToSchema)]

@@ -13,10 +13,10 @@ use uuid::Uuid;
 use super::known_tenant;
 use super::preview::PreviewAnswer;
 use crate::Api;
-use crate::answers::{ForOperators, WithBody};
 use crate::auth::{Permission, caller};
 use crate::body::read_command;
 use crate::error::{ApiError, ProblemDetails};
+use crate::error_responses::{ForOperators, WithBody};
 
 /// The outcome of a bulk command.
 #[derive(Clone, Debug, Serialize, ToSchema)]

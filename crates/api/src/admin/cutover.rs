@@ -11,10 +11,10 @@ use utoipa::ToSchema;
 
 use super::known_tenant;
 use crate::Api;
-use crate::answers::{ForOperators, ForViewers, WithBody};
 use crate::auth::{Permission, caller};
 use crate::body::read_command;
 use crate::error::{ApiError, ProblemDetails};
+use crate::error_responses::{ForOperators, ForViewers, WithBody};
 use crate::paging::{Paged, Parameters};
 use crate::query::Query;
 

@@ -9,9 +9,9 @@ use utoipa::ToSchema;
 use super::dead_letter_reads::whose;
 use super::id_in;
 use crate::Api;
-use crate::answers::ForViewers;
 use crate::auth::{Permission, caller};
 use crate::error::{ApiError, ProblemDetails};
+use crate::error_responses::ForViewers;
 use crate::paging::{Paged, place_of};
 use crate::query::Query;
 

@@ -9,10 +9,10 @@ use utoipa::ToSchema;
 
 use super::dead_letter_reads::whose;
 use crate::Api;
-use crate::answers::{ForOperators, WithBody};
 use crate::auth::{Permission, caller};
 use crate::body::read_command;
 use crate::error::{ApiError, ProblemDetails};
+use crate::error_responses::{ForOperators, WithBody};
 
 /// The outcome for the dead letters.
 #[derive(Clone, Debug, Serialize, ToSchema)]

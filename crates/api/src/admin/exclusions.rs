@@ -11,10 +11,10 @@ use uuid::Uuid;
 
 use super::bulk::{ManyOrPreview, execute};
 use super::id_in;
-use crate::answers::{ForOperators, WithBody};
 use crate::auth::{Permission, caller};
 use crate::body::optional_command;
 use crate::error::{ApiError, ProblemDetails};
+use crate::error_responses::{ForOperators, WithBody};
 use crate::{Api, reads};
 
 /// A submission after its exclusion or inclusion.

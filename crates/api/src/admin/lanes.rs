@@ -8,10 +8,10 @@ use serde::Serialize;
 use utoipa::ToSchema;
 
 use crate::Api;
-use crate::answers::{ForSharedControls, ForViewers, WithBody};
 use crate::auth::{Permission, caller};
 use crate::body::read_command;
 use crate::error::{ApiError, ProblemDetails};
+use crate::error_responses::{ForSharedControls, ForViewers, WithBody};
 
 /// All lanes.
 #[derive(Clone, Debug, Serialize, ToSchema)]

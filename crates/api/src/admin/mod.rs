@@ -17,8 +17,8 @@ pub mod replays;
 pub mod shadows;
 pub mod statistics;
 pub mod streams;
+pub mod submission_texts;
 pub mod submissions;
-pub mod texts;
 pub mod webhooks;
 
 mod preview;

@@ -9,9 +9,9 @@ use utoipa::ToSchema;
 
 use super::id_in;
 use crate::Api;
-use crate::answers::ForViewers;
 use crate::auth::{Caller, Permission, caller};
 use crate::error::{ApiError, ProblemDetails};
+use crate::error_responses::ForViewers;
 use crate::paging::{Parameters, address_after, cursor_of};
 use crate::query::Query;
 

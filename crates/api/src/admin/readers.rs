@@ -8,9 +8,9 @@ use serde::Serialize;
 use utoipa::ToSchema;
 
 use crate::Api;
-use crate::answers::{ForOperators, ForViewers};
 use crate::auth::{Permission, caller};
 use crate::error::{ApiError, ProblemDetails};
+use crate::error_responses::{ForOperators, ForViewers};
 
 /// All readers of a tenant.
 #[derive(Debug, Serialize, ToSchema)]

@@ -9,10 +9,10 @@ use utoipa::ToSchema;
 
 use super::{id_in, known_tenant};
 use crate::Api;
-use crate::answers::{ForOperators, ForViewers, WithBody};
 use crate::auth::{Permission, caller};
 use crate::body::read_command;
 use crate::error::{ApiError, ProblemDetails};
+use crate::error_responses::{ForOperators, ForViewers, WithBody};
 use crate::idempotency::{created, optional_key};
 use crate::paging::{Paged, place_of};
 use crate::query::Query;

@@ -4,9 +4,9 @@ use actix_web::{HttpRequest, HttpResponse, web};
 use judge_relay_store::statistics::{self, Span, Statistics};
 
 use crate::Api;
-use crate::answers::ForViewers;
 use crate::auth::{Permission, caller};
 use crate::error::{ApiError, ProblemDetails};
+use crate::error_responses::ForViewers;
 use crate::paging::Parameters;
 use crate::query::Query;
 

@@ -9,9 +9,9 @@ use serde::Serialize;
 use utoipa::ToSchema;
 
 use crate::Api;
-use crate::answers::ForViewers;
 use crate::auth::{Permission, caller};
 use crate::error::{ApiError, ProblemDetails};
+use crate::error_responses::ForViewers;
 
 /// All streams.
 #[derive(Clone, Debug, Serialize, ToSchema)]

@@ -9,10 +9,10 @@ use utoipa::ToSchema;
 use uuid::Uuid;
 
 use super::id_in;
-use crate::answers::{ForOperators, WithBody, WithToken};
 use crate::auth::{Permission, caller};
 use crate::body::optional_command;
 use crate::error::{ApiError, ProblemDetails};
+use crate::error_responses::{ForOperators, WithBody, WithToken};
 use crate::idempotency::{REPLAYED, optional_key};
 use crate::{Api, reads};
 

@@ -10,10 +10,10 @@ use uuid::Uuid;
 
 use super::known_tenant;
 use crate::Api;
-use crate::answers::{ForOperators, WithBody};
 use crate::auth::{Caller, Permission, caller};
 use crate::body::{optional_command, read_command};
 use crate::error::{ApiError, ProblemDetails};
+use crate::error_responses::{ForOperators, WithBody};
 use crate::paging::{Parameters, address_after, next_cursor};
 use crate::query::Query;
 

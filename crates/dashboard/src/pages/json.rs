@@ -1,6 +1,6 @@
 //! Renders JSON as a collapsible tree. Numbers keep all their digits.
 
-use judge_relay_api::admin::texts;
+use judge_relay_api::admin::submission_texts;
 use judge_relay_api::error::ApiError;
 use judge_relay_api::report::{TEXT_BYTES_MAX, WHOLE_BYTES_MAX, beginning};
 use judge_relay_protocol::heng::json::{Value, parse, stringify};
@@ -17,13 +17,13 @@ const NEAR_THE_TOP: usize = 2;
 
 /// The page of the stored request.
 pub(super) async fn request(context: &PageContext, id: &str) -> Result<Page, ApiError> {
-    let text = texts::request_text(&context.api, &context.caller, id).await?;
+    let text = submission_texts::request_text(&context.api, &context.caller, id).await?;
     Ok(page(context, id, L::Request, "request", &text))
 }
 
 /// The page of the report behind the current verdict.
 pub(super) async fn report(context: &PageContext, id: &str) -> Result<Page, ApiError> {
-    let text = texts::report_text(&context.api, &context.caller, id).await?;
+    let text = submission_texts::report_text(&context.api, &context.caller, id).await?;
     Ok(page(context, id, L::Report, "report", &text))
 }
 

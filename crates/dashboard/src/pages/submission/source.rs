@@ -3,7 +3,7 @@
 use std::time::{Duration, Instant};
 
 use actix_web::web;
-use judge_relay_api::admin::texts;
+use judge_relay_api::admin::submission_texts;
 use judge_relay_api::error::ApiError;
 use judge_relay_api::listing::patience;
 use judge_relay_protocol::heng::request::{Program, Source};
@@ -87,7 +87,7 @@ pub(super) async fn section(context: &PageContext, journey: &Journey) -> Result<
 }
 
 async fn program(context: &PageContext, submission: &SubmissionRow) -> Result<Option<Program>, ApiError> {
-    texts::program(&context.api, &context.caller, &submission.id.to_string()).await
+    submission_texts::program(&context.api, &context.caller, &submission.id.to_string()).await
 }
 
 /// The same user's previous submission for the same problem.

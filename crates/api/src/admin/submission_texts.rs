@@ -9,9 +9,9 @@ use judge_relay_store::{rejudge, reports};
 
 use super::id_in;
 use crate::Api;
-use crate::answers::ForOperators;
 use crate::auth::{Caller, Permission, caller};
 use crate::error::{ApiError, ProblemDetails};
+use crate::error_responses::ForOperators;
 
 /// Reads the request of the current generation as it is sent to the controller, without callback addresses. It holds the program.
 #[utoipa::path(
