@@ -41,9 +41,9 @@ async fn commands_print_escapes_and_their_json_keeps_the_text() {
         &["dead-letters", "show", &dead_letter],
         &["submissions", "show", &id, "--request"],
         &["status"],
-        &["tokens", "revoke", TEXT],
     ] {
         assert_visible(&String::from_utf8_lossy(&run(&database, command).stdout));
     }
+    assert_visible(&String::from_utf8_lossy(&run(&database, &["tokens", "revoke", TEXT]).stderr));
     assert_eq!(crate::harness::command::json_of(&database, &["dead-letters", "--json", "list"]).0[0]["message"], TEXT);
 }
