@@ -10,6 +10,7 @@ use judge_relay_store::operator::audit::{Filter, RecordedAction};
 use uuid::Uuid;
 
 use super::operation::{self, CommandOutput, Operation, table, time};
+use super::values;
 
 /// Which actions. All given conditions must match.
 #[derive(Args)]
@@ -29,11 +30,11 @@ pub struct Arguments {
     /// Words that are all part of the actor, action, target, outcome or reason: `pause contest`.
     #[arg(long, value_name = "WORDS", value_parser = parse_search)]
     search: Option<String>,
-    /// At this time or later: 2030-01-31T12:00:00Z.
-    #[arg(long)]
+    /// At this time or later: 2030-01-31 or 2030-01-31T12:00:00Z.
+    #[arg(long, value_name = "TIME", value_parser = values::time)]
     from: Option<DateTime<Utc>>,
     /// Before this time.
-    #[arg(long)]
+    #[arg(long, value_name = "TIME", value_parser = values::time)]
     to: Option<DateTime<Utc>>,
     /// Maximum number of rows.
     #[arg(long, default_value_t = 50, value_parser = clap::value_parser!(i64).range(1..=10_000))]

@@ -3,6 +3,7 @@
 use std::process::ExitCode;
 
 use clap::Args;
+use judge_relay_operations::fields::parse_id;
 use judge_relay_operations::submissions::bulk::{self, Bulk, ChangeMany};
 use judge_relay_operations::submissions::single;
 use judge_relay_protocol::SubmissionId;
@@ -13,7 +14,6 @@ use serde::Serialize;
 use super::bulk::{Line, apply};
 use super::conditions::{self, Conditions};
 use super::operation::{self, CommandOutput, Operation, table};
-use super::values;
 
 /// Which submissions.
 #[derive(Args)]
@@ -22,7 +22,7 @@ pub struct Arguments {
     #[command(flatten)]
     operation: Operation,
     /// Submissions, by id or external id. Without any: all open submissions that match the conditions; at least one condition is required.
-    #[arg(conflicts_with = "dry_run", value_parser = values::id)]
+    #[arg(conflicts_with = "dry_run", value_parser = parse_id)]
     ids: Vec<String>,
     #[command(flatten)]
     conditions: Conditions,

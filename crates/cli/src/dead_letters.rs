@@ -5,6 +5,7 @@ use std::process::ExitCode;
 use chrono::{DateTime, Utc};
 use clap::{Args, Subcommand};
 use judge_relay_operations::dead_letters::{DismissDeadLetters, STATES, dismiss, is_open};
+use judge_relay_operations::fields::parse_id;
 use judge_relay_operations::{OperationError, Outcome};
 use judge_relay_store::Pool;
 use judge_relay_store::dead_letters::{self, DeadLetter, Filter, Group, TOGETHER_MAX, TenantScope};
@@ -70,13 +71,13 @@ struct Conditions {
     #[arg(long, value_parser = STATES, default_value = STATES[0])]
     state: String,
     /// Of this cause.
-    #[arg(long, value_parser = values::id)]
+    #[arg(long, value_parser = parse_id)]
     cause_class: Option<String>,
     /// Written by this actor.
-    #[arg(long, value_parser = values::id)]
+    #[arg(long, value_parser = parse_id)]
     boundary: Option<String>,
     /// Of submissions for this problem.
-    #[arg(long, value_parser = values::id)]
+    #[arg(long, value_parser = parse_id)]
     problem: Option<String>,
     /// Written at this time or later: 2030-01-31 or 2030-01-31T12:00:00Z.
     #[arg(long, value_name = "TIME", value_parser = values::time)]

@@ -3,6 +3,7 @@
 use std::process::ExitCode;
 
 use clap::Args;
+use judge_relay_operations::fields::parse_id;
 use judge_relay_operations::submissions::bulk::{self, Bulk, SetManyExcluded};
 use judge_relay_operations::submissions::single::{self, SetExcluded};
 pub(super) use judge_relay_store::exclusions::Change;
@@ -10,7 +11,6 @@ pub(super) use judge_relay_store::exclusions::Change;
 use super::bulk::{Line, apply, output};
 use super::conditions::{self, Conditions};
 use super::operation::{self, Operation};
-use super::values;
 
 /// Which submissions.
 #[derive(Args)]
@@ -19,10 +19,10 @@ pub struct Arguments {
     #[command(flatten)]
     operation: Operation,
     /// Submissions, by id or external id. Without any: all that match every condition, at least one of which must be given.
-    #[arg(conflicts_with = "dry_run", value_parser = values::id)]
+    #[arg(conflicts_with = "dry_run", value_parser = parse_id)]
     ids: Vec<String>,
     /// Why, in at most 128 characters.
-    #[arg(long, value_parser = values::id)]
+    #[arg(long, value_parser = parse_id)]
     reason: Option<String>,
     /// Only show which submissions would be affected.
     #[arg(long)]

@@ -6,6 +6,7 @@ use clap::builder::PossibleValuesParser;
 use clap::{Args, Subcommand};
 use judge_relay_operations::fields::parse_id;
 use judge_relay_operations::outbox::{self, OutboxFilter};
+use judge_relay_operations::submissions::selection::resolve_all;
 use judge_relay_store::outbox_reads as store;
 use judge_relay_store::outbox_reads::{OutboxPage, OutboxRow, WAITING, Waiting};
 use uuid::Uuid;
@@ -34,9 +35,9 @@ enum Verb {
         /// Only rows in this state.
         #[arg(long, value_parser = PossibleValuesParser::new(WAITING), conflicts_with = "submission")]
         state: Option<String>,
-        /// Every row of this submission, published ones included.
-        #[arg(long, value_name = "ID")]
-        submission: Option<Uuid>,
+        /// Every row of this submission (id or external id), published ones included.
+        #[arg(long, value_name = "ID", value_parser = parse_id)]
+        submission: Option<String>,
         /// Maximum number of rows.
         #[arg(long, default_value_t = 50, value_parser = clap::value_parser!(i64).range(1..=10_000))]
         limit: i64,
@@ -65,7 +66,8 @@ pub(super) fn outbox(arguments: &Arguments) -> ExitCode {
         }
         Verb::List { destination, state, submission, limit, after } => {
             let (destination, state) = (destination.as_deref(), state.as_deref());
-            let filter = OutboxFilter { submission: *submission, destination, state, after: *after };
+            let submission = resolve_all(session, submission.as_slice()).await?.pop();
+            let filter = OutboxFilter { submission, destination, state, after: *after };
             Ok(page(&outbox::list(session, filter, *limit).await?))
         }
         Verb::Show { id } => {

@@ -5,6 +5,7 @@ use std::process::ExitCode;
 
 use clap::Args;
 use judge_relay_operations::dead_letters::{self, RedriveDeadLetters};
+use judge_relay_operations::fields::parse_id;
 use judge_relay_operations::submissions::bulk::{self, Bulk, ChangeMany};
 use judge_relay_operations::submissions::single;
 use judge_relay_operations::{Outcome, Session};
@@ -13,7 +14,6 @@ use judge_relay_store::redrive::Redriven;
 use super::bulk::{Line, all_dead_letters, apply, output};
 use super::conditions::{self, Conditions};
 use super::operation::{self, CommandOutput, Operation, refused};
-use super::values;
 
 /// Which submissions.
 #[derive(Args)]
@@ -22,7 +22,7 @@ pub struct Arguments {
     #[command(flatten)]
     operation: Operation,
     /// Submissions, by id or external id. Without any: all parked submissions that match the conditions; at least one condition is required.
-    #[arg(conflicts_with_all = ["cause_class", "dry_run"], value_parser = values::id)]
+    #[arg(conflicts_with_all = ["cause_class", "dry_run"], value_parser = parse_id)]
     ids: Vec<String>,
     /// All parked submissions with an open dead letter of this cause.
     #[arg(long)]

@@ -6,6 +6,7 @@ use judge_relay_operations::InvalidField;
 const RENAMED: &[(&str, &str)] = &[
     ("$", "the command"),
     ("$.contests", "--contest"),
+    ("$.name", "the name"),
     ("$.selection", "the command"),
     ("$.selection.ids", "--id"),
     ("$.selection.lane", "--in-lane"),

@@ -4,6 +4,7 @@ use std::process::ExitCode;
 
 use clap::{Args, Subcommand};
 use judge_relay_operations::creation::Created;
+use judge_relay_operations::fields::parse_id;
 use judge_relay_operations::rejudge::{Rejudge, Rejudged, below_patch};
 use judge_relay_operations::rejudge_batches::{
     self as batches, ApplyBatch, BatchPreview, CreateBatch, OPEN_DEFAULT, OPEN_MAX,
@@ -36,7 +37,7 @@ enum Verb {
     /// Rejudge one submission. Its current verdict stays until the new one arrives.
     Submission {
         /// The submission, by id or external id.
-        #[arg(value_parser = values::id)]
+        #[arg(value_parser = parse_id)]
         id: String,
         #[command(flatten)]
         how: How,
@@ -80,7 +81,7 @@ enum Verb {
         /// The batch.
         id: Uuid,
         /// Leave out this submission, by id or external id; may be given several times.
-        #[arg(long, value_name = "ID", value_parser = values::id)]
+        #[arg(long, value_name = "ID", value_parser = parse_id)]
         except: Vec<String>,
     },
 }
@@ -117,7 +118,7 @@ struct BatchArguments {
     #[command(flatten)]
     how: How,
     /// These submissions, by id or external id; may be given several times.
-    #[arg(long = "id", value_name = "ID", value_parser = values::id)]
+    #[arg(long = "id", value_name = "ID", value_parser = parse_id)]
     ids: Vec<String>,
     #[command(flatten)]
     conditions: Conditions,
@@ -156,13 +157,13 @@ struct DifferenceConditions {
     #[arg(long, value_name = "VERDICT", value_parser = VerdictName)]
     new_verdict: Option<String>,
     /// Of this user.
-    #[arg(long = "user", value_parser = values::id)]
+    #[arg(long = "user", value_parser = parse_id)]
     user_id: Option<String>,
     /// For this problem.
-    #[arg(long = "problem", value_parser = values::id)]
+    #[arg(long = "problem", value_parser = parse_id)]
     problem_id: Option<String>,
     /// In this language.
-    #[arg(long, value_parser = values::id)]
+    #[arg(long, value_parser = parse_id)]
     language: Option<String>,
 }
 

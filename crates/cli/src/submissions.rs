@@ -5,10 +5,11 @@ use std::process::ExitCode;
 use std::time::Duration;
 
 use clap::{Args, Subcommand};
+use judge_relay_operations::fields::parse_id;
 use judge_relay_operations::submissions::body::read_submission;
 use judge_relay_operations::submissions::current_status::{CurrentStatus, current_status};
 use judge_relay_operations::submissions::history::{TimelineEvent, timeline};
-use judge_relay_operations::submissions::selection::{filter, resolve};
+use judge_relay_operations::submissions::selection::{filter, resolve, resolve_all};
 use judge_relay_operations::submissions::{SubmissionSummary, submit};
 use judge_relay_operations::{OperationError, Outcome, Session, lanes};
 use judge_relay_protocol::SubmissionId;
@@ -22,7 +23,6 @@ use uuid::Uuid;
 
 use super::conditions::{self, Conditions, number};
 use super::operation::{self, CommandOutput, Operation, operate_again, refused, table, time};
-use super::values;
 
 /// The arguments of the command.
 #[derive(Args)]
@@ -50,7 +50,7 @@ enum Verb {
         #[arg(long, default_value_t = 50, value_parser = clap::value_parser!(i64).range(1..=10_000))]
         limit: i64,
         /// Continue after this submission, the last one of the previous page.
-        #[arg(long, value_name = "ID", value_parser = values::id)]
+        #[arg(long, value_name = "ID", value_parser = parse_id)]
         after: Option<String>,
     },
     /// Count submissions. Counts above 10,000 are estimates and are marked as such.
@@ -77,7 +77,7 @@ enum Verb {
     /// Show a submission: its verdict, current status, next step and history.
     Show {
         /// The submission, by id or external id.
-        #[arg(value_parser = values::id)]
+        #[arg(value_parser = parse_id)]
         id: String,
         /// Also the request as it is sent to the controller, the program's source included.
         #[arg(long)]
@@ -93,10 +93,7 @@ pub(super) fn submissions(arguments: &Arguments) -> ExitCode {
     arguments.operation.operate(async |session @ Session { pool, tenant, .. }| match &arguments.verb {
         Verb::List { conditions, search, language, limit, after } => {
             let terms = Terms { text: search.clone().filter(|text| !text.is_empty()), language: language.clone() };
-            let after = match after {
-                Some(after) => Some(resolve(session, after).await?.0),
-                None => None,
-            };
+            let after = resolve_all(session, after.as_slice()).await?.pop();
             list(pool, tenant, &filter(session, conditions.selection()).await?, &terms, *limit, after).await
         }
         Verb::Count(conditions) => {

@@ -12,6 +12,7 @@ use judge_relay_operations::{OperationError, Outcome, Session};
 use judge_relay_store::tokens::{self as store, Token, TokenReport};
 
 use super::operation::{self, CommandOutput, Operation, table, time};
+use super::values::with_midnight;
 
 /// Whoever has the database's URL has every right, but names the tenant.
 const AUTHORITY: Authority = Authority { any_tenant: false, shared_controls: true };
@@ -69,7 +70,7 @@ struct Options {
     /// May it control the lanes and actors that all tenants share? New operator and admin tokens may while only one tenant exists.
     #[arg(long, value_name = "BOOL", num_args = 0..=1, default_missing_value = "true")]
     shared_controls: Option<bool>,
-    /// When it expires: 2030-01-31T12:00:00Z.
+    /// When it expires: 2030-01-31 or 2030-01-31T12:00:00Z.
     #[arg(long, value_name = "TIME", value_parser = parse_expiry)]
     expires_at: Option<DateTime<Utc>>,
     /// It never expires. This is the default for a new token.
@@ -105,7 +106,7 @@ fn name(text: &str) -> Result<String, String> {
 }
 
 fn parse_expiry(text: &str) -> Result<DateTime<Utc>, &'static str> {
-    parse_time(text).and_then(|at| expiry_problem(at).map_or(Ok(at), Err))
+    parse_time(&with_midnight(text)).and_then(|at| expiry_problem(at).map_or(Ok(at), Err))
 }
 
 /// Runs the subcommand.

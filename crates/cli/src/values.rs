@@ -6,17 +6,11 @@ use chrono::{DateTime, NaiveDate, Utc};
 use clap::builder::{PossibleValue, PossibleValuesParser, TypedValueParser};
 use judge_relay_operations::InvalidField;
 use judge_relay_operations::creation::Key;
-use judge_relay_operations::fields::id_problem;
 use judge_relay_operations::submissions::body::key_problem;
 use judge_relay_protocol::Verdict;
 use judge_relay_protocol::import::ForeignStatus;
 use judge_relay_tabular::status_named;
 use uuid::Uuid;
-
-/// A text that follows the rules of an id.
-pub(super) fn id(text: &str) -> Result<String, &'static str> {
-    id_problem(text).map_or_else(|| Ok(text.to_owned()), Err)
-}
 
 /// A time with its offset, or a date.
 pub(super) fn time(text: &str) -> Result<DateTime<Utc>, &'static str> {

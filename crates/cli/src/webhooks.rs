@@ -18,6 +18,7 @@ use judge_relay_store::webhooks::endpoints::{self, WebhookEndpoint, WebhookSetti
 use uuid::Uuid;
 
 use super::operation::{self, CommandOutput, Operation, table, time};
+use super::values;
 
 /// How long `test` waits for a replica to send the event.
 const TEST_WAIT: Duration = Duration::from_secs(30);
@@ -116,11 +117,11 @@ struct Selection {
     /// In this state.
     #[arg(long, value_parser = STATES)]
     state: Option<String>,
-    /// Of events logged at this time or later: 2030-01-31T12:00:00Z.
-    #[arg(long, value_name = "TIME")]
+    /// Of events logged at this time or later: 2030-01-31 or 2030-01-31T12:00:00Z.
+    #[arg(long, value_name = "TIME", value_parser = values::time)]
     from: Option<DateTime<Utc>>,
     /// Of events logged before this time.
-    #[arg(long, value_name = "TIME")]
+    #[arg(long, value_name = "TIME", value_parser = values::time)]
     to: Option<DateTime<Utc>>,
 }
 

@@ -17,6 +17,7 @@ use judge_relay_operations::submissions::body::key_problem;
 use judge_relay_store::cutover::{self as store, CutoverRule};
 
 use super::operation::{CommandOutput, Operation, refused, time};
+use crate::values::with_midnight;
 
 const HELP: &str = "Works on the database directly. Changes of the rule, cancelled keys and rollbacks are in the audit log.\n\n\
                     Exit codes: 0 done, 1 something was refused or is incomplete, 2 invalid command line.";
@@ -66,7 +67,7 @@ enum Verb {
 struct Watermark(Option<DateTime<Utc>>);
 
 fn watermark(text: &str) -> Result<Watermark, &'static str> {
-    Ok(Watermark(if text == "none" { None } else { Some(parse_time(text)?) }))
+    Ok(Watermark(if text == "none" { None } else { Some(parse_time(&with_midnight(text))?) }))
 }
 
 #[derive(Args)]

@@ -12,6 +12,7 @@ use serde_json::json;
 
 use super::files;
 use crate::operation::{CommandOutput, table, time};
+use crate::values::with_midnight;
 
 const CSV_FIELDS: &[&str] = &[
     "id",
@@ -33,11 +34,11 @@ const CSV_FIELDS: &[&str] = &[
 
 #[derive(Args)]
 pub(super) struct Report {
-    /// Submitted at or after this time, such as 2030-01-31T20:00:00+08:00.
-    #[arg(long, value_name = "TIME", value_parser = parse_time)]
+    /// Submitted at or after this time, such as 2030-01-31 or 2030-01-31T20:00:00+08:00.
+    #[arg(long, value_name = "TIME", value_parser = |text: &str| parse_time(&with_midnight(text)))]
     from: Option<DateTime<Utc>>,
     /// Submitted before this time.
-    #[arg(long, value_name = "TIME", value_parser = parse_time)]
+    #[arg(long, value_name = "TIME", value_parser = |text: &str| parse_time(&with_midnight(text)))]
     to: Option<DateTime<Utc>>,
     /// Only this problem.
     #[arg(long, value_name = "ID", value_parser = parse_id)]
