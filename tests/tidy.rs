@@ -53,7 +53,7 @@ const ONLY_IN: &[(&str, &[&str], &str)] = &[
         "awc::",
         &[
             "crates/controller/src/lib.rs",
-            "src/actors/webhook_sender/client.rs",
+            "src/actors/events/webhook_sender/client.rs",
             "crates/operations/src/self_test.rs",
             "src/demo/client.rs",
             "crates/lab/src/bench/load.rs",
@@ -66,9 +66,6 @@ const ONLY_IN: &[(&str, &[&str], &str)] = &[
 /// What decisions must be free of.
 const IMPURE: &[&str] =
     &["async ", "await", "tokio::", "actix::", "actix_rt::", "rand::", "Utc::now", "Instant::now", "SystemTime::now"];
-
-/// Modules directly under `src/actors` that are not actors.
-const NO_ACTORS: &[&str] = &["mod", "isolation", "periodic", "signals", "start"];
 
 const HEADER: [&str; 5] = ["//! Boundary: ", "//! Takes: ", "//! Leaves: ", "//! If it dies here: ", "//! Poison: "];
 
@@ -158,10 +155,8 @@ fn every_actor_says_what_happens_when_it_dies_and_has_its_place_in_the_book() {
     let mut actors = Vec::new();
     for (path, text) in sources("src/actors") {
         let file = path.trim_start_matches("src/actors/").trim_end_matches(".rs").trim_end_matches("/mod");
-        // An actor is `name.rs` or `name/mod.rs`; the other files in its directory are its parts.
-        if file.contains('/') || NO_ACTORS.contains(&file) {
-            continue;
-        }
+        // An actor is `group/name.rs` or `group/name/mod.rs`; the other files in its directory are its parts.
+        let [_group, file] = file.split('/').collect::<Vec<_>>()[..] else { continue };
         let header: Vec<&str> = text.lines().take_while(|line| line.starts_with("//!")).collect();
         let missing = HEADER.iter().filter(|start| header.iter().filter(|line| line.starts_with(**start)).count() != 1);
         problems.extend(missing.map(|start| format!("{path} has no single line \"{start}…\"")));

@@ -1,59 +1,17 @@
-//! The actors: one per failure boundary, in processing order, and the messages between them.
+//! The actors: one per failure boundary, in five groups, and the messages between them.
 //!
 //! A message never carries the only copy of anything: the row, its lease, the stream entry and its pending list, and
 //! the controller's own retry hold the work, so an actor may die at any await.
 
-pub mod outbox_poller;
-
-pub mod stream_publisher;
-
-pub mod judge_dispatcher;
-
-pub mod controller_monitor;
-
-pub mod pel_reaper;
-
-pub mod callback_verifier;
-
-pub mod result_applier;
-
-pub mod event_log_writer;
-
-pub mod webhook_sender;
-
-pub mod reconciler;
-
-pub mod loss_detector;
-
-pub mod health_reporter;
-
-pub mod rejudge_runner;
-
-pub mod retention_sweeper;
-
-pub mod heartbeat;
-
-pub mod steward;
-
-pub mod gauge_collector;
-
-pub mod storage_monitor;
-
-pub mod own_event_forwarder;
-
-pub mod own_event_publisher;
-
-pub mod counter_keeper;
-
-pub mod statistics_keeper;
-
+pub mod delivery;
+pub mod events;
 mod isolation;
-
+pub mod operator;
 pub mod periodic;
-
-pub(crate) mod start;
-
+pub mod recovery;
 pub mod signals;
+pub(crate) mod start;
+pub mod upkeep;
 
 use std::sync::Arc;
 use std::sync::atomic::AtomicUsize;
@@ -90,7 +48,7 @@ pub struct Engine {
     /// What this process knows of the controller beyond the shared model.
     pub signals: Signals,
     /// What this process remembers in case PostgreSQL loses data.
-    pub evidence: loss_detector::Evidence,
+    pub evidence: recovery::loss_detector::Evidence,
     /// Why it refuses submissions or cannot use Redis; shared with the HTTP server.
     pub health: Arc<judge_relay_operations::health::Health>,
 }

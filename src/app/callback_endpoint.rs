@@ -20,7 +20,7 @@ use tokio::time::Instant;
 use uuid::Uuid;
 
 use crate::actors::VerifyCallback;
-use crate::actors::callback_verifier::{self, CallbackVerifier};
+use crate::actors::delivery::callback_verifier::{self, CallbackVerifier};
 
 /// The controller sends at most 10 MiB. A longer body is truncated, and then recorded as unreadable.
 pub const BODY_BYTES_MAX: usize = 10 * 1024 * 1024;

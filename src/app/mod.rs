@@ -23,7 +23,7 @@ use uuid::Uuid;
 use self::callback_endpoint::CallbackEndpoint;
 pub use self::startup::Unsupported;
 use crate::actors::Engine;
-use crate::actors::callback_verifier::CallbackVerifier;
+use crate::actors::delivery::callback_verifier::CallbackVerifier;
 use crate::app::pools::Pools;
 
 /// A thread that makes no progress for this long ends the process.

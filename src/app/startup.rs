@@ -10,7 +10,9 @@ use judge_relay_store::connect::{Cause, ConnectError, ServerFacts};
 use judge_relay_store::{StoreError, migrations};
 use judge_relay_supervision::Registry;
 
-use crate::actors::{Engine, health_reporter, loss_detector, reconciler};
+use crate::actors::Engine;
+use crate::actors::operator::health_reporter;
+use crate::actors::recovery::{loss_detector, reconciler};
 use crate::app::pools::Shares;
 
 /// A migration takes locks that the running replicas need, so one that failed is not repeated at once.

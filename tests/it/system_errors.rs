@@ -1,6 +1,6 @@
 //! System errors count against the submissions of one problem, and against nobody when the judgers are at fault.
 
-use judge_relay::actors::gauge_collector::collect;
+use judge_relay::actors::operator::gauge_collector::collect;
 use judge_relay_base::telemetry::Metrics;
 use judge_relay_fake_controller::{OddBody, When};
 use judge_relay_protocol::controller::Availability;
@@ -197,7 +197,7 @@ fn none_is_tried_while_another_one_is_out_and_one_only_of_all_replicas() {
         assert_eq!(relay.database.row(DUE).await, "0", "the new one is as good as a probe");
         relay.database.execute("update judge_attempts set started_at = started_at - interval '5 minutes'").await;
         relay.probe_interval_passes().await;
-        let passes = (0..4).map(|_| judge_relay::actors::reconciler::pass(relay.engine()));
+        let passes = (0..4).map(|_| judge_relay::actors::recovery::reconciler::pass(relay.engine()));
         for result in futures_util::future::join_all(passes).await {
             result.unwrap();
         }

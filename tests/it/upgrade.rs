@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 use std::process::Command;
 use std::time::{Duration, Instant};
 
-use judge_relay::actors::rejudge_runner;
+use judge_relay::actors::operator::rejudge_runner;
 use judge_relay_store::migrations;
 use serde_json::Value;
 

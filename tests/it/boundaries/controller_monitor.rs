@@ -1,6 +1,6 @@
 //! ControllerMonitor: each wrong setting is named, and the controller's report is shown and used.
 
-use judge_relay::actors::gauge_collector::collect;
+use judge_relay::actors::operator::gauge_collector::collect;
 use judge_relay::actors::periodic::Periodic;
 use judge_relay_base::telemetry::{Metrics, by_label};
 use judge_relay_fake_controller::{Config as Fake, Flush, When};
@@ -125,7 +125,7 @@ fn a_controller_that_holds_no_job_has_lost_ours_and_that_costs_no_attempt() {
 
 #[test]
 fn an_idle_service_notices_that_the_controller_refuses_connections() {
-    use judge_relay::actors::controller_monitor::ControllerMonitor;
+    use judge_relay::actors::delivery::controller_monitor::ControllerMonitor;
     on_relay(Options::default(), async |relay| {
         let passes =
             ControllerMonitor::new(relay.engine().clone(), crate::harness::process::controller(relay.engine()));

@@ -1,6 +1,6 @@
 //! OutboxPoller: what is claimed, what is not, and what a claim that comes to nothing leaves behind.
 
-use judge_relay::actors::stream_publisher::publish;
+use judge_relay::actors::delivery::stream_publisher::publish;
 use judge_relay::actors::{Engine, PublishBatch, PublishReport};
 use judge_relay_protocol::outgoing::EVENTS;
 use judge_relay_store::outbox::{self};

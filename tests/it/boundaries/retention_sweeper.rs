@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use judge_relay::actors::retention_sweeper::pass;
+use judge_relay::actors::upkeep::retention_sweeper::pass;
 use judge_relay_protocol::submission::Applied;
 use judge_relay_supervision::Progress;
 

@@ -3,7 +3,7 @@
 use std::sync::Arc;
 
 use judge_relay::actors::periodic::Periodic;
-use judge_relay::actors::statistics_keeper::StatisticsKeeper;
+use judge_relay::actors::upkeep::statistics_keeper::StatisticsKeeper;
 use judge_relay_supervision::Progress;
 
 use crate::harness::engine::{Options, on_relay};

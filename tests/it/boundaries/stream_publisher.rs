@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use judge_relay::actors::stream_publisher::publish;
+use judge_relay::actors::delivery::stream_publisher::publish;
 use judge_relay::actors::{PublishBatch, PublishReport};
 use judge_relay_store::outbox::{self, Leased};
 use judge_relay_stream::{Appended, EventOut};

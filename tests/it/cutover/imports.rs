@@ -1,6 +1,6 @@
 //! The old pipeline's verdicts reach the counters through an import, and the answers to their keys stay.
 
-use judge_relay::actors::rejudge_runner;
+use judge_relay::actors::operator::rejudge_runner;
 use judge_relay_protocol::SubmissionId;
 use judge_relay_store::submissions::Submitted;
 

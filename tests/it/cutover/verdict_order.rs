@@ -1,6 +1,6 @@
 //! Which failing case decides the verdict.
 
-use judge_relay::actors::rejudge_runner::pass;
+use judge_relay::actors::operator::rejudge_runner::pass;
 use judge_relay_protocol::SubmissionId;
 use judge_relay_protocol::heng::result::parse_finish;
 use judge_relay_store::cutover::parse_order;

@@ -3,7 +3,7 @@
 use std::time::Duration;
 
 use judge_relay::actors::PublishBatch;
-use judge_relay::actors::stream_publisher::publish;
+use judge_relay::actors::delivery::stream_publisher::publish;
 use judge_relay_store::outbox;
 use tokio::time::Instant;
 use uuid::Uuid;

@@ -1,7 +1,7 @@
 //! Gauges as other systems got them wrong: one queue of several, the idle time for the age, sums over replicas.
 //! What is shown when a store is away is the collector's own test.
 
-use judge_relay::actors::gauge_collector::collect;
+use judge_relay::actors::operator::gauge_collector::collect;
 use judge_relay_base::telemetry::Metrics;
 use uuid::Uuid;
 

@@ -2,8 +2,8 @@
 
 use std::sync::Arc;
 
-use judge_relay::actors::judge_dispatcher::DispatcherState;
-use judge_relay::actors::stream_publisher::publish;
+use judge_relay::actors::delivery::judge_dispatcher::DispatcherState;
+use judge_relay::actors::delivery::stream_publisher::publish;
 use judge_relay::actors::{Engine, PublishBatch};
 use judge_relay_store::outbox;
 use tokio::time::Instant;

@@ -3,7 +3,7 @@
 use std::cell::Cell;
 
 use judge_relay::actors::PublishBatch;
-use judge_relay::actors::stream_publisher::publish;
+use judge_relay::actors::delivery::stream_publisher::publish;
 use judge_relay_protocol::SubmissionId;
 use judge_relay_store::attempts::Request;
 use judge_relay_store::statement::statement;

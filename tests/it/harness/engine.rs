@@ -6,9 +6,11 @@ use std::sync::Arc;
 use std::time::{Duration, Instant};
 
 use actix_web::dev::ServerHandle;
-use judge_relay::actors::judge_dispatcher::DispatcherState;
+use judge_relay::actors::Engine;
+use judge_relay::actors::delivery::judge_dispatcher::DispatcherState;
 use judge_relay::actors::periodic::Periodic;
-use judge_relay::actors::{Engine, counter_keeper, reconciler};
+use judge_relay::actors::recovery::reconciler;
+use judge_relay::actors::upkeep::counter_keeper;
 use judge_relay_fake_controller::{Config as FakeConfig, FakeController};
 use judge_relay_lab::variables::variables_for;
 use judge_relay_protocol::SubmissionId;

@@ -37,7 +37,7 @@ impl Supervised for Failing {}
 /// A ready process with one actor, whose passes end in this error.
 pub async fn failing_actor(error: &'static str) -> Registry {
     let registry = Registry::new(|_, _| {});
-    let policy = judge_relay::actors::result_applier::supervised().unwrap();
+    let policy = judge_relay::actors::delivery::result_applier::supervised().unwrap();
     supervise(&Arbiter::current(), &registry, policy, move |handle| Failing(handle, error));
     registry.until(|registry| registry.ready().is_ok() && registry.snapshot()[0].consecutive_errors > 0).await;
     registry

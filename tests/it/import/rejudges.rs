@@ -1,6 +1,6 @@
 //! An imported submission can be rejudged exactly if it has a request.
 
-use judge_relay::actors::rejudge_runner;
+use judge_relay::actors::operator::rejudge_runner;
 use serde_json::{Value, json};
 
 use super::{assert_refused, import_file, outcome};

@@ -5,11 +5,13 @@ use std::rc::Rc;
 use std::time::Instant;
 
 use actix_web::test::TestRequest;
-use judge_relay::actors::{
-    callback_verifier, controller_monitor, counter_keeper, event_log_writer, gauge_collector, heartbeat,
-    judge_dispatcher, outbox_poller, pel_reaper, reconciler, rejudge_runner, result_applier, retention_sweeper,
-    steward, stream_publisher,
+use judge_relay::actors::delivery::{
+    callback_verifier, controller_monitor, judge_dispatcher, outbox_poller, result_applier, stream_publisher,
 };
+use judge_relay::actors::events::event_log_writer;
+use judge_relay::actors::operator::{gauge_collector, rejudge_runner, steward};
+use judge_relay::actors::recovery::{heartbeat, pel_reaper, reconciler};
+use judge_relay::actors::upkeep::{counter_keeper, retention_sweeper};
 use judge_relay_base::jitter;
 use judge_relay_fake_controller::Random;
 

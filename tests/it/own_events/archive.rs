@@ -3,7 +3,7 @@
 use std::fs;
 use std::path::Path;
 
-use judge_relay::actors::retention_sweeper;
+use judge_relay::actors::upkeep::retention_sweeper;
 use judge_relay_operations::archive::files;
 use serde_json::Value;
 

@@ -1,6 +1,7 @@
 //! From `own_events` through the event log to the stream, with several replicas and with losses.
 
-use judge_relay::actors::{event_log_writer, own_event_publisher, retention_sweeper};
+use judge_relay::actors::events::{event_log_writer, own_event_publisher};
+use judge_relay::actors::upkeep::retention_sweeper;
 use judge_relay_store::own_events;
 use redis::AsyncCommands;
 

@@ -7,7 +7,8 @@ mod operate;
 mod publish;
 mod storage;
 
-use judge_relay::actors::{event_log_writer, own_event_forwarder, own_event_publisher, rejudge_runner};
+use judge_relay::actors::events::{event_log_writer, own_event_forwarder, own_event_publisher};
+use judge_relay::actors::operator::rejudge_runner;
 use judge_relay_lab::stores::{PrivatePostgres, StoreOptions};
 use judge_relay_store::migrations;
 use judge_relay_supervision::Progress;

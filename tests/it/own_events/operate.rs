@@ -1,6 +1,7 @@
 //! Quarantine, replay and retention of own events, through the commands.
 
-use judge_relay::actors::{gauge_collector, retention_sweeper};
+use judge_relay::actors::operator::gauge_collector;
+use judge_relay::actors::upkeep::retention_sweeper;
 use judge_relay_base::telemetry::Metrics;
 use judge_relay_store::own_events;
 use serde_json::json;

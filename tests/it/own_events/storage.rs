@@ -1,6 +1,6 @@
 //! Metrics and status problems of replication slots, tables and the disk.
 
-use judge_relay::actors::storage_monitor::measure;
+use judge_relay::actors::operator::storage_monitor::measure;
 use judge_relay_base::telemetry::{Metrics, by_label};
 use serde_json::Value;
 

@@ -4,8 +4,8 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use judge_relay::actors::Engine;
-use judge_relay::actors::loss_detector::{Evidence, LossDetector};
 use judge_relay::actors::periodic::Periodic;
+use judge_relay::actors::recovery::loss_detector::{Evidence, LossDetector};
 use judge_relay_protocol::{CallbackKind, Generation, JudgeId, SubmissionId};
 use judge_relay_store::recovery::data_losses::{self, MissingSubmission};
 use judge_relay_store::recovery::lost_results::Confirmed;

@@ -9,7 +9,8 @@ mod split_redis;
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 
-use judge_relay::actors::{Engine, PublishBatch, stream_publisher};
+use judge_relay::actors::delivery::stream_publisher;
+use judge_relay::actors::{Engine, PublishBatch};
 use judge_relay_lab::variables::variables_for;
 use judge_relay_store::outbox;
 use redis::FromRedisValue;

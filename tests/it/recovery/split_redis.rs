@@ -2,7 +2,8 @@
 
 use std::sync::Arc;
 
-use judge_relay::actors::{Engine, reconciler};
+use judge_relay::actors::Engine;
+use judge_relay::actors::recovery::reconciler;
 use judge_relay_lab::stores::{PrivateRedis, StoreOptions};
 
 use super::{events_in_stream, events_in_table, publish_events, redis_command, replica};

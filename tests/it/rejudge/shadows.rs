@@ -2,7 +2,7 @@
 
 use std::time::{Duration, Instant};
 
-use judge_relay::actors::rejudge_runner::pass;
+use judge_relay::actors::operator::rejudge_runner::pass;
 use judge_relay_protocol::SubmissionId;
 use judge_relay_store::operator::Answered;
 use judge_relay_store::rejudge_batches as batches;

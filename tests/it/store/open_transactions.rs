@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use judge_relay::actors::gauge_collector::show_long_transaction;
+use judge_relay::actors::operator::gauge_collector::show_long_transaction;
 use judge_relay_base::telemetry::Metrics;
 use judge_relay_store::open_transactions::OpenTransactions;
 

@@ -5,7 +5,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use chrono::DateTime;
-use judge_relay::actors::webhook_sender::client::{Client, Request, Resolver};
+use judge_relay::actors::events::webhook_sender::client::{Client, Request, Resolver};
 use judge_relay_protocol::webhook::address::{AddressPolicy, AddressRefused, parse_ranges};
 use judge_relay_protocol::webhook::delivery::{Outcome, retry_after};
 use judge_relay_protocol::webhook::parse_url;

@@ -270,7 +270,7 @@ fn consumers_without_entries_are_deleted_and_those_with_entries_never() {
         relay.process.reaper.reap_all().await.unwrap();
         assert_eq!(consumers().await.len(), 2, "nobody has idled for long");
         let dispatcher = &relay.process.dispatcher;
-        let reaper = judge_relay::actors::pel_reaper::PelReaper::new(
+        let reaper = judge_relay::actors::recovery::pel_reaper::PelReaper::new(
             std::sync::Arc::clone(relay.engine()),
             dispatcher.clone(),
             relay.process.applier.clone(),
@@ -298,8 +298,8 @@ fn a_controller_that_hangs_keeps_no_pass_beyond_its_limit_and_no_finish_waiting(
         held_by(relay, LANE, DEAD).await;
         held_by(relay, "results", DEAD).await;
         relay.to_controller.hang();
-        use judge_relay::actors::pel_reaper::PelReaper;
         use judge_relay::actors::periodic;
+        use judge_relay::actors::recovery::pel_reaper::PelReaper;
         let limit = periodic::supervised::<PelReaper>(&relay.engine().config).unwrap().get().passes.limit;
         let mut left = 21;
         while left > 0 {

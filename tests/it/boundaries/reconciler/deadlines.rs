@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use judge_relay::actors::reconciler;
+use judge_relay::actors::recovery::reconciler;
 use judge_relay_protocol::controller::Availability;
 
 use super::super::result_applier::raise;

@@ -165,7 +165,7 @@ fn a_key_of_another_kind_in_one_stream_s_place_is_an_error_and_the_others_are_re
         let key = relay.engine().streams.key("judge:contest");
         let mut redis = relay.raw_redis().await;
         let _: () = redis::cmd("SET").arg(&key).arg("text").query_async(&mut redis).await.unwrap();
-        let error = judge_relay::actors::reconciler::pass(relay.engine()).await.unwrap_err();
+        let error = judge_relay::actors::recovery::reconciler::pass(relay.engine()).await.unwrap_err();
         assert!(format!("{error:#}").contains("judge:contest"), "{error:#}");
         assert_eq!(relay.database.rows(INTENTS).await, ["1 submit t f", "2 loss f f"]);
         let _: i64 = redis::cmd("DEL").arg(&key).query_async(&mut redis).await.unwrap();

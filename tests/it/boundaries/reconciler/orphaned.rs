@@ -1,6 +1,6 @@
 //! An attempt whose sender died, and whose entry went with Redis, is sent again within seconds, paid from the budget of rescues.
 
-use judge_relay::actors::reconciler::pass;
+use judge_relay::actors::recovery::reconciler::pass;
 use judge_relay_fake_controller::Restart;
 use judge_relay_protocol::{Generation, SubmissionId};
 use judge_relay_store::attempts::{self, Begun, Request, Rules, ToSend};

@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use judge_relay::actors::reconciler::pass;
+use judge_relay::actors::recovery::reconciler::pass;
 
 use super::{delete_stream, everything, hold_judging, passes_again};
 use crate::harness::engine::{Options, Relay, on_relay};

@@ -5,7 +5,7 @@ mod steps;
 use std::collections::{HashMap, HashSet};
 use std::time::Instant;
 
-use judge_relay::actors::rejudge_runner::pass;
+use judge_relay::actors::operator::rejudge_runner::pass;
 use judge_relay_protocol::SubmissionId;
 use judge_relay_store::event_replays::{NewReplay, Preview, Replay, Selection};
 use judge_relay_store::operator::{Answered, Creation};

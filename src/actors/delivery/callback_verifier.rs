@@ -1,0 +1,253 @@
+//! CallbackVerifier: stores an authentic callback before it is answered. The endpoint has already checked the tag, and
+//! ResultApplier decides the effect on the submission.
+//!
+//! Boundary: untrusted → verified; stored before the 2xx.
+//! Takes: `VerifyCallback`, which requires a valid tag.
+//! Leaves: a finish applied by ResultApplier, or buffered in the `results` stream if PostgreSQL is unavailable; then the answer.
+//! If it dies here: the controller gets no 2xx and retries within 70 seconds.
+//! Poison: an authentic but unreadable body is recorded as a system error of its attempt, and answered 2xx.
+
+use std::cell::RefCell;
+use std::collections::HashMap;
+use std::rc::Rc;
+use std::sync::Arc;
+use std::time::Duration;
+
+use actix::{Actor, Addr, Context, Handler, ResponseActFuture, Supervised, WrapFuture};
+use bytes::Bytes;
+use judge_relay_base::kill_point::KillPoint;
+use judge_relay_protocol::callback_url::AuthenticCallback;
+use judge_relay_protocol::heng::result::{UpdateState, parse_finish, parse_update};
+use judge_relay_protocol::{CallbackKind, JudgeId};
+use judge_relay_store::attempts;
+use judge_relay_store::recovery::lost_results::Confirmed;
+use judge_relay_store::results::{Incoming, Via};
+use judge_relay_stream::{BufferedFinish, StreamError};
+use judge_relay_supervision::{ActorHandle, CheckedPolicy, Escalation, PassLoop, PolicyError, Progress, catch_item};
+use sha2::{Digest, Sha256};
+use tokio::time::Instant;
+
+use crate::actors::delivery::result_applier::ResultApplier;
+use crate::actors::{ApplyResults, Effect, Engine, NotStored, Stored, VerifyCallback, Wake, policy};
+
+/// The actor's name.
+pub const NAME: &str = "CallbackVerifier";
+/// A finish that is not applied within this time is buffered in Redis.
+const APPLY_LIMIT: Duration = Duration::from_secs(1);
+/// The timeout for buffering. After it, the controller has to retry.
+const BUFFER_LIMIT: Duration = Duration::from_millis(700);
+/// Extra time per MiB of body; otherwise a large result might never be stored while the stores are slow. For 10 MiB,
+/// three of the controller's ten seconds remain for the transfer.
+const APPLY_MORE: Duration = Duration::from_millis(300);
+const BUFFER_MORE: Duration = Duration::from_millis(200);
+/// The interval between writes of progress. It is short because the next job is sent only after a start is recorded.
+const GATHER: Duration = Duration::from_millis(5);
+/// Maximum number of attempts with unwritten progress. Further updates are dropped; they are only hints.
+const PROGRESS_MAX: usize = 20_000;
+
+/// Its supervision policy.
+pub fn supervised() -> Result<CheckedPolicy, PolicyError> {
+    let mut policy = policy(NAME, Escalation::EndProcess);
+    policy.passes.idle = Duration::from_secs(5);
+    policy.checked()
+}
+
+/// The longest time from the last byte of a callback of this length to its answer.
+pub fn answer_limit(bytes: usize) -> Duration {
+    apply_limit(bytes) + buffer_limit(bytes) + Duration::from_millis(200)
+}
+
+fn apply_limit(bytes: usize) -> Duration {
+    APPLY_LIMIT + APPLY_MORE.mul_f64(mebibytes(bytes))
+}
+
+fn buffer_limit(bytes: usize) -> Duration {
+    BUFFER_LIMIT + BUFFER_MORE.mul_f64(mebibytes(bytes))
+}
+
+/// The actor.
+pub struct CallbackVerifier {
+    handle: ActorHandle,
+    shared: Rc<VerifierState>,
+}
+
+/// The state shared by all callbacks. A crash loses only progress updates, which are hints.
+struct VerifierState {
+    engine: Arc<Engine>,
+    applier: Addr<ResultApplier>,
+    /// The newest progress of each attempt that is not recorded yet.
+    progress: RefCell<HashMap<JudgeId, attempts::Progress>>,
+}
+
+impl CallbackVerifier {
+    /// Creates the actor; `applier` applies its finishes.
+    pub fn new(handle: ActorHandle, engine: Arc<Engine>, applier: Addr<ResultApplier>) -> CallbackVerifier {
+        CallbackVerifier { handle, shared: VerifierState::new(engine, applier) }
+    }
+}
+
+impl Actor for CallbackVerifier {
+    type Context = Context<Self>;
+
+    fn started(&mut self, ctx: &mut Self::Context) {
+        let shared = Rc::clone(&self.shared);
+        PassLoop::spawn(&self.handle, ctx, async move || shared.flush().await);
+    }
+}
+
+impl Supervised for CallbackVerifier {
+    fn restarting(&mut self, _: &mut Self::Context) {
+        self.shared = VerifierState::new(Arc::clone(&self.shared.engine), self.shared.applier.clone());
+    }
+}
+
+impl Handler<VerifyCallback> for CallbackVerifier {
+    type Result = ResponseActFuture<Self, Result<Stored, NotStored>>;
+
+    fn handle(&mut self, message: VerifyCallback, _: &mut Self::Context) -> Self::Result {
+        let (shared, handle) = (Rc::clone(&self.shared), self.handle.clone());
+        let work = async move {
+            let VerifyCallback { callback, body, received_at } = message;
+            shared.engine.signals.lock().heard().has_update |= callback.kind() == CallbackKind::Update;
+            match callback.kind() {
+                CallbackKind::Update => {
+                    shared.note_progress(&callback, &body);
+                    handle.wake();
+                    Ok(Stored::Noted)
+                }
+                CallbackKind::Finish => shared
+                    .finish(&callback, body, received_at)
+                    .await
+                    .inspect(|stored| shared.remember(&callback, *stored)),
+            }
+        };
+        Box::pin(work.into_actor(self))
+    }
+}
+
+impl Handler<Wake> for CallbackVerifier {
+    type Result = ();
+
+    fn handle(&mut self, _: Wake, _: &mut Self::Context) {
+        self.handle.wake();
+    }
+}
+
+impl VerifierState {
+    fn new(engine: Arc<Engine>, applier: Addr<ResultApplier>) -> Rc<VerifierState> {
+        Rc::new(VerifierState { engine, applier, progress: RefCell::default() })
+    }
+
+    /// Keeps an attempt's newest progress in memory, so that it never delays a finish.
+    fn note_progress(&self, callback: &AuthenticCallback, body: &[u8]) {
+        let state = parse_update(body);
+        let progress = attempts::Progress {
+            judge_id: callback.judge_id(),
+            is_running: matches!(state, UpdateState::Preparing | UpdateState::Judging),
+            // PostgreSQL's text cannot hold U+0000, and one bad update must not fail the batch.
+            state: state.as_str().replace('\0', "\u{fffd}"),
+        };
+        let mut held = self.progress.borrow_mut();
+        if held.len() < PROGRESS_MAX || held.contains_key(&progress.judge_id) {
+            held.insert(progress.judge_id, progress);
+        }
+    }
+
+    /// One pass: stores progress, and tells the dispatcher which jobs have started.
+    async fn flush(&self) -> anyhow::Result<Progress> {
+        let held: Vec<attempts::Progress> = self.progress.borrow().values().cloned().collect();
+        if held.is_empty() {
+            return Ok(Progress::Idle);
+        }
+        let progressed = attempts::progress(&self.engine.pool, &held).await?;
+        self.engine.signals.make_room(&progressed.starts, 0);
+        let mut waiting = self.progress.borrow_mut();
+        for stored in held.iter().filter(|progress| !progressed.locked.contains(&progress.judge_id)) {
+            if waiting.get(&stored.judge_id) == Some(stored) {
+                waiting.remove(&stored.judge_id);
+            }
+        }
+        Ok(Progress::Little(GATHER))
+    }
+
+    /// Applies a finish or buffers it in Redis; `Ok` says which.
+    async fn finish(
+        &self,
+        callback: &AuthenticCallback,
+        body: Bytes,
+        received_at: Instant,
+    ) -> Result<Stored, NotStored> {
+        // The finish supersedes any unwritten progress.
+        self.progress.borrow_mut().remove(&callback.judge_id());
+        let incoming = incoming(callback, body, received_at.elapsed(), Via::Callback).await;
+        let buffered = BufferedFinish {
+            submission: incoming.submission,
+            generation: incoming.generation,
+            judge_id: incoming.judge_id,
+            body: incoming.body.clone(),
+        };
+        let limit = apply_limit(buffered.body.len());
+        let apply = ApplyResults { incoming: vec![incoming], limit };
+        KillPoint::Verified.pass();
+        let why = match self.applier.send(apply).timeout(limit).await {
+            Ok(Ok(effects)) if effects.contains(&Effect::DeadLettered) => return Ok(Stored::DeadLettered),
+            Ok(Ok(_)) => return Ok(Stored::Applied),
+            Ok(Err(not_applied)) => not_applied.to_string(),
+            // The applier timed out or restarted. The finish may have been applied; the inbox deduplicates it.
+            Err(mailbox) => mailbox.to_string(),
+        };
+        self.buffer_finish(&buffered, &why).await
+    }
+
+    /// The controller will not send this finish again, even if PostgreSQL loses it.
+    fn remember(&self, callback: &AuthenticCallback, stored: Stored) {
+        if stored != Stored::DeadLettered {
+            self.engine.evidence.confirm(Confirmed {
+                submission: callback.submission(),
+                generation: callback.generation(),
+                judge_id: callback.judge_id(),
+                was_buffered: stored == Stored::Buffered,
+            });
+        }
+    }
+
+    async fn buffer_finish(&self, finish: &BufferedFinish, why: &str) -> Result<Stored, NotStored> {
+        let buffer_finish = self.engine.streams.buffer_finish(finish, self.engine.config.callbacks.buffered_max);
+        let buffered = tokio::time::timeout(buffer_limit(finish.body.len()), buffer_finish)
+            .await
+            .unwrap_or_else(|_| Err(StreamError::Unavailable("no answer".to_owned())));
+        match buffered {
+            Ok(()) => {
+                log::debug!("finish of attempt {} is buffered in Redis: {why}", finish.judge_id);
+                Ok(Stored::Buffered)
+            }
+            Err(error) => {
+                log::warn!(
+                    "finish of attempt {} is not stored, the controller has to retry: {why}; {error}",
+                    finish.judge_id
+                );
+                Err(NotStored)
+            }
+        }
+    }
+}
+
+fn mebibytes(bytes: usize) -> f64 {
+    bytes as f64 / f64::from(1 << 20)
+}
+
+/// Parses a finish's body. A panic makes it a system error, like any unreadable body.
+async fn incoming(callback: &AuthenticCallback, body: Bytes, age: Duration, via: Via) -> Incoming {
+    let read = catch_item(async { parse_finish(&body) }).await;
+    let report = read.unwrap_or_else(|_| parse_finish(b""));
+    Incoming {
+        judge_id: callback.judge_id(),
+        submission: callback.submission(),
+        generation: callback.generation(),
+        report,
+        body_hash: Sha256::digest(&body).into(),
+        body,
+        age,
+        via,
+    }
+}

@@ -1,0 +1,178 @@
+//! ControllerMonitor: probes the controller with the check request and the observer key. It sends no job.
+//!
+//! Boundary: the controller's condition → the shared model.
+//! Takes: the start of the process, idle periods, POSTs that timed out, outages whose probe is due, and one poll a
+//! second of all replicas together.
+//! Leaves: `unreachable` or `rejecting` set or cleared, the controller's report, and one log line for each change.
+//! If it dies here: neither request changes anything at the controller; it checks again when it restarts.
+//! Poison: none; an answer that cannot be read is reported as such.
+
+use std::sync::Arc;
+use std::time::Duration;
+
+use futures_util::FutureExt;
+use futures_util::future::LocalBoxFuture;
+use judge_relay_controller::Controller;
+use judge_relay_protocol::controller::answer::Fault;
+use judge_relay_protocol::controller::report::Report;
+use judge_relay_protocol::controller::{CHECKS, Model};
+use judge_relay_protocol::retry::Backoff;
+use judge_relay_store::{StoreResult, controller as stored};
+use judge_relay_supervision::Progress;
+use tokio::time::{Instant, timeout};
+
+use crate::actors::Engine;
+use crate::actors::periodic::{Periodic, Schedule};
+
+/// The actor's name.
+pub const NAME: &str = "ControllerMonitor";
+/// The interval between passes.
+const EVERY: Duration = Duration::from_secs(1);
+/// How long a pass waits for the check request before leaving it to the next pass.
+const CHECK_SLICE: Duration = Duration::from_millis(250);
+/// Without callbacks the check request is repeated after this, so that an idle service notices an outage.
+const IDLE_CHECK: Duration = Duration::from_secs(15);
+/// A report that takes longer is too old to use.
+const POLL_LIMIT: Duration = Duration::from_secs(3);
+
+/// The actor.
+pub struct ControllerMonitor {
+    engine: Arc<Engine>,
+    controller: Controller,
+    /// As last read.
+    model: Model,
+    /// The check request in progress. A slow controller can take longer than a pass may.
+    checking: Option<LocalBoxFuture<'static, Option<Fault>>>,
+    /// A check result that is not yet in the model, and whether the previous request had succeeded.
+    checked: Option<(Option<Fault>, bool)>,
+    /// Since when this replica waits for its next probe.
+    waiting_since: Option<Instant>,
+    /// When a check last ended, or a new callback was noticed.
+    confirmed_at: Instant,
+    idle_check: Duration,
+    logged: Option<Fault>,
+    logged_poll: Option<String>,
+}
+
+impl Periodic for ControllerMonitor {
+    const SCHEDULE: Schedule = Schedule::new(NAME, EVERY).idle_up_to(Duration::from_secs(3)).essential();
+
+    async fn pass(&mut self) -> anyhow::Result<Progress> {
+        // The check and its log line do not need PostgreSQL.
+        self.check().await;
+        let synced = self.sync().await;
+        // The stored cause may come from a predecessor with other settings, so wait for this replica's own check.
+        if self.checking.is_none() {
+            self.log();
+        }
+        synced?;
+        self.poll().await?;
+        let is_watching = self.logged.is_some() || self.engine.config.controller.observer.is_some();
+        Ok(if self.checking.is_some() {
+            Progress::More
+        } else if is_watching || self.engine.signals.lock().has_jobs {
+            Progress::Rest(EVERY)
+        } else {
+            Progress::Idle
+        })
+    }
+}
+
+impl ControllerMonitor {
+    /// A monitor that begins with a check request, and repeats it while the service is idle.
+    pub fn starting(engine: Arc<Engine>, controller: Controller) -> ControllerMonitor {
+        engine.signals.lock().needs_check = true;
+        ControllerMonitor::new(engine, controller).checking_when_idle_for(IDLE_CHECK)
+    }
+
+    /// A monitor that checks only after a timeout and during an outage.
+    pub fn new(engine: Arc<Engine>, controller: Controller) -> ControllerMonitor {
+        ControllerMonitor {
+            engine,
+            controller,
+            model: Model::default(),
+            checking: None,
+            checked: None,
+            waiting_since: None,
+            confirmed_at: Instant::now(),
+            idle_check: Duration::MAX,
+            logged: None,
+            logged_poll: None,
+        }
+    }
+
+    /// The same, with a check request whenever nothing has come from an available controller for this long.
+    pub fn checking_when_idle_for(self, idle_check: Duration) -> ControllerMonitor {
+        ControllerMonitor { idle_check, ..self }
+    }
+
+    fn backoff(&self) -> Backoff {
+        CHECKS.capped(self.engine.config.pace.retry.max)
+    }
+
+    /// Every replica probes, so that one that is cut off cannot keep the others from seeing a recovery.
+    async fn check(&mut self) {
+        let is_due =
+            self.waiting_since.is_some_and(|since| since.elapsed() >= self.model.requests.interval(self.backoff()));
+        let is_idle = self.logged.is_none() && self.confirmed_at.elapsed() >= self.idle_check;
+        let is_requested = std::mem::take(&mut self.engine.signals.lock().needs_check) || is_idle;
+        if self.checking.is_none() && (is_due || is_requested && self.waiting_since.is_none()) {
+            let controller = self.controller.clone();
+            self.checking = Some(async move { controller.check().await }.boxed_local());
+        }
+        let Some(checking) = &mut self.checking else { return };
+        if let Ok(fault) = timeout(CHECK_SLICE, checking).await {
+            self.confirmed_at = Instant::now();
+            let was_well = std::mem::replace(&mut self.engine.signals.lock().own_fault, fault.clone()).is_none();
+            (self.checking, self.waiting_since, self.checked) = (None, None, Some((fault, was_well)));
+        }
+    }
+
+    /// Stores the result of the check, and reads what the other replicas have found.
+    async fn sync(&mut self) -> StoreResult<()> {
+        let (engine, backoff) = (&self.engine, self.backoff());
+        if let Some((fault, was_well)) = self.checked.clone() {
+            stored::change(&engine.pool, |model, now| model.checked(fault, was_well, backoff, now)).await?;
+            self.checked = None;
+        }
+        let model = stored::read(&engine.pool).await?.0;
+        if model.last_heard_at != self.model.last_heard_at {
+            self.confirmed_at = Instant::now();
+        }
+        self.model = model;
+        let mut signals = engine.signals.lock();
+        signals.shared_fault.clone_from(&self.model.requests.fault);
+        self.waiting_since = signals.turned_away().map(|_| self.waiting_since.unwrap_or_else(Instant::now));
+        Ok(())
+    }
+
+    fn log(&mut self) {
+        let fault = self.engine.signals.lock().turned_away().or(self.model.fault()).cloned();
+        match &fault {
+            _ if fault == self.logged => return,
+            Some(Fault { state, cause, .. }) => log::error!(
+                "{NAME}: the controller is {}: {cause}. Submissions wait and lose no attempt",
+                state.as_str()
+            ),
+            None => log::info!("{NAME}: the controller is available again"),
+        }
+        self.logged = fault;
+        self.engine.signals.dispatcher.wake();
+    }
+
+    async fn poll(&mut self) -> StoreResult<()> {
+        let Some(observer) = &self.engine.config.controller.observer else { return Ok(()) };
+        let Some((before, at)) = stored::claim_poll(&self.engine.pool).await? else { return Ok(()) };
+        let body = timeout(POLL_LIMIT, self.controller.system_status(observer)).await;
+        let body = body.unwrap_or_else(|_| Err(format!("no answer within {POLL_LIMIT:?}")));
+        let polled = body
+            .and_then(|body| Report::read(&body, &before, at).ok_or_else(|| "the answer has no job counts".to_owned()));
+        // An outage of the controller has its own line.
+        let error = polled.as_ref().err().filter(|_| self.logged.is_none());
+        if let Some(why) = error.filter(|_| error != self.logged_poll.as_ref()) {
+            log::warn!("{NAME}: the observer key gets no status: {why}. Judging continues without it");
+        }
+        self.logged_poll = error.cloned();
+        stored::store_poll(&self.engine.pool, &polled).await
+    }
+}

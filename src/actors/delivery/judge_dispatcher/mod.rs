@@ -1,0 +1,196 @@
+//! JudgeDispatcher: POSTs each requested judging to the controller, once unless the outcome is unknown. It applies no verdict.
+//!
+//! Boundary: Redis → controller; the POST may have arrived.
+//! Takes: entries of the lanes' streams, one permit each, and entries that the PelReaper took over.
+//! Leaves: the attempt row, the POST, its outcome on the row; then the entry is acked and deleted.
+//! If it dies here: the entry stays pending; its next reader closes an attempt that was being sent and sends a new one.
+//! Poison: a request that a healthy controller rejects is parked with the answer; an entry that cannot be read is a dead letter.
+
+mod capacity;
+mod intake;
+mod sending;
+
+use std::cell::{Cell, RefCell};
+use std::collections::HashSet;
+use std::rc::Rc;
+use std::sync::Arc;
+use std::time::Duration;
+
+use actix::{Actor, AsyncContext, Context, Handler, ResponseActFuture, Supervised, WrapFuture};
+use futures_util::stream::FuturesUnordered;
+use futures_util::{FutureExt, StreamExt};
+use judge_relay_base::telemetry::METRICS;
+use judge_relay_controller::Controller;
+use judge_relay_protocol::shares::Turns;
+use judge_relay_store::attempts::Rules;
+use judge_relay_store::clock::DatabaseClock;
+use judge_relay_stream::Entry;
+use judge_relay_supervision::{ActorHandle, CheckedPolicy, Escalation, PassLoop, PolicyError};
+use tokio::sync::{OwnedSemaphorePermit, Semaphore, mpsc};
+
+use self::capacity::Capacity;
+use crate::actors::{Dispatch, Engine, Wake, policy};
+
+/// The actor's name.
+pub const NAME: &str = "JudgeDispatcher";
+
+/// Its supervision policy.
+pub fn supervised(poll: Duration) -> Result<CheckedPolicy, PolicyError> {
+    let mut policy = policy(NAME, Escalation::EndProcess);
+    policy.passes.idle = poll;
+    // The StreamPublisher of this replica wakes it. Polling finds what another replica published and left.
+    policy.passes.idle_max = Duration::from_secs(5);
+    policy.checked()
+}
+
+/// The actor.
+pub struct JudgeDispatcher {
+    handle: ActorHandle,
+    state: Rc<DispatcherState>,
+}
+
+/// A batch in flight. It holds its permits until its outcomes are recorded.
+struct Batch {
+    entries: Vec<Entry>,
+    permits: OwnedSemaphorePermit,
+}
+
+/// The dispatcher's state, shared by its passes and batches on one thread. After a crash it is rebuilt from the pending
+/// list and the attempt rows.
+pub struct DispatcherState {
+    engine: Arc<Engine>,
+    controller: Controller,
+    rules: Rules,
+    /// One for each POST that may be in progress.
+    permits: Arc<Semaphore>,
+    database_clock: Cell<Option<DatabaseClock>>,
+    /// Entries in flight. Rereading the pending list must not handle them a second time.
+    in_flight: RefCell<HashSet<(String, String)>>,
+    /// Whether this consumer's pending list must be reread: at start, and whenever entries were left in it.
+    reread: Cell<bool>,
+    /// How often entries were left in the pending list.
+    left: Cell<u64>,
+    capacity: RefCell<Capacity>,
+    /// Which lane gets the next slot.
+    turns: RefCell<Turns>,
+}
+
+impl DispatcherState {
+    /// Creates an empty state.
+    pub fn new(engine: Arc<Engine>, controller: Controller) -> DispatcherState {
+        let pace = &engine.config.pace;
+        let rules =
+            Rules { instance: engine.instance, budget: pace.budget, retry: pace.retry, deadlines: pace.deadlines };
+        DispatcherState {
+            permits: Arc::new(Semaphore::new(engine.config.controller.concurrency)),
+            controller,
+            rules,
+            database_clock: Cell::new(None),
+            in_flight: RefCell::new(HashSet::new()),
+            reread: Cell::new(true),
+            left: Cell::new(0),
+            capacity: RefCell::default(),
+            turns: RefCell::default(),
+            engine,
+        }
+    }
+
+    /// Reads one batch and handles it completely, for callers that drive the passes themselves.
+    pub async fn pass(&self) -> anyhow::Result<usize> {
+        let Some(batch) = self.take().await? else { return Ok(0) };
+        let count = batch.entries.len();
+        self.handle_batch(batch).await;
+        Ok(count)
+    }
+
+    /// Marks entries as in flight, and drops those that already are.
+    fn mark_in_flight(&self, entries: Vec<Entry>) -> Vec<Entry> {
+        let (mut in_flight, mut capacity) = (self.in_flight.borrow_mut(), self.capacity.borrow_mut());
+        let fresh: Vec<Entry> =
+            entries.into_iter().filter(|entry| in_flight.insert((entry.key.clone(), entry.id.clone()))).collect();
+        for entry in &fresh {
+            capacity.take(&entry.key);
+        }
+        fresh
+    }
+
+    fn clear_in_flight(&self, entry: &Entry) {
+        self.in_flight.borrow_mut().remove(&(entry.key.clone(), entry.id.clone()));
+    }
+}
+
+impl JudgeDispatcher {
+    /// Creates the actor with an empty state.
+    pub fn new(handle: ActorHandle, engine: Arc<Engine>, controller: Controller) -> JudgeDispatcher {
+        JudgeDispatcher { handle, state: Rc::new(DispatcherState::new(engine, controller)) }
+    }
+}
+
+impl Actor for JudgeDispatcher {
+    type Context = Context<Self>;
+
+    fn started(&mut self, ctx: &mut Self::Context) {
+        // As many batches may wait as there are permits; the permits are what really bounds them.
+        let (batches, waiting) = mpsc::channel(self.state.engine.config.controller.concurrency);
+        let (state, handle) = (Rc::clone(&self.state), self.handle.clone());
+        ctx.spawn(handle_batches(state, handle, waiting).into_actor(self));
+        let state = Rc::clone(&self.state);
+        let handle = self.handle.clone();
+        PassLoop::spawn(&self.handle, ctx, async move || {
+            let fault = state.engine.signals.lock().turned_away().cloned();
+            METRICS.breaker_open.set(i64::from(fault.is_some()));
+            handle.set_blocked_by(fault.as_ref().map(|fault| &*fault.cause));
+            intake::pass(&state, &batches).await
+        });
+    }
+}
+
+impl Supervised for JudgeDispatcher {
+    fn restarting(&mut self, _: &mut Self::Context) {
+        // The entries that were in flight are still in this consumer's pending list.
+        let state = &self.state;
+        self.state = Rc::new(DispatcherState::new(Arc::clone(&state.engine), state.controller.clone()));
+    }
+}
+
+/// Handles batches concurrently, so that a slow POST holds only its own permit.
+async fn handle_batches(state: Rc<DispatcherState>, handle: ActorHandle, mut waiting: mpsc::Receiver<Batch>) {
+    let mut running = FuturesUnordered::new();
+    loop {
+        tokio::select! {
+            batch = waiting.recv() => match batch {
+                Some(batch) => {
+                    let in_flight = handle.hold();
+                    running.push(state.handle_batch(batch).map(|()| drop(in_flight)));
+                }
+                None => break,
+            },
+            Some(()) = running.next(), if !running.is_empty() => handle.wake(),
+        }
+    }
+    while running.next().await.is_some() {}
+}
+
+impl Handler<Wake> for JudgeDispatcher {
+    type Result = ();
+
+    fn handle(&mut self, _: Wake, _: &mut Self::Context) {
+        self.handle.wake();
+    }
+}
+
+impl Handler<Dispatch> for JudgeDispatcher {
+    type Result = ResponseActFuture<Self, ()>;
+
+    fn handle(&mut self, Dispatch(entries): Dispatch, _: &mut Self::Context) -> Self::Result {
+        let (state, in_flight) = (Rc::clone(&self.state), self.handle.hold());
+        let work = async move {
+            let _in_flight = in_flight;
+            let count = u32::try_from(entries.len()).unwrap_or(1);
+            let Ok(permits) = Arc::clone(&state.permits).acquire_many_owned(count).await else { return };
+            let entries = state.mark_in_flight(entries);
+            state.handle_batch(Batch { entries, permits }).await;
+        };
+        Box::pin(work.into_actor(self))
+    }
+}

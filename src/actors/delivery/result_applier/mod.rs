@@ -1,0 +1,258 @@
+//! ResultApplier: applies each verified finish exactly once. It parses no callback and answers none.
+//!
+//! Boundary: committed, not yet answered (2xx or XACK).
+//! Takes: `ApplyResults` of verified finishes, and finishes buffered in the `results` stream.
+//! Leaves: one transaction per batch: inbox row, verdict, counters, the outbox event; then the answer, or the ack.
+//! If it dies here: the finish is sent or delivered again, and the inbox and the submission's state make it harmless.
+//! Poison: a batch that fails is applied one by one; a finish that PostgreSQL refuses because of its data becomes a dead letter.
+
+mod buffered;
+mod gather;
+mod transaction;
+
+use std::cell::{Cell, RefCell};
+use std::collections::VecDeque;
+use std::rc::Rc;
+use std::sync::Arc;
+use std::time::Duration;
+
+use actix::{Actor, Context, Handler, ResponseActFuture, Supervised, WrapFuture};
+use futures_util::StreamExt;
+use futures_util::future::join_all;
+use futures_util::stream::FuturesUnordered;
+use judge_relay_base::kill_point::KillPoint;
+use judge_relay_store::results::Incoming;
+use judge_relay_supervision::{ActorHandle, CheckedPolicy, Escalation, PassLoop, PolicyError, Progress};
+use tokio::sync::{Notify, oneshot};
+use tokio::time::Instant;
+
+pub(in crate::actors) use self::buffered::from_stream;
+use self::gather::{Ended, gather};
+use crate::actors::{ApplyResults, Effect, Engine, NotApplied, policy};
+
+/// The actor's name.
+pub const NAME: &str = "ResultApplier";
+/// The number of concurrent transactions.
+const AT_ONCE: usize = 2;
+/// A pass begins no transaction after this.
+const PASS: Duration = Duration::from_secs(1);
+/// The polling interval of the results stream.
+const BUFFER_POLL: Duration = Duration::from_millis(500);
+/// Bodies in one transaction, bytes; a single one may be bigger.
+const BATCH_BYTES_MAX: usize = 16 * 1024 * 1024;
+
+/// The cursor at the start of a pending list.
+const START: &str = "0";
+
+/// Its supervision policy.
+pub fn supervised() -> Result<CheckedPolicy, PolicyError> {
+    let mut policy = policy(NAME, Escalation::EndProcess);
+    policy.passes.idle = BUFFER_POLL;
+    policy.passes.idle_max = Duration::from_secs(2);
+    // Enough for one body of 10 MiB: 5 s to read it, 15 s to apply it, and a test write after a timeout.
+    policy.passes.limit = Duration::from_secs(30);
+    policy.passes.back_off_max = Duration::from_secs(1);
+    policy.checked()
+}
+
+/// The actor.
+pub struct ResultApplier {
+    handle: ActorHandle,
+    queue: Rc<ApplyQueue>,
+}
+
+type Answer = oneshot::Sender<Result<Vec<Effect>, NotApplied>>;
+
+/// The finishes that wait for the next transaction. Their senders or the stream still hold a copy.
+pub struct ApplyQueue {
+    engine: Arc<Engine>,
+    waiting: RefCell<VecDeque<(Vec<Incoming>, Answer)>>,
+    /// Notified when a finish is queued.
+    came: Notify,
+    buffer_polled_at: RefCell<Option<Instant>>,
+    /// The cursor for rereading this consumer's pending list; `None`: the reread is complete.
+    reread_after: RefCell<Option<String>>,
+    /// Some entries were read but not applied, so the pending list must be reread after the new entries.
+    left_over: Cell<bool>,
+    /// The number of entries per read. It halves after each failure, down to one: Redis cannot return 200 bodies of 10
+    /// MiB in time, so that read would fail for ever.
+    read_count: Cell<usize>,
+}
+
+impl ApplyQueue {
+    /// Creates an empty queue.
+    pub fn new(engine: Arc<Engine>) -> ApplyQueue {
+        ApplyQueue {
+            read_count: Cell::new(engine.config.pace.batch),
+            engine,
+            waiting: RefCell::default(),
+            came: Notify::new(),
+            buffer_polled_at: RefCell::default(),
+            reread_after: RefCell::new(Some(START.to_owned())),
+            left_over: Cell::default(),
+        }
+    }
+
+    /// One pass: applies the queued finishes, then polls the results stream. New finishes do not wait for Redis, which
+    /// may hang for seconds.
+    pub async fn pass(&self) -> anyhow::Result<Progress> {
+        self.apply_what_waits().await?;
+        if !self.waiting.borrow().is_empty() {
+            return Ok(Progress::More);
+        }
+        let is_due = self.buffer_polled_at.borrow().is_none_or(|at| at.elapsed() >= BUFFER_POLL);
+        if !is_due {
+            return Ok(Progress::Idle);
+        }
+        let has_looked = Notify::new();
+        let look = async {
+            let progress = self.apply_buffered().await;
+            has_looked.notify_one();
+            progress
+        };
+        let serve = async {
+            loop {
+                tokio::select! {
+                    () = has_looked.notified() => return anyhow::Ok(()),
+                    () = self.came.notified() => self.apply_what_waits().await?,
+                }
+            }
+        };
+        let (progress, served) = tokio::join!(look, serve);
+        served.and(progress)
+    }
+
+    /// Applies queued finishes, including those that arrive meanwhile. A second transaction may run while one waits for
+    /// the disk, but only for many finishes, because a small batch costs as much as a large one.
+    async fn apply_what_waits(&self) -> anyhow::Result<()> {
+        let until = Instant::now() + PASS;
+        let mut running = FuturesUnordered::new();
+        let mut failure = None;
+        let (many, waiting) = (self.engine.config.pace.batch / 2, || self.waiting.borrow().len());
+        loop {
+            let is_worth_it = running.is_empty() || waiting() >= many;
+            if failure.is_none() && is_worth_it && running.len() < AT_ONCE && Instant::now() < until {
+                let waiting = self.take();
+                if !waiting.is_empty() {
+                    running.push(self.apply_waiting(waiting));
+                }
+            }
+            tokio::select! {
+                ended = running.next() => match ended {
+                    Some(Ok(last)) if running.is_empty() => gather(last, many, waiting, &self.came).await,
+                    Some(ended) => failure = failure.or(ended.err()),
+                    None => return failure.map_or(Ok(()), Err),
+                },
+                () = self.came.notified() => {}
+            }
+        }
+    }
+
+    fn take(&self) -> Vec<(Vec<Incoming>, Answer)> {
+        let mut queue = self.waiting.borrow_mut();
+        let (mut taken, mut count, mut bytes) = (Vec::new(), 0, 0);
+        while let Some((next, answer)) = queue.pop_front() {
+            if answer.is_closed() {
+                // The caller has timed out: the finish was buffered in Redis, or the controller retries.
+                continue;
+            }
+            count += next.len();
+            bytes += next.iter().map(|incoming| incoming.body.len()).sum::<usize>();
+            taken.push((next, answer));
+            if count >= self.engine.config.pace.batch || bytes >= BATCH_BYTES_MAX {
+                break;
+            }
+        }
+        taken
+    }
+
+    async fn apply_waiting(&self, waiting: Vec<(Vec<Incoming>, Answer)>) -> anyhow::Result<Ended> {
+        let (began, senders) = (Instant::now(), waiting.len());
+        let (batches, mut answers): (Vec<Vec<Incoming>>, Vec<Answer>) = waiting.into_iter().unzip();
+        let sizes: Vec<usize> = batches.iter().map(Vec::len).collect();
+        let all: Vec<Incoming> = batches.into_iter().flatten().collect();
+        let applied = tokio::select! {
+            applied = self.apply(&all) => applied,
+            // All callers have timed out, so every finish will arrive again. Applying it now would only cause a duplicate.
+            _ = join_all(answers.iter_mut().map(Answer::closed)) => anyhow::bail!("all callers timed out"),
+        };
+        match applied {
+            Ok(effects) => {
+                KillPoint::Applied.pass();
+                let mut effects = effects.into_iter();
+                for (size, answer) in sizes.into_iter().zip(answers) {
+                    let own: Option<Vec<Effect>> = effects.by_ref().take(size).collect();
+                    // A caller that has timed out gets no answer; the effect is committed anyway.
+                    drop(
+                        answer.send(
+                            own.ok_or_else(|| NotApplied("this finish failed while others succeeded".to_owned())),
+                        ),
+                    );
+                }
+                Ok(Ended { senders, took: began.elapsed() })
+            }
+            Err(error) => {
+                for answer in answers {
+                    drop(answer.send(Err(NotApplied(error.to_string()))));
+                }
+                Err(error.into())
+            }
+        }
+    }
+}
+
+impl ResultApplier {
+    /// An actor with an empty queue.
+    pub fn new(handle: ActorHandle, engine: Arc<Engine>) -> ResultApplier {
+        ResultApplier { handle, queue: Rc::new(ApplyQueue::new(engine)) }
+    }
+}
+
+impl Actor for ResultApplier {
+    type Context = Context<Self>;
+
+    fn started(&mut self, ctx: &mut Self::Context) {
+        let queue = Rc::clone(&self.queue);
+        PassLoop::spawn(&self.handle, ctx, async move || queue.pass().await);
+    }
+}
+
+impl Supervised for ResultApplier {
+    fn restarting(&mut self, _: &mut Self::Context) {
+        // Waiting callers get no answer, so they retry or buffer their finishes.
+        self.queue = Rc::new(ApplyQueue::new(Arc::clone(&self.queue.engine)));
+    }
+}
+
+impl Handler<ApplyResults> for ResultApplier {
+    type Result = ResponseActFuture<Self, Result<Vec<Effect>, NotApplied>>;
+
+    fn handle(&mut self, ApplyResults { incoming, limit }: ApplyResults, _: &mut Self::Context) -> Self::Result {
+        let (answer, answered) = oneshot::channel();
+        self.queue.waiting.borrow_mut().push_back((incoming, answer));
+        self.queue.came.notify_one();
+        self.handle.wake();
+        // Callbacks are accepted until the end of the drain. The loop has stopped by then, so each message runs its own
+        // transaction.
+        let alone = self.handle.draining().then(|| Rc::clone(&self.queue));
+        let answered = async move {
+            if let Some(queue) = alone
+                && let Err(error) = queue.apply_what_waits().await
+            {
+                log::debug!("{NAME}: while draining: {error}");
+            }
+            answered.await
+        };
+        let work = async move {
+            // Times out together with the sender, which buffers the finish or receives it again. So nothing piles up
+            // during an outage.
+            match tokio::time::timeout(limit, answered).await {
+                Ok(answer) => {
+                    answer.unwrap_or_else(|_| Err(NotApplied("ResultApplier restarted while applying it".to_owned())))
+                }
+                Err(_) => Err(NotApplied(format!("timed out after {limit:?}"))),
+            }
+        };
+        Box::pin(work.into_actor(self))
+    }
+}

@@ -1,0 +1,195 @@
+//! StreamPublisher: appends leased rows to Redis and marks them as published. OutboxPoller chooses the rows.
+//!
+//! Boundary: PostgreSQL → Redis; accepted there, not yet marked here.
+//! Takes: a `PublishBatch` of leased rows.
+//! Leaves: stream entries, and `published_at` where the fence still matches.
+//! If it dies here: the rows are appended again after their lease; the deduplication key, or the attempt index, makes
+//! that harmless.
+//! Poison: quarantined with its reason; later events of the same submission wait, everything else continues.
+
+use std::sync::Arc;
+use std::time::Duration;
+
+use actix::{Actor, Context, Handler, ResponseActFuture, Supervised, WrapFuture};
+use judge_relay_base::kill_point::KillPoint;
+use judge_relay_base::telemetry::{METRICS, destination_kind};
+use judge_relay_protocol::outgoing;
+use judge_relay_protocol::outgoing::unpublishable;
+use judge_relay_store::outbox::{self, Leased, Published, Unpublished};
+use judge_relay_store::recovery::redis_history;
+use judge_relay_stream::{Appended, EventOut};
+use judge_relay_supervision::{CheckedPolicy, Escalation, PolicyError};
+use tokio::time::Instant;
+
+use crate::actors::{Engine, PublishBatch, PublishReport, policy};
+
+/// The actor's name.
+pub const NAME: &str = "StreamPublisher";
+/// A row whose stream was missing is due again after this: recovery takes about as long.
+const RETRY_AFTER: Duration = Duration::from_millis(500);
+
+/// Its supervision policy.
+pub fn supervised() -> Result<CheckedPolicy, PolicyError> {
+    policy(NAME, Escalation::EndProcess).checked()
+}
+
+/// The actor.
+pub struct StreamPublisher {
+    engine: Arc<Engine>,
+}
+
+impl StreamPublisher {
+    /// An actor for this process's streams.
+    pub fn new(engine: Arc<Engine>) -> StreamPublisher {
+        StreamPublisher { engine }
+    }
+}
+
+impl Actor for StreamPublisher {
+    type Context = Context<Self>;
+}
+
+impl Supervised for StreamPublisher {}
+
+impl Handler<PublishBatch> for StreamPublisher {
+    type Result = ResponseActFuture<Self, PublishReport>;
+
+    fn handle(&mut self, batch: PublishBatch, _: &mut Self::Context) -> Self::Result {
+        let engine = Arc::clone(&self.engine);
+        let work = async move { publish(&engine, batch).await };
+        Box::pin(work.into_actor(self))
+    }
+}
+
+/// Publishes one batch: appends, marks, and releases the rows that failed.
+pub async fn publish(engine: &Engine, batch: PublishBatch) -> PublishReport {
+    let pace = &engine.config.pace;
+    for row in &batch.rows {
+        METRICS.outbox_claimed_total.with_label_values(&[destination_kind(&row.destination)]).inc();
+    }
+    let is_late = batch.claimed_at.elapsed() + pace.lease_margin >= batch.lease;
+    if is_late {
+        // Another replica may have claimed these rows by now. Not sending them is harmless.
+        METRICS.outbox_errors_total.with_label_values(&["late"]).inc();
+        return PublishReport { outage: Some("the lease was about to end".to_owned()), ..PublishReport::default() };
+    }
+    let (poison, rows): (Vec<Leased>, Vec<Leased>) = batch.rows.into_iter().partition(|row| poison(row).is_some());
+    let mut unpublished: Vec<Unpublished> = poison.iter().map(|row| refused(row, poison_reason(row))).collect();
+    let entries: Vec<EventOut> = rows.iter().map(entry).collect();
+    KillPoint::Claimed.pass();
+    let appended = match append(engine, &entries).await {
+        Ok(appended) => appended,
+        Err(error) => {
+            METRICS.outbox_errors_total.with_label_values(&["unavailable"]).inc();
+            // The outcome of the append is unknown. Keep the lease; the rows are published again when it expires.
+            return settle(engine, &[], &unpublished, batch.claimed_at, Some(error.to_string())).await;
+        }
+    };
+    KillPoint::Appended.pass();
+    if rows.iter().any(|row| row.destination != outgoing::EVENTS) {
+        // An attempt can begin before its intent is marked.
+        engine.signals.dispatcher.wake();
+    }
+    let (mut published, mut missing, mut outage) = (Vec::new(), false, None);
+    for (row, outcome) in rows.iter().zip(appended) {
+        match outcome {
+            Appended::Now(stream_id) => published.push(done(row, stream_id)),
+            Appended::Before(stream_id) => {
+                METRICS.outbox_dedup_hits_total.inc();
+                published.push(done(row, stream_id));
+            }
+            Appended::StreamMissing => {
+                missing = true;
+                unpublished.push(Unpublished { is_poison: false, ..refused(row, "its stream is missing".to_owned()) });
+            }
+            Appended::Refused(why) => {
+                METRICS.outbox_errors_total.with_label_values(&["refused"]).inc();
+                // These two concern one stream. All others concern the server: it is full, read-only, or without a disk.
+                if !why.starts_with("WRONGTYPE") && !why.starts_with("ERR") {
+                    outage.get_or_insert_with(|| format!("Redis takes no entries: {why}"));
+                }
+                unpublished.push(Unpublished { is_poison: false, ..refused(row, why) });
+            }
+        }
+    }
+    if missing {
+        engine.signals.reconciler.wake();
+    }
+    settle(engine, &published, &unpublished, batch.claimed_at, outage).await
+}
+
+/// An event that is sent again goes only to the current master. On a replaced one it would be lost and repeated again.
+async fn append(engine: &Engine, entries: &[EventOut]) -> anyhow::Result<Vec<Appended>> {
+    let has_repeats = entries.iter().any(|entry| entry.replay > 0);
+    let history = if has_repeats { redis_history::current(&engine.pool).await? } else { None };
+    Ok(engine.streams.append_to(history.as_deref(), entries, engine.config.pace.dedup_ttl).await?)
+}
+
+/// Records the outcomes. If that fails, the leases expire, and the rows are published again and deduplicated.
+async fn settle(
+    engine: &Engine,
+    published: &[Published],
+    unpublished: &[Unpublished],
+    claimed_at: Instant,
+    mut outage: Option<String>,
+) -> PublishReport {
+    let mut report = PublishReport::default();
+    if !published.is_empty() {
+        match outbox::mark_published(&engine.pool, published).await {
+            Ok(marked) => {
+                report.published = marked;
+                METRICS.outbox_claim_lost_total.inc_by((published.len() - marked.min(published.len())) as u64);
+                METRICS.outbox_publish_seconds.observe(claimed_at.elapsed().as_secs_f64());
+            }
+            Err(error) => outage = Some(error.to_string()),
+        }
+    }
+    if !unpublished.is_empty() {
+        match outbox::release(&engine.pool, unpublished, RETRY_AFTER).await {
+            Ok(_) => {
+                report.quarantined = unpublished.iter().filter(|row| row.is_poison).count();
+                METRICS.outbox_quarantined_total.inc_by(report.quarantined as u64);
+                for row in unpublished.iter().filter(|row| row.is_poison) {
+                    log::error!("outbox event {} is quarantined: {}", row.event_id, row.error);
+                }
+            }
+            Err(error) => outage = Some(error.to_string()),
+        }
+    }
+    report.outage = outage;
+    report
+}
+
+fn done(row: &Leased, stream_id: String) -> Published {
+    METRICS.outbox_published_total.with_label_values(&[destination_kind(&row.destination)]).inc();
+    Published { event_id: row.event_id, fence: row.fence, stream_id }
+}
+
+fn refused(row: &Leased, error: String) -> Unpublished {
+    Unpublished { event_id: row.event_id, fence: row.fence, error, is_poison: true }
+}
+
+fn poison_reason(row: &Leased) -> String {
+    poison(row).unwrap_or_default()
+}
+
+/// Why a row can never be published, if that is so.
+fn poison(row: &Leased) -> Option<String> {
+    unpublishable(&row.destination, &row.payload)
+}
+
+fn entry(row: &Leased) -> EventOut {
+    EventOut {
+        destination: row.destination.clone(),
+        event_id: row.event_id,
+        replay: row.replay,
+        aggregate_id: row.aggregate_id,
+        sequence: row.aggregate_sequence,
+        generation: row.generation,
+        event_type: row.event_type.clone(),
+        schema_version: row.schema_version,
+        cause: row.cause.clone(),
+        occurred_ms: row.occurred_ms,
+        payload: row.payload.to_string(),
+    }
+}

@@ -1,0 +1,82 @@
+//! EventLogWriter: appends committed events to the event log. It does not use Redis.
+//!
+//! Boundary: a committed event → its position in the log.
+//! Takes: the rows of `event_log_queue`.
+//! Leaves: their events in `event_log`, in the same durable transaction.
+//! If it dies here: the rows are still queued, and the next pass of any replica takes them.
+//! Poison: an event that needs a repair is held back, with the later events of its submission.
+
+use std::sync::Arc;
+use std::time::Duration;
+
+use judge_relay_base::telemetry::METRICS;
+use judge_relay_store::event_log::{self, feed};
+use judge_relay_supervision::Progress;
+use tokio::time::Instant;
+
+use crate::actors::Engine;
+use crate::actors::periodic::{Periodic, Schedule};
+
+/// The actor's name.
+pub const NAME: &str = "EventLogWriter";
+/// Events in one transaction.
+const BATCH: i32 = 2_000;
+/// The pause after an append, during which wake-ups are ignored: a transaction costs as much as dozens of events.
+const GATHER: Duration = Duration::from_millis(100);
+/// The longest wait for events whose writer does not wake this actor.
+const IDLE_MAX: Duration = Duration::from_millis(1_400);
+/// Between two checks of the events that wait for a repair.
+const CHECK_HELD_EVERY: Duration = Duration::from_secs(2);
+/// Expired events in one deletion.
+const SWEEP_BATCH: i64 = 5_000;
+
+/// The actor.
+pub struct EventLogWriter {
+    engine: Arc<Engine>,
+    check_held_at: Instant,
+}
+
+impl EventLogWriter {
+    /// An actor for this replica.
+    pub fn new(engine: Arc<Engine>) -> EventLogWriter {
+        EventLogWriter { engine, check_held_at: Instant::now() }
+    }
+}
+
+impl Periodic for EventLogWriter {
+    const SCHEDULE: Schedule = Schedule::new(NAME, IDLE_MAX);
+
+    async fn pass(&mut self) -> anyhow::Result<Progress> {
+        let release_held = self.check_held_at <= Instant::now();
+        if release_held {
+            self.check_held_at = Instant::now() + CHECK_HELD_EVERY;
+        }
+        pass(&self.engine, release_held).await
+    }
+}
+
+/// One pass.
+pub async fn pass(engine: &Engine, release_held: bool) -> anyhow::Result<Progress> {
+    let taken = event_log::append(&engine.pool, BATCH, release_held).await?;
+    if taken > Some(0) {
+        engine.signals.logged.notify_one();
+        engine.signals.webhooks.wake();
+        engine.signals.own_events.wake();
+    }
+    Ok(match taken {
+        Some(0) => Progress::Idle,
+        Some(taken) if taken >= BATCH.into() => Progress::More,
+        // Another writer's snapshot may be older than the event that woke this one.
+        Some(_) | None => Progress::Little(GATHER),
+    })
+}
+
+/// RetentionSweeper's work on the log: deletes one batch of expired events and returns how many.
+pub async fn sweep(engine: &Engine) -> anyhow::Result<usize> {
+    feed::forget_unused(&engine.pool).await?;
+    let expired = event_log::expired(&engine.pool, engine.config.events.keep_days, SWEEP_BATCH).await?;
+    let Some(positions) = expired else { return Ok(0) };
+    let deleted = event_log::delete_through(&engine.pool, *positions.end()).await?;
+    METRICS.rows_swept_total.with_label_values(&["event_log"]).inc_by(deleted as u64);
+    Ok(deleted)
+}

@@ -1,0 +1,84 @@
+//! OwnEventPublisher: copies own events from the event log to their Redis stream.
+//!
+//! Boundary: the event log → the stream `own-events`.
+//! Takes: the events after the cursor that Redis stores beside the stream.
+//! Leaves: their entries and the new cursor, in one script call.
+//! If it dies here: any replica continues from that cursor. If Redis loses entries, the cursor goes back with them.
+//! Poison: none; invalid events are quarantined before the log.
+
+use std::sync::Arc;
+use std::time::Duration;
+
+use judge_relay_base::kill_point::KillPoint;
+use judge_relay_base::telemetry::METRICS;
+use judge_relay_protocol::outgoing::OWN_EVENTS;
+use judge_relay_store::event_log::LoggedEvent;
+use judge_relay_store::own_events::{self};
+use judge_relay_stream::OwnEventOut;
+use judge_relay_supervision::Progress;
+
+use crate::actors::Engine;
+use crate::actors::periodic::{Periodic, Schedule};
+
+/// The actor's name.
+pub const NAME: &str = "OwnEventPublisher";
+/// Events in one script call: at most 13 MB.
+const BATCH: u16 = 200;
+
+/// The actor.
+pub struct OwnEventPublisher(pub Arc<Engine>);
+
+impl Periodic for OwnEventPublisher {
+    /// EventLogWriter wakes it. The interval only matters after a crash or a loss.
+    const SCHEDULE: Schedule = Schedule::new(NAME, Duration::from_secs(10));
+
+    async fn pass(&mut self) -> anyhow::Result<Progress> {
+        pass(&self.0).await
+    }
+}
+
+/// One pass.
+pub async fn pass(engine: &Engine) -> anyhow::Result<Progress> {
+    let (limit, age) = (engine.config.own_stream_bytes, engine.config.pace.events_age);
+    if limit == 0 {
+        return Ok(Progress::Idle);
+    }
+    let cursor = engine.streams.own_cursor().await?;
+    let has_work = !own_events::logged(&engine.pool, cursor, age, 1).await?.is_empty();
+    // Judging needs the same Redis.
+    let is_full = has_work && engine.streams.own_bytes().await? >= limit;
+    METRICS.own_stream_full.set(is_full.into());
+    anyhow::ensure!(
+        !is_full,
+        "the stream own-events is full, and events wait in the event log; trim it, raise \
+         JUDGE_RELAY_OWN_STREAM_BYTES, or set that to 0 if nobody reads the stream"
+    );
+    if !has_work {
+        return Ok(Progress::Idle);
+    }
+    let events = own_events::logged(&engine.pool, cursor, age, BATCH).await?;
+    KillPoint::OwnRead.pass();
+    // If another replica was faster, that one continues.
+    if !engine.streams.append_own(cursor, &events.iter().map(entry).collect::<Vec<_>>()).await? {
+        return Ok(Progress::Idle);
+    }
+    KillPoint::OwnAppended.pass();
+    METRICS.outbox_published_total.with_label_values(&[OWN_EVENTS]).inc_by(events.len() as u64);
+    Ok(Progress::More)
+}
+
+/// The stream's entry for a row of the event log.
+pub fn entry(event: &LoggedEvent) -> OwnEventOut<'_> {
+    OwnEventOut {
+        cursor: event.cursor(),
+        id: event.id,
+        tenant: &event.tenant,
+        aggregate_type: &event.aggregate_type,
+        aggregate_id: &event.aggregate_id,
+        sequence: event.sequence,
+        event_type: &event.event_type,
+        schema_version: event.schema_version,
+        occurred_ms: event.occurred_at.timestamp_millis(),
+        payload: event.payload.0.get(),
+    }
+}

@@ -1,0 +1,270 @@
+//! GaugeCollector: exports the state of tables and streams as metrics. It changes nothing.
+//!
+//! Boundary: state of the stores → metrics.
+//! Takes: counts and ages of tables and streams.
+//! Leaves: gauges, and `collector_up`. A gauge that could not be read is absent, never stale.
+//! If it dies here: the gauges that it was reading are gone and `collector_up` is 0 until the next pass.
+//! Poison: none.
+
+use std::sync::Arc;
+use std::time::Duration;
+
+use judge_relay_base::telemetry::{METRICS, Metrics};
+use judge_relay_operations::self_test::SelfTest;
+use judge_relay_protocol::controller::{Availability, elapsed};
+use judge_relay_store::controller::status::{self, ControllerStatus};
+use judge_relay_store::open_transactions::OpenTransactions;
+use judge_relay_store::reconciliation::{self, ReconciliationCounts};
+use judge_relay_store::{Pool, gauges};
+use judge_relay_supervision::{Progress, rest_after};
+use tokio::time::Instant;
+
+use crate::actors::Engine;
+use crate::actors::periodic::{Periodic, Schedule};
+
+/// The actor's name.
+pub const NAME: &str = "GaugeCollector";
+/// The interval between collections.
+const EVERY: Duration = Duration::from_secs(10);
+/// The longest wait after a slow pass.
+const REST_MAX: Duration = Duration::from_secs(60);
+/// Younger transactions get no series, because each would have labels of its own.
+const LONG_TRANSACTION: Duration = Duration::from_secs(60);
+
+/// The actor.
+pub struct GaugeCollector {
+    engine: Arc<Engine>,
+    self_test: SelfTest,
+    transactions: OpenTransactions,
+}
+
+impl GaugeCollector {
+    /// An actor for this process's metrics.
+    pub fn new(engine: Arc<Engine>) -> GaugeCollector {
+        GaugeCollector { self_test: SelfTest::new(&engine.config), engine, transactions: OpenTransactions::default() }
+    }
+}
+
+impl Periodic for GaugeCollector {
+    const SCHEDULE: Schedule = Schedule::new(NAME, EVERY);
+
+    async fn pass(&mut self) -> anyhow::Result<Progress> {
+        let (collected, ()) = tokio::join!(collect(&self.engine, &METRICS), self.self_test.pass());
+        let shown = show_long_transaction(&self.engine.pool, &mut self.transactions, &METRICS).await;
+        collected.and_then(|progress| shown.map(|()| progress))
+    }
+}
+
+/// Reads both stores into these metrics, even if one of them fails.
+pub async fn collect(engine: &Engine, metrics: &Metrics) -> anyhow::Result<Progress> {
+    metrics.collector_up.set(0);
+    let began = Instant::now();
+    let (tables, streams, lags) =
+        tokio::join!(tables(engine, metrics), streams(engine, metrics), consumer_lags(engine, metrics));
+    tables?;
+    streams?;
+    lags?;
+    metrics.collector_up.set(1);
+    // Not in the schedule, where the time of a hanging self-test would count too.
+    Ok(Progress::Rest(rest_after(began.elapsed()).clamp(EVERY, REST_MAX)))
+}
+
+/// Shows the oldest open transaction and its owner, if it is a long one.
+pub async fn show_long_transaction(pool: &Pool, seen: &mut OpenTransactions, metrics: &Metrics) -> anyhow::Result<()> {
+    let oldest = seen.oldest(pool).await;
+    metrics.long_transaction_seconds.reset();
+    if let Some((open, age)) = oldest?.filter(|(_, age)| *age >= LONG_TRANSACTION) {
+        metrics
+            .long_transaction_seconds
+            .with_label_values(&[&open.pid, &open.user, &open.application])
+            .set(age.as_secs_f64());
+    }
+    Ok(())
+}
+
+/// Clears the gauges being collected after an error, timeout or panic. An absent value is better than a stale one.
+struct Reading<'a> {
+    metrics: &'a Metrics,
+    source: &'static str,
+    clear: fn(&Metrics),
+    is_shown: bool,
+}
+
+impl Drop for Reading<'_> {
+    fn drop(&mut self) {
+        if !self.is_shown {
+            (self.clear)(self.metrics);
+            self.metrics.collector_errors_total.with_label_values(&[self.source]).inc();
+        }
+    }
+}
+
+fn clear_tables(metrics: &Metrics) {
+    for gauges in [
+        &metrics.outbox_pending,
+        &metrics.attempts_live,
+        &metrics.webhook_endpoint_state,
+        &metrics.dead_letters_open,
+        &metrics.submissions_open,
+        &metrics.ledger,
+        &metrics.controller_state,
+        &metrics.controller_problem,
+    ] {
+        gauges.reset();
+    }
+    for gauges in
+        [&metrics.outbox_oldest_seconds, &metrics.controller_jobs, &metrics.judger_capacity, &metrics.judger_load]
+    {
+        gauges.reset();
+    }
+    metrics.outbox_quarantined.set(f64::NAN);
+    metrics.outbox_held.set(f64::NAN);
+    metrics.data_losses_open.set(f64::NAN);
+    metrics.controller_silent_seconds.set(f64::NAN);
+    metrics.controller_failing_seconds.set(f64::NAN);
+}
+
+fn clear_streams(metrics: &Metrics) {
+    metrics.stream_length.reset();
+    metrics.stream_pending.reset();
+    metrics.stream_oldest_seconds.reset();
+}
+
+async fn tables(engine: &Engine, metrics: &Metrics) -> anyhow::Result<()> {
+    let mut reading = Reading { metrics, source: "tables", clear: clear_tables, is_shown: false };
+    let backlog = gauges::backlog(&engine.pool).await?;
+    let webhooks = judge_relay_store::webhooks::endpoints::list(&engine.pool, None).await?;
+    let reconciliation = reconciliation::read(&engine.pool).await?;
+    let counts = gauges::counts(&engine.pool).await?;
+    let controller = status::read(&engine.pool).await?;
+    // A lane or cause that no longer exists must not keep its last value.
+    clear_tables(metrics);
+    for row in &backlog {
+        metrics.outbox_pending.with_label_values(&[&row.destination]).set(row.rows);
+        metrics.outbox_oldest_seconds.with_label_values(&[&row.destination]).set(row.oldest_seconds);
+    }
+    for endpoint in &webhooks {
+        let state = if endpoint.is_disabled_by_hand() { "manual" } else { endpoint.state.as_str() };
+        metrics.webhook_endpoint_state.with_label_values(&[&*endpoint.tenant, &endpoint.name, state]).set(1);
+    }
+    for (kind, label, value) in &counts {
+        match kind.as_str() {
+            "attempts" => metrics.attempts_live.with_label_values(&[label]).set(*value),
+            "dead_letters" => metrics.dead_letters_open.with_label_values(&[label]).set(*value),
+            "data_losses" => metrics.data_losses_open.set(*value as f64),
+            _ => metrics.outbox_quarantined.set(*value as f64),
+        }
+    }
+    metrics.submissions_open.with_label_values(&["pending"]).set(reconciliation.waiting);
+    metrics.submissions_open.with_label_values(&["judging"]).set(reconciliation.at_controller);
+    show_reconciliation(metrics, &reconciliation);
+    show_controller(metrics, &controller);
+    reading.is_shown = true;
+    Ok(())
+}
+
+fn show_controller(metrics: &Metrics, controller: &ControllerStatus) {
+    let since = |at| elapsed(at, controller.now).as_secs_f64();
+    metrics.controller_silent_seconds.set(controller.last_heard_at.map_or(-1.0, since));
+    metrics.controller_failing_seconds.set(controller.failing_since.map_or(0.0, since));
+    metrics.outbox_held.set(controller.held as f64);
+    for state in Availability::ALL {
+        metrics.controller_state.with_label_values(&[state.as_str()]).set(i64::from(state == controller.state));
+    }
+    for (problem, is_so) in [
+        ("judgers_at_fault", controller.judgers_at_fault),
+        ("no_judger", controller.no_judger),
+        ("updates_missing", controller.updates_missing),
+        ("undelivered_pile_up", controller.undelivered_pile_up),
+        ("observer_error", controller.observer_error.is_some()),
+    ] {
+        metrics.controller_problem.with_label_values(&[problem]).set(i64::from(is_so));
+    }
+    for (stage, jobs) in [
+        ("unstarted", Some(controller.unstarted)),
+        ("queued", controller.queued),
+        ("undelivered", controller.undelivered),
+    ] {
+        if let Some(jobs) = jobs {
+            metrics.controller_jobs.with_label_values(&[stage]).set(jobs as f64);
+        }
+    }
+    for judger in controller.judgers.iter().flatten() {
+        metrics.judger_capacity.with_label_values(&[&judger.name]).add(judger.capacity as f64);
+        metrics.judger_load.with_label_values(&[&judger.name]).add(judger.load as f64);
+    }
+}
+
+/// The reconciliation counts are exported only if both sides were counted completely.
+fn show_reconciliation(metrics: &Metrics, reconciliation: &ReconciliationCounts) {
+    if reconciliation.is_cut_short {
+        return;
+    }
+    let entries = [
+        ("committed", reconciliation.committed),
+        ("waiting", reconciliation.waiting),
+        ("at_controller", reconciliation.at_controller),
+        ("judged", reconciliation.judged),
+        ("parked", reconciliation.parked),
+        ("cancelled", reconciliation.cancelled),
+        ("removed", reconciliation.removed),
+    ];
+    for (entry, count) in entries {
+        metrics.ledger.with_label_values(&[entry]).set(count);
+    }
+}
+
+fn clear_lags(metrics: &Metrics) {
+    metrics.event_consumer_lag_events.reset();
+    metrics.event_consumer_lag_seconds.reset();
+    metrics.event_consumer_retention_ratio.reset();
+}
+
+/// The consumers of the event log stay visible while Redis is down, and the groups while PostgreSQL is.
+async fn consumer_lags(engine: &Engine, metrics: &Metrics) -> anyhow::Result<()> {
+    let mut reading = Reading { metrics, source: "consumers", clear: clear_lags, is_shown: false };
+    let (of_log, of_groups) =
+        tokio::join!(judge_relay_store::consumer_lag::of_log(&engine.pool), engine.streams.group_lags());
+    clear_lags(metrics);
+    for (lags, retention_seconds) in [
+        (of_log.as_deref().unwrap_or_default(), f64::from(engine.config.events.keep_days) * 86_400.0),
+        (of_groups.as_deref().unwrap_or_default(), engine.config.pace.events_age.as_secs_f64()),
+    ] {
+        for lag in lags {
+            let labels = [&lag.kind, &lag.tenant, &lag.name];
+            let ratio = if retention_seconds > 0.0 { lag.seconds / retention_seconds } else { 0.0 };
+            metrics.event_consumer_lag_events.with_label_values(&labels).set(lag.events);
+            metrics.event_consumer_lag_seconds.with_label_values(&labels).set(lag.seconds);
+            metrics.event_consumer_retention_ratio.with_label_values(&labels).set(ratio);
+        }
+    }
+    reading.is_shown = true;
+    of_log?;
+    of_groups?;
+    Ok(())
+}
+
+async fn streams(engine: &Engine, metrics: &Metrics) -> anyhow::Result<()> {
+    let mut reading = Reading { metrics, source: "streams", clear: clear_streams, is_shown: false };
+    let lanes = judge_relay_store::lanes::list(&engine.pool).await?;
+    let mut destinations: Vec<String> = lanes.iter().map(|lane| format!("judge:{}", lane.name)).collect();
+    destinations.extend([
+        "results".to_owned(),
+        "events".to_owned(),
+        judge_relay_protocol::outgoing::OWN_EVENTS.to_owned(),
+    ]);
+    let mut depths = Vec::with_capacity(destinations.len());
+    for destination in &destinations {
+        depths.push(engine.streams.depth(destination).await?);
+    }
+    let now_ms = engine.streams.now_ms().await?;
+    clear_streams(metrics);
+    for (destination, depth) in destinations.iter().zip(depths) {
+        metrics.stream_length.with_label_values(&[destination]).set(i64::try_from(depth.length).unwrap_or(i64::MAX));
+        metrics.stream_pending.with_label_values(&[destination]).set(i64::try_from(depth.pending).unwrap_or(i64::MAX));
+        let oldest = depth.oldest_ms.map_or(0, |at| now_ms.saturating_sub(at));
+        metrics.stream_oldest_seconds.with_label_values(&[destination]).set(oldest as f64 / 1000.0);
+    }
+    reading.is_shown = true;
+    Ok(())
+}

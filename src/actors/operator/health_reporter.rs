@@ -1,0 +1,88 @@
+//! HealthReporter: finds out whether the stores accept writes, and reports to the metrics and the other processes.
+//!
+//! Boundary: a store that fails → a cause that people can read.
+//! Takes: one probe of each store, and the submissions that this process has refused.
+//! Leaves: the causes in memory, in gauges, and in whichever store still takes them.
+//! If it dies here: the next pass probes again.
+//! Poison: none.
+
+use std::sync::Arc;
+use std::time::Duration;
+
+use judge_relay_base::telemetry::{METRICS, by_label};
+use judge_relay_protocol::health::{Cause, Trouble};
+use judge_relay_store::Pool;
+use judge_relay_store::instances::health_checks;
+use judge_relay_supervision::Progress;
+use tokio::time::timeout;
+
+use crate::actors::Engine;
+use crate::actors::periodic::{Periodic, Schedule};
+
+/// The actor's name.
+pub const NAME: &str = "HealthReporter";
+/// The interval between probes.
+const EVERY: Duration = Duration::from_secs(2);
+/// The interval while both stores are healthy.
+const EVERY_IDLE: Duration = Duration::from_secs(5);
+/// The limit of a probe of PostgreSQL, and of writing the report to it.
+const LIMIT: Duration = Duration::from_secs(3);
+
+/// The actor.
+pub struct HealthReporter(pub Arc<Engine>);
+
+impl Periodic for HealthReporter {
+    const SCHEDULE: Schedule = Schedule::new(NAME, EVERY).idle_up_to(EVERY_IDLE);
+
+    async fn pass(&mut self) -> anyhow::Result<Progress> {
+        Ok(pass(&self.0).await)
+    }
+}
+
+/// One pass. It logs no outage: the actors that need the store do.
+pub async fn pass(engine: &Engine) -> Progress {
+    let (postgres, redis) = tokio::join!(probe_postgres(&engine.pool), engine.streams.takes_writes());
+    engine.health.probed(postgres, redis.err().as_ref().map(judge_relay_operations::health::of_redis));
+    let report = engine.health.report();
+    show(&report.troubles);
+    let written = timeout(LIMIT, health_checks::write(&engine.pool, engine.instance, &report.troubles)).await;
+    // Without a heartbeat nobody reads the row, so every refusal goes to Redis too.
+    let refuses = report.troubles.iter().any(|trouble| trouble.cause.refuses_submissions());
+    let shared = engine.streams.share_report(engine.instance, refuses.then_some(&report)).await;
+    if !matches!((&written, &shared), (Ok(Ok(())), Ok(()))) {
+        log::debug!("{NAME}: cannot store the health report: {written:?}, {shared:?}");
+    }
+    if engine.health.is_well() { Progress::Idle } else { Progress::Rest(EVERY) }
+}
+
+/// Reports in the actor's place during start-up, while no actor runs passes.
+pub(crate) async fn report_during_start(engine: &Engine) -> std::convert::Infallible {
+    loop {
+        tokio::time::sleep(EVERY).await;
+        pass(engine).await;
+    }
+}
+
+async fn probe_postgres(pool: &Pool) -> Option<Trouble> {
+    let probe = async {
+        match health_checks::write_blocker(pool).await? {
+            None => health_checks::try_inserts(pool).await.map(|()| None),
+            cause => Ok(cause),
+        }
+    };
+    match timeout(LIMIT, probe).await {
+        Ok(Ok(cause)) => cause.map(Trouble::from),
+        Ok(Err(error)) => Some(judge_relay_operations::health::of_postgres(pool, &error)),
+        Err(_) => Some(Cause::PostgresSlow.into()),
+    }
+}
+
+fn show(troubles: &[Trouble]) {
+    for (gauges, refuses) in [(&METRICS.submissions_refused, true), (&METRICS.redis_failing, false)] {
+        let trouble = troubles.iter().find(|trouble| trouble.cause.refuses_submissions() == refuses);
+        let current = trouble.map(|trouble| trouble.cause.code());
+        for code in current.clone().into_iter().chain(by_label(gauges).into_iter().map(|(code, _)| code)) {
+            gauges.with_label_values(&[&code]).set(i64::from(current.as_ref() == Some(&code)));
+        }
+    }
+}

@@ -1,0 +1,7 @@
+//! The actors that execute operator commands and report the state of the service.
+
+pub mod gauge_collector;
+pub mod health_reporter;
+pub mod rejudge_runner;
+pub mod steward;
+pub mod storage_monitor;

@@ -1,0 +1,108 @@
+//! RejudgeRunner: executes rejudge batches and event replays in small steps. It decides no verdict and sends nothing.
+//!
+//! Boundary: one operator command → many rejudges or replayed events.
+//! Takes: unfinished batches and replays: first their selection, then as many waiting items as their limit allows.
+//! Leaves: the selection copied into items; new generations or requeued events, committed with their items' state.
+//! If it dies here: the next pass continues from the batch's rows; an item is started and marked atomically.
+//! Poison: an item that cannot be started is marked as failed with the reason; the others continue.
+
+mod replays;
+
+use std::sync::Arc;
+use std::time::Duration;
+
+use judge_relay_operations::rejudge_items::{BEGUN_TOGETHER, begin_next, count, fail};
+use judge_relay_store::StoreError;
+use judge_relay_store::rejudge_batches::work::{self, Open};
+use judge_relay_store::rejudge_batches::{repeats, shadows};
+use judge_relay_store::results::Rules;
+use judge_relay_supervision::Progress;
+
+use crate::actors::Engine;
+use crate::actors::periodic::{Periodic, Schedule};
+
+/// The actor's name.
+pub const NAME: &str = "RejudgeRunner";
+/// The interval between idle passes.
+const EVERY: Duration = Duration::from_secs(1);
+/// Batches looked at in one pass.
+const BATCHES: i32 = 20;
+/// Submissions selected in one transaction.
+const SELECTED_TOGETHER: i32 = 1_000;
+/// Verdicts of shadows applied in one transaction; each may have a result of ten megabytes.
+const APPLIED_TOGETHER: i32 = 20;
+/// Shadows cancelled in one transaction.
+const WITHDRAWN_TOGETHER: i32 = 500;
+
+/// The actor.
+pub struct RejudgeRunner(pub Arc<Engine>);
+
+impl Periodic for RejudgeRunner {
+    const SCHEDULE: Schedule = Schedule::new(NAME, EVERY).idle_up_to(Duration::from_secs(2));
+
+    async fn pass(&mut self) -> anyhow::Result<Progress> {
+        pass(&self.0).await
+    }
+}
+
+/// One pass over the batches and one over the replays, even if the first fails.
+pub async fn pass(engine: &Engine) -> anyhow::Result<Progress> {
+    let (batches, replays) = (batches(engine).await, replays::pass(engine).await);
+    Ok(if batches? | replays? { Progress::More } else { Progress::Idle })
+}
+
+/// One step of every batch, so that a long one does not delay a short one. A batch that fails does not stop the others.
+async fn batches(engine: &Engine) -> anyhow::Result<bool> {
+    let (mut moved, mut error) = (false, None);
+    for batch in work::open(&engine.pool, BATCHES).await? {
+        match step(engine, &batch).await {
+            Ok(has_moved) => moved |= has_moved,
+            Err(failed) => error = error.or(Some(anyhow::anyhow!("batch {}: {failed}", batch.id))),
+        }
+    }
+    error.map_or(Ok(moved), Err)
+}
+
+/// Records finished items, then selects or starts the next ones. True: more work may be waiting.
+async fn step(engine: &Engine, batch: &Open) -> Result<bool, StoreError> {
+    for state in work::settle(&engine.pool, batch.id).await? {
+        count(&state, 1);
+    }
+    if batch.is_shadow && shadows::withdraw(&engine.pool, batch.id, WITHDRAWN_TOGETHER).await? > 0 {
+        return Ok(true);
+    }
+    let moved = if batch.is_applying {
+        apply_next(engine, batch).await?
+    } else if !batch.is_running {
+        false
+    } else if batch.is_repeated && repeats::start_next_runs(&engine.pool, batch.id, BEGUN_TOGETHER).await? > 0 {
+        true
+    } else if batch.is_selected {
+        begin_next(&engine.pool, batch.id, batch.patch.as_deref()).await? > 0
+    } else {
+        work::select(&engine.pool, batch.id, SELECTED_TOGETHER).await?.is_some()
+    };
+    if work::finish(&engine.pool, batch.id).await? {
+        log::info!("{NAME}: batch {} is finished", batch.id);
+    }
+    Ok(moved)
+}
+
+/// Applies the next shadow verdicts. If they are refused together, it retries one by one and reports the bad one.
+async fn apply_next(engine: &Engine, batch: &Open) -> Result<bool, StoreError> {
+    let pace = &engine.config.pace;
+    let rules = Rules { budget: pace.budget, retry: pace.retry, streak_max: pace.streak_max };
+    match shadows::apply_next(&engine.pool, batch.id, &rules, APPLIED_TOGETHER).await {
+        Ok(applied) => return Ok(applied.is_some_and(|applied| applied > 0)),
+        Err(StoreError::Refused(why)) => log::warn!("{NAME}: batch {}: {why}", batch.id),
+        Err(error) => return Err(error),
+    }
+    match shadows::apply_next(&engine.pool, batch.id, &rules, 1).await {
+        Err(StoreError::Refused(why)) => {
+            let first = shadows::first_judged(&engine.pool, batch.id).await?;
+            fail(&engine.pool, batch.id, &first.map(|id| (id, why)).into_iter().collect::<Vec<_>>()).await?;
+        }
+        other => drop(other?),
+    }
+    Ok(true)
+}

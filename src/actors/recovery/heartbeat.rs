@@ -1,0 +1,46 @@
+//! Heartbeat: records in PostgreSQL that this process is alive. It has a thread and a connection of its own, so that
+//! other work cannot delay it.
+//!
+//! Boundary: alive → considered dead.
+//! Takes: a timer of two seconds.
+//! Leaves: a fresh `heartbeat_at` on this process's row.
+//! If it dies here: after six seconds others take this process's entries over; fences and the attempt index keep that harmless.
+//! Poison: none.
+
+use std::time::Duration;
+
+use judge_relay_base::environment::hostname;
+use judge_relay_store::{Pool, instances};
+use judge_relay_supervision::Progress;
+use uuid::Uuid;
+
+use crate::actors::periodic::{Periodic, Schedule};
+
+/// The actor's name.
+pub const NAME: &str = "Heartbeat";
+/// The interval between heartbeats.
+const EVERY: Duration = Duration::from_secs(2);
+
+/// The actor.
+pub struct Heartbeat {
+    instance: Uuid,
+    /// A dedicated connection.
+    pool: Pool,
+    hostname: String,
+}
+
+impl Heartbeat {
+    /// The heartbeat of this instance.
+    pub fn new(instance: Uuid, pool: Pool) -> Heartbeat {
+        Heartbeat { instance, pool, hostname: hostname() }
+    }
+}
+
+impl Periodic for Heartbeat {
+    const SCHEDULE: Schedule = Schedule::new(NAME, EVERY).essential().back_off_up_to(Duration::from_secs(1));
+
+    async fn pass(&mut self) -> anyhow::Result<Progress> {
+        instances::heartbeat(&self.pool, self.instance, &self.hostname).await?;
+        Ok(Progress::Done)
+    }
+}

@@ -1,0 +1,286 @@
+//! PelReaper: finds stream entries whose reader died before it acked them, and hands them to the actor that handles them.
+//!
+//! Boundary: the consumer died before XACK.
+//! Takes: pending entries of dead or deleted consumers at once, of live ones after they have idled longer than any
+//! handling takes.
+//! Leaves: the entry handled by the JudgeDispatcher or the ResultApplier, each alone, or a dead letter and a parked submission.
+//! If it dies here: the entry is pending under its name, and the next pass of any reaper finds it.
+//! Poison: an entry whose readers keep dying parks its submission, or is acked if obsolete. A readable finish is never given up.
+
+use std::collections::HashSet;
+use std::sync::Arc;
+use std::time::Duration;
+
+use actix::{Addr, MailboxError};
+use futures_util::StreamExt;
+use futures_util::future::join_all;
+use futures_util::stream::iter;
+use judge_relay_base::telemetry::METRICS;
+use judge_relay_store::dead_letters::{self, DeadEntry};
+use judge_relay_store::{attempts, instances, lanes};
+use judge_relay_stream::{BufferedFinish, Entry, JudgeRequested, Pending, Undecodable};
+use judge_relay_supervision::Progress;
+use tokio::time::Instant;
+
+use crate::actors::delivery::judge_dispatcher::JudgeDispatcher;
+use crate::actors::delivery::result_applier::ResultApplier;
+use crate::actors::periodic::{Periodic, Schedule};
+use crate::actors::{ApplyResults, Dispatch, Engine};
+
+/// The actor's name.
+pub const NAME: &str = "PelReaper";
+/// The interval between scans of the pending lists.
+const EVERY: Duration = Duration::from_secs(2);
+/// The same while nothing is pending. A replica counts as dead only after a longer time, so this delays no takeover.
+const EVERY_IDLE: Duration = Duration::from_secs(5);
+/// The number of pending entries read per call.
+const PAGE: usize = 100;
+/// Entries without a consumer that one pass takes from a stream.
+const ORPHANS_MAX: usize = 500;
+/// Entries of one stream that are handled at once: a slow one holds up a fraction of the others.
+const AT_ONCE: usize = 8;
+/// A pass starts no more entries after this time; the next pass handles the rest.
+const BEGIN_WITHIN: Duration = Duration::from_secs(8);
+/// The timeout for one entry. Together with `BEGIN_WITHIN` it is shorter than the timeout of a pass.
+const HANDLE_LIMIT: Duration = Duration::from_secs(9);
+/// A live process keeps an entry for its longest handling time plus this margin.
+const MARGIN: Duration = Duration::from_secs(30);
+/// An empty consumer that is idle for this long is deleted.
+const CONSUMER_IDLE: Duration = Duration::from_secs(60);
+/// The stream that buffers finishes.
+const RESULTS: &str = "results";
+
+/// The actor.
+pub struct PelReaper {
+    engine: Arc<Engine>,
+    dispatcher: Addr<JudgeDispatcher>,
+    applier: Addr<ResultApplier>,
+    consumer_idle: Duration,
+    reaped_at: Option<Instant>,
+}
+
+/// The scan of one stream in one pass.
+struct Scan<'a> {
+    destination: &'a str,
+    alive: &'a HashSet<String>,
+    /// No entry is started after this instant.
+    until: Instant,
+}
+
+/// Whether the reader is dead, or has held the entry for longer than any handling takes.
+fn is_abandoned(pending: &Pending, alive: &HashSet<String>, handling_max: Duration) -> bool {
+    !alive.contains(&pending.consumer) || pending.idle >= handling_max
+}
+
+impl Periodic for PelReaper {
+    const SCHEDULE: Schedule = Schedule::new(NAME, EVERY).idle_up_to(EVERY_IDLE);
+
+    async fn pass(&mut self) -> anyhow::Result<Progress> {
+        // An acknowledgement deletes its entry, so with empty streams only old consumers are left to delete.
+        if self.reaped_at.is_some_and(|at| at.elapsed() < self.consumer_idle) {
+            let lanes = lanes::list(&self.engine.pool).await?.into_iter().map(|lane| format!("judge:{}", lane.name));
+            let lengths = self.engine.streams.lengths(&lanes.chain([RESULTS.to_owned()]).collect::<Vec<_>>()).await;
+            if lengths.is_ok_and(|lengths| lengths.iter().all(|length| *length == 0)) {
+                return Ok(Progress::Idle);
+            }
+        }
+        let progress = self.reap_all().await;
+        self.reaped_at = matches!(progress, Ok(Progress::Idle)).then(Instant::now);
+        progress
+    }
+}
+
+impl PelReaper {
+    /// An actor that hands entries over to the two that handle them.
+    pub fn new(engine: Arc<Engine>, dispatcher: Addr<JudgeDispatcher>, applier: Addr<ResultApplier>) -> PelReaper {
+        PelReaper { engine, dispatcher, applier, consumer_idle: CONSUMER_IDLE, reaped_at: None }
+    }
+
+    /// The same, but an empty consumer is deleted when it has idled for this long.
+    pub fn deleting_consumers_after(self, consumer_idle: Duration) -> PelReaper {
+        PelReaper { consumer_idle, ..self }
+    }
+
+    /// Scans all work streams concurrently. A failing stream does not stop the others; the first error is returned.
+    pub async fn reap_all(&self) -> anyhow::Result<Progress> {
+        let until = Instant::now() + BEGIN_WITHIN;
+        // Without PostgreSQL nothing that is taken over could be handled: the entries stay where they are, uncounted.
+        let live = instances::alive(&self.engine.pool).await?;
+        let lanes = lanes::list(&self.engine.pool).await?;
+        // Checked after reading the live replicas, so that it also sees an outage that ended just before that query.
+        if !instances::may_declare_others_dead(&self.engine.pool, self.engine.instance).await? {
+            return Ok(Progress::Done);
+        }
+        let mut destinations = vec![RESULTS.to_owned()];
+        // The same for a controller that takes no requests, and for lanes that are paused.
+        if self.engine.signals.lock().turned_away().is_none() {
+            destinations.extend(lanes.iter().filter(|lane| !lane.paused).map(|lane| format!("judge:{}", lane.name)));
+        }
+        let alive: HashSet<String> = live.iter().map(ToString::to_string).collect();
+        let streams = destinations.iter().map(async |destination| {
+            let reaped = self.reap(&Scan { destination, alive: &alive, until }).await;
+            let has_pending = reaped.map_err(|error| error.context(format!("stream {destination}")))?;
+            self.engine.streams.delete_consumers(destination, self.consumer_idle, &live).await?;
+            anyhow::Ok(has_pending)
+        });
+        let have_pending: Vec<bool> = join_all(streams).await.into_iter().collect::<Result<_, _>>()?;
+        Ok(if have_pending.contains(&true) { Progress::Done } else { Progress::Idle })
+    }
+
+    /// Scans a whole pending list; a failing entry does not block later ones. False: the list is empty.
+    async fn reap(&self, scan: &Scan<'_>) -> anyhow::Result<bool> {
+        let handling_max = self.engine.config.controller.timeout * 2 + MARGIN;
+        let orphans = self.engine.streams.adopt_orphans(scan.destination, ORPHANS_MAX).await?;
+        if orphans > 0 {
+            log::warn!("{NAME}: {orphans} entries of {} had no consumer and are taken over", scan.destination);
+        }
+        let mut after = "-".to_owned();
+        let mut failure = None;
+        while Instant::now() < scan.until {
+            let page = self.engine.streams.pending(scan.destination, &after, PAGE).await?;
+            let Some(last) = page.last() else { break };
+            after.clone_from(&last.id);
+            let abandoned = page.iter().filter(|pending| is_abandoned(pending, scan.alive, handling_max));
+            let mut handled = iter(abandoned.map(|pending| self.handle(scan, pending))).buffer_unordered(AT_ONCE);
+            while let Some(handled) = handled.next().await {
+                failure = handled.err().or(failure);
+            }
+        }
+        failure.map_or(Ok(after != "-"), Err)
+    }
+
+    /// Handles one abandoned entry, within its limit.
+    async fn handle(&self, scan: &Scan<'_>, pending: &Pending) -> anyhow::Result<()> {
+        if Instant::now() >= scan.until {
+            return Ok(());
+        }
+        let handling = self.inspect_and_take(scan.destination, pending);
+        let handled = tokio::time::timeout(HANDLE_LIMIT, handling).await.unwrap_or_else(|late| Err(late.into()));
+        handled.map_err(|error| error.context(format!("entry {}", pending.id)))
+    }
+
+    /// Inspects an entry before claiming it. One from a newer version is never claimed, whatever its delivery count.
+    async fn inspect_and_take(&self, destination: &str, pending: &Pending) -> anyhow::Result<()> {
+        let streams = &self.engine.streams;
+        let Some(entry) = streams.look(destination, &pending.id).await? else {
+            // Its body is gone: only the pending list remembers it.
+            return Ok(streams.ack(&streams.key(destination), std::slice::from_ref(&pending.id)).await?);
+        };
+        if destination == RESULTS {
+            return match BufferedFinish::read(&entry) {
+                // This is the only copy. However many readers died, it is applied, or dead-lettered if PostgreSQL refuses it.
+                Ok(finish) => self.send_to_applier(pending, finish).await,
+                Err(Undecodable::Newer(_)) => Ok(()),
+                Err(Undecodable::Broken(why)) => self.write_dead_letter(&entry, "undecodable_entry", why, None).await,
+            };
+        }
+        match JudgeRequested::read(&entry) {
+            Ok(requested) => self.send_to_dispatcher(destination, pending, entry, requested).await,
+            Err(Undecodable::Newer(_)) => Ok(()),
+            Err(Undecodable::Broken(why)) => self.write_dead_letter(&entry, "undecodable_entry", why, None).await,
+        }
+    }
+
+    /// `None`: another replica claimed it first.
+    async fn take_over(&self, destination: &str, pending: &Pending) -> anyhow::Result<Option<Entry>> {
+        let taken = self.engine.streams.take_over(destination, pending, &self.engine.consumer()).await?;
+        let outcome = if taken.is_some() { "taken_over" } else { "lost" };
+        METRICS.stream_reclaimed_total.with_label_values(&[outcome]).inc();
+        Ok(taken)
+    }
+
+    async fn send_to_applier(&self, pending: &Pending, finish: BufferedFinish) -> anyhow::Result<()> {
+        let Some(entry) = self.take_over(RESULTS, pending).await? else { return Ok(()) };
+        let now_ms = self.engine.streams.now_ms().await?;
+        let incoming = crate::actors::delivery::result_applier::from_stream(finish, &entry, now_ms).await;
+        let apply = ApplyResults { incoming: vec![incoming], limit: HANDLE_LIMIT };
+        self.applier.send(apply).await??;
+        // Only what is committed is acked.
+        self.engine.streams.ack_entries(std::iter::once(&entry)).await?;
+        Ok(self.engine.streams.survived(RESULTS, &entry.id).await?)
+    }
+
+    async fn send_to_dispatcher(
+        &self,
+        destination: &str,
+        pending: &Pending,
+        entry: Entry,
+        requested: JudgeRequested,
+    ) -> anyhow::Result<()> {
+        let deaths = self.engine.streams.takeovers(destination, &pending.id).await?;
+        if deaths >= self.engine.config.pace.deliveries_max {
+            return self.judge(entry, requested, deaths).await;
+        }
+        // Check again: a pause must take effect sooner than a pass ends.
+        if lanes::is_paused(&self.engine.pool, destination).await? {
+            return Ok(());
+        }
+        let Some(entry) = self.take_over(destination, pending).await? else { return Ok(()) };
+        match self.dispatcher.send(Dispatch(vec![entry])).timeout(HANDLE_LIMIT / 2).await {
+            // The reader survived, whatever the outcome. An outage, however long, is not the entry's fault.
+            Ok(()) => Ok(self.engine.streams.survived(destination, &pending.id).await?),
+            // The controller is slow. The dispatcher still handles the entry, which is pending under this process.
+            Err(MailboxError::Timeout) => Ok(()),
+            Err(closed) => Err(closed.into()),
+        }
+    }
+
+    /// Handles an entry that seems to have crashed all its readers, without claiming it.
+    async fn judge(&self, entry: Entry, requested: JudgeRequested, deaths: usize) -> anyhow::Result<()> {
+        let is_needed =
+            attempts::is_needed(&self.engine.pool, requested.submission, requested.generation, &entry.id).await?;
+        if !is_needed {
+            METRICS.stream_reclaimed_total.with_label_values(&["needless"]).inc();
+            return Ok(self.engine.streams.ack_entries(std::iter::once(&entry)).await?);
+        }
+        let why = format!("{deaths} readers in a row died before handling it");
+        self.write_dead_letter(&entry, "delivery_budget_spent", why, Some(requested)).await
+    }
+
+    /// Dead letter and parking in one transaction, then the ack.
+    async fn write_dead_letter(
+        &self,
+        entry: &Entry,
+        cause_class: &'static str,
+        why: String,
+        requested: Option<JudgeRequested>,
+    ) -> anyhow::Result<()> {
+        METRICS.stream_reclaimed_total.with_label_values(&["dead_letter"]).inc();
+        log::error!("{NAME}: entry {} of {} is a dead letter: {why}", entry.id, entry.key);
+        let dead_letter = DeadEntry {
+            boundary: NAME,
+            cause_class,
+            message: why,
+            stream: entry.key.clone(),
+            stream_id: entry.id.clone(),
+            payload: requested.is_none().then(|| entry.to_json()),
+            submission: requested.map(|requested| (requested.submission, requested.generation)),
+        };
+        dead_letters::keep(&self.engine.pool, &dead_letter).await?;
+        self.engine.streams.ack_entries(std::iter::once(entry)).await?;
+        Ok(())
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn pending(consumer: &str, idle_seconds: u64) -> Pending {
+        Pending {
+            id: "1-0".to_owned(),
+            consumer: consumer.to_owned(),
+            idle: Duration::from_secs(idle_seconds),
+            deliveries: 99,
+        }
+    }
+
+    #[test]
+    fn a_dead_process_loses_its_entries_at_once_and_a_live_one_only_after_its_longest_handling() {
+        let alive = HashSet::from(["alive".to_owned()]);
+        let is_abandoned = |pending: &Pending| is_abandoned(pending, &alive, Duration::from_secs(40));
+        assert!(is_abandoned(&pending("dead", 0)));
+        assert!(!is_abandoned(&pending("alive", 39)), "somebody is at it");
+        assert!(is_abandoned(&pending("alive", 40)));
+    }
+}

@@ -1,0 +1,237 @@
+//! Reconciler: compares the open work in PostgreSQL with the streams and the controller, and requeues what was lost. It
+//! neither POSTs nor appends.
+//!
+//! Boundary: work that disappears without an error.
+//! Takes: missing streams, groups and entries, jobs that the controller has lost, and orphaned submissions.
+//! Leaves: the loss recorded, the stream created, new intents for unfinished work, and lost events due again with their ids.
+//! If it dies here: the next pass finds the same; every change is a compare-and-set.
+//! Poison: an attempt that cannot be closed, even alone, becomes a dead letter; an exhausted budget parks the submission.
+
+mod deadlines;
+mod events;
+mod orphaned;
+mod outbox;
+
+use std::cell::Cell;
+use std::sync::Arc;
+use std::time::Duration;
+
+use judge_relay_base::telemetry::METRICS;
+use judge_relay_protocol::outgoing::EVENTS;
+use judge_relay_store::recovery::lost_intents::{self, PublishedIntent};
+use judge_relay_store::recovery::stream_losses::{self, Loss};
+use judge_relay_store::{StoreError, lanes};
+use judge_relay_supervision::Progress;
+use tokio::time::Instant;
+
+use self::deadlines::Memory;
+use crate::actors::Engine;
+use crate::actors::periodic::{Periodic, Schedule};
+
+/// The actor's name.
+pub const NAME: &str = "Reconciler";
+/// The interval between passes without a wake-up.
+const EVERY: Duration = Duration::from_secs(1);
+/// The same while no job is in flight and nothing is found.
+const EVERY_IDLE: Duration = Duration::from_secs(20);
+/// The time that a published row may need to be marked, read and given an attempt.
+const TRANSIT_TIME: Duration = Duration::from_secs(10);
+/// The page size for published rows, and the number of pages per pass.
+const PAGE: i32 = 1_000;
+const PAGES_MAX: usize = 20;
+/// The stream that buffers finishes.
+const RESULTS: &str = "results";
+/// The longest wait after a slow pass that found nothing.
+const REST_MAX: Duration = Duration::from_secs(30);
+
+/// The actor.
+pub struct Reconciler {
+    engine: Arc<Engine>,
+    listening_since: Cell<Option<Instant>>,
+    memory: Memory,
+}
+
+impl Periodic for Reconciler {
+    const SCHEDULE: Schedule = Schedule::new(NAME, EVERY).idle_up_to(EVERY_IDLE).rest_up_to(REST_MAX);
+
+    async fn pass(&mut self) -> anyhow::Result<Progress> {
+        self.reconcile().await
+    }
+}
+
+impl Reconciler {
+    /// The actor of a process that has just started.
+    pub fn new(engine: Arc<Engine>) -> Reconciler {
+        Reconciler { engine, listening_since: Cell::new(None), memory: Memory::default() }
+    }
+
+    /// The same for a process that has stored callbacks since then.
+    pub fn listening_since(self, since: Instant) -> Reconciler {
+        Reconciler { listening_since: Cell::new(Some(since)), ..self }
+    }
+
+    /// Sets how long an attempt that cannot be closed is skipped.
+    pub fn setting_aside_for(self, time: Duration) -> Reconciler {
+        Reconciler { memory: self.memory.setting_aside_for(time), ..self }
+    }
+
+    /// One pass. While this process or PostgreSQL was down, callbacks may have failed: the controller gets the time to
+    /// repeat them before a job counts as lost.
+    pub async fn reconcile(&self) -> anyhow::Result<Progress> {
+        let began = Instant::now();
+        // Taken out, so that a failed or dropped pass restarts this period.
+        let listening_since = self.listening_since.take().unwrap_or(began);
+        let deadlines = deadlines::look(&self.engine, &self.memory, listening_since.elapsed()).await;
+        self.listening_since.set(deadlines.is_ok().then_some(listening_since));
+        let streams = restore_streams(&self.engine).await;
+        let is_away = |error: &anyhow::Error| {
+            matches!(error.downcast_ref(), Some(StoreError::Unavailable(_) | StoreError::Temporary { .. }))
+        };
+        if streams.as_ref().is_err_and(is_away) {
+            self.listening_since.set(None);
+        }
+        Ok(if deadlines? + streams? > 0 {
+            // There may be more, so even a slow pass is repeated soon.
+            Progress::Rest(EVERY / 2)
+        } else if self.memory.has_outage.get() || self.engine.signals.lock().has_jobs {
+            Progress::Done
+        } else {
+            Progress::Idle
+        })
+    }
+}
+
+/// One pass without state from earlier ones. Deadlines and streams are handled independently, so a failure of one does
+/// not block the other. The first error is returned.
+pub async fn pass(engine: &Engine) -> anyhow::Result<Progress> {
+    let deadlines = deadlines::look(engine, &Memory::default(), Duration::MAX).await;
+    let streams = restore_streams(engine).await;
+    deadlines.and(streams).map(|_| Progress::Idle)
+}
+
+/// Counts what was found and repaired.
+fn found(kind: &str, count: usize) {
+    METRICS.reconciler_findings_total.with_label_values(&[kind]).inc_by(count as u64);
+}
+
+/// Creates what is missing, repairs what was lost, then looks for single entries that are gone. One broken stream does not stop the
+/// others. Returns how much was found.
+async fn restore_streams(engine: &Engine) -> anyhow::Result<usize> {
+    outbox::quarantine_unknown(engine).await?;
+    let (mut count, mut failure) = (0, None);
+    let mut note = |destination: &str, result: anyhow::Result<()>| {
+        if let Err(error) = result {
+            failure.get_or_insert(error.context(format!("stream {destination}")));
+        }
+    };
+    let lanes: Vec<String> =
+        lanes::list(&engine.pool).await?.into_iter().map(|lane| format!("judge:{}", lane.name)).collect();
+    // This also checks that Redis answers, so that an outage costs only one timeout.
+    let history = engine.streams.history().await?;
+    let history = history.as_deref();
+    if !events::is_current_master(engine, history).await? {
+        // On a replaced master, everything that other replicas publish would look lost. They do the repairs.
+        return Ok(1);
+    }
+    // The lanes last: nothing is judged before its result and its event have a stream.
+    for destination in [RESULTS, EVENTS].into_iter().chain(lanes.iter().map(String::as_str)) {
+        note(destination, create_if_missing(engine, destination).await);
+    }
+    note(EVENTS, events::check_stream(engine, history).await);
+    for loss in stream_losses::open(&engine.pool).await? {
+        count += 1;
+        note(&loss.stream, repair(engine, &loss, history).await);
+    }
+    for destination in &lanes {
+        match look_up(engine, destination, TRANSIT_TIME).await {
+            Ok(0) => {}
+            Ok(due) => {
+                count += due;
+                found("entries", due);
+                log::warn!("{NAME}: {due} entries of {destination} were lost, their submissions are due again");
+            }
+            Err(error) => note(destination, Err(error)),
+        }
+    }
+    note("of an attempt", orphaned::rescue(engine).await.map(|orphaned| count += orphaned));
+    outbox::rescan(engine).await;
+    failure.map_or(Ok(count), Err)
+}
+
+/// Records the loss first and creates the stream last, so a crash in between leaves it missing. Lost events are
+/// requeued before the stream exists, so that no later event of the same submission overtakes them.
+async fn create_if_missing(engine: &Engine, destination: &str) -> anyhow::Result<()> {
+    let Some(what) = engine.streams.missing(destination).await? else { return Ok(()) };
+    if stream_losses::record(&engine.pool, destination, what).await? {
+        METRICS.stream_losses_total.with_label_values(&[destination]).inc();
+        log::warn!("{NAME}: the {what} of {destination} is missing and is created");
+        if (destination, what) == (RESULTS, "stream") {
+            // Redis was probably flushed, and a consumer may have created an empty events stream already.
+            events::schedule_comparison(engine).await?;
+        }
+    }
+    if destination == EVENTS {
+        events::requeue_all(engine).await?;
+    }
+    Ok(engine.streams.create(destination).await?)
+}
+
+/// Repairs everything that a recorded loss affects.
+async fn repair(engine: &Engine, loss: &Loss, history: Option<&str>) -> anyhow::Result<()> {
+    if loss.stream == EVENTS {
+        return events::compare(engine, loss, history).await;
+    }
+    // Everything published before the stream went missing is lost, so there is no need to wait for rows in flight.
+    let due = look_up(engine, &loss.stream, Duration::ZERO).await?;
+    found("entries", due);
+    stream_losses::repaired(&engine.pool, loss, due, Duration::ZERO).await?;
+    log::warn!("{NAME}: {} is repaired, {due} submissions are due again", loss.stream);
+    Ok(())
+}
+
+/// Checks the intents that were published at least `age` ago and have no attempt. Those that are missing from their
+/// stream are requeued; returns their number.
+async fn look_up(engine: &Engine, destination: &str, age: Duration) -> anyhow::Result<usize> {
+    let (mut due, mut from, mut is_settled) = (0, None, true);
+    for _ in 0..PAGES_MAX {
+        let candidates = lost_intents::unsettled(&engine.pool, destination, age, from, PAGE).await?;
+        let Some(newest) = candidates.last().map(|candidate| candidate.published_at) else { break };
+        let waiting: Vec<&PublishedIntent> = candidates.iter().filter(|candidate| candidate.is_waiting).collect();
+        let ids: Vec<_> = waiting.iter().map(|candidate| (&*candidate.stream_id, candidate.event_id)).collect();
+        let present = engine.streams.present(destination, &ids, None).await?;
+        let (there, absent): (Vec<_>, Vec<_>) = waiting.into_iter().zip(present).partition(|(_, present)| *present);
+        let absent: Vec<&PublishedIntent> = absent.into_iter().map(|(candidate, _)| candidate).collect();
+        if !absent.is_empty() {
+            due += lost_intents::requeue(&engine.pool, &absent).await?;
+        }
+        if is_settled && !age.is_zero() {
+            // A delayed mark can still appear before a newer one, so only rows that are old enough count as settled.
+            // The watermark stops at the first waiting row. Later rows are checked now, and again in the next pass.
+            let until = there.first().map_or(newest, |(candidate, _)| candidate.published_at);
+            lost_intents::settle_until(&engine.pool, destination, until).await?;
+            is_settled = there.is_empty();
+        }
+        from = Some(newest);
+        if candidates.len() < usize::try_from(PAGE).unwrap_or(usize::MAX) {
+            break;
+        }
+    }
+    Ok(due)
+}
+
+/// Makes due again every published judging that is not in its stream, however young it is.
+pub(super) async fn requeue_missing_entries(engine: &Engine) -> anyhow::Result<()> {
+    for lane in lanes::list(&engine.pool).await? {
+        found("entries", look_up(engine, &format!("judge:{}", lane.name), Duration::ZERO).await?);
+    }
+    Ok(())
+}
+
+/// Creates the streams at the start of a process, before other actors miss them.
+pub(crate) async fn create_streams(engine: &Engine) -> anyhow::Result<()> {
+    let lanes = lanes::list(&engine.pool).await?.into_iter().map(|lane| format!("judge:{}", lane.name));
+    for destination in ["results".to_owned(), EVENTS.to_owned()].into_iter().chain(lanes) {
+        create_if_missing(engine, &destination).await?;
+    }
+    Ok(())
+}

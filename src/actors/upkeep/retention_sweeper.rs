@@ -1,0 +1,61 @@
+//! RetentionSweeper: deletes expired data in small batches. It keeps unfinished work and everything that it depends on.
+//!
+//! Boundary: clean-up.
+//! Takes: finished rows and `events` entries that are older than their retention period.
+//! Leaves: those rows and entries deleted.
+//! If it dies here: the next pass continues; each deletion is independent.
+//! Poison: none.
+
+use std::sync::Arc;
+use std::time::Duration;
+
+use judge_relay_base::telemetry::METRICS;
+use judge_relay_store::{archive, reconciliation, retention};
+use judge_relay_supervision::Progress;
+
+use crate::actors::Engine;
+use crate::actors::periodic::{Periodic, Schedule};
+
+/// The actor's name.
+pub const NAME: &str = "RetentionSweeper";
+/// The interval between idle passes.
+const EVERY: Duration = Duration::from_secs(60);
+/// Rows of each kind, and submissions whose rows go together, in one pass.
+const BATCH: i32 = 1_000;
+/// The same while deletions also copy sources and reports for the archive.
+const ARCHIVED_BATCH: i32 = 200;
+/// Deltas of the reconciliation counts that one pass sums; more than are written between two passes.
+const MOVES: i32 = 200_000;
+
+/// The actor.
+pub struct RetentionSweeper(pub Arc<Engine>);
+
+impl Periodic for RetentionSweeper {
+    const SCHEDULE: Schedule = Schedule::new(NAME, EVERY).back_off_up_to(EVERY);
+
+    async fn pass(&mut self) -> anyhow::Result<Progress> {
+        pass(&self.0).await
+    }
+}
+
+/// One pass.
+pub async fn pass(engine: &Engine) -> anyhow::Result<Progress> {
+    let Some(directory) = &engine.config.archive_directory else { return sweep(engine, BATCH).await };
+    archive::start(&engine.pool).await?;
+    let swept = sweep(engine, ARCHIVED_BATCH).await;
+    let archived = judge_relay_operations::archive::write_next(&engine.pool, directory).await?;
+    swept.map(|progress| if archived > 0 { Progress::More } else { progress })
+}
+
+async fn sweep(engine: &Engine, batch: i32) -> anyhow::Result<Progress> {
+    let (swept, tables) = retention::sweep(&engine.pool, &engine.config.keep, batch).await;
+    for swept in &swept {
+        METRICS.rows_swept_total.with_label_values(&[&swept.table]).inc_by(swept.rows as u64);
+    }
+    tables?;
+    let events = crate::actors::events::event_log_writer::sweep(engine).await?
+        + crate::actors::events::webhook_sender::sweep(engine).await?;
+    reconciliation::fold(&engine.pool, MOVES).await?;
+    engine.streams.trim_events(engine.config.pace.events_age).await?;
+    Ok(if swept.is_empty() && events == 0 { Progress::Idle } else { Progress::More })
+}
