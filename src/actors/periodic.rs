@@ -1,15 +1,19 @@
 //! The structure that all periodic actors share. An actor implements [`Periodic`] with its schedule and one pass; this file adds the
 //! mailbox, the loop and the restart.
 
+use std::any::TypeId;
+use std::cell::RefCell;
+use std::collections::BTreeMap;
+use std::rc::Rc;
 use std::time::Duration;
 
 use actix::{Actor, Context, Handler, Supervised};
 use judge_relay_config::Config;
 use judge_relay_supervision::{ActorHandle, CheckedPolicy, Escalation, PassLoop, PolicyError, Progress};
 
-use super::{Wake, policy};
+use super::{Notice, Receives, Wake, policy};
 
-/// An actor that repeats one pass, and whose only message is [`Wake`].
+/// An actor that repeats one pass, and takes [`Wake`] and the notices that it [`Receives`].
 pub trait Periodic: 'static {
     /// When its passes run.
     const SCHEDULE: Schedule;
@@ -79,16 +83,20 @@ pub fn supervised<P: Periodic>(config: &Config) -> Result<CheckedPolicy, PolicyE
     policy.checked()
 }
 
+/// The notices that wait for the next pass: the latest of each type, so a long wait takes no more memory.
+type Inbox<P> = RefCell<BTreeMap<TypeId, Box<dyn FnOnce(&P)>>>;
+
 /// The actix actor that runs a [`Periodic`].
 pub struct PeriodicActor<P> {
     handle: ActorHandle,
     make: Box<dyn Fn() -> P>,
+    inbox: Rc<Inbox<P>>,
 }
 
 impl<P> PeriodicActor<P> {
     /// `make` is called at every start, so no half-written state survives a crash.
     pub fn new(handle: ActorHandle, make: impl Fn() -> P + 'static) -> PeriodicActor<P> {
-        PeriodicActor { handle, make: Box::new(make) }
+        PeriodicActor { handle, make: Box::new(make), inbox: Rc::default() }
     }
 }
 
@@ -96,8 +104,11 @@ impl<P: Periodic> Actor for PeriodicActor<P> {
     type Context = Context<Self>;
 
     fn started(&mut self, ctx: &mut Self::Context) {
-        let mut actor = (self.make)();
-        PassLoop::spawn(&self.handle, ctx, async move || actor.pass().await);
+        let (mut actor, inbox) = ((self.make)(), Rc::clone(&self.inbox));
+        PassLoop::spawn(&self.handle, ctx, async move || {
+            inbox.take().into_values().for_each(|deliver| deliver(&actor));
+            actor.pass().await
+        });
     }
 }
 
@@ -108,5 +119,13 @@ impl<P: Periodic> Handler<Wake> for PeriodicActor<P> {
 
     fn handle(&mut self, _: Wake, _: &mut Self::Context) {
         self.handle.wake();
+    }
+}
+
+impl<P: Periodic + Receives<M>, M: Notice> Handler<M> for PeriodicActor<P> {
+    type Result = ();
+
+    fn handle(&mut self, notice: M, _: &mut Self::Context) {
+        self.inbox.borrow_mut().insert(TypeId::of::<M>(), Box::new(move |actor| actor.receive(notice)));
     }
 }

@@ -2,12 +2,13 @@
 
 use std::sync::Arc;
 
-use actix::{Actor, Addr, Context, Recipient, Supervised};
+use actix::{Actor, Addr, Context, Supervised};
 use actix_rt::{Arbiter, ArbiterHandle};
 use judge_relay_controller::Controller;
 use judge_relay_store::Pool;
 use judge_relay_supervision::{ActorHandle, CheckedPolicy, PolicyError, Registry, Watchdog, supervise};
 
+use super::Engine;
 use super::delivery::callback_verifier::{self, CallbackVerifier};
 use super::delivery::controller_monitor::ControllerMonitor;
 use super::delivery::judge_dispatcher::{self, JudgeDispatcher};
@@ -18,6 +19,7 @@ use super::events::event_log_writer::EventLogWriter;
 use super::events::own_event_forwarder::OwnEventForwarder;
 use super::events::own_event_publisher::OwnEventPublisher;
 use super::events::webhook_sender::WebhookSender;
+use super::operator::callback_prober::CallbackProber;
 use super::operator::gauge_collector::GaugeCollector;
 use super::operator::health_reporter::HealthReporter;
 use super::operator::rejudge_runner::RejudgeRunner;
@@ -28,10 +30,11 @@ use super::recovery::heartbeat::Heartbeat;
 use super::recovery::loss_detector::LossDetector;
 use super::recovery::pel_reaper::PelReaper;
 use super::recovery::reconciler::Reconciler;
+use super::upkeep::archive_writer::ArchiveWriter;
 use super::upkeep::counter_keeper::CounterKeeper;
 use super::upkeep::retention_sweeper::RetentionSweeper;
+use super::upkeep::search_indexer::SearchIndexer;
 use super::upkeep::statistics_keeper::StatisticsKeeper;
-use super::{Engine, Wake};
 use crate::app::pools::ACTOR_THREADS;
 
 /// Starts all actors, and returns the one that the callback endpoint needs.
@@ -57,34 +60,38 @@ pub(crate) fn all(
     // An HTTP client belongs to the thread that makes it.
     let controller = move || Controller::new(Arc::clone(&config), Arc::clone(&tls));
 
-    engine.signals.reconciler.connect(starter.periodic(&relay, Reconciler::new)?);
+    let reconciler = starter.periodic(&relay, Reconciler::new)?;
     let publisher = starter.actor(&relay, stream_publisher::supervised()?, |_, engine| StreamPublisher::new(engine))?;
     let dispatcher = starter.actor(&dispatch, judge_dispatcher::supervised(engine.config.pace.poll)?, {
         let controller = controller.clone();
         move |handle, engine| JudgeDispatcher::new(handle, engine, controller())
     })?;
-    engine.signals.dispatcher.connect(dispatcher.clone().recipient());
     let poller = starter.periodic(&relay, move |engine| OutboxPoller::new(engine, publisher.clone()))?;
-    engine.signals.poller.connect(poller);
-    starter.periodic(&dispatch, move |engine| ControllerMonitor::starting(engine, controller()))?;
+    let monitor = starter.periodic(&dispatch, move |engine| ControllerMonitor::starting(engine, controller()))?;
     let applier = starter.actor(&results, result_applier::supervised()?, ResultApplier::new)?;
     let verifier = starter.actor(&results, callback_verifier::supervised()?, {
         let applier = applier.clone();
         move |handle, engine| CallbackVerifier::new(handle, engine, applier)
     })?;
     starter.periodic(&thread("pulse"), move |engine| Heartbeat::new(engine.instance, heartbeat_pool.clone()))?;
-    starter.periodic(&relay, move |engine| PelReaper::new(engine, dispatcher.clone(), applier.clone()))?;
-    engine.signals.event_log.connect(starter.periodic(&relay, EventLogWriter::new)?);
+    let reaper = starter.periodic(&relay, {
+        let dispatcher = dispatcher.clone();
+        move |engine| PelReaper::new(engine, dispatcher.clone(), applier.clone())
+    })?;
+    let event_log = starter.periodic(&relay, EventLogWriter::new)?;
     starter.periodic(&relay, LossDetector::new)?;
     starter.periodic(&relay, HealthReporter)?;
+    starter.periodic(&relay, CallbackProber::new)?;
     starter.periodic(&relay, GaugeCollector::new)?;
     starter.periodic(&relay, StorageMonitor)?;
     starter.periodic(&relay, OwnEventForwarder)?;
-    engine.signals.own_events.connect(starter.periodic(&relay, OwnEventPublisher)?);
-    starter.periodic(&relay, CounterKeeper)?;
-    starter.periodic(&relay, StatisticsKeeper::new)?;
+    let own_events = starter.periodic(&relay, OwnEventPublisher)?;
+    starter.periodic(&relay, CounterKeeper::new)?;
+    let statistics = starter.periodic(&relay, StatisticsKeeper::new)?;
+    let indexer = starter.periodic(&relay, SearchIndexer::new)?;
     starter.periodic(&relay, RejudgeRunner)?;
-    starter.periodic(&relay, RetentionSweeper)?;
+    let sweeper = starter.periodic(&relay, RetentionSweeper)?;
+    let archive_writer = starter.periodic(&relay, ArchiveWriter)?;
     starter.periodic(&relay, Steward::factory(registry.clone()))?;
 
     // TLS and JSON for receivers must not delay the outbox. The sender borrows one of the relay thread's connections at a time.
@@ -92,7 +99,30 @@ pub(crate) fn all(
     webhooks.spawn_fn(move || pool.assign_thread(0));
     let tls = Arc::new(judge_relay_base::tls::client_config(engine.config.webhooks.ca_file.as_deref())?);
     let sender = starter.periodic(&webhooks, move |engine| WebhookSender::new(engine, Arc::clone(&tls)))?;
-    engine.signals.webhooks.connect(sender);
+
+    // The registry holds all loops until the database is ready, so no pass runs before this.
+    let addresses = &engine.addresses;
+    addresses.dispatcher.connect(&dispatcher);
+    addresses.poller.connect(&poller);
+    addresses.reconciler.connect(&reconciler);
+    addresses.own_events.connect(&own_events);
+    addresses.event_log.connect(&event_log);
+    addresses.webhooks.connect(&sender);
+    addresses.archive_writer.connect(&archive_writer);
+    addresses.sweeper.connect(&sweeper);
+    addresses.callback_news.connect(&dispatcher);
+    addresses.controller_fault.connect(&dispatcher);
+    addresses.post_timed_out.connect(&monitor);
+    addresses.outbox_scanned.connect(&poller);
+    addresses.backlog.connect(&indexer);
+    addresses.dispatcher_status.connect(vec![
+        monitor.recipient(),
+        poller.recipient(),
+        reaper.recipient(),
+        reconciler.recipient(),
+        statistics.recipient(),
+        indexer.recipient(),
+    ]);
     Ok(verifier)
 }
 
@@ -118,8 +148,8 @@ impl Starter<'_> {
         &self,
         thread: &ArbiterHandle,
         make: impl Fn(Arc<Engine>) -> P + Send + 'static,
-    ) -> Result<Recipient<Wake>, PolicyError> {
+    ) -> Result<Addr<PeriodicActor<P>>, PolicyError> {
         let make = |handle, engine| PeriodicActor::new(handle, move || make(Arc::clone(&engine)));
-        Ok(self.actor(thread, periodic::supervised::<P>(&self.engine.config)?, make)?.recipient())
+        self.actor(thread, periodic::supervised::<P>(&self.engine.config)?, make)
     }
 }

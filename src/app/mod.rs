@@ -6,7 +6,7 @@ mod startup;
 
 use std::net::{SocketAddr, TcpListener};
 use std::sync::Arc;
-use std::sync::atomic::{AtomicUsize, Ordering};
+use std::sync::atomic::Ordering;
 use std::time::Duration;
 
 use actix_web::dev::ServerHandle;
@@ -55,7 +55,8 @@ impl App {
         let registry = Registry::new(exit_process_hook());
         let watchdog = Watchdog::start(STUCK_AFTER, exit_stuck_process).context("the watchdog cannot start")?;
         let pools = Pools::new(&config)?;
-        let engine = Arc::new(engine(&config, pools.engine.clone())?);
+        let engine =
+            Arc::new(Engine::new(Arc::clone(&config), pools.engine.clone(), streams(&config, 4)?, Uuid::new_v4()));
         let edge_streams = streams(&config, 2)?;
         startup::hold(&engine, &registry);
         let verifier = crate::actors::start::all(&engine, pools.heartbeat.clone(), &registry, &watchdog)?;
@@ -120,8 +121,8 @@ impl App {
             registry: self.registry.clone(),
             admin_token_hashes: self.config.admin_token_hashes.clone(),
             admin_tenant: self.config.admin_tenant.clone(),
-            wake: Arc::new(move || engine.signals.poller.wake()),
-            has_backlog: Arc::clone(&self.engine.signals.has_backlog),
+            wake: Arc::new(move || engine.addresses.poller.wake()),
+            has_backlog: Arc::clone(&self.engine.has_backlog),
             health: Arc::clone(&self.engine.health),
             metrics: metrics(self.registry.clone()),
             body_limits: judge_relay_api::BodyLimits::default(),
@@ -131,7 +132,7 @@ impl App {
             events: judge_relay_api::EventOptions {
                 config: self.config.events,
                 keys: self.config.callbacks.keys.clone(),
-                logged: Arc::clone(&self.engine.signals.logged),
+                logged: Arc::clone(&self.engine.logged),
             },
         }))
     }
@@ -162,19 +163,6 @@ impl App {
             .context("the HTTP server cannot listen")?;
         Ok(server.run())
     }
-}
-
-fn engine(config: &Arc<Config>, pool: Pool) -> anyhow::Result<Engine> {
-    Ok(Engine {
-        config: Arc::clone(config),
-        pool,
-        streams: streams(config, 4)?,
-        instance: Uuid::new_v4(),
-        dispatching: AtomicUsize::new(0),
-        signals: Default::default(),
-        evidence: Default::default(),
-        health: Default::default(),
-    })
 }
 
 fn streams(config: &Config, size: u32) -> anyhow::Result<Streams> {

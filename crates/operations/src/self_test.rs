@@ -26,7 +26,7 @@ const FAILURES: u32 = 3;
 /// An answer is a line of hex digits; a web page may be long.
 const ANSWER_BYTES_MAX: usize = 4 * 1024;
 
-/// The latest result of this process.
+/// The latest result of this process. CallbackProber writes it, and the status reads it without waiting for an actor.
 static FOUND: Mutex<Arrival> = Mutex::new(Arrival { would_arrive: None, problem: None });
 
 /// Would callbacks arrive?

@@ -7,7 +7,7 @@
 //! If it dies here: the controller gets no 2xx and retries within 70 seconds.
 //! Poison: an authentic but unreadable body is recorded as a system error of its attempt, and answered 2xx.
 
-use std::cell::RefCell;
+use std::cell::{Cell, RefCell};
 use std::collections::HashMap;
 use std::rc::Rc;
 use std::sync::Arc;
@@ -17,6 +17,7 @@ use actix::{Actor, Addr, Context, Handler, ResponseActFuture, Supervised, WrapFu
 use bytes::Bytes;
 use judge_relay_base::kill_point::KillPoint;
 use judge_relay_protocol::callback_url::AuthenticCallback;
+use judge_relay_protocol::controller::limit::News;
 use judge_relay_protocol::heng::result::{UpdateState, parse_finish, parse_update};
 use judge_relay_protocol::{CallbackKind, JudgeId};
 use judge_relay_store::attempts;
@@ -28,7 +29,7 @@ use sha2::{Digest, Sha256};
 use tokio::time::Instant;
 
 use crate::actors::delivery::result_applier::ResultApplier;
-use crate::actors::{ApplyResults, Effect, Engine, NotStored, Stored, VerifyCallback, Wake, policy};
+use crate::actors::{ApplyResults, CallbackNews, Effect, Engine, NotStored, Stored, VerifyCallback, Wake, policy};
 
 /// The actor's name.
 pub const NAME: &str = "CallbackVerifier";
@@ -42,6 +43,8 @@ const APPLY_MORE: Duration = Duration::from_millis(300);
 const BUFFER_MORE: Duration = Duration::from_millis(200);
 /// The interval between writes of progress. It is short because the next job is sent only after a start is recorded.
 const GATHER: Duration = Duration::from_millis(5);
+/// The dispatcher hears of arrivals at most this often, however many callbacks there are.
+const ARRIVALS_EVERY: Duration = Duration::from_millis(20);
 /// Maximum number of attempts with unwritten progress. Further updates are dropped; they are only hints.
 const PROGRESS_MAX: usize = 20_000;
 
@@ -77,6 +80,8 @@ struct VerifierState {
     applier: Addr<ResultApplier>,
     /// The newest progress of each attempt that is not recorded yet.
     progress: RefCell<HashMap<JudgeId, attempts::Progress>>,
+    /// When the dispatcher last heard of an arrival, and whether that was an update.
+    last_told: Cell<Option<(Instant, bool)>>,
 }
 
 impl CallbackVerifier {
@@ -108,7 +113,7 @@ impl Handler<VerifyCallback> for CallbackVerifier {
         let (shared, handle) = (Rc::clone(&self.shared), self.handle.clone());
         let work = async move {
             let VerifyCallback { callback, body, received_at } = message;
-            shared.engine.signals.lock().heard().has_update |= callback.kind() == CallbackKind::Update;
+            shared.tell_arrival(callback.kind() == CallbackKind::Update);
             match callback.kind() {
                 CallbackKind::Update => {
                     shared.note_progress(&callback, &body);
@@ -135,7 +140,20 @@ impl Handler<Wake> for CallbackVerifier {
 
 impl VerifierState {
     fn new(engine: Arc<Engine>, applier: Addr<ResultApplier>) -> Rc<VerifierState> {
-        Rc::new(VerifierState { engine, applier, progress: RefCell::default() })
+        Rc::new(VerifierState { engine, applier, progress: RefCell::default(), last_told: Cell::default() })
+    }
+
+    /// Any authentic callback shows that the controller calls back, even one that cannot be stored.
+    fn tell_arrival(&self, is_update: bool) {
+        let covers = |(at, was_update): (Instant, bool)| at.elapsed() < ARRIVALS_EVERY && (was_update || !is_update);
+        if !self.last_told.get().is_some_and(covers) {
+            self.last_told.set(Some((Instant::now(), is_update)));
+            self.tell(News { has_update: is_update, ..News::default() });
+        }
+    }
+
+    fn tell(&self, news: News) {
+        self.engine.addresses.callback_news.tell(CallbackNews { news, ended: 0 });
     }
 
     /// Keeps an attempt's newest progress in memory, so that it never delays a finish.
@@ -160,7 +178,10 @@ impl VerifierState {
             return Ok(Progress::Idle);
         }
         let progressed = attempts::progress(&self.engine.pool, &held).await?;
-        self.engine.signals.make_room(&progressed.starts, 0);
+        if !progressed.starts.is_empty() {
+            self.tell(News { starts: progressed.starts, ..News::default() });
+            self.engine.addresses.dispatcher.wake();
+        }
         let mut waiting = self.progress.borrow_mut();
         for stored in held.iter().filter(|progress| !progressed.locked.contains(&progress.judge_id)) {
             if waiting.get(&stored.judge_id) == Some(stored) {

@@ -7,6 +7,7 @@
 //! If it dies here: neither request changes anything at the controller; it checks again when it restarts.
 //! Poison: none; an answer that cannot be read is reported as such.
 
+use std::cell::{Cell, RefCell};
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -21,8 +22,8 @@ use judge_relay_store::{StoreResult, controller as stored};
 use judge_relay_supervision::Progress;
 use tokio::time::{Instant, timeout};
 
-use crate::actors::Engine;
 use crate::actors::periodic::{Periodic, Schedule};
+use crate::actors::{ControllerFault, DispatcherStatus, Engine, PostTimedOut, Receives};
 
 /// The actor's name.
 pub const NAME: &str = "ControllerMonitor";
@@ -41,6 +42,10 @@ pub struct ControllerMonitor {
     controller: Controller,
     /// As last read.
     model: Model,
+    /// Why this replica's last request failed, as the dispatcher or the last check said.
+    own_fault: RefCell<Option<Fault>>,
+    has_jobs: Cell<bool>,
+    needs_check: Cell<bool>,
     /// The check request in progress. A slow controller can take longer than a pass may.
     checking: Option<LocalBoxFuture<'static, Option<Fault>>>,
     /// A check result that is not yet in the model, and whether the previous request had succeeded.
@@ -70,7 +75,7 @@ impl Periodic for ControllerMonitor {
         let is_watching = self.logged.is_some() || self.engine.config.controller.observer.is_some();
         Ok(if self.checking.is_some() {
             Progress::More
-        } else if is_watching || self.engine.signals.lock().has_jobs {
+        } else if is_watching || self.has_jobs.get() {
             Progress::Rest(EVERY)
         } else {
             Progress::Idle
@@ -78,11 +83,24 @@ impl Periodic for ControllerMonitor {
     }
 }
 
+impl Receives<DispatcherStatus> for ControllerMonitor {
+    fn receive(&self, status: DispatcherStatus) {
+        self.own_fault.replace(status.own_fault);
+        self.has_jobs.set(status.has_jobs);
+    }
+}
+
+impl Receives<PostTimedOut> for ControllerMonitor {
+    fn receive(&self, _: PostTimedOut) {
+        self.needs_check.set(true);
+    }
+}
+
 impl ControllerMonitor {
     /// A monitor that begins with a check request, and repeats it while the service is idle.
     pub fn starting(engine: Arc<Engine>, controller: Controller) -> ControllerMonitor {
-        engine.signals.lock().needs_check = true;
-        ControllerMonitor::new(engine, controller).checking_when_idle_for(IDLE_CHECK)
+        let monitor = ControllerMonitor::new(engine, controller).checking_when_idle_for(IDLE_CHECK);
+        ControllerMonitor { needs_check: Cell::new(true), ..monitor }
     }
 
     /// A monitor that checks only after a timeout and during an outage.
@@ -91,6 +109,9 @@ impl ControllerMonitor {
             engine,
             controller,
             model: Model::default(),
+            own_fault: RefCell::default(),
+            has_jobs: Cell::default(),
+            needs_check: Cell::default(),
             checking: None,
             checked: None,
             waiting_since: None,
@@ -115,7 +136,7 @@ impl ControllerMonitor {
         let is_due =
             self.waiting_since.is_some_and(|since| since.elapsed() >= self.model.requests.interval(self.backoff()));
         let is_idle = self.logged.is_none() && self.confirmed_at.elapsed() >= self.idle_check;
-        let is_requested = std::mem::take(&mut self.engine.signals.lock().needs_check) || is_idle;
+        let is_requested = self.needs_check.take() || is_idle;
         if self.checking.is_none() && (is_due || is_requested && self.waiting_since.is_none()) {
             let controller = self.controller.clone();
             self.checking = Some(async move { controller.check().await }.boxed_local());
@@ -123,7 +144,8 @@ impl ControllerMonitor {
         let Some(checking) = &mut self.checking else { return };
         if let Ok(fault) = timeout(CHECK_SLICE, checking).await {
             self.confirmed_at = Instant::now();
-            let was_well = std::mem::replace(&mut self.engine.signals.lock().own_fault, fault.clone()).is_none();
+            let was_well = self.own_fault.replace(fault.clone()).is_none();
+            self.engine.addresses.controller_fault.tell(ControllerFault::Checked(fault.clone()));
             (self.checking, self.waiting_since, self.checked) = (None, None, Some((fault, was_well)));
         }
     }
@@ -140,14 +162,18 @@ impl ControllerMonitor {
             self.confirmed_at = Instant::now();
         }
         self.model = model;
-        let mut signals = engine.signals.lock();
-        signals.shared_fault.clone_from(&self.model.requests.fault);
-        self.waiting_since = signals.turned_away().map(|_| self.waiting_since.unwrap_or_else(Instant::now));
+        engine.addresses.controller_fault.tell(ControllerFault::Stored(self.model.requests.fault.clone()));
+        self.waiting_since = self.request_fault().map(|_| self.waiting_since.unwrap_or_else(Instant::now));
         Ok(())
     }
 
+    /// Why this replica sends no job.
+    fn request_fault(&self) -> Option<Fault> {
+        self.own_fault.borrow().clone().or_else(|| self.model.requests.fault.clone())
+    }
+
     fn log(&mut self) {
-        let fault = self.engine.signals.lock().turned_away().or(self.model.fault()).cloned();
+        let fault = self.request_fault().or_else(|| self.model.fault().cloned());
         match &fault {
             _ if fault == self.logged => return,
             Some(Fault { state, cause, .. }) => log::error!(
@@ -157,7 +183,7 @@ impl ControllerMonitor {
             None => log::info!("{NAME}: the controller is available again"),
         }
         self.logged = fault;
-        self.engine.signals.dispatcher.wake();
+        self.engine.addresses.dispatcher.wake();
     }
 
     async fn poll(&mut self) -> StoreResult<()> {

@@ -23,7 +23,7 @@ use tokio::time::Instant;
 
 use crate::actors::delivery::stream_publisher::StreamPublisher;
 use crate::actors::periodic::{Periodic, Schedule};
-use crate::actors::{Engine, PublishBatch};
+use crate::actors::{Backlog, DispatcherStatus, Engine, OutboxScanned, PublishBatch, Receives};
 
 /// The actor's name.
 pub const NAME: &str = "OutboxPoller";
@@ -48,6 +48,8 @@ pub struct OutboxPoller {
     publisher: Addr<StreamPublisher>,
     /// A pass takes them out. If it is dropped or PostgreSQL fails, the next pass therefore scans from the start.
     heads: Cell<Heads>,
+    /// The dispatcher's limit on unstarted jobs.
+    limit: Cell<usize>,
     /// Which lane goes first when a batch is too small for all.
     turn: Cell<usize>,
     /// The last batch failed. Nothing is claimed until Redis takes a test write.
@@ -76,11 +78,25 @@ impl Periodic for OutboxPoller {
     }
 }
 
+impl Receives<DispatcherStatus> for OutboxPoller {
+    fn receive(&self, status: DispatcherStatus) {
+        self.limit.set(status.limit);
+    }
+}
+
+impl Receives<OutboxScanned> for OutboxPoller {
+    fn receive(&self, OutboxScanned(scanned): OutboxScanned) {
+        let mut heads = self.heads.take();
+        heads.replace_with(scanned);
+        self.heads.set(heads);
+    }
+}
+
 impl OutboxPoller {
     /// An actor that publishes through `publisher`.
     pub fn new(engine: Arc<Engine>, publisher: Addr<StreamPublisher>) -> OutboxPoller {
-        let (heads, turn, has_failed) = Default::default();
-        OutboxPoller { engine, publisher, heads, turn, has_failed, not_before: None }
+        let (heads, limit, turn, has_failed) = Default::default();
+        OutboxPoller { engine, publisher, heads, limit, turn, has_failed, not_before: None }
     }
 
     /// Claims a batch of events and as many intents as the windows have room for, and has them published.
@@ -91,11 +107,9 @@ impl OutboxPoller {
             self.has_failed.set(false);
         }
         let (claimed_at, mut heads) = (Instant::now(), self.heads.take());
-        if let Some(rescanned) = engine.signals.lock().rescanned.take() {
-            heads.replace_with(rescanned);
-        }
         heads.refresh(&engine.pool, batch).await?;
-        engine.signals.has_backlog.store(heads.has_backlog(), Ordering::Relaxed);
+        engine.has_backlog.store(heads.has_backlog(), Ordering::Relaxed);
+        engine.addresses.backlog.tell(Backlog(heads.has_backlog()));
         if heads.is_empty() {
             self.heads.set(heads);
             return Ok(Progress::Idle);
@@ -126,7 +140,7 @@ impl OutboxPoller {
         let destinations: Vec<String> = waiting.iter().map(|lane| lane.destination.clone()).collect();
         let lengths = self.engine.streams.lengths(&destinations).await?;
         let bounds = self.engine.config.pace.in_flight;
-        let limit = self.engine.signals.lock().limit.max(bounds.reserve_min);
+        let limit = self.limit.get().max(bounds.reserve_min);
         let weights: usize = heads.lanes().map(|lane| lane.weight as usize).sum();
         let room = |(lane, length): (&Head, usize)| {
             let twice_its_share = (2 * bounds.cap * lane.weight as usize).div_ceil(weights);

@@ -88,7 +88,7 @@ pub async fn publish(engine: &Engine, batch: PublishBatch) -> PublishReport {
     KillPoint::Appended.pass();
     if rows.iter().any(|row| row.destination != outgoing::EVENTS) {
         // An attempt can begin before its intent is marked.
-        engine.signals.dispatcher.wake();
+        engine.addresses.dispatcher.wake();
     }
     let (mut published, mut missing, mut outage) = (Vec::new(), false, None);
     for (row, outcome) in rows.iter().zip(appended) {
@@ -113,7 +113,7 @@ pub async fn publish(engine: &Engine, batch: PublishBatch) -> PublishReport {
         }
     }
     if missing {
-        engine.signals.reconciler.wake();
+        engine.addresses.reconciler.wake();
     }
     settle(engine, &published, &unpublished, batch.claimed_at, outage).await
 }

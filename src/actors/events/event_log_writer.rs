@@ -59,9 +59,9 @@ impl Periodic for EventLogWriter {
 pub async fn pass(engine: &Engine, release_held: bool) -> anyhow::Result<Progress> {
     let taken = event_log::append(&engine.pool, BATCH, release_held).await?;
     if taken > Some(0) {
-        engine.signals.logged.notify_one();
-        engine.signals.webhooks.wake();
-        engine.signals.own_events.wake();
+        engine.logged.notify_one();
+        engine.addresses.webhooks.wake();
+        engine.addresses.own_events.wake();
     }
     Ok(match taken {
         Some(0) => Progress::Idle,

@@ -42,6 +42,6 @@ pub async fn pass(engine: &Engine) -> anyhow::Result<Progress> {
         return Ok(Progress::Idle);
     }
     KillPoint::OwnForwarded.pass();
-    engine.signals.event_log.wake();
+    engine.addresses.event_log.wake();
     Ok(if handled < i64::from(BATCH) { Progress::Done } else { Progress::More })
 }

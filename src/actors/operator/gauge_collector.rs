@@ -10,7 +10,6 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use judge_relay_base::telemetry::{METRICS, Metrics};
-use judge_relay_operations::self_test::SelfTest;
 use judge_relay_protocol::controller::{Availability, elapsed};
 use judge_relay_store::controller::status::{self, ControllerStatus};
 use judge_relay_store::open_transactions::OpenTransactions;
@@ -34,14 +33,13 @@ const LONG_TRANSACTION: Duration = Duration::from_secs(60);
 /// The actor.
 pub struct GaugeCollector {
     engine: Arc<Engine>,
-    self_test: SelfTest,
     transactions: OpenTransactions,
 }
 
 impl GaugeCollector {
     /// An actor for this process's metrics.
     pub fn new(engine: Arc<Engine>) -> GaugeCollector {
-        GaugeCollector { self_test: SelfTest::new(&engine.config), engine, transactions: OpenTransactions::default() }
+        GaugeCollector { engine, transactions: OpenTransactions::default() }
     }
 }
 
@@ -49,7 +47,7 @@ impl Periodic for GaugeCollector {
     const SCHEDULE: Schedule = Schedule::new(NAME, EVERY);
 
     async fn pass(&mut self) -> anyhow::Result<Progress> {
-        let (collected, ()) = tokio::join!(collect(&self.engine, &METRICS), self.self_test.pass());
+        let collected = collect(&self.engine, &METRICS).await;
         let shown = show_long_transaction(&self.engine.pool, &mut self.transactions, &METRICS).await;
         collected.and_then(|progress| shown.map(|()| progress))
     }
@@ -65,7 +63,6 @@ pub async fn collect(engine: &Engine, metrics: &Metrics) -> anyhow::Result<Progr
     streams?;
     lags?;
     metrics.collector_up.set(1);
-    // Not in the schedule, where the time of a hanging self-test would count too.
     Ok(Progress::Rest(rest_after(began.elapsed()).clamp(EVERY, REST_MAX)))
 }
 

@@ -1,5 +1,6 @@
 //! The actors that execute operator commands and report the state of the service.
 
+pub mod callback_prober;
 pub mod gauge_collector;
 pub mod health_reporter;
 pub mod rejudge_runner;

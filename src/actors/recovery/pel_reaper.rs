@@ -7,6 +7,7 @@
 //! If it dies here: the entry is pending under its name, and the next pass of any reaper finds it.
 //! Poison: an entry whose readers keep dying parks its submission, or is acked if obsolete. A readable finish is never given up.
 
+use std::cell::Cell;
 use std::collections::HashSet;
 use std::sync::Arc;
 use std::time::Duration;
@@ -25,7 +26,7 @@ use tokio::time::Instant;
 use crate::actors::delivery::judge_dispatcher::JudgeDispatcher;
 use crate::actors::delivery::result_applier::ResultApplier;
 use crate::actors::periodic::{Periodic, Schedule};
-use crate::actors::{ApplyResults, Dispatch, Engine};
+use crate::actors::{ApplyResults, Dispatch, DispatcherStatus, Engine, Receives};
 
 /// The actor's name.
 pub const NAME: &str = "PelReaper";
@@ -57,6 +58,8 @@ pub struct PelReaper {
     applier: Addr<ResultApplier>,
     consumer_idle: Duration,
     reaped_at: Option<Instant>,
+    /// The dispatcher sends no job.
+    is_blocked: Cell<bool>,
 }
 
 /// The scan of one stream in one pass.
@@ -90,10 +93,23 @@ impl Periodic for PelReaper {
     }
 }
 
+impl Receives<DispatcherStatus> for PelReaper {
+    fn receive(&self, status: DispatcherStatus) {
+        self.is_blocked.set(status.is_blocked);
+    }
+}
+
 impl PelReaper {
     /// An actor that hands entries over to the two that handle them.
     pub fn new(engine: Arc<Engine>, dispatcher: Addr<JudgeDispatcher>, applier: Addr<ResultApplier>) -> PelReaper {
-        PelReaper { engine, dispatcher, applier, consumer_idle: CONSUMER_IDLE, reaped_at: None }
+        PelReaper {
+            engine,
+            dispatcher,
+            applier,
+            consumer_idle: CONSUMER_IDLE,
+            reaped_at: None,
+            is_blocked: Cell::new(false),
+        }
     }
 
     /// The same, but an empty consumer is deleted when it has idled for this long.
@@ -113,7 +129,7 @@ impl PelReaper {
         }
         let mut destinations = vec![RESULTS.to_owned()];
         // The same for a controller that takes no requests, and for lanes that are paused.
-        if self.engine.signals.lock().turned_away().is_none() {
+        if !self.is_blocked.get() {
             destinations.extend(lanes.iter().filter(|lane| !lane.paused).map(|lane| format!("judge:{}", lane.name)));
         }
         let alive: HashSet<String> = live.iter().map(ToString::to_string).collect();

@@ -10,7 +10,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use judge_relay_base::telemetry::METRICS;
-use judge_relay_store::{archive, reconciliation, retention};
+use judge_relay_store::{archive, retention};
 use judge_relay_supervision::Progress;
 
 use crate::actors::Engine;
@@ -24,8 +24,6 @@ const EVERY: Duration = Duration::from_secs(60);
 const BATCH: i32 = 1_000;
 /// The same while deletions also copy sources and reports for the archive.
 const ARCHIVED_BATCH: i32 = 200;
-/// Deltas of the reconciliation counts that one pass sums; more than are written between two passes.
-const MOVES: i32 = 200_000;
 
 /// The actor.
 pub struct RetentionSweeper(pub Arc<Engine>);
@@ -40,11 +38,16 @@ impl Periodic for RetentionSweeper {
 
 /// One pass.
 pub async fn pass(engine: &Engine) -> anyhow::Result<Progress> {
-    let Some(directory) = &engine.config.archive_directory else { return sweep(engine, BATCH).await };
+    if engine.config.archive_directory.is_none() {
+        return sweep(engine, BATCH).await;
+    }
+    // Before any deletion, so that no row misses the archive.
     archive::start(&engine.pool).await?;
-    let swept = sweep(engine, ARCHIVED_BATCH).await;
-    let archived = judge_relay_operations::archive::write_next(&engine.pool, directory).await?;
-    swept.map(|progress| if archived > 0 { Progress::More } else { progress })
+    if sweep(engine, ARCHIVED_BATCH).await? == Progress::More {
+        engine.addresses.archive_writer.wake();
+    }
+    // The ArchiveWriter wakes this actor when the queue is empty, so a failing directory slows the deletions down.
+    Ok(Progress::Done)
 }
 
 async fn sweep(engine: &Engine, batch: i32) -> anyhow::Result<Progress> {
@@ -55,7 +58,6 @@ async fn sweep(engine: &Engine, batch: i32) -> anyhow::Result<Progress> {
     tables?;
     let events = crate::actors::events::event_log_writer::sweep(engine).await?
         + crate::actors::events::webhook_sender::sweep(engine).await?;
-    reconciliation::fold(&engine.pool, MOVES).await?;
     engine.streams.trim_events(engine.config.pace.events_age).await?;
     Ok(if swept.is_empty() && events == 0 { Progress::Idle } else { Progress::More })
 }

@@ -1,25 +1,23 @@
-//! StatisticsKeeper: computes throughput, latency and failures per stage, and updates the search index. No other work
-//! waits for it.
+//! StatisticsKeeper: computes throughput, latency and failures per stage. No other work waits for it.
 //!
 //! Boundary: history → statistics.
-//! Takes: the rows that attempts, results and dead letters have left since the last time; `submission_changes`.
+//! Takes: the rows that attempts, results and dead letters have left since the last time.
 //! Leaves: counts and histograms by the minute, and their watermark, in one transaction. On a new installation also
-//! PostgreSQL's own statistics of the tables, as soon as there are rows. In further transactions, the search index.
+//! PostgreSQL's own statistics of the tables, as soon as there are rows.
 //! If it dies here: the next pass of any process continues where the last one that committed ended.
 //! Poison: none; what cannot be counted for a day is left out.
 
+use std::cell::Cell;
 use std::sync::Arc;
-use std::sync::atomic::Ordering;
 use std::time::Duration;
 
 use judge_relay_store::new_tables::{self, TableState};
-use judge_relay_store::search::index;
-use judge_relay_store::{StoreResult, statistics};
+use judge_relay_store::statistics;
 use judge_relay_supervision::Progress;
 use tokio::time::Instant;
 
-use crate::actors::Engine;
 use crate::actors::periodic::{Periodic, Schedule};
+use crate::actors::{DispatcherStatus, Engine, Receives};
 
 /// The actor's name.
 pub const NAME: &str = "StatisticsKeeper";
@@ -36,20 +34,19 @@ pub struct StatisticsKeeper {
     /// PostgreSQL has statistics of the tables.
     is_analysed: bool,
     counted_at: Option<Instant>,
-    /// The next step of the search index follows at once.
-    is_indexing: bool,
+    has_jobs: Cell<bool>,
 }
 
 impl StatisticsKeeper {
     /// An actor that has not counted yet.
     pub fn new(engine: Arc<Engine>) -> StatisticsKeeper {
-        StatisticsKeeper { engine, is_analysed: false, counted_at: None, is_indexing: false }
+        StatisticsKeeper { engine, is_analysed: false, counted_at: None, has_jobs: Cell::new(false) }
     }
+}
 
-    /// Takes one step of the search index, and returns whether the next is to follow at once. While submissions queue up, judging
-    /// needs the database more, so the index gets only one step with each count.
-    async fn index(&self) -> StoreResult<bool> {
-        Ok(index::step(&self.engine.pool).await? && !self.engine.signals.has_backlog.load(Ordering::Relaxed))
+impl Receives<DispatcherStatus> for StatisticsKeeper {
+    fn receive(&self, status: DispatcherStatus) {
+        self.has_jobs.set(status.has_jobs);
     }
 }
 
@@ -59,24 +56,18 @@ impl Periodic for StatisticsKeeper {
     async fn pass(&mut self) -> anyhow::Result<Progress> {
         let pool = &self.engine.pool;
         let has_just_counted = self.counted_at.is_some_and(|at| at.elapsed() < EVERY);
-        if self.is_indexing && has_just_counted {
-            self.is_indexing = self.index().await?;
-            return Ok(if self.is_indexing { Progress::More } else { Progress::Done });
-        }
         let tables = if self.is_analysed { TableState::Analysed } else { new_tables::analyse(pool).await? };
         self.is_analysed = tables == TableState::Analysed;
         // Counting as often as new tables are checked would delay the first submissions.
         if tables == TableState::Filling && has_just_counted {
             return Ok(Progress::Little(FILLING));
         }
-        let remaining = statistics::count(pool).await?;
+        let has_more = statistics::count(pool).await?;
         self.counted_at = Some(Instant::now());
-        self.is_indexing = remaining.has_search_work && self.index().await?;
         Ok(match tables {
-            _ if self.is_indexing => Progress::More,
             TableState::Filling => Progress::Little(FILLING),
-            _ if remaining.has_range => Progress::More,
-            _ if self.engine.signals.lock().has_jobs => Progress::Done,
+            _ if has_more => Progress::More,
+            _ if self.has_jobs.get() => Progress::Done,
             _ => Progress::Idle,
         })
     }

@@ -1,5 +1,6 @@
 //! ControllerMonitor: each wrong setting is named, and the controller's report is shown and used.
 
+use judge_relay::actors::PostTimedOut;
 use judge_relay::actors::operator::gauge_collector::collect;
 use judge_relay::actors::periodic::Periodic;
 use judge_relay_base::telemetry::{Metrics, by_label};
@@ -43,7 +44,7 @@ fn each_wrong_setting_is_named() {
     ];
     for (variables, cause) in cases {
         on_relay(with(variables), async |relay| {
-            relay.engine().signals.lock().needs_check = true;
+            relay.engine().addresses.post_timed_out.tell(PostTimedOut);
             relay.rounds_until(STATE, "rejecting").await;
             let shown = problems(relay).await;
             assert!(shown.contains(cause) && !shown.contains("typo") && !shown.contains("add judgers"), "{shown}");
@@ -129,7 +130,7 @@ fn an_idle_service_notices_that_the_controller_refuses_connections() {
     on_relay(Options::default(), async |relay| {
         let passes =
             ControllerMonitor::new(relay.engine().clone(), crate::harness::process::controller(relay.engine()));
-        relay.process.monitor = passes.checking_when_idle_for(std::time::Duration::ZERO).into();
+        **relay.process.monitor.get_mut() = passes.checking_when_idle_for(std::time::Duration::ZERO);
         relay.to_controller.cut();
         relay.rounds_until("select state from controller_state", "unreachable").await;
     });

@@ -216,7 +216,7 @@ impl Relay {
             let errors = self.round().await;
             let violations = self.violations().await;
             if violations.is_empty() {
-                counter_keeper::pass(self.engine()).await.expect("PostgreSQL answers");
+                counter_keeper::sum(self.engine()).await.expect("PostgreSQL answers");
                 return;
             }
             assert!(started.elapsed() < PATIENCE, "not settled: {violations:#?}, {errors:#?}");

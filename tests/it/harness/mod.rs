@@ -1,5 +1,6 @@
 //! The shared setup of the integration tests. The stores are real servers, not mocks.
 
+pub mod by_hand;
 pub mod command;
 pub mod database;
 pub mod engine;

@@ -2,7 +2,6 @@
 
 use std::net::TcpListener;
 use std::sync::Arc;
-use std::sync::atomic::AtomicUsize;
 use std::time::Duration;
 
 use actix::{Addr, Arbiter};
@@ -24,6 +23,7 @@ use judge_relay_stream::{StreamOptions, Streams};
 use judge_relay_supervision::{Registry, supervise};
 use uuid::Uuid;
 
+use super::by_hand::ByHand;
 use super::database::TestDatabase;
 
 /// What one process holds of the engine; a test may let it die and continue with another.
@@ -31,15 +31,15 @@ pub struct Process {
     /// What its actors share.
     pub engine: Arc<Engine>,
     /// Claims and publishes.
-    pub poller: outbox_poller::OutboxPoller,
+    pub poller: ByHand<outbox_poller::OutboxPoller>,
     /// Reads entries and POSTs.
-    pub dispatcher_state: DispatcherState,
+    pub dispatcher_state: ByHand<DispatcherState>,
     /// Sends the check request and polls the status.
-    pub monitor: tokio::sync::Mutex<controller_monitor::ControllerMonitor>,
+    pub monitor: tokio::sync::Mutex<ByHand<controller_monitor::ControllerMonitor>>,
     /// Applies what waits in Redis.
     pub apply_queue: ApplyQueue,
     /// Takes over the entries of dead replicas.
-    pub reaper: pel_reaper::PelReaper,
+    pub reaper: ByHand<pel_reaper::PelReaper>,
     /// Handles what the reaper took from a lane.
     pub dispatcher: Addr<JudgeDispatcher>,
     /// Applies what the reaper took from the results.
@@ -65,21 +65,27 @@ impl Process {
         let for_applier = shared();
         let policy = result_applier::supervised().expect("limits fit");
         let applier = supervise(&arbiter, registry, policy, move |handle| ResultApplier::new(handle, for_applier));
-        Process {
-            poller: outbox_poller::OutboxPoller::new(shared(), publisher),
-            dispatcher_state: DispatcherState::new(shared(), controller(&engine)),
-            monitor: controller_monitor::ControllerMonitor::new(shared(), controller(&engine)).into(),
-            apply_queue: ApplyQueue::new(shared()),
-            reaper: pel_reaper::PelReaper::new(shared(), dispatcher.clone(), applier.clone()),
-            dispatcher,
-            applier,
-            engine,
-        }
+        let poller = ByHand::new(outbox_poller::OutboxPoller::new(shared(), publisher));
+        let dispatcher_state = ByHand::new(DispatcherState::new(shared(), controller(&engine)));
+        let monitor = ByHand::new(controller_monitor::ControllerMonitor::new(shared(), controller(&engine)));
+        let reaper = ByHand::new(pel_reaper::PelReaper::new(shared(), dispatcher.clone(), applier.clone()));
+        let addresses = &engine.addresses;
+        addresses.callback_news.connect(&dispatcher_state.address);
+        addresses.controller_fault.connect(&dispatcher_state.address);
+        addresses.post_timed_out.connect(&monitor.address);
+        addresses.outbox_scanned.connect(&poller.address);
+        addresses.dispatcher_status.connect(vec![
+            monitor.address.clone().recipient(),
+            poller.address.clone().recipient(),
+            reaper.address.clone().recipient(),
+        ]);
+        let apply_queue = ApplyQueue::new(shared());
+        Process { poller, dispatcher_state, monitor: monitor.into(), apply_queue, reaper, dispatcher, applier, engine }
     }
 
     /// Fresh dispatcher state.
-    pub fn fresh_dispatcher_state(&self) -> DispatcherState {
-        DispatcherState::new(Arc::clone(&self.engine), controller(&self.engine))
+    pub fn fresh_dispatcher_state(&self) -> ByHand<DispatcherState> {
+        self.dispatcher_state.restarted(DispatcherState::new(Arc::clone(&self.engine), controller(&self.engine)))
     }
 }
 
@@ -120,30 +126,14 @@ pub fn engine(config: &Arc<Config>) -> Arc<Engine> {
         connect_limit: Duration::from_secs(1),
         response_limit: Duration::from_secs(2),
     };
-    Arc::new(Engine {
-        config: Arc::clone(config),
-        pool: judge_relay_store::Pool::new(config.database_url.expose(), &options).expect("a pool"),
-        streams: Streams::new(config.redis_url.expose(), &streams).expect("a pool"),
-        instance: Uuid::new_v4(),
-        dispatching: AtomicUsize::new(0),
-        signals: Default::default(),
-        evidence: Default::default(),
-        health: Default::default(),
-    })
+    let pool = judge_relay_store::Pool::new(config.database_url.expose(), &options).expect("a pool");
+    let streams = Streams::new(config.redis_url.expose(), &streams).expect("a pool");
+    Arc::new(Engine::new(Arc::clone(config), pool, streams, Uuid::new_v4()))
 }
 
 /// An engine without memory on the same pools: only what dies with a process is new.
 pub fn reborn(engine: &Engine, instance: Uuid) -> Arc<Engine> {
-    Arc::new(Engine {
-        config: Arc::clone(&engine.config),
-        pool: engine.pool.clone(),
-        streams: engine.streams.clone(),
-        instance,
-        dispatching: AtomicUsize::new(0),
-        signals: Default::default(),
-        evidence: Default::default(),
-        health: Default::default(),
-    })
+    Arc::new(Engine::new(Arc::clone(&engine.config), engine.pool.clone(), engine.streams.clone(), instance))
 }
 
 /// The two actors behind the callback endpoint.

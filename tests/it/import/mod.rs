@@ -102,7 +102,7 @@ async fn an_import_creates_no_events_and_no_statistics() {
         .await;
     let rows = "select format('%s,ann,p,c,AC,%s', n, now() - n * interval '2 min') from generate_series(1, 2) n";
     assert_eq!(outcome(&import(&database, &database.rows(rows).await.join("\n"), &[])), "2 imported");
-    while statistics::count(&database.pool).await.unwrap().has_range {}
+    while statistics::count(&database.pool).await.unwrap() {}
     for table in ["outbox_events", "event_log_queue", "event_log", "journey_statistics", "balloons_now"] {
         assert_eq!(database.row(&format!("select count(*) from {table}")).await, "0", "{table}");
     }

@@ -98,9 +98,13 @@ struct Nursery<'a> {
 }
 
 impl Nursery<'_> {
-    fn periodic<P: Periodic>(&mut self, engine: &Arc<Engine>, make: impl Fn(Arc<Engine>) -> P + 'static) {
+    fn periodic<P: Periodic>(
+        &mut self,
+        engine: &Arc<Engine>,
+        make: impl Fn(Arc<Engine>) -> P + 'static,
+    ) -> Addr<PeriodicActor<P>> {
         let engine = Arc::clone(engine);
-        self.start(P::SCHEDULE.name, || false, |handle| PeriodicActor::new(handle, move || make(Arc::clone(&engine))));
+        self.start(P::SCHEDULE.name, || false, |handle| PeriodicActor::new(handle, move || make(Arc::clone(&engine))))
     }
 
     /// An actor whose loop rests until it is woken. `is_busy` says what is in progress beside its passes.
@@ -132,7 +136,7 @@ impl Nursery<'_> {
 }
 
 impl Replica {
-    /// Starts every actor, as `serve` does, but without their mutual wake-ups: only the story wakes an actor.
+    /// Starts every actor, as `serve` does, with their notices but without their wake-ups: only the story wakes an actor.
     pub async fn start(
         scheduler: &mut Scheduler,
         process: usize,
@@ -154,7 +158,7 @@ impl Replica {
             move || sending.dispatching.load(Ordering::Relaxed) > 0,
             |handle| JudgeDispatcher::new(handle, shared(), controller.clone()),
         );
-        nursery.periodic(&engine, move |engine| OutboxPoller::new(engine, publisher.clone()));
+        let poller = nursery.periodic(&engine, move |engine| OutboxPoller::new(engine, publisher.clone()));
         let applier = nursery.start(result_applier::NAME, loop_only, |handle| ResultApplier::new(handle, shared()));
         let calls = Rc::new(());
         let called = Rc::clone(&calls);
@@ -163,12 +167,19 @@ impl Replica {
             move || Rc::strong_count(&called) > 2,
             |handle| CallbackVerifier::new(handle, shared(), applier.clone()),
         );
-        nursery.periodic(&engine, move |engine| PelReaper::new(engine, dispatcher.clone(), applier.clone()));
+        engine.addresses.callback_news.connect(&dispatcher);
+        engine.addresses.controller_fault.connect(&dispatcher);
+        let reaper =
+            nursery.periodic(&engine, move |engine| PelReaper::new(engine, dispatcher.clone(), applier.clone()));
         let controller = controller.clone();
-        nursery.periodic(&engine, move |engine| ControllerMonitor::starting(engine, controller.clone()));
-        nursery.periodic(&engine, Reconciler::new);
+        let monitor = nursery.periodic(&engine, move |engine| ControllerMonitor::starting(engine, controller.clone()));
+        let reconciler = nursery.periodic(&engine, Reconciler::new);
+        engine.addresses.post_timed_out.connect(&monitor);
+        engine.addresses.outbox_scanned.connect(&poller);
+        let subscribers = vec![monitor.recipient(), poller.recipient(), reaper.recipient(), reconciler.recipient()];
+        engine.addresses.dispatcher_status.connect(subscribers);
         nursery.periodic(&engine, RejudgeRunner);
-        nursery.periodic(&engine, CounterKeeper);
+        nursery.periodic(&engine, CounterKeeper::new);
         nursery.periodic(&engine, EventLogWriter::new);
         nursery.periodic(&engine, RetentionSweeper);
         nursery.periodic(&engine, |engine| Heartbeat::new(engine.instance, engine.pool.clone()));

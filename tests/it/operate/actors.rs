@@ -96,7 +96,7 @@ fn two_services_report_their_actors_and_execute_a_command_and_fail_on_purpose_on
         );
         let nobody = run_on(&url, &["actors", "restart", "Nobody"]);
         let said = String::from_utf8(nobody.stderr).unwrap();
-        assert!(nobody.status.code() == Some(1) && said.contains("the actors are CallbackVerifier, "), "{said}");
+        assert!(nobody.status.code() == Some(1) && said.contains("the actors are ArchiveWriter, "), "{said}");
         let record = "select action, target, details ->> 'count' from operator_actions order by at limit 3";
         let expected = ["actor.restart OutboxPoller 2", "actor.restart Steward 2", "actor.crash PelReaper 0"];
         assert_eq!(rows(&client, record).await, expected);

@@ -53,7 +53,7 @@ async fn each_stage_counts_what_passed_and_what_failed_by_lane() {
     let database = TestDatabase::fresh().await;
     a_little_of_everything(&database).await;
     time_passes(&database).await;
-    while count(&database.pool).await.unwrap().has_range {}
+    while count(&database.pool).await.unwrap() {}
     for span in Span::ALL {
         let statistics = read(&database.pool, span, None).await.unwrap();
         assert_eq!(passed_and_failed(&statistics), ALL, "{span:?}");
@@ -97,7 +97,7 @@ async fn durations_are_those_of_the_tables_within_the_limits_that_are_said() {
              update journey_statistics_mark set counted_until = clock_timestamp() - interval '10 minutes'",
         )
         .await;
-    while count(&database.pool).await.unwrap().has_range {}
+    while count(&database.pool).await.unwrap() {}
     let statistics = read(&database.pool, Span::Hour, None).await.unwrap();
     for (of, exact) in
         [(Stage::Post, 2_000.0), (Stage::Judge, 30_000.0), (Stage::Apply, 20.0), (Stage::Verdict, 32_020.0)]

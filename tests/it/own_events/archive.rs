@@ -3,6 +3,8 @@
 use std::fs;
 use std::path::Path;
 
+use judge_relay::actors::periodic::Periodic;
+use judge_relay::actors::upkeep::archive_writer::ArchiveWriter;
 use judge_relay::actors::upkeep::retention_sweeper;
 use judge_relay_operations::archive::files;
 use serde_json::Value;
@@ -21,7 +23,8 @@ async fn expire_all(relay: &Relay) -> anyhow::Result<()> {
     let age = "update own_events set changed_at = '2000-01-01'; update outbox_events set published_at = '2000-01-01';
                update submissions set updated_at = '2000-01-01'; update restored_events set restored_at = '2000-01-01'";
     relay.database.execute(age).await;
-    retention_sweeper::pass(relay.engine()).await.map(drop)
+    retention_sweeper::pass(relay.engine()).await?;
+    ArchiveWriter(relay.engine().clone()).pass().await.map(drop)
 }
 
 #[test]

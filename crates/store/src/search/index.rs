@@ -1,6 +1,6 @@
 //! The indexer: moves the changes that triggers have queued into the search index and the counts, newest first.
 //!
-//! StatisticsKeeper runs it in the background. A search also takes one step first, so that it finds what was just submitted.
+//! SearchIndexer runs it in the background. A search also takes one step first, so that it finds what was just submitted.
 
 use std::collections::BTreeSet;
 
@@ -14,8 +14,6 @@ use super::text::{fold, stored_tokens};
 use crate::statement::{command, statement};
 use crate::{Pool, StoreResult};
 
-/// The query whether there is work, for statements that run anyway.
-pub(crate) const HAS_WORK: &str = include_str!("has_work.sql");
 /// Submissions, and names, in one step.
 const STEP: i64 = 1_000;
 /// One indexer at a time. A lost commit only repeats the step.
@@ -37,7 +35,7 @@ struct Changed {
 /// Takes one step, after waiting for a step of another connection. Returns whether a backlog remains.
 pub async fn step(pool: &Pool) -> StoreResult<bool> {
     let mut connection = pool.get().await?;
-    if !statement::<Bool>(HAS_WORK).get_result::<bool>(&mut connection).await? {
+    if !statement::<Bool>(include_str!("has_work.sql")).get_result::<bool>(&mut connection).await? {
         return Ok(false);
     }
     connection

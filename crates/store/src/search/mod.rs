@@ -73,7 +73,7 @@ impl<'a> Search<'a> {
         if terms.is_empty() {
             return Ok(search);
         }
-        // A database that takes no writes can still be searched. StatisticsKeeper reports the error.
+        // A database that takes no writes can still be searched. SearchIndexer reports the error.
         let is_current = matches!(tokio::time::timeout(patience, index::step(pool)).await, Ok(Ok(false)));
         let mut connection = pool.get().await?;
         let has_backlog = "select exists (select from submission_changes where tenant = $1 and submission_ids <> '{}')

@@ -17,8 +17,6 @@ use judge_relay_protocol::histogram;
 use self::series::Cell;
 pub use self::series::{Bin, Figures, LaneFigures, Point, Stage, StageStatistics, Statistics};
 use super::schema::{journey_statistics as cells, journey_statistics_mark as mark};
-use super::search::index;
-use super::sql::template;
 use super::statement::{command, statement};
 use super::{Pool, StoreResult, clock};
 
@@ -68,36 +66,24 @@ impl Span {
 /// The longest range that one transaction counts, so that catching up after an outage takes small steps.
 const RANGE_MINUTES_MAX: i32 = 10;
 
-/// The work that is left after [`count`].
-#[derive(Clone, Copy, Debug, Default)]
-pub struct Remaining {
-    /// Another time range is ready.
-    pub has_range: bool,
-    /// The search indexer has work.
-    pub has_search_work: bool,
-}
-
-/// Counts the next time range, unless another replica is doing so.
-pub async fn count(pool: &Pool) -> StoreResult<Remaining> {
+/// Counts the next time range, unless another replica is doing so. Returns whether a further range is ready.
+pub async fn count(pool: &Pool) -> StoreResult<bool> {
     let mut connection = pool.get().await?;
     connection.transaction(async |connection| count_in(connection).await).await
 }
 
-async fn count_in(connection: &mut AsyncPgConnection) -> StoreResult<Remaining> {
+async fn count_in(connection: &mut AsyncPgConnection) -> StoreResult<bool> {
     let locked: Vec<bool> = mark::table.select(mark::only_row).for_update().skip_locked().load(connection).await?;
     if locked.is_empty() {
-        return Ok(Remaining::default());
+        return Ok(false);
     }
     // A generic plan would expect the range to cover much of the tables, and would scan them fully.
     command("set local plan_cache_mode = force_custom_plan").execute(connection).await?;
-    let (since, until, has_range, has_search_work): (DateTime<Utc>, DateTime<Utc>, bool, bool) =
-        statement::<(Timestamptz, Timestamptz, Bool, Bool)>(template!(
-            "next_range.sql",
-            has_search_work = index::HAS_WORK
-        ))
-        .bind::<Integer, _>(RANGE_MINUTES_MAX)
-        .get_result(connection)
-        .await?;
+    let (since, until, has_range): (DateTime<Utc>, DateTime<Utc>, bool) =
+        statement::<(Timestamptz, Timestamptz, Bool)>(include_str!("next_range.sql"))
+            .bind::<Integer, _>(RANGE_MINUTES_MAX)
+            .get_result(connection)
+            .await?;
     command(include_str!("count.sql"))
         .bind::<Timestamptz, _>(since)
         .bind::<Timestamptz, _>(until)
@@ -109,7 +95,7 @@ async fn count_in(connection: &mut AsyncPgConnection) -> StoreResult<Remaining> 
         .set((mark::counted_until.eq(until), mark::noted_until.eq(until)))
         .execute(connection)
         .await?;
-    Ok(Remaining { has_range, has_search_work })
+    Ok(has_range)
 }
 
 /// The statistics of the last hour, day or month, of all lanes together or of one.

@@ -1,5 +1,4 @@
--- Returns the start and end of the next time range to count, whether another range follows, and whether the search
--- indexer has work. Placeholder `has_search_work` asks that here, which saves an idle replica a query.
+-- Returns the start and end of the next time range to count, and whether another range follows.
 --
 -- $1: maximum length of the range in minutes
 
@@ -23,7 +22,5 @@ due as (
     cross join settled
 )
 
-select since, least(until, since + $1 * interval '1 minute'), until > since + $1 * interval '1 minute', (
-    {has_search_work}
-)
+select since, least(until, since + $1 * interval '1 minute'), until > since + $1 * interval '1 minute'
 from due

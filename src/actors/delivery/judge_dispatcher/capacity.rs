@@ -5,7 +5,7 @@ use std::time::Duration;
 
 use judge_relay_base::telemetry::METRICS;
 use judge_relay_protocol::JudgeId;
-use judge_relay_protocol::controller::limit::Room;
+use judge_relay_protocol::controller::limit::{News, Room, Start};
 use judge_relay_protocol::controller::{Model, Time};
 use judge_relay_store::clock::DatabaseClock;
 use judge_relay_store::controller::{self, in_flight};
@@ -20,11 +20,15 @@ use super::DispatcherState;
 const REFRESH: Duration = Duration::from_millis(250);
 /// The maximum age of a count. Only counting reveals the jobs that other replicas send and finish.
 const COUNT_AGE_MAX: Duration = Duration::from_secs(10);
+/// Further starts are dropped while PostgreSQL takes none of them. The next count includes them.
+const STARTS_MAX: usize = 20_000;
 
 /// The dispatcher's view of lanes and jobs.
 #[derive(Debug, Default)]
 pub(super) struct Capacity {
     pub(super) lanes: Vec<Lane>,
+    /// The limit on unstarted jobs, as last read.
+    pub(super) limit: usize,
     replicas: usize,
     refresh_at: Option<Instant>,
     count_at: Option<Instant>,
@@ -32,11 +36,17 @@ pub(super) struct Capacity {
     counted: HashMap<String, i64>,
     /// By stream: entries that were read here and are not in that count.
     taken: HashMap<String, Taken>,
+    /// Attempts that ended here since that count.
+    ended: i64,
     /// Under the limit on unstarted jobs; none while only the cap applies.
     room: Option<Room>,
     /// Jobs that were sent (true) or rejected since `room` was last brought up to date. They wait here, because a count that is under
     /// way may or may not include them.
     changes: Vec<(JudgeId, bool)>,
+    /// Jobs that started since then.
+    starts: Vec<Start>,
+    /// Callbacks that are not yet in the model; `None` if there were none.
+    news: Option<News>,
     /// From reading an entry to the controller's answer: the shortest since the model was written, and the one written then.
     send_time: (Option<Duration>, Duration),
 }
@@ -71,6 +81,24 @@ impl Capacity {
     /// The controller did not take this job.
     pub(super) fn rejected(&mut self, judge_id: JudgeId) {
         self.changes.push((judge_id, false));
+        self.ended += 1;
+    }
+
+    /// Callbacks arrived, and ended this many attempts.
+    pub(super) fn hear(&mut self, news: News, ended: usize) {
+        self.ended += i64::try_from(ended).unwrap_or_default();
+        let all = self.news.get_or_insert_default();
+        all.has_update |= news.has_update;
+        all.bare_verdicts = all.bare_verdicts.saturating_add(news.bare_verdicts);
+        if self.starts.len() < STARTS_MAX {
+            self.starts.extend(&news.starts);
+            all.starts.extend(news.starts);
+        }
+    }
+
+    /// Were jobs of any replica in flight at the last count?
+    pub(super) fn has_jobs(&self) -> bool {
+        self.counted.values().any(|count| *count > 0)
     }
 }
 
@@ -115,9 +143,15 @@ impl DispatcherState {
             tokio::try_join!(self.sync_model(), lanes::list(pool), instances::alive(pool), DatabaseClock::read(pool))?;
         let limit = model.limit(self.engine.config.pace.in_flight, now);
         self.database_clock.set(Some(clock));
+        let had_jobs = self.capacity.borrow().has_jobs();
         self.count(&model, limit, alive.len()).await?;
-        let (mut capacity, mut signals) = (self.capacity.borrow_mut(), self.engine.signals.lock());
-        (signals.limit, signals.shared_fault) = (limit, model.requests.fault);
+        self.faults.borrow_mut().shared = model.requests.fault;
+        self.capacity.borrow_mut().limit = limit;
+        self.tell_status();
+        let mut capacity = self.capacity.borrow_mut();
+        if capacity.has_jobs() && !had_jobs {
+            self.engine.addresses.reconciler.wake();
+        }
         METRICS.controller_clock_offset_seconds.set(self.controller.clock_offset_ms() as f64 / 1000.0);
         METRICS.controller_unstarted_limit.set(limit as f64);
         for lane in &lanes {
@@ -132,7 +166,8 @@ impl DispatcherState {
     }
 
     async fn sync_model(&self) -> StoreResult<(Model, Time)> {
-        let Some(news) = self.engine.signals.lock().news.take() else {
+        let news = self.capacity.borrow_mut().news.take();
+        let Some(news) = news else {
             return controller::read(&self.engine.pool).await;
         };
         let (shortest, before) = self.capacity.borrow().send_time;
@@ -158,19 +193,15 @@ impl DispatcherState {
         };
         // The query's result includes all earlier changes. Changes during the query stay counted here.
         self.catch_up();
-        let (ended, taken, began) = (engine.signals.lock().ended, self.capacity.borrow().taken.clone(), Instant::now());
+        let (ended, taken, began) =
+            (self.capacity.borrow().ended, self.capacity.borrow().taken.clone(), Instant::now());
         let jobs = in_flight::count(&engine.pool, is_limited, model.started_until).await?;
-        engine.signals.lock().ended -= ended;
         let mut capacity = self.capacity.borrow_mut();
+        capacity.ended -= ended;
         for (stream, taken) in taken {
             capacity.taken.entry(stream).or_default().begun -= taken.begun;
         }
         capacity.room = is_limited.then(|| Room::new(model, limit, jobs.unstarted, report.as_ref(), replicas, jobs.at));
-        let has_jobs = jobs.lanes.values().any(|count| *count > 0);
-        let had_jobs = std::mem::replace(&mut engine.signals.lock().has_jobs, has_jobs);
-        if has_jobs && !had_jobs {
-            engine.signals.reconciler.wake();
-        }
         capacity.counted = jobs.lanes;
         capacity.count_at = Some(Instant::now() + rest_after(began.elapsed()).min(COUNT_AGE_MAX));
         Ok(())
@@ -179,8 +210,7 @@ impl DispatcherState {
     /// Applies this replica's POSTs and the observed starts to `room`.
     fn catch_up(&self) {
         let mut capacity = self.capacity.borrow_mut();
-        let (changes, starts) =
-            (std::mem::take(&mut capacity.changes), std::mem::take(&mut self.engine.signals.lock().starts));
+        let (changes, starts) = (std::mem::take(&mut capacity.changes), std::mem::take(&mut capacity.starts));
         let Some(room) = &mut capacity.room else { return };
         for (judge_id, is_sent) in changes {
             if is_sent {
@@ -196,13 +226,13 @@ impl DispatcherState {
     /// slots only at the next count.
     pub(super) fn places(&self, lanes: &[Lane]) -> Places {
         self.catch_up();
-        let (capacity, signals) = (self.capacity.borrow(), self.engine.signals.lock());
+        let capacity = self.capacity.borrow();
         let positive = |count: i64| usize::try_from(count).unwrap_or(0);
         let cap = self.engine.config.pace.in_flight.cap;
         let unbegun: i64 = capacity.taken.values().map(|taken| taken.unbegun).sum();
         let begun: i64 = capacity.taken.values().map(|taken| taken.begun).sum();
         let under_cap =
-            cap.saturating_sub(positive(capacity.counted.values().sum::<i64>() + unbegun + begun - signals.ended));
+            cap.saturating_sub(positive(capacity.counted.values().sum::<i64>() + unbegun + begun - capacity.ended));
         let under_limit =
             |kept| capacity.room.as_ref().map_or(cap, |room| room.free(kept).saturating_sub(positive(unbegun)));
         let of_lane = |lane: &Lane| {
@@ -220,7 +250,7 @@ impl DispatcherState {
             total: under_limit(0).min(under_cap.div_ceil(capacity.replicas.max(1))),
             common: under_cap
                 .saturating_sub(kept)
-                .min(under_limit(kept * signals.limit / cap / capacity.replicas.max(1))),
+                .min(under_limit(kept * capacity.limit / cap / capacity.replicas.max(1))),
             lanes,
         }
     }

@@ -19,8 +19,9 @@ const BATCH_MAX: usize = 64;
 pub(super) async fn pass(state: &DispatcherState, batches: &mpsc::Sender<Batch>) -> anyhow::Result<Progress> {
     let Some(batch) = state.take().await? else {
         // Nothing wakes the dispatcher when a lane is resumed.
-        let is_paused = state.capacity.borrow().lanes.iter().any(|lane| lane.paused);
-        return Ok(if state.engine.signals.lock().has_jobs || is_paused { Progress::Done } else { Progress::Idle });
+        let capacity = state.capacity.borrow();
+        let is_paused = capacity.lanes.iter().any(|lane| lane.paused);
+        return Ok(if capacity.has_jobs() || is_paused { Progress::Done } else { Progress::Idle });
     };
     batches.send(batch).await.map_err(|_| anyhow::anyhow!("the batch handler has stopped"))?;
     Ok(Progress::More)
@@ -34,7 +35,7 @@ impl DispatcherState {
         let mut places = self.places(&lanes);
         places.total = places.total.min(self.free_permits());
         let requested = places.total;
-        if requested == 0 || self.engine.signals.lock().turned_away().is_some() {
+        if requested == 0 || self.faults.borrow().blocking().is_some() {
             return Ok(None);
         }
         let Ok(mut permits) = Arc::clone(&self.permits).try_acquire_many_owned(u32::try_from(requested)?) else {

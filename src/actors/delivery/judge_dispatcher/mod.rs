@@ -8,6 +8,7 @@
 
 mod capacity;
 mod intake;
+mod notices;
 mod sending;
 
 use std::cell::{Cell, RefCell};
@@ -29,10 +30,14 @@ use judge_relay_supervision::{ActorHandle, CheckedPolicy, Escalation, PassLoop, 
 use tokio::sync::{OwnedSemaphorePermit, Semaphore, mpsc};
 
 use self::capacity::Capacity;
-use crate::actors::{Dispatch, Engine, Wake, policy};
+use self::notices::Faults;
+use crate::actors::{Dispatch, Engine, Notice, Receives, Wake, policy};
 
 /// The actor's name.
 pub const NAME: &str = "JudgeDispatcher";
+/// The mailbox is emptied whenever the actor's thread runs. It takes two messages for each transaction of callbacks, a few
+/// hundred a second, so this covers a thread that stands still for seconds.
+const MAILBOX: usize = 4_096;
 
 /// Its supervision policy.
 pub fn supervised(poll: Duration) -> Result<CheckedPolicy, PolicyError> {
@@ -71,6 +76,7 @@ pub struct DispatcherState {
     /// How often entries were left in the pending list.
     left: Cell<u64>,
     capacity: RefCell<Capacity>,
+    faults: RefCell<Faults>,
     /// Which lane gets the next slot.
     turns: RefCell<Turns>,
 }
@@ -90,6 +96,7 @@ impl DispatcherState {
             reread: Cell::new(true),
             left: Cell::new(0),
             capacity: RefCell::default(),
+            faults: RefCell::default(),
             turns: RefCell::default(),
             engine,
         }
@@ -130,6 +137,7 @@ impl Actor for JudgeDispatcher {
     type Context = Context<Self>;
 
     fn started(&mut self, ctx: &mut Self::Context) {
+        ctx.set_mailbox_capacity(MAILBOX);
         // As many batches may wait as there are permits; the permits are what really bounds them.
         let (batches, waiting) = mpsc::channel(self.state.engine.config.controller.concurrency);
         let (state, handle) = (Rc::clone(&self.state), self.handle.clone());
@@ -137,7 +145,7 @@ impl Actor for JudgeDispatcher {
         let state = Rc::clone(&self.state);
         let handle = self.handle.clone();
         PassLoop::spawn(&self.handle, ctx, async move || {
-            let fault = state.engine.signals.lock().turned_away().cloned();
+            let fault = state.faults.borrow().blocking().cloned();
             METRICS.breaker_open.set(i64::from(fault.is_some()));
             handle.set_blocked_by(fault.as_ref().map(|fault| &*fault.cause));
             intake::pass(&state, &batches).await
@@ -176,6 +184,17 @@ impl Handler<Wake> for JudgeDispatcher {
 
     fn handle(&mut self, _: Wake, _: &mut Self::Context) {
         self.handle.wake();
+    }
+}
+
+impl<M: Notice> Handler<M> for JudgeDispatcher
+where
+    DispatcherState: Receives<M>,
+{
+    type Result = ();
+
+    fn handle(&mut self, notice: M, _: &mut Self::Context) {
+        self.state.receive(notice);
     }
 }
 

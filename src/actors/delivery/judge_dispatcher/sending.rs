@@ -20,7 +20,7 @@ use judge_relay_supervision::catch_item;
 use tokio::time::Instant;
 
 use super::{Batch, DispatcherState, NAME};
-use crate::actors::{Engine, isolation};
+use crate::actors::{Engine, PostTimedOut, isolation};
 
 /// The backoff while PostgreSQL is unavailable. The permits stay taken, so nothing new is read.
 const AGAIN: Backoff = Backoff { base: Duration::from_millis(100), max: Duration::from_secs(2) };
@@ -92,7 +92,6 @@ impl DispatcherState {
             KillPoint::Recorded.pass();
             for rejected in sent.iter().filter(|sent| !sent.outcome.is_in_flight()) {
                 self.capacity.borrow_mut().rejected(rejected.judge_id);
-                self.engine.signals.lock().ended += 1;
             }
             let done: Vec<&Entry> =
                 posted.into_iter().zip(recorded).filter(|(_, is)| *is).map(|(entry, _)| entry).collect();
@@ -171,7 +170,7 @@ impl DispatcherState {
         if answer == Answer::Accepted {
             self.capacity.borrow_mut().accepted(read_at.elapsed());
         } else if answer.timed_out() {
-            self.engine.signals.lock().needs_check = true;
+            self.engine.addresses.post_timed_out.tell(PostTimedOut);
         }
         let fault = if answer.needs_check() { self.fault_behind(&answer).await } else { None };
         let outcome = answer.outcome(fault.as_ref());
@@ -181,12 +180,13 @@ impl DispatcherState {
 
     /// What is wrong with the controller, if anything. A new fault stops all replicas until a check of the ControllerMonitor passes.
     async fn fault_behind(&self, answer: &Answer) -> Option<Fault> {
-        let known = self.engine.signals.lock().own_fault.clone();
+        let known = self.faults.borrow().own.clone();
         let fault = match answer.evident_fault().or(known) {
             Some(fault) => fault,
             None => self.controller.check().await?,
         };
-        let is_new = self.engine.signals.lock().own_fault.replace(fault.clone()).is_none();
+        let is_new = self.faults.borrow_mut().own.replace(fault.clone()).is_none();
+        self.tell_status();
         if is_new
             && let Err(error) =
                 controller::change(&self.engine.pool, |model, now| model.requests.begin(fault.clone(), now)).await
@@ -251,7 +251,7 @@ impl DispatcherState {
             log::warn!("{NAME}: {} settled entries stay pending: {error}", entries.len());
             self.leaves();
         } else {
-            self.engine.signals.poller.wake();
+            self.engine.addresses.poller.wake();
         }
     }
 

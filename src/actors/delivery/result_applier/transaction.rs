@@ -5,6 +5,7 @@ use std::time::Duration;
 
 use judge_relay_base::jitter;
 use judge_relay_base::telemetry::METRICS;
+use judge_relay_protocol::controller::limit::News;
 use judge_relay_protocol::submission::Applied;
 use judge_relay_store::dead_letters::DeadEntry;
 use judge_relay_store::results::{self, Incoming, Rules, Via};
@@ -12,7 +13,7 @@ use judge_relay_store::{StoreError, StoreResult};
 use tokio::time::Instant;
 
 use super::{ApplyQueue, Effect, NAME};
-use crate::actors::isolation;
+use crate::actors::{CallbackNews, isolation};
 
 /// A transaction that takes longer is waiting for a lock. The limit applies to the batch, and then to each finish alone.
 const TRANSACTION_LIMIT: Duration = Duration::from_secs(5);
@@ -73,11 +74,16 @@ impl ApplyQueue {
                     && unannounced.contains(&one.judge_id.0),
             )
         };
-        self.engine.signals.lock().heard().bare_verdicts +=
-            incoming.iter().zip(&done.applied).map(is_bare).sum::<u32>();
-        self.engine.signals.make_room(&done.starts, ended);
+        let bare_verdicts = incoming.iter().zip(&done.applied).map(is_bare).sum();
+        let (addresses, has_starts) = (&self.engine.addresses, !done.starts.is_empty());
+        let news = News { has_update: false, bare_verdicts, starts: done.starts };
+        addresses.callback_news.tell(CallbackNews { news, ended });
+        if has_starts || ended > 0 {
+            addresses.dispatcher.wake();
+        }
         if ended > 0 {
-            self.engine.signals.poller.wake();
+            addresses.event_log.wake();
+            addresses.poller.wake();
         }
         METRICS.results_not_kept_total.inc_by(done.not_kept as u64);
         for (one, applied) in incoming.iter().zip(&done.applied) {

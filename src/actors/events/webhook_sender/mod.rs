@@ -145,7 +145,7 @@ impl WebhookSender {
         self.running.push(lease);
         self.requests.spawn_local(async move {
             let (outcome, attempt) = client.send(&request).await;
-            engine.signals.webhooks.wake();
+            engine.addresses.webhooks.wake();
             (endpoint, Finished { lease, outcome, attempt })
         });
         Ok(())

@@ -74,7 +74,7 @@ async fn check(engine: &Engine) -> anyhow::Result<()> {
     let shared = stored.as_ref().and_then(StoredPosition::position).and_then(|position| position.watermark);
     if shared.is_none() {
         // Redis may have been flushed: the Reconciler should look.
-        engine.signals.reconciler.wake();
+        engine.addresses.reconciler.wake();
     }
     let own = engine.evidence.lock().watermark;
     let copies: Vec<_> = shared.into_iter().chain(own).collect();

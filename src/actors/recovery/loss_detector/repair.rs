@@ -79,7 +79,7 @@ async fn check_newest(engine: &Engine, loss: &Recent, finishes: &mut Vec<Confirm
     let rest = finishes.len().saturating_sub(PAGE);
     let due = lost_results::requeue(&engine.pool, loss.id, &finishes[rest..]).await?;
     if due > 0 {
-        engine.signals.poller.wake();
+        engine.addresses.poller.wake();
         log::warn!("{NAME}: the results of {due} submissions were lost; they are judged again");
     }
     let named: Vec<_> =

@@ -25,8 +25,8 @@ use judge_relay_supervision::Progress;
 use tokio::time::Instant;
 
 use self::deadlines::Memory;
-use crate::actors::Engine;
 use crate::actors::periodic::{Periodic, Schedule};
+use crate::actors::{DispatcherStatus, Engine, Receives};
 
 /// The actor's name.
 pub const NAME: &str = "Reconciler";
@@ -49,6 +49,7 @@ pub struct Reconciler {
     engine: Arc<Engine>,
     listening_since: Cell<Option<Instant>>,
     memory: Memory,
+    has_jobs: Cell<bool>,
 }
 
 impl Periodic for Reconciler {
@@ -59,10 +60,16 @@ impl Periodic for Reconciler {
     }
 }
 
+impl Receives<DispatcherStatus> for Reconciler {
+    fn receive(&self, status: DispatcherStatus) {
+        self.has_jobs.set(status.has_jobs);
+    }
+}
+
 impl Reconciler {
     /// The actor of a process that has just started.
     pub fn new(engine: Arc<Engine>) -> Reconciler {
-        Reconciler { engine, listening_since: Cell::new(None), memory: Memory::default() }
+        Reconciler { engine, listening_since: Cell::new(None), memory: Memory::default(), has_jobs: Cell::new(false) }
     }
 
     /// The same for a process that has stored callbacks since then.
@@ -93,7 +100,7 @@ impl Reconciler {
         Ok(if deadlines? + streams? > 0 {
             // There may be more, so even a slow pass is repeated soon.
             Progress::Rest(EVERY / 2)
-        } else if self.memory.has_outage.get() || self.engine.signals.lock().has_jobs {
+        } else if self.memory.has_outage.get() || self.has_jobs.get() {
             Progress::Done
         } else {
             Progress::Idle

@@ -4,7 +4,7 @@ use judge_relay_base::telemetry::METRICS;
 use judge_relay_store::outbox::Heads;
 use judge_relay_store::{StoreResult, quarantine};
 
-use super::Engine;
+use crate::actors::{Engine, OutboxScanned};
 
 /// Quarantines and reports the rows whose destination does not exist.
 pub(super) async fn quarantine_unknown(engine: &Engine) -> StoreResult<()> {
@@ -20,7 +20,7 @@ pub(super) async fn quarantine_unknown(engine: &Engine) -> StoreResult<()> {
 pub(super) async fn rescan(engine: &Engine) {
     let mut heads = Heads::default();
     match heads.refresh(&engine.pool, engine.config.pace.batch).await {
-        Ok(()) => engine.signals.lock().rescanned = Some(heads),
+        Ok(()) => engine.addresses.outbox_scanned.tell(OutboxScanned(heads)),
         Err(error) => log::warn!("{}: the scan of the outbox failed and will be repeated: {error}", super::NAME),
     }
 }

@@ -1,11 +1,12 @@
-//! StatisticsKeeper: the search index yields to judging.
+//! SearchIndexer: the search index yields to judging.
 
 use std::sync::Arc;
 
 use judge_relay::actors::periodic::Periodic;
-use judge_relay::actors::upkeep::statistics_keeper::StatisticsKeeper;
+use judge_relay::actors::upkeep::search_indexer::SearchIndexer;
 use judge_relay_supervision::Progress;
 
+use crate::harness::by_hand::ByHand;
 use crate::harness::engine::{Options, on_relay};
 
 #[test]
@@ -14,17 +15,17 @@ fn the_index_takes_single_steps_while_submissions_queue_up_and_catches_up_afterw
         for _ in 0..8 {
             relay.database.submit(500).await;
         }
-        let mut keeper = StatisticsKeeper::new(Arc::clone(relay.engine()));
+        let mut indexer = ByHand::new(SearchIndexer::new(Arc::clone(relay.engine())));
+        relay.engine().addresses.backlog.connect(&indexer.address);
         let indexed = "select count(*) from submission_search";
         relay.publish().await;
-        assert_ne!(keeper.pass().await.unwrap(), Progress::More);
+        assert_ne!(indexer.pass().await.unwrap(), Progress::More);
         assert_eq!(relay.database.row(indexed).await, "1000");
 
         // What waits in a paused lane needs nothing of the database.
         relay.database.execute("update lanes set paused = true").await;
         relay.publish().await;
-        let mut keeper = StatisticsKeeper::new(Arc::clone(relay.engine()));
-        while keeper.pass().await.unwrap() == Progress::More {}
+        while indexer.pass().await.unwrap() == Progress::More {}
         assert_eq!(relay.database.row(indexed).await, "4000");
     });
 }

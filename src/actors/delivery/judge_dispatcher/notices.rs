@@ -1,0 +1,51 @@
+//! What the dispatcher hears from other actors about callbacks and the controller, and the status that it tells them.
+
+use judge_relay_protocol::controller::answer::Fault;
+
+use super::DispatcherState;
+use crate::actors::{CallbackNews, ControllerFault, DispatcherStatus, Receives};
+
+/// Why requests to the controller fail.
+#[derive(Debug, Default)]
+pub(super) struct Faults {
+    /// The last request of this replica. It may be the only one with a wrong key or a broken route.
+    pub(super) own: Option<Fault>,
+    /// The shared model, as last read.
+    pub(super) shared: Option<Fault>,
+}
+
+impl Faults {
+    /// Why no job is sent.
+    pub(super) fn blocking(&self) -> Option<&Fault> {
+        self.own.as_ref().or(self.shared.as_ref())
+    }
+}
+
+impl DispatcherState {
+    /// Sent at each change and each refresh, so that a recipient that missed it or restarted soon knows again.
+    pub(super) fn tell_status(&self) {
+        let (faults, capacity) = (self.faults.borrow(), self.capacity.borrow());
+        self.engine.addresses.dispatcher_status.tell(&DispatcherStatus {
+            own_fault: faults.own.clone(),
+            is_blocked: faults.blocking().is_some(),
+            limit: capacity.limit,
+            has_jobs: capacity.has_jobs(),
+        });
+    }
+}
+
+impl Receives<CallbackNews> for DispatcherState {
+    fn receive(&self, CallbackNews { news, ended }: CallbackNews) {
+        self.capacity.borrow_mut().hear(news, ended);
+    }
+}
+
+impl Receives<ControllerFault> for DispatcherState {
+    fn receive(&self, notice: ControllerFault) {
+        match notice {
+            ControllerFault::Checked(fault) => self.faults.borrow_mut().own = fault,
+            ControllerFault::Stored(fault) => self.faults.borrow_mut().shared = fault,
+        }
+        self.tell_status();
+    }
+}

@@ -1,0 +1,186 @@
+//! What the actors tell each other. actors.md lists the senders and recipients, and what the loss of each message costs.
+
+use std::time::Duration;
+
+use actix::Message;
+use bytes::Bytes;
+use judge_relay_protocol::callback_url::AuthenticCallback;
+use judge_relay_protocol::controller::answer::Fault;
+use judge_relay_protocol::controller::limit::News;
+use judge_relay_protocol::submission::Applied;
+use judge_relay_store::outbox::{Heads, Leased};
+use judge_relay_store::results::Incoming;
+use judge_relay_stream::Entry;
+// All actors use tokio's clock, which tests can pause and advance.
+use tokio::time::Instant;
+
+/// Leased rows to publish. The batch is not sent if its lease is about to expire.
+#[derive(Message)]
+#[rtype(result = "PublishReport")]
+pub struct PublishBatch {
+    /// The rows.
+    pub rows: Vec<Leased>,
+    /// An instant just before the claim.
+    pub claimed_at: Instant,
+    /// The duration of the lease.
+    pub lease: Duration,
+}
+
+/// The outcome of publishing a batch.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct PublishReport {
+    /// Rows published and marked.
+    pub published: usize,
+    /// Rows put into quarantine.
+    pub quarantined: usize,
+    /// Why the rest was not published, if it was for a reason outside the rows.
+    pub outage: Option<String>,
+}
+
+/// Entries of a lane's stream, read or taken over, that ask for a judging. The sender waits until they are handled.
+#[derive(Message)]
+#[rtype(result = "()")]
+pub struct Dispatch(pub Vec<Entry>);
+
+/// An authentic callback whose body has not been parsed.
+#[derive(Message)]
+#[rtype(result = "Result<Stored, NotStored>")]
+pub struct VerifyCallback {
+    /// What its URL says.
+    pub callback: AuthenticCallback,
+    /// Its raw body.
+    pub body: Bytes,
+    /// When its last byte came.
+    pub received_at: Instant,
+}
+
+/// How an authentic callback was stored.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Stored {
+    /// An update, kept in memory because it is only a hint.
+    Noted,
+    /// A finish whose transaction has committed.
+    Applied,
+    /// A finish that PostgreSQL refused, stored as a dead letter.
+    DeadLettered,
+    /// A finish buffered in Redis.
+    Buffered,
+}
+
+impl Stored {
+    /// The label value in the metrics.
+    pub const fn as_str(self) -> &'static str {
+        match self {
+            Stored::Noted => "noted",
+            Stored::Applied => "applied",
+            Stored::DeadLettered => "buried",
+            Stored::Buffered => "spilled",
+        }
+    }
+}
+
+/// Neither PostgreSQL nor Redis has stored the callback, so the controller has to retry.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct NotStored;
+
+/// Verified finishes to apply; the answer comes after their transaction has committed.
+#[derive(Message)]
+#[rtype(result = "Result<Vec<Effect>, NotApplied>")]
+pub struct ApplyResults {
+    /// The finishes.
+    pub incoming: Vec<Incoming>,
+    /// The sender's timeout.
+    pub limit: Duration,
+}
+
+/// The final outcome of a finish.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum Effect {
+    /// It was applied, with this effect.
+    Applied(Applied),
+    /// PostgreSQL refuses it: it is kept whole as a dead letter.
+    DeadLettered,
+}
+
+impl Effect {
+    /// The label value in the metrics.
+    pub fn disposition(&self) -> &'static str {
+        match self {
+            Effect::Applied(applied) => applied.disposition(),
+            Effect::DeadLettered => "buried",
+        }
+    }
+}
+
+/// The transaction did not commit, or its outcome is unknown.
+#[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
+#[error("not applied: {0}")]
+pub struct NotApplied(pub String);
+
+/// Starts a pass now instead of at the next poll. Losing this message only adds latency.
+#[derive(Message, Clone, Copy)]
+#[rtype(result = "()")]
+pub struct Wake;
+
+/// A message without an answer, whose only effect is to update its recipient's state. It starts no pass.
+pub trait Notice: Message<Result = ()> + Send + 'static {}
+
+/// An actor's state that takes this notice.
+pub trait Receives<M: Notice> {
+    fn receive(&self, notice: M);
+}
+
+/// What callbacks have shown. One message covers a whole transaction.
+#[derive(Message, Debug, Default)]
+#[rtype(result = "()")]
+pub struct CallbackNews {
+    pub news: News,
+    /// The number of attempts that the transaction ended.
+    pub ended: usize,
+}
+
+/// What the ControllerMonitor has found; `None` means that requests work.
+#[derive(Message, Debug)]
+#[rtype(result = "()")]
+pub enum ControllerFault {
+    /// The result of this replica's check request.
+    Checked(Option<Fault>),
+    /// What the shared model says.
+    Stored(Option<Fault>),
+}
+
+/// The dispatcher's view of the controller. It is repeated, so a recipient keeps only the latest.
+#[derive(Message, Clone, Debug)]
+#[rtype(result = "()")]
+pub struct DispatcherStatus {
+    /// Why this replica's last request failed.
+    pub own_fault: Option<Fault>,
+    /// The dispatcher sends no job, because of its own fault or that of the shared model.
+    pub is_blocked: bool,
+    /// The limit on unstarted jobs.
+    pub limit: usize,
+    /// Jobs of any replica were in flight at the last count.
+    pub has_jobs: bool,
+}
+
+/// A POST timed out, so the controller needs the check request.
+#[derive(Message, Debug)]
+#[rtype(result = "()")]
+pub struct PostTimedOut;
+
+/// The result of a scan of the outbox from its start.
+#[derive(Message, Debug)]
+#[rtype(result = "()")]
+pub struct OutboxScanned(pub Heads);
+
+/// Whether more than a batch of intents waits in a lane. Other work then yields to judging.
+#[derive(Message, Debug)]
+#[rtype(result = "()")]
+pub struct Backlog(pub bool);
+
+impl Notice for CallbackNews {}
+impl Notice for ControllerFault {}
+impl Notice for DispatcherStatus {}
+impl Notice for PostTimedOut {}
+impl Notice for OutboxScanned {}
+impl Notice for Backlog {}
