@@ -12,8 +12,9 @@ pub trait Named: Copy + PartialEq + FromStr {
 pub struct UnknownName;
 
 /// Declares an enum with `ALL`, `as_str`, `Display`, `FromStr` and serde's traits.
+// The names are `tt`, because utoipa overlooks a `rename` whose value is a `literal` fragment.
 macro_rules! named_enum {
-    ($(#[$attribute:meta])* pub enum $type:ident { $($(#[$doc:meta])* $value:ident = $name:literal,)+ }) => {
+    ($(#[$attribute:meta])* pub enum $type:ident { $($(#[$doc:meta])* $value:ident = $name:tt,)+ }) => {
         #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, serde::Serialize, serde::Deserialize)]
         $(#[$attribute])*
         pub enum $type {
@@ -54,3 +55,18 @@ macro_rules! named_enum {
     };
 }
 pub(crate) use named_enum;
+
+#[cfg(test)]
+mod tests {
+    use serde_json::json;
+    use utoipa::PartialSchema;
+
+    use crate::states::ActorState;
+    use crate::token::Role;
+
+    #[test]
+    fn openapi_lists_the_same_names_as_json() {
+        assert_eq!(json!(Role::schema())["enum"], json!(Role::ALL));
+        assert_eq!(json!(ActorState::schema())["enum"], json!(ActorState::ALL));
+    }
+}
