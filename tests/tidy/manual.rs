@@ -5,7 +5,7 @@ use std::path::Path;
 use judge_relay_config::VARIABLES;
 
 use super::pages::{pages, prose, quoted};
-use super::{assert_none, text_of};
+use super::{assert_none, sources, text_of};
 
 /// Compares all tables of `page` whose first column is headed `heading` with `expected`, the first cells of each row. Order is free.
 fn assert_table(page: &str, heading: &str, expected: impl Iterator<Item = String>) {
@@ -50,6 +50,21 @@ fn every_metric_is_listed_with_its_labels() {
             None => format!("| `{name}` | |"),
         });
     assert_table("docs/monitoring.md", "metric", rows);
+}
+
+#[test]
+fn every_code_of_the_status_is_listed() {
+    let page = text_of("docs/monitoring.md");
+    let mut codes = Vec::new();
+    for (_, text) in sources("crates/operations/src/status") {
+        let text: String = text.split_whitespace().collect();
+        for start in ["Problem::note(\"", "Problem::urgent(\"", "report(urgent,\"", "report(false,\""] {
+            codes.extend(text.split(start).skip(1).filter_map(|rest| Some(rest.split_once('"')?.0.to_owned())));
+        }
+    }
+    assert!(codes.len() > 30, "only {codes:?} were found");
+    codes.retain(|code| !quoted(&page).any(|known| known == code));
+    assert_none(&codes);
 }
 
 #[test]
