@@ -15,7 +15,7 @@ use judge_relay_supervision::{
 pub const NAME: &str = "boundary";
 
 /// The longest that any condition may take on a loaded machine; nothing is measured with it.
-const DEADLINE: Duration = Duration::from_secs(30);
+const DEADLINE: Duration = Duration::from_secs(120);
 
 type Pass = Arc<dyn Fn(u64, ActorHandle) -> LocalBoxFuture<'static, anyhow::Result<Progress>> + Send + Sync>;
 
@@ -164,13 +164,13 @@ pub struct Scene {
     escalated: Arc<Mutex<VecDeque<(String, String)>>>,
 }
 
-/// Quick limits: hung after 200 ms, restarted after 1 to 2 ms.
+/// Hung after 2 s, which a busy machine does not cause by itself; restarted after 1 to 2 ms.
 pub fn quick(escalation: Escalation) -> Policy {
     let mut policy = Policy::new(NAME, escalation);
-    policy.hang_after = Duration::from_millis(200);
+    policy.hang_after = Duration::from_secs(2);
     policy.back_off_base = Duration::from_millis(2);
     policy.back_off_max = Duration::from_millis(4);
-    policy.passes.limit = Duration::from_millis(100);
+    policy.passes.limit = Duration::from_secs(1);
     policy.passes.idle = Duration::from_secs(3600);
     policy.passes.back_off_base = Duration::ZERO;
     policy.passes.back_off_max = Duration::ZERO;

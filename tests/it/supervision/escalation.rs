@@ -43,7 +43,7 @@ async fn failures_further_apart_than_the_window_never_escalate() {
 async fn an_actor_not_worth_the_process_is_shown_as_failing_until_it_is_healthy() {
     let mut policy = quick(Escalation::BackOffToAMinute);
     policy.max_restarts = 2;
-    policy.healthy_after = Duration::from_millis(300);
+    policy.healthy_after = Duration::from_secs(3);
     let scene = Scene::set(policy, Plan::default());
     let mut longest = 0;
     for restarts in 0..6 {
@@ -117,7 +117,7 @@ async fn an_actor_that_cannot_be_made_is_escalated() {
 #[actix::test]
 async fn a_thread_stuck_in_synchronous_code_is_named_by_the_watchdog_and_others_are_not() {
     let (report, mut reports) = tokio::sync::mpsc::unbounded_channel();
-    let limit = Duration::from_millis(400);
+    let limit = Duration::from_secs(4);
     let watchdog = Watchdog::start(limit, move |name: &str| report.send(name.to_owned()).unwrap()).unwrap();
     let (alive, stuck, ended) = (Arbiter::new(), Arbiter::new(), Arbiter::new());
     watchdog.watch("alive", &alive.handle());

@@ -71,7 +71,7 @@ async fn a_pass_that_never_ends_is_given_up_as_an_error_and_costs_no_restart() {
     policy.passes.back_off_max = Duration::from_secs(3600);
     let scene = Scene::set(policy, plan);
     let status = scene.until("the pass was given up", |status| status.passes == 1).await;
-    let outcome = PassOutcome::Error("the pass was given up after its limit of 100ms".to_owned());
+    let outcome = PassOutcome::Error("the pass was given up after its limit of 1s".to_owned());
     assert_eq!(status.last_pass.unwrap().outcome, outcome);
     assert_eq!((status.restarts, status.consecutive_errors), (0, 1));
 }

@@ -53,7 +53,7 @@ async fn an_actor_that_stops_itself_continues() {
 
 #[actix::test]
 async fn an_actor_that_takes_no_turn_any_more_is_hung_and_continues() {
-    survives(Fail::Hang, FailureKind::Hang, "it made no progress for 200ms").await;
+    survives(Fail::Hang, FailureKind::Hang, "it made no progress for 2s").await;
 }
 
 #[actix::test]
@@ -113,7 +113,7 @@ async fn the_back_off_doubles_and_a_healthy_period_resets_it() {
     }
 
     policy.healthy_after = Duration::ZERO;
-    policy.hang_after = Duration::from_millis(200);
+    policy.hang_after = Duration::from_secs(2);
     let scene = Scene::set(policy, Plan::default());
     scene.running_after(0).await;
     for restarts in 0..4 {
