@@ -8,7 +8,7 @@ use judge_relay_store::outbox::{self, Published};
 use redis::aio::MultiplexedConnection;
 use redis::streams::StreamRangeReply;
 
-use crate::harness::engine::{Options, Relay, on_relay};
+use crate::harness::engine::{Options, Relay, on_relay, on_relay_with_outages};
 
 /// Jobs are taken and judged only after `let_judging_begin`.
 fn hold_judging(relay: &Relay) {
@@ -372,7 +372,7 @@ fn entries_that_were_acked_and_are_there_again_are_acked_as_needless() {
 
 #[test]
 fn finishes_that_waited_in_redis_and_are_gone_are_judged_again_after_their_deadline() {
-    on_relay(Options { has_results_loop: false, ..Options::default() }, async |relay| {
+    on_relay_with_outages(Options { has_results_loop: false, ..Options::default() }, async |relay| {
         hold_judging(relay);
         let id = relay.send("// verdict: ac").await;
         // PostgreSQL is silent; the finish goes to Redis and is answered 2xx.

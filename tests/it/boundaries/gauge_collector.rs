@@ -6,7 +6,7 @@ use judge_relay::actors::operator::gauge_collector::collect;
 use judge_relay_base::telemetry::Metrics;
 use judge_relay_store::reconciliation;
 
-use crate::harness::engine::{Options, Relay, on_relay};
+use crate::harness::engine::{Options, Relay, on_relay, on_relay_with_outages};
 
 /// The lines of the printed metrics that begin so, in their order.
 fn lines(metrics: &Metrics, start: &str) -> Vec<String> {
@@ -163,7 +163,7 @@ fn shown(metrics: &Metrics, names: [&str; 3]) -> [bool; 3] {
 
 #[test]
 fn what_cannot_be_read_is_not_shown_and_the_failure_is() {
-    on_relay(Options::default(), async |relay| {
+    on_relay_with_outages(Options::default(), async |relay| {
         let metrics = Metrics::fresh();
         relay.submit("// verdict: ac").await;
         collect(relay.engine(), &metrics).await.unwrap();

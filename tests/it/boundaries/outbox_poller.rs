@@ -6,7 +6,7 @@ use judge_relay_protocol::outgoing::EVENTS;
 use judge_relay_store::outbox::{self};
 use tokio::time::Instant;
 
-use crate::harness::engine::{Options, Relay, on_relay, with_source};
+use crate::harness::engine::{Options, Relay, on_relay, on_relay_with_outages, with_source};
 use crate::harness::sweep::{cut_points, polled};
 
 const UNPUBLISHED: &str =
@@ -108,7 +108,7 @@ fn it_is_no_error_that_all_lanes_are_paused() {
 
 #[test]
 fn what_events_leased_is_published_although_redis_keeps_the_lanes_from_being_claimed() {
-    on_relay(Options::default(), async |relay| {
+    on_relay_with_outages(Options::default(), async |relay| {
         let id = relay.send("// verdict: wa").await;
         relay.until(&format!("select state from submissions where id = '{}'", id.0), "judged").await;
         submit_to(relay, "default", "user").await;
@@ -126,7 +126,7 @@ fn what_events_leased_is_published_although_redis_keeps_the_lanes_from_being_cla
 
 #[test]
 fn with_postgresql_cut_a_pass_is_an_error_and_nothing_is_lost_or_counted() {
-    on_relay(Options::default(), async |relay| {
+    on_relay_with_outages(Options::default(), async |relay| {
         submit_to(relay, "default", "user").await;
         relay.postgresql.cut();
         assert!(relay.process.poller.publish_due().await.is_err());

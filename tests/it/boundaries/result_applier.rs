@@ -6,7 +6,7 @@ use judge_relay_stream::BufferedFinish;
 use judge_relay_supervision::Progress;
 
 use crate::harness::database::connect;
-use crate::harness::engine::{Options, Relay, on_relay};
+use crate::harness::engine::{Options, Relay, on_relay, on_relay_with_outages};
 use crate::harness::seed::{CASES, finish, finish_body};
 use crate::harness::sweep::{cut_points, polled};
 
@@ -255,7 +255,7 @@ fn an_entry_of_a_newer_version_and_a_broken_one_stand_in_nobodys_way() {
 #[test]
 fn with_postgresql_away_nothing_is_acked_nor_dead_lettered() {
     for hangs in [false, true] {
-        on_relay(Options::default(), async |relay| {
+        on_relay_with_outages(Options::default(), async |relay| {
             started(relay).await;
             let attempt = at_controller(relay).await;
             buffer_finish(relay, &attempt, "Accepted").await;
@@ -279,7 +279,7 @@ fn with_postgresql_away_nothing_is_acked_nor_dead_lettered() {
 #[test]
 fn with_redis_away_what_needs_only_postgresql_is_applied() {
     for hangs in [false, true] {
-        on_relay(Options::default(), async |relay| {
+        on_relay_with_outages(Options::default(), async |relay| {
             let (direct, buffered) = (at_controller(relay).await, at_controller(relay).await);
             buffer_finish(relay, &buffered, "WrongAnswer").await;
             if hangs {
@@ -302,7 +302,7 @@ fn with_redis_away_what_needs_only_postgresql_is_applied() {
 fn after_looks_that_ended_badly_fewer_entries_are_read_at_once() {
     let options =
         Options { variables: vec![("JUDGE_RELAY_BATCH", "4")], has_results_loop: false, ..Options::default() };
-    on_relay(options, async |relay| {
+    on_relay_with_outages(options, async |relay| {
         let mut attempts = Vec::new();
         for _ in 0..5 {
             attempts.push(at_controller(relay).await);
@@ -328,7 +328,7 @@ fn after_looks_that_ended_badly_fewer_entries_are_read_at_once() {
 
 #[test]
 fn with_redis_gone_before_the_ack_the_finish_is_met_again_and_has_no_second_effect() {
-    on_relay(Options::default(), async |relay| {
+    on_relay_with_outages(Options::default(), async |relay| {
         started(relay).await;
         let attempt = at_controller(relay).await;
         buffer_finish(relay, &attempt, "Accepted").await;

@@ -7,7 +7,7 @@ use judge_relay_protocol::submission::Applied;
 use judge_relay_supervision::Progress;
 
 use super::reconciler::passes_again;
-use crate::harness::engine::{Options, Relay, on_relay};
+use crate::harness::engine::{Options, Relay, on_relay, on_relay_with_outages};
 use crate::harness::seed::{finish, new_submission};
 use crate::harness::sweep::{cut_points, polled};
 
@@ -166,7 +166,7 @@ fn old_events_leave_their_stream_and_young_ones_and_work_of_any_age_stay() {
 
 #[test]
 fn with_a_store_cut_or_silent_a_pass_fails_and_the_next_one_continues() {
-    on_relay(Options::default(), async |relay| {
+    on_relay_with_outages(Options::default(), async |relay| {
         rows_on_both_sides(relay).await;
         relay.postgresql.cut();
         pass(relay.engine()).await.unwrap_err();

@@ -12,7 +12,7 @@ use awc::http::StatusCode;
 use judge_relay_protocol::{CallbackKind, SubmissionId};
 
 use crate::harness::database::{connect, rows};
-use crate::harness::engine::{Options, Relay, on_relay};
+use crate::harness::engine::{Options, Relay, on_relay, on_relay_with_outages};
 use crate::harness::seed::{CASES, finish_body};
 
 /// A client that waits longer than any answer may take, so that a late answer is seen as one.
@@ -63,7 +63,7 @@ fn the_answer_comes_after_the_commit() {
 
 #[test]
 fn whatever_is_wrong_with_an_address_the_answer_is_the_same_404_and_nothing_is_touched() {
-    on_relay(Options::default(), async |relay| {
+    on_relay_with_outages(Options::default(), async |relay| {
         let (id, url) = at_controller(relay).await;
         let (path, query) = url.split_once('?').unwrap();
         let [g, k, t] = query.split('&').collect::<Vec<_>>()[..] else { panic!("{query}") };

@@ -5,11 +5,11 @@ use std::time::{Duration, Instant};
 use judge_relay_protocol::CallbackKind;
 
 use super::{accepted, at_controller, post};
-use crate::harness::engine::{Options, on_relay};
+use crate::harness::engine::{Options, on_relay_with_outages};
 
 #[test]
 fn while_the_submission_is_locked_nothing_is_answered_as_applied() {
-    on_relay(Options::default(), async |relay| {
+    on_relay_with_outages(Options::default(), async |relay| {
         let (id, url) = at_controller(relay).await;
         relay.redis.cut();
         relay.database.execute("begin; select id from submissions for update").await;
@@ -25,7 +25,7 @@ fn while_the_submission_is_locked_nothing_is_answered_as_applied() {
 #[test]
 fn with_postgresql_away_a_finish_waits_in_redis_and_is_applied_when_it_is_back() {
     for hangs in [false, true] {
-        on_relay(Options::default(), async |relay| {
+        on_relay_with_outages(Options::default(), async |relay| {
             let (id, url) = at_controller(relay).await;
             if hangs {
                 relay.postgresql.hang()
@@ -53,7 +53,7 @@ fn with_postgresql_away_a_finish_waits_in_redis_and_is_applied_when_it_is_back()
 
 #[test]
 fn with_redis_silent_a_finish_is_applied_as_soon_as_it_comes() {
-    on_relay(Options::default(), async |relay| {
+    on_relay_with_outages(Options::default(), async |relay| {
         let mut urls = Vec::new();
         for _ in 0..12 {
             urls.push(at_controller(relay).await.1);
@@ -73,7 +73,7 @@ fn with_redis_silent_a_finish_is_applied_as_soon_as_it_comes() {
 
 #[test]
 fn with_both_stores_away_the_controller_is_asked_to_retry() {
-    on_relay(Options::default(), async |relay| {
+    on_relay_with_outages(Options::default(), async |relay| {
         let (id, url) = at_controller(relay).await;
         relay.postgresql.hang();
         relay.redis.hang();
@@ -97,7 +97,7 @@ fn with_both_stores_away_the_controller_is_asked_to_retry() {
 #[test]
 fn a_results_stream_that_is_full_or_missing_takes_nothing_and_says_so() {
     let variables = vec![("JUDGE_RELAY_SPILL_MAX", "1")];
-    on_relay(Options { variables, ..Options::default() }, async |relay| {
+    on_relay_with_outages(Options { variables, ..Options::default() }, async |relay| {
         let (_, first) = at_controller(relay).await;
         let (_, second) = at_controller(relay).await;
         relay.postgresql.cut();
@@ -116,7 +116,7 @@ fn a_results_stream_that_is_full_or_missing_takes_nothing_and_says_so() {
 
 #[test]
 fn with_postgresql_away_updates_are_taken_and_the_newest_is_not_in_front_of_anything() {
-    on_relay(Options::default(), async |relay| {
+    on_relay_with_outages(Options::default(), async |relay| {
         let (id, finish) = at_controller(relay).await;
         let update = relay.callback_url(id, CallbackKind::Update).await;
         relay.postgresql.cut();

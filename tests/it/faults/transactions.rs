@@ -14,7 +14,7 @@ use uuid::Uuid;
 
 use super::IDLE_IN_TRANSACTION;
 use crate::harness::database::{TestDatabase, connect, pool, rows, until};
-use crate::harness::engine::{Options, Relay, on_relay};
+use crate::harness::engine::{Options, Relay, on_relay, on_relay_with_outages};
 use crate::harness::seed::{TENANT, attempt_rules, new_submission};
 use crate::harness::sweep::{cut_points, polled};
 
@@ -29,7 +29,7 @@ async fn is_free(relay: &Relay) {
 
 #[test]
 fn while_redis_is_silent_no_transaction_is_open_and_submissions_are_taken() {
-    on_relay(Options::default(), async |relay| {
+    on_relay_with_outages(Options::default(), async |relay| {
         relay.submit("// verdict: ac").await;
         let engine = relay.engine();
         let (lease, claimed_at) = (engine.config.pace.lease, Instant::now());

@@ -22,7 +22,7 @@ use judge_relay_supervision::Registry;
 use uuid::Uuid;
 
 use super::database::TestDatabase;
-use super::process::{Process, config, engine, front, prefix, reborn, serve};
+use super::process::{Process, Timeouts, config, engine_with, front, prefix, reborn, serve};
 use super::proxy::Proxy;
 use super::seed::new_submission;
 use super::settled::settled;
@@ -71,15 +71,24 @@ pub struct Relay {
 
 /// Runs a test on a relay of its own.
 pub fn on_relay(options: Options, test: impl AsyncFnOnce(&mut Relay)) {
+    run(options, Timeouts::Generous, test);
+}
+
+/// The same for a test that cuts a store off, and so waits for timeouts.
+pub fn on_relay_with_outages(options: Options, test: impl AsyncFnOnce(&mut Relay)) {
+    run(options, Timeouts::AsInProduction, test);
+}
+
+fn run(options: Options, timeouts: Timeouts, test: impl AsyncFnOnce(&mut Relay)) {
     actix::System::new().block_on(async {
-        let mut relay = Relay::start(options).await;
+        let mut relay = Relay::start(options, timeouts).await;
         test(&mut relay).await;
         relay.endpoint.stop(false).await;
     });
 }
 
 impl Relay {
-    async fn start(options: Options) -> Relay {
+    async fn start(options: Options, timeouts: Timeouts) -> Relay {
         let database = TestDatabase::fresh().await;
         let (postgresql, database_url) = Proxy::before_postgresql(&database.stores.database_url).await;
         let (redis, redis_url) = Proxy::before_redis(&database.stores.redis_url).await;
@@ -94,7 +103,7 @@ impl Relay {
         variables.push(("JUDGE_RELAY_RESERVE_MIN".to_owned(), "512".to_owned()));
         variables.extend(options.variables.iter().map(|(name, value)| ((*name).to_owned(), (*value).to_owned())));
         let config = Arc::new(config(&variables));
-        let engine = engine(&config);
+        let engine = engine_with(&config, timeouts);
         for stream in STREAMS {
             engine.streams.create(stream).await.expect("Redis is there");
         }

@@ -108,23 +108,40 @@ pub fn controller(engine: &Arc<Engine>) -> Controller {
 
 /// Dispatcher state with its own engine.
 pub fn dispatcher_state(config: Config) -> DispatcherState {
-    let engine = engine(&Arc::new(config));
+    let engine = engine_with(&Arc::new(config), Timeouts::Generous);
     DispatcherState::new(Arc::clone(&engine), controller(&engine))
 }
 
-/// An engine of its own over the stores of this configuration.
+/// How long an engine waits for its stores.
+#[derive(Clone, Copy)]
+pub enum Timeouts {
+    /// For tests of an outage, which wait for them.
+    AsInProduction,
+    /// A busy machine does not reach them.
+    Generous,
+}
+
+/// An engine of its own over the stores of this configuration, with the timeouts of production.
 pub fn engine(config: &Arc<Config>) -> Arc<Engine> {
+    engine_with(config, Timeouts::AsInProduction)
+}
+
+pub(super) fn engine_with(config: &Arc<Config>, timeouts: Timeouts) -> Arc<Engine> {
+    let factor = match timeouts {
+        Timeouts::AsInProduction => 1,
+        Timeouts::Generous => 20,
+    };
     let options = PoolOptions {
         application_name: "judge-relay engine",
         size: 8,
-        connect_limit: Duration::from_millis(1_500),
+        connect_limit: Duration::from_millis(1_500) * factor,
         statement_limit: Duration::from_secs(10),
     };
     let streams = StreamOptions {
         prefix: config.redis_prefix.clone(),
         size: 8,
-        connect_limit: Duration::from_secs(1),
-        response_limit: Duration::from_secs(2),
+        connect_limit: Duration::from_secs(1) * factor,
+        response_limit: Duration::from_secs(2) * factor,
     };
     let pool = judge_relay_store::Pool::new(config.database_url.expose(), &options).expect("a pool");
     let streams = Streams::new(config.redis_url.expose(), &streams).expect("a pool");

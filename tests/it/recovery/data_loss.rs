@@ -15,7 +15,7 @@ use uuid::Uuid;
 
 use super::{publish_events, until_contains};
 use crate::harness::command::json_of;
-use crate::harness::engine::{Options, Relay, on_relay};
+use crate::harness::engine::{Options, Relay, on_relay, on_relay_with_outages};
 use crate::harness::process::reborn;
 use crate::harness::seed::{CASES, TENANT, finish_body, new_submission};
 use crate::http::{ADMIN, Scene, token_row};
@@ -190,7 +190,7 @@ fn confirmed_finishes_are_judged_again_at_once_even_if_no_watermark_was_lost() {
 
 #[test]
 fn a_finish_that_still_waits_in_redis_is_not_judged_again_until_redis_has_lost_it() {
-    on_relay(Options { has_results_loop: false, ..Options::default() }, async |relay| {
+    on_relay_with_outages(Options { has_results_loop: false, ..Options::default() }, async |relay| {
         relay.fake.set(|s| s.judge_updates = false);
         let id = relay.send("// verdict: never").await;
         detect(relay.engine()).await;

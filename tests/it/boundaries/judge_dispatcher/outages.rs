@@ -6,7 +6,7 @@ use futures_util::future::poll_immediate;
 use judge_relay_fake_controller::{LoseAnswer, When};
 
 use super::{ATTEMPTS, hold_judging, let_judging_begin, settles_as};
-use crate::harness::engine::{Options, PATIENCE, on_relay};
+use crate::harness::engine::{Options, PATIENCE, on_relay, on_relay_with_outages};
 use crate::harness::sweep::{cut_points, polled};
 
 #[test]
@@ -53,7 +53,7 @@ fn restarted_actors_find_their_own_entry_again() {
 
 #[test]
 fn an_entry_that_fails_during_a_reread_is_read_again_at_once() {
-    on_relay(Options::default(), async |relay| {
+    on_relay_with_outages(Options::default(), async |relay| {
         // The lanes are known for a moment.
         assert_eq!(relay.dispatch().await, 0);
         let id = relay.submit("// verdict: ac").await;
@@ -78,7 +78,7 @@ fn an_entry_that_fails_during_a_reread_is_read_again_at_once() {
 
 #[test]
 fn with_postgresql_cut_nothing_is_read_and_nothing_is_burned() {
-    on_relay(Options::default(), async |relay| {
+    on_relay_with_outages(Options::default(), async |relay| {
         let id = relay.submit("// verdict: ac").await;
         relay.publish().await;
         relay.postgresql.cut();
@@ -93,7 +93,7 @@ fn with_postgresql_cut_nothing_is_read_and_nothing_is_burned() {
 
 #[test]
 fn with_postgresql_gone_during_the_post_its_outcome_is_recorded_later_and_nothing_is_sent_again() {
-    on_relay(Options::default(), async |relay| {
+    on_relay_with_outages(Options::default(), async |relay| {
         hold_judging(relay);
         relay.fake.set(|s| s.create_delay = When::Next(1).with(0.3));
         let id = relay.submit("// verdict: ac").await;
@@ -120,7 +120,7 @@ fn with_postgresql_gone_during_the_post_its_outcome_is_recorded_later_and_nothin
 
 #[test]
 fn with_redis_cut_before_the_ack_the_entry_is_met_again_and_needs_nothing() {
-    on_relay(Options::default(), async |relay| {
+    on_relay_with_outages(Options::default(), async |relay| {
         hold_judging(relay);
         relay.fake.set(|s| s.create_delay = When::Next(1).with(0.2));
         let id = relay.submit("// verdict: ac").await;
