@@ -1,4 +1,4 @@
-//! `crates/store/src/schema.rs` and `docs/schema` are what the migrations make: they are generated from the catalogue of a
+//! `crates/schema/src/lib.rs` and `docs/schema` are what the migrations make: they are generated from the catalogue of a
 //! migrated database.
 
 use std::collections::{BTreeMap, BTreeSet};
@@ -153,7 +153,7 @@ fn assert_current(path: &str, generated: &str) {
 #[tokio::test]
 async fn schema_matches_the_migrations() {
     let database = TestDatabase::fresh().await;
-    assert_current("crates/store/src/schema.rs", &generated(&database).await);
+    assert_current("crates/schema/src/lib.rs", &generated(&database).await);
     let version = database.row("select current_setting('server_version_num')::int / 10000").await;
     for (name, query) in READABLE {
         // Later versions leave out the table in front of many columns.

@@ -18,8 +18,7 @@ pub mod statement;
 
 pub mod migrations;
 
-#[allow(unreachable_pub)]
-pub mod schema;
+pub use judge_relay_schema as schema;
 
 pub mod lanes;
 
