@@ -29,7 +29,11 @@ const PRODUCT: &str = "src crates";
 
 /// What may be named only in some places: the name, the places, what for.
 const ONLY_IN: &[(&str, &[&str], &str)] = &[
-    ("diesel::", &["crates/store/src/", "crates/schema/src/", "crates/lab/src/sql/"], "SQL is spoken in the store only"),
+    (
+        "diesel::",
+        &["crates/store/src/", "crates/schema/src/", "crates/lab/src/sql/"],
+        "SQL is spoken in the store only",
+    ),
     ("diesel_async::", &["crates/store/src/", "crates/lab/src/sql/"], "SQL is spoken in the store only"),
     // The oracle must not use the store that it judges.
     (

@@ -6,7 +6,7 @@ use judge_relay_protocol::heng::json::{Problem, Value, canonical, parse, stringi
 use judge_relay_protocol::heng::request::{
     Expected, JudgeRequest, callback_host_problem, is_accepted_url, validate, with_callback_urls,
 };
-use judge_relay_protocol::heng::result::{Decision, Outcome, parse_finish, parse_update};
+use judge_relay_protocol::heng::result::{CasesDecision, FinishOutcome, parse_finish, parse_update};
 use judge_relay_protocol::heng::signing::{BODY_BYTES_MAX, Credentials, received_canonical, sign};
 use judge_relay_protocol::{CallbackKind, Generation, JudgeId, SubmissionId};
 use judge_relay_stream::{BufferedFinish, Entry, EventOut, JudgeRequested, Undecodable};
@@ -86,9 +86,9 @@ pub fn callback_body(data: &[u8]) {
     assert!(!has_nul(&kept), "{}", report.sanitised);
     assert!(report.time_max_ms <= report.time_total_ms && report.time_max_ms.is_none_or(|time| time >= 0));
     assert!(report.memory_max_bytes.is_none_or(|memory| memory >= 0));
-    if let Outcome::Verdict(verdict) = report.outcome(3) {
+    if let FinishOutcome::Verdict(verdict) = report.outcome(3) {
         assert!(report.cases_reported <= 3, "{verdict} by {} cases", report.cases_reported);
-        let is_accepted = report.decision == Decision::AllAccepted;
+        let is_accepted = report.decision == CasesDecision::AllAccepted;
         assert!(!is_accepted || report.cases_reported >= 3, "{verdict} by {} cases", report.cases_reported);
     }
     if !report.sanitised_changed {
@@ -96,7 +96,7 @@ pub fn callback_body(data: &[u8]) {
         assert_eq!(again, report, "the copy says the same");
         let words = kept["result"]["cases"].as_array().into_iter().flatten().map(|case| &case["kind"]);
         let is_accepted = words.clone().count() > 0 && words.into_iter().all(|word| word == "Accepted");
-        assert_eq!(is_accepted, report.decision == Decision::AllAccepted, "{kept}");
+        assert_eq!(is_accepted, report.decision == CasesDecision::AllAccepted, "{kept}");
     }
 }
 

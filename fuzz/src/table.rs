@@ -1,13 +1,13 @@
 //! The properties of the reader of exported tables.
 
-use judge_relay_tabular::{Column, Options, Reader, Row, StatusCodes};
+use judge_relay_tabular::{Column, Reader, Row, StatusCodes, TableOptions};
 
 const COLUMNS: &[Column] = &[Column::required("id", &[]), Column::optional("name", &[]), Column::optional("at", &[])];
 
 /// Any file ends without a panic, its lines ascend, and its rows survive a file of refused rows.
 pub fn table(data: &[u8]) {
     let (time_zone, status_codes) = ("Europe/Berlin".parse().ok(), Some(StatusCodes::Leverage));
-    let options = Options { time_zone, status_codes, ..Options::default() };
+    let options = TableOptions { time_zone, status_codes, ..TableOptions::default() };
     let Ok(mut reader) = Reader::new(data, COLUMNS, &options) else { return };
     let mut rows: Vec<Row> = reader.by_ref().flatten().collect();
     assert!(rows.is_sorted_by_key(|row| row.line));

@@ -5,7 +5,7 @@ use std::time::Duration;
 use actix::Message;
 use bytes::Bytes;
 use judge_relay_protocol::callback_url::AuthenticCallback;
-use judge_relay_protocol::controller::answer::Fault;
+use judge_relay_protocol::controller::answer::RequestFault;
 use judge_relay_protocol::controller::limit::News;
 use judge_relay_protocol::submission::Applied;
 use judge_relay_store::outbox::{Heads, Leased};
@@ -144,9 +144,9 @@ pub struct CallbackNews {
 #[rtype(result = "()")]
 pub enum ControllerFault {
     /// The result of this replica's check request.
-    Checked(Option<Fault>),
+    Checked(Option<RequestFault>),
     /// What the shared model says.
-    Stored(Option<Fault>),
+    Stored(Option<RequestFault>),
 }
 
 /// The dispatcher's view of the controller. It is repeated, so a recipient keeps only the latest.
@@ -154,7 +154,7 @@ pub enum ControllerFault {
 #[rtype(result = "()")]
 pub struct DispatcherStatus {
     /// Why this replica's last request failed.
-    pub own_fault: Option<Fault>,
+    pub own_fault: Option<RequestFault>,
     /// The dispatcher sends no job, because of its own fault or that of the shared model.
     pub is_blocked: bool,
     /// The limit on unstarted jobs.

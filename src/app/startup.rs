@@ -6,7 +6,7 @@ use std::time::Duration;
 
 use judge_relay_base::retries::Retries;
 use judge_relay_config::CONNECTIONS_MIN;
-use judge_relay_store::connect::{Cause, ConnectError, ServerFacts};
+use judge_relay_store::connect::{ConnectCause, ConnectError, ServerFacts};
 use judge_relay_store::{StoreError, migrations};
 use judge_relay_supervision::Registry;
 
@@ -33,7 +33,7 @@ struct NotYet {
 
 impl NotYet {
     fn because(reason: &'static str) -> NotYet {
-        NotYet { reason, error: ConnectError { cause: Cause::Unreachable, text: reason.to_owned() } }
+        NotYet { reason, error: ConnectError { cause: ConnectCause::Unreachable, text: reason.to_owned() } }
     }
 
     fn hold(&self, engine: &Engine, registry: &Registry) {
@@ -50,7 +50,7 @@ impl From<ConnectError> for NotYet {
 
 impl From<StoreError> for NotYet {
     fn from(error: StoreError) -> NotYet {
-        let error = ConnectError { cause: Cause::Unreachable, text: error.to_string() };
+        let error = ConnectError { cause: ConnectCause::Unreachable, text: error.to_string() };
         NotYet { reason: "the database cannot be migrated; the log has the error", error }
     }
 }
@@ -76,7 +76,9 @@ async fn wait_for_postgresql(engine: &Engine, registry: &Registry) -> Result<(),
     loop {
         match prepare_postgresql(engine, registry).await {
             Ok(facts) => break report(&facts, engine.config.database_connections),
-            Err(NotYet { error, .. }) if error.cause == Cause::Unsupported => return Err(Unsupported(error.text)),
+            Err(NotYet { error, .. }) if error.cause == ConnectCause::Unsupported => {
+                return Err(Unsupported(error.text));
+            }
             Err(not_yet) => {
                 not_yet.hold(engine, registry);
                 retries.wait(format!("waiting for PostgreSQL: {}", not_yet.error)).await;
@@ -104,7 +106,7 @@ async fn prepare_postgresql(engine: &Engine, registry: &Registry) -> Result<Serv
     let facts = connector.check_requirements().await?;
     if facts.is_read_only {
         let text = "DATABASE_URL leads to a standby or a read-only database; it must lead to the primary".to_owned();
-        return Err(ConnectError { cause: Cause::ReadOnly, text }.into());
+        return Err(ConnectError { cause: ConnectCause::ReadOnly, text }.into());
     }
     let mut session = connector.single().await?;
     if migrations::are_applied(&mut session).await? {

@@ -8,7 +8,7 @@ use clap::{Args, ValueEnum};
 use judge_relay_base::telemetry::logging;
 use judge_relay_cli::output::fail;
 use judge_relay_cli::{err, out};
-use judge_relay_lab::bench::{self, Axis, Judgement, Options, Part, Report, Shown};
+use judge_relay_lab::bench::{self, Axis, BenchPart, BenchReport, BenchSettings, Judgement, Shown};
 use serde::Serialize;
 
 /// The default log filter. The bench prints its progress itself, and the replicas write separate logs.
@@ -51,7 +51,7 @@ Exit codes: 0 measured, 1 something was lost, duplicated or stalled, or a file c
 pub(super) struct Arguments {
     /// What to measure [default: relay, end-to-end and idle-latency].
     #[arg(value_enum)]
-    parts: Vec<Part>,
+    parts: Vec<BenchPart>,
     /// Measure every part. With the default sizes, allow 45 minutes and 10 GB of disk.
     #[arg(long, conflicts_with = "parts")]
     all: bool,
@@ -101,23 +101,23 @@ pub(super) struct Arguments {
 }
 
 impl Arguments {
-    fn options(&self) -> Options {
+    fn options(&self) -> BenchSettings {
         let size = |default: usize| match (self.count, self.quick) {
             (Some(count), _) => count as usize,
             (None, true) => default / 4,
             (None, false) => default,
         };
         let parts = match (&self.curves, self.all) {
-            (_, true) => Part::value_variants().to_vec(),
-            (None, false) if self.parts.is_empty() => Part::USUAL.to_vec(),
-            _ => Part::value_variants().iter().copied().filter(|part| self.parts.contains(part)).collect(),
+            (_, true) => BenchPart::value_variants().to_vec(),
+            (None, false) if self.parts.is_empty() => BenchPart::USUAL.to_vec(),
+            _ => BenchPart::value_variants().iter().copied().filter(|part| self.parts.contains(part)).collect(),
         };
         let curves = match &self.curves {
             Some(named) if named.is_empty() => Axis::value_variants().to_vec(),
             Some(named) => named.clone(),
             None => Vec::new(),
         };
-        Options {
+        BenchSettings {
             parts,
             curves,
             events: size(20_000),
@@ -135,7 +135,7 @@ impl Arguments {
         }
     }
 
-    fn run(&self, options: &Options) -> anyhow::Result<(Report, Option<Report>)> {
+    fn run(&self, options: &BenchSettings) -> anyhow::Result<(BenchReport, Option<BenchReport>)> {
         // Read the files first, so that a wrong name does not waste an hour of measuring.
         let earlier = self.compare.as_deref().map(read).transpose()?;
         if let Some(page) = &self.page {
@@ -149,7 +149,7 @@ impl Arguments {
     }
 }
 
-fn read(file: &Path) -> anyhow::Result<Report> {
+fn read(file: &Path) -> anyhow::Result<BenchReport> {
     let text = std::fs::read(file).with_context(|| format!("{} cannot be read", file.display()))?;
     serde_json::from_slice(&text).with_context(|| format!("{} is not the output of bench --json", file.display()))
 }
@@ -158,7 +158,7 @@ fn read(file: &Path) -> anyhow::Result<Report> {
 #[derive(Serialize)]
 struct Document<'a> {
     #[serde(flatten)]
-    report: &'a Report,
+    report: &'a BenchReport,
     #[serde(skip_serializing_if = "Option::is_none")]
     targets: Option<Vec<Judgement>>,
 }

@@ -10,7 +10,7 @@ use judge_relay_cli::{asked_to_stop, err, out};
 use judge_relay_lab::variables::ADMIN_TOKEN;
 
 use crate::demo::stack::Stack;
-use crate::demo::{self, Options, Report};
+use crate::demo::{self, DemoReport, DemoSettings};
 
 /// The conventional exit code after Ctrl-C.
 const INTERRUPTED: u8 = 130;
@@ -56,7 +56,7 @@ Exit codes: 0 every count agrees, 1 one does not (a sentence says which), 130 Ct
 /// Runs the demo.
 pub(super) fn demo(arguments: &DemoOptions) -> ExitCode {
     logging::start("error");
-    let options = Options {
+    let options = DemoSettings {
         count: arguments.count as usize,
         concurrency: arguments.concurrency as usize,
         seed: arguments.seed,
@@ -94,7 +94,7 @@ pub(super) fn demo(arguments: &DemoOptions) -> ExitCode {
     })
 }
 
-fn show(report: &Report, as_json: bool) -> ExitCode {
+fn show(report: &DemoReport, as_json: bool) -> ExitCode {
     match print(report, as_json) {
         Err(error) => fail(&error.to_string()),
         Ok(()) if report.ok => ExitCode::SUCCESS,
@@ -102,7 +102,7 @@ fn show(report: &Report, as_json: bool) -> ExitCode {
     }
 }
 
-fn print(report: &Report, as_json: bool) -> serde_json::Result<()> {
+fn print(report: &DemoReport, as_json: bool) -> serde_json::Result<()> {
     match as_json {
         true => out!("{}", serde_json::to_string_pretty(report)?),
         false => out!("{}", judge_relay_base::table::fitted(report.table().trim_end())),

@@ -8,7 +8,7 @@ use clap::{Args, Subcommand};
 use judge_relay_base::telemetry::logging;
 use judge_relay_cli::output::fail;
 use judge_relay_cli::{asked_to_stop, err, out};
-use judge_relay_lab::drill::{self, DRILLS, Drill, Options, Report};
+use judge_relay_lab::drill::{self, DRILLS, Drill, DrillRunReport, DrillSettings};
 
 /// The conventional exit code after Ctrl-C.
 const INTERRUPTED: u8 = 130;
@@ -100,7 +100,7 @@ fn list() -> ExitCode {
 
 fn run(arguments: RunOptions) -> ExitCode {
     logging::start("error");
-    let options = Options {
+    let options = DrillSettings {
         drills: if arguments.all { DRILLS.iter().collect() } else { arguments.names },
         seed: arguments.seed,
         count: arguments.count.map(|count| count as usize),
@@ -140,7 +140,7 @@ fn say(drill: &str, text: &str) {
     err!("{drill}: {text}");
 }
 
-fn show(report: &Report, as_json: bool) -> ExitCode {
+fn show(report: &DrillRunReport, as_json: bool) -> ExitCode {
     match serde_json::to_string_pretty(report) {
         Ok(text) if as_json => out!("{text}"),
         Ok(_) => out!("{}", judge_relay_base::table::fitted(report.table().trim_end())),

@@ -29,7 +29,7 @@ enum Command {
     #[command(after_long_help = serve::variables_help())]
     Serve,
     #[command(flatten)]
-    Operator(Box<judge_relay_cli::Command>),
+    Operator(Box<judge_relay_cli::OperatorCommand>),
     /// Print the OpenAPI document of the HTTP API.
     Openapi,
     /// Print the script that completes commands and options in a shell.

@@ -14,14 +14,14 @@ use judge_relay_fake_controller::{
     Config as FakeConfig, DuplicateAfter, DuplicateFinish, JournalDetail, LoseAnswer, OddBody, StatusAnswer, Switches,
     Timing, When,
 };
-use judge_relay_lab::sql::totals::{self, Progress};
+use judge_relay_lab::sql::totals::{self, RunProgress};
 use judge_relay_lab::stores::{Listen, StoreOptions};
 use judge_relay_lab::workload;
 use judge_relay_protocol::outgoing;
 use judge_relay_store::pool::PoolOptions;
 use judge_relay_store::{Pool, lanes};
 use judge_relay_stream::{StreamOptions, Streams};
-pub use report::{Check, Report, Wanted};
+pub use report::{Check, DemoReport, Wanted};
 
 use self::client::{Answers, Client};
 use self::progress::Display;
@@ -40,7 +40,7 @@ const JUDGE_FAILED: &str = r#"{"result":{"cases":[{"kind":"SystemError","time":0
 
 /// What the demo does.
 #[derive(Clone, Debug)]
-pub struct Options {
+pub struct DemoSettings {
     /// How many submissions.
     pub count: usize,
     /// How many requests at once.
@@ -52,7 +52,7 @@ pub struct Options {
 }
 
 /// Starts everything; takes a few seconds. Errors: PostgreSQL or Redis is not installed, or something does not start.
-pub async fn start(options: &Options) -> anyhow::Result<Stack> {
+pub async fn start(options: &DemoSettings) -> anyhow::Result<Stack> {
     // The waits of a production system would make a demo of minutes.
     let mut variables = vec![("JUDGE_RELAY_RETRY_BASE_MS", "200"), ("JUDGE_RELAY_RETRY_MAX_MS", "1000")];
     variables.extend([
@@ -72,7 +72,7 @@ pub async fn start(options: &Options) -> anyhow::Result<Stack> {
 }
 
 /// Submits everything, waits until all is settled, and compares every count. Errors: the service or a store does not answer.
-pub async fn run(stack: &Stack, options: &Options) -> anyhow::Result<Report> {
+pub async fn run(stack: &Stack, options: &DemoSettings) -> anyhow::Result<DemoReport> {
     let plan = workload::plan(options.count, options.seed, options.hopeless);
     let observer = Observer::new(stack)?;
     let mut display = Display::new(options.count);
@@ -88,7 +88,7 @@ pub async fn run(stack: &Stack, options: &Options) -> anyhow::Result<Report> {
         gave_up = observer.until_settled(&mut display, options.count).await?;
     }
     display.close();
-    Ok(Report::of(observer.observe(options.count, client.answers(), gave_up).await?))
+    Ok(DemoReport::of(observer.observe(options.count, client.answers(), gave_up).await?))
 }
 
 /// Ends everything at once, without a drain: nobody will read these stores again.
@@ -180,7 +180,7 @@ impl<'a> Observer<'a> {
     /// Waits until nothing is in progress anywhere; says why when it gave up.
     async fn until_settled(&self, display: &mut Display, count: usize) -> anyhow::Result<Option<String>> {
         let count = i64::try_from(count).context("so many submissions cannot be counted")?;
-        let (mut before, mut moved_at) = (Progress::default(), Instant::now());
+        let (mut before, mut moved_at) = (RunProgress::default(), Instant::now());
         loop {
             let progress = totals::progress(&self.pool).await?;
             display.show(&progress);

@@ -4,7 +4,7 @@ use std::io::{IsTerminal, Write};
 use std::time::{Duration, Instant};
 
 use indicatif::{ProgressBar, ProgressStyle};
-use judge_relay_lab::sql::totals::Progress;
+use judge_relay_lab::sql::totals::RunProgress;
 
 /// Between two lines, unless a tenth was done meanwhile.
 const LINE_EVERY: Duration = Duration::from_secs(2);
@@ -34,7 +34,7 @@ impl Display {
     }
 
     /// Shows counts.
-    pub fn show(&mut self, progress: &Progress) {
+    pub fn show(&mut self, progress: &RunProgress) {
         let settled = u64::try_from(progress.judged + progress.parked).unwrap_or(0);
         let text = format!("{} submitted, {} judged, {} parked", progress.submitted, progress.judged, progress.parked);
         if let Some(bar) = &self.bar {

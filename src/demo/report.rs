@@ -100,7 +100,7 @@ pub struct ClientFigures {
 
 /// The result of a demo.
 #[derive(Clone, Debug, Serialize)]
-pub struct Report {
+pub struct DemoReport {
     /// Does every check hold, and was everything settled?
     pub ok: bool,
     /// What is off, in sentences.
@@ -115,9 +115,9 @@ pub struct Report {
     pub client: ClientFigures,
 }
 
-impl Report {
+impl DemoReport {
     /// Compares everything.
-    pub fn of(observed: Observed) -> Report {
+    pub fn of(observed: Observed) -> DemoReport {
         let checks: Vec<Check> =
             [service_checks(&observed), counter_checks(&observed), outside_checks(&observed)].concat();
         let mut problems: Vec<String> = observed.gave_up.clone().into_iter().collect();
@@ -125,7 +125,7 @@ impl Report {
         problems.extend(off.map(|check| format!("{}: {} found, wanted {}", check.what, check.found, check.wanted)));
         problems.extend(mismatches(&observed));
         let answers_lost = observed.journal.jobs().filter(|job| job.answer == CreateAnswer::Nothing).count();
-        Report {
+        DemoReport {
             ok: problems.is_empty(),
             problems,
             checks,
@@ -248,7 +248,7 @@ fn is_expected(accepted: &HashMap<Uuid, Expected>, (id, state, verdict): &(Uuid,
 
 type Line = (String, String);
 
-fn figures(report: &Report) -> Vec<Line> {
+fn figures(report: &DemoReport) -> Vec<Line> {
     let totals = &report.tables;
     let milliseconds = |p50: Option<f64>, p99: Option<f64>| match (p50, p99) {
         (Some(p50), Some(p99)) => format!("{p50:.0} ms, {p99:.0} ms"),
@@ -268,7 +268,7 @@ fn figures(report: &Report) -> Vec<Line> {
     lines
 }
 
-fn faults(report: &Report) -> Vec<Line> {
+fn faults(report: &DemoReport) -> Vec<Line> {
     let counters = &report.controller.counters;
     let line = |name: &str, value: String| (name.to_owned(), value);
     let refused: u64 = counters.refusals.values().sum();

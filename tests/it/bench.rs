@@ -4,7 +4,7 @@
 use std::collections::BTreeMap;
 use std::process::{Command, Output};
 
-use judge_relay_lab::bench::{Report, target_ids};
+use judge_relay_lab::bench::{BenchReport, target_ids};
 use serde_json::Value;
 
 /// Sizes so small that each part finishes quickly.
@@ -142,7 +142,7 @@ fn a_run_can_be_compared_with_an_earlier_one_and_renews_its_page() {
     ));
     std::fs::write(&earlier, &report).unwrap();
 
-    let curves = serde_json::from_str::<Report>(&report).unwrap().curves;
+    let curves = serde_json::from_str::<BenchReport>(&report).unwrap().curves;
     assert_eq!(curves.iter().map(|curve| curve.points.len()).collect::<Vec<_>>(), [4]);
     assert!(curves[0].points.iter().all(|point| point.per_second > 0.0 && point.p99_ms > 0.0), "{curves:?}");
     let renewed = std::fs::read_to_string(&page).unwrap();

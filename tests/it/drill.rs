@@ -7,7 +7,7 @@ use std::time::{Duration, SystemTime};
 use std::{fs, thread};
 
 use judge_relay_base::kill_point::KillPoint;
-use judge_relay_lab::drill::oracle::{Evidence, Findings, examine};
+use judge_relay_lab::drill::oracle::{Findings, Observations, examine};
 use judge_relay_lab::drill::{DRILLS, jobs_of};
 use serde_json::{Value, json};
 
@@ -171,7 +171,7 @@ fn an_interrupted_drill_ends_at_once_and_leaves_no_process_running() {
 }
 
 /// A relay on which three submissions were judged, and what a drill would know of it.
-async fn judged(relay: &Relay, began: SystemTime) -> Evidence {
+async fn judged(relay: &Relay, began: SystemTime) -> Observations {
     let mut answered = HashMap::new();
     for (number, source) in ["accepted", "accepted", "wrong_answer"].into_iter().enumerate() {
         let id = relay.send(&format!("// verdict: {source}")).await;
@@ -181,17 +181,17 @@ async fn judged(relay: &Relay, began: SystemTime) -> Evidence {
     relay.fake.wait_until(Duration::from_secs(60), |journal| journal.is_quiet()).await.unwrap();
     let jobs = relay.fake.with_journal(jobs_of);
     let consumers_go_after = Duration::from_secs(3600);
-    Evidence { answered, jobs, running_since: vec![began], consumers_go_after, events_may_be_lost: false }
+    Observations { answered, jobs, running_since: vec![began], consumers_go_after, events_may_be_lost: false }
 }
 
-async fn found(relay: &Relay, evidence: &Evidence) -> Findings {
+async fn found(relay: &Relay, evidence: &Observations) -> Findings {
     let stores = &relay.database.stores;
     let prefix = &relay.engine().config.redis_prefix;
     examine(&stores.database_url, (&stores.redis_url, prefix), evidence).await.unwrap()
 }
 
 /// The violations hold this sentence, and there were none before.
-async fn expect(relay: &Relay, evidence: &Evidence, sentence: &str) -> Findings {
+async fn expect(relay: &Relay, evidence: &Observations, sentence: &str) -> Findings {
     let findings = found(relay, evidence).await;
     let is_found = findings.violations.iter().any(|violation| violation.contains(sentence));
     assert!(is_found, "{sentence}\n{:#?}", findings.violations);
@@ -234,14 +234,14 @@ fn the_oracle_finds_what_only_streams_connections_and_the_controller_show() {
         let evidence = judged(relay, began).await;
         assert_eq!(found(relay, &evidence).await.violations, Vec::<String>::new());
 
-        let without_jobs = Evidence { jobs: Vec::new(), ..evidence.clone() };
+        let without_jobs = Observations { jobs: Vec::new(), ..evidence.clone() };
         expect(relay, &without_jobs, "never reached the controller and has no dead letter").await;
 
         let from_now = SystemTime::now() + Duration::from_secs(60);
-        let reborn = Evidence { running_since: vec![from_now], ..evidence.clone() };
+        let reborn = Observations { running_since: vec![from_now], ..evidence.clone() };
         expect(relay, &reborn, "of judge-relay engine is a dead process's").await;
 
-        let untold = Evidence { answered: HashMap::new(), ..evidence.clone() };
+        let untold = Observations { answered: HashMap::new(), ..evidence.clone() };
         expect(relay, &untold, "is there, and no 202 named it").await;
 
         let events = format!("{}:events", relay.engine().config.redis_prefix);
@@ -249,12 +249,12 @@ fn the_oracle_finds_what_only_streams_connections_and_the_controller_show() {
         let results = events.replace(":events", ":results");
         let consumer = ["CREATECONSUMER", &results, "judge-relay", "somebody"];
         let _: u64 = redis::cmd("XGROUP").arg(&consumer).query_async(&mut redis).await.unwrap();
-        let strict = Evidence { consumers_go_after: Duration::ZERO, ..evidence.clone() };
+        let strict = Observations { consumers_go_after: Duration::ZERO, ..evidence.clone() };
         tokio::time::sleep(Duration::from_millis(2)).await;
         expect(relay, &strict, "keeps the dead consumer somebody").await;
         let _: () = redis::cmd("XTRIM").arg(&events).arg("MAXLEN").arg(2).query_async(&mut redis).await.unwrap();
         expect(relay, &evidence, "was published and is not in the events stream").await;
-        let forgetful = Evidence { events_may_be_lost: true, ..evidence.clone() };
+        let forgetful = Observations { events_may_be_lost: true, ..evidence.clone() };
         let findings = found(relay, &forgetful).await;
         assert_eq!((findings.violations, findings.events_gone), (Vec::new(), 1));
 

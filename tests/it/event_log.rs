@@ -1,7 +1,7 @@
 //! The event log's writer, cursors and retention, on PostgreSQL alone.
 
 use judge_relay_protocol::cursor::Cursor;
-use judge_relay_store::event_log::feed::{self, After, Expired, Page};
+use judge_relay_store::event_log::feed::{self, After, Expired, FeedPage};
 use judge_relay_store::{event_log, migrations, quarantine};
 use rand::rngs::StdRng;
 use rand::{RngExt, SeedableRng};
@@ -28,12 +28,12 @@ async fn logged(database: &TestDatabase) -> Vec<String> {
     database.rows("select right(aggregateid, 1) || '.' || sequence from event_log order by position").await
 }
 
-async fn page(database: &TestDatabase, after: After) -> Result<Page, Expired> {
+async fn page(database: &TestDatabase, after: After) -> Result<FeedPage, Expired> {
     append_all(database).await;
     feed::page(&database.pool, TENANT, after, 100).await.unwrap()
 }
 
-fn sequences(page: &Page) -> Vec<i64> {
+fn sequences(page: &FeedPage) -> Vec<i64> {
     page.events.iter().map(|event| event.sequence).collect()
 }
 

@@ -236,8 +236,8 @@ fn it_is_shown_as_long_as_it_lasts() {
 }
 
 /// Rules by which two submissions are enough to blame the judgers.
-fn rules() -> results::Rules {
-    results::Rules { streak_max: 2, ..result_rules() }
+fn rules() -> results::ResultRules {
+    results::ResultRules { streak_max: 2, ..result_rules() }
 }
 
 async fn apply(database: &TestDatabase, incoming: &[Incoming]) -> Vec<Applied> {
@@ -295,7 +295,7 @@ async fn finishes_of_one_batch_are_looked_at_in_their_order() {
 }
 
 /// The entry of the newest intent, which is marked as published.
-async fn entry(database: &TestDatabase, submission: SubmissionId) -> judge_relay_store::attempts::Request {
+async fn entry(database: &TestDatabase, submission: SubmissionId) -> judge_relay_store::attempts::JudgingRequest {
     database.entry(submission).await
 }
 
@@ -316,7 +316,7 @@ async fn another_limit_is_believed_from_the_next_finish_on() {
     let database = TestDatabase::fresh().await;
     let all = at_controller(&database, 6).await;
     let with = async |at: usize, streak_max: usize| {
-        let rules = results::Rules { streak_max, ..result_rules() };
+        let rules = results::ResultRules { streak_max, ..result_rules() };
         results::apply(&database.pool, &[finish(&all[at], "SystemError")], &rules, 0.5).await.unwrap().applied.remove(0)
     };
     for at in 0..3 {
@@ -332,7 +332,7 @@ async fn another_limit_is_believed_from_the_next_finish_on() {
 async fn processes_that_apply_concurrently_count_together() {
     let database = TestDatabase::fresh().await;
     let all = at_controller(&database, 24).await;
-    let rules = results::Rules { streak_max: 5, ..result_rules() };
+    let rules = results::ResultRules { streak_max: 5, ..result_rules() };
     let batches: Vec<Vec<Incoming>> =
         all.chunks(3).map(|some| some.iter().map(|attempt| finish(attempt, "SystemError")).collect()).collect();
     let applied = batches.iter().map(|batch| results::apply(&database.pool, batch, &rules, 0.5));

@@ -1,6 +1,6 @@
 //! The steps in which processes handle their work. Any other action can happen between two steps.
 
-use judge_relay_protocol::model::{Answer, Callback, Cause, Entry, Refused, Rows, Says};
+use judge_relay_protocol::model::{Answer, Callback, Entry, OutboxCause, Refused, Rows, Says};
 
 use super::protocol::{Care, Protocol};
 use super::world::{Phase, Process, Waiting, World};
@@ -124,7 +124,7 @@ impl World {
         }
         let before = self.rows.outbox.len();
         self.deliver(attempt, says, protocol);
-        if self.rows.outbox.get(before).is_some_and(|row| row.cause == Cause::Verdict) {
+        if self.rows.outbox.get(before).is_some_and(|row| row.cause == OutboxCause::Verdict) {
             self.rows.outbox.truncate(before);
         }
     }

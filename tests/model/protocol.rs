@@ -4,7 +4,7 @@ use std::collections::HashSet;
 use std::hash::{DefaultHasher, Hash, Hasher};
 use std::sync::Mutex;
 
-use judge_relay_protocol::model::{Answer, Cause, DeadLetter, Fate, OutboxRow, Rules};
+use judge_relay_protocol::model::{Answer, DeadLetter, Fate, ModelRules, OutboxCause, OutboxRow};
 use judge_relay_protocol::submission::{Budget, State};
 use stateright::{Model, Property};
 
@@ -45,7 +45,7 @@ const BUDGET: Budget = Budget { attempts_max: 2, rescues_max: 1 };
 const QUIET_MAX: usize = 200;
 
 pub struct Protocol {
-    pub rules: Rules,
+    pub rules: ModelRules,
     pub left: Left,
     pub without: &'static [Care],
     /// A finish of what is over has no effect; only without the look at the submission's state it has.
@@ -56,7 +56,13 @@ pub struct Protocol {
 
 impl Protocol {
     pub fn new(left: Left) -> Protocol {
-        Protocol { rules: Rules::production(BUDGET), left, without: &[], heeds_state: true, settling: Mutex::default() }
+        Protocol {
+            rules: ModelRules::production(BUDGET),
+            left,
+            without: &[],
+            heeds_state: true,
+            settling: Mutex::default(),
+        }
     }
 
     pub fn lacks(&self, care: Care) -> bool {
@@ -157,7 +163,7 @@ fn is_held(world: &World) -> bool {
 
 /// The generations whose verdicts consumers were told, in the order of the outbox.
 fn published_generations(world: &World) -> Vec<i32> {
-    world.rows.outbox.iter().filter(|row| row.cause == Cause::Verdict).map(|row| row.generation).collect()
+    world.rows.outbox.iter().filter(|row| row.cause == OutboxCause::Verdict).map(|row| row.generation).collect()
 }
 
 /// Does each event come into its stream after the earlier ones? It may come again.

@@ -2,7 +2,7 @@
 //! then both are taken away.
 
 use judge_relay_protocol::Generation;
-use judge_relay_protocol::model::{Mechanism, Rules};
+use judge_relay_protocol::model::{Mechanism, ModelRules};
 use judge_relay_protocol::submission::{self, Applied, Begin, Budget, Finish, LiveAttempt, Standing, State};
 use stateright::{Checker, HasDiscoveries, Model};
 
@@ -15,7 +15,7 @@ struct Removal {
     cares: &'static [Care],
     tables: &'static [Mechanism],
     /// Another decision.
-    rules: Option<fn(Rules) -> Rules>,
+    rules: Option<fn(ModelRules) -> ModelRules>,
     left: Left,
     breaks: Option<&'static str>,
 }
@@ -73,7 +73,7 @@ const REMOVALS: &[Removal] = &[
         name: "the deduplication key as the truth: a second entry begins a second attempt",
         cares: &[],
         tables: &[Mechanism::AttemptIndex],
-        rules: Some(|rules| Rules { begin: whatever_is_live, ..rules }),
+        rules: Some(|rules| ModelRules { begin: whatever_is_live, ..rules }),
         left: Left { stalls: 1, ..NOTHING },
         breaks: Some(ONE_LIVE),
     },
@@ -90,7 +90,7 @@ const REMOVALS: &[Removal] = &[
         name: "no look at the submission's state",
         cares: &[],
         tables: &[],
-        rules: Some(|rules| Rules { finish: whatever_stands, ..rules }),
+        rules: Some(|rules| ModelRules { finish: whatever_stands, ..rules }),
         left: NOTHING,
         breaks: Some(ONCE),
     },
@@ -98,7 +98,7 @@ const REMOVALS: &[Removal] = &[
         name: "a finish of whatever generation",
         cares: &[],
         tables: &[],
-        rules: Some(|rules| Rules { finish: of_any_generation, ..rules }),
+        rules: Some(|rules| ModelRules { finish: of_any_generation, ..rules }),
         left: Left { rejudges: 1, ..NOTHING },
         breaks: Some(ONCE),
     },

@@ -5,13 +5,15 @@ use std::time::Duration;
 
 use chrono::{DateTime, Utc};
 use judge_relay_protocol::retry::Backoff;
-use judge_relay_protocol::webhook::delivery::{Decision, Health, Outcome, Rules, Selection, Start, Tries};
+use judge_relay_protocol::webhook::delivery::{
+    DeliveryDecision, DeliveryOutcome, DeliveryRules, EndpointHealth, HeadSelection, RequestStart, Tries,
+};
 use stateright::{Checker, Model, Property};
 
 /// The aggregate of each event, in the order of the log.
 const AGGREGATES: [char; 4] = ['a', 'a', 'b', 'c'];
 const NOW: DateTime<Utc> = DateTime::UNIX_EPOCH;
-const RULES: Rules = Rules {
+const RULES: DeliveryRules = DeliveryRules {
     concurrency: 2,
     attempts_max: 3,
     backoff: Backoff { base: Duration::ZERO, max: Duration::ZERO },
@@ -42,7 +44,7 @@ struct Event {
     is_delivered: bool,
     is_parked: bool,
     /// The request under lease, and its outcome once it has one.
-    lease: Option<(Start, Option<Outcome>)>,
+    lease: Option<(RequestStart, Option<DeliveryOutcome>)>,
     /// A request whose lease has ended is still on its way.
     has_late_request: bool,
     is_applied: bool,
@@ -57,8 +59,8 @@ impl Event {
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
 struct State {
     events: [Event; 4],
-    health: Health,
-    outage: Option<Outcome>,
+    health: EndpointHealth,
+    outage: Option<DeliveryOutcome>,
     is_disabled: bool,
     faults: u8,
     was_charged_in_outage: bool,
@@ -72,7 +74,7 @@ enum Action {
     /// Its replica dies or stalls.
     LoseLease(usize),
     ArriveLate(usize),
-    Outage(Outcome),
+    Outage(DeliveryOutcome),
     /// The outage ends, and an administrator enables the endpoint.
     Repair,
 }
@@ -90,8 +92,8 @@ impl Webhooks {
         let oldest = heads.clone().next();
         match state.health.select(&RULES, events.iter().filter(|event| event.lease.is_some()).count(), NOW) {
             _ if state.is_disabled => None,
-            Selection::Wait(_) | Selection::Due(0) => None,
-            Selection::LeastTried { untried_only } if self.without != Some(Without::ProbesOfOthers) => {
+            HeadSelection::Wait(_) | HeadSelection::Due(0) => None,
+            HeadSelection::LeastTried { untried_only } if self.without != Some(Without::ProbesOfOthers) => {
                 let requests = |n: &usize| events[*n].tries.requests;
                 heads.rev().min_by_key(requests).filter(|n| !untried_only || requests(n) == 0).or(oldest)
             }
@@ -99,10 +101,10 @@ impl Webhooks {
         }
     }
 
-    fn receive(&self, state: &mut State, n: usize) -> Outcome {
-        let failure = state.outage.or((self.rejected == Some(n)).then_some(Outcome::Answered(500, None)));
+    fn receive(&self, state: &mut State, n: usize) -> DeliveryOutcome {
+        let failure = state.outage.or((self.rejected == Some(n)).then_some(DeliveryOutcome::Answered(500, None)));
         state.events[n].is_applied |= failure.is_none();
-        failure.unwrap_or(Outcome::Answered(200, None))
+        failure.unwrap_or(DeliveryOutcome::Answered(200, None))
     }
 
     /// `None`: the action is not possible, and nothing has changed.
@@ -123,10 +125,10 @@ impl Webhooks {
                     (event.tries.attempts_used, state.health.probe_at.is_some() || state.health.successes == 0);
                 event.lease = None;
                 match state.health.record(&RULES, &mut event.tries, start, outcome, NOW, 0.0) {
-                    Decision::Delivered => (event.is_delivered, event.tries) = (true, Tries::default()),
-                    Decision::Park => event.is_parked = true,
-                    Decision::Disable(_) => state.is_disabled = true,
-                    Decision::Retry(_) => {}
+                    DeliveryDecision::Delivered => (event.is_delivered, event.tries) = (true, Tries::default()),
+                    DeliveryDecision::Park => event.is_parked = true,
+                    DeliveryDecision::Disable(_) => state.is_disabled = true,
+                    DeliveryDecision::Retry(_) => {}
                 }
                 state.was_charged_in_outage |= is_outage && event.tries.attempts_used > used;
             }
@@ -173,7 +175,8 @@ impl Model for Webhooks {
         }
         if state.faults == 0 {
             actions.extend(
-                [Outcome::NotSent, Outcome::Answered(500, None), Outcome::Answered(410, None)].map(Action::Outage),
+                [DeliveryOutcome::NotSent, DeliveryOutcome::Answered(500, None), DeliveryOutcome::Answered(410, None)]
+                    .map(Action::Outage),
             );
         }
     }

@@ -3,7 +3,7 @@
 
 use std::hash::{DefaultHasher, Hash, Hasher};
 
-use judge_relay_protocol::model::{Answer, Cause, Entry, Fate, OutboxRow, Rows, Says};
+use judge_relay_protocol::model::{Answer, Entry, Fate, OutboxCause, OutboxRow, Rows, Says};
 use judge_relay_protocol::submission::{AttemptState, Begin, State};
 
 use super::protocol::Protocol;
@@ -195,7 +195,7 @@ impl World {
         let last = rows.outbox.iter().rposition(|row| !row.cause.is_event() && row.fate != Fate::Superseded);
         let is_awaited = rows.state == State::Pending && rows.live().next().is_none();
         for (at, row) in rows.outbox.iter_mut().enumerate().filter(|(_, row)| !row.cause.is_event()) {
-            row.cause = Cause::Submit;
+            row.cause = OutboxCause::Submit;
             if matches!(row.fate, Fate::Published(_)) && !(is_awaited && last == Some(at)) {
                 row.fate = Fate::Superseded;
             }

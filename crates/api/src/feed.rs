@@ -9,7 +9,7 @@ use judge_relay_operations::readers::is_reader_name;
 use judge_relay_protocol::cursor::Cursor;
 use judge_relay_store::event_log::JUDGING;
 use judge_relay_store::event_log::feed::{self, After, READERS_MAX};
-use judge_relay_store::event_log::reports::{self, Verdict};
+use judge_relay_store::event_log::reports::{self, VerdictKey};
 use serde::Serialize;
 use tokio::time::Instant;
 use utoipa::ToSchema;
@@ -163,7 +163,7 @@ pub async fn read_result(
     let missing = || ApiError::NotFound("result");
     let (id, generation) = path.into_inner();
     let (submission, generation) = id.parse().ok().zip(generation.parse().ok()).ok_or_else(missing)?;
-    let verdict = Verdict { tenant: &caller.tenant, submission, generation };
+    let verdict = VerdictKey { tenant: &caller.tenant, submission, generation };
     let report = api.store(reports::of(&api.pool, &[verdict], usize::MAX)).await?.pop().flatten();
     let mut details = Details::of(&report.ok_or_else(missing)?);
     if !caller.may(Permission::Submit) {

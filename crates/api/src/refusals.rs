@@ -7,7 +7,7 @@ use actix_web::dev::{ServiceRequest, ServiceResponse};
 use actix_web::http::{Method, StatusCode};
 use actix_web::middleware::Next;
 use actix_web::web;
-use judge_relay_protocol::health::Cause;
+use judge_relay_protocol::health::HealthCause;
 use judge_relay_store::StoreError;
 
 use super::Api;
@@ -41,8 +41,8 @@ pub(super) async fn watch<Body: MessageBody>(
     } else if status.is_server_error() {
         api.health.refused(match error {
             Some(error) => judge_relay_operations::health::of_postgres(&api.pool, &error),
-            None if status == StatusCode::SERVICE_UNAVAILABLE => Cause::Overloaded.into(),
-            None => Cause::Internal.into(),
+            None if status == StatusCode::SERVICE_UNAVAILABLE => HealthCause::Overloaded.into(),
+            None => HealthCause::Internal.into(),
         });
     }
     response

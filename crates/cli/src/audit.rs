@@ -6,7 +6,7 @@ use chrono::{DateTime, Utc};
 use clap::Args;
 use judge_relay_operations::fields::{parse_id, parse_search};
 use judge_relay_store::operator::audit as store;
-use judge_relay_store::operator::audit::{Filter, RecordedAction};
+use judge_relay_store::operator::audit::{AuditFilter, RecordedAction};
 use uuid::Uuid;
 
 use super::operation::{self, CommandOutput, Operation, table, time};
@@ -46,7 +46,7 @@ pub struct Arguments {
 
 /// Lists the actions.
 pub(super) fn audit(arguments: &Arguments) -> ExitCode {
-    let filter = Filter {
+    let filter = AuditFilter {
         actor: arguments.actor.clone(),
         action: arguments.action.clone(),
         target: arguments.target.clone(),

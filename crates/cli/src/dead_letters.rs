@@ -8,7 +8,7 @@ use judge_relay_operations::dead_letters::{DismissDeadLetters, STATES, dismiss, 
 use judge_relay_operations::fields::parse_id;
 use judge_relay_operations::{OperationError, Outcome};
 use judge_relay_store::Pool;
-use judge_relay_store::dead_letters::{self, DeadLetter, Filter, Group, TOGETHER_MAX, TenantScope};
+use judge_relay_store::dead_letters::{self, DeadLetter, DeadLetterFilter, Group, TOGETHER_MAX, TenantScope};
 use uuid::Uuid;
 
 use super::bulk::{Line, all_dead_letters, output};
@@ -85,8 +85,8 @@ struct Conditions {
 }
 
 impl Conditions {
-    fn filter(&self) -> Filter {
-        Filter {
+    fn filter(&self) -> DeadLetterFilter {
+        DeadLetterFilter {
             is_open: is_open(&self.state),
             cause_class: self.cause_class.clone(),
             boundary: self.boundary.clone(),
@@ -102,7 +102,7 @@ pub(super) fn dead_letters(arguments: &Arguments) -> ExitCode {
     let scope = TenantScope { tenant: &arguments.operation.tenant, include_unowned: true };
     arguments.operation.operate(async |session| match &arguments.verb {
         Verb::List { which, limit, after } => {
-            let filter = Filter { before: *after, ..which.filter() };
+            let filter = DeadLetterFilter { before: *after, ..which.filter() };
             let rows = dead_letters::list(session.pool, scope, &filter, *limit).await?;
             let text = dead_letter_table(&rows);
             Ok(CommandOutput::of(&rows, text, true))

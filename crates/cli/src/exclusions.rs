@@ -6,7 +6,7 @@ use clap::Args;
 use judge_relay_operations::fields::parse_id;
 use judge_relay_operations::submissions::bulk::{self, Bulk, SetManyExcluded};
 use judge_relay_operations::submissions::single::{self, SetExcluded};
-pub(super) use judge_relay_store::exclusions::Change;
+pub(super) use judge_relay_store::exclusions::ExclusionChange;
 
 use super::bulk::{Line, apply, output};
 use super::conditions::{self, Conditions};
@@ -32,7 +32,7 @@ pub struct Arguments {
 }
 
 /// Applies the change and prints the outcome for each submission.
-pub(super) fn change(arguments: &Arguments, change: Change) -> ExitCode {
+pub(super) fn change(arguments: &Arguments, change: ExclusionChange) -> ExitCode {
     let (reason, dry_run) = (&arguments.reason, Some(arguments.dry_run));
     arguments.operation.operate(async |session| {
         let one =

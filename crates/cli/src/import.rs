@@ -8,7 +8,7 @@ use std::path::{Path, PathBuf};
 use anyhow::{Context, bail};
 use clap::Args;
 use indicatif::{HumanCount, ProgressBar, ProgressStyle};
-use judge_relay_operations::import::{COLUMNS, Import, Options, RefusedFile};
+use judge_relay_operations::import::{COLUMNS, Import, ImportOptions, RefusedFile};
 use judge_relay_store::{Pool, StoreResult, submissions};
 use judge_relay_tabular::Reader;
 
@@ -22,7 +22,7 @@ pub struct Arguments {
     #[arg(long, value_name = "FILE")]
     refused: Option<PathBuf>,
     #[command(flatten)]
-    options: Options,
+    options: ImportOptions,
 }
 
 /// The end of `--help`.

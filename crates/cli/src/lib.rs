@@ -40,7 +40,7 @@ use clap::Subcommand;
 use self::output::{fail, print};
 
 #[derive(Subcommand)]
-pub enum Command {
+pub enum OperatorCommand {
     /// Apply pending database migrations and exit. Needs DATABASE_URL only; several at once wait for each other.
     Migrate(migrate::Arguments),
     /// Show problems that need an operator, what to do about them, and the submission counts.
@@ -92,32 +92,32 @@ pub enum Command {
 }
 
 /// Runs the command.
-pub fn execute(command: &Command) -> ExitCode {
+pub fn execute(command: &OperatorCommand) -> ExitCode {
     match command {
-        Command::Migrate(arguments) => migrate::migrate(arguments),
-        Command::Status(arguments) => status::status(arguments),
-        Command::Submissions(arguments) => submissions::submissions(arguments),
-        Command::Redrive(arguments) => redrive::redrive(arguments),
-        Command::Rejudge(arguments) => rejudge::rejudge(arguments),
-        Command::Cancel(arguments) => cancel::cancel(arguments),
-        Command::Exclude(arguments) => exclusions::change(arguments, exclusions::Change::Exclude),
-        Command::Include(arguments) => exclusions::change(arguments, exclusions::Change::Include),
-        Command::Cutover(arguments) => cutover::cutover(arguments),
-        Command::DeadLetters(arguments) => dead_letters::dead_letters(arguments),
-        Command::Quarantine(arguments) => quarantine::quarantine(arguments),
-        Command::Archive(arguments) => archive::archive(arguments),
-        Command::Events(arguments) => events::events(arguments),
-        Command::Lanes(arguments) => lanes::lanes(arguments),
-        Command::Actors(arguments) => actors::actors(arguments),
-        Command::Instances(arguments) => streams::instances(arguments),
-        Command::DataLoss(arguments) => data_loss::data_loss(arguments),
-        Command::Audit(arguments) => audit::audit(arguments),
-        Command::Tokens(arguments) => tokens::tokens(arguments),
-        Command::Webhooks(arguments) => webhooks::webhooks(arguments),
-        Command::Outbox(arguments) => outbox::outbox(arguments),
-        Command::Readers(arguments) => readers::readers(arguments),
-        Command::Streams(arguments) => streams::streams(arguments),
-        Command::Statistics(arguments) => statistics::statistics(arguments),
+        OperatorCommand::Migrate(arguments) => migrate::migrate(arguments),
+        OperatorCommand::Status(arguments) => status::status(arguments),
+        OperatorCommand::Submissions(arguments) => submissions::submissions(arguments),
+        OperatorCommand::Redrive(arguments) => redrive::redrive(arguments),
+        OperatorCommand::Rejudge(arguments) => rejudge::rejudge(arguments),
+        OperatorCommand::Cancel(arguments) => cancel::cancel(arguments),
+        OperatorCommand::Exclude(arguments) => exclusions::change(arguments, exclusions::ExclusionChange::Exclude),
+        OperatorCommand::Include(arguments) => exclusions::change(arguments, exclusions::ExclusionChange::Include),
+        OperatorCommand::Cutover(arguments) => cutover::cutover(arguments),
+        OperatorCommand::DeadLetters(arguments) => dead_letters::dead_letters(arguments),
+        OperatorCommand::Quarantine(arguments) => quarantine::quarantine(arguments),
+        OperatorCommand::Archive(arguments) => archive::archive(arguments),
+        OperatorCommand::Events(arguments) => events::events(arguments),
+        OperatorCommand::Lanes(arguments) => lanes::lanes(arguments),
+        OperatorCommand::Actors(arguments) => actors::actors(arguments),
+        OperatorCommand::Instances(arguments) => streams::instances(arguments),
+        OperatorCommand::DataLoss(arguments) => data_loss::data_loss(arguments),
+        OperatorCommand::Audit(arguments) => audit::audit(arguments),
+        OperatorCommand::Tokens(arguments) => tokens::tokens(arguments),
+        OperatorCommand::Webhooks(arguments) => webhooks::webhooks(arguments),
+        OperatorCommand::Outbox(arguments) => outbox::outbox(arguments),
+        OperatorCommand::Readers(arguments) => readers::readers(arguments),
+        OperatorCommand::Streams(arguments) => streams::streams(arguments),
+        OperatorCommand::Statistics(arguments) => statistics::statistics(arguments),
     }
 }
 

@@ -8,7 +8,7 @@ use judge_relay_base::environment::from_process;
 use judge_relay_base::retries::Retries;
 use judge_relay_base::telemetry::logging;
 use judge_relay_config::DATABASE_URL;
-use judge_relay_store::connect::{Cause, ConnectError, Connector};
+use judge_relay_store::connect::{ConnectCause, ConnectError, Connector};
 use judge_relay_store::{StoreError, migrations};
 
 use super::{asked_to_stop, fail};
@@ -43,7 +43,10 @@ async fn run(connector: &Connector, wait: Duration) -> ExitCode {
     let connect = async || {
         super::outdated_server::consult_redis(connector).await;
         if connector.check_requirements().await?.is_read_only {
-            return Err(ConnectError { cause: Cause::ReadOnly, text: "it is a standby or read-only".to_owned() });
+            return Err(ConnectError {
+                cause: ConnectCause::ReadOnly,
+                text: "it is a standby or read-only".to_owned(),
+            });
         }
         connector.single().await
     };
@@ -53,16 +56,16 @@ async fn run(connector: &Connector, wait: Duration) -> ExitCode {
                 Ok(applied) if applied.is_empty() => break out!("nothing to apply: the database is up to date"),
                 Ok(applied) => break applied.iter().for_each(|name| out!("applied {name}")),
                 Err(StoreError::Unavailable(text) | StoreError::Temporary { message: text, .. }) => {
-                    ConnectError { cause: Cause::Unreachable, text }
+                    ConnectError { cause: ConnectCause::Unreachable, text }
                 }
                 Err(error) => return fail(&error.to_string()),
             },
             Err(error) => error,
         };
-        if error.cause == Cause::Unsupported {
+        if error.cause == ConnectCause::Unsupported {
             return refuse(&[error.text]);
         }
-        if error.cause == Cause::Rejected || began.elapsed() >= wait {
+        if error.cause == ConnectCause::Rejected || began.elapsed() >= wait {
             return fail(&format!("PostgreSQL is unavailable: {error}"));
         }
         retries.wait(format!("waiting for PostgreSQL: {error}")).await;

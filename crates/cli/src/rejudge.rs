@@ -12,7 +12,7 @@ use judge_relay_operations::rejudge_batches::{
 use judge_relay_operations::submissions::selection::{SelectSubmissions, resolve, resolve_all};
 use judge_relay_operations::{InvalidField, Outcome, Session};
 use judge_relay_store::rejudge::Priority;
-use judge_relay_store::rejudge_batches::differences::{CHANGES, Difference, Filter};
+use judge_relay_store::rejudge_batches::differences::{CHANGES, Difference, DifferenceFilter};
 use judge_relay_store::rejudge_batches::repeats::REPEAT_MAX;
 use judge_relay_store::rejudge_batches::{self as store, BatchRow, Control};
 use uuid::Uuid;
@@ -257,7 +257,7 @@ fn preview(BatchPreview { found, queued, patch }: BatchPreview) -> CommandOutput
 async fn diff(session: Session<'_>, id: Uuid, conditions: DifferenceConditions) -> Outcome<CommandOutput> {
     const PAGE: i64 = 1_000;
     let DifferenceConditions { change, old_verdict, new_verdict, user_id, problem_id, language } = conditions;
-    let filter = Filter { change, old_verdict, new_verdict, user_id, problem_id, language };
+    let filter = DifferenceFilter { change, old_verdict, new_verdict, user_id, problem_id, language };
     let mut found: Vec<Difference> = Vec::new();
     loop {
         let after = found.last().map(|row| row.submission_id);

@@ -5,7 +5,7 @@ use std::time::Duration;
 
 use judge_relay_protocol::retry::Backoff;
 use judge_relay_protocol::webhook::address::{AddressPolicy, parse_ranges};
-use judge_relay_protocol::webhook::delivery::Rules;
+use judge_relay_protocol::webhook::delivery::DeliveryRules;
 
 use super::read::{Environment, Reader};
 
@@ -17,7 +17,7 @@ pub struct WebhookConfig {
     /// Certificate authorities beside the system's.
     pub ca_file: Option<PathBuf>,
     /// Concurrency and retries.
-    pub rules: Rules,
+    pub rules: DeliveryRules,
 }
 
 pub(super) fn read(reader: &mut Reader<'_>) -> WebhookConfig {
@@ -25,7 +25,7 @@ pub(super) fn read(reader: &mut Reader<'_>) -> WebhookConfig {
     if let Some(Err(error)) = ca_file.as_deref().map(judge_relay_base::tls::certificates) {
         reader.problem("JUDGE_RELAY_WEBHOOK_CA_FILE", &format!("cannot be used: {error:#}"));
     }
-    let rules = Rules {
+    let rules = DeliveryRules {
         concurrency: reader.number("JUDGE_RELAY_WEBHOOK_CONCURRENCY", 1, 100),
         attempts_max: reader.number("JUDGE_RELAY_WEBHOOK_ATTEMPTS_MAX", 3, 1_000),
         backoff: Backoff {

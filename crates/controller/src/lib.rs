@@ -12,7 +12,7 @@ use awc::http::Method;
 use awc::http::header::{DATE, HeaderMap, RETRY_AFTER};
 use bytes::Bytes;
 use judge_relay_config::Config;
-use judge_relay_protocol::controller::answer::{Answer, Fault, Forbidden, Latency, Response};
+use judge_relay_protocol::controller::answer::{Answer, Forbidden, Latency, RequestFault, Response};
 use judge_relay_protocol::heng::request::with_callback_urls;
 use judge_relay_protocol::heng::signing::{Credentials, sign};
 use judge_relay_protocol::{CallbackKind, Generation, JudgeId, SubmissionId};
@@ -77,7 +77,7 @@ impl Controller {
     }
 
     /// Sends the check request, which creates no job, and says what is wrong with the controller.
-    pub async fn check(&self) -> Option<Fault> {
+    pub async fn check(&self) -> Option<RequestFault> {
         let mut answer = self.create("{}").await;
         if matches!(answer, Answer::Unknown { .. }) {
             // A slow controller gets the longer wait, and one broken connection is no outage.

@@ -6,7 +6,7 @@
 use std::fmt::Write;
 
 use chrono::{DateTime, DurationRound, NaiveTime, TimeDelta, TimeZone, Utc};
-use judge_relay_store::statistics::markers::{Kind, Marker};
+use judge_relay_store::statistics::markers::{Marker, MarkerKind};
 use judge_relay_store::statistics::{Point, Statistics};
 use maud::{Markup, html};
 
@@ -69,7 +69,7 @@ impl Timeline<'_> {
         let ticks = value_ticks(highest / scale);
         let top = ticks.last().copied().unwrap_or(1.0);
         let markers = || self.markers.iter().filter(|marker| (from..to).contains(&marker.at));
-        let mut kinds: Vec<Kind> = markers().map(|marker| marker.kind).collect();
+        let mut kinds: Vec<MarkerKind> = markers().map(|marker| marker.kind).collect();
         kinds.sort_unstable();
         kinds.dedup();
         html! { figure.chart {
@@ -125,17 +125,17 @@ impl Timeline<'_> {
 }
 
 /// The symbol and name of a kind of marker.
-const fn looks(kind: Kind) -> (&'static str, L) {
+const fn looks(kind: MarkerKind) -> (&'static str, L) {
     match kind {
-        Kind::Version => ("◆", L::NewVersion),
-        Kind::Pause => ("■", L::LanePaused),
-        Kind::Resume => ("▲", L::LaneResumed),
-        Kind::Rejudge => ("●", L::Rejudge),
+        MarkerKind::Version => ("◆", L::NewVersion),
+        MarkerKind::Pause => ("■", L::LanePaused),
+        MarkerKind::Resume => ("▲", L::LaneResumed),
+        MarkerKind::Rejudge => ("●", L::Rejudge),
     }
 }
 
 /// A kind of marker, with its symbol.
-pub(super) fn marker_name(context: &PageContext, kind: Kind) -> Markup {
+pub(super) fn marker_name(context: &PageContext, kind: MarkerKind) -> Markup {
     let (symbol, name) = looks(kind);
     html! { span.nowrap { span aria-hidden="true" { (symbol) " " } (context.label(name)) } }
 }

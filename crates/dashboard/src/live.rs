@@ -9,7 +9,7 @@ use actix_web::{HttpRequest, HttpResponse, ResponseError, web};
 use futures_util::stream;
 use judge_relay_api::auth::{Permission, caller};
 use judge_relay_api::error::ApiError;
-use judge_relay_api::limits::live::Place;
+use judge_relay_api::limits::live::LiveSlot;
 
 use super::preferences::Preferences;
 use super::{Api, pages, rendered};
@@ -25,7 +25,7 @@ struct Reader {
     page: String,
     next_look: Instant,
     last: String,
-    _place: Place,
+    _place: LiveSlot,
 }
 
 /// Streams the page now and after each change. A page that gets no slot polls instead.

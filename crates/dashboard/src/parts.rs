@@ -5,7 +5,7 @@ use std::fmt::Display;
 use chrono::{DateTime, SecondsFormat, TimeDelta, Timelike, Utc};
 use judge_relay_api::paging::time_of;
 pub(super) use judge_relay_operations::status::number;
-use judge_relay_operations::status::{Phrase, Text};
+use judge_relay_operations::status::{Phrase, StatusText};
 use maud::{Markup, html};
 
 use super::context::PageContext;
@@ -47,7 +47,7 @@ pub(super) fn duration(preferences: Preferences, ms: f64) -> String {
     match ms {
         ..10.0 => format!("{ms:.1} ms"),
         ..1_000.0 => format!("{ms:.0} ms"),
-        ..60_000.0 => fill(preferences.text(Text::Seconds), &[&format!("{:.1}", ms / 1_000.0)]),
+        ..60_000.0 => fill(preferences.text(StatusText::Seconds), &[&format!("{:.1}", ms / 1_000.0)]),
         _ => span(preferences, TimeDelta::seconds((ms / 1_000.0) as i64)),
     }
 }

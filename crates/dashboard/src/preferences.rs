@@ -6,7 +6,7 @@ use chrono::SecondsFormat;
 use chrono_tz::Tz;
 use judge_relay_api::error::ApiError;
 use judge_relay_api::query::{Query, problem};
-use judge_relay_operations::status::{Phrase, Text, Value};
+use judge_relay_operations::status::{Argument, Phrase, StatusText};
 
 use super::labels::{Label, Language};
 use super::translations::status;
@@ -48,7 +48,7 @@ impl Preferences {
     }
 
     /// A text of the status in the language.
-    pub(super) const fn text(self, text: Text) -> &'static str {
+    pub(super) const fn text(self, text: StatusText) -> &'static str {
         match self.language {
             Language::English => text.english(),
             Language::Chinese => status::chinese(text),
@@ -57,13 +57,13 @@ impl Preferences {
 
     /// A phrase of the status in the language, with times in the zone.
     pub(super) fn phrase(self, phrase: &Phrase) -> String {
-        let value = |value: &Value| match value {
-            Value::Verbatim(text) => text.clone(),
-            Value::Message(text) => self.message(text),
-            Value::Time(at) => self.time(*at),
-            Value::ExactTime(at) if self.zone == Tz::UTC => at.to_rfc3339_opts(SecondsFormat::Millis, true),
-            Value::ExactTime(at) => self.time_as(*at, "%Y-%m-%d %H:%M:%S%.3f"),
-            Value::Phrase(phrase) => self.phrase(phrase),
+        let value = |value: &Argument| match value {
+            Argument::Verbatim(text) => text.clone(),
+            Argument::Message(text) => self.message(text),
+            Argument::Time(at) => self.time(*at),
+            Argument::ExactTime(at) if self.zone == Tz::UTC => at.to_rfc3339_opts(SecondsFormat::Millis, true),
+            Argument::ExactTime(at) => self.time_as(*at, "%Y-%m-%d %H:%M:%S%.3f"),
+            Argument::Phrase(phrase) => self.phrase(phrase),
         };
         phrase.render(|text| self.text(text), value)
     }

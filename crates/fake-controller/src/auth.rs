@@ -8,15 +8,15 @@ use subtle::ConstantTimeEq;
 use tokio::time::Instant;
 
 use super::answer::Answer;
-use super::config::{Key, Role};
+use super::config::{Key, KeyRole};
 use super::head::Head;
-use super::journal::Refusal;
+use super::journal::RequestRefusal;
 use super::world::{Shared, World};
 
 /// A key of the key table, ready to verify.
 pub(super) struct KnownKey {
     credentials: Credentials,
-    role: Role,
+    role: KeyRole,
 }
 
 impl KnownKey {
@@ -32,42 +32,42 @@ impl fmt::Debug for KnownKey {
 }
 
 /// Admits a request signed by the root key or a key of one of `roles`; otherwise records the reason and returns the answer.
-pub(super) fn guard(shared: &Shared, head: &Head, canonical: &str, roles: &[Role]) -> Result<(), Answer> {
+pub(super) fn guard(shared: &Shared, head: &Head, canonical: &str, roles: &[KeyRole]) -> Result<(), Answer> {
     check(shared, head, canonical, roles).map_err(|refusal| {
         shared.change(|world| world.journal.refused(refusal));
-        if refusal == Refusal::UnknownKey { Answer::server_error() } else { Answer::forbidden() }
+        if refusal == RequestRefusal::UnknownKey { Answer::server_error() } else { Answer::forbidden() }
     })
 }
 
 /// Checks a request whose canonical text is known. A refused one has still used up its nonce, unless the key or the
 /// timestamp was refused.
-fn check(shared: &Shared, head: &Head, canonical: &str, roles: &[Role]) -> Result<(), Refusal> {
+fn check(shared: &Shared, head: &Head, canonical: &str, roles: &[KeyRole]) -> Result<(), RequestRefusal> {
     let now = shared.now();
     let key = shared.with(|world| world.admit(head, now))?;
-    if key.role != Role::Root && !roles.contains(&key.role) {
-        return Err(Refusal::Role);
+    if key.role != KeyRole::Root && !roles.contains(&key.role) {
+        return Err(RequestRefusal::Role);
     }
     let expected = key.credentials.signature(canonical);
     let given = head.signature.as_deref().unwrap_or_default();
-    if bool::from(expected.as_bytes().ct_eq(given.as_bytes())) { Ok(()) } else { Err(Refusal::Signature) }
+    if bool::from(expected.as_bytes().ct_eq(given.as_bytes())) { Ok(()) } else { Err(RequestRefusal::Signature) }
 }
 
 impl World {
-    fn admit(&mut self, head: &Head, unix_milliseconds: i64) -> Result<Arc<KnownKey>, Refusal> {
+    fn admit(&mut self, head: &Head, unix_milliseconds: i64) -> Result<Arc<KnownKey>, RequestRefusal> {
         let access_key = head.access_key.as_deref().unwrap_or_default();
         if self.switches.auth_forget_keys.take(&mut self.random).is_some() {
-            return Err(Refusal::UnknownKey);
+            return Err(RequestRefusal::UnknownKey);
         }
-        let key = self.keys.get(access_key).cloned().ok_or(Refusal::UnknownKey)?;
-        let timestamp = head.timestamp.as_deref().and_then(leading_integer).ok_or(Refusal::Skew)?;
+        let key = self.keys.get(access_key).cloned().ok_or(RequestRefusal::UnknownKey)?;
+        let timestamp = head.timestamp.as_deref().and_then(leading_integer).ok_or(RequestRefusal::Skew)?;
         // The server's time has a fraction, the client's has none: that is why one end of the range is open.
         let off = (unix_milliseconds as f64 / 1000.0 - timestamp).abs();
         if timestamp == 0.0 || off > self.config.timing.skew_limit.as_secs_f64() {
-            return Err(Refusal::Skew);
+            return Err(RequestRefusal::Skew);
         }
         let nonce = head.nonce.as_deref().unwrap_or_default();
         if nonce.is_empty() || !self.nonces.record(access_key, nonce, Instant::now()) {
-            return Err(Refusal::Replay);
+            return Err(RequestRefusal::Replay);
         }
         Ok(key)
     }

@@ -9,7 +9,7 @@ use tokio::net::TcpStream;
 use tokio::time::{Instant, timeout_at};
 use url::Url;
 
-use super::journal::Outcome;
+use super::journal::CallbackOutcome;
 use super::target::{self, Target};
 use super::wire::{Framing, Wire};
 
@@ -74,29 +74,29 @@ impl CallbackClient {
     }
 
     /// Sends a callback and waits for its end.
-    pub(super) async fn deliver(&mut self, url: &str, body: &str, orders: Orders) -> Outcome {
+    pub(super) async fn deliver(&mut self, url: &str, body: &str, orders: Orders) -> CallbackOutcome {
         if body.len() > BODY_MAX {
-            return Outcome::Undeliverable;
+            return CallbackOutcome::Undeliverable;
         }
         match self.follow(url, body, orders).await {
             Ok(outcome) => outcome,
-            Err(error) if error.kind() == io::ErrorKind::TimedOut => Outcome::TimedOut,
-            Err(_) => Outcome::Broken,
+            Err(error) if error.kind() == io::ErrorKind::TimedOut => CallbackOutcome::TimedOut,
+            Err(_) => CallbackOutcome::Broken,
         }
     }
 
-    async fn follow(&mut self, url: &str, body: &str, orders: Orders) -> io::Result<Outcome> {
+    async fn follow(&mut self, url: &str, body: &str, orders: Orders) -> io::Result<CallbackOutcome> {
         // One limit for everything up to the last headers: follow-redirects keeps its timer over all hops.
         let deadline = orders.limit.map(|limit| Instant::now() + limit);
         let (mut url, mut body) = (url.to_owned(), Some(body));
         for _ in 0..=REDIRECTS_MAX {
-            let Some(target) = target::parse(&url) else { return Ok(Outcome::Undeliverable) };
+            let Some(target) = target::parse(&url) else { return Ok(CallbackOutcome::Undeliverable) };
             match self.hop(&target, body, orders, deadline).await? {
-                Hop::Aborted => return Ok(Outcome::Aborted),
+                Hop::Aborted => return Ok(CallbackOutcome::Aborted),
                 Hop::Final(status @ 200..=299) => {
-                    return Ok(Outcome::Delivered { status, swallowed: body.is_none() });
+                    return Ok(CallbackOutcome::Delivered { status, swallowed: body.is_none() });
                 }
-                Hop::Final(status) => return Ok(Outcome::Refused { status }),
+                Hop::Final(status) => return Ok(CallbackOutcome::Refused { status }),
                 Hop::Redirect(status, location) => {
                     let next = Url::parse(&url).and_then(|base| base.join(&location));
                     url = next.map_err(|_| io::ErrorKind::InvalidData)?.into();
@@ -106,7 +106,7 @@ impl CallbackClient {
                 }
             }
         }
-        Ok(Outcome::Broken)
+        Ok(CallbackOutcome::Broken)
     }
 
     async fn hop(

@@ -8,7 +8,7 @@ use tokio::time::Instant;
 
 use super::callback_client::{CallbackClient, Orders};
 use super::clock::seconds;
-use super::journal::{CallbackRecord, Outcome};
+use super::journal::{CallbackOutcome, CallbackRecord};
 use super::world::{Job, Shared, World, sleep_until};
 
 /// One callback, waiting or in progress.
@@ -126,7 +126,7 @@ impl World {
         while let Some(mut callback) = self.callbacks.pop_front() {
             callback.tried += 1;
             if !callback.forced && !self.jobs.contains_key(&callback.job.number) {
-                self.record(&callback, Outcome::Dropped);
+                self.record(&callback, CallbackOutcome::Dropped);
                 continue;
             }
             let backup = self.number();
@@ -145,7 +145,7 @@ impl World {
         }
     }
 
-    fn record(&mut self, callback: &Callback, outcome: Outcome) {
+    fn record(&mut self, callback: &Callback, outcome: CallbackOutcome) {
         self.journal.tried(CallbackRecord {
             job: callback.job.number,
             kind: callback.kind,
@@ -160,12 +160,12 @@ impl World {
     pub(super) fn break_callbacks(&mut self) {
         let take = |backup: &mut Backup| std::mem::take(&mut backup.is_in_flight).then(|| backup.callback.clone());
         for callback in self.backups.values_mut().filter_map(take).collect::<Vec<_>>() {
-            self.record(&callback, Outcome::Broken);
+            self.record(&callback, CallbackOutcome::Broken);
         }
     }
 
     /// An attempt has ended.
-    fn settle(&mut self, backup: u64, callback: Callback, outcome: Outcome) {
+    fn settle(&mut self, backup: u64, callback: Callback, outcome: CallbackOutcome) {
         self.record(&callback, outcome);
         self.backups.entry(backup).and_modify(|backup| backup.is_in_flight = false);
         callback.job.tried.notify_one();
@@ -184,7 +184,7 @@ impl World {
     }
 
     /// What other processes still send about a job whose finish was tried.
-    fn follow_up(&mut self, callback: Callback, outcome: Outcome) {
+    fn follow_up(&mut self, callback: Callback, outcome: CallbackOutcome) {
         let job = callback.job;
         if callback.tried == 1 && job.faults.late_update {
             let body = "{\"state\":\"judging\"}".into();

@@ -11,7 +11,7 @@ use super::switches::Switches;
 
 /// What a key may do, as the controller's key table says.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Role {
+pub enum KeyRole {
     /// Passes everywhere.
     Root,
     /// Administers keys and judgers; refused at `/judges`.
@@ -30,18 +30,18 @@ pub struct Key {
     /// The secret that signs, as text.
     pub secret: String,
     /// What the key may do.
-    pub role: Role,
+    pub role: KeyRole,
 }
 
 impl Key {
     /// A key that may create jobs.
     pub fn user(secret: &str) -> Self {
-        Self { secret: secret.to_owned(), role: Role::User }
+        Self { secret: secret.to_owned(), role: KeyRole::User }
     }
 
     /// A key that may read the system's status.
     pub fn observer(secret: &str) -> Self {
-        Self { secret: secret.to_owned(), role: Role::Observer }
+        Self { secret: secret.to_owned(), role: KeyRole::Observer }
     }
 }
 
@@ -205,7 +205,7 @@ impl Config {
 impl Default for Config {
     /// For tests: a free local port, three made-up keys, a retry clock a hundred times faster, instant judging.
     fn default() -> Self {
-        let judger = Key { secret: Self::JUDGER_SECRET_KEY.to_owned(), role: Role::Judger };
+        let judger = Key { secret: Self::JUDGER_SECRET_KEY.to_owned(), role: KeyRole::Judger };
         Self {
             address: SocketAddr::from((Ipv4Addr::LOCALHOST, 0)),
             prefix: "/c/v1".to_owned(),

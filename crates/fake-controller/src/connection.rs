@@ -9,11 +9,11 @@ use tokio::net::TcpStream;
 use super::answer::{self, Answer};
 use super::auth;
 use super::clock::DateText;
-use super::config::Role;
+use super::config::KeyRole;
 use super::control::{self, Afterwards};
 use super::create::{self, Reply};
 use super::head::{self, Head, Parsed};
-use super::journal::Refusal;
+use super::journal::RequestRefusal;
 use super::wire::Wire;
 use super::world::{Shared, World};
 
@@ -101,7 +101,7 @@ impl Connection {
     }
 
     async fn refuse<T>(&mut self, bytes: &[u8]) -> Result<T, End> {
-        self.shared.change(|world| world.journal.refused(Refusal::Malformed));
+        self.shared.change(|world| world.journal.refused(RequestRefusal::Malformed));
         // The connection ends either way.
         self.wire.send(bytes).await.map_err(|_| End::Close)?;
         Err(End::Close)
@@ -115,31 +115,31 @@ impl Connection {
             return Reply::Answer(answer);
         }
         if is_cut {
-            return self.refused(Refusal::BodyTooLarge, Answer::too_large());
+            return self.refused(RequestRefusal::BodyTooLarge, Answer::too_large());
         }
         let received = match create::receive(head, body) {
             Ok(received) => received,
             Err((refusal, answer)) => return self.refused(refusal, answer),
         };
-        let get = |roles: &[Role], body: fn(&World) -> Value| {
+        let get = |roles: &[KeyRole], body: fn(&World) -> Value| {
             Reply::Answer(match auth::guard(&self.shared, head, &received.canonical, roles) {
                 Ok(()) => Answer::json(200, &self.shared.with(|world| body(world))),
                 Err(answer) => answer,
             })
         };
         match route {
-            Route::SystemStatus => get(&[Role::Admin, Role::Observer], World::system_status),
-            Route::RoleTypes => get(&[Role::Admin, Role::Observer, Role::Judger, Role::User], |_| {
+            Route::SystemStatus => get(&[KeyRole::Admin, KeyRole::Observer], World::system_status),
+            Route::RoleTypes => get(&[KeyRole::Admin, KeyRole::Observer, KeyRole::Judger, KeyRole::User], |_| {
                 json!(["admin", "observer", "judger", "user"])
             }),
             Route::Root => Reply::Answer(Answer::hello()),
             Route::Test => Reply::Answer(Answer::created()),
             Route::Judges => create::create(&self.shared, head, received).await,
-            Route::None => self.refused(Refusal::NoRoute, Answer::not_found(&head.method, &head.target)),
+            Route::None => self.refused(RequestRefusal::NoRoute, Answer::not_found(&head.method, &head.target)),
         }
     }
 
-    fn refused(&self, refusal: Refusal, answer: Answer) -> Reply {
+    fn refused(&self, refusal: RequestRefusal, answer: Answer) -> Reply {
         self.shared.change(|world| world.journal.refused(refusal));
         Reply::Answer(answer)
     }

@@ -9,9 +9,9 @@ use judge_relay_protocol::heng::signing::{self, BodyRefusal, Received};
 
 use super::answer::Answer;
 use super::clock::seconds;
-use super::config::Role;
+use super::config::KeyRole;
 use super::head::Head;
-use super::journal::{CreateAnswer, JobRecord, Refusal};
+use super::journal::{CreateAnswer, JobRecord, RequestRefusal};
 use super::judge::{Kind, Task};
 use super::switches::{LoseAnswer, OrphanAnswer, StatusAnswer};
 use super::world::{Job, JobFaults, Shared, World};
@@ -47,15 +47,15 @@ pub(super) async fn in_front(shared: &Shared) -> Option<Answer> {
         tokio::time::sleep(seconds(delay)).await;
     }
     let answer = Answer::gateway(status?);
-    shared.with(|world| world.journal.refused(Refusal::Switch));
+    shared.with(|world| world.journal.refused(RequestRefusal::Switch));
     Some(answer)
 }
 
 /// Parses the body as the controller's body parser does, which comes before everything else, and computes what is signed.
-pub(super) fn receive(head: &Head, body: &[u8]) -> Result<Received, (Refusal, Answer)> {
+pub(super) fn receive(head: &Head, body: &[u8]) -> Result<Received, (RequestRefusal, Answer)> {
     if let Some(encoding) = head.content_encoding.as_deref().filter(|encoding| *encoding != "identity") {
         let encoding = encoding.to_lowercase();
-        return Err((Refusal::UnsupportedBody, Answer::unsupported("content encoding", &encoding)));
+        return Err((RequestRefusal::UnsupportedBody, Answer::unsupported("content encoding", &encoding)));
     }
     let headers = [
         (signing::CONTENT_TYPE, head.content_type.as_deref().unwrap_or_default()),
@@ -64,10 +64,10 @@ pub(super) fn receive(head: &Head, body: &[u8]) -> Result<Received, (Refusal, An
         (signing::TIMESTAMP, head.timestamp.as_deref().unwrap_or_default()),
     ];
     signing::received_canonical(&head.method, &head.target, &headers, body).map_err(|refusal| match refusal {
-        BodyRefusal::Malformed(_) => (Refusal::NotJson, Answer::bad_request(syntax_message(body))),
-        BodyRefusal::TooLarge => (Refusal::BodyTooLarge, Answer::too_large()),
+        BodyRefusal::Malformed(_) => (RequestRefusal::NotJson, Answer::bad_request(syntax_message(body))),
+        BodyRefusal::TooLarge => (RequestRefusal::BodyTooLarge, Answer::too_large()),
         BodyRefusal::Charset(charset) => {
-            (Refusal::UnsupportedBody, Answer::unsupported("charset", &charset.to_uppercase()))
+            (RequestRefusal::UnsupportedBody, Answer::unsupported("charset", &charset.to_uppercase()))
         }
     })
 }
@@ -90,7 +90,7 @@ fn syntax_message(body: &[u8]) -> String {
 
 /// Everything after the route is known.
 pub(super) async fn create(shared: &Arc<Shared>, head: &Head, received: Received) -> Reply {
-    if let Err(answer) = auth::guard(shared, head, &received.canonical, &[Role::User]) {
+    if let Err(answer) = auth::guard(shared, head, &received.canonical, &[KeyRole::User]) {
         return Reply::Answer(answer);
     }
     if has_constructor(&received.body) {
@@ -102,7 +102,7 @@ pub(super) async fn create(shared: &Arc<Shared>, head: &Head, received: Received
     let requested = requested(&received.body);
     let Some(requested) = requested.filter(|_| problems.is_empty()) else {
         let messages: Vec<String> = problems.iter().map(|problem| problem.controller_message()).collect();
-        shared.change(|world| world.journal.refused(Refusal::Invalid));
+        shared.change(|world| world.journal.refused(RequestRefusal::Invalid));
         return Reply::Answer(Answer::bad_request(messages));
     };
     let body_sha256 = received.canonical.lines().last().unwrap_or_default().to_owned();
@@ -181,12 +181,12 @@ impl World {
     /// Records and queues the job and chooses the response, according to the switches.
     fn record_job(&mut self, requested: RequestedJob, body_sha256: String) -> Fate {
         if self.switches.create_500_not_created.take(&mut self.random).is_some() {
-            self.journal.refused(Refusal::Switch);
+            self.journal.refused(RequestRefusal::Switch);
             return Fate::Answer(Answer::server_error());
         }
         let RequestedJob { update_url, finish_url, source, task } = requested;
         if let Some(status) = task.directive.status {
-            self.journal.refused(Refusal::Switch);
+            self.journal.refused(RequestRefusal::Switch);
             return Fate::Answer(Answer::gateway(StatusAnswer { status, ..StatusAnswer::default() }));
         }
         let faults = self.draw_faults();

@@ -12,7 +12,7 @@ use super::config::JournalDetail;
 /// Why a request was refused. The client gets less detail.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize)]
 #[serde(rename_all = "snake_case")]
-pub enum Refusal {
+pub enum RequestRefusal {
     /// The head is not HTTP.
     Malformed,
     /// The body is not JSON, or not an object or array (400).
@@ -56,7 +56,7 @@ pub enum CreateAnswer {
 /// How one attempt of a callback ended.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
 #[serde(rename_all = "snake_case")]
-pub enum Outcome {
+pub enum CallbackOutcome {
     /// A final 2xx with a complete body.
     Delivered {
         /// The final status.
@@ -81,10 +81,10 @@ pub enum Outcome {
     Dropped,
 }
 
-impl Outcome {
+impl CallbackOutcome {
     /// Does the controller count it as delivered?
     pub fn is_delivered(self) -> bool {
-        matches!(self, Outcome::Delivered { .. })
+        matches!(self, CallbackOutcome::Delivered { .. })
     }
 }
 
@@ -132,7 +132,7 @@ pub struct RunRecord {
     pub ended_at: Option<SystemTime>,
 }
 
-/// One request that was answered 500 because of its content: see [`Refusal::Constructor`].
+/// One request that was answered 500 because of its content: see [`RequestRefusal::Constructor`].
 #[derive(Clone, Debug)]
 pub struct RejectionRecord {
     /// Where its finish would have gone.
@@ -155,7 +155,7 @@ pub struct CallbackRecord {
     /// When it ended, by this machine's clock.
     pub ended_at: SystemTime,
     /// How it ended.
-    pub outcome: Outcome,
+    pub outcome: CallbackOutcome,
 }
 
 /// Totals since the start; restarts do not reset them.
@@ -170,7 +170,7 @@ pub struct Counters {
     /// Answers to requests, by status.
     pub answers: BTreeMap<u16, u64>,
     /// Requests not executed, by reason.
-    pub refusals: BTreeMap<Refusal, u64>,
+    pub refusals: BTreeMap<RequestRefusal, u64>,
     /// Judgings begun.
     pub runs: u64,
     /// Attempts of updates, those dropped not counted.
@@ -193,7 +193,7 @@ pub struct Counters {
 
 /// What is in progress at this moment.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize)]
-pub struct Pending {
+pub struct InProgress {
     /// Jobs recorded and not finished, orphans and lost ones included.
     pub jobs: usize,
     /// Judgings waiting for a judger.
@@ -212,7 +212,7 @@ pub struct Journal {
     /// Totals.
     pub counters: Counters,
     /// What was in progress when this was looked at.
-    pub pending: Pending,
+    pub pending: InProgress,
     max: usize,
     first_job: u64,
     jobs: VecDeque<JobRecord>,
@@ -264,7 +264,7 @@ impl Journal {
 
     /// Is there no work left: nothing queued, nothing judged, no callback in progress or to be repeated?
     pub fn is_quiet(&self) -> bool {
-        let Pending { jobs: _, runs_queued, runs_held, callbacks_queued, callbacks_held } = self.pending;
+        let InProgress { jobs: _, runs_queued, runs_held, callbacks_queued, callbacks_held } = self.pending;
         runs_queued + runs_held + callbacks_queued + callbacks_held == 0
     }
 
@@ -276,7 +276,7 @@ impl Journal {
         *self.counters.answers.entry(status).or_default() += 1;
     }
 
-    pub(super) fn refused(&mut self, refusal: Refusal) {
+    pub(super) fn refused(&mut self, refusal: RequestRefusal) {
         *self.counters.refusals.entry(refusal).or_default() += 1;
     }
 
@@ -300,7 +300,7 @@ impl Journal {
     }
 
     pub(super) fn rejected(&mut self, finish_url: &str) {
-        self.refused(Refusal::Constructor);
+        self.refused(RequestRefusal::Constructor);
         let record = RejectionRecord { finish_url: finish_url.to_owned(), at: SystemTime::now() };
         keep(&mut self.rejections, self.max, record);
     }
@@ -323,7 +323,7 @@ impl Journal {
     pub(super) fn tried(&mut self, record: CallbackRecord) {
         self.count(record.kind, record.outcome);
         self.change_job(record.job, |job| match (record.kind, record.outcome) {
-            (_, Outcome::Dropped) => {}
+            (_, CallbackOutcome::Dropped) => {}
             (CallbackKind::Update, _) => job.updates_tried += 1,
             (CallbackKind::Finish, outcome) => {
                 job.finishes_tried += 1;
@@ -333,9 +333,9 @@ impl Journal {
         keep(&mut self.callbacks, self.max, record);
     }
 
-    fn count(&mut self, kind: CallbackKind, outcome: Outcome) {
+    fn count(&mut self, kind: CallbackKind, outcome: CallbackOutcome) {
         let counters = &mut self.counters;
-        if outcome == Outcome::Dropped {
+        if outcome == CallbackOutcome::Dropped {
             counters.callbacks_dropped += 1;
             return;
         }
@@ -349,7 +349,8 @@ impl Journal {
             CallbackKind::Finish => {
                 counters.finishes_tried += 1;
                 counters.finishes_delivered += delivered;
-                counters.finishes_swallowed += u64::from(matches!(outcome, Outcome::Delivered { swallowed: true, .. }));
+                counters.finishes_swallowed +=
+                    u64::from(matches!(outcome, CallbackOutcome::Delivered { swallowed: true, .. }));
             }
         }
     }

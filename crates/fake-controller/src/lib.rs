@@ -30,10 +30,11 @@ mod wire;
 mod world;
 
 pub use acceptor::Restart;
-pub use config::{Config, JournalDetail, Key, Measurements, Role, Timing, Weights};
+pub use config::{Config, JournalDetail, Key, KeyRole, Measurements, Timing, Weights};
 pub use handle::{FakeController, FakeHandle, FakeThread, NotInTime, run};
 pub use journal::{
-    CallbackRecord, Counters, CreateAnswer, JobRecord, Journal, Outcome, Pending, Refusal, RejectionRecord, RunRecord,
+    CallbackOutcome, CallbackRecord, Counters, CreateAnswer, InProgress, JobRecord, Journal, RejectionRecord,
+    RequestRefusal, RunRecord,
 };
 pub use judge_relay_protocol::random::Random;
 pub use switches::{

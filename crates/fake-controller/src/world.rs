@@ -17,7 +17,7 @@ use super::auth::KnownKey;
 use super::callbacks::{Backup, Callback};
 use super::clock;
 use super::config::{Config, Key};
-use super::journal::{Journal, Pending};
+use super::journal::{InProgress, Journal};
 use super::judge::Task;
 use super::judgers::Judgers;
 use super::nonces::Nonces;
@@ -120,7 +120,7 @@ impl World {
 
     /// The journal with what is in progress at this moment.
     pub(super) fn current_journal(&mut self) -> &Journal {
-        self.journal.pending = Pending {
+        self.journal.pending = InProgress {
             jobs: self.jobs.len(),
             runs_queued: self.queue.len(),
             runs_held: self.held.len(),

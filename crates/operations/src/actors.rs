@@ -6,7 +6,7 @@ use serde::Serialize;
 use utoipa::ToSchema;
 use uuid::Uuid;
 
-use crate::command::{Input, Value};
+use crate::command::{FieldValue, Input};
 use crate::fields::Fields;
 use crate::{OperationError, Outcome, Session, command};
 
@@ -42,7 +42,7 @@ pub enum InjectedFailure {
     Hang,
 }
 
-impl Value for InjectedFailure {
+impl FieldValue for InjectedFailure {
     fn read(fields: &mut Fields<'_>, name: &str) -> Option<Self> {
         fields.parsed(name, |word| Self::from_str(word, false).map_err(|_| "must be one of: panic, stop, hang"))
     }

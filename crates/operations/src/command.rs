@@ -139,23 +139,23 @@ impl Validation {
 }
 
 /// The type of a field's value.
-pub trait Value: Sized {
+pub trait FieldValue: Sized {
     /// `None`: the field is missing or null, or it has another type, which is then reported.
     fn read(fields: &mut Fields<'_>, name: &str) -> Option<Self>;
 }
 
-/// The type of a field: a [`Value`] that must be given, or an `Option` of one.
+/// The type of a field: a [`FieldValue`] that must be given, or an `Option` of one.
 pub trait Field {
     fn read(fields: &mut Fields<'_>, name: &str) -> Self;
 }
 
-impl<T: Value + Default> Field for T {
+impl<T: FieldValue + Default> Field for T {
     fn read(fields: &mut Fields<'_>, name: &str) -> T {
-        fields.required_raw(name).and_then(|_| Value::read(fields, name)).unwrap_or_default()
+        fields.required_raw(name).and_then(|_| FieldValue::read(fields, name)).unwrap_or_default()
     }
 }
 
-impl<T: Value> Field for Option<T> {
+impl<T: FieldValue> Field for Option<T> {
     fn read(fields: &mut Fields<'_>, name: &str) -> Option<T> {
         T::read(fields, name)
     }
@@ -165,13 +165,13 @@ impl<T: Value> Field for Option<T> {
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, serde::Serialize)]
 pub struct Nullable<T>(pub Option<Option<T>>);
 
-impl<T: Value> Field for Nullable<T> {
+impl<T: FieldValue> Field for Nullable<T> {
     fn read(fields: &mut Fields<'_>, name: &str) -> Nullable<T> {
         Nullable(if fields.is_null(name) { Some(None) } else { T::read(fields, name).map(Some) })
     }
 }
 
-impl<C: Command> Value for C {
+impl<C: Command> FieldValue for C {
     fn read(fields: &mut Fields<'_>, name: &str) -> Option<C> {
         let Input { command, problems } = C::read_at(fields.raw(name)?, &fields.path_of(name));
         fields.report_all(problems);
@@ -179,20 +179,20 @@ impl<C: Command> Value for C {
     }
 }
 
-impl Value for String {
+impl FieldValue for String {
     fn read(fields: &mut Fields<'_>, name: &str) -> Option<String> {
         fields.text(name)
     }
 }
 
-impl Value for DateTime<Utc> {
+impl FieldValue for DateTime<Utc> {
     fn read(fields: &mut Fields<'_>, name: &str) -> Option<DateTime<Utc>> {
         fields.parsed(name, parse_time)
     }
 }
 
 /// A larger number counts as the largest.
-impl Value for i64 {
+impl FieldValue for i64 {
     fn read(fields: &mut Fields<'_>, name: &str) -> Option<i64> {
         let number: i128 = typed(fields, name, "must be an integer number")?;
         Some(i64::try_from(number).unwrap_or(if number < 0 { i64::MIN } else { i64::MAX }))
@@ -200,7 +200,7 @@ impl Value for i64 {
 }
 
 /// Any JSON, with its text as it came.
-impl Value for Box<RawValue> {
+impl FieldValue for Box<RawValue> {
     fn read(fields: &mut Fields<'_>, name: &str) -> Option<Box<RawValue>> {
         fields.raw(name).map(RawValue::to_owned)
     }
@@ -211,10 +211,10 @@ pub fn typed<T: DeserializeOwned>(fields: &mut Fields<'_>, name: &str, rule: &st
     serde_json::from_str(fields.raw(name)?.get()).map_err(|_| fields.report(name, rule)).ok()
 }
 
-/// Implements [`Value`] with serde.
+/// Implements [`FieldValue`] with serde.
 macro_rules! values {
     ($($kind:ty: $rule:literal,)+) => {$(
-        impl Value for $kind {
+        impl FieldValue for $kind {
             fn read(fields: &mut Fields<'_>, name: &str) -> Option<$kind> {
                 typed(fields, name, $rule)
             }

@@ -3,10 +3,10 @@
 use chrono::{DateTime, Utc};
 use judge_relay_store::cutover::comparison::{self, ATTACH_MAX, Attachment, OldVerdict, old_verdict_name};
 use judge_relay_store::cutover::keys::{self, CancelledKey};
-use judge_relay_store::cutover::{self as store, CONTESTS_MAX, Change, CutoverRule};
+use judge_relay_store::cutover::{self as store, CONTESTS_MAX, CutoverRule, RuleChange};
 use judge_relay_tabular as tabular;
 
-use crate::command::{Command, Input, Nullable, Validation, Value};
+use crate::command::{Command, FieldValue, Input, Nullable, Validation};
 use crate::fields::{Fields, id_problem};
 use crate::json_list::first_items;
 use crate::submissions::body::key_problem;
@@ -30,7 +30,7 @@ command! {
     }
 }
 
-fn validate(command: SetCutover, validation: &mut Validation) -> Change {
+fn validate(command: SetCutover, validation: &mut Validation) -> RuleChange {
     let SetCutover { live_from: Nullable(live_from), contests, percent, verdict_order } = command;
     if contests.as_ref().is_some_and(|ids| ids.len() > CONTESTS_MAX || ids.iter().any(|id| id_problem(id).is_some())) {
         validation.report(
@@ -42,8 +42,8 @@ fn validate(command: SetCutover, validation: &mut Validation) -> Change {
     let verdict_order = verdict_order.and_then(|names| {
         validation.parsed("$.verdict_order", store::parse_order(&names.iter().map(String::as_str).collect::<Vec<_>>()))
     });
-    let change = Change { live_from, contests, percent, verdict_order };
-    if change == Change::default() {
+    let change = RuleChange { live_from, contests, percent, verdict_order };
+    if change == RuleChange::default() {
         validation.report("$", format!("must have at least one of {}", SetCutover::FIELDS.join(", ")));
     }
     change
@@ -87,7 +87,7 @@ command! {
 command!(impl OldVerdict { idempotency_key, external_id, verdict, time_ms, memory_bytes, judged_at });
 
 /// Validates each item as it is read. The limits on items and problems bound the time and the size of the response.
-impl Value for Vec<OldVerdict> {
+impl FieldValue for Vec<OldVerdict> {
     fn read(fields: &mut Fields<'_>, name: &str) -> Option<Self> {
         let Ok((items, 1..=ATTACH_MAX)) = first_items(fields.raw(name)?, ATTACH_MAX) else {
             fields.report(name, format!("must be a list of 1 to {ATTACH_MAX} results"));
@@ -114,7 +114,7 @@ fn validate_item(path: &str, mut item: OldVerdict, validation: &mut Validation) 
     {
         validation.report(&path("external_id"), "must be given, unless idempotency_key is");
     }
-    match tabular::Options::default().status(&item.verdict).ok().and_then(old_verdict_name) {
+    match tabular::TableOptions::default().status(&item.verdict).ok().and_then(old_verdict_name) {
         Some(name) => name.clone_into(&mut item.verdict),
         None => validation.report(&path("verdict"), "must be a verdict such as accepted or WA, or system_error"),
     }

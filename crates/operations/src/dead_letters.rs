@@ -129,7 +129,7 @@ pub async fn redrive(session: Session<'_>, input: Input<RedriveDeadLetters>) -> 
     let ids = Vec::from_iter(open.map(|dead_letter| dead_letter.submission).collect::<HashSet<_>>());
     let mut answers = HashMap::new();
     if !dry_run && !ids.is_empty() {
-        let command = redrive::Command { tenant, by, action: "dead_letters.redrive", target: &which.target() };
+        let command = redrive::RedriveOrder { tenant, by, action: "dead_letters.redrive", target: &which.target() };
         answers.extend(ids.iter().copied().zip(session.store(redrive::redrive(pool, &ids, &command)).await?));
     }
     let missing = named.iter().copied().filter(|id| found.iter().all(|dead_letter| dead_letter.id != *id));

@@ -1,7 +1,7 @@
 //! Events as the feed and webhooks deliver them, with the details of a verdict on request.
 
 use chrono::{DateTime, Utc};
-use judge_relay_store::event_log::reports::{self, Verdict};
+use judge_relay_store::event_log::reports::{self, VerdictKey};
 use judge_relay_store::event_log::{LoggedEvent, Payload};
 use judge_relay_store::{Pool, StoreResult};
 use serde::Serialize;
@@ -65,13 +65,13 @@ impl From<LoggedEvent> for Event {
 }
 
 impl Event {
-    fn verdict(&self) -> Option<Verdict<'_>> {
+    fn verdict(&self) -> Option<VerdictKey<'_>> {
         if self.event_type != "SubmissionJudged" {
             return None;
         }
         let data: serde_json::Value = serde_json::from_str(self.data.0.get()).ok()?;
         let generation = data["generation"].as_i64()?.try_into().ok()?;
-        Some(Verdict { tenant: &self.tenant, submission: self.aggregate_id.parse().ok()?, generation })
+        Some(VerdictKey { tenant: &self.tenant, submission: self.aggregate_id.parse().ok()?, generation })
     }
 }
 
@@ -79,11 +79,11 @@ impl Event {
 pub async fn render(pool: &Pool, events: Vec<LoggedEvent>, details_bytes: Option<usize>) -> StoreResult<Vec<Event>> {
     let mut events: Vec<Event> = events.into_iter().map(Event::from).collect();
     let Some(limit) = details_bytes else { return Ok(events) };
-    let verdicts: Vec<Verdict<'_>> = events.iter().filter_map(Event::verdict).collect();
+    let verdicts: Vec<VerdictKey<'_>> = events.iter().filter_map(Event::verdict).collect();
     let mut reports = reports::of(pool, &verdicts, limit.saturating_mul(REPORT_FACTOR)).await?.into_iter();
     let fits = |details: &Details| serde_json::to_vec(details).is_ok_and(|json| json.len() <= limit);
     for event in &mut events {
-        let Some(Verdict { submission, generation, .. }) = event.verdict() else { continue };
+        let Some(VerdictKey { submission, generation, .. }) = event.verdict() else { continue };
         event.details = reports.next().flatten().as_ref().map(Details::of).filter(fits);
         if event.details.is_none() {
             event.details_url = Some(format!("/v1/submissions/{submission}/results/{generation}"));

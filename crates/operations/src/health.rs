@@ -5,7 +5,7 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
-use judge_relay_protocol::health::{Cause, Report, Trouble};
+use judge_relay_protocol::health::{HealthCause, HealthReport, StoreFault};
 use judge_relay_store::{Pool, StoreError};
 use judge_relay_stream::StreamError;
 use tokio::time::Instant;
@@ -16,52 +16,52 @@ const REPORTED_MIN: Duration = Duration::from_secs(30);
 const REPORTED_MAX: Duration = Duration::from_secs(15 * 60);
 
 /// Causes by the beginning of PostgreSQL's error code.
-const POSTGRES_CODES: [(Cause, &[&str]); 6] = [
-    (Cause::PostgresReadOnly, &["25006"]),
-    (Cause::PostgresDiskFull, &["53100"]),
-    (Cause::PostgresConnections, &["53300"]),
-    (Cause::PostgresDenied, &["28", "42501"]),
-    (Cause::PostgresSlow, &["40P01", "55P03", "57014"]),
-    (Cause::PostgresUnreachable, &["57P"]),
+const POSTGRES_CODES: [(HealthCause, &[&str]); 6] = [
+    (HealthCause::PostgresReadOnly, &["25006"]),
+    (HealthCause::PostgresDiskFull, &["53100"]),
+    (HealthCause::PostgresConnections, &["53300"]),
+    (HealthCause::PostgresDenied, &["28", "42501"]),
+    (HealthCause::PostgresSlow, &["40P01", "55P03", "57014"]),
+    (HealthCause::PostgresUnreachable, &["57P"]),
 ];
 
 /// Causes by our own messages about a missing connection, which do not depend on the server's language. The first match counts.
-const CONNECTION_PHRASES: [(Cause, &[&str]); 5] = [
-    (Cause::PostgresReadOnly, &["read-only", "not allow writes"]),
-    (Cause::PostgresConnections, &["sqlstate 53300"]),
-    (Cause::PostgresDenied, &["check database_url", "password", "certificate"]),
-    (Cause::PostgresSlow, &["no answer", "timeout", "stayed busy"]),
-    (Cause::PostgresError, &["migrated"]),
+const CONNECTION_PHRASES: [(HealthCause, &[&str]); 5] = [
+    (HealthCause::PostgresReadOnly, &["read-only", "not allow writes"]),
+    (HealthCause::PostgresConnections, &["sqlstate 53300"]),
+    (HealthCause::PostgresDenied, &["check database_url", "password", "certificate"]),
+    (HealthCause::PostgresSlow, &["no answer", "timeout", "stayed busy"]),
+    (HealthCause::PostgresError, &["migrated"]),
 ];
 
-const REDIS_PHRASES: [(Cause, &[&str]); 2] =
-    [(Cause::RedisFull, &["maxmemory"]), (Cause::RedisReadOnly, &["replica", "misconf", "masterdown"])];
+const REDIS_PHRASES: [(HealthCause, &[&str]); 2] =
+    [(HealthCause::RedisFull, &["maxmemory"]), (HealthCause::RedisReadOnly, &["replica", "misconf", "masterdown"])];
 
 /// The cause of an error of this pool.
-pub fn of_postgres(pool: &Pool, error: &StoreError) -> Trouble {
+pub fn of_postgres(pool: &Pool, error: &StoreError) -> StoreFault {
     let cause = match error {
-        _ if pool.outdated_server().is_some() => Cause::OutdatedServer,
+        _ if pool.outdated_server().is_some() => HealthCause::OutdatedServer,
         StoreError::Unavailable(text) => {
-            return matching(text, &CONNECTION_PHRASES, Cause::PostgresUnreachable);
+            return matching(text, &CONNECTION_PHRASES, HealthCause::PostgresUnreachable);
         }
         StoreError::Temporary { sqlstate, .. } => {
             let known = POSTGRES_CODES.iter().find(|(_, codes)| codes.iter().any(|code| sqlstate.starts_with(code)));
-            known.map_or(Cause::PostgresError, |(cause, _)| *cause)
+            known.map_or(HealthCause::PostgresError, |(cause, _)| *cause)
         }
-        StoreError::Refused(_) => Cause::PostgresError,
+        StoreError::Refused(_) => HealthCause::PostgresError,
     };
     matching(error.message(), &[], cause)
 }
 
 /// The cause of an error of Redis.
-pub fn of_redis(error: &StreamError) -> Trouble {
-    matching(&error.to_string(), &REDIS_PHRASES, Cause::RedisUnreachable)
+pub fn of_redis(error: &StreamError) -> StoreFault {
+    matching(&error.to_string(), &REDIS_PHRASES, HealthCause::RedisUnreachable)
 }
 
-fn matching(text: &str, phrases: &[(Cause, &[&str])], otherwise: Cause) -> Trouble {
+fn matching(text: &str, phrases: &[(HealthCause, &[&str])], otherwise: HealthCause) -> StoreFault {
     let lower = text.to_lowercase();
     let found = phrases.iter().find(|(_, phrases)| phrases.iter().any(|phrase| lower.contains(phrase)));
-    Trouble {
+    StoreFault {
         cause: found.map_or(otherwise, |(cause, _)| *cause),
         detail: Some(judge_relay_base::visible::sanitised(text)),
     }
@@ -71,11 +71,11 @@ fn matching(text: &str, phrases: &[(Cause, &[&str])], otherwise: Cause) -> Troub
 #[derive(Debug, Default)]
 struct Probed {
     has_failed: bool,
-    trouble: Option<Trouble>,
+    trouble: Option<StoreFault>,
 }
 
 impl Probed {
-    fn note(&mut self, trouble: Option<Trouble>) {
+    fn note(&mut self, trouble: Option<StoreFault>) {
         let had_failed = std::mem::replace(&mut self.has_failed, trouble.is_some());
         self.trouble = trouble.filter(|_| had_failed);
     }
@@ -85,7 +85,7 @@ impl Probed {
 struct State {
     postgres: Probed,
     redis: Probed,
-    refusal: Option<(Instant, Trouble)>,
+    refusal: Option<(Instant, StoreFault)>,
 }
 
 /// What the probes and the answers to submissions have shown.
@@ -104,7 +104,7 @@ impl Health {
     }
 
     /// Both stores were probed. The end of an outage also ends the refusals that it caused.
-    pub fn probed(&self, postgres: Option<Trouble>, redis: Option<Trouble>) {
+    pub fn probed(&self, postgres: Option<StoreFault>, redis: Option<StoreFault>) {
         let mut state = self.state();
         if state.postgres.has_failed && postgres.is_none() {
             state.refusal = None;
@@ -116,7 +116,7 @@ impl Health {
     }
 
     /// A submission was answered with 5xx.
-    pub fn refused(&self, trouble: Trouble) {
+    pub fn refused(&self, trouble: StoreFault) {
         self.has_accepted.store(false, Ordering::Relaxed);
         self.state().refusal = Some((Instant::now(), trouble));
     }
@@ -135,11 +135,11 @@ impl Health {
     }
 
     /// What is wrong now. A probe has more time than a caller, so it knows the cause better.
-    pub fn report(&self) -> Report {
+    pub fn report(&self) -> HealthReport {
         let state = self.state();
         let limit = if self.has_accepted.load(Ordering::Relaxed) { REPORTED_MIN } else { REPORTED_MAX };
         let refusal = state.refusal.as_ref().filter(|(at, _)| at.elapsed() < limit).map(|(_, trouble)| trouble);
         let troubles = state.postgres.trouble.as_ref().or(refusal).into_iter().chain(&state.redis.trouble);
-        Report { hostname: judge_relay_base::environment::hostname(), troubles: troubles.cloned().collect() }
+        HealthReport { hostname: judge_relay_base::environment::hostname(), troubles: troubles.cloned().collect() }
     }
 }

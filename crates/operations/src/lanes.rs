@@ -1,6 +1,6 @@
 //! Pausing lanes, and setting their weight, cap and reserve. All tenants share the lanes.
 
-use judge_relay_store::lanes::{self, Change, LaneReport, WEIGHT_MAX};
+use judge_relay_store::lanes::{self, LaneChange, LaneReport, WEIGHT_MAX};
 
 use crate::command::{Input, Nullable, Validation};
 use crate::{OperationError, Outcome, Session, command, done};
@@ -21,13 +21,13 @@ command! {
     }
 }
 
-fn validate(command: SetLane, validation: &mut Validation) -> Change {
+fn validate(command: SetLane, validation: &mut Validation) -> LaneChange {
     let SetLane { weight, in_flight_cap: Nullable(in_flight_cap), reserve } = command;
     validation.range("$.weight", weight, 1, WEIGHT_MAX);
     validation.range("$.in_flight_cap", in_flight_cap.flatten(), 1, i32::MAX);
     validation.range("$.reserve", reserve, 0, i32::MAX);
-    let change = Change { weight, in_flight_cap, reserve, paused: None };
-    if change == Change::default() {
+    let change = LaneChange { weight, in_flight_cap, reserve, paused: None };
+    if change == LaneChange::default() {
         validation.report("$", "must have at least one of weight, in_flight_cap, reserve");
     }
     change
@@ -40,7 +40,7 @@ pub async fn set(session: Session<'_>, name: &str, input: Input<SetLane>) -> Out
 
 /// Pauses or resumes lanes; none of them if a name is unknown. Returns all lanes as they are now.
 pub async fn set_paused(session: Session<'_>, names: &[&str], paused: bool) -> Outcome<Vec<LaneReport>> {
-    change(session, names, Change::paused(paused)).await
+    change(session, names, LaneChange::paused(paused)).await
 }
 
 /// The names of the lanes, in reading order.
@@ -55,7 +55,7 @@ pub async fn require(session: Session<'_>, chosen: &[&str]) -> Outcome<()> {
     are_known.then_some(()).ok_or(OperationError::NoSuchName("lane", known))
 }
 
-async fn change(session: Session<'_>, chosen: &[&str], change: Change) -> Outcome<Vec<LaneReport>> {
+async fn change(session: Session<'_>, chosen: &[&str], change: LaneChange) -> Outcome<Vec<LaneReport>> {
     require(session, chosen).await?;
     for name in chosen {
         done(session.store(lanes::change(session.pool, name, change, session.by)).await?, "lane")?;
@@ -70,7 +70,7 @@ mod tests {
     use super::*;
     use crate::command::Command;
 
-    fn read(text: &str) -> Result<Change, Vec<String>> {
+    fn read(text: &str) -> Result<LaneChange, Vec<String>> {
         let raw: Box<RawValue> = serde_json::from_str(text).expect("JSON");
         let paths = |problems: Vec<crate::InvalidField>| problems.into_iter().map(|problem| problem.path).collect();
         SetLane::read(&raw).validated(validate).map_err(paths)
@@ -78,9 +78,9 @@ mod tests {
 
     #[test]
     fn null_removes_a_cap_and_omitted_fields_stay() {
-        let none = Change { in_flight_cap: Some(None), ..Change::default() };
+        let none = LaneChange { in_flight_cap: Some(None), ..LaneChange::default() };
         assert_eq!(read(r#"{"in_flight_cap":null}"#), Ok(none));
-        let some = Change { weight: Some(3), in_flight_cap: Some(Some(7)), reserve: Some(0), paused: None };
+        let some = LaneChange { weight: Some(3), in_flight_cap: Some(Some(7)), reserve: Some(0), paused: None };
         assert_eq!(read(r#"{"weight":3,"in_flight_cap":7,"reserve":0}"#), Ok(some));
     }
 

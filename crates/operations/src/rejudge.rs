@@ -7,7 +7,7 @@ use judge_relay_store::operator::Creation;
 use judge_relay_store::rejudge::{self as store, Priority, RejudgeItem};
 use serde_json::value::RawValue;
 
-use crate::command::{Input, Validation, Value, typed};
+use crate::command::{FieldValue, Input, Validation, typed};
 use crate::creation::{Key, stored_id, validate_key};
 use crate::fields::Fields;
 use crate::submissions::body::unknown_lane;
@@ -32,7 +32,7 @@ command! {
 #[derive(utoipa::ToSchema)]
 pub(crate) struct RequestPatch {}
 
-impl Value for Priority {
+impl FieldValue for Priority {
     fn read(fields: &mut Fields<'_>, name: &str) -> Option<Priority> {
         typed(fields, name, "must be low, normal or high")
     }
@@ -53,7 +53,8 @@ pub async fn rejudge(session: Session<'_>, id: SubmissionId, input: Input<Rejudg
     let (from, text) = found.ok_or(OperationError::NotFound("submission"))?;
     let text = text.ok_or_else(|| OperationError::NotNow(store::NO_REQUEST.to_owned()))?;
     let request = patch.as_ref().map(|patch| patch.apply(&text)).transpose().map_err(below_patch)?;
-    let (item, command) = (RejudgeItem { submission: id, from, request }, store::Command { tenant, lane: &lane, by });
+    let (item, command) =
+        (RejudgeItem { submission: id, from, request }, store::RejudgeOrder { tenant, lane: &lane, by });
     let (creation, answered) = match &key {
         Some(key) => session.store(store::rejudge_once(pool, item, &command, key, patch.as_ref())).await?,
         None => (Creation::New, session.store(store::rejudge(pool, item, &command)).await?),

@@ -2,7 +2,7 @@
 
 use judge_relay_protocol::heng::request::Patch;
 use judge_relay_store::rejudge::Priority;
-use judge_relay_store::rejudge_batches::differences::{Difference, Filter};
+use judge_relay_store::rejudge_batches::differences::{Difference, DifferenceFilter};
 use judge_relay_store::rejudge_batches::patch_check::{self, PatchCheck};
 use judge_relay_store::rejudge_batches::repeats::REPEAT_MAX;
 use judge_relay_store::rejudge_batches::{self as store, BatchRow, Control, NewBatch};
@@ -168,7 +168,7 @@ pub async fn apply(session: Session<'_>, id: Uuid, input: Input<ApplyBatch>) -> 
 pub async fn differences(
     session: Session<'_>,
     id: Uuid,
-    filter: &Filter,
+    filter: &DifferenceFilter,
     after: Option<Uuid>,
     limit: i64,
 ) -> Outcome<Vec<Difference>> {

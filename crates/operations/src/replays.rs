@@ -6,7 +6,7 @@ use judge_relay_store::operator::Creation;
 use uuid::Uuid;
 
 use crate::archive::events::Found;
-use crate::command::{Command, Field, Input, Validation, Value};
+use crate::command::{Command, Field, FieldValue, Input, Validation};
 use crate::creation::{Created, Key, stored_id, validate_key};
 use crate::fields::Fields;
 use crate::submissions::selection::TimeBound;
@@ -34,8 +34,8 @@ impl Command for Selection {
             problem_id: fields.text("problem_id"),
             aggregate_type: fields.text("aggregate_type"),
             aggregate_id: fields.text("aggregate_id"),
-            from: Value::read(fields, "from").map(|TimeBound(at)| at),
-            to: Value::read(fields, "to").map(|TimeBound(at)| at),
+            from: FieldValue::read(fields, "from").map(|TimeBound(at)| at),
+            to: FieldValue::read(fields, "to").map(|TimeBound(at)| at),
         }
     }
 }

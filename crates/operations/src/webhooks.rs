@@ -4,7 +4,7 @@ use judge_relay_protocol::webhook::address::AddressPolicy;
 use judge_relay_protocol::webhook::secrets::{OVERLAP_SECONDS, OVERLAP_SECONDS_MAX};
 use judge_relay_protocol::webhook::{check_event_types, parse_name};
 use judge_relay_store::webhooks::deliveries::{self, DeliveryFilter, RepeatedDeliveries, STATES, WebhookDelivery};
-use judge_relay_store::webhooks::endpoints::{self, Change, Target, WebhookEndpoint, WebhookSettings};
+use judge_relay_store::webhooks::endpoints::{self, EndpointChange, Target, WebhookEndpoint, WebhookSettings};
 
 use crate::command::{Command, Input, Validation, typed};
 use crate::fields::Fields;
@@ -78,7 +78,7 @@ pub async fn create(
         validation.check("$.name", parse_name(&name).err());
         (name, validate(WebhookSettings { url: Some(url), event_types, details }, policy, validation))
     })?;
-    change(session, &name, Change::Create(settings)).await
+    change(session, &name, EndpointChange::Create(settings)).await
 }
 
 /// Changes the settings that are given.
@@ -89,7 +89,7 @@ pub async fn update(
     input: Input<WebhookSettings>,
 ) -> Outcome<WebhookEndpoint> {
     let settings = input.validated(|settings, validation| validate(settings, policy, validation))?;
-    change(session, name, Change::Update(settings)).await
+    change(session, name, EndpointChange::Update(settings)).await
 }
 
 /// Adds a secret, which the result has.
@@ -104,27 +104,27 @@ pub async fn rotate(session: Session<'_>, name: &str, input: Input<WebhookRotati
         }
         overlap
     })?;
-    change(session, name, Change::Rotate(overlap)).await
+    change(session, name, EndpointChange::Rotate(overlap)).await
 }
 
 /// Sends what is pending now, also during a backoff or a pause.
 pub async fn enable(session: Session<'_>, name: &str) -> Outcome<WebhookEndpoint> {
-    change(session, name, Change::Enable).await
+    change(session, name, EndpointChange::Enable).await
 }
 
 /// Stops sending, and keeps what is pending.
 pub async fn disable(session: Session<'_>, name: &str) -> Outcome<WebhookEndpoint> {
-    change(session, name, Change::Disable).await
+    change(session, name, EndpointChange::Disable).await
 }
 
 /// Has a replica send one `WebhookTest` event.
 pub async fn send_test(session: Session<'_>, name: &str) -> Outcome<WebhookEndpoint> {
-    change(session, name, Change::Test).await
+    change(session, name, EndpointChange::Test).await
 }
 
 /// Deletes an endpoint with its deliveries.
 pub async fn delete(session: Session<'_>, name: &str) -> Outcome<WebhookEndpoint> {
-    change(session, name, Change::Delete).await
+    change(session, name, EndpointChange::Delete).await
 }
 
 /// Makes one batch of deliveries pending again.
@@ -165,6 +165,6 @@ fn target<'a>(session: Session<'a>, name: &'a str) -> Outcome<Target<'a>> {
     Ok(Target { tenant: session.tenant, name, by: session.by })
 }
 
-async fn change(session: Session<'_>, name: &str, change: Change) -> Outcome<WebhookEndpoint> {
+async fn change(session: Session<'_>, name: &str, change: EndpointChange) -> Outcome<WebhookEndpoint> {
     done(session.store(endpoints::change(session.pool, target(session, name)?, &change)).await?, ENDPOINT)
 }

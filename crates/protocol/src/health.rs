@@ -5,7 +5,7 @@ use serde::{Deserialize, Serialize};
 /// What is wrong.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
-pub enum Cause {
+pub enum HealthCause {
     /// The only writable server is older than one that was used before.
     OutdatedServer,
     /// It is a standby, or set to read-only.
@@ -37,7 +37,7 @@ pub enum Cause {
     Internal,
 }
 
-impl Cause {
+impl HealthCause {
     /// The name in the status and the metrics.
     pub fn code(self) -> String {
         serde_json::json!(self).as_str().unwrap_or_default().to_owned()
@@ -45,30 +45,30 @@ impl Cause {
 
     /// Submissions do not need Redis.
     pub const fn refuses_submissions(self) -> bool {
-        !matches!(self, Cause::RedisFull | Cause::RedisReadOnly | Cause::RedisUnreachable)
+        !matches!(self, HealthCause::RedisFull | HealthCause::RedisReadOnly | HealthCause::RedisUnreachable)
     }
 }
 
 /// A cause, and what the store said.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub struct Trouble {
+pub struct StoreFault {
     /// What is wrong.
-    pub cause: Cause,
+    pub cause: HealthCause,
     /// The store's error. It can name addresses and quote rows.
     pub detail: Option<String>,
 }
 
-impl From<Cause> for Trouble {
-    fn from(cause: Cause) -> Trouble {
-        Trouble { cause, detail: None }
+impl From<HealthCause> for StoreFault {
+    fn from(cause: HealthCause) -> StoreFault {
+        StoreFault { cause, detail: None }
     }
 }
 
 /// The troubles of one process.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub struct Report {
+pub struct HealthReport {
     /// Its host.
     pub hostname: String,
     /// At most one that refuses submissions, and one of Redis.
-    pub troubles: Vec<Trouble>,
+    pub troubles: Vec<StoreFault>,
 }

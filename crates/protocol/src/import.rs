@@ -108,7 +108,7 @@ impl OldSubmission {
 
 /// What the database has for a row.
 #[derive(Clone, Copy, Debug)]
-pub enum Stored {
+pub enum StoredRow {
     /// Neither its external id nor its key is known.
     Nothing,
     /// Its external id was imported before.
@@ -133,7 +133,7 @@ pub enum Stored {
 
 /// The rules of one import.
 #[derive(Clone, Copy, Debug)]
-pub struct Policy {
+pub struct ImportPolicy {
     /// May a row replace the result and the request of an earlier import?
     pub update: bool,
     /// The first and last submission time of the live submissions that retention has deleted.
@@ -142,7 +142,7 @@ pub struct Policy {
 
 /// What happens to a row.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Decision {
+pub enum RowDecision {
     /// It is new.
     Insert,
     /// A rollback cancelled it here, and the other system judged it. The cancelled submission keeps the key.
@@ -154,13 +154,13 @@ pub enum Decision {
     /// It was submitted live, which an import never changes.
     Live,
     /// It is not imported.
-    Refuse(Refusal),
+    Refuse(RowRefusal),
 }
 
 /// Why a valid row is not imported.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
 #[expect(missing_docs, reason = "the messages describe the variants")]
-pub enum Refusal {
+pub enum RowRefusal {
     #[error(
         "external_id was imported with another user, problem, contest, course or submission time, as submission {0}; \
              check the ids and --time-zone"
@@ -184,28 +184,30 @@ pub enum Refusal {
 }
 
 /// Decides so that no submission counts twice.
-pub fn decide(item: &OldSubmission, stored: &Stored, policy: &Policy) -> Decision {
+pub fn decide(item: &OldSubmission, stored: &StoredRow, policy: &ImportPolicy) -> RowDecision {
     match *stored {
-        Stored::Imported { id, hashes: before, can_change } => {
+        StoredRow::Imported { id, hashes: before, can_change } => {
             let now = item.hashes();
             if now.identity != before.identity {
-                Decision::Refuse(Refusal::OtherIdentity(id))
+                RowDecision::Refuse(RowRefusal::OtherIdentity(id))
             } else if now.result == before.result && now.request.or(before.request) == before.request {
-                Decision::Unchanged
+                RowDecision::Unchanged
             } else if !can_change {
-                Decision::Refuse(Refusal::Final(id))
+                RowDecision::Refuse(RowRefusal::Final(id))
             } else if policy.update {
-                Decision::Update(id)
+                RowDecision::Update(id)
             } else {
-                Decision::Refuse(Refusal::Changed(id))
+                RowDecision::Refuse(RowRefusal::Changed(id))
             }
         }
-        Stored::Other { id, is_same: false, .. } => Decision::Refuse(Refusal::Taken(id)),
-        Stored::Other { is_cancelled: true, .. } if item.verdict.is_some() => Decision::InsertBesideCancelled,
-        Stored::Other { .. } => Decision::Live,
-        Stored::Nothing => match policy.expired_period {
-            Some([first, last]) if (first..=last).contains(&item.submitted_at) => Decision::Refuse(Refusal::MaybeLive),
-            _ => Decision::Insert,
+        StoredRow::Other { id, is_same: false, .. } => RowDecision::Refuse(RowRefusal::Taken(id)),
+        StoredRow::Other { is_cancelled: true, .. } if item.verdict.is_some() => RowDecision::InsertBesideCancelled,
+        StoredRow::Other { .. } => RowDecision::Live,
+        StoredRow::Nothing => match policy.expired_period {
+            Some([first, last]) if (first..=last).contains(&item.submitted_at) => {
+                RowDecision::Refuse(RowRefusal::MaybeLive)
+            }
+            _ => RowDecision::Insert,
         },
     }
 }

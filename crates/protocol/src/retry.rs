@@ -6,7 +6,7 @@ use std::time::Duration;
 
 /// Where a retry waits in its lane.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Place {
+pub enum RetryPlace {
     /// At the submission's previous position.
     Kept,
     /// Behind all first attempts, also those that arrive later.
@@ -19,13 +19,13 @@ pub struct Retry {
     /// From now.
     pub delay: Duration,
     /// In its lane.
-    pub place: Place,
+    pub place: RetryPlace,
 }
 
 impl Retry {
     /// Due after `delay`, at its previous position.
     pub const fn after(delay: Duration) -> Retry {
-        Retry { delay, place: Place::Kept }
+        Retry { delay, place: RetryPlace::Kept }
     }
 }
 
@@ -51,7 +51,7 @@ impl Backoff {
     pub fn retry(&self, failures: u32, random: f64) -> Retry {
         Retry {
             delay: self.delay(failures.max(1), random),
-            place: if failures > 1 { Place::Behind } else { Place::Kept },
+            place: if failures > 1 { RetryPlace::Behind } else { RetryPlace::Kept },
         }
     }
 
@@ -100,7 +100,7 @@ mod tests {
             assert_eq!(backoff.counted_retry(1, attempts_max, 1.0), Retry::after(backoff.base));
             let later: Vec<Retry> =
                 (2..attempts_max).map(|used| backoff.counted_retry(used, attempts_max, 0.0)).collect();
-            assert!(later.iter().all(|retry| retry.place == Place::Behind && retry.delay <= backoff.max));
+            assert!(later.iter().all(|retry| retry.place == RetryPlace::Behind && retry.delay <= backoff.max));
             assert_eq!(later.iter().map(|retry| retry.delay).sum::<Duration>(), SPREAD);
         }
     }

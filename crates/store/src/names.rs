@@ -10,7 +10,7 @@ use super::{Pool, StoreResult};
 
 /// What has a name.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
-pub enum Kind {
+pub enum NameKind {
     /// A user or team.
     User,
     /// A problem.
@@ -19,24 +19,24 @@ pub enum Kind {
     Contest,
 }
 
-impl Kind {
+impl NameKind {
     /// Its value in the database.
     pub const fn as_str(self) -> &'static str {
         match self {
-            Kind::User => "user",
-            Kind::Problem => "problem",
-            Kind::Contest => "contest",
+            NameKind::User => "user",
+            NameKind::Problem => "problem",
+            NameKind::Contest => "contest",
         }
     }
 }
 
 /// The result of [`look_up`].
 #[derive(Clone, Debug, Default)]
-pub struct Names(HashMap<(Kind, String), String>);
+pub struct Names(HashMap<(NameKind, String), String>);
 
 impl Names {
     /// The name of this id, if it has one.
-    pub fn get(&self, kind: Kind, id: &str) -> Option<&str> {
+    pub fn get(&self, kind: NameKind, id: &str) -> Option<&str> {
         self.0.get(&(kind, id.to_owned())).map(String::as_str)
     }
 }
@@ -47,8 +47,8 @@ const LOOK_UP: &str = "
     order by place";
 
 /// The current names of these ids.
-pub async fn look_up(pool: &Pool, tenant: &str, ids: impl IntoIterator<Item = (Kind, &str)>) -> StoreResult<Names> {
-    let asked: BTreeSet<(Kind, &str)> = ids.into_iter().collect();
+pub async fn look_up(pool: &Pool, tenant: &str, ids: impl IntoIterator<Item = (NameKind, &str)>) -> StoreResult<Names> {
+    let asked: BTreeSet<(NameKind, &str)> = ids.into_iter().collect();
     let (kinds, ids): (Vec<&str>, Vec<&str>) = asked.iter().map(|(kind, id)| (kind.as_str(), *id)).unzip();
     let found: Vec<Option<String>> = statement::<Nullable<Text>>(LOOK_UP)
         .bind::<Text, _>(tenant)

@@ -14,7 +14,7 @@ use judge_relay_base::stale_connections::StaleConnectionCheck;
 use judge_relay_protocol::position::Timeline;
 use thread_local::ThreadLocal;
 
-use super::connect::{Cause, ConnectError, Connector, Owner, Purpose, Session};
+use super::connect::{ConnectCause, ConnectError, Connector, Owner, Purpose, ReadyConnection};
 use super::statement::{command, statement};
 use super::{StoreError, StoreResult};
 
@@ -192,10 +192,10 @@ struct Manager {
 }
 
 impl bb8::ManageConnection for Manager {
-    type Connection = Session;
-    type Error = Cause;
+    type Connection = ReadyConnection;
+    type Error = ConnectCause;
 
-    async fn connect(&self) -> Result<Session, Cause> {
+    async fn connect(&self) -> Result<ReadyConnection, ConnectCause> {
         let opened = self.connector.open_pooled(self.purpose).await;
         *self.failure.lock().unwrap_or_else(PoisonError::into_inner) = opened.as_ref().err().cloned();
         let mut session = opened.map_err(|error| error.cause)?;
@@ -204,9 +204,9 @@ impl bb8::ManageConnection for Manager {
     }
 
     /// Asks the server only after another connection was refused a write.
-    async fn is_valid(&self, session: &mut Session) -> Result<(), Cause> {
+    async fn is_valid(&self, session: &mut ReadyConnection) -> Result<(), ConnectCause> {
         if !session.set_idle(false) {
-            return Err(Cause::Unreachable);
+            return Err(ConnectCause::Unreachable);
         }
         if !NO_WRITES.reaches(session.made_at) {
             return Ok(());
@@ -214,12 +214,12 @@ impl bb8::ManageConnection for Manager {
         let question = statement::<Bool>("select current_setting('transaction_read_only')::bool");
         match question.get_result::<bool>(&mut session.connection).await {
             Ok(false) => Ok(()),
-            Ok(true) => Err(Cause::ReadOnly),
-            Err(_) => Err(Cause::Unreachable),
+            Ok(true) => Err(ConnectCause::ReadOnly),
+            Err(_) => Err(ConnectCause::Unreachable),
         }
     }
 
-    fn has_broken(&self, session: &mut Session) -> bool {
+    fn has_broken(&self, session: &mut ReadyConnection) -> bool {
         !session.set_idle(true)
     }
 }
@@ -230,6 +230,6 @@ pub fn connector(url: &str) -> StoreResult<Connector> {
 }
 
 /// A single connection outside any pool, for tools.
-pub async fn single(url: &str) -> StoreResult<Session> {
+pub async fn single(url: &str) -> StoreResult<ReadyConnection> {
     Ok(connector(url)?.single().await?)
 }

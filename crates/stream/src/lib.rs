@@ -29,7 +29,7 @@ pub use notes::{Position, StoredPosition};
 pub use own_events::OwnEventOut;
 use redis::streams::{StreamPendingCountReply, StreamReadOptions, StreamReadReply};
 use redis::{AsyncCommands, RedisError};
-pub use replies::{Appended, Depth, Pending};
+pub use replies::{Appended, Depth, PendingEntry};
 pub use report::{ConsumerReport, GroupReport, StreamReport};
 use uuid::Uuid;
 
@@ -243,13 +243,13 @@ impl Streams {
     }
 
     /// The next `count` pending entries of a stream after the id `after` ("-" from the start).
-    pub async fn pending(&self, destination: &str, after: &str, count: usize) -> StreamResult<Vec<Pending>> {
+    pub async fn pending(&self, destination: &str, after: &str, count: usize) -> StreamResult<Vec<PendingEntry>> {
         let key = self.key(destination);
         let mut connection = self.connection().await?;
         let start = if after == "-" { "-".to_owned() } else { format!("({after}") };
         let reply: StreamPendingCountReply =
             connection.xpending_count(&key, GROUP, start, "+", count).await.map_err(|error| classify(error, &key))?;
-        let pending = |row: redis::streams::StreamPendingId| Pending {
+        let pending = |row: redis::streams::StreamPendingId| PendingEntry {
             id: row.id,
             consumer: row.consumer,
             idle: Duration::from_millis(u64::try_from(row.last_delivered_ms).unwrap_or(u64::MAX)),

@@ -1,6 +1,6 @@
 //! What replicas store in Redis about PostgreSQL: its last known position, and why it refuses submissions.
 
-use judge_relay_protocol::health::Report;
+use judge_relay_protocol::health::HealthReport;
 use judge_relay_protocol::position::{Timeline, Watermark};
 use redis::AsyncCommands;
 use redis::streams::StreamRangeReply;
@@ -67,12 +67,12 @@ impl Streams {
     }
 
     /// The latest report of a process that refuses submissions, and that process.
-    pub async fn shared_report(&self) -> StreamResult<Option<(Uuid, Report)>> {
+    pub async fn shared_report(&self) -> StreamResult<Option<(Uuid, HealthReport)>> {
         Ok(serde_json::from_slice(&self.note("refusal").await?).ok())
     }
 
     /// Stores the report of this process, or withdraws it.
-    pub async fn share_report(&self, instance: Uuid, report: Option<&Report>) -> StreamResult<()> {
+    pub async fn share_report(&self, instance: Uuid, report: Option<&HealthReport>) -> StreamResult<()> {
         let key = self.key("refusal");
         let command = match report {
             Some(report) => redis::Cmd::set_ex(&key, serde_json::json!([instance, report]).to_string(), REPORT_SECONDS),

@@ -22,7 +22,7 @@ pub enum Appended {
 
 /// An entry that was read and not acknowledged.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Pending {
+pub struct PendingEntry {
     pub id: String,
     /// The consumer that read it last.
     pub consumer: String,

@@ -9,7 +9,7 @@ use redis::AsyncCommands;
 use redis::streams::StreamClaimReply;
 
 use super::error::classify;
-use super::{Entry, GROUP, Pending, StreamResult, Streams, entry_of, scripts};
+use super::{Entry, GROUP, PendingEntry, StreamResult, Streams, entry_of, scripts};
 
 /// The expiry of an unchanged counter; its entry has been handled by then.
 const REMEMBERED: Duration = Duration::from_secs(24 * 3600);
@@ -32,7 +32,12 @@ impl Streams {
     /// Takes one pending entry over, if its owner is still the one that was seen and it has idled this long since, and
     /// counts that. `None`: another replica was first, or the entry is gone (Redis then drops it from the pending
     /// list).
-    pub async fn take_over(&self, destination: &str, seen: &Pending, consumer: &str) -> StreamResult<Option<Entry>> {
+    pub async fn take_over(
+        &self,
+        destination: &str,
+        seen: &PendingEntry,
+        consumer: &str,
+    ) -> StreamResult<Option<Entry>> {
         let key = self.key(destination);
         let mut connection = self.connection().await?;
         let reply: Option<StreamClaimReply> = scripts::TAKE_OVER

@@ -11,13 +11,13 @@ use tokio::sync::Notify;
 use super::ActorState;
 use super::outage::{Announcement, Outage};
 use super::policy::Policy;
-use super::registry::{Fault, Registry};
+use super::registry::{InjectedFault, Registry};
 use super::status::{ActorStatus, FailureKind, FailureStatus, PassOutcome, PassStatus};
 
 /// An external command for an actor's supervisor.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Order {
-    Inject(Fault),
+    Inject(InjectedFault),
     Restart,
 }
 

@@ -26,7 +26,7 @@ pub use judge_relay_protocol::states::ActorState;
 pub use panics::{PanicText, catch_item, crash};
 pub use pass_loop::{PassLoop, Progress, Unavailable};
 pub use policy::{CheckedPolicy, PassPolicy, Policy, PolicyError, rest_after};
-pub use registry::{Fault, Registry};
+pub use registry::{InjectedFault, Registry};
 pub use status::{ActorStatus, FailureKind, FailureStatus, PassOutcome, PassStatus};
 pub use supervisor::supervise;
 pub use watchdog::Watchdog;

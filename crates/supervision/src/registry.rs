@@ -14,7 +14,7 @@ use super::status::ActorStatus;
 
 /// An injected failure, for drills.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Fault {
+pub enum InjectedFault {
     /// The actor panics.
     Panic,
     /// The actor stops itself.
@@ -112,7 +112,7 @@ impl Registry {
     }
 
     /// Fails an actor on purpose. False if there is none of that name. An actor that is already down is left alone.
-    pub fn inject(&self, name: &str, fault: Fault) -> bool {
+    pub fn inject(&self, name: &str, fault: InjectedFault) -> bool {
         self.order(name, Order::Inject(fault))
     }
 

@@ -21,7 +21,7 @@ use super::cell::{ActorHandle, Order};
 use super::escalation::Escalation;
 use super::panics::{PanicText, crash};
 use super::policy::{CheckedPolicy, Policy};
-use super::registry::{Fault, Registry};
+use super::registry::{InjectedFault, Registry};
 use super::status::FailureKind;
 
 /// Messages that wait before `try_send` reports a full mailbox; an actor may set another capacity in `started`.
@@ -316,15 +316,15 @@ async fn finished(finishing: &mut Option<LocalBoxFuture<'static, ()>>) {
 }
 
 /// Makes the child fail when it is next polled.
-fn inject<A>(child: &mut Child<A>, fault: Fault)
+fn inject<A>(child: &mut Child<A>, fault: InjectedFault)
 where
     A: Actor<Context = Context<A>>,
 {
     match fault {
-        Fault::Panic => {
+        InjectedFault::Panic => {
             child.ctx().spawn(wrap_future(async { crash("on purpose") }));
         }
-        Fault::Stop => child.ctx().stop(),
-        Fault::Hang => child.ctx().wait(wrap_future(std::future::pending())),
+        InjectedFault::Stop => child.ctx().stop(),
+        InjectedFault::Hang => child.ctx().wait(wrap_future(std::future::pending())),
     }
 }

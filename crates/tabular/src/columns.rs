@@ -2,7 +2,7 @@
 
 use std::collections::HashMap;
 
-use super::{Error, Options, folded, quoted};
+use super::{Error, TableOptions, folded, quoted};
 
 /// A column that a command reads. Names match regardless of case, spaces and punctuation.
 #[derive(Clone, Copy, Debug)]
@@ -45,7 +45,7 @@ pub(super) struct Positions {
 }
 
 impl Columns {
-    pub(super) fn new(all: &'static [Column], options: &Options) -> Result<Columns, Error> {
+    pub(super) fn new(all: &'static [Column], options: &TableOptions) -> Result<Columns, Error> {
         let mut mapped = vec![None; all.len()];
         for (name, header) in &options.column {
             let Some(at) = all.iter().position(|column| folded(column.name) == folded(name)) else {

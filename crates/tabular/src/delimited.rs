@@ -6,7 +6,7 @@ use super::cells::{Dialect, can_separate};
 use super::columns::Columns;
 use super::row::Original;
 use super::text::{TOO_LONG, Text};
-use super::{Error, Escapes, Notes, Options, Row, folded, is_digits, quoted, write};
+use super::{Error, Escapes, Notes, Row, TableOptions, folded, is_digits, quoted, write};
 
 const SEPARATORS: &[u8] = b",\t;|";
 /// The header must be among this many first lines.
@@ -29,11 +29,11 @@ impl Table {
     pub(super) fn open(
         text: &mut Text<'_>,
         columns: &Columns,
-        options: &Options,
+        options: &TableOptions,
         notes: &mut Notes,
     ) -> Result<Table, Error> {
         let is_annotated = text.rest().trim_start_matches('"').starts_with(write::ANNOTATIONS[0]);
-        let own = Options { escapes: Some(Escapes::None), ..Options::default() };
+        let own = TableOptions { escapes: Some(Escapes::None), ..TableOptions::default() };
         let options = if is_annotated { &own } else { options };
         let separators = options.separator.or(declared_separator(text)?).map_or(SEPARATORS.to_vec(), |one| vec![one]);
         let base = Dialect { separator: separators[0], line_end: text.line_end, escapes: options.escapes };

@@ -17,7 +17,7 @@ use std::collections::BTreeSet;
 use std::io::Read;
 
 pub use columns::Column;
-pub use options::{DateOrder, Escapes, Options, StatusCodes};
+pub use options::{DateOrder, Escapes, StatusCodes, TableOptions};
 pub use row::Row;
 pub use time::Zone;
 pub use write::{BOM, csv_line};
@@ -77,7 +77,7 @@ pub struct Reader<'a> {
 
 impl<'a> Reader<'a> {
     /// Detects the format and reads the header. An empty file has no rows.
-    pub fn new(input: impl Read + 'a, columns: &'static [Column], options: &Options) -> Result<Self, Error> {
+    pub fn new(input: impl Read + 'a, columns: &'static [Column], options: &TableOptions) -> Result<Self, Error> {
         let columns = Columns::new(columns, options)?;
         let (mut text, mut notes) = (Text::new(Box::new(input), options.encoding)?, Notes::default());
         let table = if text.rest().trim().is_empty() || json::is_json(text.rest()) {

@@ -11,7 +11,7 @@ const HEADING: &str = "Reading the file";
 /// What cannot be detected, and overrides for what can.
 #[derive(Args, Clone, Debug, Default)]
 #[group(id = "tabular")]
-pub struct Options {
+pub struct TableOptions {
     /// The zone of times that have none: Asia/Shanghai, UTC, +08:00.
     #[arg(long, value_name = "ZONE", allow_hyphen_values = true, help_heading = HEADING)]
     pub time_zone: Option<Zone>,

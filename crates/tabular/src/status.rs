@@ -3,7 +3,7 @@
 use judge_relay_protocol::Verdict;
 use judge_relay_protocol::import::ForeignStatus as Status;
 
-use super::{Options, StatusCodes, folded, plain, quoted};
+use super::{StatusCodes, TableOptions, folded, plain, quoted};
 
 /// Folded names, separated by spaces. The misspelt ones are heng-controller's.
 const NAMES: &[(Status, &str)] = &[
@@ -46,7 +46,7 @@ pub fn status_named(text: &str) -> Result<Status, String> {
     })
 }
 
-impl Options {
+impl TableOptions {
     /// The status that a name or code stands for. Judges number their verdicts differently, so a number needs an option.
     pub fn status(&self, text: &str) -> Result<Status, String> {
         let code = plain(text.trim());

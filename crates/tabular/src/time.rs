@@ -8,7 +8,7 @@ use chrono::{
 };
 use chrono_tz::{TZ_VARIANTS, Tz};
 
-use super::{DateOrder, Options, is_digits, plain, quoted};
+use super::{DateOrder, TableOptions, is_digits, plain, quoted};
 
 const UNKNOWN: &str = "is not a date with a time of day; write it like 2024-01-31T14:05:00+08:00";
 /// The number that spreadsheets give to 1970-01-01.
@@ -37,7 +37,7 @@ impl FromStr for Zone {
 /// A time as it is written, with its zone if it has one.
 type Written = (NaiveDateTime, Option<Zone>);
 
-impl Options {
+impl TableOptions {
     /// The instant that a text stands for, to the microsecond.
     pub fn time(&self, text: &str) -> Result<DateTime<Utc>, String> {
         self.instant(&plain(text.trim())).map_err(|rule| format!("{} {rule}", quoted(text)))

@@ -79,7 +79,7 @@ struct VerifierState {
     engine: Arc<Engine>,
     applier: Addr<ResultApplier>,
     /// The newest progress of each attempt that is not recorded yet.
-    progress: RefCell<HashMap<JudgeId, attempts::Progress>>,
+    progress: RefCell<HashMap<JudgeId, attempts::AttemptProgress>>,
     /// When the dispatcher last heard of an arrival, and whether that was an update.
     last_told: Cell<Option<(Instant, bool)>>,
 }
@@ -159,7 +159,7 @@ impl VerifierState {
     /// Keeps an attempt's newest progress in memory, so that it never delays a finish.
     fn note_progress(&self, callback: &AuthenticCallback, body: &[u8]) {
         let state = parse_update(body);
-        let progress = attempts::Progress {
+        let progress = attempts::AttemptProgress {
             judge_id: callback.judge_id(),
             is_running: matches!(state, UpdateState::Preparing | UpdateState::Judging),
             // PostgreSQL's text cannot hold U+0000, and one bad update must not fail the batch.
@@ -173,7 +173,7 @@ impl VerifierState {
 
     /// One pass: stores progress, and tells the dispatcher which jobs have started.
     async fn flush(&self) -> anyhow::Result<Progress> {
-        let held: Vec<attempts::Progress> = self.progress.borrow().values().cloned().collect();
+        let held: Vec<attempts::AttemptProgress> = self.progress.borrow().values().cloned().collect();
         if held.is_empty() {
             return Ok(Progress::Idle);
         }

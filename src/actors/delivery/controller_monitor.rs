@@ -14,8 +14,8 @@ use std::time::Duration;
 use futures_util::FutureExt;
 use futures_util::future::LocalBoxFuture;
 use judge_relay_controller::Controller;
-use judge_relay_protocol::controller::answer::Fault;
-use judge_relay_protocol::controller::report::Report;
+use judge_relay_protocol::controller::answer::RequestFault;
+use judge_relay_protocol::controller::report::SystemStatus;
 use judge_relay_protocol::controller::{CHECKS, Model};
 use judge_relay_protocol::retry::Backoff;
 use judge_relay_store::{StoreResult, controller as stored};
@@ -43,19 +43,19 @@ pub struct ControllerMonitor {
     /// As last read.
     model: Model,
     /// Why this replica's last request failed, as the dispatcher or the last check said.
-    own_fault: RefCell<Option<Fault>>,
+    own_fault: RefCell<Option<RequestFault>>,
     has_jobs: Cell<bool>,
     needs_check: Cell<bool>,
     /// The check request in progress. A slow controller can take longer than a pass may.
-    checking: Option<LocalBoxFuture<'static, Option<Fault>>>,
+    checking: Option<LocalBoxFuture<'static, Option<RequestFault>>>,
     /// A check result that is not yet in the model, and whether the previous request had succeeded.
-    checked: Option<(Option<Fault>, bool)>,
+    checked: Option<(Option<RequestFault>, bool)>,
     /// Since when this replica waits for its next probe.
     waiting_since: Option<Instant>,
     /// When a check last ended, or a new callback was noticed.
     confirmed_at: Instant,
     idle_check: Duration,
-    logged: Option<Fault>,
+    logged: Option<RequestFault>,
     logged_poll: Option<String>,
 }
 
@@ -168,7 +168,7 @@ impl ControllerMonitor {
     }
 
     /// Why this replica sends no job.
-    fn request_fault(&self) -> Option<Fault> {
+    fn request_fault(&self) -> Option<RequestFault> {
         self.own_fault.borrow().clone().or_else(|| self.model.requests.fault.clone())
     }
 
@@ -176,7 +176,7 @@ impl ControllerMonitor {
         let fault = self.request_fault().or_else(|| self.model.fault().cloned());
         match &fault {
             _ if fault == self.logged => return,
-            Some(Fault { state, cause, .. }) => log::error!(
+            Some(RequestFault { state, cause, .. }) => log::error!(
                 "{NAME}: the controller is {}: {cause}. Submissions wait and lose no attempt",
                 state.as_str()
             ),
@@ -191,8 +191,9 @@ impl ControllerMonitor {
         let Some((before, at)) = stored::claim_poll(&self.engine.pool).await? else { return Ok(()) };
         let body = timeout(POLL_LIMIT, self.controller.system_status(observer)).await;
         let body = body.unwrap_or_else(|_| Err(format!("no answer within {POLL_LIMIT:?}")));
-        let polled = body
-            .and_then(|body| Report::read(&body, &before, at).ok_or_else(|| "the answer has no job counts".to_owned()));
+        let polled = body.and_then(|body| {
+            SystemStatus::read(&body, &before, at).ok_or_else(|| "the answer has no job counts".to_owned())
+        });
         // An outage of the controller has its own line.
         let error = polled.as_ref().err().filter(|_| self.logged.is_none());
         if let Some(why) = error.filter(|_| error != self.logged_poll.as_ref()) {

@@ -10,7 +10,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use judge_relay_base::telemetry::{METRICS, by_label};
-use judge_relay_protocol::health::{Cause, Trouble};
+use judge_relay_protocol::health::{HealthCause, StoreFault};
 use judge_relay_store::Pool;
 use judge_relay_store::instances::health_checks;
 use judge_relay_supervision::Progress;
@@ -63,7 +63,7 @@ pub(crate) async fn report_during_start(engine: &Engine) -> std::convert::Infall
     }
 }
 
-async fn probe_postgres(pool: &Pool) -> Option<Trouble> {
+async fn probe_postgres(pool: &Pool) -> Option<StoreFault> {
     let probe = async {
         match health_checks::write_blocker(pool).await? {
             None => health_checks::try_inserts(pool).await.map(|()| None),
@@ -71,13 +71,13 @@ async fn probe_postgres(pool: &Pool) -> Option<Trouble> {
         }
     };
     match timeout(LIMIT, probe).await {
-        Ok(Ok(cause)) => cause.map(Trouble::from),
+        Ok(Ok(cause)) => cause.map(StoreFault::from),
         Ok(Err(error)) => Some(judge_relay_operations::health::of_postgres(pool, &error)),
-        Err(_) => Some(Cause::PostgresSlow.into()),
+        Err(_) => Some(HealthCause::PostgresSlow.into()),
     }
 }
 
-fn show(troubles: &[Trouble]) {
+fn show(troubles: &[StoreFault]) {
     for (gauges, refuses) in [(&METRICS.submissions_refused, true), (&METRICS.redis_failing, false)] {
         let trouble = troubles.iter().find(|trouble| trouble.cause.refuses_submissions() == refuses);
         let current = trouble.map(|trouble| trouble.cause.code());

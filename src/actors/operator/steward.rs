@@ -13,7 +13,7 @@ use std::time::Duration;
 use judge_relay_base::visible::sanitised;
 use judge_relay_store::instances::actors as store;
 use judge_relay_store::instances::actors::{ActorAction, ActorSnapshot, PendingCommand, ReportedFailure, ReportedPass};
-use judge_relay_supervision::{ActorStatus, Fault, PassOutcome, Progress, Registry};
+use judge_relay_supervision::{ActorStatus, InjectedFault, PassOutcome, Progress, Registry};
 use tokio::time::Instant;
 use uuid::Uuid;
 
@@ -75,9 +75,9 @@ impl Steward {
         let PendingCommand { actor, action, .. } = order;
         let fault = match action {
             Some(ActorAction::Restart) => None,
-            Some(ActorAction::Panic) => Some(Fault::Panic),
-            Some(ActorAction::Stop) => Some(Fault::Stop),
-            Some(ActorAction::Hang) => Some(Fault::Hang),
+            Some(ActorAction::Panic) => Some(InjectedFault::Panic),
+            Some(ActorAction::Stop) => Some(InjectedFault::Stop),
+            Some(ActorAction::Hang) => Some(InjectedFault::Hang),
             None => {
                 return log::warn!("ignoring an operator command for {actor}: it needs a newer version of judge-relay");
             }

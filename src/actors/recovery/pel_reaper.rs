@@ -19,7 +19,7 @@ use futures_util::stream::iter;
 use judge_relay_base::telemetry::METRICS;
 use judge_relay_store::dead_letters::{self, DeadEntry};
 use judge_relay_store::{attempts, instances, lanes};
-use judge_relay_stream::{BufferedFinish, Entry, JudgeRequested, Pending, Undecodable};
+use judge_relay_stream::{BufferedFinish, Entry, JudgeRequested, PendingEntry, Undecodable};
 use judge_relay_supervision::Progress;
 use tokio::time::Instant;
 
@@ -71,7 +71,7 @@ struct Scan<'a> {
 }
 
 /// Whether the reader is dead, or has held the entry for longer than any handling takes.
-fn is_abandoned(pending: &Pending, alive: &HashSet<String>, handling_max: Duration) -> bool {
+fn is_abandoned(pending: &PendingEntry, alive: &HashSet<String>, handling_max: Duration) -> bool {
     !alive.contains(&pending.consumer) || pending.idle >= handling_max
 }
 
@@ -166,7 +166,7 @@ impl PelReaper {
     }
 
     /// Handles one abandoned entry, within its limit.
-    async fn handle(&self, scan: &Scan<'_>, pending: &Pending) -> anyhow::Result<()> {
+    async fn handle(&self, scan: &Scan<'_>, pending: &PendingEntry) -> anyhow::Result<()> {
         if Instant::now() >= scan.until {
             return Ok(());
         }
@@ -176,7 +176,7 @@ impl PelReaper {
     }
 
     /// Inspects an entry before claiming it. One from a newer version is never claimed, whatever its delivery count.
-    async fn inspect_and_take(&self, destination: &str, pending: &Pending) -> anyhow::Result<()> {
+    async fn inspect_and_take(&self, destination: &str, pending: &PendingEntry) -> anyhow::Result<()> {
         let streams = &self.engine.streams;
         let Some(entry) = streams.look(destination, &pending.id).await? else {
             // Its body is gone: only the pending list remembers it.
@@ -198,14 +198,14 @@ impl PelReaper {
     }
 
     /// `None`: another replica claimed it first.
-    async fn take_over(&self, destination: &str, pending: &Pending) -> anyhow::Result<Option<Entry>> {
+    async fn take_over(&self, destination: &str, pending: &PendingEntry) -> anyhow::Result<Option<Entry>> {
         let taken = self.engine.streams.take_over(destination, pending, &self.engine.consumer()).await?;
         let outcome = if taken.is_some() { "taken_over" } else { "lost" };
         METRICS.stream_reclaimed_total.with_label_values(&[outcome]).inc();
         Ok(taken)
     }
 
-    async fn send_to_applier(&self, pending: &Pending, finish: BufferedFinish) -> anyhow::Result<()> {
+    async fn send_to_applier(&self, pending: &PendingEntry, finish: BufferedFinish) -> anyhow::Result<()> {
         let Some(entry) = self.take_over(RESULTS, pending).await? else { return Ok(()) };
         let now_ms = self.engine.streams.now_ms().await?;
         let incoming = crate::actors::delivery::result_applier::from_stream(finish, &entry, now_ms).await;
@@ -219,7 +219,7 @@ impl PelReaper {
     async fn send_to_dispatcher(
         &self,
         destination: &str,
-        pending: &Pending,
+        pending: &PendingEntry,
         entry: Entry,
         requested: JudgeRequested,
     ) -> anyhow::Result<()> {
@@ -282,8 +282,8 @@ impl PelReaper {
 mod tests {
     use super::*;
 
-    fn pending(consumer: &str, idle_seconds: u64) -> Pending {
-        Pending {
+    fn pending(consumer: &str, idle_seconds: u64) -> PendingEntry {
+        PendingEntry {
             id: "1-0".to_owned(),
             consumer: consumer.to_owned(),
             idle: Duration::from_secs(idle_seconds),
@@ -294,7 +294,7 @@ mod tests {
     #[test]
     fn a_dead_process_loses_its_entries_at_once_and_a_live_one_only_after_its_longest_handling() {
         let alive = HashSet::from(["alive".to_owned()]);
-        let is_abandoned = |pending: &Pending| is_abandoned(pending, &alive, Duration::from_secs(40));
+        let is_abandoned = |pending: &PendingEntry| is_abandoned(pending, &alive, Duration::from_secs(40));
         assert!(is_abandoned(&pending("dead", 0)));
         assert!(!is_abandoned(&pending("alive", 39)), "somebody is at it");
         assert!(is_abandoned(&pending("alive", 40)));

@@ -3,7 +3,7 @@
 use judge_relay::actors::periodic::Periodic;
 use judge_relay::actors::{CallbackNews, ControllerFault, Receives, Wake};
 use judge_relay_protocol::controller::Availability;
-use judge_relay_protocol::controller::answer::Fault;
+use judge_relay_protocol::controller::answer::RequestFault;
 
 use crate::harness::engine::{Options, on_relay};
 
@@ -19,7 +19,7 @@ fn the_news_of_thousands_of_transactions_wait_for_a_dispatcher_whose_thread_stan
 #[test]
 fn a_dispatcher_that_missed_the_end_of_its_fault_gets_another_check() {
     on_relay(Options::default(), async |relay| {
-        let fault = Fault::new(Availability::Unreachable, "down");
+        let fault = RequestFault::new(Availability::Unreachable, "down");
         let id = relay.submit("// verdict: ac").await;
         relay.publish().await;
         relay.process.monitor.lock().await.pass().await.unwrap();

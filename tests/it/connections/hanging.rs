@@ -4,7 +4,7 @@ use std::time::Duration;
 
 use diesel_async::SimpleAsyncConnection;
 use judge_relay_lab::stores::{PrivatePostgres, PrivateRedis, StoreOptions};
-use judge_relay_store::connect::{Cause, Connector};
+use judge_relay_store::connect::{ConnectCause, Connector};
 use judge_relay_store::pool::PoolOptions;
 use judge_relay_store::{Pool, timeline};
 use tokio::time::timeout;
@@ -95,7 +95,7 @@ async fn a_primary_with_a_lower_timeline_is_left_and_refused_until_it_is_accepte
     newcomer.check_requirements().await.unwrap();
     assert_eq!(timeline::of(&mut newcomer.single().await.unwrap()).await.unwrap(), second);
     new.kill().unwrap();
-    assert_eq!(connector.single().await.err().map(|error| error.cause), Some(Cause::Outdated));
+    assert_eq!(connector.single().await.err().map(|error| error.cause), Some(ConnectCause::Outdated));
     assert_eq!(connector.outdated_server(), Some(first));
     connector.accept_timeline(first);
     assert_eq!(timeline::of(&mut connector.single().await.unwrap()).await.unwrap(), first);

@@ -5,7 +5,7 @@ use std::process::Command;
 use diesel_async::SimpleAsyncConnection;
 use judge_relay_lab::ports::free_port;
 use judge_relay_lab::stores::{PrivatePostgres, PrivateRedis};
-use judge_relay_store::connect::{Cause, Connector};
+use judge_relay_store::connect::{ConnectCause, Connector};
 use tempfile::TempDir;
 
 use super::{Service, connect, judges_one, on_loopback, port_of, redis_answers};
@@ -81,7 +81,7 @@ async fn every_sslmode_verifies_what_it_should_and_errors_name_the_fix() {
                 let error = session.batch_execute("select 1 / 0").await.unwrap_err().to_string();
                 assert!(error.ends_with("(SQLSTATE 22012)"), "{url}: {error}");
             }
-            (Err(error), Some(words)) if error.cause == Cause::Rejected && error.text.contains(words) => {}
+            (Err(error), Some(words)) if error.cause == ConnectCause::Rejected && error.text.contains(words) => {}
             (result, _) => panic!("{url}: {:?}", result.err()),
         }
     }

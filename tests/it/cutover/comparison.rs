@@ -1,6 +1,6 @@
 //! Old verdicts from files, and the report.
 
-use judge_relay_store::cutover::comparison::{Filter, compare};
+use judge_relay_store::cutover::comparison::{ComparisonFilter, compare};
 use judge_relay_store::submissions::NewSubmission;
 use serde_json::json;
 
@@ -47,11 +47,14 @@ async fn the_report_has_every_difference_and_a_late_old_verdict_changes_nothing_
         assert_eq!(cutover(&database, &format!("report {filter}"))["differences"], json!([]));
     }
 
-    let first = compare(&database.pool, TENANT, &Filter::default(), 1).await.unwrap();
-    let second = compare(&database.pool, TENANT, &Filter { after: first.next, ..Filter::default() }, 1).await.unwrap();
+    let first = compare(&database.pool, TENANT, &ComparisonFilter::default(), 1).await.unwrap();
+    let second =
+        compare(&database.pool, TENANT, &ComparisonFilter { after: first.next, ..ComparisonFilter::default() }, 1)
+            .await
+            .unwrap();
     assert_eq!(json!([first.differences, second.differences].concat()), report["differences"]);
     assert_eq!(second.next, None);
     for other in ["tenan", "tenant2"] {
-        assert_eq!(compare(&database.pool, other, &Filter::default(), 9).await.unwrap().differences, []);
+        assert_eq!(compare(&database.pool, other, &ComparisonFilter::default(), 9).await.unwrap().differences, []);
     }
 }

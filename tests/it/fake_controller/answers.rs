@@ -2,7 +2,7 @@
 
 use std::time::{Duration, SystemTime, UNIX_EPOCH};
 
-use judge_relay_fake_controller::{Config, FakeController, Refusal};
+use judge_relay_fake_controller::{Config, FakeController, RequestRefusal};
 
 use super::client::{Client, Request, exchange, job, job_body, now, status, status_of};
 use super::sink::Sink;
@@ -64,13 +64,13 @@ async fn every_recorded_request_gets_the_recorded_answer() {
     assert_eq!(job.body_sha256, "705c4da6dbcd54c5f4b498cfc696e780ac76f57daee9d1247346ef9301231051");
     assert_eq!(job.source.as_deref(), Some("int main(){return 0;}"));
     for refusal in [
-        Refusal::UnknownKey,
-        Refusal::Signature,
-        Refusal::Invalid,
-        Refusal::NotJson,
-        Refusal::BodyTooLarge,
-        Refusal::NoRoute,
-        Refusal::UnsupportedBody,
+        RequestRefusal::UnknownKey,
+        RequestRefusal::Signature,
+        RequestRefusal::Invalid,
+        RequestRefusal::NotJson,
+        RequestRefusal::BodyTooLarge,
+        RequestRefusal::NoRoute,
+        RequestRefusal::UnsupportedBody,
     ] {
         assert_eq!(journal.counters.refusals.get(&refusal), Some(&1), "{refusal:?}");
     }
@@ -115,7 +115,7 @@ async fn a_timestamp_outside_the_minute_is_forbidden() {
         request.timestamp = now() + off;
         assert_eq!(status(controller.address(), request.signed()).await, Some(expected), "{off} s off");
     }
-    assert_eq!(controller.journal().counters.refusals.get(&Refusal::Skew), Some(&3));
+    assert_eq!(controller.journal().counters.refusals.get(&RequestRefusal::Skew), Some(&3));
 }
 
 #[actix_web::test]
@@ -128,7 +128,7 @@ async fn a_refused_request_has_still_used_up_its_nonce() {
     request.secret_key = Config::SECRET_KEY;
     assert_eq!(status(controller.address(), request.signed()).await, Some(403));
     let refusals = controller.journal().counters.refusals;
-    assert_eq!((refusals[&Refusal::Signature], refusals[&Refusal::Replay]), (1, 1));
+    assert_eq!((refusals[&RequestRefusal::Signature], refusals[&RequestRefusal::Replay]), (1, 1));
     request.nonce.push('0');
     assert_eq!(status(controller.address(), request.signed()).await, Some(201));
 }
@@ -140,7 +140,7 @@ async fn a_judgers_key_is_forbidden_and_an_unknown_key_is_a_server_error() {
     let mut request = Request::new(job_body(sink.address(), "a", "", 1, "all"));
     (request.access_key, request.secret_key) = (Config::JUDGER_ACCESS_KEY, Config::JUDGER_SECRET_KEY);
     assert_eq!(status(controller.address(), request.signed()).await, Some(403));
-    assert_eq!(controller.journal().counters.refusals.get(&Refusal::Role), Some(&1));
+    assert_eq!(controller.journal().counters.refusals.get(&RequestRefusal::Role), Some(&1));
     request.access_key = "AK-DEMO-USER-0001";
     assert_eq!(status(controller.address(), request.signed()).await, Some(500));
 }

@@ -1,7 +1,7 @@
 //! The switches of job creation and of authentication.
 
 use judge_relay_fake_controller::{
-    CreateAnswer, Journal, LoseAnswer, OrphanAnswer, Outcome, StatusAnswer, Switch, When,
+    CallbackOutcome, CreateAnswer, Journal, LoseAnswer, OrphanAnswer, StatusAnswer, Switch, When,
 };
 use tokio::net::TcpStream;
 
@@ -177,8 +177,8 @@ async fn a_callback_can_come_before_the_201() {
     release.send(()).unwrap();
     assert_eq!(status_of(&client.answer().await), 201);
     controller.wait_until(PATIENCE, Journal::is_quiet).await.unwrap();
-    let outcomes: Vec<Outcome> = controller.journal().callbacks().map(|record| record.outcome).collect();
-    assert_eq!(outcomes, [Outcome::Delivered { status: 200, swallowed: false }; 3]);
+    let outcomes: Vec<CallbackOutcome> = controller.journal().callbacks().map(|record| record.outcome).collect();
+    assert_eq!(outcomes, [CallbackOutcome::Delivered { status: 200, swallowed: false }; 3]);
 }
 
 #[actix_web::test]

@@ -2,19 +2,19 @@
 
 use std::time::Duration;
 
-use judge_relay_fake_controller::{FakeController, Journal, Outcome, Weights};
+use judge_relay_fake_controller::{CallbackOutcome, FakeController, Journal, Weights};
 use judge_relay_protocol::{CallbackKind, Verdict};
 
 use super::client::{Request, job, job_body, status};
 use super::sink::{Act, Sink};
 use super::{ACCEPTED, JUDGING, PATIENCE, PREPARING, TRAFFIC, accepting, start};
 
-fn finishes(journal: &Journal, job: u64) -> Vec<Outcome> {
+fn finishes(journal: &Journal, job: u64) -> Vec<CallbackOutcome> {
     let records = journal.callbacks_of(job).filter(|record| record.kind == CallbackKind::Finish);
     records.map(|record| record.outcome).collect()
 }
 
-const DELIVERED: Outcome = Outcome::Delivered { status: 200, swallowed: false };
+const DELIVERED: CallbackOutcome = CallbackOutcome::Delivered { status: 200, swallowed: false };
 
 /// Runs one job without updates against a sink, until nothing is left to do.
 async fn run(sink: &Sink) -> FakeController {
@@ -54,7 +54,7 @@ async fn a_job_is_reported_in_the_recorded_bytes_and_a_refused_finish_comes_agai
     }
     controller.wait_until(PATIENCE, Journal::is_quiet).await.unwrap();
     let outcomes = finishes(&controller.journal(), 0);
-    assert_eq!(outcomes, [Outcome::Refused { status: 503 }, DELIVERED]);
+    assert_eq!(outcomes, [CallbackOutcome::Refused { status: 503 }, DELIVERED]);
     assert_eq!(controller.journal().job(0).unwrap().finishes_delivered, 1);
 }
 
@@ -68,7 +68,7 @@ async fn a_302_swallows_the_result_on_a_new_connection_with_the_recorded_bytes()
     assert_eq!(addressed(&post.text), recorded[0].replace("/d-0/", "/a/"));
     assert_eq!(addressed(&get.text), recorded[1]);
     assert_ne!(post.connection, get.connection);
-    assert_eq!(finishes(&controller.journal(), 0), [Outcome::Delivered { status: 200, swallowed: true }]);
+    assert_eq!(finishes(&controller.journal(), 0), [CallbackOutcome::Delivered { status: 200, swallowed: true }]);
     assert_eq!(controller.journal().counters.finishes_swallowed, 1);
     assert_eq!(sink.rest(), []);
 }
@@ -86,32 +86,32 @@ async fn a_307_repeats_the_post_with_its_body() {
 async fn redirects_without_end_and_redirects_not_to_be_followed_are_failures() {
     let sink = Sink::new(|before, _| if before < 22 { Act::redirect(308, "/again") } else { Act::status(200) });
     let controller = run(&sink).await;
-    assert_eq!(finishes(&controller.journal(), 0), [Outcome::Broken, DELIVERED]);
+    assert_eq!(finishes(&controller.journal(), 0), [CallbackOutcome::Broken, DELIVERED]);
 
     controller.set(|switches| switches.cb_follow_redirects = false);
     let sink = Sink::new(|before, _| if before == 0 { Act::redirect(302, "/landing") } else { Act::status(200) });
     assert_eq!(status(controller.address(), job(&sink, "a", "")).await, Some(201));
     controller.wait_until(PATIENCE, |journal| finishes(journal, 1).len() == 2).await.unwrap();
-    assert_eq!(finishes(&controller.journal(), 1), [Outcome::Refused { status: 302 }, DELIVERED]);
+    assert_eq!(finishes(&controller.journal(), 1), [CallbackOutcome::Refused { status: 302 }, DELIVERED]);
 }
 
 #[actix_web::test]
 async fn whatever_is_not_a_complete_2xx_in_time_comes_again() {
     const CUT: &str = "HTTP/1.1 200 OK\r\nContent-Length: 100\r\n\r\npartial";
-    let failures: [(fn() -> Act, Outcome); 7] = [
-        (|| Act::status(404), Outcome::Refused { status: 404 }),
-        (|| Act::status(410), Outcome::Refused { status: 410 }),
-        (|| Act::SayAndClose(String::new()), Outcome::Broken),
-        (|| Act::SayAndClose("nonsense\r\n\r\n".to_owned()), Outcome::Broken),
-        (|| Act::Hang, Outcome::TimedOut),
-        (|| Act::SayAndClose(CUT.to_owned()), Outcome::Broken),
-        (|| Act::Say(CUT.to_owned()), Outcome::TimedOut),
+    let failures: [(fn() -> Act, CallbackOutcome); 7] = [
+        (|| Act::status(404), CallbackOutcome::Refused { status: 404 }),
+        (|| Act::status(410), CallbackOutcome::Refused { status: 410 }),
+        (|| Act::SayAndClose(String::new()), CallbackOutcome::Broken),
+        (|| Act::SayAndClose("nonsense\r\n\r\n".to_owned()), CallbackOutcome::Broken),
+        (|| Act::Hang, CallbackOutcome::TimedOut),
+        (|| Act::SayAndClose(CUT.to_owned()), CallbackOutcome::Broken),
+        (|| Act::Say(CUT.to_owned()), CallbackOutcome::TimedOut),
     ];
     // Concurrently, because each of them waits for the retry clock.
     futures_util::future::join_all(failures.map(|(failure, outcome)| async move {
         let sink = Sink::new(move |before, _| if before == 0 { failure() } else { Act::status(204) });
         let controller = run(&sink).await;
-        let delivered = Outcome::Delivered { status: 204, swallowed: false };
+        let delivered = CallbackOutcome::Delivered { status: 204, swallowed: false };
         assert_eq!(finishes(&controller.journal(), 0), [outcome, delivered]);
     }))
     .await;
@@ -191,7 +191,7 @@ async fn one_silent_receiver_holds_up_every_other_unless_there_are_more_workers(
     let (controller, _sinks) = silent_then_quick(1, Some(0.1)).await;
     let journal = controller.journal();
     let first = journal.callbacks().next().unwrap();
-    assert_eq!((first.job, first.outcome), (0, Outcome::TimedOut));
+    assert_eq!((first.job, first.outcome), (0, CallbackOutcome::TimedOut));
 
     // Without a limit the silent one would never be given up: the quick one did not wait for it.
     let (controller, _sinks) = silent_then_quick(2, Some(0.0)).await;
@@ -213,5 +213,5 @@ async fn what_can_never_be_sent_is_tried_for_ever() {
     let tried_again =
         |journal: &Journal| journal.jobs().len() == 3 && journal.jobs().all(|job| job.finishes_tried >= 2);
     controller.wait_until(PATIENCE, tried_again).await.unwrap();
-    assert!(controller.journal().callbacks().all(|record| record.outcome == Outcome::Undeliverable));
+    assert!(controller.journal().callbacks().all(|record| record.outcome == CallbackOutcome::Undeliverable));
 }

@@ -1,7 +1,7 @@
 //! The switches of judging and of what callbacks say.
 
 use judge_relay_fake_controller::{
-    DuplicateAfter, DuplicateFinish, FakeController, Journal, OddBody, Outcome, Rejudge, Switches, When,
+    CallbackOutcome, DuplicateAfter, DuplicateFinish, FakeController, Journal, OddBody, Rejudge, Switches, When,
 };
 
 use super::client::{job, status};
@@ -107,8 +107,8 @@ async fn a_callback_that_was_sent_and_abandoned_is_sent_again() {
     };
     let (bodies, controller) = reported("", always_200, change).await;
     assert_eq!(bodies, [ACCEPTED, ACCEPTED]);
-    let outcomes: Vec<Outcome> = controller.journal().callbacks().map(|record| record.outcome).collect();
-    assert_eq!(outcomes, [Outcome::Aborted, Outcome::Delivered { status: 200, swallowed: false }]);
+    let outcomes: Vec<CallbackOutcome> = controller.journal().callbacks().map(|record| record.outcome).collect();
+    assert_eq!(outcomes, [CallbackOutcome::Aborted, CallbackOutcome::Delivered { status: 200, swallowed: false }]);
 }
 
 #[actix_web::test]

@@ -5,7 +5,7 @@ use std::cell::Cell;
 use judge_relay::actors::PublishBatch;
 use judge_relay::actors::delivery::stream_publisher::publish;
 use judge_relay_protocol::SubmissionId;
-use judge_relay_store::attempts::Request;
+use judge_relay_store::attempts::JudgingRequest;
 use judge_relay_store::statement::statement;
 use judge_relay_store::submissions::{self, Submitted};
 use judge_relay_store::{attempts, outbox};
@@ -106,7 +106,7 @@ async fn what_is_written_after_a_dropped_transaction_is_there_for_everybody() {
         let submission = database.submit(1).await[0];
         let entry = database.entry(submission).await;
         // It is looked at closely for the sake of its companion, in a transaction of several statements.
-        let unknown = Request { submission: SubmissionId(Uuid::nil()), ..entry.clone() };
+        let unknown = JudgingRequest { submission: SubmissionId(Uuid::nil()), ..entry.clone() };
         let done = polled(attempts::begin(&single, &[entry, unknown], &attempt_rules()), polls).await;
         let item = new_submission(&format!("after {polls}"));
         let stored = submissions::submit(&single, TENANT, &[item]).await.unwrap();

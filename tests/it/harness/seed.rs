@@ -9,7 +9,7 @@ use judge_relay_protocol::heng::result::parse_finish;
 use judge_relay_protocol::retry::Backoff;
 use judge_relay_protocol::submission::{Applied, Budget};
 use judge_relay_protocol::{Generation, JudgeId, SubmissionId};
-use judge_relay_store::attempts::{self, Begun, Request, SendOutcome, Sent, ToSend};
+use judge_relay_store::attempts::{self, Begun, JudgingRequest, SendOutcome, Sent, ToSend};
 use judge_relay_store::cancel::{self, Withdrawn};
 use judge_relay_store::operator::Answered;
 use judge_relay_store::redrive::{self, Redriven};
@@ -95,21 +95,21 @@ pub fn finish(attempt: &ToSend, kind: &str) -> Incoming {
 }
 
 /// The rules under which seeded attempts begin.
-pub fn attempt_rules() -> attempts::Rules {
+pub fn attempt_rules() -> attempts::AttemptRules {
     let deadlines = DeadlinePolicy {
         factor: 2.0,
         queue_allowance: Duration::from_secs(60),
         floor: Duration::from_secs(30),
         ceiling: Duration::from_secs(3600),
     };
-    attempts::Rules { instance: Uuid::from_u128(1), budget: BUDGET, retry: result_rules().retry, deadlines }
+    attempts::AttemptRules { instance: Uuid::from_u128(1), budget: BUDGET, retry: result_rules().retry, deadlines }
 }
 
 /// The rules under which seeded finishes apply.
-pub fn result_rules() -> results::Rules {
+pub fn result_rules() -> results::ResultRules {
     let retry = Backoff { base: Duration::from_secs(1), max: Duration::from_secs(60) };
     // Blaming the judgers is a test's own subject; all others may fail as many as they like.
-    results::Rules { budget: BUDGET, retry, streak_max: 1_000 }
+    results::ResultRules { budget: BUDGET, retry, streak_max: 1_000 }
 }
 
 impl TestDatabase {
@@ -127,7 +127,7 @@ impl TestDatabase {
     }
 
     /// A stream entry for the newest intent of a submission, as if it had been published: the row is marked so.
-    pub async fn entry(&self, submission: SubmissionId) -> Request {
+    pub async fn entry(&self, submission: SubmissionId) -> JudgingRequest {
         let id = submission.0;
         self.execute(&format!(
             "update outbox_events set claimed_by = null, claim_until = null, published_at = clock_timestamp(),
@@ -143,7 +143,7 @@ impl TestDatabase {
             ))
             .await;
         let [event_id, generation, stream_id] = row.split(' ').collect::<Vec<_>>()[..] else { panic!("{row}") };
-        Request {
+        JudgingRequest {
             event_id: event_id.parse().unwrap(),
             submission,
             generation: Generation(generation.parse().unwrap()),
@@ -152,7 +152,7 @@ impl TestDatabase {
     }
 
     /// Begins attempts for these entries, all of which must need one.
-    pub async fn begin(&self, entries: &[Request]) -> Vec<ToSend> {
+    pub async fn begin(&self, entries: &[JudgingRequest]) -> Vec<ToSend> {
         let begun = attempts::begin(&self.pool, entries, &attempt_rules()).await.unwrap();
         let to_send = |one| match one {
             Begun::Send(to_send) => to_send,
@@ -191,7 +191,7 @@ impl TestDatabase {
     /// Starts a new generation, as an operator's rejudge does.
     pub async fn rejudge(&self, submission: SubmissionId) -> Generation {
         let from = rejudge::request(&self.pool, TENANT, submission).await.unwrap().expect("it is there").0;
-        let command = rejudge::Command { tenant: TENANT, lane: rejudge::LANE, by: "the test" };
+        let command = rejudge::RejudgeOrder { tenant: TENANT, lane: rejudge::LANE, by: "the test" };
         let item = rejudge::RejudgeItem { submission, from, request: None };
         match rejudge::rejudge(&self.pool, item, &command).await.unwrap() {
             Answered::Done(generation) => generation,
@@ -216,7 +216,8 @@ impl TestDatabase {
     /// Redrives one submission.
     pub async fn redrive(&self, submission: SubmissionId) -> Answered<Redriven> {
         let target = submission.to_string();
-        let command = redrive::Command { tenant: TENANT, by: "ann", action: "submission.redrive", target: &target };
+        let command =
+            redrive::RedriveOrder { tenant: TENANT, by: "ann", action: "submission.redrive", target: &target };
         redrive::redrive(&self.pool, &[submission], &command).await.unwrap().remove(0)
     }
 

@@ -8,7 +8,7 @@ use judge_relay_protocol::heng::result::parse_finish;
 use judge_relay_protocol::retry::Backoff;
 use judge_relay_protocol::submission::Budget;
 use judge_relay_protocol::{Generation, JudgeId, SubmissionId};
-use judge_relay_store::attempts::{self, Begun, Progress, Request, SendOutcome, Sent};
+use judge_relay_store::attempts::{self, AttemptProgress, Begun, JudgingRequest, SendOutcome, Sent};
 use judge_relay_store::outbox::{self, Leased, Published};
 use judge_relay_store::results::{self, Incoming, Via};
 use judge_relay_store::statement::command;
@@ -70,7 +70,7 @@ impl Tracked {
     }
 
     async fn begin_attempt(&self, leased: &Leased, stream_id: &str) -> JudgeId {
-        let request = Request {
+        let request = JudgingRequest {
             event_id: leased.event_id,
             submission: self.id,
             generation: leased.generation,
@@ -78,7 +78,7 @@ impl Tracked {
         };
         let deadlines =
             DeadlinePolicy { factor: 2.0, queue_allowance: SECOND, floor: 60 * SECOND, ceiling: 600 * SECOND };
-        let rules = attempts::Rules {
+        let rules = attempts::AttemptRules {
             instance: self.instance,
             budget: BUDGET,
             deadlines,
@@ -110,7 +110,7 @@ impl Tracked {
             age: Duration::ZERO,
             via: Via::Callback,
         };
-        let rules = results::Rules {
+        let rules = results::ResultRules {
             budget: BUDGET,
             retry: Backoff { base: 60 * SECOND, max: 60 * SECOND },
             streak_max: 1_000,
@@ -154,7 +154,7 @@ async fn every_step_to_a_verdict_shows_where_the_submission_is() {
     assert_eq!(tracked.place(&format!("attempt {judge_id}"), "The controller answers").await, "being_sent");
     tracked.record(judge_id, SendOutcome::Unknown("connection reset".to_owned()), None).await;
     assert_eq!(tracked.place("connection reset", "sent again").await, "answer_ambiguous");
-    let progress = Progress { judge_id, state: "judging".to_owned(), is_running: true };
+    let progress = AttemptProgress { judge_id, state: "judging".to_owned(), is_running: true };
     attempts::progress(&tracked.scene.pool, &[progress]).await.expect("stored");
     assert_eq!(tracked.place("last heard: judging", "calls back").await, "at_controller");
     assert!(tracked.read().await["where"]["next_at"].is_string());

@@ -6,7 +6,7 @@ use actix::{Actor, Arbiter, Context, Supervised};
 use futures_util::future::join_all;
 use judge_relay_protocol::controller::answer::{Answer as ControllerAnswer, Response};
 use judge_relay_store::controller;
-use judge_relay_store::tokens::{self, Change, Manager, Refusal, Settings};
+use judge_relay_store::tokens::{self, Manager, Settings, TokenChange, TokenRefusal};
 use judge_relay_supervision::{ActorHandle, PassLoop, Registry, supervise};
 use serde_json::{Value, json};
 
@@ -129,8 +129,16 @@ async fn an_administrator_without_shared_controls_cannot_obtain_them() {
 async fn the_store_itself_changes_no_token_of_another_tenant() {
     let scene = scene().await;
     let by = Manager { name: "ann", tenant: Some("judge"), shared_controls: true };
-    for change in [Change::Rotate(&[0; 32]), Change::Set(Settings::default()), Change::RevokeOlder, Change::Revoke] {
-        assert_eq!(tokens::change(&scene.pool, by, "client of other", change).await.unwrap(), Err(Refusal::Missing));
+    for change in [
+        TokenChange::Rotate(&[0; 32]),
+        TokenChange::Set(Settings::default()),
+        TokenChange::RevokeOlder,
+        TokenChange::Revoke,
+    ] {
+        assert_eq!(
+            tokens::change(&scene.pool, by, "client of other", change).await.unwrap(),
+            Err(TokenRefusal::Missing)
+        );
     }
     let path = format!("{TOKENS}/client%20of%20other");
     scene.send("DELETE", &format!("{path}?tenant=judge"), ADMIN, &[], "").await.problem(404);

@@ -262,12 +262,13 @@ async fn operate(pool: &Pool, command: u64, id: SubmissionId) -> StoreResult<()>
     match command {
         0 => drop(cancel::cancel(pool, TENANT, id, "ann").await?),
         1 => {
-            let command = redrive::Command { tenant: TENANT, by: "ann", action: "submission.redrive", target: "it" };
+            let command =
+                redrive::RedriveOrder { tenant: TENANT, by: "ann", action: "submission.redrive", target: "it" };
             drop(redrive::redrive(pool, &[id], &command).await?);
         }
         2 => {
             let Some((from, _)) = rejudge::request(pool, TENANT, id).await? else { return Ok(()) };
-            let command = rejudge::Command { tenant: TENANT, lane: rejudge::LANE, by: "ann" };
+            let command = rejudge::RejudgeOrder { tenant: TENANT, lane: rejudge::LANE, by: "ann" };
             drop(rejudge::rejudge(pool, rejudge::RejudgeItem { submission: id, from, request: None }, &command).await?);
         }
         3 => {
@@ -300,7 +301,7 @@ async fn operate(pool: &Pool, command: u64, id: SubmissionId) -> StoreResult<()>
             };
             event_replays::create(pool, &replay).await?;
         }
-        _ => drop(lanes::change(pool, "default", lanes::Change::paused(command == 5), "ann").await?),
+        _ => drop(lanes::change(pool, "default", lanes::LaneChange::paused(command == 5), "ann").await?),
     }
     Ok(())
 }

@@ -8,7 +8,7 @@ use judge_relay::actors::Engine;
 use judge_relay_config::Config;
 use judge_relay_controller::Controller;
 use judge_relay_fake_controller::{Config as FakeConfig, FakeController, Switches, When};
-use judge_relay_lab::drill::oracle::{self, Evidence, Job};
+use judge_relay_lab::drill::oracle::{self, Job, Observations};
 use judge_relay_lab::variables::variables_for;
 use judge_relay_store::instances;
 use redis::AsyncConnectionConfig;
@@ -197,7 +197,7 @@ impl World {
     /// Everything that the oracle of the drills finds.
     pub async fn judged(&self, answered: &[(String, String)], jobs: Vec<Job>) -> Vec<String> {
         let stores = &self.database.stores;
-        let evidence = Evidence {
+        let evidence = Observations {
             answered: answered.iter().cloned().collect(),
             jobs,
             running_since: vec![self.since; PROCESSES],

@@ -7,7 +7,7 @@ use judge_relay_lab::ports::free_port;
 use judge_relay_lab::stores::{PrivatePostgres, PrivateRedis, StoreOptions};
 use judge_relay_lab::variables::variables_for;
 use judge_relay_operations::health::Health;
-use judge_relay_protocol::health::Cause;
+use judge_relay_protocol::health::HealthCause;
 use judge_relay_stream::Position;
 use serde_json::{Value, json};
 
@@ -173,12 +173,12 @@ async fn nothing_writes_to_an_outdated_server_until_an_operator_accepts_it() {
 async fn a_refusal_is_reported_until_submissions_are_accepted_again() {
     let health = Health::default();
     let reported = || health.report().troubles.len();
-    health.refused(Cause::Overloaded.into());
+    health.refused(HealthCause::Overloaded.into());
     health.accepted();
     assert_eq!(reported(), 1, "one accepted submission does not hide it");
     tokio::time::advance(Duration::from_secs(30)).await;
     assert_eq!(reported(), 0);
-    health.refused(Cause::Overloaded.into());
+    health.refused(HealthCause::Overloaded.into());
     tokio::time::advance(Duration::from_secs(600)).await;
     health.probed(None, None);
     assert_eq!(reported(), 1, "nothing was accepted since");
@@ -191,7 +191,7 @@ fn failed_probes_are_no_refusal_while_submissions_are_accepted() {
         if accepts {
             health.accepted();
         }
-        health.probed(Some(Cause::PostgresSlow.into()), None);
+        health.probed(Some(HealthCause::PostgresSlow.into()), None);
         health.report().troubles.len()
     });
     assert_eq!(reported, [0, 0, 0, 1]);

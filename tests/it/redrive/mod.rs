@@ -92,7 +92,7 @@ async fn what_is_not_parked_is_refused_with_its_reason_and_not_touched() {
 async fn another_tenants_submission_is_as_good_as_none() {
     let database = TestDatabase::fresh().await;
     let parked = database.parked(new_submission("key")).await.submission;
-    let command = redrive::Command { tenant: "other", by: "eve", action: "submission.redrive", target: "x" };
+    let command = redrive::RedriveOrder { tenant: "other", by: "eve", action: "submission.redrive", target: "x" };
     assert_eq!(redrive::redrive(&database.pool, &[parked], &command).await.unwrap(), [Answered::Missing]);
     assert_eq!(database.row(STANDING).await, "parked 1 1 0");
     assert_eq!(database.rows(RECORD).await, Vec::<String>::new());

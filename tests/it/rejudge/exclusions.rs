@@ -2,7 +2,7 @@
 
 use judge_relay_protocol::SubmissionId;
 use judge_relay_store::counters;
-use judge_relay_store::exclusions::{self, Change, Command};
+use judge_relay_store::exclusions::{self, ExclusionChange, ExclusionOrder};
 use judge_relay_store::operator::Answered;
 use serde_json::{Value, json};
 
@@ -12,8 +12,8 @@ use crate::harness::database::TestDatabase;
 use crate::harness::engine::{Options, on_relay};
 use crate::harness::seed::TENANT;
 
-async fn change(database: &TestDatabase, id: SubmissionId, change: Change) -> Answered<()> {
-    let command = Command { change, tenant: TENANT, by: "ann", reason: None, target: "one" };
+async fn change(database: &TestDatabase, id: SubmissionId, change: ExclusionChange) -> Answered<()> {
+    let command = ExclusionOrder { change, tenant: TENANT, by: "ann", reason: None, target: "one" };
     exclusions::change(&database.pool, &[id], &command).await.unwrap().remove(0)
 }
 
@@ -24,7 +24,10 @@ async fn counters_follow_an_exclusion_from_every_kind_of_verdict_to_every_other(
     database.judged(by("bob"), "Accepted").await;
     let (a, w, c) = ("Accepted", "WrongAnswer", "CompileError");
     for kind in [a, w, w, c, c, a, c, w, a] {
-        let (one, other) = tokio::join!(change(&database, id, Change::Exclude), change(&database, id, Change::Exclude));
+        let (one, other) = tokio::join!(
+            change(&database, id, ExclusionChange::Exclude),
+            change(&database, id, ExclusionChange::Exclude)
+        );
         assert_ne!(one, other, "only one of two takes effect");
         database.assert_well().await;
         database.judged_again(id, kind).await;
@@ -32,7 +35,7 @@ async fn counters_follow_an_exclusion_from_every_kind_of_verdict_to_every_other(
         assert_eq!(database.row("select submits, accepts from problem_stats_now").await, "1 1");
         assert_eq!(database.first().await, "bob f");
         database.assert_well().await;
-        assert_eq!(change(&database, id, Change::Include).await, Answered::Done(()));
+        assert_eq!(change(&database, id, ExclusionChange::Include).await, Answered::Done(()));
         assert_eq!(database.first().await, if kind == a { "jury f" } else { "bob f" });
         database.assert_well().await;
     }
@@ -43,11 +46,11 @@ fn consumers_are_notified_without_a_new_event_type_or_a_second_verdict() {
     on_relay(Options::default(), async |relay| {
         let id = relay.submit("// verdict: ac").await;
         relay.run_until_settled().await;
-        change(&relay.database, id, Change::Exclude).await;
+        change(&relay.database, id, ExclusionChange::Exclude).await;
         relay.database.rejudge(id).await;
-        assert!(matches!(change(&relay.database, id, Change::Include).await, Answered::Refused(_)));
+        assert!(matches!(change(&relay.database, id, ExclusionChange::Include).await, Answered::Refused(_)));
         relay.run_until_settled().await;
-        change(&relay.database, id, Change::Include).await;
+        change(&relay.database, id, ExclusionChange::Include).await;
         relay.run_until_settled().await;
         let (key, mut redis) = (relay.engine().streams.key("events"), relay.raw_redis().await);
         let range: redis::streams::StreamRangeReply =

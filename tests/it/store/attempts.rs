@@ -2,7 +2,7 @@
 
 use judge_relay_protocol::submission::{Applied, NoNeed};
 use judge_relay_protocol::{Generation, SubmissionId, Verdict};
-use judge_relay_store::attempts::{Begun, Progress, Request, SendOutcome, begin, progress, record};
+use judge_relay_store::attempts::{AttemptProgress, Begun, JudgingRequest, SendOutcome, begin, progress, record};
 use uuid::Uuid;
 
 use crate::harness::database::{TestDatabase, connect, until};
@@ -13,13 +13,13 @@ const ROW: &str = "select state, attempts_used, rescues_used from submissions";
 const ATTEMPTS: &str = "select state, coalesce(close_reason, '-'), http_status from judge_attempts order by started_at";
 
 impl TestDatabase {
-    async fn begin_any(&self, entries: &[Request]) -> Vec<Begun> {
+    async fn begin_any(&self, entries: &[JudgingRequest]) -> Vec<Begun> {
         begin(&self.pool, entries, &attempt_rules()).await.unwrap()
     }
 }
 
-fn progress_of(attempt: &judge_relay_store::attempts::ToSend, state: &str) -> Progress {
-    Progress { judge_id: attempt.judge_id, state: state.to_owned(), is_running: state == "judging" }
+fn progress_of(attempt: &judge_relay_store::attempts::ToSend, state: &str) -> AttemptProgress {
+    AttemptProgress { judge_id: attempt.judge_id, state: state.to_owned(), is_running: state == "judging" }
 }
 
 #[tokio::test]
@@ -49,7 +49,7 @@ async fn deadlines_are_the_same_whether_an_attempt_is_begun_at_once_or_looked_at
             .execute(&format!("update judge_requests set (case_count, cpu_time_ms, compile_time_ms) = ({facts})"))
             .await;
         let entries = [database.entry(submissions[0]).await, database.entry(submissions[1]).await];
-        let unknown = Request { submission: SubmissionId(Uuid::from_u128(5)), ..entries[0].clone() };
+        let unknown = JudgingRequest { submission: SubmissionId(Uuid::from_u128(5)), ..entries[0].clone() };
         database.begin(&entries[..1]).await;
         let begun = database.begin_any(&[entries[1].clone(), unknown]).await;
         assert!(matches!(begun[..], [Begun::Send(_), Begun::NoNeed(NoNeed::Unknown)]), "{begun:?}");
@@ -66,8 +66,8 @@ async fn entries_without_need_are_named() {
     let database = TestDatabase::fresh().await;
     let submissions = database.submit(3).await;
     let entry = database.entry(submissions[0]).await;
-    let unknown = Request { submission: SubmissionId(Uuid::from_u128(5)), ..entry.clone() };
-    let future = Request { generation: Generation(2), ..entry.clone() };
+    let unknown = JudgingRequest { submission: SubmissionId(Uuid::from_u128(5)), ..entry.clone() };
+    let future = JudgingRequest { generation: Generation(2), ..entry.clone() };
     let over = database.entry(submissions[1]).await;
     database.execute(&format!("update submissions set state = 'cancelled' where id = '{}'", submissions[1])).await;
     let superseded = database.entry(submissions[2]).await;
@@ -77,7 +77,7 @@ async fn entries_without_need_are_named() {
         let begun = database.begin_any(std::slice::from_ref(alone)).await;
         assert!(matches!(begun[..], [Begun::NoNeed(_)]), "{begun:?}");
     }
-    let second_copy = Request { stream_id: "other".to_owned(), ..entry.clone() };
+    let second_copy = JudgingRequest { stream_id: "other".to_owned(), ..entry.clone() };
     let begun = database.begin_any(&[unknown, future, over, superseded, entry.clone(), second_copy, entry]).await;
     assert!(matches!(begun[4], Begun::Send(_)));
     let no_need = |begun: &Begun| match begun {
@@ -102,7 +102,7 @@ async fn two_copies_of_an_entry_on_two_connections_begin_one_attempt() {
     let database = TestDatabase::fresh().await;
     for submission in database.submit(10).await {
         let entry = database.entry(submission).await;
-        let copy = Request { stream_id: "copy".to_owned(), ..entry.clone() };
+        let copy = JudgingRequest { stream_id: "copy".to_owned(), ..entry.clone() };
         let (one, other) = ([entry], [copy]);
         let (one, other) = tokio::join!(database.begin_any(&one), database.begin_any(&other));
         let sent = [&one[0], &other[0]].into_iter().filter(|begun| matches!(begun, Begun::Send(_))).count();
@@ -317,7 +317,7 @@ async fn progress_waits_for_no_row_that_somebody_else_is_writing() {
         let entry = database.entry(submission).await;
         attempts.push(database.begin(&[entry]).await.remove(0));
     }
-    let rows: Vec<Progress> = attempts.iter().map(|attempt| progress_of(attempt, "judging")).collect();
+    let rows: Vec<AttemptProgress> = attempts.iter().map(|attempt| progress_of(attempt, "judging")).collect();
     let writer = &database.client;
     let lock = "begin; select from judge_attempts where judge_id = (select min(judge_id::text)::uuid from judge_attempts) for update";
     writer.batch_execute(lock).await.unwrap();

@@ -38,19 +38,19 @@ async fn no_list_reads_a_whole_table() {
     for (sql, values, index) in [
         (outbox_reads::summary_sql(), String::new(), "outbox_events_due"),
         (outbox_reads::waiting_sql(), format!("'t', 'judge:default', {nil}, null, 51"), "outbox_events_due"),
-        (audit::Filter::default().sql(), record("null, null, null"), "operator_actions_by_tenant"),
+        (audit::AuditFilter::default().sql(), record("null, null, null"), "operator_actions_by_tenant"),
         (
-            audit::Filter { action: Some(String::new()), ..Default::default() }.sql(),
+            audit::AuditFilter { action: Some(String::new()), ..Default::default() }.sql(),
             record("null, null, 'lane'"),
             "operator_actions_by_thing",
         ),
         (
-            audit::Filter { actor: Some(String::new()), ..Default::default() }.sql(),
+            audit::AuditFilter { actor: Some(String::new()), ..Default::default() }.sql(),
             record("null, 'person 7', null"),
             "operator_actions_by_actor",
         ),
         (
-            audit::Filter { target: Some(String::new()), ..Default::default() }.sql(),
+            audit::AuditFilter { target: Some(String::new()), ..Default::default() }.sql(),
             record("'thing 7', null, null"),
             "operator_actions_by_target",
         ),

@@ -11,7 +11,7 @@ use std::time::Duration;
 
 use judge_relay_protocol::{Generation, SubmissionId};
 use judge_relay_stream::{
-    Appended, Depth, Entry, EventOut, GROUP, JudgeRequested, Pending, StreamError, StreamOptions, Streams,
+    Appended, Depth, Entry, EventOut, GROUP, JudgeRequested, PendingEntry, StreamError, StreamOptions, Streams,
 };
 use redis::aio::MultiplexedConnection;
 use uuid::Uuid;
@@ -65,7 +65,7 @@ impl Test {
         self.streams.read_new(consumer, &[(LANE.to_owned(), 100)]).await.unwrap()
     }
 
-    async fn pending(&self) -> Vec<Pending> {
+    async fn pending(&self) -> Vec<PendingEntry> {
         self.streams.pending(LANE, "-", 100).await.unwrap()
     }
 

@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use judge_relay_stream::{Entry, GROUP, JudgeRequested, Pending, Undecodable};
+use judge_relay_stream::{Entry, GROUP, JudgeRequested, PendingEntry, Undecodable};
 use uuid::Uuid;
 
 use super::{LANE, MINUTE, ONE, OTHER, Test, event};
@@ -72,7 +72,7 @@ async fn a_process_that_ends_makes_its_entries_claimable_at_once_without_countin
     test.read(OTHER).await;
     test.streams.give_up(LANE, ONE).await.unwrap();
     let pending = test.pending().await;
-    let given_up: Vec<&Pending> = pending.iter().filter(|row| row.consumer == ONE).collect();
+    let given_up: Vec<&PendingEntry> = pending.iter().filter(|row| row.consumer == ONE).collect();
     assert_eq!(given_up.len(), 2);
     assert!(given_up.iter().all(|row| row.idle > Duration::from_secs(86_000) && row.deliveries == 0), "{pending:?}");
     let others = pending.iter().find(|row| row.consumer == OTHER).unwrap();

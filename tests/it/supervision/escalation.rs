@@ -5,7 +5,7 @@ use std::time::Duration;
 
 use actix::{Actor, Arbiter, Context, MailboxError, Supervised};
 use judge_relay_supervision::{
-    ActorState, Escalation, Fault, PassOutcome, Policy, Progress, Registry, Watchdog, crash, supervise,
+    ActorState, Escalation, InjectedFault, PassOutcome, Policy, Progress, Registry, Watchdog, crash, supervise,
 };
 
 use super::boundary::{Ask, NAME, Plan, Scene, quick};
@@ -18,7 +18,7 @@ async fn spent_restarts_are_escalated_once_with_the_actors_name() {
     for restarts in 0..=3 {
         scene.running_after(restarts).await;
         assert!(scene.escalated().is_empty(), "{restarts} restarts are allowed");
-        scene.registry.inject(NAME, Fault::Panic);
+        scene.registry.inject(NAME, InjectedFault::Panic);
     }
     scene.until("it was given up", |status| status.state == ActorState::Stopped).await;
     assert_eq!(scene.address.send(Ask(1)).await.err(), Some(MailboxError::Closed));
@@ -33,7 +33,7 @@ async fn failures_further_apart_than_the_window_never_escalate() {
     let scene = Scene::set(policy, Plan::default());
     for restarts in 0..10 {
         scene.running_after(restarts).await;
-        scene.registry.inject(NAME, Fault::Panic);
+        scene.registry.inject(NAME, InjectedFault::Panic);
     }
     scene.running_after(10).await;
     assert!(scene.escalated().is_empty());
@@ -53,7 +53,7 @@ async fn an_actor_not_worth_the_process_is_shown_as_failing_until_it_is_healthy(
                 status.restarts == restarts && alive(status.state) && status.back_off_ms.is_none()
             })
             .await;
-        scene.registry.inject(NAME, Fault::Panic);
+        scene.registry.inject(NAME, InjectedFault::Panic);
         let down = scene.until("it backs off", |status| status.back_off_ms.is_some()).await;
         let expected = if restarts < 2 { ActorState::BackingOff } else { ActorState::Failing };
         assert_eq!(down.state, expected, "after {restarts} restarts");

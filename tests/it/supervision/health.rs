@@ -3,7 +3,7 @@
 use std::time::Duration;
 
 use actix::MailboxError;
-use judge_relay_supervision::{Escalation, Fault, Progress, Registry};
+use judge_relay_supervision::{Escalation, InjectedFault, Progress, Registry};
 use tokio::sync::Notify;
 
 use super::boundary::{Fail, NAME, Plan, Scene, quick};
@@ -45,7 +45,7 @@ async fn an_actor_in_back_off_for_longer_than_its_limit_is_not_ready_and_says_wh
     let scene = Scene::set(policy, Plan::with_pass(async |_, _| Ok(Progress::Idle)));
     scene.until_registry("it is ready", |registry| registry.ready().is_ok()).await;
     // An announced sleep of an hour keeps it ready, but not after a crash.
-    scene.registry.inject(NAME, Fault::Panic);
+    scene.registry.inject(NAME, InjectedFault::Panic);
     scene.until("it backs off", |status| status.back_off_ms.is_some()).await;
     scene.until_registry("it is not ready", |registry| registry.ready().is_err()).await;
     let reason = reasons(&scene.registry).join(", ");
@@ -76,7 +76,7 @@ async fn an_actor_that_was_given_up_is_a_reason_for_ever() {
     policy.max_restarts = 0;
     let scene = Scene::set(policy, Plan::default());
     scene.running_after(0).await;
-    scene.registry.inject(NAME, Fault::Stop);
+    scene.registry.inject(NAME, InjectedFault::Stop);
     scene.until_registry("it is not ready", |registry| registry.ready().is_err()).await;
     assert_eq!(reasons(&scene.registry), ["boundary has stopped"]);
 }

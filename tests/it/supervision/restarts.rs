@@ -5,7 +5,9 @@ use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::Duration;
 
 use actix::MailboxError;
-use judge_relay_supervision::{ActorState, Escalation, FailureKind, Fault, PanicText, Progress, catch_item, crash};
+use judge_relay_supervision::{
+    ActorState, Escalation, FailureKind, InjectedFault, PanicText, Progress, catch_item, crash,
+};
 use tokio::sync::Notify;
 
 use super::boundary::{Ask, Fail, NAME, Plan, Scene, quick};
@@ -60,14 +62,17 @@ async fn an_actor_that_takes_no_turn_any_more_is_hung_and_continues() {
 async fn every_injected_fault_is_one_restart() {
     let scene = Scene::set(quick(Escalation::EndProcess), Plan::default());
     scene.running_after(0).await;
-    let faults =
-        [(Fault::Panic, FailureKind::Panic), (Fault::Stop, FailureKind::Stop), (Fault::Hang, FailureKind::Hang)];
+    let faults = [
+        (InjectedFault::Panic, FailureKind::Panic),
+        (InjectedFault::Stop, FailureKind::Stop),
+        (InjectedFault::Hang, FailureKind::Hang),
+    ];
     for (restarts, (fault, kind)) in (1..).zip(faults) {
         assert!(scene.registry.inject(NAME, fault));
         let status = scene.running_after(restarts).await;
         assert_eq!(status.last_failure.unwrap().kind, kind);
     }
-    assert!(!scene.registry.inject("nobody", Fault::Panic));
+    assert!(!scene.registry.inject("nobody", InjectedFault::Panic));
 }
 
 #[actix::test]
@@ -96,7 +101,7 @@ async fn an_actor_that_nobody_addresses_is_restarted_anyway() {
     scene.running_after(0).await;
     let elsewhere = Scene::set(quick(Escalation::EndProcess), Plan::default());
     scene.address = elsewhere.address.clone();
-    scene.registry.inject(NAME, Fault::Panic);
+    scene.registry.inject(NAME, InjectedFault::Panic);
     scene.running_after(1).await;
 }
 
@@ -122,7 +127,7 @@ async fn the_back_off_doubles_and_a_healthy_period_resets_it() {
 }
 
 async fn fail_and_expect_back_off(scene: &Scene, restarts: u64, ceiling: u64) {
-    scene.registry.inject(NAME, Fault::Panic);
+    scene.registry.inject(NAME, InjectedFault::Panic);
     let status = scene.until("it backs off", |status| status.state == ActorState::BackingOff).await;
     assert_eq!(status.restarts, restarts);
     let delay = status.back_off_ms.unwrap();
@@ -142,7 +147,7 @@ async fn an_ordered_restart_is_no_failure_and_ends_a_back_off() {
         assert!(scene.registry.restart(NAME));
         assert!(scene.running_after(restarts).await.last_failure.is_none());
     }
-    scene.registry.inject(NAME, Fault::Panic);
+    scene.registry.inject(NAME, InjectedFault::Panic);
     scene.until("it backs off", |status| status.state == ActorState::BackingOff).await;
     scene.registry.restart(NAME);
     scene.running_after(11).await;

@@ -8,16 +8,16 @@ mod values;
 use std::fs;
 
 use clap::Parser;
-use judge_relay_tabular::{Column, Options, Reader, Row, csv_line};
+use judge_relay_tabular::{Column, Reader, Row, TableOptions, csv_line};
 
 const COLUMNS: &[Column] =
     &[Column::required("id", &["number"]), Column::optional("name", &["user.name"]), Column::optional("at", &[])];
 
-fn options(arguments: &str) -> Options {
+fn options(arguments: &str) -> TableOptions {
     #[derive(Parser)]
     struct Command {
         #[command(flatten)]
-        options: Options,
+        options: TableOptions,
     }
     Command::try_parse_from(["test"].into_iter().chain(arguments.split_whitespace())).unwrap().options
 }
@@ -140,7 +140,7 @@ fn written_cells_are_no_formulas() {
 #[test]
 fn the_notes_show_what_was_guessed_and_left_out() {
     let file = b"Results\nid;name;score\n1;Jos\xe9 M\xfcller;5\n;Total;5\n";
-    let mut reader = Reader::new(&file[..], COLUMNS, &Options::default()).unwrap();
+    let mut reader = Reader::new(&file[..], COLUMNS, &TableOptions::default()).unwrap();
     assert_eq!(reader.by_ref().count(), 1);
     let notes = reader.notes();
     assert!(notes.format.contains("--encoding if \"José\"") && notes.ignored_columns.contains("score"), "{notes:?}");
@@ -149,6 +149,6 @@ fn the_notes_show_what_was_guessed_and_left_out() {
 
 #[test]
 fn progress_follows_the_rows_and_not_the_read_ahead() {
-    let mut reader = Reader::new(&b"id\n1\n2\n"[..], COLUMNS, &Options::default()).unwrap();
+    let mut reader = Reader::new(&b"id\n1\n2\n"[..], COLUMNS, &TableOptions::default()).unwrap();
     assert_eq!([(); 2].map(|()| reader.next().map(|_| reader.bytes_read())), [Some(5), Some(7)]);
 }

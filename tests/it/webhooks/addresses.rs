@@ -7,7 +7,7 @@ use std::time::Duration;
 use chrono::DateTime;
 use judge_relay::actors::events::webhook_sender::client::{Client, Request, Resolver};
 use judge_relay_protocol::webhook::address::{AddressPolicy, AddressRefused, parse_ranges};
-use judge_relay_protocol::webhook::delivery::{Outcome, retry_after};
+use judge_relay_protocol::webhook::delivery::{DeliveryOutcome, retry_after};
 use judge_relay_protocol::webhook::parse_url;
 use proptest::prelude::*;
 use proptest::test_runner::RngSeed;
@@ -97,7 +97,7 @@ async fn the_client_connects_to_the_checked_addresses_in_turn_and_follows_no_red
         both = async { tokio::join!(client.send(&request), redirect) } => both,
         _ = by_name.next() => panic!("the client used an address that was not checked"),
     };
-    assert_eq!(outcome, Outcome::Answered(307, None));
+    assert_eq!(outcome, DeliveryOutcome::Answered(307, None));
     assert_eq!(received.headers["host"], format!("localhost:{}", by_name.port()));
 }
 
@@ -107,9 +107,12 @@ async fn the_client_reports_a_refused_address_an_unknown_name_and_a_timeout() {
     // No request can be built with this header, so nothing connects even without the check.
     let unsendable = Request { signature: "\n".to_owned(), ..request(&receiver) };
     let (outcome, attempt) = client("", PATIENCE, |_| addresses("127.0.0.1")).send(&unsendable).await;
-    assert!(outcome == Outcome::NotSent && attempt.summary().contains("JUDGE_RELAY_WEBHOOK_ALLOW"), "{attempt:?}");
+    assert!(
+        outcome == DeliveryOutcome::NotSent && attempt.summary().contains("JUDGE_RELAY_WEBHOOK_ALLOW"),
+        "{attempt:?}"
+    );
     let (outcome, attempt) = client("", PATIENCE, |_| Vec::new()).send(&unsendable).await;
-    assert!(outcome == Outcome::NotSent && attempt.summary().contains("resolved"), "{attempt:?}");
+    assert!(outcome == DeliveryOutcome::NotSent && attempt.summary().contains("resolved"), "{attempt:?}");
 
     let (client, request) = (client("loopback", PATIENCE, |_| addresses("127.0.0.1")), request(&receiver));
     let silence = async {
@@ -117,7 +120,7 @@ async fn the_client_reports_a_refused_address_an_unknown_name_and_a_timeout() {
         tokio::time::pause();
         open
     };
-    assert_eq!(tokio::join!(client.send(&request), silence).0.0, Outcome::NoAnswer);
+    assert_eq!(tokio::join!(client.send(&request), silence).0.0, DeliveryOutcome::NoAnswer);
 }
 
 #[actix::test]
@@ -131,5 +134,5 @@ async fn a_connection_that_still_owes_its_final_answer_is_not_reused() {
     };
     let ((first, _), _open) = tokio::join!(client.send(&request), interim);
     let ((second, _), _) = tokio::join!(client.send(&request), receiver.answer(500));
-    assert_eq!([first, second], [Outcome::NoAnswer, Outcome::Answered(500, None)]);
+    assert_eq!([first, second], [DeliveryOutcome::NoAnswer, DeliveryOutcome::Answered(500, None)]);
 }

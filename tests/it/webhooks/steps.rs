@@ -4,10 +4,10 @@ use std::time::Duration;
 
 use chrono::DateTime;
 use judge_relay_protocol::retry::Backoff;
-use judge_relay_protocol::webhook::delivery::{Outcome, Rules};
+use judge_relay_protocol::webhook::delivery::{DeliveryOutcome, DeliveryRules};
 use judge_relay_store::webhooks::WebhookAttempt;
 use judge_relay_store::webhooks::deliveries::{self, DeliveryFilter};
-use judge_relay_store::webhooks::endpoints::{self, Change, Target, WebhookEndpoint, WebhookSettings};
+use judge_relay_store::webhooks::endpoints::{self, EndpointChange, Target, WebhookEndpoint, WebhookSettings};
 use judge_relay_store::webhooks::sending::{self, Finished, Sender};
 use judge_relay_store::{consumer_lag, event_log};
 use uuid::Uuid;
@@ -20,7 +20,7 @@ const TARGET: Target<'static> = Target { tenant: "t", name: "hook", by: "test" }
 struct Endpoint {
     database: TestDatabase,
     id: Uuid,
-    rules: Rules,
+    rules: DeliveryRules,
     replica: Uuid,
     /// Event names with their leases.
     running: Vec<(String, Uuid)>,
@@ -31,12 +31,12 @@ impl Endpoint {
     async fn with_events(names: &str) -> Endpoint {
         let database = TestDatabase::fresh().await;
         super::log_events(&database.client, "t", "before").await;
-        endpoints::change(&database.pool, TARGET, &Change::Create(WebhookSettings::default())).await.unwrap();
+        endpoints::change(&database.pool, TARGET, &EndpointChange::Create(WebhookSettings::default())).await.unwrap();
         super::log_events(&database.client, "other", "foreign").await;
         super::log_events(&database.client, "t", names).await;
         let id = database.row("select id from webhook_endpoints").await.parse().unwrap();
         let backoff = Backoff { base: Duration::ZERO, max: HOUR };
-        let rules = Rules { concurrency: 3, attempts_max: 3, backoff, disable_after: 120 * HOUR };
+        let rules = DeliveryRules { concurrency: 3, attempts_max: 3, backoff, disable_after: 120 * HOUR };
         Endpoint { database, id, rules, replica: Uuid::new_v4(), running: Vec::new() }
     }
 
@@ -46,8 +46,8 @@ impl Endpoint {
         for (name, status) in answers.split(' ').filter_map(|answer| answer.split_once('=')) {
             let (_, lease) = self.running.remove(self.running.iter().position(|(one, _)| one == name).expect(name));
             let outcome = match status.parse().unwrap() {
-                0 => Outcome::NotSent,
-                status => Outcome::Answered(status, (status == 429).then_some(HOUR)),
+                0 => DeliveryOutcome::NotSent,
+                status => DeliveryOutcome::Answered(status, (status == 429).then_some(HOUR)),
             };
             let attempt =
                 WebhookAttempt { at: DateTime::UNIX_EPOCH, duration_ms: 1, status: status.parse().ok(), error: None };
@@ -75,7 +75,7 @@ impl Endpoint {
         endpoints::read(&self.database.pool, "t", "hook").await.unwrap().unwrap()
     }
 
-    async fn change(&self, change: Change) {
+    async fn change(&self, change: EndpointChange) {
         endpoints::change(&self.database.pool, TARGET, &change).await.unwrap();
     }
 
@@ -130,7 +130,7 @@ async fn an_outage_retries_only_the_oldest_uses_no_attempts_and_disables_after_f
         lags.iter().any(|lag| (&*lag.kind, &*lag.name, lag.events) == ("webhook", "hook", 6) && lag.seconds > 0.0),
         "{lags:?}"
     );
-    endpoint.change(Change::Enable).await;
+    endpoint.change(EndpointChange::Enable).await;
     endpoint.play(&[("", "a1"), ("a1=0", "a1"), ("a1=200", "b1 c1 d1"), ("b1=200 c1=200", "a2 e1")]).await;
 }
 
@@ -170,12 +170,12 @@ async fn retry_after_and_backoff_wait_and_gone_disables() {
     let mut endpoint = Endpoint::with_events("a1 b1 b2").await;
     endpoint.play(&[("", "a1 b1"), ("a1=429", ""), ("b1=200", "")]).await;
     assert!(endpoint.next_step_in().await > Some(3_000.0) && endpoint.read().await.paused_until.is_some());
-    endpoint.change(Change::Enable).await;
+    endpoint.change(EndpointChange::Enable).await;
     endpoint.play(&[("", "a1 b2"), ("b2=200 a1=500", "a1")]).await;
     (endpoint.rules.backoff.base, endpoint.rules.attempts_max) = (HOUR, 4);
     endpoint.play(&[("a1=500", "")]).await;
     assert!(endpoint.next_step_in().await > Some(2_000.0));
-    endpoint.change(Change::Enable).await;
+    endpoint.change(EndpointChange::Enable).await;
     endpoint.play(&[("", "a1"), ("a1=410", "")]).await;
     let read = endpoint.read().await;
     assert_eq!((read.disabled_reason.as_deref(), read.pending), (Some("gone"), 1));
@@ -202,7 +202,9 @@ async fn a_lease_ends_with_its_replica_its_time_or_its_url_and_a_late_answer_is_
     // The actor restarts.
     endpoint.running.clear();
     endpoint.play(&[("", "a1")]).await;
-    endpoint.change(Change::Update(WebhookSettings { url: Some("new".to_owned()), ..Default::default() })).await;
+    endpoint
+        .change(EndpointChange::Update(WebhookSettings { url: Some("new".to_owned()), ..Default::default() }))
+        .await;
     endpoint.play(&[("a1=410", "a1"), ("a1=200", "a2")]).await;
 }
 
@@ -224,9 +226,9 @@ async fn deliveries_expire_with_their_events_and_the_rest_continues() {
     let a1 = endpoint.database.row("select position from event_log where type = 'a1'").await;
     event_log::delete_through(&pool, a1.parse().unwrap()).await.unwrap();
     assert_eq!((deliveries::sweep(&pool).await.unwrap(), endpoint.read().await.expired), (2, 1));
-    endpoint.change(Change::Enable).await;
+    endpoint.change(EndpointChange::Enable).await;
     endpoint.play(&[("", "a2")]).await;
-    endpoint.change(Change::Delete).await;
+    endpoint.change(EndpointChange::Delete).await;
     assert!(sending::schedule(&pool).await.unwrap().is_empty());
     assert_eq!(deliveries::sweep(&pool).await.unwrap(), 1);
     assert_eq!(endpoint.database.row("select count(*) from webhook_endpoints").await, "0");

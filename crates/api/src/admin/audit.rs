@@ -3,7 +3,7 @@
 use actix_web::{HttpRequest, HttpResponse, web};
 use judge_relay_operations::InvalidField;
 use judge_relay_store::operator::audit as store;
-use judge_relay_store::operator::audit::{Filter, RecordedAction};
+use judge_relay_store::operator::audit::{AuditFilter, RecordedAction};
 use serde::Serialize;
 use utoipa::ToSchema;
 
@@ -54,10 +54,10 @@ pub async fn list(api: web::Data<Api>, request: HttpRequest) -> Result<HttpRespo
 }
 
 /// Parses the filter and the page size. `search` names the parameter that has the search text.
-pub fn asked(query: &Query, search: &str) -> Result<(Filter, i64), Vec<InvalidField>> {
+pub fn asked(query: &Query, search: &str) -> Result<(AuditFilter, i64), Vec<InvalidField>> {
     let known = ["actor", "action", "target", search, "from", "to", "limit", "after", "tenant"];
     let mut parameters = Parameters::of(query, &known);
-    let filter = Filter {
+    let filter = AuditFilter {
         actor: parameters.id("actor"),
         action: parameters.id("action"),
         target: parameters.id("target"),

@@ -115,8 +115,10 @@ pub struct FailureAnswer {
 impl From<BatchRow> for BatchAnswer {
     fn from(row: BatchRow) -> Self {
         let items = row.items;
-        let change = |one: store::Change| ChangeAnswer { before: one.before, after: one.after, count: one.count };
-        let failure = |one: store::Failure| FailureAnswer { submission_id: one.submission_id, message: one.message };
+        let change =
+            |one: store::VerdictChange| ChangeAnswer { before: one.before, after: one.after, count: one.count };
+        let failure =
+            |one: store::ItemFailure| FailureAnswer { submission_id: one.submission_id, message: one.message };
         BatchAnswer {
             id: row.id,
             state: row.state,

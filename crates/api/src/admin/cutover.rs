@@ -5,7 +5,7 @@ use judge_relay_operations::InvalidField;
 use judge_relay_operations::cutover::{self, SetCutover};
 use judge_relay_store::cutover as store;
 use judge_relay_store::cutover::CutoverRule;
-use judge_relay_store::cutover::comparison::{self, Agreement, Filter, ShadowDifference};
+use judge_relay_store::cutover::comparison::{self, Agreement, ComparisonFilter, ShadowDifference};
 use serde::Serialize;
 use utoipa::ToSchema;
 
@@ -94,9 +94,9 @@ pub async fn differences(api: web::Data<Api>, request: HttpRequest) -> Result<Ht
 }
 
 /// The filter and the page size.
-pub fn asked(query: &Query) -> Result<(Filter, i64), Vec<InvalidField>> {
+pub fn asked(query: &Query) -> Result<(ComparisonFilter, i64), Vec<InvalidField>> {
     let mut parameters = Parameters::of(query, &["from", "to", "problem_id", "after", "limit", "tenant"]);
-    let filter = Filter {
+    let filter = ComparisonFilter {
         from: parameters.time("from"),
         to: parameters.time("to"),
         problem_id: parameters.id("problem_id"),

@@ -7,7 +7,7 @@ use base64::Engine;
 use base64::engine::general_purpose::STANDARD;
 use judge_relay_operations::InvalidField;
 use judge_relay_operations::dead_letters::{STATES, is_open};
-use judge_relay_store::dead_letters::{self, DeadLetter, Filter, Group, TenantScope};
+use judge_relay_store::dead_letters::{self, DeadLetter, DeadLetterFilter, Group, TenantScope};
 use serde::Serialize;
 use utoipa::ToSchema;
 
@@ -77,11 +77,11 @@ pub fn whose(caller: &Caller) -> TenantScope<'_> {
 }
 
 /// Reads the conditions; `after` and `limit` are for lists only.
-pub fn conditions(query: &Query, is_list: bool) -> Result<(Filter, i64), Vec<InvalidField>> {
+pub fn conditions(query: &Query, is_list: bool) -> Result<(DeadLetterFilter, i64), Vec<InvalidField>> {
     let known = ["state", "cause_class", "boundary", "problem_id", "since", "tenant", "limit", "after"];
     let mut parameters = Parameters::of(query, if is_list { &known } else { &known[..6] });
     let state = parameters.word("state", &STATES);
-    let filter = Filter {
+    let filter = DeadLetterFilter {
         is_open: is_open(state.as_deref().unwrap_or(STATES[0])),
         cause_class: parameters.id("cause_class"),
         boundary: parameters.id("boundary"),

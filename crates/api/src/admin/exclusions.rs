@@ -4,7 +4,7 @@ use actix_web::{HttpRequest, HttpResponse, web};
 use judge_relay_operations::submissions::bulk::{self, SetManyExcluded};
 use judge_relay_operations::submissions::single::{self, SetExcluded};
 use judge_relay_protocol::SubmissionId;
-use judge_relay_store::exclusions::Change;
+use judge_relay_store::exclusions::ExclusionChange;
 use serde::Serialize;
 use utoipa::ToSchema;
 use uuid::Uuid;
@@ -50,7 +50,7 @@ pub async fn exclude_submission(
     id: web::Path<String>,
     body: web::Payload,
 ) -> Result<HttpResponse, ApiError> {
-    one(&api, &request, &id, body, Change::Exclude).await
+    one(&api, &request, &id, body, ExclusionChange::Exclude).await
 }
 
 /// Excludes the judged submissions of a selection, 500 at a time, newest first.
@@ -69,7 +69,7 @@ pub async fn exclude_submissions(
     request: HttpRequest,
     body: web::Payload,
 ) -> Result<HttpResponse, ApiError> {
-    many(&api, &request, body, Change::Exclude).await
+    many(&api, &request, body, ExclusionChange::Exclude).await
 }
 
 /// Counts an excluded submission again.
@@ -94,7 +94,7 @@ pub async fn include_submission(
     id: web::Path<String>,
     body: web::Payload,
 ) -> Result<HttpResponse, ApiError> {
-    one(&api, &request, &id, body, Change::Include).await
+    one(&api, &request, &id, body, ExclusionChange::Include).await
 }
 
 /// Counts the excluded submissions of a selection again, 500 at a time, newest first.
@@ -113,7 +113,7 @@ pub async fn include_submissions(
     request: HttpRequest,
     body: web::Payload,
 ) -> Result<HttpResponse, ApiError> {
-    many(&api, &request, body, Change::Include).await
+    many(&api, &request, body, ExclusionChange::Include).await
 }
 
 async fn one(
@@ -121,7 +121,7 @@ async fn one(
     request: &HttpRequest,
     id: &str,
     body: web::Payload,
-    change: Change,
+    change: ExclusionChange,
 ) -> Result<HttpResponse, ApiError> {
     let caller = caller(api, request, Permission::Operate).await?;
     let id = SubmissionId(id_in(id, "submission")?);
@@ -130,11 +130,16 @@ async fn one(
     (api.wake)();
     Ok(HttpResponse::Ok().json(ExclusionAnswer {
         id: id.0,
-        excluded: change == Change::Exclude,
+        excluded: change == ExclusionChange::Exclude,
         status_url: reads::url_of(id),
     }))
 }
 
-async fn many(api: &Api, request: &HttpRequest, body: web::Payload, change: Change) -> Result<HttpResponse, ApiError> {
+async fn many(
+    api: &Api,
+    request: &HttpRequest,
+    body: web::Payload,
+    change: ExclusionChange,
+) -> Result<HttpResponse, ApiError> {
     execute(api, request, body, async |session, input| bulk::set_excluded(session, change, input).await).await
 }

@@ -3,7 +3,7 @@
 use actix_web::{HttpRequest, HttpResponse, web};
 use judge_relay_operations::rejudge_batches::{self as batches, ApplyBatch};
 use judge_relay_protocol::Verdict;
-use judge_relay_store::rejudge_batches::differences::{CHANGES, Difference, Filter};
+use judge_relay_store::rejudge_batches::differences::{CHANGES, Difference, DifferenceFilter};
 use serde::Serialize;
 use utoipa::ToSchema;
 use uuid::Uuid;
@@ -34,7 +34,7 @@ pub struct DifferenceList {
     get, path = "/v1/admin/rejudge-batches/{id}/differences", tag = "operators", security(("bearer" = [])),
     params(
         ("id" = Uuid, Path, description = "The batch's id"),
-        Filter,
+        DifferenceFilter,
         ("limit" = Option<i64>, Query, description = "Page size, 1 to 200; default 50"),
         ("after" = Option<String>, Query, description = "`next` of the previous page"),
         ("tenant" = Option<String>, Query, description = "Another tenant; only for the environment's administrator token"),
@@ -60,11 +60,11 @@ pub async fn differences(
 }
 
 /// Parses the filter, cursor and page size of a list of differences.
-pub fn requested_differences(query: &Query) -> Result<(Filter, Option<Uuid>, i64), ApiError> {
+pub fn requested_differences(query: &Query) -> Result<(DifferenceFilter, Option<Uuid>, i64), ApiError> {
     let known =
         ["change", "old_verdict", "new_verdict", "user_id", "problem_id", "language", "limit", "after", "tenant"];
     let (mut parameters, verdicts) = (Parameters::of(query, &known), Verdict::ALL.map(Verdict::as_str));
-    let filter = Filter {
+    let filter = DifferenceFilter {
         change: parameters.word("change", &CHANGES),
         old_verdict: parameters.word("old_verdict", &verdicts),
         new_verdict: parameters.word("new_verdict", &verdicts),

@@ -15,7 +15,7 @@ pub struct Places {
 }
 
 /// A slot, held until it is dropped.
-pub type Place = Arc<Caller>;
+pub type LiveSlot = Arc<Caller>;
 
 impl Places {
     /// All slots are free.
@@ -24,7 +24,7 @@ impl Places {
     }
 
     /// A slot, unless the token, its tenant or the replica has none left.
-    pub fn take(&self, caller: Caller) -> Option<Place> {
+    pub fn take(&self, caller: Caller) -> Option<LiveSlot> {
         let mut taken = lock(&self.taken);
         taken.retain(|place| place.strong_count() > 0);
         let holders = || taken.iter().filter_map(Weak::upgrade);

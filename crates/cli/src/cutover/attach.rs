@@ -6,7 +6,7 @@ use clap::Args;
 use judge_relay_operations::cutover::{self, AttachVerdicts};
 use judge_relay_operations::{Outcome, Session};
 use judge_relay_store::cutover::comparison::{ATTACH_MAX, Attachment, OldVerdict, old_verdict_name};
-use judge_relay_tabular::{Column, Options, Row};
+use judge_relay_tabular::{Column, Row, TableOptions};
 use serde::Serialize;
 
 use super::files::{self, EXTERNAL_ID, KEY};
@@ -29,7 +29,7 @@ pub(super) struct Attach {
     /// Columns: external_id or idempotency_key, verdict; optional: time_ms, memory_bytes, judged_at. - reads standard input.
     file: PathBuf,
     #[command(flatten)]
-    options: Options,
+    options: TableOptions,
 }
 
 #[derive(Default, Serialize)]
@@ -74,7 +74,7 @@ pub(super) async fn attach(session: Session<'_>, asked: &Attach) -> Outcome<Comm
 }
 
 /// The row's line and result; none if the old pipeline has not judged it.
-fn old_verdict(row: &Row, options: &Options) -> Result<Option<(u64, OldVerdict)>, String> {
+fn old_verdict(row: &Row, options: &TableOptions) -> Result<Option<(u64, OldVerdict)>, String> {
     let (idempotency_key, external_id) = files::identity(row)?;
     let status =
         row.get("verdict").map(|text| options.status(text)).transpose().map_err(|rule| format!("verdict {rule}"))?;

@@ -7,7 +7,7 @@ use std::path::Path;
 use judge_relay_base::table::table;
 use judge_relay_operations::fields::id_problem;
 use judge_relay_operations::submissions::body::key_problem;
-use judge_relay_tabular::{BOM, Column, Options, Reader, Row, csv_line};
+use judge_relay_tabular::{BOM, Column, Reader, Row, TableOptions, csv_line};
 use serde::Serialize;
 use serde_json::Value;
 
@@ -21,7 +21,7 @@ const PROBLEMS_MAX: usize = 20;
 pub(super) fn read<T>(
     path: &Path,
     columns: &'static [Column],
-    options: &Options,
+    options: &TableOptions,
     parse: impl Fn(&Row) -> Result<T, String>,
 ) -> Result<Vec<T>, String> {
     let failed = |error: &dyn std::fmt::Display| format!("Nothing was changed. {}: {error}", path.display());

@@ -6,7 +6,7 @@ use std::path::PathBuf;
 use chrono::{DateTime, Utc};
 use clap::Args;
 use judge_relay_operations::fields::{parse_id, parse_time};
-use judge_relay_store::cutover::comparison::{self, Agreement, Filter, SCAN_MAX, ShadowDifference};
+use judge_relay_store::cutover::comparison::{self, Agreement, ComparisonFilter, SCAN_MAX, ShadowDifference};
 use judge_relay_store::{Pool, StoreResult};
 use serde_json::json;
 
@@ -49,7 +49,8 @@ pub(super) struct Report {
 }
 
 pub(super) async fn report(pool: &Pool, tenant: &str, asked: &Report) -> StoreResult<CommandOutput> {
-    let mut filter = Filter { from: asked.from, to: asked.to, problem_id: asked.problem.clone(), after: None };
+    let mut filter =
+        ComparisonFilter { from: asked.from, to: asked.to, problem_id: asked.problem.clone(), after: None };
     let (mut agreement, mut differences) = (Agreement::default(), Vec::new());
     loop {
         let page = comparison::compare(pool, tenant, &filter, SCAN_MAX).await?;

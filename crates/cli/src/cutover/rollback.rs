@@ -8,7 +8,7 @@ use judge_relay_protocol::submission::State;
 use judge_relay_store::cutover::rollback as store;
 use judge_relay_store::cutover::rollback::{Listed, OldOpen, RolledBack};
 use judge_relay_store::{Pool, StoreResult};
-use judge_relay_tabular::Options;
+use judge_relay_tabular::TableOptions;
 use serde::Serialize;
 use serde_json::json;
 
@@ -40,7 +40,7 @@ pub(super) struct Rollback {
     #[arg(long, value_name = "SECONDS", default_value_t = 10)]
     wait: u16,
     #[command(flatten)]
-    options: Options,
+    options: TableOptions,
 }
 
 #[derive(Serialize)]

@@ -6,7 +6,7 @@ use chrono::{DateTime, TimeDelta, Utc};
 use judge_relay_api::error::ApiError;
 use judge_relay_api::paging::Parameters;
 use judge_relay_api::query::problem;
-use judge_relay_store::statistics::markers::{self, Kind, MARKERS_MAX, Marker};
+use judge_relay_store::statistics::markers::{self, MARKERS_MAX, Marker, MarkerKind};
 use judge_relay_store::statistics::{self, Figures, Point, Span, Stage, Statistics};
 use maud::{Markup, html};
 
@@ -173,7 +173,7 @@ fn marker_table(context: &PageContext, markers: &[Marker]) -> Markup {
                 @let subject = verbatim(marker.reason.as_ref().unwrap_or(&marker.subject));
                 td { (time(context, marker.at)) }
                 td { (marker_name(context, marker.kind)) }
-                td { @if marker.kind == Kind::Rejudge { a href=(context.to(&format!("rejudges/{}", marker.subject))) { (subject) } } @else { (subject) } }
+                td { @if marker.kind == MarkerKind::Rejudge { a href=(context.to(&format!("rejudges/{}", marker.subject))) { (subject) } } @else { (subject) } }
                 td { (verbatim(marker.actor.as_deref().unwrap_or("–"))) }
             } } }
         } }

@@ -3,10 +3,10 @@
 use judge_relay_api::admin::cutover::asked;
 use judge_relay_api::error::ApiError;
 use judge_relay_api::paging::cursor_of;
-use judge_relay_operations::status::{Phrase, Text, Value};
+use judge_relay_operations::status::{Argument, Phrase, StatusText};
 use judge_relay_store::cutover::comparison::{self, Comparison, SCAN_MAX, ShadowDifference};
 use judge_relay_store::cutover::{self, CutoverRule};
-use judge_relay_store::names::{self, Kind, Names};
+use judge_relay_store::names::{self, NameKind, Names};
 use maud::{Markup, html};
 
 use crate::context::PageContext;
@@ -22,12 +22,15 @@ pub(super) async fn page(context: &PageContext) -> Result<Page, ApiError> {
     let (filter, limit) = asked(&context.query).map_err(ApiError::Invalid)?;
     let rule = api.store(cutover::rule(&api.pool, tenant)).await?;
     let found = api.store(comparison::compare(&api.pool, tenant, &filter, limit)).await?;
-    let ids = found.differences.iter().flat_map(|one| [(Kind::User, &*one.user_id), (Kind::Problem, &*one.problem_id)]);
+    let ids = found
+        .differences
+        .iter()
+        .flat_map(|one| [(NameKind::User, &*one.user_id), (NameKind::Problem, &*one.problem_id)]);
     let names = api.store(names::look_up(&api.pool, tenant, ids)).await?;
     let body = html! {
         div.lead { div { h1 { (context.label(L::Cutover)) } p.quiet { (context.label(L::CutoverHelp)) } } }
         @if let Some(from) = rule.live_from.filter(|_| rule.live_from_is_future) {
-            p.tile.warn { b { (context.preferences.phrase(&Phrase::new(Text::WatermarkIsFuture, [Value::Time(from)]))) } " " (context.preferences.text(Text::WatermarkAdvice)) }
+            p.tile.warn { b { (context.preferences.phrase(&Phrase::new(StatusText::WatermarkIsFuture, [Argument::Time(from)]))) } " " (context.preferences.text(StatusText::WatermarkAdvice)) }
         }
         (rule_sheet(context, &rule))
         form.sheet.bar method="get" role="search" {
@@ -121,8 +124,8 @@ fn table(context: &PageContext, rows: &[ShadowDifference], names: &Names) -> Mar
             tbody { @for row in rows {
                 tr data-key=(row.id) {
                     td { a.clip href=(context.to(&format!("submissions/{}", row.id))) { (verbatim(row.external_id.as_ref().unwrap_or(&row.idempotency_key))) } }
-                    td { (named(Kind::Problem, &row.problem_id)) }
-                    td { (named(Kind::User, &row.user_id)) }
+                    td { (named(NameKind::Problem, &row.problem_id)) }
+                    td { (named(NameKind::User, &row.user_id)) }
                     td { (verdict(context, row.old_verdict.as_deref())) (run_time(row.old_time_ms)) }
                     td { (badge(context, row.verdict.as_ref().map_or("parked", |verdict| verdict.as_str()))) (run_time(row.time_max_ms)) }
                     td { (time(context, row.submitted_at)) }

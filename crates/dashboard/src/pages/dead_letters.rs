@@ -18,7 +18,7 @@ use crate::parts::{
 pub(super) async fn page(context: &PageContext) -> Result<Page, ApiError> {
     let (filter, limit) = conditions(&context.query, true).map_err(ApiError::Invalid)?;
     let (api, whose) = (&context.api, whose(&context.caller));
-    let all_pages = dead_letters::Filter { before: None, ..filter.clone() };
+    let all_pages = dead_letters::DeadLetterFilter { before: None, ..filter.clone() };
     let groups = context.caller.view(api.store(dead_letters::groups(&api.pool, whose, &all_pages)).await?);
     let mut rows = context.caller.view(api.store(dead_letters::list(&api.pool, whose, &filter, limit + 1)).await?);
     let next = next_cursor(&mut rows, limit, |dead_letter| dead_letter.id);

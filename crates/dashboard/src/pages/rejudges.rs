@@ -5,7 +5,7 @@ use judge_relay_api::admin::id_in;
 use judge_relay_api::error::ApiError;
 use judge_relay_api::paging::{next_cursor, place_of};
 use judge_relay_protocol::states::BatchState;
-use judge_relay_store::names::{self, Kind, Names};
+use judge_relay_store::names::{self, NameKind, Names};
 use judge_relay_store::rejudge_batches as store;
 use judge_relay_store::search::choices;
 use judge_relay_store::selection::Selection;
@@ -45,12 +45,12 @@ fn selection_of(batch: &BatchAnswer) -> Selection {
 }
 
 /// The conditions whose values can have a name.
-fn named_conditions(selection: &Selection) -> impl Iterator<Item = (L, Kind, &str)> {
+fn named_conditions(selection: &Selection) -> impl Iterator<Item = (L, NameKind, &str)> {
     let Selection { problem_id, user_id, contest_id, .. } = selection;
     let all = [
-        (L::Problem, Kind::Problem, problem_id),
-        (L::User, Kind::User, user_id),
-        (L::Contest, Kind::Contest, contest_id),
+        (L::Problem, NameKind::Problem, problem_id),
+        (L::User, NameKind::User, user_id),
+        (L::Contest, NameKind::Contest, contest_id),
     ];
     all.into_iter().filter_map(|(label, kind, id)| Some((label, kind, id.as_deref()?)))
 }

@@ -8,7 +8,7 @@ use judge_relay_protocol::Generation;
 use judge_relay_protocol::heng::result::parse_finish;
 use judge_relay_protocol::retry::Backoff;
 use judge_relay_protocol::submission::{Applied, Budget};
-use judge_relay_store::results::{self, Incoming, Rules, Via};
+use judge_relay_store::results::{self, Incoming, ResultRules, Via};
 use judge_relay_store::{Pool, counters};
 use sha2::{Digest, Sha256};
 use tokio::sync::Notify;
@@ -18,20 +18,20 @@ use super::installation::{Installation, Plan};
 use super::load::FINISH;
 use super::report::Figure;
 use super::rounds::{Rounds, observed, timed};
-use super::{Options, Progress, TENANT};
-use crate::sql::baseline::{self, Stage, SubmissionSet};
+use super::{BenchSettings, ProgressSink, TENANT};
+use crate::sql::baseline::{self, SeedStage, SubmissionSet};
 
 /// Results in one transaction: the service's own default.
 pub(super) const BATCH: usize = 200;
 /// The service's own defaults; nothing here fails.
-const RULES: Rules = Rules {
+const RULES: ResultRules = ResultRules {
     budget: Budget { attempts_max: 5, rescues_max: 5 },
     retry: Backoff { base: Duration::from_secs(2), max: Duration::from_secs(300) },
     streak_max: 3,
 };
 
 /// Measures the transaction.
-pub(super) async fn measure(options: &Options, progress: Progress<'_>) -> anyhow::Result<Vec<Figure>> {
+pub(super) async fn measure(options: &BenchSettings, progress: ProgressSink<'_>) -> anyhow::Result<Vec<Figure>> {
     let here = Installation::without_service(Plan::default()).await?;
     let count = options.submissions;
     let service = async |round| {
@@ -44,8 +44,8 @@ pub(super) async fn measure(options: &Options, progress: Progress<'_>) -> anyhow
     };
     let rounds = Rounds::run(("apply", "apply, results", count), options, progress, service, baseline).await?;
     baseline::publish_all_events(&here.pool).await?;
-    here.verify(TENANT, Stage::Judged, count * options.rounds).await?;
-    here.verify(baseline::TENANT, Stage::Judged, count * options.rounds).await?;
+    here.verify(TENANT, SeedStage::Judged, count * options.rounds).await?;
+    here.verify(baseline::TENANT, SeedStage::Judged, count * options.rounds).await?;
     Ok(rounds.figures())
 }
 

@@ -14,8 +14,8 @@ use super::callbacks::at_controller;
 use super::installation::{Installation, Plan, pool, wrong_counts};
 use super::report::Figure;
 use super::rounds::{Effort, Rounds, timed};
-use super::{Options, Progress, TENANT};
-use crate::sql::baseline::{self, ROWS_OF_FINISHED, Stage};
+use super::{BenchSettings, ProgressSink, TENANT};
+use crate::sql::baseline::{self, ROWS_OF_FINISHED, SeedStage};
 
 /// The tenant whose submissions fill the tables.
 const CROWD: &str = "crowd";
@@ -52,7 +52,12 @@ impl Tables {
     }
 
     /// Fills the first of them up to this many waiting submissions, and adds rows of finished ones.
-    pub(super) async fn fill(&mut self, pending: usize, finished: usize, progress: Progress<'_>) -> anyhow::Result<()> {
+    pub(super) async fn fill(
+        &mut self,
+        pending: usize,
+        finished: usize,
+        progress: ProgressSink<'_>,
+    ) -> anyhow::Result<()> {
         let past = finished.div_ceil(ROWS_OF_FINISHED);
         self.check_room(3 * pending + finished)?;
         for from in (0..past).step_by(FILL) {
@@ -92,7 +97,7 @@ impl Tables {
 }
 
 /// Measures claims and effects.
-pub(super) async fn measure(options: &Options, progress: Progress<'_>) -> anyhow::Result<Vec<Figure>> {
+pub(super) async fn measure(options: &BenchSettings, progress: ProgressSink<'_>) -> anyhow::Result<Vec<Figure>> {
     let mut tables = Tables::start().await?;
     progress("backlog: filling the tables");
     tables.fill(options.pending, options.finished, progress).await?;
@@ -125,7 +130,7 @@ pub(super) async fn measure(options: &Options, progress: Progress<'_>) -> anyhow
     let applied = applied.await?.speed();
     for pool in [&tables.full, &tables.empty] {
         baseline::publish_all_events(pool).await?;
-        wrong_counts(&baseline::counts(pool, TENANT, Stage::Judged).await?, count * options.rounds)?;
+        wrong_counts(&baseline::counts(pool, TENANT, SeedStage::Judged).await?, count * options.rounds)?;
     }
     let note = format!(
         "{} submissions waited, {} rows were over; the floor is the same in empty tables",

@@ -10,7 +10,7 @@ use super::end_to_end::verify;
 use super::installation::{Installation, Plan};
 use super::load::{Clients, Job};
 use super::report::Figure;
-use super::{Options, Progress};
+use super::{BenchSettings, ProgressSink};
 use crate::sql::baseline::HeldOpen;
 
 /// The number of measuring windows at the end of the long transaction.
@@ -84,7 +84,7 @@ impl Speeds {
 
 /// Runs `course` under load, then verifies that everything was judged exactly once.
 async fn under_load<T>(
-    options: &Options,
+    options: &BenchSettings,
     course: impl AsyncFnOnce(&Load<'_>) -> anyhow::Result<T>,
 ) -> anyhow::Result<T> {
     let here = Installation::start(Plan::default()).await?;
@@ -105,7 +105,7 @@ async fn under_load<T>(
 
 /// Measures the speed after equal times without and with the transaction, because tables slow down as they fill. Then
 /// measures the recovery.
-pub(super) async fn measure(options: &Options, progress: Progress<'_>) -> anyhow::Result<Vec<Figure>> {
+pub(super) async fn measure(options: &BenchSettings, progress: ProgressSink<'_>) -> anyhow::Result<Vec<Figure>> {
     let held = Duration::from_secs(options.held_seconds);
     let window = (held / 100).clamp(WINDOW.0, WINDOW.1);
     let until_the_end = held.saturating_sub(window * u32::try_from(WINDOWS)?);

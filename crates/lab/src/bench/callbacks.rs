@@ -11,8 +11,8 @@ use super::load::{self, Clients, FINISH, Job, paced};
 use super::plain::beside_server;
 use super::report::{Figure, ratio};
 use super::rounds::{Effort, Rounds, latency, nothing, observed, timed};
-use super::{CONTROLLER_CALLBACKS_PER_SECOND, Options, Progress, TENANT};
-use crate::sql::baseline::{self, Stage, SubmissionSet};
+use super::{BenchSettings, CONTROLLER_CALLBACKS_PER_SECOND, ProgressSink, TENANT};
+use crate::sql::baseline::{self, SeedStage, SubmissionSet};
 
 /// The baseline's connections: more gain nothing on few cores.
 const BASELINE_CONNECTIONS: usize = 4;
@@ -56,7 +56,7 @@ fn addresses(here: &Installation, lives: &[SubmissionSet]) -> anyhow::Result<Vec
 }
 
 /// Measures callbacks.
-pub(super) async fn measure(options: &Options, progress: Progress<'_>) -> anyhow::Result<Vec<Figure>> {
+pub(super) async fn measure(options: &BenchSettings, progress: ProgressSink<'_>) -> anyhow::Result<Vec<Figure>> {
     let plan = Plan { connections: u32::try_from(BASELINE_CONNECTIONS)? + 1, ..Plan::default() };
     let here = Installation::start(plan).await?;
     let clients = Clients::new(&[], CONCURRENCY, Job::default());
@@ -90,8 +90,8 @@ pub(super) async fn measure(options: &Options, progress: Progress<'_>) -> anyhow
         figures[0].note =
             Some(format!("{late} callbacks were answered while PostgreSQL was silent, and applied later"));
     }
-    here.verify(TENANT, Stage::Judged, done + at_pace).await?;
-    here.verify(baseline::TENANT, Stage::Judged, count * options.rounds + at_pace).await?;
+    here.verify(TENANT, SeedStage::Judged, done + at_pace).await?;
+    here.verify(baseline::TENANT, SeedStage::Judged, count * options.rounds + at_pace).await?;
     Ok(figures)
 }
 
@@ -155,7 +155,7 @@ async fn beside_constant(here: &Installation, clients: &Clients, count: usize, o
 async fn at_pace(
     here: &Installation,
     clients: &Clients,
-    options: &Options,
+    options: &BenchSettings,
     from: usize,
 ) -> anyhow::Result<(Vec<f64>, Vec<f64>)> {
     let count = options.paced;

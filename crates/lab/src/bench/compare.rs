@@ -1,9 +1,9 @@
 //! Compares two reports. Machines vary from day to day, so figures are taken relative to their baselines.
 
-use super::report::{Figure, Report, ratio};
+use super::report::{BenchReport, Figure, ratio};
 
 /// The new figure divided by the old one, each relative to its baseline if it has one. `None`: the old one is missing or zero.
-pub(super) fn change(now: &Figure, earlier: &Report) -> Option<f64> {
+pub(super) fn change(now: &Figure, earlier: &BenchReport) -> Option<f64> {
     let then = earlier.figures.iter().find(|figure| figure.id == now.id)?;
     let change = match (now.ratio, then.ratio) {
         (Some(now), Some(then)) => ratio(now, then),
@@ -13,7 +13,7 @@ pub(super) fn change(now: &Figure, earlier: &Report) -> Option<f64> {
 }
 
 /// How to read the comparison, and everything that makes it less than fair.
-pub(super) fn differences(now: &Report, earlier: &Report) -> String {
+pub(super) fn differences(now: &BenchReport, earlier: &BenchReport) -> String {
     let mut text = format!(
         "now/then: the ratio to the floor by what it was on {}, or the figure where there is no floor. Above 1 is better for what is \
          counted per second, below 1 for everything else.",
@@ -30,12 +30,17 @@ pub(super) fn differences(now: &Report, earlier: &Report) -> String {
 
 #[cfg(test)]
 mod tests {
-    use super::super::{Machine, Options};
+    use super::super::{BenchSettings, Machine};
     use super::*;
 
-    fn report(figures: Vec<Figure>, rounds: usize) -> Report {
+    fn report(figures: Vec<Figure>, rounds: usize) -> BenchReport {
         let machine = Machine { cores: 2, ..Machine::default() };
-        Report { machine, options: Options { rounds, ..Options::default() }, figures, curves: Vec::new() }
+        BenchReport {
+            machine,
+            options: BenchSettings { rounds, ..BenchSettings::default() },
+            figures,
+            curves: Vec::new(),
+        }
     }
 
     #[test]

@@ -8,7 +8,7 @@ use super::end_to_end::{journey, verify};
 use super::installation::{Installation, Plan};
 use super::load::{Clients, Job};
 use super::report::{print, ratio};
-use super::{Options, Progress, median, percentile};
+use super::{BenchSettings, ProgressSink, median, percentile};
 use crate::sql::baseline;
 
 /// Lanes that are there besides the usual ones, used or not.
@@ -85,7 +85,7 @@ impl Axis {
         }
     }
 
-    fn sizes(self, options: &Options) -> Vec<usize> {
+    fn sizes(self, options: &BenchSettings) -> Vec<usize> {
         match self {
             Axis::Backlog => [1_000, 100, 10, 1].map(|part| options.pending / part).to_vec(),
             // With what is around it a source of 96,000 bytes is just under the controller's limit.
@@ -135,7 +135,7 @@ impl Curve {
 type Measured = (f64, f64);
 
 /// Measures every size.
-pub(super) async fn measure(axis: Axis, options: &Options, progress: Progress<'_>) -> anyhow::Result<Curve> {
+pub(super) async fn measure(axis: Axis, options: &BenchSettings, progress: ProgressSink<'_>) -> anyhow::Result<Curve> {
     let sizes = axis.sizes(options);
     let measured = match axis {
         Axis::Backlog => beside_backlogs(&sizes, options, progress).await?,
@@ -152,8 +152,8 @@ pub(super) async fn measure(axis: Axis, options: &Options, progress: Progress<'_
 async fn journeys(
     axis: Axis,
     sizes: &[usize],
-    options: &Options,
-    progress: Progress<'_>,
+    options: &BenchSettings,
+    progress: ProgressSink<'_>,
 ) -> anyhow::Result<Vec<Vec<Measured>>> {
     let mut here = Installation::without_service(Plan::default()).await?;
     baseline::add_lanes(&here.pool, i32::try_from(LANES)?).await?;
@@ -183,8 +183,8 @@ async fn journeys(
 /// The tables can only grow, so here the rounds of a size follow each other.
 async fn beside_backlogs(
     sizes: &[usize],
-    options: &Options,
-    progress: Progress<'_>,
+    options: &BenchSettings,
+    progress: ProgressSink<'_>,
 ) -> anyhow::Result<Vec<Vec<Measured>>> {
     let mut tables = Tables::start().await?;
     let mut measured = Vec::new();

@@ -5,7 +5,7 @@ use std::time::Instant;
 use super::installation::{Installation, Plan};
 use super::load::{Clients, Job};
 use super::report::{Figure, print};
-use super::{Options, Progress, TENANT, median};
+use super::{BenchSettings, ProgressSink, TENANT, median};
 use crate::sql::baseline;
 
 /// Submissions made by one statement.
@@ -32,7 +32,7 @@ const PAGES: [&str; 14] = [
 ];
 
 /// Opens every page some times, one after another.
-pub(super) async fn measure(options: &Options, progress: Progress<'_>) -> anyhow::Result<Vec<Figure>> {
+pub(super) async fn measure(options: &BenchSettings, progress: ProgressSink<'_>) -> anyhow::Result<Vec<Figure>> {
     let mut here = Installation::without_service(Plan::default()).await?;
     let count = options.pending;
     progress("desk: filling the tables");

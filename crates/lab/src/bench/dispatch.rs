@@ -14,8 +14,8 @@ use super::installation::{Installation, Plan};
 use super::load::{self, Job};
 use super::report::Figure;
 use super::rounds::{Effort, Rounds, nothing, observed, timed};
-use super::{Options, Progress, TENANT, relay};
-use crate::sql::baseline::{self, Stage};
+use super::{BenchSettings, ProgressSink, TENANT, relay};
+use crate::sql::baseline::{self, SeedStage};
 
 /// POSTs that the service has in progress at once, and the baseline as well.
 const CONCURRENCY: usize = 64;
@@ -31,7 +31,7 @@ pub(super) fn unlimited() -> [(&'static str, String); 2] {
 }
 
 /// Measures the dispatcher. What is at the controller at once is limited, so a round has at most this many.
-pub(super) async fn measure(options: &Options, progress: Progress<'_>) -> anyhow::Result<Vec<Figure>> {
+pub(super) async fn measure(options: &BenchSettings, progress: ProgressSink<'_>) -> anyhow::Result<Vec<Figure>> {
     let plan = Plan::default();
     let mut here = Installation::without_service(Plan { switches: holding(&plan.switches), ..plan }).await?;
     here.serve(1, &unlimited()).await?;
@@ -63,7 +63,7 @@ async fn service_round(here: &Installation, count: usize, round: usize) -> anyho
         Ok(baseline::dispatched(&here.pool, TENANT).await?.1)
     })
     .await?;
-    here.verify(TENANT, Stage::Sent, count).await?;
+    here.verify(TENANT, SeedStage::Sent, count).await?;
     baseline::delete_submissions(&here.pool, TENANT).await?;
     Ok(effort)
 }

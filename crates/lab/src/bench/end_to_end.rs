@@ -10,8 +10,8 @@ use super::installation::{Installation, Plan};
 use super::load::{self, Clients, FINISH, Job};
 use super::report::{Figure, count, ratio};
 use super::rounds::{Effort, Rounds, nothing, observed};
-use super::{CONTROLLER_CALLBACKS_PER_SECOND, Options, Progress, TENANT, median};
-use crate::sql::baseline::{self, Judged, Stage, SubmissionSet};
+use super::{BenchSettings, CONTROLLER_CALLBACKS_PER_SECOND, ProgressSink, TENANT, median};
+use crate::sql::baseline::{self, Judged, SeedStage, SubmissionSet};
 
 /// The baseline's connections: more gain nothing on few cores.
 const BASELINE_CONNECTIONS: usize = 4;
@@ -29,7 +29,7 @@ const STEPS: [(&str, f64); 4] = [
 ];
 
 /// Measures the journey under load.
-pub(super) async fn measure(options: &Options, progress: Progress<'_>) -> anyhow::Result<Vec<Figure>> {
+pub(super) async fn measure(options: &BenchSettings, progress: ProgressSink<'_>) -> anyhow::Result<Vec<Figure>> {
     let plan = Plan { connections: u32::try_from(BASELINE_CONNECTIONS)? + 1, ..Plan::default() };
     let here = Installation::start(plan).await?;
     let clients = Clients::new(&here.urls, options.clients, Job::default());
@@ -46,7 +46,7 @@ pub(super) async fn measure(options: &Options, progress: Progress<'_>) -> anyhow
     let floor = async |round| baseline_round(&here, round * each, each).await;
     let rounds = Rounds::run(("end_to_end", "end to end, verdicts", each), options, progress, service, floor).await?;
     verify(&here, each * options.rounds).await?;
-    here.verify(baseline::TENANT, Stage::Judged, each * options.rounds).await?;
+    here.verify(baseline::TENANT, SeedStage::Judged, each * options.rounds).await?;
     let mut figures = rounds.figures();
     figures[0].note = Some(format!(
         "one process of the real controller tells about {} jobs/s ({CONTROLLER_CALLBACKS_PER_SECOND:.0} callbacks/s, one at a time, \
@@ -103,7 +103,7 @@ fn just_before() -> Uuid {
 
 /// Errors: something of this many journeys is missing, or was done twice.
 pub(super) async fn verify(here: &Installation, submissions: usize) -> anyhow::Result<()> {
-    here.verify(TENANT, Stage::Judged, submissions).await?;
+    here.verify(TENANT, SeedStage::Judged, submissions).await?;
     let created = here.controller.with_journal(|journal| journal.counters.created);
     ensure!(
         u64::try_from(submissions) == Ok(created),

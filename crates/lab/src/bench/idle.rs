@@ -8,7 +8,7 @@ use super::end_to_end::{journey, verify};
 use super::installation::{Installation, Plan};
 use super::load::{Clients, Job};
 use super::report::Figure;
-use super::{Options, Progress};
+use super::{BenchSettings, ProgressSink};
 
 /// PostgreSQL records every statement and who sent it: its own statistics are late and count transactions only.
 const LOG: [(&str, &str); 2] = [("log_statement", "all"), ("log_line_prefix", "%a|")];
@@ -20,7 +20,7 @@ const SETTLES: Duration = Duration::from_secs(10);
 const BEFORE: usize = 20;
 
 /// Measures a replica that has worked and has nothing left to do.
-pub(super) async fn measure(options: &Options, progress: Progress<'_>) -> anyhow::Result<Vec<Figure>> {
+pub(super) async fn measure(options: &BenchSettings, progress: ProgressSink<'_>) -> anyhow::Result<Vec<Figure>> {
     let here = Installation::start(Plan { postgres: LOG.to_vec(), ..Plan::default() }).await?;
     journey(&here, &Clients::new(&here.urls, 4, Job::default()), 0, BEFORE, 4).await?;
     tokio::time::sleep(SETTLES).await;

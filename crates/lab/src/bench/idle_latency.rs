@@ -12,8 +12,8 @@ use super::installation::{Installation, Plan};
 use super::load::{Clients, FINISH, Job};
 use super::report::Figure;
 use super::rounds::latency;
-use super::{Options, Progress, TENANT};
-use crate::sql::baseline::{self, Stage, SubmissionSet};
+use super::{BenchSettings, ProgressSink, TENANT};
+use crate::sql::baseline::{self, SeedStage, SubmissionSet};
 
 /// The timeout for one submission.
 const LIMIT: Duration = Duration::from_secs(90);
@@ -36,7 +36,7 @@ impl Taken {
 }
 
 /// Measures the journey of one submission at a time.
-pub(super) async fn measure(options: &Options, progress: Progress<'_>) -> anyhow::Result<Vec<Figure>> {
+pub(super) async fn measure(options: &BenchSettings, progress: ProgressSink<'_>) -> anyhow::Result<Vec<Figure>> {
     // Room for callbacks that had to come again.
     let all = options.rounds * options.single;
     let journal = JournalDetail::Records { max: 10 * all.max(1) };
@@ -48,8 +48,8 @@ pub(super) async fn measure(options: &Options, progress: Progress<'_>) -> anyhow
         service.add(journeys(&here, numbers.clone()).await?);
         baseline.add(bare(&here, numbers).await?);
     }
-    here.verify(TENANT, Stage::Judged, all).await?;
-    here.verify(baseline::TENANT, Stage::Judged, all).await?;
+    here.verify(TENANT, SeedStage::Judged, all).await?;
+    here.verify(baseline::TENANT, SeedStage::Judged, all).await?;
     let latency = |id: &str, until: &str, share: f64, pick: fn(&Taken) -> &[Vec<f64>]| {
         let name = format!("idle, submit to {until}, p{:.0} ms", share * 100.0);
         latency(&format!("idle_latency/{id}"), &name, share, pick(&service), pick(&baseline))

@@ -14,7 +14,7 @@ use super::installation::{Installation, Plan};
 use super::processor_time::resident_bytes;
 use super::report::Figure;
 use super::rounds::count_note;
-use super::{Options, Progress};
+use super::{BenchSettings, ProgressSink};
 use crate::sql::import as plain;
 
 const HEADER: &str = "id,user_id,problem_id,contest_id,verdict,submitted_at,time_ms,memory_bytes";
@@ -29,7 +29,7 @@ fn line(number: usize) -> String {
 }
 
 /// Measures the baseline, a dry run, the import and its repetition.
-pub(super) async fn measure(options: &Options, progress: Progress<'_>) -> anyhow::Result<Vec<Figure>> {
+pub(super) async fn measure(options: &BenchSettings, progress: ProgressSink<'_>) -> anyhow::Result<Vec<Figure>> {
     let (here, count) = (Installation::without_service(Plan::default()).await?, options.imported);
     let directory = tempfile::tempdir()?;
     let path = directory.path().join("submissions.csv");

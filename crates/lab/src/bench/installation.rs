@@ -19,7 +19,7 @@ use crate::ports::free_port;
 use crate::replica::Replica;
 use crate::spawning::SpawningThread;
 use crate::sql::baseline;
-use crate::sql::baseline::{Count, Stage};
+use crate::sql::baseline::{Count, SeedStage};
 use crate::stores::{PrivatePostgres, PrivateRedis, StoreOptions};
 use crate::variables::variables_for;
 
@@ -226,7 +226,7 @@ impl Installation {
     }
 
     /// Counts in the tables. Errors: anything is there more or less often than it must be for `submissions` of the tenant.
-    pub(super) async fn verify(&self, tenant: &str, stage: Stage, submissions: usize) -> anyhow::Result<()> {
+    pub(super) async fn verify(&self, tenant: &str, stage: SeedStage, submissions: usize) -> anyhow::Result<()> {
         wrong_counts(&baseline::counts(&self.pool, tenant, stage).await?, submissions)
     }
 }

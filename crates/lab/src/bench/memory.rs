@@ -8,15 +8,15 @@ use super::load::Job;
 use super::processor_time::resident_bytes;
 use super::report::{Figure, ratio};
 use super::rounds::count_note;
-use super::{Options, Progress, TENANT};
-use crate::sql::baseline::{self, Stage};
+use super::{BenchSettings, ProgressSink, TENANT};
+use crate::sql::baseline::{self, SeedStage};
 
 const MEBIBYTE: f64 = 1_048_576.0;
 /// Submissions made by one statement.
 const MADE: usize = 20_000;
 
 /// Measures one replica before and after it has sent this many jobs, none of which has ended.
-pub(super) async fn measure(options: &Options, progress: Progress<'_>) -> anyhow::Result<Vec<Figure>> {
+pub(super) async fn measure(options: &BenchSettings, progress: ProgressSink<'_>) -> anyhow::Result<Vec<Figure>> {
     let plan = Plan::default();
     let mut here = Installation::without_service(Plan { switches: holding(&plan.switches), ..plan }).await?;
     here.serve(1, &unlimited()).await?;
@@ -32,7 +32,7 @@ pub(super) async fn measure(options: &Options, progress: Progress<'_>) -> anyhow
     let answered = async || Ok(baseline::dispatched(&here.pool, TENANT).await?.0);
     here.until("attempts that were answered", i64::try_from(count)?, answered).await?;
     let (loaded, most) = resident_bytes(service)?;
-    here.verify(TENANT, Stage::Sent, count).await?;
+    here.verify(TENANT, SeedStage::Sent, count).await?;
     let note = format!(
         "{}; {:.1} MiB before the first, {:.1} at most",
         count_note(count, "jobs were at the controller"),

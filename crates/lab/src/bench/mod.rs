@@ -36,7 +36,7 @@ use clap::ValueEnum;
 pub use curve::{Axis, Curve, Point};
 pub use machine::Machine;
 pub use page::renew as renew_page;
-pub use report::{Figure, Report, Shown};
+pub use report::{BenchReport, Figure, Shown};
 use serde::{Deserialize, Serialize};
 pub use targets::{Judgement, target_ids};
 
@@ -50,7 +50,7 @@ const CONTROLLER_CALLBACKS_PER_SECOND: f64 = 425.0;
 /// What can be measured.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, ValueEnum)]
 #[serde(rename_all = "kebab-case")]
-pub enum Part {
+pub enum BenchPart {
     /// How fast committed events leave PostgreSQL for their stream.
     Relay,
     /// How fast stream entries become jobs at the controller.
@@ -85,17 +85,17 @@ pub enum Part {
     Dashboard,
 }
 
-impl Part {
+impl BenchPart {
     /// The default parts, which take a few minutes.
-    pub const USUAL: [Part; 3] = [Part::Relay, Part::EndToEnd, Part::IdleLatency];
+    pub const USUAL: [BenchPart; 3] = [BenchPart::Relay, BenchPart::EndToEnd, BenchPart::IdleLatency];
 }
 
 /// How much is measured.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default)]
-pub struct Options {
+pub struct BenchSettings {
     /// Which parts, in this order.
-    pub parts: Vec<Part>,
+    pub parts: Vec<BenchPart>,
     /// Which curves.
     pub curves: Vec<Axis>,
     /// Events of one round of the relay.
@@ -124,10 +124,10 @@ pub struct Options {
     pub idle_seconds: u64,
 }
 
-impl Default for Options {
-    fn default() -> Options {
-        Options {
-            parts: Part::USUAL.to_vec(),
+impl Default for BenchSettings {
+    fn default() -> BenchSettings {
+        BenchSettings {
+            parts: BenchPart::USUAL.to_vec(),
             curves: Vec::new(),
             events: 20_000,
             submissions: 10_000,
@@ -145,15 +145,15 @@ impl Default for Options {
     }
 }
 
-impl Options {
+impl BenchSettings {
     /// Submissions of one round at one point of a curve: there are many points.
     fn of_a_point(&self) -> usize {
         self.submissions.div_ceil(4)
     }
 
     /// The options that differ from another run's, as sentences.
-    fn differences(&self, earlier: &Options) -> Vec<String> {
-        let fields = |options: &Options| match serde_json::to_value(options) {
+    fn differences(&self, earlier: &BenchSettings) -> Vec<String> {
+        let fields = |options: &BenchSettings| match serde_json::to_value(options) {
             Ok(serde_json::Value::Object(fields)) => fields,
             _ => serde_json::Map::new(),
         };
@@ -170,17 +170,17 @@ impl Options {
 }
 
 /// Receives progress messages.
-pub type Progress<'a> = &'a dyn Fn(&str);
+pub type ProgressSink<'a> = &'a dyn Fn(&str);
 
 /// Runs the parts one after another, each in an installation of its own. It blocks: call it outside every runtime, from
 /// a thread that lives until it returns.
 ///
 /// Errors: PostgreSQL or Redis is not installed here, something stalled, or the counts are not what they must be.
-pub fn run(options: &Options, progress: Progress<'_>) -> anyhow::Result<Report> {
+pub fn run(options: &BenchSettings, progress: ProgressSink<'_>) -> anyhow::Result<BenchReport> {
     actix::System::new().block_on(async {
         let [postgresql, redis] = installed_versions()?;
         let machine = Machine::this(postgresql, redis);
-        let mut report = Report { machine, options: options.clone(), figures: Vec::new(), curves: Vec::new() };
+        let mut report = BenchReport { machine, options: options.clone(), figures: Vec::new(), curves: Vec::new() };
         for part in &options.parts {
             let name = part.to_possible_value().map_or_else(String::new, |value| value.get_name().to_owned());
             progress(&format!("{name}: starting an installation"));
@@ -195,23 +195,23 @@ pub fn run(options: &Options, progress: Progress<'_>) -> anyhow::Result<Report> 
     })
 }
 
-async fn measure(part: Part, options: &Options, progress: Progress<'_>) -> anyhow::Result<Vec<Figure>> {
+async fn measure(part: BenchPart, options: &BenchSettings, progress: ProgressSink<'_>) -> anyhow::Result<Vec<Figure>> {
     match part {
-        Part::Relay => relay::measure(options, progress).await,
-        Part::Dispatch => dispatch::measure(options, progress).await,
-        Part::Callbacks => callbacks::measure(options, progress).await,
-        Part::Apply => apply::measure(options, progress).await,
-        Part::Submit => submit::measure(options, progress).await,
-        Part::Waits => waits::measure(options, progress).await,
-        Part::Publish => publish::measure(options, progress).await,
-        Part::Import => import::measure(options, progress).await,
-        Part::EndToEnd => end_to_end::measure(options, progress).await,
-        Part::IdleLatency => idle_latency::measure(options, progress).await,
-        Part::Idle => idle::measure(options, progress).await,
-        Part::Memory => memory::measure(options, progress).await,
-        Part::Backlog => backlog::measure(options, progress).await,
-        Part::Bloat => bloat::measure(options, progress).await,
-        Part::Dashboard => dashboard::measure(options, progress).await,
+        BenchPart::Relay => relay::measure(options, progress).await,
+        BenchPart::Dispatch => dispatch::measure(options, progress).await,
+        BenchPart::Callbacks => callbacks::measure(options, progress).await,
+        BenchPart::Apply => apply::measure(options, progress).await,
+        BenchPart::Submit => submit::measure(options, progress).await,
+        BenchPart::Waits => waits::measure(options, progress).await,
+        BenchPart::Publish => publish::measure(options, progress).await,
+        BenchPart::Import => import::measure(options, progress).await,
+        BenchPart::EndToEnd => end_to_end::measure(options, progress).await,
+        BenchPart::IdleLatency => idle_latency::measure(options, progress).await,
+        BenchPart::Idle => idle::measure(options, progress).await,
+        BenchPart::Memory => memory::measure(options, progress).await,
+        BenchPart::Backlog => backlog::measure(options, progress).await,
+        BenchPart::Bloat => bloat::measure(options, progress).await,
+        BenchPart::Dashboard => dashboard::measure(options, progress).await,
     }
 }
 

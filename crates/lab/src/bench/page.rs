@@ -7,12 +7,12 @@ use anyhow::{Context, bail};
 
 use super::curve::Curve;
 use super::picture;
-use super::report::{Report, Shown, print};
+use super::report::{BenchReport, Shown, print};
 
 /// Renews the page and its pictures, which lie in a directory of the page's name beside it. What was not measured stays as it is.
 ///
 /// Errors: a mark is missing, or a file cannot be read or written.
-pub fn renew(page: &Path, report: &Report) -> anyhow::Result<()> {
+pub fn renew(page: &Path, report: &BenchReport) -> anyhow::Result<()> {
     let name = page.file_stem().and_then(|name| name.to_str()).context("the page has no name")?;
     let mut text = fs::read_to_string(page).with_context(|| format!("{} cannot be read", page.display()))?;
     if !report.figures.is_empty() {
@@ -40,11 +40,11 @@ fn between(text: &str, name: &str, new: &str) -> anyhow::Result<String> {
     Ok(format!("{before}{begin}\n{}\n{end}{after}", new.trim_end()))
 }
 
-fn measured(report: &Report) -> String {
+fn measured(report: &BenchReport) -> String {
     format!("Measured {}. {}\n", report.machine.measured(), report.machine.to_string().replace('\n', " "))
 }
 
-fn figures(report: &Report) -> String {
+fn figures(report: &BenchReport) -> String {
     let mut text = format!("{}\n", measured(report));
     let rows = report.rows(&Shown { targets: true, earlier: None });
     for (number, row) in rows.iter().enumerate() {
@@ -66,7 +66,7 @@ const CORES: [u32; 5] = [2, 4, 8, 16, 32];
 const USED: f64 = 0.7;
 
 /// Extrapolates the capacity of larger installations from the cost per submission; `None` if that was not measured or is too small.
-fn capacity(report: &Report) -> Option<String> {
+fn capacity(report: &BenchReport) -> Option<String> {
     let cost = |id: &str| {
         let figure = report.figures.iter().find(|figure| figure.id == format!("end_to_end/{id}"))?;
         (figure.figure > 0.0).then_some(figure.figure)
@@ -87,7 +87,7 @@ fn capacity(report: &Report) -> Option<String> {
     Some(text)
 }
 
-fn section(curve: &Curve, page: &str, report: &Report) -> String {
+fn section(curve: &Curve, page: &str, report: &BenchReport) -> String {
     let [rate, wait] = curve.axis.measures();
     let (label, word) = (curve.axis.label(), curve.axis.word());
     let mut text = format!("![{rate} and {wait}, by {label}]({page}/{word}.svg)\n\n{}\n", measured(report));
@@ -100,7 +100,7 @@ fn section(curve: &Curve, page: &str, report: &Report) -> String {
 
 #[cfg(test)]
 mod tests {
-    use super::super::{Figure, Machine, Options};
+    use super::super::{BenchSettings, Figure, Machine};
     use super::*;
 
     #[test]
@@ -118,8 +118,12 @@ mod tests {
     fn a_detail_is_indented_and_has_its_note_in_its_row() {
         let detail = Figure { note: Some("a|b".to_owned()), ..Figure::alone("part/cost", "  cost", 2.0) };
         let all = vec![Figure::alone("part/speed", "speed", 1.0), detail];
-        let report =
-            Report { machine: Machine::default(), options: Options::default(), figures: all, curves: Vec::new() };
+        let report = BenchReport {
+            machine: Machine::default(),
+            options: BenchSettings::default(),
+            figures: all,
+            curves: Vec::new(),
+        };
         let text = figures(&report);
         assert!(text.ends_with("| speed | 1 | - | - |  |  |\n| ↳ cost | 2 | - | - |  | a\\|b |\n"), "{text}");
     }
@@ -129,7 +133,7 @@ mod tests {
         let costs = [("postgres_ms", 0.2), ("service_ms", 0.1), ("redis_ms", 0.05), ("wal_bytes", 5_000.0)];
         let figures = costs.map(|(id, cost)| Figure::alone(&format!("end_to_end/{id}"), "", cost)).to_vec();
         let mut report =
-            Report { machine: Machine::default(), options: Options::default(), figures, curves: Vec::new() };
+            BenchReport { machine: Machine::default(), options: BenchSettings::default(), figures, curves: Vec::new() };
         let text = capacity(&report).unwrap();
         // 8 cores at 70 %: 5,600 ms a second, 0.2 each.
         assert!(text.contains("| 8 | 28,000 | 4 | 140 |") && text.contains("allows 14,000"), "{text}");

@@ -5,14 +5,14 @@ use futures_util::future::try_join_all;
 use super::installation::{Installation, Plan};
 use super::report::Figure;
 use super::rounds::{Rounds, nothing, observed, timed};
-use super::{Options, Progress};
+use super::{BenchSettings, ProgressSink};
 use crate::sql::publish::{self, INSERT, PUBLISH};
 
 const CONNECTIONS: usize = 4;
 const AGGREGATES: usize = 1_000;
 
 /// Measures both sides.
-pub(super) async fn measure(options: &Options, progress: Progress<'_>) -> anyhow::Result<Vec<Figure>> {
+pub(super) async fn measure(options: &BenchSettings, progress: ProgressSink<'_>) -> anyhow::Result<Vec<Figure>> {
     let plan = Plan { connections: u32::try_from(CONNECTIONS)? + 1, ..Plan::default() };
     let (here, count) = (Installation::without_service(plan).await?, options.submissions);
     publish::prepare(&here.pool).await?;

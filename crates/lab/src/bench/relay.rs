@@ -11,7 +11,7 @@ use uuid::Uuid;
 use super::installation::{Installation, Plan};
 use super::report::Figure;
 use super::rounds::{Effort, Rounds, observed};
-use super::{Options, Progress};
+use super::{BenchSettings, ProgressSink};
 use crate::sql::baseline;
 
 /// As many rows go together: the service's own default.
@@ -19,7 +19,7 @@ const BATCH: i32 = 200;
 const DEDUP_TTL: Duration = Duration::from_secs(600);
 
 /// Measures the relay.
-pub(super) async fn measure(options: &Options, progress: Progress<'_>) -> anyhow::Result<Vec<Figure>> {
+pub(super) async fn measure(options: &BenchSettings, progress: ProgressSink<'_>) -> anyhow::Result<Vec<Figure>> {
     let here = Installation::start(Plan::default()).await?;
     here.streams.create(baseline::DESTINATION).await?;
     let service = async |_| service_round(&here, options.events).await;

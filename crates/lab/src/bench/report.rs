@@ -5,15 +5,15 @@ use serde::{Deserialize, Serialize};
 use super::curve::Curve;
 use super::machine::Machine;
 use super::targets::{self, Judgement};
-use super::{Options, compare, median};
+use super::{BenchSettings, compare, median};
 
 /// Everything that was measured in one run.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
-pub struct Report {
+pub struct BenchReport {
     /// The machine that was measured.
     pub machine: Machine,
     /// The sizes that were used.
-    pub options: Options,
+    pub options: BenchSettings,
     /// The figures, part by part.
     pub figures: Vec<Figure>,
     /// How some of them change with the size of something.
@@ -85,12 +85,12 @@ impl Figure {
 #[derive(Default)]
 pub struct Shown<'a> {
     /// An earlier report to compare with.
-    pub earlier: Option<&'a Report>,
+    pub earlier: Option<&'a BenchReport>,
     /// Whether to show which targets are met.
     pub targets: bool,
 }
 
-impl Report {
+impl BenchReport {
     /// The targets that apply to the measured figures.
     pub fn judgements(&self) -> Vec<Judgement> {
         self.figures.iter().flat_map(targets::judge).collect()
@@ -209,7 +209,7 @@ mod tests {
             Figure::alone("idle/processor_percent", "idle, % of a core", 0.5),
         ];
         let machine = Machine { profile: "debug".to_owned(), ..Machine::default() };
-        let report = Report { machine, options: Options::default(), figures, curves: Vec::new() };
+        let report = BenchReport { machine, options: BenchSettings::default(), figures, curves: Vec::new() };
         let table = report.table(&Shown::default());
         let lines: Vec<&str> = table.lines().collect();
         assert_eq!(lines[0].len(), lines[1].len(), "{table}");

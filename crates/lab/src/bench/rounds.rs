@@ -5,7 +5,7 @@ use std::time::Instant;
 use super::installation::Installation;
 use super::processor_time::ProcessorTime;
 use super::report::{Figure, count, print, ratio};
-use super::{Options, Progress, median, percentile};
+use super::{BenchSettings, ProgressSink, median, percentile};
 use crate::sql::baseline::{self, Written};
 
 /// What one round of one side took.
@@ -72,8 +72,8 @@ impl Rounds {
     /// Runs both sides alternately, passing each the round's number, from 0.
     pub(super) async fn run(
         (part, what, items): (&'static str, &'static str, usize),
-        options: &Options,
-        progress: Progress<'_>,
+        options: &BenchSettings,
+        progress: ProgressSink<'_>,
         mut service: impl AsyncFnMut(usize) -> anyhow::Result<Effort>,
         mut baseline: impl AsyncFnMut(usize) -> anyhow::Result<Effort>,
     ) -> anyhow::Result<Rounds> {

@@ -1,15 +1,15 @@
 //! How fast submissions are taken: one by one from many clients, and in batches. Nothing is claimed meanwhile: every lane is paused.
 
 use futures_util::future::try_join_all;
-use judge_relay_store::lanes::{self, Change};
+use judge_relay_store::lanes::{self, LaneChange};
 
 use super::installation::{Installation, Plan};
 use super::load::{self, Clients, FINISH, Job};
 use super::plain::beside_server;
 use super::report::{Figure, ratio};
 use super::rounds::{Effort, Rounds, nothing, observed, timed};
-use super::{Options, Progress, TENANT};
-use crate::sql::baseline::{self, Stage, SubmissionSet};
+use super::{BenchSettings, ProgressSink, TENANT};
+use crate::sql::baseline::{self, SeedStage, SubmissionSet};
 
 /// Submissions in a batch, and the baseline's rows per statement.
 const BATCH: usize = 100;
@@ -17,11 +17,11 @@ const BATCH: usize = 100;
 const BATCH_CLIENTS: usize = 4;
 
 /// Measures intake.
-pub(super) async fn measure(options: &Options, progress: Progress<'_>) -> anyhow::Result<Vec<Figure>> {
+pub(super) async fn measure(options: &BenchSettings, progress: ProgressSink<'_>) -> anyhow::Result<Vec<Figure>> {
     let plan = Plan { connections: u32::try_from(BATCH_CLIENTS)? + 1, ..Plan::default() };
     let mut here = Installation::without_service(plan).await?;
     for lane in lanes::list(&here.pool).await? {
-        lanes::change(&here.pool, &lane.name, Change::paused(true), "bench").await?;
+        lanes::change(&here.pool, &lane.name, LaneChange::paused(true), "bench").await?;
     }
     here.serve(1, &[]).await?;
     let request = Job::default().request;
@@ -34,8 +34,8 @@ pub(super) async fn measure(options: &Options, progress: Progress<'_>) -> anyhow
     .await?;
     figures.extend(batches(&here, options, progress).await?);
     let all = 2 * options.submissions * options.rounds;
-    here.verify(TENANT, Stage::Submitted, all).await?;
-    here.verify(baseline::TENANT, Stage::Submitted, all).await?;
+    here.verify(TENANT, SeedStage::Submitted, all).await?;
+    here.verify(baseline::TENANT, SeedStage::Submitted, all).await?;
     Ok(figures)
 }
 
@@ -44,8 +44,8 @@ async fn singles(
     here: &Installation,
     clients: &Clients,
     plain: &str,
-    options: &Options,
-    progress: Progress<'_>,
+    options: &BenchSettings,
+    progress: ProgressSink<'_>,
 ) -> anyhow::Result<Vec<Figure>> {
     let count = options.submissions;
     let insert = format!("{plain}/insert");
@@ -65,7 +65,7 @@ async fn beside_constant(
     here: &Installation,
     clients: &Clients,
     plain: &str,
-    options: &Options,
+    options: &BenchSettings,
     ours: f64,
 ) -> anyhow::Result<Figure> {
     let url = format!("{plain}/constant");
@@ -76,7 +76,11 @@ async fn beside_constant(
 }
 
 /// The baseline is as many rows per statement from as many connections, without HTTP.
-async fn batches(here: &Installation, options: &Options, progress: Progress<'_>) -> anyhow::Result<Vec<Figure>> {
+async fn batches(
+    here: &Installation,
+    options: &BenchSettings,
+    progress: ProgressSink<'_>,
+) -> anyhow::Result<Vec<Figure>> {
     let count = options.submissions;
     let clients = Clients::new(&here.urls, BATCH_CLIENTS, Job::default());
     let service = async |round| {

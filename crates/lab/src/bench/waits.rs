@@ -4,7 +4,7 @@ use std::cell::Cell;
 
 use anyhow::Context;
 use futures_util::future::try_join_all;
-use judge_relay_store::lanes::{self, Change};
+use judge_relay_store::lanes::{self, LaneChange};
 use judge_relay_store::search::index;
 use judge_relay_store::selection::{self, Selection};
 use rustix::process::{Resource, Rlimit, getrlimit, setrlimit};
@@ -13,7 +13,7 @@ use super::installation::{Installation, Plan};
 use super::load::{self, Clients, Job};
 use super::report::Figure;
 use super::rounds::{Effort, Rounds, timed};
-use super::{Options, Progress, TENANT};
+use super::{BenchSettings, ProgressSink, TENANT};
 
 /// Open waits, each for a submission of its own.
 const WAITS: usize = 2_000;
@@ -21,10 +21,10 @@ const WAITS: usize = 2_000;
 const SECONDS: usize = 30;
 
 /// Measures intake with and without open waits.
-pub(super) async fn measure(options: &Options, progress: Progress<'_>) -> anyhow::Result<Vec<Figure>> {
+pub(super) async fn measure(options: &BenchSettings, progress: ProgressSink<'_>) -> anyhow::Result<Vec<Figure>> {
     let mut here = Installation::without_service(Plan::default()).await?;
     for lane in lanes::list(&here.pool).await? {
-        lanes::change(&here.pool, &lane.name, Change::paused(true), "bench").await?;
+        lanes::change(&here.pool, &lane.name, LaneChange::paused(true), "bench").await?;
     }
     here.serve(1, &[]).await?;
     let files = getrlimit(Resource::Nofile).maximum;

@@ -6,7 +6,7 @@
 
 use super::meter::Sample;
 use super::oracle::CONNECTIONS_MAX;
-use super::report::{DrillReport, Figure};
+use super::report::{DrillFigure, DrillReport};
 
 const MIB: f64 = 1024.0 * 1024.0;
 /// The minimum number of samples needed to detect growth.
@@ -71,8 +71,8 @@ pub(super) fn growth(samples: &[Sample], replicas: usize, report: &mut DrillRepo
     let (middle, last) = (&samples[third..2 * third], &samples[2 * third..]);
     for Level { name, unit, of, factor, slack } in &LEVELS {
         let (before, after) = (median(middle, *of), median(last, *of));
-        report.figures.push(Figure::new(format!("{name}, after warm-up"), before, unit));
-        report.figures.push(Figure::new(format!("{name}, at the end"), after, unit));
+        report.figures.push(DrillFigure::new(format!("{name}, after warm-up"), before, unit));
+        report.figures.push(DrillFigure::new(format!("{name}, at the end"), after, unit));
         if after > before * factor + slack {
             let said = format!("{name}: from {before:.1} to {after:.1} {unit}").trim_end().to_owned();
             report.violations.push(format!("{said} while the load stayed the same"));
@@ -89,7 +89,7 @@ pub(super) fn backlog(samples: &[Sample], after: f64, replicas: usize, report: &
     let usual = calm.iter().map(open).max().unwrap_or_default();
     let top = samples.iter().enumerate().max_by_key(|(_, sample)| open(sample)).map_or(0, |(at, _)| at);
     let height = samples.get(top).map(open).unwrap_or_default();
-    report.figures.push(Figure::new("submissions that waited at once", height as f64, ""));
+    report.figures.push(DrillFigure::new("submissions that waited at once", height as f64, ""));
     let drained = samples[top..].iter().position(|sample| open(sample) <= 2 * usual + 50);
     let Some(length) = drained.filter(|_| height > 4 * usual + 100) else {
         report.violations.push(format!(
@@ -101,9 +101,9 @@ pub(super) fn backlog(samples: &[Sample], after: f64, replicas: usize, report: &
     let drain = &samples[top..=top + length];
     let (before, during) = (cost(&calm), cost(drain));
     let seconds = drain.last().map_or(0.0, |end| end.at_seconds - drain[0].at_seconds);
-    report.figures.push(Figure::new("time until it was drained, while others kept coming", seconds, "s"));
-    report.figures.push(Figure::new("PostgreSQL's work for a verdict, before it", before, "ms"));
-    report.figures.push(Figure::new("PostgreSQL's work for a verdict, while it was drained", during, "ms"));
+    report.figures.push(DrillFigure::new("time until it was drained, while others kept coming", seconds, "s"));
+    report.figures.push(DrillFigure::new("PostgreSQL's work for a verdict, before it", before, "ms"));
+    report.figures.push(DrillFigure::new("PostgreSQL's work for a verdict, while it was drained", during, "ms"));
     if during > COST_MAX * before {
         report
             .violations
@@ -116,9 +116,9 @@ fn connections(samples: &[Sample], replicas: usize, report: &mut DrillReport) {
     let most = samples.iter().map(|sample| sample.held.connections.len()).max().unwrap_or_default();
     for (name, sample) in [("at the start", samples.first()), ("at the end", samples.last())] {
         let open = sample.map_or(0, |sample| sample.held.connections.len());
-        report.figures.push(Figure::new(format!("connections to PostgreSQL, {name}"), open as f64, ""));
+        report.figures.push(DrillFigure::new(format!("connections to PostgreSQL, {name}"), open as f64, ""));
     }
-    report.figures.push(Figure::new("connections to PostgreSQL, at most", most as f64, ""));
+    report.figures.push(DrillFigure::new("connections to PostgreSQL, at most", most as f64, ""));
     if most > CONNECTIONS_MAX * replicas {
         report.violations.push(format!("{replicas} replicas held {most} connections to PostgreSQL"));
     }

@@ -6,7 +6,7 @@ use std::fmt;
 
 use anyhow::ensure;
 use futures_util::{StreamExt, stream};
-use judge_relay_fake_controller::{Journal, Outcome};
+use judge_relay_fake_controller::{CallbackOutcome, Journal};
 use judge_relay_protocol::CallbackKind;
 use judge_relay_store::Pool;
 use serde_json::json;
@@ -94,7 +94,8 @@ pub(super) fn spread<T>(all: &[T], count: usize) -> impl Iterator<Item = &T> {
 
 fn taken(journal: &Journal, judged: &HashSet<String>) -> Vec<Taken> {
     let finishes = journal.callbacks().filter(|record| {
-        record.kind == CallbackKind::Finish && matches!(record.outcome, Outcome::Delivered { swallowed: false, .. })
+        record.kind == CallbackKind::Finish
+            && matches!(record.outcome, CallbackOutcome::Delivered { swallowed: false, .. })
     });
     let taken = finishes.filter_map(|record| {
         let job = journal.job(record.job)?;

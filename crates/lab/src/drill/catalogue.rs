@@ -3,7 +3,7 @@
 use judge_relay_base::kill_point::KillPoint;
 use judge_relay_fake_controller::{LoseAnswer, Random, Switches, When};
 
-use super::fault::{Act, Fault, Line, Plan, Trigger, Trouble};
+use super::fault::{Act, ControllerUpset, DrillFault, Line, Plan, Trigger};
 use super::scenarios::{self, Variant};
 use super::{controller_faults, failover, plans};
 
@@ -264,16 +264,16 @@ pub(super) fn calm() -> Switches {
 }
 
 /// A plan with these faults and a healthy controller.
-pub(super) fn plan(tracks: Vec<Vec<Fault>>) -> Plan {
+pub(super) fn plan(tracks: Vec<Vec<DrillFault>>) -> Plan {
     Plan { tracks, calm: calm(), ..Plan::default() }
 }
 
-fn judged(size: &Size, share: f64, act: Act) -> Fault {
-    Fault { when: Trigger::Judged((size.count as f64 * share) as u64), act }
+fn judged(size: &Size, share: f64, act: Act) -> DrillFault {
+    DrillFault { when: Trigger::Judged((size.count as f64 * share) as u64), act }
 }
 
 /// Spreads acts over the run: each somewhere in its own part of it.
-pub(super) fn spread(size: &Size, random: &mut Random, acts: Vec<Act>) -> Vec<Fault> {
+pub(super) fn spread(size: &Size, random: &mut Random, acts: Vec<Act>) -> Vec<DrillFault> {
     let parts = acts.len() as f64;
     let place = |(number, act): (usize, Act)| {
         // Skip the first tenth for start-up, and the last so that every fault still meets work.
@@ -289,10 +289,10 @@ fn storm(size: &Size, random: &mut Random) -> Plan {
     let every = (size.seconds / 3.0).min(10.0);
     let kills = (1..).map(|number| f64::from(number) * every).take_while(|at| *at < size.seconds).map(|at| {
         let replica = random.below(size.replicas as u64) as usize;
-        Fault { when: Trigger::Seconds(at), act: Act::Kill { replica, down: 2.0 } }
+        DrillFault { when: Trigger::Seconds(at), act: Act::Kill { replica, down: 2.0 } }
     });
     let kills = kills.collect();
-    let always = Trouble {
+    let always = ControllerUpset {
         name: "one answer in ten is lost",
         set: |switches| switches.create_lose_answer = When::Chance(0.1).with(LoseAnswer::Close),
     };
@@ -305,7 +305,7 @@ fn kill(size: &Size, random: &mut Random) -> Plan {
     times.sort_by(f64::total_cmp);
     let kills = times.into_iter().map(|at| {
         let act = Act::Kill { replica: random.below(size.replicas as u64) as usize, down: 0.2 };
-        Fault { when: Trigger::Seconds(at), act }
+        DrillFault { when: Trigger::Seconds(at), act }
     });
     plan(vec![kills.collect()])
 }
@@ -315,7 +315,7 @@ fn rolling_restart(size: &Size, random: &mut Random) -> Plan {
     let turns = ROUNDS * size.replicas;
     let faults = (0..turns).map(|turn| {
         let at = size.seconds * (0.05 + 0.9 * (turn as f64 + random.fraction()) / turns as f64);
-        Fault { when: Trigger::Seconds(at), act: Act::Terminate { replica: turn % size.replicas } }
+        DrillFault { when: Trigger::Seconds(at), act: Act::Terminate { replica: turn % size.replicas } }
     });
     Plan { callbacks_stay_answered: true, ..plan(vec![faults.collect()]) }
 }

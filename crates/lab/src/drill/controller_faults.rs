@@ -6,7 +6,7 @@ use judge_relay_fake_controller::{
 };
 
 use super::catalogue::{Size, calm};
-use super::fault::{Act, Fault, Plan, Trigger, Trouble};
+use super::fault::{Act, ControllerUpset, DrillFault, Plan, Trigger};
 
 /// A case of the judge's own failure, as the judger reports it.
 const JUDGE_FAILED: &str = r#"{"result":{"cases":[{"kind":"SystemError","time":0,"memory":0}]}}"#;
@@ -58,12 +58,12 @@ pub(super) fn controller_faults(size: &Size, random: &mut Random) -> Plan {
     let unit = size.seconds / UNITS;
     let mut acts: Vec<Act> = TROUBLES
         .iter()
-        .map(|(name, units, set)| Act::Trouble { trouble: Trouble { name, set: *set }, seconds: unit * units })
+        .map(|(name, units, set)| Act::Trouble { trouble: ControllerUpset { name, set: *set }, seconds: unit * units })
         .collect();
     let restart = |flush| Act::RestartController { restart: Restart { flush, lose_held: flush, down_seconds: 2.0 } };
     acts.extend([restart(false), restart(true)]);
     random.shuffle(&mut acts);
-    let track = acts.into_iter().map(|act| Fault { when: Trigger::Later(0.2), act }).collect();
+    let track = acts.into_iter().map(|act| DrillFault { when: Trigger::Later(0.2), act }).collect();
     // What the controller has lost comes back at its deadline; a production system would wait for minutes.
     let variables = [
         ("JUDGE_RELAY_DEADLINE_FLOOR_MS", "5000"),

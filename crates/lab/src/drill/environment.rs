@@ -8,7 +8,7 @@ use std::time::{Duration, Instant, SystemTime};
 
 use anyhow::{Context, anyhow, bail};
 use judge_relay_fake_controller::{Config as FakeConfig, FakeController, FakeThread, JournalDetail, Timing};
-use judge_relay_protocol::model::Rules;
+use judge_relay_protocol::model::ModelRules;
 use judge_relay_store::migrations;
 
 use super::fault::Plan;
@@ -17,7 +17,7 @@ use super::trace;
 use crate::ports::free_port;
 use crate::replica::Replica;
 use crate::spawning::SpawningThread;
-use crate::stores::{PrivatePostgres, PrivateRedis, StoreError, StoreOptions};
+use crate::stores::{PrivatePostgres, PrivateRedis, PrivateStoreError, StoreOptions};
 use crate::tcp_proxy::TcpProxy;
 use crate::variables::variables_for;
 
@@ -52,7 +52,7 @@ pub(super) struct DrillEnvironment {
     pub(super) redis_url: String,
     pub(super) database_url: String,
     /// The protocol rules that the replicas use.
-    pub(super) rules: Rules,
+    pub(super) rules: ModelRules,
 }
 
 impl DrillEnvironment {
@@ -67,7 +67,7 @@ impl DrillEnvironment {
             let connections = CONNECTIONS_OF_REPLICA * replicas + CONNECTIONS_BESIDE;
             let options = StoreOptions::durable();
             let postgres = options.clone().setting("max_connections", &connections.to_string());
-            Ok::<_, StoreError>((PrivatePostgres::start(&postgres)?, PrivateRedis::start(&options)?))
+            Ok::<_, PrivateStoreError>((PrivatePostgres::start(&postgres)?, PrivateRedis::start(&options)?))
         });
         let (postgres, redis) = stores.await??;
         let (database_url, redis_url) = (postgres.url(), redis.url());

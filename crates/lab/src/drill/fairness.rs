@@ -13,7 +13,7 @@ use super::client::{self, Client, Submission};
 use super::environment::DrillEnvironment;
 use super::fault::Plan;
 use super::oracle;
-use super::report::{DrillReport, Figure};
+use super::report::{DrillFigure, DrillReport};
 use super::run::{Course, note, note_deadlocks, note_replay, summary};
 use super::watch::Watcher;
 
@@ -128,7 +128,7 @@ fn measure(
     script: &Script,
     sent: &[Sent],
     controller: &FakeThread,
-    figures: &mut Vec<Figure>,
+    figures: &mut Vec<DrillFigure>,
     violations: &mut Vec<String>,
 ) {
     let (posted, mass) = posted(controller, sent);
@@ -143,15 +143,15 @@ fn measure(
     for (name, share) in [("p50", 0.5), ("p99", 0.99), ("longest", 1.0)] {
         let rank = (share * waits.len() as f64).ceil() as usize;
         let value = waits.get(rank.saturating_sub(1)).copied().unwrap_or_default();
-        figures.push(Figure::new(format!("{}: submit to POST, {name}", scene.name), value, "ms"));
+        figures.push(DrillFigure::new(format!("{}: submit to POST, {name}", scene.name), value, "ms"));
     }
     if scene.mass.is_none() {
         return;
     }
     let last = sent.last().and_then(|(id, _)| posted.get(&**id));
     let behind = last.map_or(0, |last| mass.iter().filter(|other| *other > last).count());
-    figures.push(Figure::new(format!("{}: of the mass behind the last single", scene.name), behind as f64, ""));
-    figures.push(Figure::new(
+    figures.push(DrillFigure::new(format!("{}: of the mass behind the last single", scene.name), behind as f64, ""));
+    figures.push(DrillFigure::new(
         format!("{}: of the mass in front of one single, at most", scene.name),
         overtaken_most as f64,
         "",

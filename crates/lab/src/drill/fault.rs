@@ -68,7 +68,7 @@ impl fmt::Display for Disturbance {
 
 /// Why a store takes no writes although it answers.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Refusal {
+pub enum WriteRefusal {
     /// Redis has reached `maxmemory`.
     RedisMemory,
     /// Redis could not write its last snapshot: MISCONF.
@@ -77,19 +77,19 @@ pub enum Refusal {
     PostgresReadOnly,
 }
 
-impl fmt::Display for Refusal {
+impl fmt::Display for WriteRefusal {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.write_str(match self {
-            Refusal::RedisMemory => "Redis is out of memory and refuses writes",
-            Refusal::RedisDisk => "Redis cannot write to its disk and refuses writes",
-            Refusal::PostgresReadOnly => "PostgreSQL is read-only, as a demoted primary",
+            WriteRefusal::RedisMemory => "Redis is out of memory and refuses writes",
+            WriteRefusal::RedisDisk => "Redis cannot write to its disk and refuses writes",
+            WriteRefusal::PostgresReadOnly => "PostgreSQL is read-only, as a demoted primary",
         })
     }
 }
 
 /// A temporary fault of the controller.
 #[derive(Clone, Copy, Debug)]
-pub struct Trouble {
+pub struct ControllerUpset {
     /// What is wrong, for people.
     pub name: &'static str,
     /// The switches that make it so.
@@ -121,13 +121,13 @@ pub enum Act {
     /// A network fault.
     Disturb { line: Line, how: Disturbance, seconds: f64 },
     /// A store answers, and takes no writes.
-    Refuse { refusal: Refusal, seconds: f64 },
+    Refuse { refusal: WriteRefusal, seconds: f64 },
     /// Somebody else sends callbacks.
     Callbacks { sort: Sort, count: usize },
     /// An operator has this many judged submissions rejudged.
     Rejudge { count: usize },
     /// The controller has a temporary fault.
-    Trouble { trouble: Trouble, seconds: f64 },
+    Trouble { trouble: ControllerUpset, seconds: f64 },
     /// The controller's process dies and comes back.
     RestartController { restart: Restart },
 }
@@ -166,14 +166,14 @@ impl fmt::Display for Act {
 
 /// One fault.
 #[derive(Clone, Debug)]
-pub struct Fault {
+pub struct DrillFault {
     /// When it comes, but never before the one in front of it in its track is over.
     pub when: Trigger,
     /// What happens.
     pub act: Act,
 }
 
-impl fmt::Display for Fault {
+impl fmt::Display for DrillFault {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self.when {
             Trigger::Judged(count) => write!(f, "when {count} are judged: {}", self.act),
@@ -199,11 +199,11 @@ pub enum Measured {
 #[derive(Clone, Debug, Default)]
 pub struct Plan {
     /// Faults in their order; the tracks run concurrently.
-    pub tracks: Vec<Vec<Fault>>,
+    pub tracks: Vec<Vec<DrillFault>>,
     /// The controller's switches when nothing is wrong.
     pub calm: Switches,
     /// What is wrong with the controller all the time.
-    pub always: Option<Trouble>,
+    pub always: Option<ControllerUpset>,
     /// Variables of the service beside those that every drill sets.
     pub variables: Vec<(String, String)>,
     /// Whether connections to the stores and the controller go through TCP proxies.

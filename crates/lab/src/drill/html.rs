@@ -2,7 +2,7 @@
 
 use std::fmt::Write as _;
 
-use super::report::{COLUMNS, DrillReport, Report};
+use super::report::{COLUMNS, DrillReport, DrillRunReport};
 
 const STYLE: &str = "
 :root { color-scheme: light dark; --line: color-mix(in srgb, currentColor 20%, transparent) }
@@ -16,7 +16,7 @@ details { border-top: 1px solid var(--line); padding: .6rem 0 } summary { cursor
 .clean { color: light-dark(#06612b, #7fd6a2) } .failed { color: light-dark(#a30d0d, #ff9c9c); font-weight: bold }";
 
 /// The whole page.
-pub(super) fn page(report: &Report) -> String {
+pub(super) fn page(report: &DrillRunReport) -> String {
     let mut page = String::new();
     let (class, word) = outcome(report.ok);
     let title = format!("judge-relay {}: failure drills", report.version);
@@ -52,7 +52,7 @@ fn outcome(ok: bool) -> (&'static str, &'static str) {
 }
 
 /// What all drills together have shown.
-fn sums(page: &mut String, report: &Report) {
+fn sums(page: &mut String, report: &DrillRunReport) {
     let sum = |of: fn(&DrillReport) -> u64| report.drills.iter().map(of).sum::<u64>();
     let sums = [
         ("submissions", sum(|drill| drill.submissions)),
@@ -64,7 +64,7 @@ fn sums(page: &mut String, report: &Report) {
     writeln!(page, "<ul class=\"sums\">{items}</ul>").ok();
 }
 
-fn summary(page: &mut String, report: &Report) {
+fn summary(page: &mut String, report: &DrillRunReport) {
     let heads: String = COLUMNS.iter().map(|(heading, _)| format!("<th scope=\"col\">{heading}</th>")).collect();
     writeln!(page, "<div class=\"scroll\"><table><thead><tr>{heads}</tr></thead><tbody>").ok();
     for drill in &report.drills {
@@ -111,7 +111,7 @@ fn section(page: &mut String, drill: &DrillReport) {
         .ok();
     }
     if !drill.figures.is_empty() {
-        let row = |figure: &super::report::Figure| {
+        let row = |figure: &super::report::DrillFigure| {
             format!("<tr><td>{}</td><td>{} {}</td></tr>\n", escaped(&figure.name), figure.value, figure.unit)
         };
         let rows: String = drill.figures.iter().map(row).collect();
@@ -149,7 +149,7 @@ mod tests {
     fn service_output_cannot_become_markup() {
         let violations = vec!["answered 500: <script>alert(1)</script>".to_owned()];
         let drill = DrillReport { drill: "storm", violations, ..DrillReport::default() };
-        let page = page(&Report::of(vec![drill], Vec::new()));
+        let page = page(&DrillRunReport::of(vec![drill], Vec::new()));
         assert!(page.contains("&lt;script&gt;alert(1)") && !page.contains("<script"), "{page}");
         assert!(page.contains("Something is not as promised."));
     }

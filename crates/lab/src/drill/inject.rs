@@ -14,7 +14,7 @@ use tokio::sync::{Mutex, watch};
 use super::callbacks;
 use super::client::Client;
 use super::environment::{DrillEnvironment, PREFIX};
-use super::fault::{Act, Disturbance, Fault, Line, Plan, Refusal, Trigger};
+use super::fault::{Act, Disturbance, DrillFault, Line, Plan, Trigger, WriteRefusal};
 use super::watch::Seen;
 use crate::replica::Replica;
 use crate::tcp_proxy::TcpProxy;
@@ -87,7 +87,7 @@ impl<'a> Injector<'a> {
         (done, *self.last.borrow())
     }
 
-    async fn track(&self, track: &[Fault]) -> anyhow::Result<()> {
+    async fn track(&self, track: &[DrillFault]) -> anyhow::Result<()> {
         for fault in track {
             self.wait(fault.when).await;
             let judged = self.seen.borrow().judged;
@@ -257,18 +257,18 @@ impl<'a> Injector<'a> {
         Ok(())
     }
 
-    async fn refuse(&self, refusal: Refusal, begins: bool) -> anyhow::Result<()> {
+    async fn refuse(&self, refusal: WriteRefusal, begins: bool) -> anyhow::Result<()> {
         match refusal {
             // One byte is always used already; 0 is no limit.
-            Refusal::RedisMemory => self.redis(format!("CONFIG SET maxmemory {}", u8::from(begins))).await,
-            Refusal::RedisDisk => {
+            WriteRefusal::RedisMemory => self.redis(format!("CONFIG SET maxmemory {}", u8::from(begins))).await,
+            WriteRefusal::RedisDisk => {
                 let change = self.environment.with_redis(move |redis| {
                     let changed = if begins { redis.lose_disk() } else { redis.find_disk() };
                     Ok(changed?)
                 });
                 change.await
             }
-            Refusal::PostgresReadOnly => {
+            WriteRefusal::PostgresReadOnly => {
                 let settings: &[_] = if begins { &[("default_transaction_read_only", "on")] } else { &[] };
                 self.environment.with_postgres(move |postgres| Ok(postgres.reconfigure(settings)?)).await
             }

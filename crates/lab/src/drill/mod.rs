@@ -34,7 +34,7 @@ use std::path::{Path, PathBuf};
 use anyhow::Context;
 pub use catalogue::{DRILLS, Drill, Size};
 use judge_relay_fake_controller::Random;
-pub use report::{DrillReport, Figure, Injected, Report};
+pub use report::{DrillFigure, DrillReport, DrillRunReport, Injected};
 pub use restart::Recovery;
 use tempfile::TempDir;
 pub use watch::jobs_of;
@@ -44,7 +44,7 @@ use self::run::Course;
 
 /// Which drills are run, and how.
 #[derive(Clone, Debug)]
-pub struct Options {
+pub struct DrillSettings {
     /// Run in sequence, each in its own environment.
     pub drills: Vec<&'static Drill>,
     /// The random seed.
@@ -67,7 +67,7 @@ pub struct Options {
 ///
 /// # Errors
 /// A report cannot be written. A drill that breaks off is a drill that failed, and the next one follows.
-pub async fn run(options: &Options, say: &dyn Fn(&str, &str)) -> anyhow::Result<Report> {
+pub async fn run(options: &DrillSettings, say: &dyn Fn(&str, &str)) -> anyhow::Result<DrillRunReport> {
     let (mut drills, mut left_out) = (Vec::new(), Vec::new());
     for drill in &options.drills {
         match drill.lacks() {
@@ -75,7 +75,7 @@ pub async fn run(options: &Options, say: &dyn Fn(&str, &str)) -> anyhow::Result<
             None => drills.push(one(drill, options, say).await?),
         }
     }
-    let report = Report::of(drills, left_out);
+    let report = DrillRunReport::of(drills, left_out);
     if let Some(directory) = &options.directory {
         write(directory, "drills.json", &(serde_json::to_string_pretty(&report)? + "\n"))?;
         write(directory, "drills.html", &html::page(&report))?;
@@ -83,7 +83,7 @@ pub async fn run(options: &Options, say: &dyn Fn(&str, &str)) -> anyhow::Result<
     Ok(report)
 }
 
-async fn one(drill: &'static Drill, options: &Options, say: &dyn Fn(&str, &str)) -> anyhow::Result<DrillReport> {
+async fn one(drill: &'static Drill, options: &DrillSettings, say: &dyn Fn(&str, &str)) -> anyhow::Result<DrillReport> {
     let size = drill.size.with_overrides(options.count, options.replicas, options.seconds);
     let say = |text: &str| say(drill.name, text);
     let unit = if matches!(drill.kind, Kind::OwnEvents) { "events" } else { "submissions" };

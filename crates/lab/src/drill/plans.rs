@@ -5,7 +5,7 @@ use judge_relay_fake_controller::{Random, Switches, When};
 
 use super::callbacks::Sort;
 use super::catalogue::{Size, calm, plan, spread};
-use super::fault::{Act, Disturbance, Fault, Line, Measured, Plan, Refusal, Trigger, Trouble};
+use super::fault::{Act, ControllerUpset, Disturbance, DrillFault, Line, Measured, Plan, Trigger, WriteRefusal};
 
 /// Every kill point once, distributed over the replicas, which die concurrently.
 pub(super) fn kill_points(size: &Size, random: &mut Random) -> Plan {
@@ -22,7 +22,7 @@ pub(super) fn kill_points(size: &Size, random: &mut Random) -> Plan {
         };
         let replica = number % size.replicas;
         let act = Act::DieAt { replica, point, passing };
-        tracks[replica].push(Fault { when: Trigger::Later(0.0), act });
+        tracks[replica].push(DrillFault { when: Trigger::Later(0.0), act });
     }
     Plan { has_proxies: true, submits_to_the_end: true, ..plan(tracks) }
 }
@@ -45,9 +45,14 @@ pub(super) fn network(size: &Size, random: &mut Random, line: Line) -> Plan {
 
 /// Stores that answer but refuse writes.
 pub(super) fn refusals(size: &Size, random: &mut Random) -> Plan {
-    let mut acts = [Refusal::RedisMemory, Refusal::RedisDisk, Refusal::PostgresReadOnly, Refusal::PostgresReadOnly]
-        .map(|refusal| Act::Refuse { refusal, seconds: size.seconds * (0.07 + 0.2 * random.fraction()) })
-        .to_vec();
+    let mut acts = [
+        WriteRefusal::RedisMemory,
+        WriteRefusal::RedisDisk,
+        WriteRefusal::PostgresReadOnly,
+        WriteRefusal::PostgresReadOnly,
+    ]
+    .map(|refusal| Act::Refuse { refusal, seconds: size.seconds * (0.07 + 0.2 * random.fraction()) })
+    .to_vec();
     random.shuffle(&mut acts);
     plan(vec![spread(size, random, acts)])
 }
@@ -62,9 +67,9 @@ pub(super) fn clocks(size: &Size, random: &mut Random) -> Plan {
     let turns = (0..size.replicas).map(turn).collect();
     let replicas = spread(size, random, turns);
     let length = size.seconds / 4.0;
-    let skews: [Trouble; 2] = [
-        Trouble { name: "its clock is an hour ahead", set: |switches| switches.auth_skew = HOUR },
-        Trouble { name: "its clock is two hours behind", set: |switches| switches.auth_skew = -2.0 * HOUR },
+    let skews: [ControllerUpset; 2] = [
+        ControllerUpset { name: "its clock is an hour ahead", set: |switches| switches.auth_skew = HOUR },
+        ControllerUpset { name: "its clock is two hours behind", set: |switches| switches.auth_skew = -2.0 * HOUR },
     ];
     let skews = skews.map(|trouble| Act::Trouble { trouble, seconds: length }).to_vec();
     plan(vec![replicas, spread(size, random, skews)])
@@ -87,7 +92,7 @@ pub(super) fn callback_storm(size: &Size, random: &mut Random) -> Plan {
     }
     random.shuffle(&mut waves);
     let rejudges = vec![Act::Rejudge { count: share(0.03) }; 3];
-    let always = Trouble {
+    let always = ControllerUpset {
         name: "every third finish comes twice, with late progress behind it",
         set: |switches| {
             switches.cb_dup_finish = When::Chance(0.3).into();
@@ -101,9 +106,9 @@ pub(super) fn callback_storm(size: &Size, random: &mut Random) -> Plan {
 
 /// Nearly no judger works for a quarter of the time. A machine that can do no more than twice the load needs as long again to catch up.
 pub(super) fn backlog(size: &Size, random: &mut Random) -> Plan {
-    let trouble = Trouble { name: "all judgers but one are gone", set: |switches| switches.judge_parallel = 1 };
+    let trouble = ControllerUpset { name: "all judgers but one are gone", set: |switches| switches.judge_parallel = 1 };
     let act = Act::Trouble { trouble, seconds: 0.3 * size.seconds };
-    let fault = Fault { when: Trigger::Seconds(size.seconds * (0.15 + 0.1 * random.fraction())), act };
+    let fault = DrillFault { when: Trigger::Seconds(size.seconds * (0.15 + 0.1 * random.fraction())), act };
     // So few at the controller that the others wait in PostgreSQL.
     let cap = (size.count / 20).clamp(64, 512);
     let variables = vec![("JUDGE_RELAY_IN_FLIGHT_CAP".to_owned(), cap.to_string())];

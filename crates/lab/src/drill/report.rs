@@ -13,7 +13,7 @@ const SHOWN: usize = 10;
 
 /// A measured value.
 #[derive(Clone, Debug, PartialEq, Serialize)]
-pub struct Figure {
+pub struct DrillFigure {
     /// What was measured.
     pub name: String,
     /// How much it was.
@@ -22,10 +22,10 @@ pub struct Figure {
     pub unit: &'static str,
 }
 
-impl Figure {
-    pub(super) fn new(name: impl Into<String>, value: f64, unit: &'static str) -> Figure {
+impl DrillFigure {
+    pub(super) fn new(name: impl Into<String>, value: f64, unit: &'static str) -> DrillFigure {
         // Microseconds are noise.
-        Figure { name: name.into(), value: (value * 1000.0).round() / 1000.0, unit }
+        DrillFigure { name: name.into(), value: (value * 1000.0).round() / 1000.0, unit }
     }
 }
 
@@ -71,7 +71,7 @@ pub struct DrillReport {
     /// How long each actor took to work again, for each way in which it failed.
     pub recoveries: Vec<Recovery>,
     /// What else was measured.
-    pub figures: Vec<Figure>,
+    pub figures: Vec<DrillFigure>,
     /// The violations, one sentence each.
     pub violations: Vec<String>,
     /// Where the replicas' logs are, if they are kept.
@@ -80,7 +80,7 @@ pub struct DrillReport {
 
 /// All drills of one run.
 #[derive(Clone, Debug, PartialEq, Serialize)]
-pub struct Report {
+pub struct DrillRunReport {
     /// Of this program.
     pub version: &'static str,
     /// When it was made, UTC.
@@ -115,9 +115,9 @@ pub(super) const COLUMNS: [Column; 11] = [
     ("recovery s", |drill| drill.recovery_seconds.map_or(String::new(), |seconds| format!("{seconds:.1}"))),
 ];
 
-impl Report {
-    pub(super) fn of(drills: Vec<DrillReport>, left_out: Vec<String>) -> Report {
-        Report {
+impl DrillRunReport {
+    pub(super) fn of(drills: Vec<DrillReport>, left_out: Vec<String>) -> DrillRunReport {
+        DrillRunReport {
             version: env!("CARGO_PKG_VERSION"),
             made_at: clock::now().format("%Y-%m-%d %H:%M").to_string(),
             profile: if cfg!(debug_assertions) { "debug" } else { "release" },
@@ -155,7 +155,7 @@ impl DrillReport {
         for [actor, panic, stop, hang] in head.into_iter().chain(recoveries) {
             line(format!("  {actor:<36}{panic:>8}{stop:>8}{hang:>8}"));
         }
-        for Figure { name, value, unit } in &self.figures {
+        for DrillFigure { name, value, unit } in &self.figures {
             line(format!("  {name}: {value} {unit}").trim_end().to_owned());
         }
         for violation in self.violations.iter().take(SHOWN) {
@@ -179,7 +179,7 @@ mod tests {
         let clean = DrillReport { drill: "storm", ok: true, submissions: 10_000, ..DrillReport::default() };
         let violations = (0..12).map(|number| format!("row {number} is lost")).collect();
         let failed = DrillReport { drill: "kill", lost: 12, violations, ..DrillReport::default() };
-        let report = Report::of(vec![clean, failed], vec!["kill-points: cannot".to_owned()]);
+        let report = DrillRunReport::of(vec![clean, failed], vec!["kill-points: cannot".to_owned()]);
         assert!(!report.ok);
         let table = report.table();
         let has_line = |words: &[&str]| table.lines().any(|line| words.iter().all(|word| line.contains(word)));

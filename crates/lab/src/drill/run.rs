@@ -6,7 +6,7 @@ use std::pin::Pin;
 use std::time::{Duration, SystemTime};
 
 use futures_util::future::try_join;
-use judge_relay_fake_controller::{CreateAnswer, Journal, Outcome};
+use judge_relay_fake_controller::{CallbackOutcome, CreateAnswer, Journal};
 use judge_relay_store::Pool;
 
 use super::bounds;
@@ -18,7 +18,7 @@ use super::feed_reader::FeedReader;
 use super::inject::Injector;
 use super::meter::Meter;
 use super::oracle::Findings;
-use super::report::{DrillReport, Figure};
+use super::report::{DrillFigure, DrillReport};
 use super::trace::Replayed;
 use super::watch::Watcher;
 use crate::sql::totals;
@@ -54,7 +54,7 @@ pub(super) async fn run(plan: &Plan, course: &Course<'_>) -> anyhow::Result<Dril
     let mut report = once(plan, course).await?;
     if let Some(calm) = calm {
         report.seconds_without_faults = Some(calm.seconds);
-        let figure = |figure: Figure| Figure { name: format!("without faults: {}", figure.name), ..figure };
+        let figure = |figure: DrillFigure| DrillFigure { name: format!("without faults: {}", figure.name), ..figure };
         report.figures.extend(calm.figures.into_iter().map(figure));
         report.violations.extend(calm.violations.into_iter().map(|text| format!("without faults: {text}")));
     }
@@ -142,29 +142,33 @@ async fn note_pace(report: &mut DrillReport, heard: &Heard, pool: &Pool) -> anyh
     let rank = |share: f64| waits.get((share * waits.len() as f64) as usize).copied().map(f64::from);
     let totals = totals::read(pool).await?;
     let pace = report.judged as f64 / report.seconds.max(f64::EPSILON);
-    report.figures.push(Figure::new("verdicts in a second", pace, ""));
+    report.figures.push(DrillFigure::new("verdicts in a second", pace, ""));
     let waits = [
         ("submit to 202, p50", rank(0.5)),
         ("submit to 202, p99", rank(0.99)),
         ("commit to verdict, p50", totals.to_verdict_p50_ms),
         ("commit to verdict, p99", totals.to_verdict_p99_ms),
     ];
-    let figure = |(name, value): (&str, Option<f64>)| Some(Figure::new(name, value?, "ms"));
+    let figure = |(name, value): (&str, Option<f64>)| Some(DrillFigure::new(name, value?, "ms"));
     report.figures.extend(waits.into_iter().filter_map(figure));
     Ok(())
 }
 
 /// Steps that the protocol does not allow are as bad as a wrong end.
 pub(super) fn note_replay(report: &mut DrillReport, replayed: Replayed) {
-    report.figures.push(Figure::new("submissions whose every step the model allows", replayed.submissions as f64, ""));
-    report.figures.push(Figure::new("steps replayed", replayed.steps as f64, ""));
+    report.figures.push(DrillFigure::new(
+        "submissions whose every step the model allows",
+        replayed.submissions as f64,
+        "",
+    ));
+    report.figures.push(DrillFigure::new("steps replayed", replayed.steps as f64, ""));
     report.violations.extend(replayed.violations);
 }
 
 /// A deadlock costs a second, and nothing else; so it is shown, and no violation.
 pub(super) fn note_deadlocks(report: &mut DrillReport, deadlocks: usize) {
     if deadlocks > 0 {
-        report.figures.push(Figure::new("deadlocks in PostgreSQL", deadlocks as f64, ""));
+        report.figures.push(DrillFigure::new("deadlocks in PostgreSQL", deadlocks as f64, ""));
     }
 }
 
@@ -172,14 +176,14 @@ pub(super) fn note_deadlocks(report: &mut DrillReport, deadlocks: usize) {
 pub(super) fn note(report: &mut DrillReport, plan: &Plan, heard: &Heard, journal: &Journal) {
     report.duplicates_of_judging = journal.counters.created.saturating_sub(report.generations);
     let unheard = journal.jobs().filter(|job| job.answer == CreateAnswer::Nothing).count();
-    let broken = journal.callbacks().filter(|record| record.outcome == Outcome::Broken).count();
+    let broken = journal.callbacks().filter(|record| record.outcome == CallbackOutcome::Broken).count();
     let refused: Vec<_> = journal
         .callbacks()
-        .filter(|record| matches!(record.outcome, Outcome::Refused { .. } | Outcome::TimedOut))
+        .filter(|record| matches!(record.outcome, CallbackOutcome::Refused { .. } | CallbackOutcome::TimedOut))
         .collect();
     let mut figure = |name: &str, value: f64| {
         if value > 0.0 {
-            report.figures.push(Figure::new(name, value, ""));
+            report.figures.push(DrillFigure::new(name, value, ""));
         }
     };
     figure("submissions sent again because of no answer", heard.unanswered as f64);

@@ -4,7 +4,7 @@ use std::cell::RefCell;
 use std::collections::HashMap;
 use std::time::{Duration, Instant};
 
-use judge_relay_fake_controller::{JobRecord, Journal, Outcome};
+use judge_relay_fake_controller::{CallbackOutcome, JobRecord, Journal};
 use judge_relay_protocol::CallbackKind;
 use judge_relay_store::Pool;
 use judge_relay_store::pool::PoolOptions;
@@ -12,9 +12,9 @@ use tokio::sync::watch;
 
 use super::client::Client;
 use super::environment::{DrillEnvironment, PREFIX};
-use super::oracle::{self, Evidence, Findings, Job};
+use super::oracle::{self, Findings, Job, Observations};
 use super::trace::{self, Replayed};
-use crate::sql::totals::{self, Progress};
+use crate::sql::totals::{self, RunProgress};
 
 /// A drill fails if nothing changes for this long. It exceeds the time after which a job counts as lost in any drill.
 const STANDSTILL: Duration = Duration::from_secs(300);
@@ -45,7 +45,7 @@ pub(super) struct Watcher<'a> {
 
 struct State {
     began: Instant,
-    progress: Progress,
+    progress: RunProgress,
     moved_at: Instant,
     said_at: Instant,
     anomalies: Vec<String>,
@@ -61,7 +61,7 @@ impl<'a> Watcher<'a> {
         };
         let now = Instant::now();
         let state =
-            State { began: now, progress: Progress::default(), moved_at: now, said_at: now, anomalies: Vec::new() };
+            State { began: now, progress: RunProgress::default(), moved_at: now, said_at: now, anomalies: Vec::new() };
         let pool = Pool::new(&environment.database_url, &options)?;
         Ok(Watcher { environment, pool, seen: watch::Sender::new(Seen::default()), state: RefCell::new(state), say })
     }
@@ -121,7 +121,7 @@ impl<'a> Watcher<'a> {
     pub(super) async fn verdict(&self, client: &Client, events_may_be_lost: bool) -> anyhow::Result<Findings> {
         let (mut before, mut changed_at) = (None, Instant::now());
         loop {
-            let evidence = Evidence {
+            let evidence = Observations {
                 answered: client.heard().answered,
                 jobs: self.environment.controller.with_journal(jobs_of),
                 running_since: self.environment.running_since().await,
@@ -180,7 +180,7 @@ impl<'a> Watcher<'a> {
     }
 
     fn line(&self, state: &State) -> String {
-        let Progress { submitted, judged, parked, attempts, unpublished } = &state.progress;
+        let RunProgress { submitted, judged, parked, attempts, unpublished } = &state.progress;
         format!(
             "{:.0} s: {submitted} submitted, {judged} judged, {parked} parked, {attempts} attempts, {unpublished} to be published, {} of {} replicas ready",
             state.began.elapsed().as_secs_f64(),
@@ -194,7 +194,7 @@ impl<'a> Watcher<'a> {
 pub fn jobs_of(journal: &Journal) -> Vec<Job> {
     let mut finishes: HashMap<u64, Vec<_>> = HashMap::new();
     for record in journal.callbacks() {
-        if record.kind == CallbackKind::Finish && record.outcome != Outcome::Dropped {
+        if record.kind == CallbackKind::Finish && record.outcome != CallbackOutcome::Dropped {
             finishes.entry(record.job).or_default().push(record.body.clone());
         }
     }

@@ -15,7 +15,7 @@ use uuid::Uuid;
 
 /// The progress of a run.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
-pub struct Progress {
+pub struct RunProgress {
     /// Submissions committed.
     pub submitted: i64,
     /// Judged submissions.
@@ -88,7 +88,7 @@ pub struct Totals {
 }
 
 /// Reads the progress of a run.
-pub async fn progress(pool: &Pool) -> StoreResult<Progress> {
+pub async fn progress(pool: &Pool) -> StoreResult<RunProgress> {
     let sql = include_str!("totals_progress.sql");
     let text: String = statement::<Text>(sql).get_result(&mut pool.get().await?).await?;
     decoded(&text)

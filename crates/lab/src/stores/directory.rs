@@ -11,7 +11,7 @@ use std::{env, io};
 
 use tempfile::TempDir;
 
-use super::StoreError;
+use super::PrivateStoreError;
 use super::programs::Account;
 
 const PREFIX: &str = "judge-relay-store-";
@@ -26,10 +26,10 @@ pub(super) struct StoreDirectory {
 
 impl StoreDirectory {
     /// Makes a directory of mode 0700 under the system's temporary directory, after sweeping abandoned ones.
-    pub(super) fn create(account: Option<Account>) -> Result<Self, StoreError> {
+    pub(super) fn create(account: Option<Account>) -> Result<Self, PrivateStoreError> {
         let parent = env::temp_dir();
         sweep(&parent, account);
-        let failed = |source| StoreError::Directory { path: parent.clone(), source };
+        let failed = |source| PrivateStoreError::Directory { path: parent.clone(), source };
         let directory = tempfile::Builder::new()
             .prefix(PREFIX)
             .permissions(Permissions::from_mode(0o700))
@@ -45,19 +45,19 @@ impl StoreDirectory {
     }
 
     /// Makes an empty directory inside, for the servers' user alone.
-    pub(super) fn make_directory(&self, name: &str) -> Result<PathBuf, StoreError> {
+    pub(super) fn make_directory(&self, name: &str) -> Result<PathBuf, PrivateStoreError> {
         let path = self.path().join(name);
         let made = fs::DirBuilder::new().mode(0o700).create(&path).and_then(|()| give(&path, self.account));
-        made.map(|()| path.clone()).map_err(|source| StoreError::Directory { path, source })
+        made.map(|()| path.clone()).map_err(|source| PrivateStoreError::Directory { path, source })
     }
 
     /// Writes a file inside, for the servers' user alone.
-    pub(super) fn write(&self, name: &str, text: &str) -> Result<PathBuf, StoreError> {
+    pub(super) fn write(&self, name: &str, text: &str) -> Result<PathBuf, PrivateStoreError> {
         let path = self.path().join(name);
         let written = fs::write(&path, text)
             .and_then(|()| fs::set_permissions(&path, Permissions::from_mode(0o600)))
             .and_then(|()| give(&path, self.account));
-        written.map(|()| path.clone()).map_err(|source| StoreError::Directory { path, source })
+        written.map(|()| path.clone()).map_err(|source| PrivateStoreError::Directory { path, source })
     }
 }
 

@@ -5,7 +5,7 @@ use std::path::PathBuf;
 
 use super::programs::{private_command, program_in_path};
 use super::server::Server;
-use super::{Listen, StoreError};
+use super::{Listen, PrivateStoreError};
 
 const SOCKET: &str = "mariadb.sock";
 
@@ -14,7 +14,7 @@ pub struct PrivateMariaDb(Server);
 
 impl PrivateMariaDb {
     /// Starts it, and returns when it accepts connections.
-    pub fn start() -> Result<Self, StoreError> {
+    pub fn start() -> Result<Self, PrivateStoreError> {
         let program = program_in_path("mariadbd", "mariadb-server-core")?;
         let mut server = Server::prepare("mariadbd", Listen::UnixSocket)?;
         let (data, socket) = (server.directory.make_directory("data")?, server.directory.path().join(SOCKET));

@@ -27,7 +27,7 @@ pub use self::redis::PrivateRedis;
 /// # Errors
 ///
 /// `setpriv` is not installed.
-pub(crate) fn ends_with_owner(program: &Path) -> Result<Command, StoreError> {
+pub(crate) fn ends_with_owner(program: &Path) -> Result<Command, PrivateStoreError> {
     programs::private_command(program, None, "KILL")
 }
 
@@ -36,7 +36,7 @@ pub(crate) fn ends_with_owner(program: &Path) -> Result<Command, StoreError> {
 /// # Errors
 ///
 /// One of them is not installed.
-pub fn installed_versions() -> Result<[String; 2], StoreError> {
+pub fn installed_versions() -> Result<[String; 2], PrivateStoreError> {
     let programs =
         [programs::postgres_directory()?.join("postgres"), programs::program_in_path("redis-server", "redis-server")?];
     Ok(programs.map(|program| {
@@ -97,7 +97,7 @@ impl StoreOptions {
 
 /// Why a private store could not be started or stopped.
 #[derive(Debug, thiserror::Error)]
-pub enum StoreError {
+pub enum PrivateStoreError {
     /// A program is missing on this machine.
     #[error("{program} was not found in {searched}; on Debian: apt-get install {package}")]
     NotInstalled {

@@ -11,7 +11,7 @@ use rustix::process::Signal;
 use super::address::Address;
 use super::programs::{postgres_directory, private_command};
 use super::server::Server;
-use super::{StoreError, StoreOptions};
+use super::{PrivateStoreError, StoreOptions};
 
 /// A server with this file in its data directory starts as a standby.
 const STANDBY_SIGNAL: &str = "data/standby.signal";
@@ -43,7 +43,7 @@ impl PrivatePostgres {
     /// # Errors
     ///
     /// PostgreSQL is not installed, or the system refuses a directory, a process or a socket.
-    pub fn start(options: &StoreOptions) -> Result<Self, StoreError> {
+    pub fn start(options: &StoreOptions) -> Result<Self, PrivateStoreError> {
         let programs = postgres_directory()?;
         let server = Server::prepare("postgres", options.listen)?;
         check_socket_path(server.directory.path())?;
@@ -56,7 +56,7 @@ impl PrivatePostgres {
     }
 
     /// Starts a streaming standby of this server from a base backup, with the same options and password.
-    pub fn start_standby(&self) -> Result<Self, StoreError> {
+    pub fn start_standby(&self) -> Result<Self, PrivateStoreError> {
         let mut server = self.server.prepare_peer(self.options.listen)?;
         let (programs, data, options) =
             (self.programs.clone(), server.directory.make_directory("data")?, self.options.clone());
@@ -79,14 +79,14 @@ impl PrivatePostgres {
     }
 
     /// Has a standby replicate from this primary, or from none.
-    pub fn follow(&self, primary: Option<&Self>) -> Result<(), StoreError> {
+    pub fn follow(&self, primary: Option<&Self>) -> Result<(), PrivateStoreError> {
         self.reconfigure(&[("primary_conninfo", &primary.map(Self::url).unwrap_or_default())])
     }
 
     /// Starts a stopped standby as a primary without a promotion, so on the same timeline, like a restored disk snapshot.
-    pub fn start_as_primary(&mut self) -> Result<(), StoreError> {
+    pub fn start_as_primary(&mut self) -> Result<(), PrivateStoreError> {
         let path = self.directory().join(STANDBY_SIGNAL);
-        fs::remove_file(&path).map_err(|source| StoreError::Directory { path, source })?;
+        fs::remove_file(&path).map_err(|source| PrivateStoreError::Directory { path, source })?;
         self.start_again()
     }
 
@@ -117,7 +117,7 @@ impl PrivatePostgres {
     /// # Errors
     ///
     /// The system refuses to signal the process or to wait for it.
-    pub fn stop(&mut self) -> Result<(), StoreError> {
+    pub fn stop(&mut self) -> Result<(), PrivateStoreError> {
         self.server.stop(STOP)
     }
 
@@ -126,12 +126,12 @@ impl PrivatePostgres {
     /// # Errors
     ///
     /// The system refuses to signal the process or to wait for it.
-    pub fn kill(&mut self) -> Result<(), StoreError> {
+    pub fn kill(&mut self) -> Result<(), PrivateStoreError> {
         self.server.kill()
     }
 
     /// Suspends the server with SIGSTOP: its kernel accepts connections, and nothing answers.
-    pub fn freeze(&mut self) -> Result<(), StoreError> {
+    pub fn freeze(&mut self) -> Result<(), PrivateStoreError> {
         self.server.freeze()
     }
 
@@ -140,7 +140,7 @@ impl PrivatePostgres {
     /// # Errors
     ///
     /// As [`Self::start`], or another program has taken the port meanwhile.
-    pub fn start_again(&mut self) -> Result<(), StoreError> {
+    pub fn start_again(&mut self) -> Result<(), PrivateStoreError> {
         let (programs, data, options) = (&self.programs, &self.data, &self.options);
         self.server.launch(|server| command(server, programs, data, options), |_, id| is_ready(data, id))
     }
@@ -150,14 +150,14 @@ impl PrivatePostgres {
     /// # Errors
     ///
     /// The file of settings cannot be written, or the server does not run.
-    pub fn reconfigure(&self, settings: &[(&str, &str)]) -> Result<(), StoreError> {
+    pub fn reconfigure(&self, settings: &[(&str, &str)]) -> Result<(), PrivateStoreError> {
         let path = self.data.join("postgresql.auto.conf");
         let text: String = settings.iter().map(|(name, value)| format!("{name} = '{value}'\n")).collect();
-        fs::write(&path, text).map_err(|source| StoreError::Directory { path, source })?;
+        fs::write(&path, text).map_err(|source| PrivateStoreError::Directory { path, source })?;
         self.server.signal(Signal::HUP)
     }
 
-    fn initialise(&self) -> Result<(), StoreError> {
+    fn initialise(&self) -> Result<(), PrivateStoreError> {
         let mut initdb = private_command(&self.programs.join("initdb"), self.server.account, "KILL")?;
         initdb.args(["--username=postgres", "--encoding=UTF8", "--locale=C.UTF-8", "--no-sync", "--no-instructions"]);
         initdb.arg("--pgdata").arg(&self.data).arg("--auth-local=trust");
@@ -190,15 +190,20 @@ impl fmt::Debug for PrivatePostgres {
     }
 }
 
-fn check_socket_path(directory: &Path) -> Result<(), StoreError> {
+fn check_socket_path(directory: &Path) -> Result<(), PrivateStoreError> {
     let path = directory.join(format!(".s.PGSQL.{SOCKET_PORT}"));
     if path.as_os_str().len() > SOCKET_PATH_MAX {
-        return Err(StoreError::SocketPathTooLong { path, max: SOCKET_PATH_MAX });
+        return Err(PrivateStoreError::SocketPathTooLong { path, max: SOCKET_PATH_MAX });
     }
     Ok(())
 }
 
-fn command(server: &Server, programs: &Path, data: &Path, options: &StoreOptions) -> Result<Command, StoreError> {
+fn command(
+    server: &Server,
+    programs: &Path,
+    data: &Path,
+    options: &StoreOptions,
+) -> Result<Command, PrivateStoreError> {
     let mut postgres = private_command(&programs.join("postgres"), server.account, OWNER_DIED)?;
     postgres.arg("-D").arg(data);
     let mut set = |name: &str, value: &str| {

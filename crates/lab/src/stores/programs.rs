@@ -5,7 +5,7 @@ use std::path::{Path, PathBuf};
 use std::process::Command;
 use std::{env, fs, iter};
 
-use super::StoreError;
+use super::PrivateStoreError;
 
 /// Where Debian keeps the server programs of each PostgreSQL version, outside PATH.
 const POSTGRES_VERSIONS: &str = "/usr/lib/postgresql";
@@ -42,11 +42,11 @@ impl Account {
 }
 
 /// The directory that holds both `initdb` and `postgres`: in PATH, else Debian's newest.
-pub(super) fn postgres_directory() -> Result<PathBuf, StoreError> {
+pub(super) fn postgres_directory() -> Result<PathBuf, PrivateStoreError> {
     path_directories()
         .chain(debian_postgres())
         .find(|directory| has_all(directory, &["initdb", "postgres"]))
-        .ok_or_else(|| StoreError::NotInstalled {
+        .ok_or_else(|| PrivateStoreError::NotInstalled {
             program: "a PostgreSQL server (initdb, postgres)",
             package: "postgresql",
             searched: format!("PATH and {POSTGRES_VERSIONS}/*/bin"),
@@ -54,16 +54,20 @@ pub(super) fn postgres_directory() -> Result<PathBuf, StoreError> {
 }
 
 /// The path of a program that PATH must have.
-pub(super) fn program_in_path(program: &'static str, package: &'static str) -> Result<PathBuf, StoreError> {
+pub(super) fn program_in_path(program: &'static str, package: &'static str) -> Result<PathBuf, PrivateStoreError> {
     path_directories()
         .find(|directory| has_all(directory, &[program]))
         .map(|directory| directory.join(program))
-        .ok_or_else(|| StoreError::NotInstalled { program, package, searched: "PATH".to_owned() })
+        .ok_or_else(|| PrivateStoreError::NotInstalled { program, package, searched: "PATH".to_owned() })
 }
 
 /// A command that runs `program` as `account`, which the kernel sends the signal `at_death` (named as `kill -l` does) when the *thread* that spawned
 /// it ends. The environment is emptied: variables such as PGPORT or PGOPTIONS would reach into the private server.
-pub(super) fn private_command(program: &Path, account: Option<Account>, at_death: &str) -> Result<Command, StoreError> {
+pub(super) fn private_command(
+    program: &Path,
+    account: Option<Account>,
+    at_death: &str,
+) -> Result<Command, PrivateStoreError> {
     let mut command = Command::new(program_in_path("setpriv", "util-linux")?);
     command.env_clear().env("PATH", env::var_os("PATH").unwrap_or_default()).env("LC_ALL", "C.UTF-8");
     command.arg(format!("--pdeathsig={at_death}"));

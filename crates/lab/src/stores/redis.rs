@@ -11,7 +11,7 @@ use rustix::process::Signal;
 use super::address::{Address, SocketAddress, ask};
 use super::programs::{private_command, program_in_path};
 use super::server::Server;
-use super::{StoreError, StoreOptions};
+use super::{PrivateStoreError, StoreOptions};
 
 const SOCKET: &str = "redis.sock";
 /// Where Redis keeps what is appended.
@@ -44,7 +44,7 @@ impl PrivateRedis {
     /// # Errors
     ///
     /// Redis is not installed, or the system refuses a directory, a process or a socket.
-    pub fn start(options: &StoreOptions) -> Result<Self, StoreError> {
+    pub fn start(options: &StoreOptions) -> Result<Self, PrivateStoreError> {
         let program = program_in_path("redis-server", "redis-server")?;
         let server = Server::prepare("redis-server", options.listen)?;
         let mut store = Self { server, program, options: options.clone() };
@@ -54,13 +54,13 @@ impl PrivateRedis {
     }
 
     /// Starts a replica of this server, which must listen on loopback, with the same options and password.
-    pub fn start_replica(&self) -> Result<Self, StoreError> {
+    pub fn start_replica(&self) -> Result<Self, PrivateStoreError> {
         let (port, _) = self.port_and_password()?;
         self.start_peer(self.options.clone().setting("replicaof", &format!("127.0.0.1 {port}")))
     }
 
     /// Starts one of three Sentinels that watch this server under a name, and begin a failover after five seconds of silence.
-    pub fn start_sentinel(&self, name: &str) -> Result<Self, StoreError> {
+    pub fn start_sentinel(&self, name: &str) -> Result<Self, PrivateStoreError> {
         let (port, password) = self.port_and_password()?;
         let options = StoreOptions::disposable()
             .listen(self.options.listen)
@@ -71,16 +71,16 @@ impl PrivateRedis {
         self.start_peer(options)
     }
 
-    fn start_peer(&self, options: StoreOptions) -> Result<Self, StoreError> {
+    fn start_peer(&self, options: StoreOptions) -> Result<Self, PrivateStoreError> {
         let mut server = self.server.prepare_peer(options.listen)?;
         server.launch_first(|server| command(server, &self.program, &options), is_ready)?;
         Ok(Self { server, program: self.program.clone(), options })
     }
 
-    fn port_and_password(&self) -> Result<(u16, &str), StoreError> {
+    fn port_and_password(&self) -> Result<(u16, &str), PrivateStoreError> {
         let Address::Loopback { port, password } = &self.server.address else {
             let source = io::Error::other("it listens on no port");
-            return Err(StoreError::Process { verb: "replicate", program: self.server.program, source });
+            return Err(PrivateStoreError::Process { verb: "replicate", program: self.server.program, source });
         };
         Ok((*port, password))
     }
@@ -108,7 +108,7 @@ impl PrivateRedis {
     /// # Errors
     ///
     /// The system refuses to signal the process or to wait for it.
-    pub fn stop(&mut self) -> Result<(), StoreError> {
+    pub fn stop(&mut self) -> Result<(), PrivateStoreError> {
         self.server.stop(STOP)
     }
 
@@ -117,12 +117,12 @@ impl PrivateRedis {
     /// # Errors
     ///
     /// The system refuses to signal the process or to wait for it.
-    pub fn kill(&mut self) -> Result<(), StoreError> {
+    pub fn kill(&mut self) -> Result<(), PrivateStoreError> {
         self.server.kill()
     }
 
     /// Suspends the server with SIGSTOP: its kernel accepts connections, and nothing answers.
-    pub fn freeze(&mut self) -> Result<(), StoreError> {
+    pub fn freeze(&mut self) -> Result<(), PrivateStoreError> {
         self.server.freeze()
     }
 
@@ -131,7 +131,7 @@ impl PrivateRedis {
     /// # Errors
     ///
     /// As [`Self::start`], or another program has taken the port meanwhile.
-    pub fn start_again(&mut self) -> Result<(), StoreError> {
+    pub fn start_again(&mut self) -> Result<(), PrivateStoreError> {
         let (program, options) = (&self.program, &self.options);
         self.server.launch(|server| command(server, program, options), is_ready)
     }
@@ -195,7 +195,7 @@ impl fmt::Debug for PrivateRedis {
 }
 
 /// The settings go through a file: the password must not appear in the machine's list of processes.
-fn command(server: &Server, program: &Path, options: &StoreOptions) -> Result<Command, StoreError> {
+fn command(server: &Server, program: &Path, options: &StoreOptions) -> Result<Command, PrivateStoreError> {
     let file = server.directory.write("redis.conf", &settings(server, options))?;
     let mut redis = private_command(program, server.account, OWNER_DIED)?;
     redis.arg(file);

@@ -13,7 +13,7 @@ use rustix::process::{Pid, Signal, kill_process};
 use super::address::Address;
 use super::directory::StoreDirectory;
 use super::programs::Account;
-use super::{Listen, StoreError};
+use super::{Listen, PrivateStoreError};
 use crate::spawning::SpawningThread;
 
 /// How long a server may take until it answers. Crash recovery on a loaded machine takes seconds.
@@ -42,7 +42,7 @@ pub(super) struct Server {
 
 impl Server {
     /// Makes the directory and chooses the address. Nothing runs yet.
-    pub(super) fn prepare(program: &'static str, listen: Listen) -> Result<Self, StoreError> {
+    pub(super) fn prepare(program: &'static str, listen: Listen) -> Result<Self, PrivateStoreError> {
         let account = Account::for_servers();
         let directory = StoreDirectory::create(account)?;
         let address = Address::choose(listen, directory.path()).map_err(process_error("choose a port for", program))?;
@@ -51,7 +51,7 @@ impl Server {
     }
 
     /// Prepares another server of the same program, with the same password.
-    pub(super) fn prepare_peer(&self, listen: Listen) -> Result<Self, StoreError> {
+    pub(super) fn prepare_peer(&self, listen: Listen) -> Result<Self, PrivateStoreError> {
         let mut peer = Self::prepare(self.program, listen)?;
         if let (Address::Loopback { password, .. }, Address::Loopback { password: own, .. }) =
             (&mut peer.address, &self.address)
@@ -64,14 +64,14 @@ impl Server {
     /// The first launch: on a port that somebody took meanwhile it tries again with another.
     pub(super) fn launch_first(
         &mut self,
-        command: impl Fn(&Self) -> Result<Command, StoreError>,
+        command: impl Fn(&Self) -> Result<Command, PrivateStoreError>,
         is_ready: impl Fn(&Self, u32) -> bool,
-    ) -> Result<(), StoreError> {
+    ) -> Result<(), PrivateStoreError> {
         let mut attempts = PORT_ATTEMPTS;
         loop {
             attempts -= 1;
             match self.launch(&command, &is_ready) {
-                Err(StoreError::Ended { .. }) if attempts > 0 && self.take_another_port()? => {}
+                Err(PrivateStoreError::Ended { .. }) if attempts > 0 && self.take_another_port()? => {}
                 launched => return launched,
             }
         }
@@ -80,9 +80,9 @@ impl Server {
     /// Starts the server and returns when it is ready. Does nothing if it runs.
     pub(super) fn launch(
         &mut self,
-        command: impl Fn(&Self) -> Result<Command, StoreError>,
+        command: impl Fn(&Self) -> Result<Command, PrivateStoreError>,
         is_ready: impl Fn(&Self, u32) -> bool,
-    ) -> Result<(), StoreError> {
+    ) -> Result<(), PrivateStoreError> {
         if self.child.is_some() && self.ended()?.is_none() {
             return Ok(());
         }
@@ -93,12 +93,12 @@ impl Server {
         while !is_ready(self, id) {
             if let Some(status) = self.ended()? {
                 self.child = None;
-                return Err(StoreError::Ended { program: self.program, status, log_tail: self.log_tail() });
+                return Err(PrivateStoreError::Ended { program: self.program, status, log_tail: self.log_tail() });
             }
             if Instant::now() > deadline {
                 self.kill()?;
                 let (program, log_tail) = (self.program, self.log_tail());
-                return Err(StoreError::NotReady { program, limit: READY_LIMIT, log_tail });
+                return Err(PrivateStoreError::NotReady { program, limit: READY_LIMIT, log_tail });
             }
             thread::sleep(LOOK_EVERY);
         }
@@ -106,12 +106,12 @@ impl Server {
     }
 
     /// Runs a command that ends by itself, such as `initdb`.
-    pub(super) fn run_to_end(&self, command: Command) -> Result<(), StoreError> {
+    pub(super) fn run_to_end(&self, command: Command) -> Result<(), PrivateStoreError> {
         let status = self.spawn(command)?.wait().map_err(process_error("wait for", self.program))?;
         if status.success() {
             return Ok(());
         }
-        Err(StoreError::Ended { program: self.program, status, log_tail: self.log_tail() })
+        Err(PrivateStoreError::Ended { program: self.program, status, log_tail: self.log_tail() })
     }
 
     /// The process id while the server runs.
@@ -120,14 +120,14 @@ impl Server {
     }
 
     /// Sends a signal that does not end the server.
-    pub(super) fn signal(&self, signal: Signal) -> Result<(), StoreError> {
+    pub(super) fn signal(&self, signal: Signal) -> Result<(), PrivateStoreError> {
         let failed = process_error("signal", self.program);
         let child = self.child.as_ref().ok_or_else(|| failed(io::Error::other("it does not run")))?;
         kill_process(Pid::from_child(child), signal).map_err(|source| failed(source.into()))
     }
 
     /// Suspends the server and its workers until it is stopped or killed.
-    pub(super) fn freeze(&mut self) -> Result<(), StoreError> {
+    pub(super) fn freeze(&mut self) -> Result<(), PrivateStoreError> {
         self.signal(Signal::STOP)?;
         self.is_frozen = true;
         self.signal_workers(Signal::STOP);
@@ -142,7 +142,7 @@ impl Server {
     }
 
     /// Asks the server to end with `signal`, and kills it if it does not.
-    pub(super) fn stop(&mut self, signal: Signal) -> Result<(), StoreError> {
+    pub(super) fn stop(&mut self, signal: Signal) -> Result<(), PrivateStoreError> {
         let Some(child) = &self.child else { return Ok(()) };
         if std::mem::take(&mut self.is_frozen) {
             self.signal_workers(Signal::CONT);
@@ -163,7 +163,7 @@ impl Server {
     }
 
     /// Ends the server and all its worker processes at once, as a machine's failure would.
-    pub(super) fn kill(&mut self) -> Result<(), StoreError> {
+    pub(super) fn kill(&mut self) -> Result<(), PrivateStoreError> {
         let Some(mut child) = self.child.take() else { return Ok(()) };
         let failed = process_error("kill", self.program);
         // While suspended, it starts no further worker between our list and its end. PostgreSQL's workers are in
@@ -184,17 +184,17 @@ impl Server {
         Ok(())
     }
 
-    fn take_another_port(&mut self) -> Result<bool, StoreError> {
+    fn take_another_port(&mut self) -> Result<bool, PrivateStoreError> {
         self.address.take_another_port().map_err(process_error("choose a port for", self.program))
     }
 
-    fn ended(&mut self) -> Result<Option<ExitStatus>, StoreError> {
+    fn ended(&mut self) -> Result<Option<ExitStatus>, PrivateStoreError> {
         let Some(child) = &mut self.child else { return Ok(None) };
         child.try_wait().map_err(process_error("wait for", self.program))
     }
 
-    fn spawn(&self, mut command: Command) -> Result<Child, StoreError> {
-        let log = self.open_log().map_err(|source| StoreError::Directory { path: self.log_path(), source })?;
+    fn spawn(&self, mut command: Command) -> Result<Child, PrivateStoreError> {
+        let log = self.open_log().map_err(|source| PrivateStoreError::Directory { path: self.log_path(), source })?;
         command.current_dir(self.directory.path()).stdin(Stdio::null());
         command.stdout(log.0).stderr(log.1);
         // A group of its own: Ctrl-C in the owner's terminal is the owner's to handle, and it stops the servers last.
@@ -228,8 +228,8 @@ impl Drop for Server {
     }
 }
 
-fn process_error(verb: &'static str, program: &'static str) -> impl Fn(io::Error) -> StoreError {
-    move |source| StoreError::Process { verb, program, source }
+fn process_error(verb: &'static str, program: &'static str) -> impl Fn(io::Error) -> PrivateStoreError {
+    move |source| PrivateStoreError::Process { verb, program, source }
 }
 
 fn workers_of(id: u32) -> Vec<Pid> {

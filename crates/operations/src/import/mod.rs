@@ -9,13 +9,13 @@ mod report;
 mod rows;
 
 use clap::Args;
-use judge_relay_protocol::import::{Decision, OldSubmission, Policy};
+use judge_relay_protocol::import::{ImportPolicy, OldSubmission, RowDecision};
 use judge_relay_store::operator::audit::{self, Action, DONE};
 use judge_relay_store::{Pool, StoreResult, counters, imports};
 use judge_relay_tabular as tabular;
 use judge_relay_tabular::{Reader, Row};
 pub use refused::RefusedFile;
-pub use report::Report;
+pub use report::ImportReport;
 pub use rows::COLUMNS;
 use serde_json::json;
 
@@ -30,7 +30,7 @@ const SUMMED_ROWS: u64 = 20_000;
 
 /// The options of an import.
 #[derive(Args, Clone, Debug)]
-pub struct Options {
+pub struct ImportOptions {
     /// Check every row against the database and report, but change nothing.
     #[arg(long)]
     dry_run: bool,
@@ -51,7 +51,7 @@ pub struct Options {
     keep_submissions_days: Option<u16>,
     /// How to read the file.
     #[command(flatten)]
-    pub file: tabular::Options,
+    pub file: tabular::TableOptions,
 }
 
 /// Reads the variable as the service does, where an empty value means the default.
@@ -73,7 +73,7 @@ pub struct Import<'a> {
     /// The name of the file, for the audit log.
     pub source: &'a str,
     /// The options.
-    pub options: &'a Options,
+    pub options: &'a ImportOptions,
     /// Gets the bytes and rows so far, after each batch.
     pub progress: &'a dyn Fn(u64, u64),
 }
@@ -83,11 +83,11 @@ type Checked = Result<(OldSubmission, bool), String>;
 
 impl Import<'_> {
     /// Imports all rows. An error after the start is part of the report, beside what was done until then.
-    pub async fn run(&self, mut reader: Reader<'_>, mut refused: RefusedFile) -> StoreResult<Report> {
+    pub async fn run(&self, mut reader: Reader<'_>, mut refused: RefusedFile) -> StoreResult<ImportReport> {
         let options = self.options;
         let (keep_days, period) = imports::retention(self.pool, self.tenant).await?;
-        let policy = Policy { update: options.update, expired_period: period.filter(|_| !options.never_live) };
-        let mut report = Report::new(options.dry_run, options.keep_submissions_days.map_or(keep_days, i32::from));
+        let policy = ImportPolicy { update: options.update, expired_period: period.filter(|_| !options.never_live) };
+        let mut report = ImportReport::new(options.dry_run, options.keep_submissions_days.map_or(keep_days, i32::from));
         report.live_without_external_id = imports::has_live_without_external_id(self.pool, self.tenant).await?;
         let ended = self.batches(&mut reader, &mut refused, &policy, &mut report).await;
         report.error = ended.err().map(|error| format!("{error:#}"));
@@ -99,8 +99,8 @@ impl Import<'_> {
         &self,
         reader: &mut Reader<'_>,
         refused: &mut RefusedFile,
-        policy: &Policy,
-        report: &mut Report,
+        policy: &ImportPolicy,
+        report: &mut ImportReport,
     ) -> anyhow::Result<()> {
         let (mut duplicates, mut summed, mut analysed) = (Duplicates::default(), 0, 0);
         loop {
@@ -126,7 +126,7 @@ impl Import<'_> {
         }
     }
 
-    fn written(&self, report: &Report) -> u64 {
+    fn written(&self, report: &ImportReport) -> u64 {
         if self.options.dry_run { 0 } else { report.counts.imported + report.counts.updated }
     }
 
@@ -151,8 +151,8 @@ impl Import<'_> {
         &self,
         batch: &[(Row, Checked)],
         refused: &mut RefusedFile,
-        policy: &Policy,
-        report: &mut Report,
+        policy: &ImportPolicy,
+        report: &mut ImportReport,
     ) -> anyhow::Result<()> {
         let valid = batch.iter().flat_map(|(_, checked)| checked);
         let items: Vec<&OldSubmission> = valid.filter(|(_, is_first)| *is_first).map(|(item, _)| item).collect();
@@ -169,7 +169,7 @@ impl Import<'_> {
         for (row, checked) in batch {
             report.counts.rows += 1;
             let counted = checked.as_ref().map_err(String::clone).and_then(|(item, is_first)| {
-                report.count(item, is_first.then(|| decisions.next()).flatten().unwrap_or(Decision::Unchanged))
+                report.count(item, is_first.then(|| decisions.next()).flatten().unwrap_or(RowDecision::Unchanged))
             });
             if let Err(reason) = counted {
                 report.count_refused(row.line, &reason);
@@ -182,7 +182,7 @@ impl Import<'_> {
         Ok(())
     }
 
-    async fn record_end(&self, report: &Report) -> StoreResult<()> {
+    async fn record_end(&self, report: &ImportReport) -> StoreResult<()> {
         if self.options.dry_run {
             return Ok(());
         }

@@ -3,7 +3,7 @@
 use std::fmt;
 
 use chrono::{DateTime, TimeDelta, Utc};
-use judge_relay_protocol::import::{Decision, OldSubmission};
+use judge_relay_protocol::import::{OldSubmission, RowDecision};
 use judge_relay_tabular::{Notes, quoted};
 use serde::Serialize;
 
@@ -11,7 +11,7 @@ const EXAMPLES_MAX: usize = 5;
 
 /// What an import did, or a dry run would do.
 #[derive(Debug, Default, Serialize)]
-pub struct Report {
+pub struct ImportReport {
     pub(super) dry_run: bool,
     #[serde(flatten)]
     pub(super) counts: Counts,
@@ -58,13 +58,13 @@ struct RefusedRow {
     reason: String,
 }
 
-impl Report {
-    pub(super) fn new(dry_run: bool, keep_days: i32) -> Report {
+impl ImportReport {
+    pub(super) fn new(dry_run: bool, keep_days: i32) -> ImportReport {
         let judged_before = (keep_days > 0).then(|| judge_relay_base::clock::now() - TimeDelta::days(keep_days.into()));
-        Report {
+        ImportReport {
             dry_run,
             retention: Retention { keep_days, judged_before, ..Retention::default() },
-            ..Report::default()
+            ..ImportReport::default()
         }
     }
 
@@ -74,13 +74,13 @@ impl Report {
     }
 
     /// Counts a row, or returns why it is refused.
-    pub(super) fn count(&mut self, item: &OldSubmission, decision: Decision) -> Result<(), String> {
+    pub(super) fn count(&mut self, item: &OldSubmission, decision: RowDecision) -> Result<(), String> {
         match decision {
-            Decision::Insert | Decision::InsertBesideCancelled => self.count_new(item),
-            Decision::Update(_) => self.counts.updated += 1,
-            Decision::Unchanged => self.counts.unchanged += 1,
-            Decision::Live => self.counts.live += 1,
-            Decision::Refuse(refusal) => return Err(refusal.to_string()),
+            RowDecision::Insert | RowDecision::InsertBesideCancelled => self.count_new(item),
+            RowDecision::Update(_) => self.counts.updated += 1,
+            RowDecision::Unchanged => self.counts.unchanged += 1,
+            RowDecision::Live => self.counts.live += 1,
+            RowDecision::Refuse(refusal) => return Err(refusal.to_string()),
         }
         Ok(())
     }
@@ -111,9 +111,9 @@ fn list<'a>(texts: impl IntoIterator<Item = &'a String>) -> String {
     texts.into_iter().map(|text| quoted(text)).collect::<Vec<_>>().join(", ")
 }
 
-impl fmt::Display for Report {
+impl fmt::Display for ImportReport {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let Report { counts, notes, retention, .. } = self;
+        let ImportReport { counts, notes, retention, .. } = self;
         if counts.rows == 0 && self.error.is_none() {
             return f.write_str("The file has no rows. Check the export.");
         }

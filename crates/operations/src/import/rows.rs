@@ -7,7 +7,7 @@ use judge_relay_protocol::import::{ForeignStatus as Status, OldSubmission};
 use judge_relay_tabular::{Column, Row, quoted};
 use unicode_normalization::UnicodeNormalization;
 
-use super::Options;
+use super::ImportOptions;
 use crate::fields::id_problem;
 use crate::submissions::body::key_problem;
 
@@ -41,7 +41,7 @@ const CLOCK_SKEW: TimeDelta = TimeDelta::minutes(1);
 const NAME_CHARACTERS_MAX: usize = 200;
 
 /// The submission in a row, or why it is refused.
-pub(super) fn read(row: &Row, options: &Options) -> Result<OldSubmission, String> {
+pub(super) fn read(row: &Row, options: &ImportOptions) -> Result<OldSubmission, String> {
     if let Some(problem) = &row.problem {
         return Err(problem.clone());
     }
@@ -80,7 +80,7 @@ fn name(text: &str) -> String {
 /// Each method returns `None` for a value that is missing or that it has reported.
 struct Values<'a> {
     row: &'a Row,
-    options: &'a Options,
+    options: &'a ImportOptions,
     problems: Vec<String>,
 }
 

@@ -14,18 +14,18 @@ use judge_relay_base::telemetry::{METRICS, by_label};
 use judge_relay_protocol::controller::Availability;
 use judge_relay_protocol::states::{ActorState, EndpointState};
 use judge_relay_store::controller::status::{self, ControllerStatus};
-use judge_relay_store::dead_letters::{self, Filter, Group, TenantScope};
+use judge_relay_store::dead_letters::{self, DeadLetterFilter, Group, TenantScope};
 use judge_relay_store::instances::actors::{self, ActorSnapshot, InstanceActors};
 use judge_relay_store::lanes::{self, LaneReport};
 use judge_relay_store::webhooks::endpoints::{self, WebhookEndpoint};
 use judge_relay_store::{Pool, StoreResult, clock, cutover, quarantine};
 use serde::Serialize;
 
-pub use self::phrase::{Phrase, Value, fill, number};
+pub use self::phrase::{Argument, Phrase, fill, number};
 pub use self::problem::Problem;
 pub use self::stores::StoreFacts;
-pub use self::texts::Text;
-use self::texts::Text as T;
+pub use self::texts::StatusText;
+use self::texts::StatusText as T;
 use crate::redaction::{Clearance, Redact};
 use crate::self_test;
 
@@ -66,7 +66,7 @@ pub struct Facts {
 impl Facts {
     /// Reads everything except `oldest_seconds`, which needs a scan of the backlog that the collector does anyway.
     pub async fn read(pool: &Pool, whose: TenantScope<'_>, oldest_seconds: Option<f64>) -> StoreResult<Facts> {
-        let open = Filter { is_open: Some(true), ..Filter::default() };
+        let open = DeadLetterFilter { is_open: Some(true), ..DeadLetterFilter::default() };
         let quarantined = quarantine::list(pool, whose.tenant, None, None, QUARANTINE_COUNTED).await?.len();
         let processes = actors::list(pool).await?;
         Ok(Facts {
@@ -104,7 +104,7 @@ impl Facts {
         self.actors(&mut found);
         if let Some(from) = self.live_from.filter(|from| *from > self.now) {
             found.push(
-                Problem::note("cutover_in_future", T::WatermarkIsFuture, [Value::Time(from)], T::WatermarkAdvice)
+                Problem::note("cutover_in_future", T::WatermarkIsFuture, [Argument::Time(from)], T::WatermarkAdvice)
                     .on("cutover"),
             );
         }
@@ -117,8 +117,8 @@ impl Facts {
         if self.processes.is_empty() && !self.stores.explains_missing_heartbeats() {
             found.push(Problem::urgent("no_replica", T::NobodyRuns, [], T::NobodyRunsAdvice).on("actors"));
         }
-        let lasts = Value::span(self.now - controller.since.unwrap_or(self.now));
-        let cause = Value::message(controller.cause.as_deref().unwrap_or_default());
+        let lasts = Argument::span(self.now - controller.since.unwrap_or(self.now));
+        let cause = Argument::message(controller.cause.as_deref().unwrap_or_default());
         found.extend(match controller.state {
             Availability::Available => None,
             Availability::Unreachable => Some(Problem::urgent(
@@ -134,26 +134,26 @@ impl Facts {
                 Some(Problem::urgent("controller_silent", T::ControllerIsSilent, [lasts], T::SilentAdvice))
             }
             Availability::Failing => {
-                let values = [lasts, Value::count(controller.held)];
+                let values = [lasts, Argument::count(controller.held)];
                 Some(Problem::urgent("controller_failing", T::JudgeFails, values, T::JudgeFailsAdvice))
             }
         });
         if !matches!(controller.state, Availability::Unreachable | Availability::Rejecting) {
             for (host, why) in self.blocked_replicas() {
-                let values = [Value::verbatim(host), Value::message(why)];
+                let values = [Argument::verbatim(host), Argument::message(why)];
                 found.push(Problem::urgent("replica_blocked", T::ReplicaIsBlocked, values, T::ReplicaAdvice));
             }
             if let Some(why) = &controller.observer_error {
                 found.push(Problem::note(
                     "observer_failing",
                     T::ObserverFails,
-                    [Value::message(why)],
+                    [Argument::message(why)],
                     T::ObserverAdvice,
                 ));
             }
         }
         if let Some(why) = &self.would_not_arrive {
-            let values = [Value::message(why)];
+            let values = [Argument::message(why)];
             found.push(
                 Problem::note("callback_test_failed", T::WouldNotArrive, values, T::WouldNotArriveAdvice).on("actors"),
             );
@@ -180,7 +180,7 @@ impl Facts {
             found.push(Problem::urgent(
                 "results_undelivered",
                 T::ResultsPileUp,
-                [Value::count(undelivered)],
+                [Argument::count(undelivered)],
                 T::PileAdvice,
             ));
         }
@@ -192,14 +192,14 @@ impl Facts {
     fn waiting_for_people(&self, found: &mut Vec<Problem>) {
         let dead_letters: i64 = self.dead_letters.iter().map(|group| group.count).sum();
         if dead_letters > 0 {
-            let values = [Value::count(dead_letters)];
+            let values = [Argument::count(dead_letters)];
             found.push(
                 Problem::urgent("dead_letters", T::DeadLettersWait, values, T::DeadLettersAdvice).on("dead-letters"),
             );
         }
         if self.quarantined > 0 {
             let more = if self.quarantined >= QUARANTINE_COUNTED { "+" } else { "" };
-            let values = [Value::Verbatim(format!("{}{more}", self.quarantined))];
+            let values = [Argument::Verbatim(format!("{}{more}", self.quarantined))];
             found.push(Problem::urgent("quarantine", T::QuarantineWaits, values, T::QuarantineAdvice).on("quarantine"));
         }
     }
@@ -207,7 +207,7 @@ impl Facts {
     fn webhooks(&self, found: &mut Vec<Problem>) {
         for endpoint in &self.webhooks {
             let mut report = |urgent, code, text, count: i64, advice| {
-                let values = [Value::verbatim(&endpoint.name), Value::count(count)];
+                let values = [Argument::verbatim(&endpoint.name), Argument::count(count)];
                 found.push(Problem { urgent, ..Problem::note(code, text, values, advice).on("webhooks") });
             };
             let (urgent, pending) = (!endpoint.is_disabled_by_hand(), endpoint.pending);
@@ -228,7 +228,7 @@ impl Facts {
 
     fn backlog(&self, found: &mut Vec<Problem>, has_store_problem: bool) {
         for lane in self.lanes.iter().filter(|lane| lane.paused) {
-            let values = [Value::verbatim(&lane.name), Value::count(lane.waiting)];
+            let values = [Argument::verbatim(&lane.name), Argument::count(lane.waiting)];
             found.push(Problem::note("lane_paused", T::LaneIsPaused, values, T::LaneIsPausedAdvice).on("lanes"));
         }
         // More judgers help only if nothing else explains the wait.
@@ -257,7 +257,9 @@ impl Facts {
                 found.push(Problem::note("gauges_missing", T::NumbersAreMissing, [], T::NumbersAdvice).on("actors"))
             }
             Some(oldest) if oldest > SLOW_AFTER_SECONDS && !is_explained => {
-                found.push(Problem::note("backlog_old", T::BacklogIsOld, [Value::seconds(oldest)], advice).on("lanes"));
+                found.push(
+                    Problem::note("backlog_old", T::BacklogIsOld, [Argument::seconds(oldest)], advice).on("lanes"),
+                );
             }
             Some(_) => {}
         }
@@ -267,9 +269,9 @@ impl Facts {
         for process in &self.processes {
             for actor in process.actors.iter().filter(|actor| is_unhealthy(actor)) {
                 let values = [
-                    Value::verbatim(&actor.name),
-                    Value::verbatim(&process.hostname),
-                    Value::message(last_error(actor)),
+                    Argument::verbatim(&actor.name),
+                    Argument::verbatim(&process.hostname),
+                    Argument::message(last_error(actor)),
                 ];
                 let urgent = actor.state.is_any_of(&[ActorState::Failing, ActorState::Stopped]);
                 found.push(Problem {

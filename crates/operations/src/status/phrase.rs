@@ -2,17 +2,17 @@
 
 use chrono::{DateTime, SecondsFormat, TimeDelta, Utc};
 
-use super::Text;
+use super::StatusText;
 
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Phrase {
-    pub text: Text,
-    pub values: Vec<Value>,
+    pub text: StatusText,
+    pub values: Vec<Argument>,
 }
 
 /// What stands in place of a `{}`.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub enum Value {
+pub enum Argument {
     /// A name or a number, the same in every language.
     Verbatim(String),
     /// An English message from another part of the service.
@@ -24,61 +24,61 @@ pub enum Value {
 }
 
 impl Phrase {
-    pub fn new(text: Text, values: impl IntoIterator<Item = Value>) -> Phrase {
+    pub fn new(text: StatusText, values: impl IntoIterator<Item = Argument>) -> Phrase {
         Phrase { text, values: values.into_iter().collect() }
     }
 
     /// A length of time, in the largest unit of which it has two.
     pub fn span(length: TimeDelta) -> Phrase {
         let (number, unit) = match length.num_seconds() {
-            seconds @ ..120 => (seconds, Text::Seconds),
-            seconds @ ..7_200 => (seconds / 60, Text::Minutes),
-            seconds @ ..172_800 => (seconds / 3_600, Text::Hours),
-            seconds => (seconds / 86_400, Text::Days),
+            seconds @ ..120 => (seconds, StatusText::Seconds),
+            seconds @ ..7_200 => (seconds / 60, StatusText::Minutes),
+            seconds @ ..172_800 => (seconds / 3_600, StatusText::Hours),
+            seconds => (seconds / 86_400, StatusText::Days),
         };
-        Phrase::new(unit, [Value::verbatim(number)])
+        Phrase::new(unit, [Argument::verbatim(number)])
     }
 
     /// The phrase in English, with times in UTC.
     pub fn english(&self) -> String {
-        self.render(Text::english, |value| match value {
-            Value::Verbatim(text) | Value::Message(text) => text.clone(),
-            Value::Time(at) => at.format("%Y-%m-%d %H:%M:%S UTC").to_string(),
-            Value::ExactTime(at) => at.to_rfc3339_opts(SecondsFormat::Millis, true),
-            Value::Phrase(phrase) => phrase.english(),
+        self.render(StatusText::english, |value| match value {
+            Argument::Verbatim(text) | Argument::Message(text) => text.clone(),
+            Argument::Time(at) => at.format("%Y-%m-%d %H:%M:%S UTC").to_string(),
+            Argument::ExactTime(at) => at.to_rfc3339_opts(SecondsFormat::Millis, true),
+            Argument::Phrase(phrase) => phrase.english(),
         })
     }
 
     /// The phrase in a language, given its texts and its form of the values.
-    pub fn render(&self, text: impl Fn(Text) -> &'static str, value: impl Fn(&Value) -> String) -> String {
+    pub fn render(&self, text: impl Fn(StatusText) -> &'static str, value: impl Fn(&Argument) -> String) -> String {
         let values: Vec<String> = self.values.iter().map(value).collect();
         fill(text(self.text), &values.iter().map(String::as_str).collect::<Vec<_>>())
     }
 }
 
-impl Value {
-    pub(super) fn verbatim(text: impl ToString) -> Value {
-        Value::Verbatim(text.to_string())
+impl Argument {
+    pub(super) fn verbatim(text: impl ToString) -> Argument {
+        Argument::Verbatim(text.to_string())
     }
 
-    pub(super) fn message(text: &str) -> Value {
-        Value::Message(text.to_owned())
+    pub(super) fn message(text: &str) -> Argument {
+        Argument::Message(text.to_owned())
     }
 
-    pub(super) fn count(count: impl TryInto<i64>) -> Value {
-        Value::Verbatim(number(count))
+    pub(super) fn count(count: impl TryInto<i64>) -> Argument {
+        Argument::Verbatim(number(count))
     }
 
-    pub(super) fn span(length: TimeDelta) -> Value {
-        Value::Phrase(Phrase::span(length))
+    pub(super) fn span(length: TimeDelta) -> Argument {
+        Argument::Phrase(Phrase::span(length))
     }
 
-    pub(super) fn seconds(seconds: f64) -> Value {
-        Value::span(TimeDelta::seconds(seconds as i64))
+    pub(super) fn seconds(seconds: f64) -> Argument {
+        Argument::span(TimeDelta::seconds(seconds as i64))
     }
 
-    pub(super) fn text(text: Text) -> Value {
-        Value::Phrase(Phrase::new(text, []))
+    pub(super) fn text(text: StatusText) -> Argument {
+        Argument::Phrase(Phrase::new(text, []))
     }
 }
 

@@ -3,7 +3,7 @@
 use serde::Serialize;
 use utoipa::ToSchema;
 
-use super::{Phrase, Text, Value};
+use super::{Argument, Phrase, StatusText};
 
 /// A problem that an operator should know about.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, ToSchema)]
@@ -24,7 +24,7 @@ pub struct Problem {
     pub phrase: Phrase,
     /// The source of `advice`.
     #[serde(skip)]
-    pub advice_key: Text,
+    pub advice_key: StatusText,
     /// The page with details, below `/dashboard/`.
     #[serde(skip)]
     pub page: Option<&'static str>,
@@ -32,7 +32,12 @@ pub struct Problem {
 
 impl Problem {
     /// A problem that is not urgent.
-    pub(super) fn note(code: &str, text: Text, values: impl IntoIterator<Item = Value>, advice: Text) -> Problem {
+    pub(super) fn note(
+        code: &str,
+        text: StatusText,
+        values: impl IntoIterator<Item = Argument>,
+        advice: StatusText,
+    ) -> Problem {
         let phrase = Phrase::new(text, values);
         Problem {
             urgent: false,
@@ -46,7 +51,12 @@ impl Problem {
         }
     }
 
-    pub(super) fn urgent(code: &str, text: Text, values: impl IntoIterator<Item = Value>, advice: Text) -> Problem {
+    pub(super) fn urgent(
+        code: &str,
+        text: StatusText,
+        values: impl IntoIterator<Item = Argument>,
+        advice: StatusText,
+    ) -> Problem {
         Problem { urgent: true, ..Problem::note(code, text, values, advice) }
     }
 

@@ -4,7 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
 use judge_relay_protocol::consumer_lag::ConsumerLag;
-use judge_relay_protocol::health::{Cause, Report, Trouble};
+use judge_relay_protocol::health::{HealthCause, HealthReport, StoreFault};
 use judge_relay_store::consumer_lag::{self};
 use judge_relay_store::dead_letters::TenantScope;
 use judge_relay_store::instances::health_checks;
@@ -13,7 +13,7 @@ use judge_relay_store::storage::{self, Storage};
 use judge_relay_store::{Pool, StoreError, StoreResult};
 use judge_relay_stream::Streams;
 
-use super::{Problem, Text as T, Value};
+use super::{Argument, Problem, StatusText as T};
 use crate::health::{self, Health};
 
 /// The status does not wait longer for Redis.
@@ -24,9 +24,9 @@ const LAG_SECONDS_MAX: f64 = 300.0;
 /// What is known about the stores. Each source can be unavailable, so each is added separately.
 #[derive(Clone, Debug, Default)]
 pub struct StoreFacts {
-    reports: Vec<Report>,
+    reports: Vec<HealthReport>,
     /// What the reader has found itself. The reports of the processes are more exact, so it counts only without one.
-    found: Option<Trouble>,
+    found: Option<StoreFault>,
     losses: Vec<DataLoss>,
     consumers: Vec<ConsumerLag>,
     /// Empty for a tenant's token: it describes the whole server.
@@ -42,7 +42,7 @@ impl StoreFacts {
         Ok(StoreFacts {
             consumers,
             reports: health_checks::reports(pool).await?,
-            found: if has_heartbeat { None } else { health_checks::write_blocker(pool).await?.map(Trouble::from) },
+            found: if has_heartbeat { None } else { health_checks::write_blocker(pool).await?.map(StoreFault::from) },
             losses: data_losses::list(pool, whose, true).await?,
             storage: if whose.include_unowned { storage::read(pool).await? } else { Storage::default() },
             hides_details: !whose.include_unowned,
@@ -83,23 +83,23 @@ impl StoreFacts {
 
     /// One problem for each cause, with the hosts that report it, and one for each open loss.
     pub fn problems(&self) -> Vec<Problem> {
-        let mut causes: BTreeMap<Cause, (&Trouble, BTreeSet<&str>)> = BTreeMap::new();
+        let mut causes: BTreeMap<HealthCause, (&StoreFault, BTreeSet<&str>)> = BTreeMap::new();
         for report in &self.reports {
             for trouble in &report.troubles {
                 causes.entry(trouble.cause).or_insert((trouble, BTreeSet::new())).1.insert(&report.hostname);
             }
         }
         if let Some(found) = &self.found
-            && (found.cause == Cause::OutdatedServer || !causes.keys().any(|cause| cause.refuses_submissions()))
+            && (found.cause == HealthCause::OutdatedServer || !causes.keys().any(|cause| cause.refuses_submissions()))
         {
             causes.entry(found.cause).or_insert((found, BTreeSet::new()));
         }
         let troubles = causes.into_values().map(|(trouble, hosts)| {
             let (cause, advice) = texts(trouble.cause);
             let effect = if trouble.cause.refuses_submissions() { T::SubmissionsAreRefused } else { T::DispatchWaits };
-            let mut problem = Problem::urgent(&trouble.cause.code(), effect, [Value::text(cause)], advice);
+            let mut problem = Problem::urgent(&trouble.cause.code(), effect, [Argument::text(cause)], advice);
             if !hosts.is_empty() {
-                let values = [Value::Phrase(problem.phrase), Value::Verbatim(Vec::from_iter(hosts).join(", "))];
+                let values = [Argument::Phrase(problem.phrase), Argument::Verbatim(Vec::from_iter(hosts).join(", "))];
                 problem = Problem::urgent(&problem.code, T::OnHosts, values, advice);
             }
             Problem { detail: trouble.detail.clone().filter(|_| !self.hides_details), ..problem }
@@ -111,8 +111,8 @@ impl StoreFacts {
 }
 
 fn lost(loss: &DataLoss) -> Problem {
-    let from = loss.lost_from.map_or(Value::text(T::UnknownTime), Value::ExactTime);
-    let values = [from, Value::ExactTime(loss.lost_until), Value::verbatim(loss.missing)];
+    let from = loss.lost_from.map_or(Argument::text(T::UnknownTime), Argument::ExactTime);
+    let values = [from, Argument::ExactTime(loss.lost_until), Argument::verbatim(loss.missing)];
     Problem::urgent("data_loss", T::DataWasLost, values, T::DataLossAdvice)
 }
 
@@ -123,24 +123,24 @@ fn lagging(lag: &ConsumerLag) -> Problem {
         _ => (T::EndpointLags, T::EndpointLagAdvice),
     };
     let name = if lag.tenant.is_empty() { lag.name.clone() } else { format!("{} ({})", lag.name, lag.tenant) };
-    Problem::note("consumer_lag", text, [Value::Verbatim(name), Value::seconds(lag.seconds)], advice)
+    Problem::note("consumer_lag", text, [Argument::Verbatim(name), Argument::seconds(lag.seconds)], advice)
 }
 
-const fn texts(cause: Cause) -> (T, T) {
+const fn texts(cause: HealthCause) -> (T, T) {
     match cause {
-        Cause::OutdatedServer => (T::CauseOutdatedServer, T::OutdatedServerAdvice),
-        Cause::PostgresReadOnly => (T::CausePostgresReadOnly, T::PostgresReadOnlyAdvice),
-        Cause::PostgresNoStandby => (T::CausePostgresNoStandby, T::PostgresNoStandbyAdvice),
-        Cause::PostgresDiskFull => (T::CausePostgresDiskFull, T::PostgresDiskFullAdvice),
-        Cause::PostgresConnections => (T::CausePostgresConnections, T::PostgresConnectionsAdvice),
-        Cause::PostgresDenied => (T::CausePostgresDenied, T::PostgresDeniedAdvice),
-        Cause::PostgresUnreachable => (T::CausePostgresUnreachable, T::PostgresUnreachableAdvice),
-        Cause::PostgresSlow => (T::CausePostgresSlow, T::PostgresSlowAdvice),
-        Cause::PostgresError => (T::CausePostgresError, T::PostgresErrorAdvice),
-        Cause::Overloaded => (T::CauseOverloaded, T::OverloadedAdvice),
-        Cause::RedisFull => (T::CauseRedisFull, T::RedisFullAdvice),
-        Cause::RedisReadOnly => (T::CauseRedisReadOnly, T::RedisReadOnlyAdvice),
-        Cause::RedisUnreachable => (T::CauseRedisUnreachable, T::RedisUnreachableAdvice),
-        Cause::Internal => (T::CauseInternal, T::InternalAdvice),
+        HealthCause::OutdatedServer => (T::CauseOutdatedServer, T::OutdatedServerAdvice),
+        HealthCause::PostgresReadOnly => (T::CausePostgresReadOnly, T::PostgresReadOnlyAdvice),
+        HealthCause::PostgresNoStandby => (T::CausePostgresNoStandby, T::PostgresNoStandbyAdvice),
+        HealthCause::PostgresDiskFull => (T::CausePostgresDiskFull, T::PostgresDiskFullAdvice),
+        HealthCause::PostgresConnections => (T::CausePostgresConnections, T::PostgresConnectionsAdvice),
+        HealthCause::PostgresDenied => (T::CausePostgresDenied, T::PostgresDeniedAdvice),
+        HealthCause::PostgresUnreachable => (T::CausePostgresUnreachable, T::PostgresUnreachableAdvice),
+        HealthCause::PostgresSlow => (T::CausePostgresSlow, T::PostgresSlowAdvice),
+        HealthCause::PostgresError => (T::CausePostgresError, T::PostgresErrorAdvice),
+        HealthCause::Overloaded => (T::CauseOverloaded, T::OverloadedAdvice),
+        HealthCause::RedisFull => (T::CauseRedisFull, T::RedisFullAdvice),
+        HealthCause::RedisReadOnly => (T::CauseRedisReadOnly, T::RedisReadOnlyAdvice),
+        HealthCause::RedisUnreachable => (T::CauseRedisUnreachable, T::RedisUnreachableAdvice),
+        HealthCause::Internal => (T::CauseInternal, T::InternalAdvice),
     }
 }

@@ -1,20 +1,20 @@
 //! The texts of the status in English. `{}` stands for a value. The dashboard has the other languages, by the same keys.
 
-/// Defines [`Text`] from lines of key and text.
+/// Defines [`StatusText`] from lines of key and text.
 macro_rules! texts {
     ($($key:ident $english:literal)+) => {
         /// The key of a text.
         #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-        pub enum Text {
+        pub enum StatusText {
             $($key,)+
         }
 
-        impl Text {
-            pub const ALL: &[Text] = &[$(Text::$key),+];
+        impl StatusText {
+            pub const ALL: &[StatusText] = &[$(StatusText::$key),+];
 
             pub const fn english(self) -> &'static str {
                 match self {
-                    $(Text::$key => $english,)+
+                    $(StatusText::$key => $english,)+
                 }
             }
         }

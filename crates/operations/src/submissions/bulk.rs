@@ -3,7 +3,7 @@
 use judge_relay_protocol::SubmissionId;
 use judge_relay_store::StoreResult;
 use judge_relay_store::cancel::{self, Withdrawn};
-use judge_relay_store::exclusions::{self, Change};
+use judge_relay_store::exclusions::{self, ExclusionChange};
 use judge_relay_store::operator::Answered;
 use judge_relay_store::redrive::{self, Redriven, TOGETHER_MAX};
 use judge_relay_store::selection::{self as store, Preview, Selection};
@@ -54,7 +54,7 @@ pub async fn redrive(session: Session<'_>, input: Input<ChangeMany>) -> Outcome<
     let (Session { pool, tenant, by, .. }, lanes) = (session, lanes::names(session).await?);
     let page = input.validated(|command, validation| validate(command, Some("parked"), &lanes, validation))?;
     apply(session, page, async |ids, target| {
-        redrive::redrive(pool, ids, &redrive::Command { tenant, by, action: "submissions.redrive", target }).await
+        redrive::redrive(pool, ids, &redrive::RedriveOrder { tenant, by, action: "submissions.redrive", target }).await
     })
     .await
 }
@@ -67,14 +67,18 @@ pub async fn cancel(session: Session<'_>, input: Input<ChangeMany>) -> Outcome<B
 }
 
 /// Takes the judged submissions of a selection out of the counters, or counts them again.
-pub async fn set_excluded(session: Session<'_>, change: Change, input: Input<SetManyExcluded>) -> Outcome<Bulk<()>> {
+pub async fn set_excluded(
+    session: Session<'_>,
+    change: ExclusionChange,
+    input: Input<SetManyExcluded>,
+) -> Outcome<Bulk<()>> {
     let (Session { pool, tenant, by, .. }, lanes) = (session, lanes::names(session).await?);
     let (page, reason) = input.validated(|SetManyExcluded { selection, reason, dry_run, after }, validation| {
         validation.id("$.reason", reason.as_deref());
         (validate(ChangeMany { selection, dry_run, after }, change.default_state(), &lanes, validation), reason)
     })?;
     apply(session, page, async |ids, target| {
-        let command = exclusions::Command { change, tenant, by, reason: reason.as_deref(), target };
+        let command = exclusions::ExclusionOrder { change, tenant, by, reason: reason.as_deref(), target };
         exclusions::change(pool, ids, &command).await
     })
     .await

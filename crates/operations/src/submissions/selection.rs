@@ -7,7 +7,7 @@ use judge_relay_store::selection::{self, Selection};
 use uuid::Uuid;
 
 use super::body::Scope;
-use crate::command::{Input, Validation, Value, typed};
+use crate::command::{FieldValue, Input, Validation, typed};
 use crate::fields::Fields;
 use crate::{OperationError, Outcome, Session, command, lanes};
 
@@ -53,7 +53,7 @@ command! {
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct TimeBound(pub DateTime<Utc>);
 
-impl Value for TimeBound {
+impl FieldValue for TimeBound {
     fn read(fields: &mut Fields<'_>, name: &str) -> Option<TimeBound> {
         typed(fields, name, "must be a time with its offset: 2030-01-31T12:00:00Z").map(TimeBound)
     }

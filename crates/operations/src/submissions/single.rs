@@ -2,7 +2,7 @@
 
 use judge_relay_protocol::SubmissionId;
 use judge_relay_store::cancel::{self, Withdrawn};
-use judge_relay_store::exclusions::{self, Change};
+use judge_relay_store::exclusions::{self, ExclusionChange};
 use judge_relay_store::operator::Answered;
 use judge_relay_store::redrive::{self, Redriven};
 
@@ -21,7 +21,7 @@ command! {
 /// Sends a parked submission again, and releases its quarantined rows.
 pub async fn redrive(session: Session<'_>, id: SubmissionId) -> Outcome<Redriven> {
     let Session { pool, tenant, by, .. } = session;
-    let command = redrive::Command { tenant, by, action: "submission.redrive", target: &id.to_string() };
+    let command = redrive::RedriveOrder { tenant, by, action: "submission.redrive", target: &id.to_string() };
     only(session.store(redrive::redrive(pool, &[id], &command)).await?)
 }
 
@@ -34,7 +34,7 @@ pub async fn cancel(session: Session<'_>, id: SubmissionId) -> Outcome<Withdrawn
 pub async fn set_excluded(
     session: Session<'_>,
     id: SubmissionId,
-    change: Change,
+    change: ExclusionChange,
     input: Input<SetExcluded>,
 ) -> Outcome<()> {
     let reason = input.validated(|SetExcluded { reason }, validation| {
@@ -42,7 +42,7 @@ pub async fn set_excluded(
         reason
     })?;
     let Session { pool, tenant, by, .. } = session;
-    let command = exclusions::Command { change, tenant, by, reason: reason.as_deref(), target: &id.to_string() };
+    let command = exclusions::ExclusionOrder { change, tenant, by, reason: reason.as_deref(), target: &id.to_string() };
     only(session.store(exclusions::change(pool, &[id], &command)).await?)
 }
 

@@ -8,10 +8,10 @@ use chrono::{DateTime, Utc};
 pub use judge_relay_protocol::token::Role;
 use judge_relay_protocol::token::hash_of;
 use judge_relay_store::StoreError;
-use judge_relay_store::tokens::{self as store, Change, Manager, Refusal, Settings, Token, TokenRow};
+use judge_relay_store::tokens::{self as store, Manager, Settings, Token, TokenChange, TokenRefusal, TokenRow};
 
 use self::rules::{expiry_problem, name_problem, token_tenant_problem};
-use crate::command::{Input, Nullable, Validation, Value};
+use crate::command::{FieldValue, Input, Nullable, Validation};
 use crate::fields::Fields;
 use crate::{OperationError, Outcome, Session, command};
 
@@ -51,7 +51,7 @@ command! {
     }
 }
 
-impl Value for Role {
+impl FieldValue for Role {
     fn read(fields: &mut Fields<'_>, name: &str) -> Option<Role> {
         let rule = || format!("must be one of: {}", Role::ALL.map(Role::as_str).join(", "));
         fields.parsed(name, |word| Role::of(word).ok_or_else(rule))
@@ -111,27 +111,27 @@ pub async fn set(
             }
             Settings { shared_controls, expires_at }
         })?;
-    change(session, authority, name, Change::Set(settings)).await
+    change(session, authority, name, TokenChange::Set(settings)).await
 }
 
 /// Creates a successor with the same name and settings, and returns it with its secret.
 pub async fn rotate(session: Session<'_>, authority: Authority, name: &str) -> Outcome<(Token, String)> {
     let secret = fresh_token();
-    Ok((change(session, authority, name, Change::Rotate(&hash_of(&secret))).await?, secret))
+    Ok((change(session, authority, name, TokenChange::Rotate(&hash_of(&secret))).await?, secret))
 }
 
 /// Revokes the live tokens of a name, or only the older of two.
 pub async fn revoke(session: Session<'_>, authority: Authority, name: &str, only_older: bool) -> Outcome<Token> {
-    change(session, authority, name, if only_older { Change::RevokeOlder } else { Change::Revoke }).await
+    change(session, authority, name, if only_older { TokenChange::RevokeOlder } else { TokenChange::Revoke }).await
 }
 
-async fn change(session: Session<'_>, authority: Authority, name: &str, change: Change<'_>) -> Outcome<Token> {
+async fn change(session: Session<'_>, authority: Authority, name: &str, change: TokenChange<'_>) -> Outcome<Token> {
     let tenant = (!authority.any_tenant).then_some(session.tenant);
     let by = Manager { name: session.by, tenant, shared_controls: authority.shared_controls };
     session.store(store::change(session.pool, by, name, change)).await?.map_err(|refusal| match refusal {
-        Refusal::Missing => OperationError::NotFound("token"),
-        Refusal::NeedsSharedControls => OperationError::NeedsSharedControls,
-        Refusal::Conflict(why) => OperationError::NotNow(why.to_owned()),
+        TokenRefusal::Missing => OperationError::NotFound("token"),
+        TokenRefusal::NeedsSharedControls => OperationError::NeedsSharedControls,
+        TokenRefusal::Conflict(why) => OperationError::NotNow(why.to_owned()),
     })
 }
 

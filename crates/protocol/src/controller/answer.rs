@@ -61,7 +61,7 @@ impl Response {
 
 /// Why the controller is not available.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub struct Fault {
+pub struct RequestFault {
     /// The state that follows from it.
     pub state: Availability,
     /// What happened and what to do, for operators. It may quote the controller or the HTTP client.
@@ -74,15 +74,20 @@ pub struct Fault {
     pub retry_after: Duration,
 }
 
-impl Fault {
+impl RequestFault {
     /// A fault without a requested pause or foreign text.
-    pub fn new(state: Availability, summary: &str) -> Fault {
-        Fault { state, cause: summary.to_owned(), summary: Some(summary.to_owned()), retry_after: Duration::ZERO }
+    pub fn new(state: Availability, summary: &str) -> RequestFault {
+        RequestFault {
+            state,
+            cause: summary.to_owned(),
+            summary: Some(summary.to_owned()),
+            retry_after: Duration::ZERO,
+        }
     }
 
     /// Adds a cause with foreign text. PostgreSQL cannot store U+0000.
-    fn quoting(self, cause: &str) -> Fault {
-        Fault { cause: cause.replace('\0', ""), ..self }
+    fn quoting(self, cause: &str) -> RequestFault {
+        RequestFault { cause: cause.replace('\0', ""), ..self }
     }
 
     /// The summary, as it is known once the fault has lasted this long.
@@ -147,7 +152,7 @@ impl Answer {
     }
 
     /// The fault that this answer to a job shows without a check: no submission can have caused it.
-    pub fn evident_fault(&self) -> Option<Fault> {
+    pub fn evident_fault(&self) -> Option<RequestFault> {
         match self {
             Answer::NotSent(_) => self.fault_of_check(),
             Answer::Rejected(Response { status: 429, .. } | Response { status: 503, retry_after: Some(_), .. }) => {
@@ -160,19 +165,20 @@ impl Answer {
                 fields
                     .iter()
                     .all(|field| field.starts_with("callbackUrls."))
-                    .then(|| Fault::new(Availability::Rejecting, summary).quoting(&cause))
+                    .then(|| RequestFault::new(Availability::Rejecting, summary).quoting(&cause))
             }
             Answer::Accepted | Answer::Unknown { .. } => None,
         }
     }
 
     /// The fault that this answer to the check request shows. A healthy controller lists the fields that `{}` lacks.
-    pub fn fault_of_check(&self) -> Option<Fault> {
+    pub fn fault_of_check(&self) -> Option<RequestFault> {
         let unreachable = |why: &str| {
             let advice = "Check that the controller runs, and HENG_BASE_URL";
-            Fault::new(Availability::Unreachable, &format!("no answer. {advice}")).quoting(&format!("{why}. {advice}"))
+            RequestFault::new(Availability::Unreachable, &format!("no answer. {advice}"))
+                .quoting(&format!("{why}. {advice}"))
         };
-        let rejecting = |cause: &str| Fault::new(Availability::Rejecting, cause);
+        let rejecting = |cause: &str| RequestFault::new(Availability::Rejecting, cause);
         let response = match self {
             Answer::NotSent(why) | Answer::Unknown { why, .. } => return Some(unreachable(why)),
             Answer::Accepted => {
@@ -199,11 +205,11 @@ impl Answer {
                 "{status} for every request. Check HENG_BASE_URL and the proxy in front of the controller"
             )),
         };
-        Some(Fault { retry_after: response.retry_after.unwrap_or_default().min(RETRY_AFTER_MAX), ..fault })
+        Some(RequestFault { retry_after: response.retry_after.unwrap_or_default().min(RETRY_AFTER_MAX), ..fault })
     }
 
     /// What follows for the attempt, given what is wrong with the controller.
-    pub fn outcome(self, fault: Option<&Fault>) -> SendOutcome {
+    pub fn outcome(self, fault: Option<&RequestFault>) -> SendOutcome {
         if let Some(fault) = fault.filter(|_| self.needs_check()) {
             return SendOutcome::Unavailable(fault.cause.clone());
         }
@@ -235,12 +241,12 @@ pub struct Forbidden {
 
 impl Forbidden {
     /// Names the cause.
-    pub fn fault(&self) -> Fault {
+    pub fn fault(&self) -> RequestFault {
         let cause = match &self.other_prefix {
             _ if self.is_signature_valid => "the key in HENG_AK has the wrong role. Use a key of role user",
             Some(prefix) => {
                 let summary = "403: a proxy rewrites the path, which is signed. Set HENG_SIGNED_PREFIX";
-                return Fault::new(Availability::Rejecting, summary).quoting(&format!("{summary}={prefix}"));
+                return RequestFault::new(Availability::Rejecting, summary).quoting(&format!("{summary}={prefix}"));
             }
             None if self.is_clock_known => {
                 "the signature is wrong. Check that HENG_SK is the secret of HENG_AK; \
@@ -251,7 +257,7 @@ impl Forbidden {
                 Check HENG_SK, and that the clocks differ by less than 60 s"
             }
         };
-        Fault::new(Availability::Rejecting, &format!("403: {cause}"))
+        RequestFault::new(Availability::Rejecting, &format!("403: {cause}"))
     }
 }
 

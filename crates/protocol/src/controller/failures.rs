@@ -6,7 +6,7 @@ use std::time::Duration;
 use serde::{Deserialize, Serialize};
 use uuid::Uuid;
 
-use super::answer::Fault;
+use super::answer::RequestFault;
 use super::{Availability, Model, Time, is_recent};
 use crate::SubmissionId;
 
@@ -19,7 +19,7 @@ const RECENT_MAX: usize = 128;
 
 /// One system error.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub struct Failure {
+pub struct JudgeFailure {
     /// Its attempt.
     pub judge_id: Uuid,
     pub submission: SubmissionId,
@@ -36,7 +36,7 @@ pub struct Failure {
 #[serde(default)]
 pub struct Failures {
     /// Oldest first, each with whether it was counted against its submission.
-    recent: Vec<(Failure, bool)>,
+    recent: Vec<(JudgeFailure, bool)>,
     /// Submissions that failed since the last verdict, up to the threshold.
     pub consecutive: Vec<SubmissionId>,
     /// When a verdict last followed a system error.
@@ -58,13 +58,13 @@ impl Failures {
     }
 
     /// A broken checker and an unrelated error elsewhere are two causes, so only errors of one kind are compared.
-    fn spans_problems(&self, new: &Failure, threshold: usize) -> bool {
+    fn spans_problems(&self, new: &JudgeFailure, threshold: usize) -> bool {
         let alike = || self.recent.iter().map(|(failure, _)| failure).filter(|old| old.is_checker == new.is_checker);
         let submissions: HashSet<_> = alike().chain([new]).map(|failure| failure.submission).collect();
         submissions.len() >= threshold && alike().any(|old| old.problem != new.problem)
     }
 
-    fn remember(&mut self, failure: Failure, is_counted: bool, threshold: usize) {
+    fn remember(&mut self, failure: JudgeFailure, is_counted: bool, threshold: usize) {
         if self.recent.len() >= RECENT_MAX.max(threshold) {
             // A flood from one problem must not push out the evidence of others.
             let oldest = self.recent.iter().position(|(old, _)| old.problem == failure.problem);
@@ -94,7 +94,7 @@ impl Model {
     ///
     /// `parks_unproven`: it would park its submission although nothing at all was judged during its retries. Where only
     /// one problem is active, that is the only sign of broken judgers.
-    pub fn system_error(&mut self, failure: Failure, parks_unproven: bool, threshold: usize) -> bool {
+    pub fn system_error(&mut self, failure: JudgeFailure, parks_unproven: bool, threshold: usize) -> bool {
         let (failures, now) = (&mut self.failures, failure.at);
         failures.forget_old(now);
         if failures.consecutive.len() < threshold && !failures.consecutive.contains(&failure.submission) {
@@ -113,7 +113,7 @@ impl Model {
             is_widespread && !is_recent(failures.verdict_at, WORKING, now) || parks_unproven && !failure.is_checker;
         if nothing_works && failures.consecutive.len() >= threshold {
             let cause = "every job ends in a system error. Check the judgers and their access to test data";
-            self.judging.begin(Fault::new(Availability::Failing, cause), now);
+            self.judging.begin(RequestFault::new(Availability::Failing, cause), now);
         }
         let is_counted = !is_widespread && self.state() == Availability::Available;
         self.failures.remember(failure, is_counted, threshold);

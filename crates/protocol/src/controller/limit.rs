@@ -9,7 +9,7 @@ use std::time::Duration;
 use serde::{Deserialize, Serialize};
 use uuid::Uuid;
 
-use super::report::Report;
+use super::report::SystemStatus;
 use super::{Model, Time, elapsed, is_recent};
 
 /// A job that waits no longer than this has started at once. The reserve holds work for this long.
@@ -172,7 +172,7 @@ impl Room {
         model: &Model,
         limit: usize,
         mut unstarted: Vec<Unstarted>,
-        report: Option<&Report>,
+        report: Option<&SystemStatus>,
         replicas: usize,
         now: Time,
     ) -> Room {

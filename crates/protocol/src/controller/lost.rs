@@ -2,8 +2,8 @@
 
 use std::time::Duration;
 
-use super::answer::Fault;
-use super::report::Report;
+use super::answer::RequestFault;
+use super::report::SystemStatus;
 use super::{Availability, Model, Time, is_recent};
 
 /// With this many callbacks in the controller's queue, callbacks in general are late.
@@ -30,7 +30,7 @@ pub struct Watch<'a> {
     /// For how long this replica has been able to store callbacks.
     pub listening_for: Duration,
     /// The controller's counts.
-    pub report: Option<&'a Report>,
+    pub report: Option<&'a SystemStatus>,
     /// The time.
     pub now: Time,
 }
@@ -66,7 +66,7 @@ impl Model {
     pub fn overdue(&mut self, watch: &Watch<'_>) {
         if self.has_caught_up(watch) && !is_recent(self.last_heard_at, watch.lost_after, watch.now) {
             let cause = "a result is overdue, and no callback arrives. Check that judgers are connected and that the controller reaches BASE_URL";
-            self.callbacks.begin(Fault::new(Availability::Silent, cause), watch.now);
+            self.callbacks.begin(RequestFault::new(Availability::Silent, cause), watch.now);
         }
     }
 }

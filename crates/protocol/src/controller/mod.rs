@@ -16,7 +16,7 @@ use chrono::{DateTime, Utc};
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
-use self::answer::Fault;
+use self::answer::RequestFault;
 use self::failures::Failures;
 use self::limit::{News, Reserve};
 use super::retry::Backoff;
@@ -78,7 +78,7 @@ impl Availability {
 #[serde(default)]
 pub struct Outage {
     /// What is wrong; none while it works.
-    pub fault: Option<Fault>,
+    pub fault: Option<RequestFault>,
     /// When the outage began, or when the last one ended.
     pub changed_at: Option<Time>,
     /// When the last probe was sent.
@@ -93,7 +93,7 @@ impl Outage {
     }
 
     /// Begins the outage, or replaces its cause.
-    pub fn begin(&mut self, fault: Fault, now: Time) {
+    pub fn begin(&mut self, fault: RequestFault, now: Time) {
         if !self.is_active() {
             if !is_recent(self.changed_at, RELAPSE, now) {
                 self.probes = 0;
@@ -160,7 +160,7 @@ impl Model {
     }
 
     /// What is wrong.
-    pub fn fault(&self) -> Option<&Fault> {
+    pub fn fault(&self) -> Option<&RequestFault> {
         self.outage()?.fault.as_ref()
     }
 
@@ -176,7 +176,7 @@ impl Model {
 
     /// Records a replica's check request. `was_well`: its previous request had succeeded. A replica that keeps failing
     /// after another has ended the outage is at fault itself, and does not stop the others again.
-    pub fn checked(&mut self, fault: Option<Fault>, was_well: bool, backoff: Backoff, now: Time) {
+    pub fn checked(&mut self, fault: Option<RequestFault>, was_well: bool, backoff: Backoff, now: Time) {
         match fault {
             None => self.requests.end(now),
             Some(fault) if was_well || self.requests.is_active() => {

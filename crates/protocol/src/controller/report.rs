@@ -29,7 +29,7 @@ pub struct Judger {
 /// One answer of `GET /judger/systemStatus`. The counts include the jobs of other clients.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default)]
-pub struct Report {
+pub struct SystemStatus {
     /// Just before it was requested.
     pub at: Time,
     /// Jobs that wait for a judger.
@@ -45,16 +45,16 @@ pub struct Report {
     pile_since: Option<Time>,
 }
 
-impl Report {
+impl SystemStatus {
     /// Reads an answer that follows the report `before`; none if it lacks the counts.
-    pub fn read(body: &[u8], before: &Report, at: Time) -> Option<Report> {
+    pub fn read(body: &[u8], before: &SystemStatus, at: Time) -> Option<SystemStatus> {
         let status: Value = serde_json::from_slice(body).ok()?;
         let task = &status["controller"]["task"];
         let (known, queued) = (count(&task["inDb"])?, count(&task["inQueue"])?);
         let mut judgers: Vec<Judger> = status["judgers"].as_array()?.iter().filter_map(judger).collect();
         judgers.sort_by(|one, other| one.name.cmp(&other.name));
         let undelivered = known.saturating_sub(queued + judgers.iter().map(|judger| judger.load).sum::<usize>());
-        Some(Report {
+        Some(SystemStatus {
             at,
             queued,
             callbacks_queued: count(&task["cbQueue"])?,

@@ -4,10 +4,10 @@ use serde_json::json;
 use uuid::Uuid;
 
 use super::answer::{Answer, Latency, Response, SendOutcome};
-use super::failures::Failure;
+use super::failures::JudgeFailure;
 use super::limit::{Bounds, Room, Start, Unstarted};
 use super::lost::{Lost, Watch};
-use super::report::Report;
+use super::report::SystemStatus;
 use super::*;
 use crate::SubmissionId;
 
@@ -21,8 +21,8 @@ fn at(second: f64) -> Time {
     Time::default() + seconds(1e9 + second)
 }
 
-fn down() -> Fault {
-    Fault::new(Availability::Unreachable, "down")
+fn down() -> RequestFault {
+    RequestFault::new(Availability::Unreachable, "down")
 }
 
 fn rejected(status: u16, text: &str) -> Answer {
@@ -33,19 +33,19 @@ fn rejected(status: u16, text: &str) -> Answer {
 fn fails(model: &mut Model, submission: u128, problem: u128, is_checker: bool, second: f64) -> bool {
     let (judge_id, problem) = (Uuid::from_u128(submission), Uuid::from_u128(problem));
     model.system_error(
-        Failure { judge_id, submission: SubmissionId(judge_id), problem, is_checker, at: at(second) },
+        JudgeFailure { judge_id, submission: SubmissionId(judge_id), problem, is_checker, at: at(second) },
         false,
         3,
     )
 }
 
-fn report(known: usize, queued: usize, callbacks: usize, before: &Report, second: f64) -> Report {
+fn report(known: usize, queued: usize, callbacks: usize, before: &SystemStatus, second: f64) -> SystemStatus {
     let status =
         json!({ "controller": { "task": { "inDb": known, "inQueue": queued, "cbQueue": callbacks } }, "judgers": [] });
-    Report::read(status.to_string().as_bytes(), before, at(second)).unwrap()
+    SystemStatus::read(status.to_string().as_bytes(), before, at(second)).unwrap()
 }
 
-fn watch(report: Option<&Report>, second: f64) -> Watch<'_> {
+fn watch(report: Option<&SystemStatus>, second: f64) -> Watch<'_> {
     Watch { lost_after: seconds(80.0), listening_for: Duration::MAX, report, now: at(second) }
 }
 
@@ -212,7 +212,7 @@ fn each_start_makes_room_once_also_for_a_job_of_another_replica() {
 
 #[test]
 fn when_nothing_starts_single_jobs_go_beyond_the_limit_unless_the_queue_is_known() {
-    let free = |sent: &[f64], report: Option<&Report>, second| {
+    let free = |sent: &[f64], report: Option<&SystemStatus>, second| {
         Room::new(&Model::default(), 1, unstarted(sent), report, 1, at(second)).free(0)
     };
     let mut sent = vec![0.0];
@@ -226,14 +226,14 @@ fn when_nothing_starts_single_jobs_go_beyond_the_limit_unless_the_queue_is_known
         "also past lane reserves"
     );
     assert_eq!(
-        free(&[0.0], Some(&report(5, 5, 0, &Report::default(), 9.0)), 9.0),
+        free(&[0.0], Some(&report(5, 5, 0, &SystemStatus::default(), 9.0)), 9.0),
         1,
         "the queue may be other clients'"
     );
-    assert_eq!(free(&[0.0], Some(&report(1, 1, 0, &Report::default(), 9.0)), 9.0), 0);
-    assert_eq!(free(&[0.0], Some(&report(1, 0, 0, &Report::default(), 0.5)), 1.0), 1);
+    assert_eq!(free(&[0.0], Some(&report(1, 1, 0, &SystemStatus::default(), 9.0)), 9.0), 0);
+    assert_eq!(free(&[0.0], Some(&report(1, 0, 0, &SystemStatus::default(), 0.5)), 1.0), 1);
     assert_eq!(
-        free(&[0.7], Some(&report(1, 0, 0, &Report::default(), 0.5)), 1.0),
+        free(&[0.7], Some(&report(1, 0, 0, &SystemStatus::default(), 0.5)), 1.0),
         0,
         "the report is older than the job"
     );
@@ -245,7 +245,7 @@ fn nothing_is_lost_while_callbacks_are_late() {
     let lost = model.lost(&watch(None, 100.0));
     assert_eq!((lost.overtaken_before, lost.deadline_before), (Some(at(20.0)), Some(at(20.0))));
     assert_eq!(model.lost(&watch(None, 999.0)).deadline_before, Some(at(90.0)));
-    assert_eq!(model.lost(&watch(Some(&report(500, 0, 400, &Report::default(), 99.0)), 100.0)), Lost::default());
+    assert_eq!(model.lost(&watch(Some(&report(500, 0, 400, &SystemStatus::default(), 99.0)), 100.0)), Lost::default());
     model.overdue(&watch(None, 100.0));
     assert_eq!(model.lost(&watch(None, 999.0)), Lost::default());
 }
@@ -257,7 +257,9 @@ fn a_report_counts_connected_judgers_and_survives_any_value() {
         "controller": { "task": { "inDb": 40, "inQueue": 6, "cbQueue": 0 } },
         "judgers": [judger("online"), judger("disabled"), judger("closed")],
     });
-    let read = |status: &serde_json::Value| Report::read(status.to_string().as_bytes(), &Report::default(), at(0.0));
+    let read = |status: &serde_json::Value| {
+        SystemStatus::read(status.to_string().as_bytes(), &SystemStatus::default(), at(0.0))
+    };
     let first = read(&status).unwrap();
     let judgers: Vec<_> = first.judgers.iter().map(|judger| (&*judger.name, judger.capacity, judger.load)).collect();
     assert_eq!((judgers, first.undelivered), (vec![("ab", 4, 2), ("ab", 0, 2)], 30));

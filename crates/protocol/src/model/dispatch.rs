@@ -2,7 +2,7 @@
 
 use uuid::Uuid;
 
-use super::{Answer, Attempt, Cause, DeadLetter, Entry, Fate, Mechanism, Rows, Rules};
+use super::{Answer, Attempt, DeadLetter, Entry, Fate, Mechanism, ModelRules, OutboxCause, Rows};
 use crate::submission::{AttemptState, Begin, LiveAttempt, State};
 use crate::{Generation, JudgeId};
 
@@ -12,7 +12,7 @@ pub struct Refused;
 
 impl Rows {
     /// Decides what an entry starts. Deciding and writing share one lock; see [`Rows::begin`].
-    pub fn decide(&self, entry: Entry, rules: &Rules) -> Begin {
+    pub fn decide(&self, entry: Entry, rules: &ModelRules) -> Begin {
         let live = self.live().next().map(|at| LiveAttempt {
             judge_id: JudgeId(Uuid::from_u128(at as u128)),
             state: self.attempts[at].state,
@@ -26,7 +26,7 @@ impl Rows {
     ///
     /// # Errors
     /// Another attempt is live, whatever was decided.
-    pub fn write(&mut self, entry: Entry, decided: Begin, rules: &Rules) -> Result<Option<usize>, Refused> {
+    pub fn write(&mut self, entry: Entry, decided: Begin, rules: &ModelRules) -> Result<Option<usize>, Refused> {
         let is_rescue = matches!(decided, Begin::Rescue(_));
         match decided {
             Begin::Ack(_) => return Ok(None),
@@ -60,7 +60,7 @@ impl Rows {
     ///
     /// # Errors
     /// See [`Rows::write`].
-    pub fn begin(&mut self, entry: Entry, rules: &Rules) -> Result<Option<usize>, Refused> {
+    pub fn begin(&mut self, entry: Entry, rules: &ModelRules) -> Result<Option<usize>, Refused> {
         self.write(entry, self.decide(entry, rules), rules)
     }
 
@@ -87,7 +87,7 @@ impl Rows {
         self.attempts[attempt].state = AttemptState::Closed;
         if self.state.is_open() && self.attempts[attempt].generation == self.generation {
             self.attempts_used -= 1;
-            self.due_again(Cause::NotSent);
+            self.due_again(OutboxCause::NotSent);
         }
     }
 
@@ -99,11 +99,11 @@ impl Rows {
     }
 
     /// The controller is healthy and failed on this request: the attempt counts.
-    pub fn failed(&mut self, attempt: usize, rules: &Rules) -> bool {
+    pub fn failed(&mut self, attempt: usize, rules: &ModelRules) -> bool {
         let is_retried = self.attempts_used.unsigned_abs() < rules.budget.attempts_max;
         if is_retried {
             self.attempts[attempt].state = AttemptState::Closed;
-            self.due_again(Cause::NotSent);
+            self.due_again(OutboxCause::NotSent);
         }
         is_retried
     }
@@ -114,19 +114,19 @@ impl Rows {
     }
 
     /// A refund has left a parked submission another attempt.
-    pub fn reinstate(&mut self, rules: &Rules) -> bool {
+    pub fn reinstate(&mut self, rules: &ModelRules) -> bool {
         let has_budget = self.dead_letter == Some(DeadLetter::Attempts)
             && self.attempts_used.unsigned_abs() < rules.budget.attempts_max;
         if has_budget {
             self.dead_letter = None;
             self.supersede();
-            self.due_again(Cause::JudgeUnhealthy);
+            self.due_again(OutboxCause::JudgeUnhealthy);
         }
         has_budget
     }
 
     /// The job is lost. That costs no budget if it is sent again as a probe, or the controller was not available.
-    pub fn overdue(&mut self, attempt: usize, is_probe: bool, rules: &Rules) -> bool {
+    pub fn overdue(&mut self, attempt: usize, is_probe: bool, rules: &ModelRules) -> bool {
         let Attempt { generation, state, .. } = self.attempts[attempt];
         if !state.is_live() || !self.state.is_open() || generation != self.generation {
             return false;
@@ -136,12 +136,12 @@ impl Rows {
         }
         self.attempts[attempt].state = AttemptState::Closed;
         self.attempts_used = (self.attempts_used - i32::from(is_probe)).max(0);
-        self.due_again(Cause::Deadline);
+        self.due_again(OutboxCause::Deadline);
         true
     }
 
     /// The sender died, and the stream entry that would trigger a rescue is gone.
-    pub fn sender_died(&mut self, attempt: usize, rules: &Rules) -> bool {
+    pub fn sender_died(&mut self, attempt: usize, rules: &ModelRules) -> bool {
         let Attempt { generation, state, .. } = self.attempts[attempt];
         let is_orphaned = state == AttemptState::Sending
             && self.state == State::Judging
@@ -150,7 +150,7 @@ impl Rows {
         if is_orphaned {
             self.attempts[attempt].state = AttemptState::Closed;
             (self.attempts_used, self.rescues_used) = ((self.attempts_used - 1).max(0), self.rescues_used + 1);
-            self.due_again(Cause::Loss);
+            self.due_again(OutboxCause::Loss);
         }
         is_orphaned
     }
@@ -164,7 +164,7 @@ impl Rows {
             && !self.outbox[row + 1..].iter().any(is_later)
             && self.live().next().is_none();
         if is_awaited {
-            self.due_again(Cause::Loss);
+            self.due_again(OutboxCause::Loss);
         }
         is_awaited
     }

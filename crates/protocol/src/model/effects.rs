@@ -1,6 +1,6 @@
 //! What a finish does: one transaction with its inbox row.
 
-use super::{Attempt, Cause, DeadLetter, Mechanism, Rows, Rules, Says};
+use super::{Attempt, DeadLetter, Mechanism, ModelRules, OutboxCause, Rows, Says};
 use crate::submission::{Applied, AttemptState, Finish, State};
 use crate::{Generation, Verdict};
 
@@ -19,7 +19,7 @@ pub struct Callback {
 
 impl Rows {
     /// Applies a finish and says what it did.
-    pub fn finish(&mut self, callback: Callback, rules: &Rules) -> Applied {
+    pub fn finish(&mut self, callback: Callback, rules: &ModelRules) -> Applied {
         let known = callback.attempt.map(|at| self.attempts[at]);
         let finish = Finish {
             generation: Generation(callback.generation),
@@ -43,12 +43,12 @@ impl Rows {
             Applied::Verdict(verdict) => self.judge(attempt, verdict),
             Applied::Retry(_) => {
                 self.attempts[attempt].state = AttemptState::Closed;
-                self.due_again(Cause::SystemError);
+                self.due_again(OutboxCause::SystemError);
             }
             Applied::Held(_) => {
                 self.attempts[attempt].state = AttemptState::Closed;
                 self.attempts_used = (self.attempts_used - i32::from(known.is_some())).max(0);
-                self.due_again(Cause::JudgeUnhealthy);
+                self.due_again(OutboxCause::JudgeUnhealthy);
             }
             Applied::Park(_) => {
                 self.attempts[attempt].state = AttemptState::Closed;
@@ -78,6 +78,6 @@ impl Rows {
         self.attempts[attempt].state = AttemptState::Finished;
         let generation = self.attempts[attempt].generation;
         (self.state, self.verdict, self.dead_letter) = (State::Judged, Some((generation, verdict)), None);
-        self.tell_of(Cause::Verdict, generation);
+        self.tell_of(OutboxCause::Verdict, generation);
     }
 }

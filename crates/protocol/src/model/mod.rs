@@ -13,14 +13,14 @@ mod types;
 
 pub use dispatch::Refused;
 pub use effects::Callback;
-pub use types::{Answer, Cause, Mechanism, Says};
+pub use types::{Answer, Mechanism, OutboxCause, Says};
 
 use super::submission::{self, Applied, AttemptState, Begin, Budget, Finish, LiveAttempt, Standing, State};
 use super::{Generation, Verdict};
 
 /// The decision functions and database constraints. Tests remove single ones to show that each is needed.
 #[derive(Clone, Copy, Debug)]
-pub struct Rules {
+pub struct ModelRules {
     /// The retry budget of a generation.
     pub budget: Budget,
     /// What a stream entry begins.
@@ -31,10 +31,10 @@ pub struct Rules {
     pub without: &'static [Mechanism],
 }
 
-impl Rules {
+impl ModelRules {
     /// The rules of the real service.
-    pub const fn production(budget: Budget) -> Rules {
-        Rules { budget, begin: submission::begin, finish: submission::finish, without: &[] }
+    pub const fn production(budget: Budget) -> ModelRules {
+        ModelRules { budget, begin: submission::begin, finish: submission::finish, without: &[] }
     }
 
     fn has(&self, mechanism: Mechanism) -> bool {
@@ -67,7 +67,7 @@ pub enum Fate {
 pub struct OutboxRow {
     pub generation: i32,
     /// Why it was written, which also says what it is.
-    pub cause: Cause,
+    pub cause: OutboxCause,
     /// Its state.
     pub fate: Fate,
     /// Grows with every lease.
@@ -140,7 +140,7 @@ impl Rows {
             attempts: Vec::new(),
             dead_letter: None,
         };
-        rows.write_outbox_row(Cause::Submit);
+        rows.write_outbox_row(OutboxCause::Submit);
         rows
     }
 
@@ -161,15 +161,15 @@ impl Rows {
     }
 
     /// Writes an outbox row for the current generation.
-    fn write_outbox_row(&mut self, cause: Cause) {
+    fn write_outbox_row(&mut self, cause: OutboxCause) {
         self.tell_of(cause, self.generation);
     }
 
-    fn tell_of(&mut self, cause: Cause, generation: i32) {
+    fn tell_of(&mut self, cause: OutboxCause, generation: i32) {
         self.outbox.push(OutboxRow { generation, cause, fate: Fate::Waiting, fence: 0, replay: 0 });
     }
 
-    fn due_again(&mut self, cause: Cause) {
+    fn due_again(&mut self, cause: OutboxCause) {
         self.state = State::Pending;
         self.write_outbox_row(cause);
     }
@@ -190,7 +190,7 @@ impl Rows {
         if is_open {
             self.close_live();
             (self.state, self.dead_letter) = (State::Parked, Some(dead_letter));
-            self.write_outbox_row(Cause::Parked);
+            self.write_outbox_row(OutboxCause::Parked);
         }
         is_open
     }

@@ -1,6 +1,6 @@
 //! Operator commands: redrive, rejudge, cancel.
 
-use super::{Cause, Rows};
+use super::{OutboxCause, Rows};
 use crate::Generation;
 use crate::submission::operator;
 
@@ -9,7 +9,7 @@ impl Rows {
     pub fn redrive(&mut self) -> bool {
         let is_allowed = operator::redrive(&self.standing()).is_ok();
         if is_allowed {
-            self.begin_generation(Cause::Redrive);
+            self.begin_generation(OutboxCause::Redrive);
         }
         is_allowed
     }
@@ -18,10 +18,10 @@ impl Rows {
     pub fn rejudge(&mut self, newest_heard: Option<i32>) {
         self.generation = operator::rejudge(&self.standing(), newest_heard.map(Generation)).0;
         self.last_generation = self.generation;
-        self.begin_generation(Cause::Rejudge);
+        self.begin_generation(OutboxCause::Rejudge);
     }
 
-    fn begin_generation(&mut self, cause: Cause) {
+    fn begin_generation(&mut self, cause: OutboxCause) {
         self.close_live();
         self.supersede();
         (self.attempts_used, self.rescues_used, self.dead_letter) = (0, 0, None);
@@ -35,7 +35,7 @@ impl Rows {
         self.close_live();
         self.supersede();
         self.dead_letter = None;
-        self.write_outbox_row(Cause::Cancelled);
+        self.write_outbox_row(OutboxCause::Cancelled);
         (self.state, self.generation) = (left.state, left.generation.0);
         true
     }

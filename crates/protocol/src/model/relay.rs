@@ -1,10 +1,10 @@
 //! The outbox: leases, marks, and events that are sent again.
 
-use super::{Entry, Fate, Mechanism, OutboxRow, Rows, Rules};
+use super::{Entry, Fate, Mechanism, ModelRules, OutboxRow, Rows};
 
 impl Rows {
     /// Whether a row can be leased, ignoring existing leases.
-    pub fn is_due(&self, row: usize, rules: &Rules) -> bool {
+    pub fn is_due(&self, row: usize, rules: &ModelRules) -> bool {
         let has_left = |row: &OutboxRow| row.fate != Fate::Waiting;
         let mut earlier = self.outbox[..row].iter().filter(|earlier| earlier.cause.is_event());
         !has_left(&self.outbox[row])
@@ -18,7 +18,7 @@ impl Rows {
     }
 
     /// Marks a row as published, unless it has been claimed again.
-    pub fn mark(&mut self, fence: u8, entry: Entry, rules: &Rules) -> bool {
+    pub fn mark(&mut self, fence: u8, entry: Entry, rules: &ModelRules) -> bool {
         let row = &mut self.outbox[entry.row];
         let is_ours = row.fence == fence || !rules.has(Mechanism::Fence);
         let is_marked = row.fate == Fate::Waiting && is_ours;

@@ -3,11 +3,11 @@
 use std::str::FromStr;
 
 use crate::Verdict;
-use crate::heng::result::Outcome;
+use crate::heng::result::FinishOutcome;
 
 /// Why an outbox row was written. `as_str` gives the stored value.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
-pub enum Cause {
+pub enum OutboxCause {
     /// It was submitted.
     Submit,
     /// An attempt ended in a system error.
@@ -32,29 +32,29 @@ pub enum Cause {
     Cancelled,
 }
 
-impl Cause {
-    const ALL: [(Cause, &str); 11] = [
-        (Cause::Submit, "submit"),
-        (Cause::SystemError, "system_error"),
-        (Cause::JudgeUnhealthy, "streak"),
-        (Cause::NotSent, "door"),
-        (Cause::Deadline, "deadline"),
-        (Cause::Loss, "loss"),
-        (Cause::Redrive, "redrive"),
-        (Cause::Rejudge, "rejudge"),
-        (Cause::Verdict, "verdict"),
-        (Cause::Parked, "parked"),
-        (Cause::Cancelled, "cancelled"),
+impl OutboxCause {
+    const ALL: [(OutboxCause, &str); 11] = [
+        (OutboxCause::Submit, "submit"),
+        (OutboxCause::SystemError, "system_error"),
+        (OutboxCause::JudgeUnhealthy, "streak"),
+        (OutboxCause::NotSent, "door"),
+        (OutboxCause::Deadline, "deadline"),
+        (OutboxCause::Loss, "loss"),
+        (OutboxCause::Redrive, "redrive"),
+        (OutboxCause::Rejudge, "rejudge"),
+        (OutboxCause::Verdict, "verdict"),
+        (OutboxCause::Parked, "parked"),
+        (OutboxCause::Cancelled, "cancelled"),
     ];
 
     /// The value stored in the database.
     pub fn as_str(self) -> &'static str {
-        Cause::ALL.into_iter().find(|(cause, _)| *cause == self).map_or("", |(_, word)| word)
+        OutboxCause::ALL.into_iter().find(|(cause, _)| *cause == self).map_or("", |(_, word)| word)
     }
 
     /// Is the row an event for the judge's consumers? Otherwise it asks for a judging.
     pub const fn is_event(self) -> bool {
-        matches!(self, Cause::Verdict | Cause::Parked | Cause::Cancelled)
+        matches!(self, OutboxCause::Verdict | OutboxCause::Parked | OutboxCause::Cancelled)
     }
 }
 
@@ -62,11 +62,11 @@ impl Cause {
 #[derive(Debug, PartialEq, Eq)]
 pub struct NotACause;
 
-impl FromStr for Cause {
+impl FromStr for OutboxCause {
     type Err = NotACause;
 
     fn from_str(text: &str) -> Result<Self, NotACause> {
-        Cause::ALL.into_iter().find(|(_, word)| *word == text).map(|(cause, _)| cause).ok_or(NotACause)
+        OutboxCause::ALL.into_iter().find(|(_, word)| *word == text).map(|(cause, _)| cause).ok_or(NotACause)
     }
 }
 
@@ -93,10 +93,10 @@ pub enum Says {
 }
 
 impl Says {
-    pub(super) fn outcome(self) -> Outcome {
+    pub(super) fn outcome(self) -> FinishOutcome {
         match self {
-            Says::Verdict(verdict) => Outcome::Verdict(verdict),
-            Says::Failed => Outcome::SystemError(String::new()),
+            Says::Verdict(verdict) => FinishOutcome::Verdict(verdict),
+            Says::Failed => FinishOutcome::SystemError(String::new()),
         }
     }
 }

@@ -8,7 +8,7 @@ pub mod operator;
 #[cfg(test)]
 mod tests;
 
-use super::heng::result::Outcome;
+use super::heng::result::FinishOutcome;
 use super::named::named_enum;
 use super::{Generation, JudgeId, Verdict};
 
@@ -165,7 +165,7 @@ pub struct Finish {
     /// The generation its URL names.
     pub generation: Generation,
     /// What its body says, given the number of cases that the request has.
-    pub outcome: Outcome,
+    pub outcome: FinishOutcome,
     /// The attempt's state, if its row exists.
     pub attempt: Option<AttemptState>,
     /// Is its body the same as the one that ended this attempt before?
@@ -236,13 +236,15 @@ pub fn finish(standing: Option<&Standing>, finish: &Finish, budget: Budget) -> A
         return repeated(finish);
     }
     match &finish.outcome {
-        Outcome::Verdict(verdict) => Applied::Verdict(*verdict),
+        FinishOutcome::Verdict(verdict) => Applied::Verdict(*verdict),
         // A system error ends its own attempt, and only while that one is live: a late or repeated one must not spend the
         // budget of the attempt that followed.
-        Outcome::SystemError(_) if standing.state == State::Parked => repeated(finish),
-        Outcome::SystemError(_) if finish.attempt.is_some_and(|attempt| !attempt.is_live()) => repeated(finish),
-        Outcome::SystemError(reason) if standing.attempts_used >= budget.attempts_max => Applied::Park(reason.clone()),
-        Outcome::SystemError(reason) => Applied::Retry(reason.clone()),
+        FinishOutcome::SystemError(_) if standing.state == State::Parked => repeated(finish),
+        FinishOutcome::SystemError(_) if finish.attempt.is_some_and(|attempt| !attempt.is_live()) => repeated(finish),
+        FinishOutcome::SystemError(reason) if standing.attempts_used >= budget.attempts_max => {
+            Applied::Park(reason.clone())
+        }
+        FinishOutcome::SystemError(reason) => Applied::Retry(reason.clone()),
     }
 }
 

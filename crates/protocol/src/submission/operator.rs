@@ -9,7 +9,7 @@ use super::{Standing, State};
 
 /// Why a command is refused. The message is shown to the caller.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
-pub enum Refusal {
+pub enum CommandRefusal {
     /// Only what is parked can be redriven; it is in this state.
     NotParked(State),
     /// It is judged, so there is nothing to cancel.
@@ -24,33 +24,33 @@ pub enum Refusal {
     NotExcluded,
 }
 
-impl fmt::Display for Refusal {
+impl fmt::Display for CommandRefusal {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
-            Refusal::NotParked(State::Judged) => {
+            CommandRefusal::NotParked(State::Judged) => {
                 f.write_str("it is judged, not parked; rejudge it to have it judged again")
             }
-            Refusal::NotParked(State::Cancelled) => {
+            CommandRefusal::NotParked(State::Cancelled) => {
                 f.write_str("it is cancelled, not parked; rejudge it to have it judged after all")
             }
-            Refusal::NotParked(state) => write!(f, "it is {state}, not parked: it is already being processed"),
-            Refusal::VerdictStands => f.write_str("it is already judged: there is nothing to cancel"),
-            Refusal::CancelledAlready => f.write_str("it is cancelled already"),
-            Refusal::NotJudged(State::Cancelled) => f.write_str("it is cancelled, so it is not counted anyway"),
-            Refusal::NotJudged(state) => {
+            CommandRefusal::NotParked(state) => write!(f, "it is {state}, not parked: it is already being processed"),
+            CommandRefusal::VerdictStands => f.write_str("it is already judged: there is nothing to cancel"),
+            CommandRefusal::CancelledAlready => f.write_str("it is cancelled already"),
+            CommandRefusal::NotJudged(State::Cancelled) => f.write_str("it is cancelled, so it is not counted anyway"),
+            CommandRefusal::NotJudged(state) => {
                 write!(f, "it is {state}, not judged; wait for its verdict, or cancel the judging first")
             }
-            Refusal::ExcludedAlready => f.write_str("it is excluded already"),
-            Refusal::NotExcluded => f.write_str("it is not excluded"),
+            CommandRefusal::ExcludedAlready => f.write_str("it is excluded already"),
+            CommandRefusal::NotExcluded => f.write_str("it is not excluded"),
         }
     }
 }
 
 /// May it be sent again in the same generation, with a fresh budget?
-pub fn redrive(standing: &Standing) -> Result<(), Refusal> {
+pub fn redrive(standing: &Standing) -> Result<(), CommandRefusal> {
     match standing.state {
         State::Parked => Ok(()),
-        state => Err(Refusal::NotParked(state)),
+        state => Err(CommandRefusal::NotParked(state)),
     }
 }
 
@@ -62,12 +62,12 @@ pub fn rejudge(standing: &Standing, newest_heard: Option<Generation>) -> Generat
 }
 
 /// May it be excluded, or included again?
-pub fn set_excluded(standing: &Standing, is_excluded: bool, requested: bool) -> Result<(), Refusal> {
+pub fn set_excluded(standing: &Standing, is_excluded: bool, requested: bool) -> Result<(), CommandRefusal> {
     match (is_excluded, requested, standing.state) {
-        (true, true, _) => Err(Refusal::ExcludedAlready),
-        (false, false, _) => Err(Refusal::NotExcluded),
+        (true, true, _) => Err(CommandRefusal::ExcludedAlready),
+        (false, false, _) => Err(CommandRefusal::NotExcluded),
         (_, _, State::Judged) => Ok(()),
-        (_, _, state) => Err(Refusal::NotJudged(state)),
+        (_, _, state) => Err(CommandRefusal::NotJudged(state)),
     }
 }
 
@@ -83,10 +83,10 @@ pub struct Cancelled {
 
 /// Decides a cancellation. Cancelling a rejudge restores the previous state. Only `last_generation` keeps its number,
 /// so that its late verdict is stale and the next rejudge uses a higher one.
-pub fn cancel(standing: &Standing, verdict_generation: Option<Generation>) -> Result<Cancelled, Refusal> {
+pub fn cancel(standing: &Standing, verdict_generation: Option<Generation>) -> Result<Cancelled, CommandRefusal> {
     match (standing.state, verdict_generation) {
-        (State::Judged, _) => Err(Refusal::VerdictStands),
-        (State::Cancelled, _) => Err(Refusal::CancelledAlready),
+        (State::Judged, _) => Err(CommandRefusal::VerdictStands),
+        (State::Cancelled, _) => Err(CommandRefusal::CancelledAlready),
         (_, Some(generation)) => Ok(Cancelled { state: State::Judged, generation }),
         (_, None) => Ok(Cancelled { state: State::Cancelled, generation: standing.generation }),
     }

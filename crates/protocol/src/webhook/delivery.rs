@@ -19,7 +19,7 @@ const FAILURES_MIN: u32 = 3;
 
 /// The settings of the retries.
 #[derive(Clone, Copy, Debug)]
-pub struct Rules {
+pub struct DeliveryRules {
     /// Requests in flight for each endpoint, all replicas together.
     pub concurrency: usize,
     /// Counted failures after which an event is parked.
@@ -32,7 +32,7 @@ pub struct Rules {
 
 /// How a request ended.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
-pub enum Outcome {
+pub enum DeliveryOutcome {
     /// The status of the answer, and its `Retry-After`.
     Answered(u16, Option<Duration>),
     /// A timeout or a broken connection. The receiver may have the event.
@@ -44,7 +44,7 @@ pub enum Outcome {
 /// What is known about an endpoint. A success resets all but the first two fields.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash, Serialize, Deserialize)]
 #[serde(default)]
-pub struct Health {
+pub struct EndpointHealth {
     /// All successes so far.
     pub successes: i64,
     /// Set by `Retry-After`.
@@ -72,13 +72,13 @@ pub struct Tries {
     pub requests: u32,
     /// Failures that count against the event.
     pub attempts_used: u32,
-    /// [`Health::successes`] when the last request began.
+    /// [`EndpointHealth::successes`] when the last request began.
     pub successes_seen: Option<i64>,
 }
 
 /// The state of the endpoint when a request began.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
-pub struct Start {
+pub struct RequestStart {
     position: i64,
     successes: i64,
     is_probe: bool,
@@ -86,7 +86,7 @@ pub struct Start {
 
 /// Which deliveries to send. Only *heads* are ever sent: the first pending delivery of each aggregate.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Selection {
+pub enum HeadSelection {
     /// None before this time.
     Wait(DateTime<Utc>),
     /// Up to this many that are due, the oldest first.
@@ -103,7 +103,7 @@ pub enum Selection {
 
 /// What becomes of a delivery.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Decision {
+pub enum DeliveryDecision {
     /// The receiver has it.
     Delivered,
     /// It is due again at this time.
@@ -114,57 +114,58 @@ pub enum Decision {
     Disable(&'static str),
 }
 
-impl Health {
+impl EndpointHealth {
     /// Forgets the failures.
     pub fn reset(&mut self) {
-        *self = Health { successes: self.successes, paused_until: self.paused_until, ..Health::default() };
+        *self =
+            EndpointHealth { successes: self.successes, paused_until: self.paused_until, ..EndpointHealth::default() };
     }
 
     /// Call it when a request for the event at this position begins.
-    pub fn start(&self, position: i64) -> Start {
-        Start { position, successes: self.successes, is_probe: self.probe_at.is_some() }
+    pub fn start(&self, position: i64) -> RequestStart {
+        RequestStart { position, successes: self.successes, is_probe: self.probe_at.is_some() }
     }
 
     /// What to send now.
-    pub fn select(&self, rules: &Rules, in_flight: usize, now: DateTime<Utc>) -> Selection {
+    pub fn select(&self, rules: &DeliveryRules, in_flight: usize, now: DateTime<Utc>) -> HeadSelection {
         if let Some(until) = self.paused_until.max(self.probe_at).filter(|until| *until > now) {
-            return Selection::Wait(until);
+            return HeadSelection::Wait(until);
         }
         match self.probe_at {
-            None => Selection::Due(rules.concurrency.saturating_sub(in_flight)),
-            Some(_) if in_flight > 0 => Selection::Due(0),
-            Some(_) if self.is_unreachable || self.probes % 3 != 2 => Selection::Oldest,
-            Some(_) => Selection::LeastTried { untried_only: self.probes % 12 != 11 },
+            None => HeadSelection::Due(rules.concurrency.saturating_sub(in_flight)),
+            Some(_) if in_flight > 0 => HeadSelection::Due(0),
+            Some(_) if self.is_unreachable || self.probes % 3 != 2 => HeadSelection::Oldest,
+            Some(_) => HeadSelection::LeastTried { untried_only: self.probes % 12 != 11 },
         }
     }
 
     /// Takes in the outcome of a request. `random` is uniform in [0, 1).
     pub fn record(
         &mut self,
-        rules: &Rules,
+        rules: &DeliveryRules,
         tries: &mut Tries,
-        start: Start,
-        outcome: Outcome,
+        start: RequestStart,
+        outcome: DeliveryOutcome,
         now: DateTime<Utc>,
         random: f64,
-    ) -> Decision {
+    ) -> DeliveryDecision {
         let seen = tries.successes_seen.replace(start.successes);
         tries.requests += 1;
         match outcome {
-            Outcome::Answered(200..=299, _) => {
+            DeliveryOutcome::Answered(200..=299, _) => {
                 self.successes += 1;
                 self.reset();
-                return Decision::Delivered;
+                return DeliveryDecision::Delivered;
             }
-            Outcome::Answered(410, _) => return Decision::Disable("gone"),
-            Outcome::Answered(_, Some(wait)) => {
+            DeliveryOutcome::Answered(410, _) => return DeliveryDecision::Disable("gone"),
+            DeliveryOutcome::Answered(_, Some(wait)) => {
                 self.paused_until = self.paused_until.max(Some(now + wait.min(RETRY_AFTER_MAX)));
             }
             _ => {}
         }
         let after = |backoff: Backoff, failures| now + backoff.delay(failures, 0.75 + random / 4.0);
         let probing = rules.backoff.capped(PROBE_INTERVAL_MAX);
-        self.is_unreachable = outcome == Outcome::NotSent;
+        self.is_unreachable = outcome == DeliveryOutcome::NotSent;
 
         self.several_fail |= *self.first_failed.get_or_insert(start.position) != start.position;
         // A success beside the first request is no evidence: it may have been the last one before an outage.
@@ -176,21 +177,21 @@ impl Health {
             let since = *self.failing_since.get_or_insert(now);
             let is_repeated = self.failures >= FAILURES_MIN;
             if is_repeated && now >= since + rules.disable_after {
-                return Decision::Disable("failing");
+                return DeliveryDecision::Disable("failing");
             }
             if is_down || (is_repeated && self.several_fail) {
                 self.probes += u32::from(start.is_probe);
                 self.probe_at = Some(after(probing, self.probes + 1));
-                return Decision::Retry(now);
+                return DeliveryDecision::Retry(now);
             }
-            return Decision::Retry(after(probing, tries.requests));
+            return DeliveryDecision::Retry(after(probing, tries.requests));
         }
         // The two failures before the evidence count too.
         tries.attempts_used = tries.attempts_used.max(2) + 1;
         if tries.attempts_used >= rules.attempts_max {
-            Decision::Park
+            DeliveryDecision::Park
         } else {
-            Decision::Retry(after(rules.backoff, tries.attempts_used))
+            DeliveryDecision::Retry(after(rules.backoff, tries.attempts_used))
         }
     }
 }

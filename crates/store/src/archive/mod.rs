@@ -16,7 +16,7 @@ use super::{Pool, StoreResult};
 
 /// A deleted row that is in no file yet.
 #[derive(Clone, Debug, Queryable)]
-pub struct Queued {
+pub struct ArchiveRow {
     /// Its id in the queue.
     pub id: i64,
     /// Its line of JSON.
@@ -58,7 +58,7 @@ pub async fn stop(pool: &Pool, by: &str) -> StoreResult<usize> {
 }
 
 /// The rows of the next file: up to 20,000, or about 8 MB.
-pub async fn queued(pool: &Pool) -> StoreResult<Vec<Queued>> {
+pub async fn queued(pool: &Pool) -> StoreResult<Vec<ArchiveRow>> {
     let sql = "select id, line, queued_at
                from (select *, sum(octet_length(line)) over (order by id) - octet_length(line) as bytes_before
                      from archive_queue order by id limit 20000) oldest

@@ -22,7 +22,7 @@ use crate::{OrUnknown, Pool, StoreError, StoreResult};
 
 /// A stream entry that asks for a judging.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Request {
+pub struct JudgingRequest {
     /// The outbox row behind the entry.
     pub event_id: Uuid,
     pub submission: SubmissionId,
@@ -57,7 +57,7 @@ pub struct ToSend {
 
 /// The replica that starts attempts, and its settings.
 #[derive(Clone, Copy, Debug)]
-pub struct Rules {
+pub struct AttemptRules {
     /// This process.
     pub instance: Uuid,
     /// How many tries a generation has.
@@ -112,7 +112,7 @@ fn locked(ReadRow { id, standing, body, facts, live }: ReadRow) -> StoreResult<(
 /// A decided attempt, before its row is written.
 struct Planned {
     position: usize,
-    request: Request,
+    request: JudgingRequest,
     to_send: ToSend,
     deadlines: Deadlines,
 }
@@ -131,7 +131,7 @@ struct Plan {
 ///
 /// The attempts are committed as `sending` before the POST. If this process then dies, the entry's next reader knows
 /// that the controller may have the job.
-pub async fn begin(pool: &Pool, requests: &[Request], rules: &Rules) -> StoreResult<Vec<Begun>> {
+pub async fn begin(pool: &Pool, requests: &[JudgingRequest], rules: &AttemptRules) -> StoreResult<Vec<Begun>> {
     let mut connection = pool.get().await?;
     match begin_fast(&mut connection, requests, rules).await {
         Ok(Some(begun)) => return Ok(begun.into_iter().map(Begun::Send).collect()),
@@ -167,8 +167,8 @@ pub async fn begin(pool: &Pool, requests: &[Request], rules: &Rules) -> StoreRes
 /// requests, or `None` if the batch needs the slow path. Two requests for one submission fail with `Refused`.
 async fn begin_fast(
     connection: &mut AsyncPgConnection,
-    requests: &[Request],
-    rules: &Rules,
+    requests: &[JudgingRequest],
+    rules: &AttemptRules,
 ) -> StoreResult<Option<Vec<ToSend>>> {
     let judge_ids: Vec<Uuid> = requests.iter().map(|_| Uuid::now_v7()).collect();
     let DeadlinePolicy { factor, queue_allowance, floor, ceiling } = rules.deadlines;
@@ -186,7 +186,7 @@ async fn begin_fast(
         .load(connection)
         .await?;
     let mut bodies: HashMap<Uuid, String> = bodies.into_iter().collect();
-    let to_send = |(request, judge_id): (&Request, Uuid)| {
+    let to_send = |(request, judge_id): (&JudgingRequest, Uuid)| {
         let body = bodies.remove(&judge_id)?;
         let (submission, generation) = (request.submission, request.generation);
         Some(ToSend { judge_id: JudgeId(judge_id), submission, generation, body, is_rescue: false })
@@ -202,7 +202,7 @@ async fn write_step_by_step(connection: &mut AsyncPgConnection, plan: &Plan, ins
     transitions::park(connection, &plan.parked).await
 }
 
-fn decide_all(requests: &[Request], mut found: HashMap<Uuid, Locked>, rules: &Rules) -> Plan {
+fn decide_all(requests: &[JudgingRequest], mut found: HashMap<Uuid, Locked>, rules: &AttemptRules) -> Plan {
     let mut all =
         Plan { begun: vec![None; requests.len()], planned: Vec::new(), parked: Vec::new(), rescued: Vec::new() };
     let mut taken: HashSet<SubmissionId> = HashSet::new();
@@ -256,7 +256,7 @@ fn decide_all(requests: &[Request], mut found: HashMap<Uuid, Locked>, rules: &Ru
 }
 
 /// Locks, and then reads with a newer snapshot. A single statement would see old versions of the joined rows.
-async fn lock_and_read(shared: &AsyncPgConnection, requests: &[Request]) -> StoreResult<HashMap<Uuid, Locked>> {
+async fn lock_and_read(shared: &AsyncPgConnection, requests: &[JudgingRequest]) -> StoreResult<HashMap<Uuid, Locked>> {
     let ids: Vec<Uuid> = requests.iter().map(|request| request.submission.0).collect();
     // `biased` sends the lock first. Without it, `join!` rotates the order in which it polls.
     let (lock, rows) = tokio::join!(
@@ -270,7 +270,7 @@ async fn lock_and_read(shared: &AsyncPgConnection, requests: &[Request]) -> Stor
 
 fn plan(
     position: usize,
-    request: &Request,
+    request: &JudgingRequest,
     submission: Option<&mut Locked>,
     is_rescue: bool,
     policy: &DeadlinePolicy,
@@ -302,7 +302,7 @@ fn plan(
     })
 }
 
-fn park(request: &Request, cause_class: &'static str, summary: &'static str, message: &str) -> Park {
+fn park(request: &JudgingRequest, cause_class: &'static str, summary: &'static str, message: &str) -> Park {
     Park {
         submission: request.submission,
         generation: request.generation,

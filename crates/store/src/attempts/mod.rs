@@ -11,8 +11,8 @@ use diesel_async::RunQueryDsl;
 pub use judge_relay_protocol::controller::answer::SendOutcome;
 use judge_relay_protocol::{Generation, SubmissionId};
 
-pub use self::begin::{Begun, Request, Rules, ToSend, begin};
-pub use self::record::{Progress, Progressed, Sent, progress, record};
+pub use self::begin::{AttemptRules, Begun, JudgingRequest, ToSend, begin};
+pub use self::record::{AttemptProgress, Progressed, Sent, progress, record};
 use super::statement::statement;
 use super::{Pool, StoreResult};
 

@@ -8,13 +8,13 @@ use diesel_async::{AsyncConnection, AsyncPgConnection, RunQueryDsl};
 use judge_relay_protocol::controller::answer::SendOutcome;
 use judge_relay_protocol::controller::limit::Start;
 use judge_relay_protocol::controller::{Time, elapsed};
-use judge_relay_protocol::model::Cause;
-use judge_relay_protocol::retry::{Place, Retry};
+use judge_relay_protocol::model::OutboxCause;
+use judge_relay_protocol::retry::{Retry, RetryPlace};
 use judge_relay_protocol::submission::AttemptState;
 use judge_relay_protocol::{Generation, JudgeId, SubmissionId};
 use uuid::Uuid;
 
-use super::begin::{LOCK, Rules};
+use super::begin::{AttemptRules, LOCK};
 use crate::outbox::milliseconds;
 use crate::statement::{command, statement};
 use crate::transitions::{self, BudgetChange, Park, Requeue};
@@ -36,7 +36,7 @@ pub struct Sent {
 }
 
 /// Records the outcomes of POSTs. An attempt that a callback has already advanced is not changed.
-pub async fn record(pool: &Pool, sent: &[Sent], rules: &Rules, random: f64) -> StoreResult<()> {
+pub async fn record(pool: &Pool, sent: &[Sent], rules: &AttemptRules, random: f64) -> StoreResult<()> {
     let mut connection = pool.get().await?;
     let (answered, failed): (Vec<&Sent>, Vec<&Sent>) = sent.iter().partition(|sent| sent.outcome.is_in_flight());
     if !answered.is_empty() {
@@ -67,7 +67,7 @@ async fn record_answered(connection: &mut AsyncPgConnection, sent: &[&Sent]) -> 
 async fn record_failed(
     connection: &mut AsyncPgConnection,
     sent: &[&Sent],
-    rules: &Rules,
+    rules: &AttemptRules,
     random: f64,
 ) -> StoreResult<()> {
     let (ids, judge_ids): (Vec<Uuid>, Vec<Uuid>) = sent.iter().map(|sent| (sent.submission.0, sent.judge_id.0)).unzip();
@@ -86,13 +86,13 @@ async fn record_failed(
         let (submission, used, most) = (sent.submission.0, used.unsigned_abs(), rules.budget.attempts_max);
         match sent.outcome {
             SendOutcome::Unavailable(_) => {
-                again.extend(Requeue::at_once(&[submission], Cause::NotSent, BudgetChange::Refund))
+                again.extend(Requeue::at_once(&[submission], OutboxCause::NotSent, BudgetChange::Refund))
             }
             SendOutcome::Failed(_) if used < most => {
                 // The controller is healthy, so this request will probably fail again. Even its first retry queues
                 // behind the others.
-                let retry = Retry { place: Place::Behind, ..rules.retry.counted_retry(used, most, random) };
-                again.push(Requeue { submission, cause: Cause::NotSent, budget: BudgetChange::Keep, retry });
+                let retry = Retry { place: RetryPlace::Behind, ..rules.retry.counted_retry(used, most, random) };
+                again.push(Requeue { submission, cause: OutboxCause::NotSent, budget: BudgetChange::Keep, retry });
             }
             _ => parks.push(Park {
                 submission: sent.submission,
@@ -112,7 +112,7 @@ async fn record_failed(
 
 /// A progress update of an attempt.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Progress {
+pub struct AttemptProgress {
     /// The attempt.
     pub judge_id: JudgeId,
     /// The state that the judger reported.
@@ -131,7 +131,7 @@ pub struct Progressed {
 }
 
 /// Stores the newest progress of each attempt; at most one per attempt.
-pub async fn progress(pool: &Pool, progress: &[Progress]) -> StoreResult<Progressed> {
+pub async fn progress(pool: &Pool, progress: &[AttemptProgress]) -> StoreResult<Progressed> {
     #[derive(Queryable)]
     struct Row {
         judge_id: Uuid,

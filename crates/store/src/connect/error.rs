@@ -4,7 +4,7 @@ use tokio_postgres::error::SqlState;
 
 /// The class of a failure.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
-pub enum Cause {
+pub enum ConnectCause {
     /// No answer, or the server is starting or stopping.
     Unreachable,
     /// A standby, or a database that is set read-only.
@@ -19,16 +19,16 @@ pub enum Cause {
     Unsupported,
 }
 
-impl Cause {
+impl ConnectCause {
     /// A sentence without addresses or text of the server, for readers without a token.
     pub const fn sentence(self) -> &'static str {
         match self {
-            Cause::Unreachable => "PostgreSQL cannot be reached",
-            Cause::ReadOnly => "PostgreSQL is read-only",
-            Cause::TooManyConnections => "PostgreSQL has no free connection",
-            Cause::Rejected => "PostgreSQL rejects the login, or its certificate is not trusted",
-            Cause::Outdated => "PostgreSQL is an old primary that a failover has replaced",
-            Cause::Unsupported => "this PostgreSQL is not supported",
+            ConnectCause::Unreachable => "PostgreSQL cannot be reached",
+            ConnectCause::ReadOnly => "PostgreSQL is read-only",
+            ConnectCause::TooManyConnections => "PostgreSQL has no free connection",
+            ConnectCause::Rejected => "PostgreSQL rejects the login, or its certificate is not trusted",
+            ConnectCause::Outdated => "PostgreSQL is an old primary that a failover has replaced",
+            ConnectCause::Unsupported => "this PostgreSQL is not supported",
         }
     }
 }
@@ -38,13 +38,13 @@ impl Cause {
 #[error("{text}")]
 pub struct ConnectError {
     /// Its class.
-    pub cause: Cause,
+    pub cause: ConnectCause,
     /// For the log: it may name hosts and quote the server.
     pub text: String,
 }
 
 impl ConnectError {
-    pub fn new(cause: Cause, text: impl Into<String>) -> ConnectError {
+    pub fn new(cause: ConnectCause, text: impl Into<String>) -> ConnectError {
         ConnectError { cause, text: text.into() }
     }
 
@@ -61,21 +61,23 @@ impl From<tokio_postgres::Error> for ConnectError {
         // tokio-postgres keeps the kind of its own errors private.
         let (cause, advice) = match code {
             Some(SqlState::TOO_MANY_CONNECTIONS) => {
-                (Cause::TooManyConnections, "; raise that limit or lower JUDGE_RELAY_DATABASE_CONNECTIONS")
+                (ConnectCause::TooManyConnections, "; raise that limit or lower JUDGE_RELAY_DATABASE_CONNECTIONS")
             }
             Some(code) if ["22", "28", "3D", "42"].iter().any(|class| code.code().starts_with(class)) => {
-                (Cause::Rejected, "; check DATABASE_URL")
+                (ConnectCause::Rejected, "; check DATABASE_URL")
             }
             _ if text.contains("not valid for name") => {
-                (Cause::Rejected, "; use a host name of the certificate, or sslmode=verify-ca with sslrootcert")
+                (ConnectCause::Rejected, "; use a host name of the certificate, or sslmode=verify-ca with sslrootcert")
             }
             _ if text.contains("invalid peer certificate") => (
-                Cause::Rejected,
+                ConnectCause::Rejected,
                 "; name the server's certificate authority with sslrootcert in DATABASE_URL or with JUDGE_RELAY_DATABASE_CA_FILE",
             ),
-            _ if text.contains("does not support TLS") => (Cause::Rejected, "; turn it on there, or change sslmode"),
-            _ if text.contains("password missing") => (Cause::Rejected, "; add it to DATABASE_URL"),
-            _ => (Cause::Unreachable, ""),
+            _ if text.contains("does not support TLS") => {
+                (ConnectCause::Rejected, "; turn it on there, or change sslmode")
+            }
+            _ if text.contains("password missing") => (ConnectCause::Rejected, "; add it to DATABASE_URL"),
+            _ => (ConnectCause::Unreachable, ""),
         };
         ConnectError::new(cause, text + advice)
     }

@@ -7,7 +7,7 @@ use std::time::{Duration, Instant};
 
 use super::link::{Link, Server};
 use super::session::{Login, Purpose};
-use super::{Cause, Connector};
+use super::{ConnectCause, Connector};
 
 const TICK: Duration = Duration::from_millis(500);
 /// If a statement is waiting and the server has answered on no connection for this long, a second connection probes it.
@@ -79,7 +79,7 @@ async fn is_silent(connector: &Connector, server: Server) -> bool {
                 return false;
             }
             // A refusal is an answer, too.
-            Err(error) if error.cause != Cause::Unreachable => return false,
+            Err(error) if error.cause != ConnectCause::Unreachable => return false,
             Err(_) => tokio::time::sleep(TICK).await,
         }
     }

@@ -18,13 +18,13 @@ use std::time::Instant;
 use judge_relay_protocol::position::Timeline;
 use tokio_postgres::config::{Host, TargetSessionAttrs};
 
-pub use self::error::{Cause, ConnectError};
+pub use self::error::{ConnectCause, ConnectError};
 pub(super) use self::link::Owner;
 use self::link::{Link, Server};
 pub use self::requirements::ServerFacts;
 use self::session::Login;
 pub(super) use self::session::Purpose;
-pub use self::session::Session;
+pub use self::session::ReadyConnection;
 use self::target::Target;
 
 /// Opens connections to one database. Clones share what they know.
@@ -60,7 +60,7 @@ impl Connector {
     }
 
     /// A connection outside every pool and without a statement limit.
-    pub async fn single(&self) -> Result<Session, ConnectError> {
+    pub async fn single(&self) -> Result<ReadyConnection, ConnectError> {
         self.open(Purpose::SINGLE).await
     }
 
@@ -73,7 +73,7 @@ impl Connector {
         self.known().on_hold.clone()
     }
 
-    async fn open(&self, purpose: Purpose) -> Result<Session, ConnectError> {
+    async fn open(&self, purpose: Purpose) -> Result<ReadyConnection, ConnectError> {
         let (login, deadline) = self.login(purpose).await?;
         self.until(deadline, login.into_session(self, purpose)).await
     }
@@ -103,7 +103,7 @@ impl Connector {
                     self.prefer(server);
                     return Ok((login, deadline));
                 } else if login.is_standby && target.endpoints.len() > 1 {
-                    failed(ConnectError::new(Cause::Unreachable, "it is a standby"));
+                    failed(ConnectError::new(ConnectCause::Unreachable, "it is a standby"));
                 } else {
                     read_only = Some(login);
                 }
@@ -113,7 +113,7 @@ impl Connector {
         // Without a writable server, reads still work.
         read_only.map(|login| (login, self.deadline())).ok_or_else(|| {
             let all = failures.into_iter().reduce(ConnectError::and);
-            all.unwrap_or_else(|| ConnectError::new(Cause::Unreachable, "the host has no address"))
+            all.unwrap_or_else(|| ConnectError::new(ConnectCause::Unreachable, "the host has no address"))
         })
     }
 
@@ -124,7 +124,7 @@ impl Connector {
         };
         match tokio::net::lookup_host((name.as_str(), given.port)).await {
             Ok(found) => Ok(found.map(|socket| Server { endpoint, address: Some(socket.ip()) }).collect()),
-            Err(error) => Err(ConnectError::new(Cause::Unreachable, error.to_string())),
+            Err(error) => Err(ConnectError::new(ConnectCause::Unreachable, error.to_string())),
         }
     }
 
@@ -152,7 +152,7 @@ impl Connector {
             "it is an old primary (timeline {}, but {highest} was in use), so nothing is written to it; see `judge-relay status`",
             timeline.number
         );
-        Err(ConnectError::new(Cause::Outdated, text))
+        Err(ConnectError::new(ConnectCause::Outdated, text))
     }
 
     /// Refuses servers of this system with a lower timeline from now on, and closes the connections to them.
@@ -191,8 +191,9 @@ impl Connector {
         deadline: tokio::time::Instant,
         exchange: impl Future<Output = Result<T, ConnectError>>,
     ) -> Result<T, ConnectError> {
-        let silent =
-            |_| ConnectError::new(Cause::Unreachable, format!("no answer within {:?}", self.target().connect_limit));
+        let silent = |_| {
+            ConnectError::new(ConnectCause::Unreachable, format!("no answer within {:?}", self.target().connect_limit))
+        };
         tokio::time::timeout_at(deadline, exchange).await.map_err(silent)?
     }
 

@@ -3,7 +3,7 @@
 use uuid::Uuid;
 
 use super::session::{Login, Purpose};
-use super::{Cause, ConnectError, Connector};
+use super::{ConnectCause, ConnectError, Connector};
 
 const OLDEST_VERSION: u32 = 14;
 
@@ -32,7 +32,7 @@ impl Connector {
             match Login::to(self.target(), first.link.server, Purpose::SINGLE).await {
                 Ok(second) => Ok(has_sessions(&first, &second).await?),
                 // A transaction pooler would not have needed another server connection.
-                Err(error) if error.cause == Cause::TooManyConnections => Ok(true),
+                Err(error) if error.cause == ConnectCause::TooManyConnections => Ok(true),
                 Err(error) => Err(error),
             }
         };
@@ -41,7 +41,7 @@ impl Connector {
         }
         let text = "DATABASE_URL leads to a transaction pooler, which loses session options, locks and prepared statements; \
                     use pool_mode = session, or connect to PostgreSQL directly";
-        Err(ConnectError::new(Cause::Unsupported, text))
+        Err(ConnectError::new(ConnectCause::Unsupported, text))
     }
 
     /// Queries all hosts at once, so that a new process skips an old primary even if it has no other record of the
@@ -70,14 +70,14 @@ async fn facts(login: &Login) -> Result<ServerFacts, ConnectError> {
     let version = version.parse().unwrap_or_default();
     if version < OLDEST_VERSION {
         let text = format!("DATABASE_URL leads to PostgreSQL {version}; upgrade it to {OLDEST_VERSION} or later");
-        return Err(ConnectError::new(Cause::Unsupported, text));
+        return Err(ConnectError::new(ConnectCause::Unsupported, text));
     }
     if encoding != "UTF8" {
         let text = format!(
             "DATABASE_URL leads to a database with the encoding {encoding}, but UTF-8 is required; create one with \
              `createdb --template template0 --encoding UTF8`, and move existing data with pg_dump"
         );
-        return Err(ConnectError::new(Cause::Unsupported, text));
+        return Err(ConnectError::new(ConnectCause::Unsupported, text));
     }
     let [connections_allowed, connections_free] =
         login.row(include_str!("connection_limits.sql")).await?.map(|number| number.parse().unwrap_or_default());

@@ -4,8 +4,8 @@
 
 use std::time::{Duration, Instant};
 
-use super::session::{Purpose, Session};
-use super::{Cause, ConnectError, Connector, Owner};
+use super::session::{Purpose, ReadyConnection};
+use super::{ConnectCause, ConnectError, Connector, Owner};
 
 /// No part grows for this long after a refusal.
 const NO_GROWTH: Duration = Duration::from_secs(10);
@@ -15,7 +15,7 @@ const RETRIES: u32 = 3;
 
 impl Connector {
     /// Opens a connection for a part of a pool.
-    pub(crate) async fn open_pooled(&self, purpose: Purpose) -> Result<Session, ConnectError> {
+    pub(crate) async fn open_pooled(&self, purpose: Purpose) -> Result<ReadyConnection, ConnectError> {
         let has_one = || self.open_count(purpose.owner) > 0;
         let refusal = self.known().refusal.clone();
         if let Some((at, error)) = refusal
@@ -27,7 +27,7 @@ impl Connector {
         let mut retries = 0;
         loop {
             let error = match self.open(purpose).await {
-                Err(error) if error.cause == Cause::TooManyConnections => error,
+                Err(error) if error.cause == ConnectCause::TooManyConnections => error,
                 other => return other,
             };
             if self.known().refusal.replace((Instant::now(), error.clone())).is_none() {

@@ -15,7 +15,7 @@ use tokio_postgres::{Client, SimpleQueryMessage};
 
 use super::link::{Link, Owner, Server};
 use super::target::Target;
-use super::{Cause, ConnectError, Connector, liveness, socket};
+use super::{ConnectCause, ConnectError, Connector, liveness, socket};
 use crate::timeline::{self};
 
 /// What a connection is opened for.
@@ -58,11 +58,12 @@ impl Login {
         login.identify().await?;
         match (target.common.get_target_session_attrs(), login.is_read_only) {
             (TargetSessionAttrs::ReadWrite, true) => {
-                Err(ConnectError::new(Cause::ReadOnly, "the database does not allow writes"))
+                Err(ConnectError::new(ConnectCause::ReadOnly, "the database does not allow writes"))
             }
-            (TargetSessionAttrs::ReadOnly, false) => {
-                Err(ConnectError::new(Cause::Unreachable, "it takes writes, which target_session_attrs rules out"))
-            }
+            (TargetSessionAttrs::ReadOnly, false) => Err(ConnectError::new(
+                ConnectCause::Unreachable,
+                "it takes writes, which target_session_attrs rules out",
+            )),
             _ => Ok(login),
         }
     }
@@ -98,18 +99,22 @@ impl Login {
     }
 
     /// Sets the session options and begins to watch for silence.
-    pub(super) async fn into_session(self, connector: &Connector, purpose: Purpose) -> Result<Session, ConnectError> {
+    pub(super) async fn into_session(
+        self,
+        connector: &Connector,
+        purpose: Purpose,
+    ) -> Result<ReadyConnection, ConnectError> {
         let [limit_ms] = self.row(&options(connector.target(), purpose)).await?;
         // The URL may have changed the limit.
         let limit = limit_ms.parse().ok().filter(|ms| *ms > 0).map(Duration::from_millis);
         let Login { client, link, mut tasks, .. } = self;
         let mut connection = AsyncPgConnection::try_from(client)
             .await
-            .map_err(|error| ConnectError::new(Cause::Unreachable, error.to_string()))?;
+            .map_err(|error| ConnectError::new(ConnectCause::Unreachable, error.to_string()))?;
         let observer = Arc::clone(&link);
         connection.set_instrumentation(move |event: InstrumentationEvent<'_>| observer.observe(&event));
         tasks.spawn(liveness::watch(connector.clone(), Arc::clone(&link), limit));
-        Ok(Session { connection, made_at: monotonic_ms(), link, _tasks: tasks })
+        Ok(ReadyConnection { connection, made_at: monotonic_ms(), link, _tasks: tasks })
     }
 }
 
@@ -134,14 +139,14 @@ fn options(target: &Target, purpose: Purpose) -> String {
 }
 
 /// A connection that is ready for the store's statements. Dropping it closes it.
-pub struct Session {
+pub struct ReadyConnection {
     pub(crate) connection: AsyncPgConnection,
     pub(crate) made_at: u64,
     link: Arc<Link>,
     _tasks: JoinSet<()>,
 }
 
-impl Session {
+impl ReadyConnection {
     /// Notes that it enters or leaves its pool. False: it must be closed, because it is broken or its last user gave up on an answer.
     pub(crate) fn set_idle(&mut self, is_idle: bool) -> bool {
         let mut state = self.link.state();
@@ -150,7 +155,7 @@ impl Session {
     }
 }
 
-impl Deref for Session {
+impl Deref for ReadyConnection {
     type Target = AsyncPgConnection;
 
     fn deref(&self) -> &AsyncPgConnection {
@@ -158,7 +163,7 @@ impl Deref for Session {
     }
 }
 
-impl DerefMut for Session {
+impl DerefMut for ReadyConnection {
     fn deref_mut(&mut self) -> &mut AsyncPgConnection {
         &mut self.connection
     }

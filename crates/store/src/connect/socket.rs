@@ -15,7 +15,7 @@ use tokio_postgres_rustls::MakeRustlsConnect;
 use super::link::Server;
 use super::sqlstate::WithSqlstate;
 use super::target::Target;
-use super::{Cause, ConnectError};
+use super::{ConnectCause, ConnectError};
 
 /// A client, and the future that drives its socket.
 type Opened = (Client, BoxFuture<'static, Result<(), tokio_postgres::Error>>);
@@ -24,7 +24,8 @@ type Opened = (Client, BoxFuture<'static, Result<(), tokio_postgres::Error>>);
 pub(super) async fn open(target: &Target, server: Server, application_name: &str) -> Result<Opened, ConnectError> {
     let (endpoint, mut config) = (&target.endpoints[server.endpoint], target.common.clone());
     config.application_name(application_name);
-    let unreachable = |error| ConnectError::new(Cause::Unreachable, format!("error connecting to server: {error}"));
+    let unreachable =
+        |error| ConnectError::new(ConnectCause::Unreachable, format!("error connecting to server: {error}"));
     let stream = match (server.address, &endpoint.host) {
         (Some(address), _) => TcpStream::connect((address, endpoint.port)).await,
         (None, Host::Tcp(name)) => TcpStream::connect((name.as_str(), endpoint.port)).await,
@@ -38,7 +39,8 @@ pub(super) async fn open(target: &Target, server: Server, application_name: &str
         Host::Tcp(name) if config.get_ssl_mode() != SslMode::Disable => name,
         _ => return unencrypted(config, stream).await,
     };
-    let tls = target.tls.client_config().map_err(|error| ConnectError::new(Cause::Rejected, format!("{error:#}")))?;
+    let tls =
+        target.tls.client_config().map_err(|error| ConnectError::new(ConnectCause::Rejected, format!("{error:#}")))?;
     let Ok(tls) = MakeTlsConnect::<TcpStream>::make_tls_connect(&mut MakeRustlsConnect::new(tls), name);
     // The server first says with one byte whether it offers TLS.
     let (client, socket) = config.connect_raw(WithSqlstate::new(stream, 1), TlsBelowAdapter(tls)).await?;

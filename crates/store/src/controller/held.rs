@@ -5,7 +5,7 @@ use std::time::Duration;
 
 use diesel::sql_types::{Array, Bool, Integer, Uuid as SqlUuid};
 use diesel_async::{AsyncConnection, RunQueryDsl};
-use judge_relay_protocol::model::Cause;
+use judge_relay_protocol::model::OutboxCause;
 use uuid::Uuid;
 
 use crate::outbox::milliseconds;
@@ -47,8 +47,11 @@ pub async fn refund(pool: &Pool, judge_ids: &[Uuid]) -> StoreResult<()> {
             let parked: Vec<Uuid> =
                 refunded.into_iter().filter_map(|(id, is_parked)| is_parked.then_some(id)).collect();
             transitions::end_open_work(connection, &parked, "the judgers were at fault", "judge-relay").await?;
-            transitions::requeue(connection, &Requeue::at_once(&parked, Cause::JudgeUnhealthy, BudgetChange::Keep))
-                .await?;
+            transitions::requeue(
+                connection,
+                &Requeue::at_once(&parked, OutboxCause::JudgeUnhealthy, BudgetChange::Keep),
+            )
+            .await?;
             model.failures.to_refund.retain(|judge_id| !judge_ids.contains(judge_id));
             super::write(connection, &model).await
         })

@@ -18,7 +18,7 @@ pub const JOBS: &str = include_str!("jobs.sql");
 
 /// Jobs in flight whose deadline has not passed.
 #[derive(Clone, Debug, Default, Deserialize)]
-pub struct InFlight {
+pub struct JobsInFlight {
     /// When they were counted.
     pub at: Time,
     /// How many of each lane.
@@ -28,7 +28,7 @@ pub struct InFlight {
 }
 
 /// Counts the jobs. The unstarted ones are listed only `with_unstarted`, and without those answered before `started_until`.
-pub async fn count(pool: &Pool, with_unstarted: bool, started_until: Option<Time>) -> StoreResult<InFlight> {
+pub async fn count(pool: &Pool, with_unstarted: bool, started_until: Option<Time>) -> StoreResult<JobsInFlight> {
     let counted: String = statement::<Text>(template!("in_flight.sql", jobs = JOBS))
         .bind::<Bool, _>(with_unstarted)
         .bind::<Nullable<Timestamptz>, _>(started_until)

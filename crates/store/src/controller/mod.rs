@@ -7,7 +7,7 @@ pub mod status;
 use diesel::QueryDsl;
 use diesel::sql_types::{Jsonb, Nullable, Text, Timestamptz};
 use diesel_async::{AsyncConnection, AsyncPgConnection, RunQueryDsl};
-use judge_relay_protocol::controller::report::Report;
+use judge_relay_protocol::controller::report::SystemStatus;
 use judge_relay_protocol::controller::{Model, Time};
 use serde_json::{Value, json};
 
@@ -74,12 +74,12 @@ pub async fn change<T: Send>(pool: &Pool, change: impl FnOnce(&mut Model, Time) 
         .await
 }
 
-fn report_of(stored: Option<Value>) -> Option<Report> {
+fn report_of(stored: Option<Value>) -> Option<SystemStatus> {
     serde_json::from_value(stored?).ok()
 }
 
 /// The controller's last report, however old.
-pub async fn report(pool: &Pool) -> StoreResult<Option<Report>> {
+pub async fn report(pool: &Pool) -> StoreResult<Option<SystemStatus>> {
     Ok(report_of(
         controller_reports::table.select(controller_reports::report).get_result(&mut pool.get().await?).await?,
     ))
@@ -87,7 +87,7 @@ pub async fn report(pool: &Pool) -> StoreResult<Option<Report>> {
 
 /// Claims the next poll for this replica, unless another poll began within the last second. Returns the last report and
 /// the time.
-pub async fn claim_poll(pool: &Pool) -> StoreResult<Option<(Report, Time)>> {
+pub async fn claim_poll(pool: &Pool) -> StoreResult<Option<(SystemStatus, Time)>> {
     let sql = "update controller_reports set polled_at = clock_timestamp()
                where (polled_at is null or polled_at not between clock_timestamp() - interval '950 ms' and clock_timestamp())
                  and (select set_config('synchronous_commit', 'off', true)) is not null
@@ -98,7 +98,7 @@ pub async fn claim_poll(pool: &Pool) -> StoreResult<Option<(Report, Time)>> {
 }
 
 /// Stores what a poll found.
-pub async fn store_poll(pool: &Pool, polled: &Result<Report, String>) -> StoreResult<()> {
+pub async fn store_poll(pool: &Pool, polled: &Result<SystemStatus, String>) -> StoreResult<()> {
     let sql = "update controller_reports set report = coalesce($1, report), error = $2
                where (select set_config('synchronous_commit', 'off', true)) is not null";
     command(sql)

@@ -141,7 +141,7 @@ pub struct ShadowDifference {
 
 /// Which shadows are compared.
 #[derive(Clone, Debug, Default)]
-pub struct Filter {
+pub struct ComparisonFilter {
     /// Submitted at or after this time.
     pub from: Option<DateTime<Utc>>,
     /// Submitted before this time.
@@ -166,7 +166,7 @@ pub struct Comparison {
 }
 
 /// Compares the next shadows, and lists up to `limit` differences.
-pub async fn compare(pool: &Pool, tenant: &str, filter: &Filter, limit: i64) -> StoreResult<Comparison> {
+pub async fn compare(pool: &Pool, tenant: &str, filter: &ComparisonFilter, limit: i64) -> StoreResult<Comparison> {
     let text: String = statement::<Text>(include_str!("compare.sql"))
         .bind::<Text, _>(tenant)
         .bind::<SqlUuid, _>(filter.after.unwrap_or(Uuid::max()))

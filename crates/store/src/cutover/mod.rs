@@ -61,7 +61,7 @@ impl CutoverRule {
         self.percent == 0 && self.contests.is_empty()
     }
 
-    fn apply(&mut self, change: &Change) {
+    fn apply(&mut self, change: &RuleChange) {
         let was_off = self.live_from.is_none() && self.is_none_live();
         self.live_from = change.live_from.unwrap_or(self.live_from);
         if let Some(contests) = &change.contests {
@@ -84,7 +84,7 @@ impl CutoverRule {
 
 /// New values for the fields of a [`CutoverRule`]. `None` keeps a field.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub struct Change {
+pub struct RuleChange {
     /// `Some(None)` removes the watermark.
     pub live_from: Option<Option<DateTime<Utc>>>,
     /// Replaces the list.
@@ -95,10 +95,10 @@ pub struct Change {
     pub verdict_order: Option<Vec<Verdict>>,
 }
 
-impl Change {
+impl RuleChange {
     /// All new submissions become shadows.
-    pub fn none_live() -> Change {
-        Change { live_from: Some(None), contests: Some(Vec::new()), percent: Some(0), verdict_order: None }
+    pub fn none_live() -> RuleChange {
+        RuleChange { live_from: Some(None), contests: Some(Vec::new()), percent: Some(0), verdict_order: None }
     }
 }
 
@@ -150,7 +150,7 @@ pub(super) async fn is_any_handed_over(
 }
 
 /// Changes the rule for all replicas at once, writes the audit log, and returns the new rule.
-pub async fn change(pool: &Pool, tenant: &str, change: &Change, by: &str) -> StoreResult<CutoverRule> {
+pub async fn change(pool: &Pool, tenant: &str, change: &RuleChange, by: &str) -> StoreResult<CutoverRule> {
     let mut connection = pool.get().await?;
     connection.transaction(async |connection| write(connection, tenant, change, by, "cutover.change").await).await
 }
@@ -158,7 +158,7 @@ pub async fn change(pool: &Pool, tenant: &str, change: &Change, by: &str) -> Sto
 async fn write(
     connection: &mut AsyncPgConnection,
     tenant: &str,
-    change: &Change,
+    change: &RuleChange,
     by: &str,
     action: &'static str,
 ) -> StoreResult<CutoverRule> {

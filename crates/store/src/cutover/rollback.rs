@@ -14,7 +14,7 @@ use serde::{Deserialize, Serialize};
 use tokio::time::Instant;
 use uuid::Uuid;
 
-use super::Change;
+use super::RuleChange;
 use crate::rejudge_batches::{self, Control};
 use crate::reports::decoded;
 use crate::schema::{self, submissions};
@@ -73,7 +73,7 @@ async fn stop_live_intake(pool: &Pool, tenant: &str, by: &str) -> StoreResult<()
     let mut connection = pool.get().await?;
     connection
         .transaction(async |connection| {
-            super::write(connection, tenant, &Change::none_live(), by, "cutover.rollback").await?;
+            super::write(connection, tenant, &RuleChange::none_live(), by, "cutover.rollback").await?;
             let sql = "update cutover_rules set rolled_back_at = coalesce(rolled_back_at, clock_timestamp()) where tenant = $1";
             command(sql).bind::<Text, _>(tenant).execute(connection).await?;
             Ok(())

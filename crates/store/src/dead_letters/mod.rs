@@ -119,7 +119,7 @@ pub struct TenantScope<'a> {
 
 /// A filter on dead letters. All given conditions must match.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub struct Filter {
+pub struct DeadLetterFilter {
     /// Open ones, or resolved ones; none: both.
     pub is_open: Option<bool>,
     /// Of this cause.
@@ -214,7 +214,12 @@ macro_rules! bind_filter {
 }
 
 /// Lists up to `limit` dead letters, newest first.
-pub async fn list(pool: &Pool, scope: TenantScope<'_>, filter: &Filter, limit: i64) -> StoreResult<Vec<DeadLetter>> {
+pub async fn list(
+    pool: &Pool,
+    scope: TenantScope<'_>,
+    filter: &DeadLetterFilter,
+    limit: i64,
+) -> StoreResult<Vec<DeadLetter>> {
     let sql = match filter.is_open {
         Some(true) => template!("list.sql", matching = matching(OPEN)),
         _ => template!("list.sql", matching = matching("true")),
@@ -227,7 +232,7 @@ pub async fn list(pool: &Pool, scope: TenantScope<'_>, filter: &Filter, limit: i
 }
 
 /// Groups the dead letters by cause and actor, and returns the 200 largest groups.
-pub async fn groups(pool: &Pool, scope: TenantScope<'_>, filter: &Filter) -> StoreResult<Vec<Group>> {
+pub async fn groups(pool: &Pool, scope: TenantScope<'_>, filter: &DeadLetterFilter) -> StoreResult<Vec<Group>> {
     let sql = match filter.is_open {
         Some(true) => template!("groups.sql", matching = matching(OPEN)),
         _ => template!("groups.sql", matching = matching("true")),
@@ -240,7 +245,7 @@ pub async fn groups(pool: &Pool, scope: TenantScope<'_>, filter: &Filter) -> Sto
 pub async fn read(pool: &Pool, scope: TenantScope<'_>, id: Uuid) -> StoreResult<Option<(DeadLetter, Option<Vec<u8>>)>> {
     let sql = template!("read.sql", matching = matching("d.id = $9"));
     let rows: Vec<(String, Option<Vec<u8>>)> =
-        bind_filter!(statement::<(Text, Nullable<Binary>)>(sql), scope, Filter::default())
+        bind_filter!(statement::<(Text, Nullable<Binary>)>(sql), scope, DeadLetterFilter::default())
             .bind::<SqlUuid, _>(id)
             .load(&mut pool.get().await?)
             .await?;
@@ -254,7 +259,8 @@ pub async fn dismissable(
     cause: &str,
     limit: usize,
 ) -> StoreResult<(Vec<Uuid>, i64)> {
-    let filter = Filter { is_open: Some(true), cause_class: Some(cause.to_owned()), ..Filter::default() };
+    let filter =
+        DeadLetterFilter { is_open: Some(true), cause_class: Some(cause.to_owned()), ..DeadLetterFilter::default() };
     let page = template!("list_dismissable.sql", matching = matching(OPEN));
     let number = template!("count_dismissable.sql", matching = matching(OPEN));
     let limit = i64::try_from(limit).unwrap_or(i64::MAX);

@@ -29,7 +29,7 @@ pub enum After {
 
 /// A part of one tenant's log.
 #[derive(Clone, Debug)]
-pub struct Page {
+pub struct FeedPage {
     /// The position after which it begins.
     pub after: i64,
     pub events: Vec<LoggedEvent>,
@@ -47,7 +47,7 @@ pub struct Expired {
 }
 
 /// Reads a page. All statements use one connection, so a failover cannot come between them.
-pub async fn page(pool: &Pool, tenant: &str, from: After, limit: u16) -> StoreResult<Result<Page, Expired>> {
+pub async fn page(pool: &Pool, tenant: &str, from: After, limit: u16) -> StoreResult<Result<FeedPage, Expired>> {
     let mut connection = pool.get().await?;
     let sql = "select s.position, s.id, s.logged_at, h.position, h.id, h.logged_at, e.position, e.id, e.logged_at
                from event_log_start s cross join event_log_head h left join event_log e on e.position = $1";
@@ -70,7 +70,7 @@ pub async fn page(pool: &Pool, tenant: &str, from: After, limit: u16) -> StoreRe
         },
     };
     if after >= head.position {
-        return Ok(Ok(Page { after, events: Vec::new(), next: head, has_more: false }));
+        return Ok(Ok(FeedPage { after, events: Vec::new(), next: head, has_more: false }));
     }
     let mut events = read_on(&mut connection, tenant, after, i64::from(limit) + 1).await?;
     // Retention may have passed the cursor since the first statement.
@@ -82,7 +82,7 @@ pub async fn page(pool: &Pool, tenant: &str, from: After, limit: u16) -> StoreRe
     events.truncate(limit.into());
     let last = events.last().map(LoggedEvent::cursor);
     let next = last.filter(|last| has_more || last.position > head.position).unwrap_or(head);
-    Ok(Ok(Page { after, events, next, has_more }))
+    Ok(Ok(FeedPage { after, events, next, has_more }))
 }
 
 /// Stores how far a reader has processed the log. False: it is new, and its tenant has [`READERS_MAX`] readers.

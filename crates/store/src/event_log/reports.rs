@@ -9,7 +9,7 @@ use crate::{Pool, StoreResult};
 
 /// Names the verdict of one generation.
 #[derive(Clone, Copy, Debug)]
-pub struct Verdict<'a> {
+pub struct VerdictKey<'a> {
     /// The submission's tenant.
     pub tenant: &'a str,
     pub submission: Uuid,
@@ -19,7 +19,7 @@ pub struct Verdict<'a> {
 /// The report of each verdict, in their order; none if it has expired or was received with more than `bytes_max`.
 pub async fn of(
     pool: &Pool,
-    verdicts: &[Verdict<'_>],
+    verdicts: &[VerdictKey<'_>],
     bytes_max: usize,
 ) -> StoreResult<Vec<Option<serde_json::Value>>> {
     if verdicts.is_empty() {

@@ -12,7 +12,7 @@ use crate::{Pool, StoreResult};
 
 /// A replay that is not finished.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub struct Open {
+pub struct OpenReplay {
     pub id: Uuid,
     /// Whether it may start more items.
     pub is_running: bool,
@@ -23,7 +23,7 @@ pub struct Open {
 }
 
 /// Replays that are not finished, the oldest first.
-pub async fn open(pool: &Pool, limit: i32) -> StoreResult<Vec<Open>> {
+pub async fn open(pool: &Pool, limit: i32) -> StoreResult<Vec<OpenReplay>> {
     let rows: Vec<(Uuid, bool, bool, bool)> = event_replays::table
         .filter(event_replays::finished_at.is_null())
         .select((
@@ -36,13 +36,13 @@ pub async fn open(pool: &Pool, limit: i32) -> StoreResult<Vec<Open>> {
         .limit(limit.into())
         .load(&mut pool.get().await?)
         .await?;
-    let open = |(id, is_running, is_selected, is_of_problem)| Open { id, is_running, is_selected, is_of_problem };
+    let open = |(id, is_running, is_selected, is_of_problem)| OpenReplay { id, is_running, is_selected, is_of_problem };
     Ok(rows.into_iter().map(open).collect())
 }
 
 /// Creates items from the next `limit` events or submissions. Returns false if another replica holds the replay, or if
 /// the selection is already complete.
-pub async fn select(pool: &Pool, replay: &Open, limit: i32) -> StoreResult<bool> {
+pub async fn select(pool: &Pool, replay: &OpenReplay, limit: i32) -> StoreResult<bool> {
     let sql =
         if replay.is_of_problem { include_str!("select_by_problem.sql") } else { include_str!("select_by_time.sql") };
     let moved =

@@ -7,14 +7,14 @@ use diesel::Queryable;
 use diesel::sql_types::{Array, BigInt, Bool, Integer, Nullable, Text, Timestamptz, Uuid as SqlUuid};
 use diesel_async::{AsyncConnection, AsyncPgConnection, RunQueryDsl};
 use judge_relay_protocol::Verdict;
-use judge_relay_protocol::import::{Decision, Hashes, OldSubmission, Policy, Refusal, Stored, decide};
+use judge_relay_protocol::import::{Hashes, ImportPolicy, OldSubmission, RowDecision, RowRefusal, StoredRow, decide};
 use uuid::Uuid;
 
 use super::operator::audit::{self, Action};
 use super::statement::{command, statement};
 use super::{Pool, StoreResult};
 
-/// The days for which the replicas keep submissions, and [`Policy::expired_period`].
+/// The days for which the replicas keep submissions, and [`ImportPolicy::expired_period`].
 pub async fn retention(pool: &Pool, tenant: &str) -> StoreResult<(i32, Option<[DateTime<Utc>; 2]>)> {
     type Time = Option<DateTime<Utc>>;
     let (days, first, last): (i32, Time, Time) =
@@ -37,8 +37,8 @@ pub async fn plan(
     connection: &mut AsyncPgConnection,
     tenant: &str,
     items: &[&OldSubmission],
-    policy: &Policy,
-) -> StoreResult<(Vec<Decision>, Vec<String>)> {
+    policy: &ImportPolicy,
+) -> StoreResult<(Vec<RowDecision>, Vec<String>)> {
     type Types =
         (Nullable<(SqlUuid, BigInt, BigInt, Nullable<BigInt>)>, Bool, Nullable<(SqlUuid, Bool, Bool)>, Nullable<Text>);
     #[derive(Queryable)]
@@ -58,10 +58,10 @@ pub async fn plan(
         .await?;
     let stored = |row: &Row| match (row.earlier_import, row.other) {
         (Some((id, identity, result, request)), _) => {
-            Stored::Imported { id, hashes: Hashes { identity, result, request }, can_change: row.can_change }
+            StoredRow::Imported { id, hashes: Hashes { identity, result, request }, can_change: row.can_change }
         }
-        (_, Some((id, is_same, is_cancelled))) => Stored::Other { id, is_same, is_cancelled },
-        _ => Stored::Nothing,
+        (_, Some((id, is_same, is_cancelled))) => StoredRow::Other { id, is_same, is_cancelled },
+        _ => StoredRow::Nothing,
     };
     Ok(items
         .iter()
@@ -75,9 +75,9 @@ pub async fn import(
     pool: &Pool,
     tenant: &str,
     items: &[&OldSubmission],
-    policy: &Policy,
+    policy: &ImportPolicy,
     action: Option<&Action<'_>>,
-) -> StoreResult<Vec<Decision>> {
+) -> StoreResult<Vec<RowDecision>> {
     const ONE_AT_A_TIME: &str = "select pg_advisory_xact_lock(hashtextextended('judge-relay import ' || $1, 0))";
     let mut connection = pool.get().await?;
     connection
@@ -93,13 +93,14 @@ pub async fn import(
             if !writes.is_empty() {
                 let written = write(connection, tenant, &writes).await?;
                 for missed in writes.iter().filter(|write| !written.contains(&write.id)) {
-                    decisions[missed.place] = Decision::Refuse(Refusal::Overtaken);
+                    decisions[missed.place] = RowDecision::Refuse(RowRefusal::Overtaken);
                 }
                 if let Some(action) = action {
                     audit::record(connection, action).await?;
                 }
             }
-            let taken = items.iter().zip(&decisions).filter(|(_, decision)| !matches!(decision, Decision::Refuse(_)));
+            let taken =
+                items.iter().zip(&decisions).filter(|(_, decision)| !matches!(decision, RowDecision::Refuse(_)));
             note_names(connection, tenant, taken.flat_map(|(item, _)| item.names()).collect()).await?;
             Ok(decisions)
         })
@@ -126,14 +127,27 @@ struct Write<'a> {
 }
 
 impl<'a> Write<'a> {
-    fn of(place: usize, item: &'a OldSubmission, key: String, decision: Decision, tenant: &str) -> Option<Write<'a>> {
+    fn of(
+        place: usize,
+        item: &'a OldSubmission,
+        key: String,
+        decision: RowDecision,
+        tenant: &str,
+    ) -> Option<Write<'a>> {
         let (id, key) = match decision {
-            Decision::Insert => (item.id(tenant), key),
-            Decision::InsertBesideCancelled => (item.id(tenant), format!("imported:{}", item.id(tenant))),
-            Decision::Update(id) => (id, key),
-            Decision::Unchanged | Decision::Live | Decision::Refuse(_) => return None,
+            RowDecision::Insert => (item.id(tenant), key),
+            RowDecision::InsertBesideCancelled => (item.id(tenant), format!("imported:{}", item.id(tenant))),
+            RowDecision::Update(id) => (id, key),
+            RowDecision::Unchanged | RowDecision::Live | RowDecision::Refuse(_) => return None,
         };
-        Some(Write { place, id, key, item, hashes: item.hashes(), is_update: matches!(decision, Decision::Update(_)) })
+        Some(Write {
+            place,
+            id,
+            key,
+            item,
+            hashes: item.hashes(),
+            is_update: matches!(decision, RowDecision::Update(_)),
+        })
     }
 }
 

@@ -2,7 +2,7 @@
 
 use diesel::sql_types::{Bool, Integer, Jsonb, Text, Uuid as SqlUuid};
 use diesel_async::{RunQueryDsl, SimpleAsyncConnection};
-use judge_relay_protocol::health::{Cause, Report, Trouble};
+use judge_relay_protocol::health::{HealthCause, HealthReport, StoreFault};
 use uuid::Uuid;
 
 use crate::instances::DEAD_AFTER_SECONDS;
@@ -16,10 +16,10 @@ const WRITE_BLOCKERS: &str = "
                    where wait_event = 'SyncRep' and query_start < clock_timestamp() - interval '2 seconds')";
 
 /// Why a reachable server cannot commit, if it reports a reason.
-pub async fn write_blocker(pool: &Pool) -> StoreResult<Option<Cause>> {
+pub async fn write_blocker(pool: &Pool) -> StoreResult<Option<HealthCause>> {
     let (is_read_only, waits): (bool, bool) =
         statement::<(Bool, Bool)>(WRITE_BLOCKERS).get_result(&mut pool.get().await?).await?;
-    Ok(is_read_only.then_some(Cause::PostgresReadOnly).or(waits.then_some(Cause::PostgresNoStandby)))
+    Ok(is_read_only.then_some(HealthCause::PostgresReadOnly).or(waits.then_some(HealthCause::PostgresNoStandby)))
 }
 
 /// EXPLAIN needs the locks and privileges of the insert, and writes nothing. The statements are one implicit transaction.
@@ -35,7 +35,7 @@ pub async fn try_inserts(pool: &Pool) -> StoreResult<()> {
 }
 
 /// Stores the problems that one replica has found.
-pub async fn write(pool: &Pool, instance: Uuid, troubles: &[Trouble]) -> StoreResult<()> {
+pub async fn write(pool: &Pool, instance: Uuid, troubles: &[StoreFault]) -> StoreResult<()> {
     command("update instances set troubles = $2 where instance_id = $1 and troubles <> $2")
         .bind::<SqlUuid, _>(instance)
         .bind::<Jsonb, _>(serde_json::json!(troubles))
@@ -45,7 +45,7 @@ pub async fn write(pool: &Pool, instance: Uuid, troubles: &[Trouble]) -> StoreRe
 }
 
 /// The reports of the live replicas that have found problems.
-pub async fn reports(pool: &Pool) -> StoreResult<Vec<Report>> {
+pub async fn reports(pool: &Pool) -> StoreResult<Vec<HealthReport>> {
     let sql = "select json_build_object('hostname', hostname, 'troubles', troubles)::text from instances
                where troubles <> '[]' and abs(extract(epoch from clock_timestamp() - heartbeat_at)) < $1";
     let rows: Vec<String> =

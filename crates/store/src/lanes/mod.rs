@@ -103,7 +103,7 @@ pub const WEIGHT_MAX: i32 = 1_000;
 
 /// A change to a lane. Fields that are `None` keep their value.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-pub struct Change {
+pub struct LaneChange {
     /// 1 to [`WEIGHT_MAX`].
     pub weight: Option<i32>,
     /// Above 0; `Some(None)`: only the global cap.
@@ -114,10 +114,10 @@ pub struct Change {
     pub paused: Option<bool>,
 }
 
-impl Change {
+impl LaneChange {
     /// A change that pauses or resumes a lane.
-    pub fn paused(paused: bool) -> Change {
-        Change { paused: Some(paused), ..Change::default() }
+    pub fn paused(paused: bool) -> LaneChange {
+        LaneChange { paused: Some(paused), ..LaneChange::default() }
     }
 
     /// The action's name in the audit log.
@@ -133,7 +133,7 @@ impl Change {
 /// Changes a lane and writes the audit log, even if the lane already has these settings.
 ///
 /// Fails with `Refused` if a number is out of range.
-pub async fn change(pool: &Pool, name: &str, change: Change, by: &str) -> StoreResult<Answered<()>> {
+pub async fn change(pool: &Pool, name: &str, change: LaneChange, by: &str) -> StoreResult<Answered<()>> {
     let mut connection = pool.get().await?;
     connection.transaction(async |connection| change_in(connection, name, change, by).await).await
 }
@@ -142,7 +142,7 @@ pub async fn change(pool: &Pool, name: &str, change: Change, by: &str) -> StoreR
 async fn change_in(
     connection: &mut AsyncPgConnection,
     name: &str,
-    change: Change,
+    change: LaneChange,
     by: &str,
 ) -> StoreResult<Answered<()>> {
     let found: Vec<(i32, Option<i32>, i32, bool)> = lanes::table

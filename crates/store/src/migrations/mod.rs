@@ -9,7 +9,7 @@ use diesel_async::async_connection_wrapper::AsyncConnectionWrapper;
 use diesel_async::{AsyncPgConnection, RunQueryDsl};
 use diesel_migrations::{EmbeddedMigrations, MigrationHarness, embed_migrations};
 
-use super::connect::Session;
+use super::connect::ReadyConnection;
 use super::statement::statement;
 use super::{StoreError, StoreResult};
 
@@ -55,7 +55,7 @@ pub async fn run(url: &str) -> StoreResult<Vec<String>> {
 }
 
 /// Applies what is pending and returns the versions. Dropping the future closes the connection, which rolls the running migration back.
-pub async fn apply(session: Session) -> StoreResult<Vec<String>> {
+pub async fn apply(session: ReadyConnection) -> StoreResult<Vec<String>> {
     let connection = session.connection;
     // The harness blocks its thread, which would stall a single-threaded actix runtime.
     tokio::task::spawn_blocking(move || run_locked(Blocking::from(connection)))

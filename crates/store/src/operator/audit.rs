@@ -73,7 +73,7 @@ pub struct RecordedAction {
 
 /// A filter on the audit log. All given conditions must match.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub struct Filter {
+pub struct AuditFilter {
     /// By this token or person.
     pub actor: Option<String>,
     /// This action, such as `lane.pause`, or all actions with a prefix, such as `lane`.
@@ -92,7 +92,7 @@ pub struct Filter {
     pub before: Option<Uuid>,
 }
 
-impl Filter {
+impl AuditFilter {
     /// The variant of the list statement that uses the best index for this filter. Public so that tests can check its plan.
     pub fn sql(&self) -> &'static str {
         if self.target.is_some() {
@@ -108,7 +108,7 @@ impl Filter {
 }
 
 /// Lists up to `limit` entries that concern this tenant or all tenants, newest first.
-pub async fn list(pool: &Pool, tenant: &str, filter: &Filter, limit: i64) -> StoreResult<Vec<RecordedAction>> {
+pub async fn list(pool: &Pool, tenant: &str, filter: &AuditFilter, limit: i64) -> StoreResult<Vec<RecordedAction>> {
     let rows: Vec<String> = statement::<Text>(filter.sql())
         .bind::<Text, _>(tenant)
         .bind::<SqlUuid, _>(filter.before.unwrap_or(Uuid::max()))

@@ -15,19 +15,19 @@ use crate::{Pool, StoreResult, transitions};
 
 /// The two directions.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Change {
+pub enum ExclusionChange {
     /// Out of the counters.
     Exclude,
     /// Back into them.
     Include,
 }
 
-impl Change {
+impl ExclusionChange {
     /// The name in events and responses.
     pub const fn outcome(self) -> &'static str {
         match self {
-            Change::Exclude => "excluded",
-            Change::Include => "included",
+            ExclusionChange::Exclude => "excluded",
+            ExclusionChange::Include => "included",
         }
     }
 
@@ -35,17 +35,17 @@ impl Change {
     /// them as refused, because they will count once they are judged.
     pub const fn default_state(self) -> Option<&'static str> {
         match self {
-            Change::Exclude => None,
-            Change::Include => Some(EXCLUDED),
+            ExclusionChange::Exclude => None,
+            ExclusionChange::Include => Some(EXCLUDED),
         }
     }
 }
 
 /// A request to exclude or include submissions.
 #[derive(Clone, Copy, Debug)]
-pub struct Command<'a> {
+pub struct ExclusionOrder<'a> {
     /// Which direction.
-    pub change: Change,
+    pub change: ExclusionChange,
     pub tenant: &'a str,
     /// The operator, for the audit log.
     pub by: &'a str,
@@ -56,7 +56,7 @@ pub struct Command<'a> {
 }
 
 /// Excludes or includes submissions in one transaction, with the audit log. The answers are in the order of `ids`.
-pub async fn change(pool: &Pool, ids: &[SubmissionId], asked: &Command<'_>) -> StoreResult<Vec<Answered<()>>> {
+pub async fn change(pool: &Pool, ids: &[SubmissionId], asked: &ExclusionOrder<'_>) -> StoreResult<Vec<Answered<()>>> {
     let mut connection = pool.get().await?;
     connection.transaction(async |connection| change_in(connection, ids, asked).await).await
 }
@@ -64,9 +64,9 @@ pub async fn change(pool: &Pool, ids: &[SubmissionId], asked: &Command<'_>) -> S
 async fn change_in(
     connection: &mut AsyncPgConnection,
     ids: &[SubmissionId],
-    asked: &Command<'_>,
+    asked: &ExclusionOrder<'_>,
 ) -> StoreResult<Vec<Answered<()>>> {
-    let excludes = asked.change == Change::Exclude;
+    let excludes = asked.change == ExclusionChange::Exclude;
     let found = super::lock(connection, asked.tenant, ids).await?;
     let (mut done, mut generations, mut refused) = (Vec::new(), Vec::new(), HashMap::new());
     for (id, row) in &found {

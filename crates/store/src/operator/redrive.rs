@@ -7,7 +7,7 @@ use diesel::sql_types::{Array, BigInt, Integer, Nullable, Text, Uuid as SqlUuid}
 use diesel::{ExpressionMethods, JoinOnDsl, NullableExpressionMethods, QueryDsl};
 use diesel_async::{AsyncConnection, AsyncPgConnection, RunQueryDsl};
 use judge_relay_protocol::SubmissionId;
-use judge_relay_protocol::model::Cause;
+use judge_relay_protocol::model::OutboxCause;
 use judge_relay_protocol::submission::operator;
 use uuid::Uuid;
 
@@ -42,7 +42,7 @@ impl Redriven {
 
 /// A redrive request, as the audit log records it.
 #[derive(Clone, Copy, Debug)]
-pub struct Command<'a> {
+pub struct RedriveOrder<'a> {
     pub tenant: &'a str,
     /// The operator, for the audit log.
     pub by: &'a str,
@@ -53,7 +53,11 @@ pub struct Command<'a> {
 }
 
 /// Redrives up to [`TOGETHER_MAX`] submissions in one transaction, and returns the outcomes in the order of `ids`.
-pub async fn redrive(pool: &Pool, ids: &[SubmissionId], command: &Command<'_>) -> StoreResult<Vec<Answered<Redriven>>> {
+pub async fn redrive(
+    pool: &Pool,
+    ids: &[SubmissionId],
+    command: &RedriveOrder<'_>,
+) -> StoreResult<Vec<Answered<Redriven>>> {
     let mut connection = pool.get().await?;
     connection.transaction(async |connection| redrive_locked(connection, ids, command).await).await
 }
@@ -61,7 +65,7 @@ pub async fn redrive(pool: &Pool, ids: &[SubmissionId], command: &Command<'_>) -
 async fn redrive_locked(
     connection: &mut AsyncPgConnection,
     ids: &[SubmissionId],
-    command: &Command<'_>,
+    command: &RedriveOrder<'_>,
 ) -> StoreResult<Vec<Answered<Redriven>>> {
     let found = super::lock(connection, command.tenant, ids).await?;
     let released = release(connection, found.keys()).await?;
@@ -77,7 +81,7 @@ async fn redrive_locked(
     let parked: Vec<Uuid> =
         answered.iter().filter(|(_, one)| **one == Answered::Done(Redriven::Again)).map(|(id, _)| id.0).collect();
     transitions::end_open_work(connection, &parked, "redriven", command.by).await?;
-    transitions::requeue(connection, &Requeue::at_once(&parked, Cause::Redrive, BudgetChange::Reset)).await?;
+    transitions::requeue(connection, &Requeue::at_once(&parked, OutboxCause::Redrive, BudgetChange::Reset)).await?;
     let answers = ids.iter().map(|id| answered.get(id).cloned().unwrap_or(Answered::Missing)).collect::<Vec<_>>();
     record(connection, &answered, command).await?;
     Ok(answers)
@@ -98,7 +102,7 @@ async fn release(
 async fn record(
     connection: &mut AsyncPgConnection,
     answered: &HashMap<SubmissionId, Answered<Redriven>>,
-    command: &Command<'_>,
+    command: &RedriveOrder<'_>,
 ) -> StoreResult<()> {
     let done = answered.values().filter(|one| matches!(one, Answered::Done(_))).count();
     let refusal = answered.values().find_map(|one| match one {

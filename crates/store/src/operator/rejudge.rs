@@ -64,7 +64,7 @@ pub struct RejudgeItem {
 
 /// The tenant, lane and operator of a rejudge.
 #[derive(Clone, Copy, Debug)]
-pub struct Command<'a> {
+pub struct RejudgeOrder<'a> {
     pub tenant: &'a str,
     /// The lane to wait in.
     pub lane: &'a str,
@@ -77,7 +77,7 @@ pub struct Command<'a> {
 pub(crate) async fn start_generations(
     connection: &mut AsyncPgConnection,
     items: &[RejudgeItem],
-    command: &Command<'_>,
+    command: &RejudgeOrder<'_>,
     batch: Option<Uuid>,
 ) -> StoreResult<HashMap<SubmissionId, Generation>> {
     let ids: Vec<SubmissionId> = items.iter().map(|item| item.submission).collect();
@@ -97,7 +97,7 @@ pub(crate) async fn start_generations(
 }
 
 /// Rejudges one submission and writes the audit log.
-pub async fn rejudge(pool: &Pool, item: RejudgeItem, command: &Command<'_>) -> StoreResult<Answered<Generation>> {
+pub async fn rejudge(pool: &Pool, item: RejudgeItem, command: &RejudgeOrder<'_>) -> StoreResult<Answered<Generation>> {
     let mut connection = pool.get().await?;
     connection.transaction(async |connection| rejudge_in(connection, item, command).await).await
 }
@@ -106,7 +106,7 @@ pub async fn rejudge(pool: &Pool, item: RejudgeItem, command: &Command<'_>) -> S
 pub async fn rejudge_once(
     pool: &Pool,
     item: RejudgeItem,
-    command: &Command<'_>,
+    command: &RejudgeOrder<'_>,
     key: &str,
     patch: Option<&Patch>,
 ) -> StoreResult<(Creation, Answered<Generation>)> {
@@ -147,7 +147,7 @@ pub async fn rejudge_once(
 async fn rejudge_in(
     connection: &mut AsyncPgConnection,
     item: RejudgeItem,
-    command: &Command<'_>,
+    command: &RejudgeOrder<'_>,
 ) -> StoreResult<Answered<Generation>> {
     let is_patched = item.request.is_some();
     let (id, from) = (item.submission, item.from);

@@ -16,7 +16,7 @@ use crate::{Pool, StoreResult};
 
 /// A published event.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Sent {
+pub struct PublishedEvent {
     /// Its row.
     pub event_id: Uuid,
     /// Its stream entry.
@@ -50,7 +50,7 @@ pub async fn requeue_all(pool: &Pool, window: Duration, missing_at: DateTime<Utc
 }
 
 /// The oldest event that was published within `window`.
-pub async fn oldest(pool: &Pool, window: Duration) -> StoreResult<Option<Sent>> {
+pub async fn oldest(pool: &Pool, window: Duration) -> StoreResult<Option<PublishedEvent>> {
     let sql = "select event_id, stream_id, published_at from outbox_events
                where destination = 'events' and published_at >= (select clock_timestamp() - $1 * interval '1 ms')
                order by published_at limit 1";
@@ -58,7 +58,7 @@ pub async fn oldest(pool: &Pool, window: Duration) -> StoreResult<Option<Sent>> 
         .bind::<Integer, _>(milliseconds(window))
         .load(&mut pool.get().await?)
         .await?;
-    Ok(rows.pop().map(|(event_id, stream_id, published_at)| Sent { event_id, stream_id, published_at }))
+    Ok(rows.pop().map(|(event_id, stream_id, published_at)| PublishedEvent { event_id, stream_id, published_at }))
 }
 
 /// The next `limit` events from the mark on, or from `from` on, that were published before `until`, oldest first.
@@ -67,7 +67,7 @@ pub async fn published(
     from: Option<DateTime<Utc>>,
     until: DateTime<Utc>,
     limit: i32,
-) -> StoreResult<Vec<Sent>> {
+) -> StoreResult<Vec<PublishedEvent>> {
     let sql = "select event_id, stream_id, published_at from outbox_events
                where destination = 'events' and published_at is not null and published_at < $2
                  and published_at >= coalesce(
@@ -79,13 +79,13 @@ pub async fn published(
         .bind::<Integer, _>(limit)
         .load(&mut pool.get().await?)
         .await?;
-    let sent = |(event_id, stream_id, published_at)| Sent { event_id, stream_id, published_at };
+    let sent = |(event_id, stream_id, published_at)| PublishedEvent { event_id, stream_id, published_at };
     Ok(rows.into_iter().map(sent).collect())
 }
 
 /// Requeues events whose entries are missing, behind those that were never published. Returns the number of events. An
 /// event that was sent again meanwhile has a new entry and is skipped.
-pub async fn requeue(pool: &Pool, lost: &[&Sent]) -> StoreResult<usize> {
+pub async fn requeue(pool: &Pool, lost: &[&PublishedEvent]) -> StoreResult<usize> {
     let due = command(include_str!("lost_events_requeue.sql"))
         .bind::<Array<SqlUuid>, _>(lost.iter().map(|sent| sent.event_id).collect::<Vec<_>>())
         .bind::<Array<Text>, _>(lost.iter().map(|sent| &*sent.stream_id).collect::<Vec<_>>())

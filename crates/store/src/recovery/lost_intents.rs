@@ -6,7 +6,7 @@ use std::time::Duration;
 use chrono::{DateTime, Utc};
 use diesel::sql_types::{Array, BigInt, Bool, Integer, Nullable, Text, Timestamptz, Uuid as SqlUuid};
 use diesel_async::{AsyncConnection, AsyncPgConnection, RunQueryDsl};
-use judge_relay_protocol::model::Cause;
+use judge_relay_protocol::model::OutboxCause;
 use uuid::Uuid;
 
 use crate::outbox::milliseconds;
@@ -80,5 +80,5 @@ pub async fn requeue(pool: &Pool, lost: &[&PublishedIntent]) -> StoreResult<usiz
 }
 
 pub(super) async fn requeue_locked(ids: &[Uuid], connection: &mut AsyncPgConnection) -> StoreResult<usize> {
-    transitions::requeue(connection, &Requeue::at_once(ids, Cause::Loss, BudgetChange::Keep)).await
+    transitions::requeue(connection, &Requeue::at_once(ids, OutboxCause::Loss, BudgetChange::Keep)).await
 }

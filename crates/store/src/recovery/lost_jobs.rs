@@ -7,7 +7,7 @@ use diesel::sql_types::{Array, Bool, Integer, Nullable, Timestamptz, Uuid as Sql
 use diesel_async::{AsyncConnection, RunQueryDsl};
 use judge_relay_protocol::controller::lost::Lost;
 use judge_relay_protocol::controller::{Model, Time};
-use judge_relay_protocol::model::Cause;
+use judge_relay_protocol::model::OutboxCause;
 use judge_relay_protocol::retry::Backoff;
 use judge_relay_protocol::submission::Budget;
 use judge_relay_protocol::{Generation, JudgeId, SubmissionId};
@@ -22,7 +22,7 @@ use crate::{Pool, StoreResult};
 
 /// A job to be given up.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub struct Job {
+pub struct LostJob {
     /// Its attempt.
     pub judge_id: JudgeId,
     pub submission: SubmissionId,
@@ -31,9 +31,9 @@ pub struct Job {
     pub is_counted: bool,
 }
 
-impl Job {
-    fn new((judge_id, submission, generation): (Uuid, Uuid, i32), is_counted: bool) -> Job {
-        Job {
+impl LostJob {
+    fn new((judge_id, submission, generation): (Uuid, Uuid, i32), is_counted: bool) -> LostJob {
+        LostJob {
             judge_id: JudgeId(judge_id),
             submission: SubmissionId(submission),
             generation: Generation(generation),
@@ -59,7 +59,7 @@ pub async fn find(
     lost: Lost,
     skipped: &[SubmissionId],
     limit: i32,
-) -> StoreResult<Vec<Job>> {
+) -> StoreResult<Vec<LostJob>> {
     let rows: Vec<((Uuid, Uuid, i32), Time, bool)> =
         statement::<((SqlUuid, SqlUuid, Integer), Timestamptz, Bool)>(template!("lost_jobs_find.sql", jobs = JOBS))
             .bind::<Nullable<Timestamptz>, _>(lost.overtaken_before)
@@ -72,15 +72,15 @@ pub async fn find(
             .await?;
     Ok(rows
         .into_iter()
-        .map(|(ids, sent_at, is_proven)| Job::new(ids, !is_proven && model.is_available_since(sent_at)))
+        .map(|(ids, sent_at, is_proven)| LostJob::new(ids, !is_proven && model.is_available_since(sent_at)))
         .collect())
 }
 
 /// The live attempt that has been overdue longest.
-pub async fn most_overdue(pool: &Pool) -> StoreResult<Option<Job>> {
+pub async fn most_overdue(pool: &Pool) -> StoreResult<Option<LostJob>> {
     let sql = include_str!("lost_jobs_most_overdue.sql");
     let mut rows = statement::<(SqlUuid, SqlUuid, Integer)>(sql).load(&mut pool.get().await?).await?;
-    Ok(rows.pop().map(|ids| Job::new(ids, false)))
+    Ok(rows.pop().map(|ids| LostJob::new(ids, false)))
 }
 
 /// Whether a job that was sent after `since` is still within its deadline. Such a job serves as the probe.
@@ -99,7 +99,13 @@ const LOCK: &str = "
 /// Gives up jobs: requeues their submissions, or parks those whose budget is spent. Returns the number of submissions.
 ///
 /// Fails with `Refused` if the rows of a job violate a constraint. Retry one by one to find that job.
-pub async fn give_up(pool: &Pool, jobs: &[Job], budget: Budget, backoff: Backoff, random: f64) -> StoreResult<usize> {
+pub async fn give_up(
+    pool: &Pool,
+    jobs: &[LostJob],
+    budget: Budget,
+    backoff: Backoff,
+    random: f64,
+) -> StoreResult<usize> {
     let judge_ids: Vec<Uuid> = jobs.iter().map(|job| job.judge_id.0).collect();
     let mut connection = pool.get().await?;
     connection
@@ -115,11 +121,11 @@ pub async fn give_up(pool: &Pool, jobs: &[Job], budget: Budget, backoff: Backoff
                 let (submission, used) = (job.submission.0, used.unsigned_abs());
                 if !job.is_counted {
                     uncounted.push(*judge_id);
-                    again.extend(Requeue::at_once(&[submission], Cause::Deadline, BudgetChange::Refund));
+                    again.extend(Requeue::at_once(&[submission], OutboxCause::Deadline, BudgetChange::Refund));
                 } else if used < budget.attempts_max {
                     counted.push(*judge_id);
                     let retry = backoff.counted_retry(used, budget.attempts_max, random);
-                    again.push(Requeue { submission, cause: Cause::Deadline, budget: BudgetChange::Keep, retry });
+                    again.push(Requeue { submission, cause: OutboxCause::Deadline, budget: BudgetChange::Keep, retry });
                 } else {
                     parks.push(park(job));
                 }
@@ -134,7 +140,7 @@ pub async fn give_up(pool: &Pool, jobs: &[Job], budget: Budget, backoff: Backoff
         .await
 }
 
-fn park(job: &Job) -> Park {
+fn park(job: &LostJob) -> Park {
     Park {
         submission: job.submission,
         generation: job.generation,

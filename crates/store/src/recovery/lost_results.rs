@@ -4,7 +4,7 @@
 use diesel::sql_types::{Array, Bool, Integer, Nullable, Uuid as SqlUuid};
 use diesel::{BoolExpressionMethods, ExpressionMethods, QueryDsl};
 use diesel_async::{AsyncConnection, RunQueryDsl};
-use judge_relay_protocol::model::Cause;
+use judge_relay_protocol::model::OutboxCause;
 use judge_relay_protocol::{Generation, JudgeId, SubmissionId};
 use uuid::Uuid;
 
@@ -60,8 +60,8 @@ pub async fn requeue(pool: &Pool, loss: Uuid, finishes: &[Confirmed]) -> StoreRe
             command(SUPERSEDE).bind::<Array<SqlUuid>, _>(&pending).execute(connection).await?;
             // As for any lost job that is not the submission's fault.
             transitions::close_attempts(connection, &attempts, "probe").await?;
-            let mut again = Requeue::at_once(&judging, Cause::Deadline, BudgetChange::Refund);
-            again.extend(Requeue::at_once(&pending, Cause::Loss, BudgetChange::Keep));
+            let mut again = Requeue::at_once(&judging, OutboxCause::Deadline, BudgetChange::Refund);
+            again.extend(Requeue::at_once(&pending, OutboxCause::Loss, BudgetChange::Keep));
             let due = transitions::requeue(connection, &again).await?;
             let proves_loss = open.iter().any(|(.., was_buffered)| !was_buffered);
             diesel::update(data_losses::table.find(loss))

@@ -9,7 +9,7 @@ use chrono::{DateTime, Utc};
 use diesel::sql_types::{Array, BigInt, Integer, Nullable, Text, Timestamptz, Uuid as SqlUuid};
 use diesel_async::{AsyncConnection, RunQueryDsl};
 use judge_relay_protocol::JudgeId;
-use judge_relay_protocol::model::Cause;
+use judge_relay_protocol::model::OutboxCause;
 use uuid::Uuid;
 
 use super::lost_intents::requeue_locked;
@@ -79,7 +79,7 @@ pub async fn requeue_attempts(pool: &Pool, orphans: &[JudgeId], rescues_max: u32
             let (ids, judge_ids): (Vec<Uuid>, Vec<Uuid>) =
                 locked.load::<(Uuid, Uuid)>(connection).await?.into_iter().unzip();
             transitions::close_attempts(connection, &judge_ids, "sender_died").await?;
-            transitions::requeue(connection, &Requeue::at_once(&ids, Cause::Loss, BudgetChange::Rescue)).await
+            transitions::requeue(connection, &Requeue::at_once(&ids, OutboxCause::Loss, BudgetChange::Rescue)).await
         })
         .await
 }

@@ -12,7 +12,7 @@ use crate::reports::decoded;
 use crate::statement::statement;
 use crate::{OrUnknown, Pool, StoreResult};
 
-/// The values of [`Filter::change`].
+/// The values of [`DifferenceFilter::change`].
 pub const CHANGES: [&str; 3] = ["loses_accepted", "gains_accepted", "unstable"];
 
 /// A submission whose verdict a batch changed, would change, or found to be unstable.
@@ -54,7 +54,7 @@ pub struct Difference {
 /// A difference must match all given conditions.
 #[derive(Clone, Debug, Default, PartialEq, Eq, IntoParams)]
 #[into_params(parameter_in = Query)]
-pub struct Filter {
+pub struct DifferenceFilter {
     /// The kind of change: loses_accepted, gains_accepted, or unstable (the runs have different verdicts).
     pub change: Option<String>,
     /// With this verdict before the rejudge.
@@ -74,7 +74,7 @@ pub async fn list(
     pool: &Pool,
     tenant: &str,
     batch: Uuid,
-    filter: &Filter,
+    filter: &DifferenceFilter,
     after: Option<Uuid>,
     limit: i64,
 ) -> StoreResult<Vec<Difference>> {

@@ -209,7 +209,7 @@ pub struct ItemCounts {
 
 /// A verdict that a batch changed, and how often.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub struct Change {
+pub struct VerdictChange {
     /// The previous verdict, if any.
     pub before: Option<String>,
     /// The new verdict.
@@ -220,7 +220,7 @@ pub struct Change {
 
 /// An item that could not be begun.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub struct Failure {
+pub struct ItemFailure {
     pub submission_id: Uuid,
     /// The reason.
     pub message: String,
@@ -261,11 +261,11 @@ pub struct BatchRow {
     /// Its items by state.
     pub items: ItemCounts,
     /// The changed verdicts, most frequent first. Empty in lists.
-    pub changes: Vec<Change>,
+    pub changes: Vec<VerdictChange>,
     /// How many submissions got different verdicts in their runs. Not in lists.
     pub unstable: Option<i64>,
     /// The first failed items. Empty in lists.
-    pub failures: Vec<Failure>,
+    pub failures: Vec<ItemFailure>,
 }
 
 /// Up to `limit` batches of a tenant, the newest first; only those older than `before`, if it is given.

@@ -23,8 +23,8 @@ use uuid::Uuid;
 
 use crate::operator::Answered;
 use crate::operator::audit::{self, Action, DONE};
-use crate::rejudge::{self, Command, RejudgeItem};
-use crate::results::{self, Incoming, Rules, Via};
+use crate::rejudge::{self, RejudgeItem, RejudgeOrder};
+use crate::results::{self, Incoming, ResultRules, Via};
 use crate::schema::{rejudge_batches, submissions};
 use crate::sql::clock_timestamp;
 use crate::statement::{command, statement};
@@ -40,7 +40,7 @@ pub(super) async fn begin(
     connection: &mut AsyncPgConnection,
     batch: Uuid,
     items: &[RejudgeItem],
-    command_of: &Command<'_>,
+    command_of: &RejudgeOrder<'_>,
 ) -> StoreResult<usize> {
     let fact = |pick: fn(&JudgeRequest) -> u32| {
         let number = |item: &RejudgeItem| item.request.as_ref().map(|r| i32::try_from(pick(r)).unwrap_or(i32::MAX));
@@ -139,7 +139,7 @@ struct Judged {
 /// verdict as usual and marks the item. A submission that was rejudged or cancelled meanwhile is skipped.
 ///
 /// Returns the number of items handled, or `None` if the batch is locked or not being applied.
-pub async fn apply_next(pool: &Pool, batch: Uuid, rules: &Rules, limit: i32) -> StoreResult<Option<usize>> {
+pub async fn apply_next(pool: &Pool, batch: Uuid, rules: &ResultRules, limit: i32) -> StoreResult<Option<usize>> {
     let mut connection = pool.get().await?;
     connection
         .transaction(async |connection| {
@@ -158,7 +158,7 @@ pub async fn apply_next(pool: &Pool, batch: Uuid, rules: &Rules, limit: i32) -> 
                 .bind::<Integer, _>(limit)
                 .load(connection)
                 .await?;
-            let command = Command { tenant: &tenant, lane: &lane, by: &by };
+            let command = RejudgeOrder { tenant: &tenant, lane: &lane, by: &by };
             apply_these(connection, batch, &rows, &command, rules).await?;
             Ok(Some(rows.len()))
         })
@@ -177,8 +177,8 @@ async fn apply_these(
     connection: &mut AsyncPgConnection,
     batch: Uuid,
     rows: &[Judged],
-    by: &Command<'_>,
-    rules: &Rules,
+    by: &RejudgeOrder<'_>,
+    rules: &ResultRules,
 ) -> StoreResult<()> {
     let to_item = |row: &Judged| {
         let request = JudgeRequest::parse(row.request.as_bytes())

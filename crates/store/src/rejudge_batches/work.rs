@@ -11,7 +11,7 @@ use judge_relay_protocol::{Generation, SubmissionId};
 use uuid::Uuid;
 
 use super::shadows;
-use crate::rejudge::{self, Command, RejudgeItem};
+use crate::rejudge::{self, RejudgeItem, RejudgeOrder};
 use crate::schema::rejudge_batches;
 use crate::selection::{self, Selection};
 use crate::statement::{command, statement};
@@ -19,7 +19,7 @@ use crate::{Pool, StoreError, StoreResult};
 
 /// A batch that is not finished.
 #[derive(Clone, Debug, PartialEq, Queryable)]
-pub struct Open {
+pub struct OpenBatch {
     pub id: Uuid,
     pub tenant: String,
     /// Whether it may start more items.
@@ -38,7 +38,7 @@ pub struct Open {
 
 /// Lists unfinished batches, oldest first. Active ones come before the others, so that paused batches cannot starve
 /// them.
-pub async fn open(pool: &Pool, limit: i32) -> StoreResult<Vec<Open>> {
+pub async fn open(pool: &Pool, limit: i32) -> StoreResult<Vec<OpenBatch>> {
     let sql = "select id, tenant, state = 'running', is_shadow, repeat > 1, state = 'applying', selected_at is not null, patch
                from rejudge_batches where finished_at is null order by state not in ('running', 'applying'), id limit $1";
     type Types = (SqlUuid, Text, Bool, Bool, Bool, Bool, Bool, Nullable<Text>);
@@ -133,7 +133,7 @@ pub async fn begin(pool: &Pool, batch: Uuid, items: &[RejudgeItem]) -> StoreResu
                 .await?;
             let Some((tenant, lane, by, open_max, is_shadow)) = found.into_iter().next() else { return Ok(None) };
             let items = still_waiting(connection, batch, items, open_max).await?;
-            let command = Command { tenant: &tenant, lane: &lane, by: &by };
+            let command = RejudgeOrder { tenant: &tenant, lane: &lane, by: &by };
             if is_shadow {
                 return shadows::begin(connection, batch, &items, &command).await.map(Some);
             }

@@ -4,13 +4,13 @@ use std::collections::HashMap;
 
 use diesel::sql_types::{Array, Integer, Nullable, Timestamptz, Uuid as SqlUuid};
 use diesel_async::{AsyncPgConnection, RunQueryDsl};
-use judge_relay_protocol::controller::failures::Failure;
+use judge_relay_protocol::controller::failures::JudgeFailure;
 use judge_relay_protocol::controller::{Model, Time};
 use judge_relay_protocol::retry::Retry;
 use judge_relay_protocol::submission::Applied;
 use uuid::Uuid;
 
-use super::{Incoming, Row, Rules, Via};
+use super::{Incoming, ResultRules, SubmissionForVerdict, Via};
 use crate::controller::held::HOLD;
 use crate::statement::statement;
 use crate::{StoreResult, controller};
@@ -46,7 +46,13 @@ impl Blame {
     }
 
     /// Records a finish in the model, and returns its effect given the recent failures of other jobs.
-    pub(super) fn note(&mut self, incoming: &Incoming, row: &Row, applied: Applied, rules: &Rules) -> Applied {
+    pub(super) fn note(
+        &mut self,
+        incoming: &Incoming,
+        row: &SubmissionForVerdict,
+        applied: Applied,
+        rules: &ResultRules,
+    ) -> Applied {
         match applied {
             // An applied shadow was judged long ago.
             Applied::Verdict(_) if incoming.via != Via::Shadow => self.model.verdict(self.now),
@@ -57,7 +63,7 @@ impl Blame {
                 let parks_unproven = matches!(applied, Applied::Park(_))
                     && since_verdict.unsigned_abs() + 2 >= rules.budget.attempts_max;
                 let problem = format!("{}\n{}", row.tenant.trim_start_matches("~shadow:"), row.problem_id);
-                let failure = Failure {
+                let failure = JudgeFailure {
                     judge_id: incoming.judge_id.0,
                     submission: incoming.submission,
                     problem: Uuid::new_v5(&Uuid::nil(), problem.as_bytes()),
@@ -77,7 +83,7 @@ impl Blame {
     }
 
     /// The retry after a system error that does not count.
-    pub(super) fn uncounted_retry(&self, submission: Uuid, rules: &Rules, random: f64) -> Retry {
+    pub(super) fn uncounted_retry(&self, submission: Uuid, rules: &ResultRules, random: f64) -> Retry {
         let earlier = self.earlier.get(&submission).map_or(0, |earlier| earlier.count);
         let retry = rules.retry.retry(earlier.unsigned_abs() + 1, random);
         if self.model.judging.is_active() { Retry { delay: HOLD + retry.delay, ..retry } } else { retry }

@@ -5,11 +5,11 @@ use std::collections::HashMap;
 use diesel::sql_types::{Array, Binary, Bool, Integer, Nullable, Text, Uuid as SqlUuid};
 use diesel_async::{AsyncPgConnection, RunQueryDsl};
 use judge_relay_protocol::Verdict;
-use judge_relay_protocol::model::Cause;
+use judge_relay_protocol::model::OutboxCause;
 use judge_relay_protocol::submission::{Applied, Deltas, State, deltas};
 use uuid::Uuid;
 
-use super::{Blame, Decided, Row, Rules};
+use super::{Blame, Decided, ResultRules, SubmissionForVerdict};
 use crate::outbox::milliseconds;
 use crate::statement::command;
 use crate::transitions::{self, BudgetChange, Judge, Park, Requeue};
@@ -19,10 +19,10 @@ use crate::{StoreError, StoreResult};
 pub(super) async fn write(
     connection: &mut AsyncPgConnection,
     decided: &[Decided<'_>],
-    rows: &HashMap<Uuid, Row>,
+    rows: &HashMap<Uuid, SubmissionForVerdict>,
     before: &HashMap<Uuid, Option<Verdict>>,
     blame: Option<&Blame>,
-    rules: &Rules,
+    rules: &ResultRules,
     random: f64,
 ) -> StoreResult<()> {
     lock_attempts(connection, decided).await?;
@@ -56,7 +56,7 @@ async fn lock_attempts(connection: &mut AsyncPgConnection, decided: &[Decided<'_
 pub(super) async fn write_verdicts(
     shared: &AsyncPgConnection,
     decided: &[Decided<'_>],
-    rows: &HashMap<Uuid, Row>,
+    rows: &HashMap<Uuid, SubmissionForVerdict>,
     before: &HashMap<Uuid, Option<Verdict>>,
 ) -> StoreResult<()> {
     let verdicts: Vec<Judge<'_>> = decided
@@ -124,7 +124,7 @@ async fn write_attempts(connection: &AsyncPgConnection, decided: &[Decided<'_>])
 async fn write_results(
     connection: &AsyncPgConnection,
     decided: &[Decided<'_>],
-    rows: &HashMap<Uuid, Row>,
+    rows: &HashMap<Uuid, SubmissionForVerdict>,
 ) -> StoreResult<()> {
     let kept: Vec<&Decided<'_>> = decided.iter().filter(|one| one.is_kept).collect();
     if kept.is_empty() {
@@ -166,7 +166,7 @@ const COUNTER_DELTAS: &str = "
 async fn write_counter_deltas(
     connection: &AsyncPgConnection,
     decided: &[Decided<'_>],
-    rows: &HashMap<Uuid, Row>,
+    rows: &HashMap<Uuid, SubmissionForVerdict>,
     before: &HashMap<Uuid, Option<Verdict>>,
 ) -> StoreResult<()> {
     let moved = |one: &Decided<'_>| {
@@ -198,9 +198,9 @@ async fn write_counter_deltas(
 async fn write_retries(
     connection: &mut AsyncPgConnection,
     decided: &[Decided<'_>],
-    rows: &HashMap<Uuid, Row>,
+    rows: &HashMap<Uuid, SubmissionForVerdict>,
     blame: Option<&Blame>,
-    rules: &Rules,
+    rules: &ResultRules,
     random: f64,
 ) -> StoreResult<()> {
     let Some(blame) = blame else { return Ok(()) };
@@ -211,14 +211,14 @@ async fn write_retries(
         let Some(row) = rows.get(&submission).filter(|row| row.standing.state == State::Pending) else { continue };
         let (cause, retry) = match one.applied {
             Applied::Retry(_) => (
-                Cause::SystemError,
+                OutboxCause::SystemError,
                 rules.retry.counted_retry(row.standing.attempts_used, rules.budget.attempts_max, random),
             ),
-            Applied::Held(_) => (Cause::JudgeUnhealthy, blame.uncounted_retry(submission, rules, random)),
+            Applied::Held(_) => (OutboxCause::JudgeUnhealthy, blame.uncounted_retry(submission, rules, random)),
             _ => continue,
         };
         // An attempt whose row was lost took nothing from the budget.
-        let is_refunded = cause == Cause::JudgeUnhealthy && one.attempt_is_known;
+        let is_refunded = cause == OutboxCause::JudgeUnhealthy && one.attempt_is_known;
         let budget = if is_refunded { BudgetChange::Refund } else { BudgetChange::Keep };
         match all.iter_mut().find(|earlier| earlier.submission == submission) {
             Some(earlier) if is_refunded => earlier.budget = budget,

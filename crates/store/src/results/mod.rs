@@ -14,14 +14,14 @@ use diesel::sql_types::{Array, Text, Uuid as SqlUuid};
 use diesel_async::{AsyncPgConnection, RunQueryDsl};
 use judge_relay_base::kill_point::KillPoint;
 use judge_relay_protocol::controller::limit::Start;
-use judge_relay_protocol::heng::result::{Outcome, Report};
+use judge_relay_protocol::heng::result::{FinishOutcome, JudgeReport};
 use judge_relay_protocol::retry::Backoff;
 use judge_relay_protocol::submission::{Applied, AttemptState, Budget, Finish, State, finish as decide};
 use judge_relay_protocol::{Generation, JudgeId, SubmissionId, Verdict};
 use uuid::Uuid;
 
 use self::blame::Blame;
-pub(super) use self::read::Row;
+pub(super) use self::read::SubmissionForVerdict;
 use self::read::{AttemptRow, Read, lock_and_read};
 use super::statement::{command, statement};
 use super::transaction::Transaction;
@@ -59,7 +59,7 @@ pub struct Incoming {
     pub submission: SubmissionId,
     pub generation: Generation,
     /// The parsed body.
-    pub report: Report,
+    pub report: JudgeReport,
     /// The body as it came.
     pub body: bytes::Bytes,
     /// SHA-256 of the body.
@@ -72,7 +72,7 @@ pub struct Incoming {
 
 /// Rules of the decision.
 #[derive(Clone, Copy, Debug)]
-pub struct Rules {
+pub struct ResultRules {
     /// How many tries a generation has.
     pub budget: Budget,
     /// Wait before the attempt after a system error.
@@ -106,7 +106,7 @@ pub struct Done {
 /// Applies finishes in one transaction and returns their effects.
 ///
 /// Fails with `Refused` if the data of a finish is rejected. Apply them one by one to find it.
-pub async fn apply(pool: &Pool, incoming: &[Incoming], rules: &Rules, random: f64) -> StoreResult<Done> {
+pub async fn apply(pool: &Pool, incoming: &[Incoming], rules: &ResultRules, random: f64) -> StoreResult<Done> {
     match apply_as(pool, incoming, rules, random, WriteMode::Pipelined).await {
         // An inbox row may exist already, which is not an error. The stepwise mode checks the inbox first.
         Err(StoreError::Refused(_)) => apply_as(pool, incoming, rules, random, WriteMode::StepByStep).await,
@@ -126,7 +126,7 @@ enum WriteMode {
 async fn apply_as(
     pool: &Pool,
     incoming: &[Incoming],
-    rules: &Rules,
+    rules: &ResultRules,
     random: f64,
     mode: WriteMode,
 ) -> StoreResult<Done> {
@@ -152,7 +152,7 @@ pub(super) async fn apply_in(
     connection: &mut AsyncPgConnection,
     incoming: &[Incoming],
     mut orders: HashMap<Uuid, Vec<Verdict>>,
-    rules: &Rules,
+    rules: &ResultRules,
     random: f64,
 ) -> StoreResult<Done> {
     let mut read = lock_and_read(connection, incoming).await?;
@@ -165,7 +165,7 @@ pub(super) async fn apply_in(
 /// Finishes that are decided and not written.
 struct Batch<'a> {
     decided: Vec<Decided<'a>>,
-    rows: HashMap<Uuid, Row>,
+    rows: HashMap<Uuid, SubmissionForVerdict>,
     /// What each submission was counted as.
     before: HashMap<Uuid, Option<Verdict>>,
     /// None for ordinary traffic, which neither changes nor locks the model.
@@ -190,9 +190,10 @@ async fn decide_all<'a>(
     connection: &mut AsyncPgConnection,
     incoming: &'a [Incoming],
     (mut rows, mut attempts, model, starts): Read,
-    rules: &Rules,
+    rules: &ResultRules,
 ) -> StoreResult<Batch<'a>> {
-    let is_failure = |one: &&Incoming| matches!(outcome(one, rows.get(&one.submission.0)), Outcome::SystemError(_));
+    let is_failure =
+        |one: &&Incoming| matches!(outcome(one, rows.get(&one.submission.0)), FinishOutcome::SystemError(_));
     let failed: Vec<Uuid> = incoming.iter().filter(is_failure).map(|one| one.submission.0).collect();
     let is_ordinary = failed.is_empty() && !model.needs_verdict();
     let mut blame = if is_ordinary { None } else { Some(Blame::lock(connection, &failed).await?) };
@@ -220,7 +221,7 @@ async fn write_pipelined(transaction: &Transaction<'_>, batch: &Batch<'_>) -> St
 async fn write_step_by_step(
     connection: &mut AsyncPgConnection,
     batch: &mut Batch<'_>,
-    rules: &Rules,
+    rules: &ResultRules,
     random: f64,
 ) -> StoreResult<usize> {
     let Batch { decided, rows, before, blame, .. } = batch;
@@ -234,7 +235,7 @@ async fn write_step_by_step(
     Ok(not_kept)
 }
 
-fn outcome(incoming: &Incoming, row: Option<&Row>) -> Outcome {
+fn outcome(incoming: &Incoming, row: Option<&SubmissionForVerdict>) -> FinishOutcome {
     match row {
         Some(row) => incoming.report.outcome_by(&row.verdict_order, row.case_count),
         None => incoming.report.outcome(u32::MAX),
@@ -244,10 +245,10 @@ fn outcome(incoming: &Incoming, row: Option<&Row>) -> Outcome {
 /// Decides one finish and updates the in-memory rows, so that later finishes of the batch see its effect.
 fn decide_one<'a>(
     incoming: &'a Incoming,
-    rows: &mut HashMap<Uuid, Row>,
+    rows: &mut HashMap<Uuid, SubmissionForVerdict>,
     attempts: &mut HashMap<Uuid, AttemptRow>,
     blame: Option<&mut Blame>,
-    rules: &Rules,
+    rules: &ResultRules,
 ) -> Decided<'a> {
     let row = rows.get_mut(&incoming.submission.0);
     let attempt = attempts.get(&incoming.judge_id.0);
@@ -278,7 +279,7 @@ fn decide_one<'a>(
     Decided { incoming, applied, attempt_is_known, leaves_nothing_open, is_kept: true }
 }
 
-fn update_row(row: &mut Row, applied: &Applied, attempt_is_known: bool) {
+fn update_row(row: &mut SubmissionForVerdict, applied: &Applied, attempt_is_known: bool) {
     match applied {
         Applied::Verdict(verdict) => {
             row.standing.state = State::Judged;
@@ -363,9 +364,9 @@ async fn choose_kept(connection: &mut AsyncPgConnection, decided: &mut [Decided<
 }
 
 /// The outcome's label for metrics.
-pub fn outcome_word(outcome: &Outcome) -> &'static str {
+pub fn outcome_word(outcome: &FinishOutcome) -> &'static str {
     match outcome {
-        Outcome::Verdict(verdict) => verdict.as_str(),
-        Outcome::SystemError(_) => "system_error",
+        FinishOutcome::Verdict(verdict) => verdict.as_str(),
+        FinishOutcome::SystemError(_) => "system_error",
     }
 }

@@ -20,7 +20,7 @@ use crate::statement::{command, statement};
 use crate::{OrUnknown, StoreResult, controller, cutover};
 
 /// The fields of a locked submission that its verdict needs.
-pub struct Row {
+pub struct SubmissionForVerdict {
     pub tenant: String,
     pub external_id: Option<String>,
     pub user_id: String,
@@ -99,7 +99,7 @@ const READ_ATTEMPTS: &str = "
            case when progress_at is null and finish_hash is null and event_id is not null then started_at end, answered_at
     from judge_attempts where judge_id = any($1)";
 
-pub(super) type Read = (HashMap<Uuid, Row>, HashMap<Uuid, AttemptRow>, Model, Vec<Start>);
+pub(super) type Read = (HashMap<Uuid, SubmissionForVerdict>, HashMap<Uuid, AttemptRow>, Model, Vec<Start>);
 
 /// Locks, and then reads with a newer snapshot. All statements are pipelined.
 pub(super) async fn lock_and_read(shared: &AsyncPgConnection, incoming: &[Incoming]) -> StoreResult<Read> {
@@ -136,12 +136,12 @@ pub(super) async fn lock_and_read(shared: &AsyncPgConnection, incoming: &[Incomi
     Ok((rows, attempts, model, starts))
 }
 
-fn submission_row(columns: SubmissionColumns) -> StoreResult<(Uuid, Row)> {
+fn submission_row(columns: SubmissionColumns) -> StoreResult<(Uuid, SubmissionForVerdict)> {
     let SubmissionColumns { id, body, .. } = columns;
     // A request that was written through SQL may have no case count. If it is unreadable too, it can never be
     // `accepted`.
     let from_body = || body.and_then(|body| JudgeRequest::read(&body).ok()).map_or(u32::MAX, |read| read.facts.cases);
-    let row = Row {
+    let row = SubmissionForVerdict {
         tenant: columns.tenant,
         external_id: columns.external_id,
         user_id: columns.user_id,

@@ -14,7 +14,7 @@ pub const MARKERS_MAX: i64 = 100;
 
 /// What a marker stands for.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
-pub enum Kind {
+pub enum MarkerKind {
     /// A replica started with another version than the one before it.
     Version,
     /// A lane was paused.
@@ -31,7 +31,7 @@ pub struct Marker {
     /// When it happened.
     pub at: DateTime<Utc>,
     /// What happened.
-    pub kind: Kind,
+    pub kind: MarkerKind,
     /// The version, the lane, or the id of the batch.
     pub subject: String,
     /// Who did it.
@@ -59,10 +59,10 @@ pub async fn list(
             .await?;
     let marker = |(at, action, subject, actor, reason): Row| {
         let kind = match &*action {
-            "version" => Kind::Version,
-            "lane.pause" => Kind::Pause,
-            "lane.resume" => Kind::Resume,
-            _ => Kind::Rejudge,
+            "version" => MarkerKind::Version,
+            "lane.pause" => MarkerKind::Pause,
+            "lane.resume" => MarkerKind::Resume,
+            _ => MarkerKind::Rejudge,
         };
         Marker { at, kind, subject, actor, reason }
     };

@@ -140,7 +140,7 @@ pub struct Manager<'a> {
 
 /// A change to the live tokens of one name.
 #[derive(Clone, Copy)]
-pub enum Change<'a> {
+pub enum TokenChange<'a> {
     /// Adds a successor with this hash and the same settings. Both are valid until the older one is revoked.
     Rotate(&'a [u8; 32]),
     /// Changes the settings.
@@ -153,7 +153,7 @@ pub enum Change<'a> {
 
 /// Why a token was not changed.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
-pub enum Refusal {
+pub enum TokenRefusal {
     /// There is none, or it belongs to another tenant.
     #[error("the tenant has no live token of this name")]
     Missing,
@@ -170,11 +170,11 @@ pub async fn change(
     pool: &Pool,
     by: Manager<'_>,
     name: &str,
-    change: Change<'_>,
-) -> StoreResult<Result<Token, Refusal>> {
+    change: TokenChange<'_>,
+) -> StoreResult<Result<Token, TokenRefusal>> {
     // PostgreSQL has no text with U+0000, and would refuse the statement.
     if name.contains('\0') {
-        return Ok(Err(Refusal::Missing));
+        return Ok(Err(TokenRefusal::Missing));
     }
     let sql = include_str!("lock.sql");
     let mut connection = pool.get().await?;
@@ -185,7 +185,7 @@ pub async fn change(
                 .bind::<Nullable<Text>, _>(by.tenant)
                 .load(connection)
                 .await?;
-            let Some(newest) = live.last() else { return Ok(Err(Refusal::Missing)) };
+            let Some(newest) = live.last() else { return Ok(Err(TokenRefusal::Missing)) };
             let mut token: Token = decoded(newest)?;
             if let Some(refusal) = refusal(by, &token, live.len() > 1, change) {
                 return Ok(Err(refusal));
@@ -197,27 +197,27 @@ pub async fn change(
         .await
 }
 
-fn refusal(by: Manager<'_>, token: &Token, has_two: bool, change: Change<'_>) -> Option<Refusal> {
+fn refusal(by: Manager<'_>, token: &Token, has_two: bool, change: TokenChange<'_>) -> Option<TokenRefusal> {
     let has_right_afterwards = match change {
-        Change::Rotate(_) => token.shared_controls,
-        Change::Set(settings) => settings.shared_controls.unwrap_or(token.shared_controls),
-        Change::Revoke | Change::RevokeOlder => false,
+        TokenChange::Rotate(_) => token.shared_controls,
+        TokenChange::Set(settings) => settings.shared_controls.unwrap_or(token.shared_controls),
+        TokenChange::Revoke | TokenChange::RevokeOlder => false,
     };
     if has_right_afterwards && !by.shared_controls {
-        return Some(Refusal::NeedsSharedControls);
+        return Some(TokenRefusal::NeedsSharedControls);
     }
-    Some(Refusal::Conflict(match change {
-        Change::Rotate(_) if has_two => "two live tokens have this name already; revoke the older one first",
-        Change::Rotate(_) if token.seconds_left.is_some_and(|left| left <= 0.0) => {
+    Some(TokenRefusal::Conflict(match change {
+        TokenChange::Rotate(_) if has_two => "two live tokens have this name already; revoke the older one first",
+        TokenChange::Rotate(_) if token.seconds_left.is_some_and(|left| left <= 0.0) => {
             "the token has expired; set a later expiry date first, or revoke it and create a new one"
         }
-        Change::Rotate(_) if token.tenant.starts_with("~shadow:") => {
+        TokenChange::Rotate(_) if token.tenant.starts_with("~shadow:") => {
             "tenants that begin with ~shadow: get no new tokens; read them with JUDGE_RELAY_ADMIN_TOKEN"
         }
-        Change::Set(_) if has_right_afterwards && !token.role.known().is_some_and(Role::operates) => {
+        TokenChange::Set(_) if has_right_afterwards && !token.role.known().is_some_and(Role::operates) => {
             "only tokens of role operator or admin can have shared_controls"
         }
-        Change::RevokeOlder if !has_two => "only one live token has this name",
+        TokenChange::RevokeOlder if !has_two => "only one live token has this name",
         _ => return None,
     }))
 }
@@ -226,7 +226,7 @@ fn refusal(by: Manager<'_>, token: &Token, has_two: bool, change: Change<'_>) ->
 async fn apply(
     connection: &mut AsyncPgConnection,
     token: &mut Token,
-    change: Change<'_>,
+    change: TokenChange<'_>,
 ) -> StoreResult<(&'static str, serde_json::Value)> {
     let live = api_tokens::table
         .filter(api_tokens::name.eq(&token.name))
@@ -234,7 +234,7 @@ async fn apply(
         .filter(api_tokens::revoked_at.is_null());
     let revoked = api_tokens::revoked_at.eq(clock_timestamp().nullable());
     match change {
-        Change::Rotate(hash) => {
+        TokenChange::Rotate(hash) => {
             // The trigger api_tokens_defaults copies the settings.
             diesel::insert_into(api_tokens::table)
                 .values((
@@ -248,7 +248,7 @@ async fn apply(
                 .await?;
             Ok(("token.rotate", audit_details(token)))
         }
-        Change::Set(settings) => {
+        TokenChange::Set(settings) => {
             token.shared_controls = settings.shared_controls.unwrap_or(token.shared_controls);
             token.expires_at = settings.expires_at.unwrap_or(token.expires_at);
             diesel::update(live)
@@ -260,11 +260,11 @@ async fn apply(
                 .await?;
             Ok(("token.set", audit_details(token)))
         }
-        Change::Revoke => {
+        TokenChange::Revoke => {
             let count = diesel::update(live).set(revoked).execute(connection).await?;
             Ok(("token.revoke", serde_json::json!({ "tenant": token.tenant, "count": count })))
         }
-        Change::RevokeOlder => {
+        TokenChange::RevokeOlder => {
             diesel::update(live.filter(api_tokens::place.eq(1))).set(revoked).execute(connection).await?;
             diesel::update(live.filter(api_tokens::place.eq(2)))
                 .set(api_tokens::place.eq(1))

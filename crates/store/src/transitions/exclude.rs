@@ -5,7 +5,7 @@ use diesel_async::{AsyncPgConnection, RunQueryDsl};
 use uuid::Uuid;
 
 use crate::StoreResult;
-use crate::exclusions::{Change, Command};
+use crate::exclusions::{ExclusionChange, ExclusionOrder};
 use crate::statement::command;
 
 /// Changes the submissions. Each event takes one of the unused `generations`.
@@ -13,13 +13,13 @@ pub async fn set_excluded(
     connection: &mut AsyncPgConnection,
     ids: &[Uuid],
     generations: &[i32],
-    asked: &Command<'_>,
+    asked: &ExclusionOrder<'_>,
 ) -> StoreResult<()> {
     command(include_str!("exclude.sql"))
         .bind::<Array<SqlUuid>, _>(ids)
         .bind::<Array<Integer>, _>(generations)
         .bind::<Array<SqlUuid>, _>(ids.iter().map(|_| Uuid::now_v7()).collect::<Vec<_>>())
-        .bind::<Bool, _>(asked.change == Change::Exclude)
+        .bind::<Bool, _>(asked.change == ExclusionChange::Exclude)
         .bind::<Nullable<Text>, _>(asked.reason)
         .bind::<Text, _>(asked.change.outcome())
         .execute(connection)

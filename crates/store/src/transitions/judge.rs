@@ -6,7 +6,7 @@ use judge_relay_protocol::Verdict;
 use uuid::Uuid;
 
 use crate::StoreResult;
-use crate::results::{Incoming, Row};
+use crate::results::{Incoming, SubmissionForVerdict};
 use crate::statement::command;
 
 /// A finish that is its submission's verdict.
@@ -14,7 +14,7 @@ pub struct Judge<'a> {
     pub finish: &'a Incoming,
     pub verdict: Verdict,
     /// The submission, as read under its lock.
-    pub row: &'a Row,
+    pub row: &'a SubmissionForVerdict,
 }
 
 impl Judge<'_> {

@@ -5,20 +5,20 @@ use std::collections::HashMap;
 use diesel::sql_types::{Array, Integer, Nullable, Text, Uuid as SqlUuid};
 use diesel_async::{AsyncPgConnection, RunQueryDsl};
 use judge_relay_protocol::heng::request::JudgeRequest;
-use judge_relay_protocol::model::Cause;
+use judge_relay_protocol::model::OutboxCause;
 use judge_relay_protocol::{Generation, SubmissionId};
 use uuid::Uuid;
 
 use super::{BudgetChange, Requeue};
 use crate::StoreResult;
-use crate::rejudge::{Command, RejudgeItem};
+use crate::rejudge::{RejudgeItem, RejudgeOrder};
 use crate::statement::statement;
 
 /// Starts the planned generations, ends the open work of the previous ones and requeues. Returns the generations that were started.
 pub async fn rejudge(
     connection: &mut AsyncPgConnection,
     planned: &[(&RejudgeItem, Generation)],
-    command: &Command<'_>,
+    command: &RejudgeOrder<'_>,
     batch: Option<Uuid>,
 ) -> StoreResult<HashMap<SubmissionId, Generation>> {
     if planned.is_empty() {
@@ -45,6 +45,6 @@ pub async fn rejudge(
         .await?;
     let ids: Vec<Uuid> = started.iter().map(|(id, _)| *id).collect();
     super::end_open_work(connection, &ids, "rejudged", command.by).await?;
-    super::requeue(connection, &Requeue::at_once(&ids, Cause::Rejudge, BudgetChange::Reset)).await?;
+    super::requeue(connection, &Requeue::at_once(&ids, OutboxCause::Rejudge, BudgetChange::Reset)).await?;
     Ok(started.into_iter().map(|(id, generation)| (SubmissionId(id), Generation(generation))).collect())
 }

@@ -4,8 +4,8 @@ use std::time::Duration;
 
 use diesel::sql_types::{Array, BigInt, Integer, Text, Uuid as SqlUuid};
 use diesel_async::{AsyncPgConnection, RunQueryDsl};
-use judge_relay_protocol::model::Cause;
-use judge_relay_protocol::retry::{Place, Retry};
+use judge_relay_protocol::model::OutboxCause;
+use judge_relay_protocol::retry::{Retry, RetryPlace};
 use uuid::Uuid;
 
 use crate::StoreResult;
@@ -29,14 +29,14 @@ pub enum BudgetChange {
 #[derive(Clone, Copy, Debug)]
 pub struct Requeue {
     pub submission: Uuid,
-    pub cause: Cause,
+    pub cause: OutboxCause,
     pub budget: BudgetChange,
     pub retry: Retry,
 }
 
 impl Requeue {
     /// These submissions, due now and in their place.
-    pub fn at_once(ids: &[Uuid], cause: Cause, budget: BudgetChange) -> Vec<Requeue> {
+    pub fn at_once(ids: &[Uuid], cause: OutboxCause, budget: BudgetChange) -> Vec<Requeue> {
         ids.iter()
             .map(|&submission| Requeue { submission, cause, budget, retry: Retry::after(Duration::ZERO) })
             .collect()
@@ -45,7 +45,7 @@ impl Requeue {
     /// Intents with the same fair tag leave in the order of their ids. One that keeps its place begins like its submission's id.
     fn event_id(&self) -> Uuid {
         let mut id = Uuid::now_v7().into_bytes();
-        if self.retry.place == Place::Kept {
+        if self.retry.place == RetryPlace::Kept {
             // Time and counter; the last four bytes are random.
             id[..12].copy_from_slice(&self.submission.as_bytes()[..12]);
         }
@@ -64,7 +64,7 @@ pub async fn requeue(connection: &mut AsyncPgConnection, all: &[Requeue]) -> Sto
         BudgetChange::Rescue => "rescue",
         BudgetChange::Reset => "reset",
     };
-    let behind = |one: &Requeue| if one.retry.place == Place::Behind { BEHIND } else { 0 };
+    let behind = |one: &Requeue| if one.retry.place == RetryPlace::Behind { BEHIND } else { 0 };
     let requeued = command(include_str!("requeue.sql"))
         .bind::<Array<SqlUuid>, _>(all.iter().map(|one| one.submission).collect::<Vec<_>>())
         .bind::<Array<SqlUuid>, _>(all.iter().map(Requeue::event_id).collect::<Vec<_>>())

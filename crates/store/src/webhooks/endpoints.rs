@@ -6,7 +6,7 @@ use diesel::sql_types::{BigInt, Jsonb, Nullable, Text};
 use diesel::{ExpressionMethods, NullableExpressionMethods, OptionalExtension, QueryDsl};
 use diesel_async::{AsyncConnection, AsyncPgConnection, RunQueryDsl};
 use judge_relay_protocol::states::EndpointState;
-use judge_relay_protocol::webhook::delivery::Health;
+use judge_relay_protocol::webhook::delivery::EndpointHealth;
 use judge_relay_protocol::webhook::parse_url;
 use judge_relay_protocol::webhook::secrets::Secrets;
 use serde::{Deserialize, Serialize};
@@ -101,7 +101,7 @@ pub struct Target<'a> {
 }
 
 /// An action on an endpoint. The caller has validated the settings.
-pub enum Change {
+pub enum EndpointChange {
     /// Create it. It gets the events that are logged from now on.
     Create(WebhookSettings),
     /// Change its settings.
@@ -138,16 +138,20 @@ async fn load(
 }
 
 /// Makes a change, and returns the endpoint.
-pub async fn change(pool: &Pool, target: Target<'_>, change: &Change) -> StoreResult<Answered<WebhookEndpoint>> {
+pub async fn change(
+    pool: &Pool,
+    target: Target<'_>,
+    change: &EndpointChange,
+) -> StoreResult<Answered<WebhookEndpoint>> {
     pool.get().await?.transaction(async |connection| change_in(connection, target, change).await).await
 }
 
 async fn change_in(
     connection: &mut AsyncPgConnection,
     target: Target<'_>,
-    change: &Change,
+    change: &EndpointChange,
 ) -> StoreResult<Answered<WebhookEndpoint>> {
-    if let Change::Create(_) = change
+    if let EndpointChange::Create(_) = change
         && let Err(refusal) = insert(connection, target).await?
     {
         return Ok(Answered::Refused(refusal));
@@ -156,36 +160,38 @@ async fn change_in(
     let row = || diesel::update(endpoints::table.find(id));
     let mut secret = None;
     let (action, details) = match change {
-        Change::Create(settings) => {
+        EndpointChange::Create(settings) => {
             secret = rotate(connection, id, now, 0).await?.ok();
             ("webhook.create", apply(connection, id, target.tenant, now, settings).await?)
         }
-        Change::Update(settings) => ("webhook.update", apply(connection, id, target.tenant, now, settings).await?),
-        Change::Enable => {
+        EndpointChange::Update(settings) => {
+            ("webhook.update", apply(connection, id, target.tenant, now, settings).await?)
+        }
+        EndpointChange::Enable => {
             row().set(endpoints::disabled_reason.eq(None::<&str>)).execute(connection).await?;
             retry_now(connection, id, now).await?;
             ("webhook.enable", json!({}))
         }
-        Change::Disable => {
+        EndpointChange::Disable => {
             row().set(endpoints::disabled_reason.eq("manual")).execute(connection).await?;
             ("webhook.disable", json!({}))
         }
-        Change::Rotate(overlap) => {
+        EndpointChange::Rotate(overlap) => {
             match rotate(connection, id, now, *overlap).await? {
                 Ok(new) => secret = Some(new),
                 Err(refusal) => return Ok(Answered::Refused(refusal)),
             }
             ("webhook.rotate", json!({ "overlap_seconds": overlap }))
         }
-        Change::Test => {
+        EndpointChange::Test => {
             let test = (endpoints::test_id.eq(Uuid::now_v7()), endpoints::test_result.eq(None::<Value>));
             row().set(test).execute(connection).await?;
             ("webhook.test", json!({}))
         }
-        Change::Delete => ("webhook.delete", json!({})),
+        EndpointChange::Delete => ("webhook.delete", json!({})),
     };
     let endpoint = load(connection, Some(target.tenant), Some(target.name)).await?.pop();
-    if let Change::Delete = change {
+    if let EndpointChange::Delete = change {
         let erased = (endpoints::deleted_at.eq(now), endpoints::secrets.eq(json!([])), endpoints::url.eq(""));
         row().set(erased).execute(connection).await?;
         subscribe_to_judging(connection, id, target.tenant, false).await?;
@@ -293,8 +299,9 @@ async fn subscribe_to_judging(
 /// Ends every wait, and restarts the time until the endpoint is disabled. An endpoint that is down begins with a probe.
 async fn retry_now(connection: &mut AsyncPgConnection, id: Uuid, now: DateTime<Utc>) -> StoreResult<()> {
     let row = endpoints::table.find(id);
-    let old: Health = decode(row.select(endpoints::health).get_result(connection).await?)?;
-    let health = Health { successes: old.successes, probe_at: old.probe_at.map(|_| now), ..Health::default() };
+    let old: EndpointHealth = decode(row.select(endpoints::health).get_result(connection).await?)?;
+    let health =
+        EndpointHealth { successes: old.successes, probe_at: old.probe_at.map(|_| now), ..EndpointHealth::default() };
     diesel::update(row).set(endpoints::health.eq(json!(health))).execute(connection).await?;
     let waiting = deliveries::table.filter(deliveries::endpoint_id.eq(id)).filter(deliveries::due_at.gt(now));
     diesel::update(waiting).set(deliveries::due_at.eq(now)).execute(connection).await?;

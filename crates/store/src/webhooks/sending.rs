@@ -8,7 +8,9 @@ use chrono::{DateTime, Utc};
 use diesel::sql_types::{Array, BigInt, Bool, Double, Integer, Jsonb, Nullable, Text, Timestamptz, Uuid as SqlUuid};
 use diesel_async::{AsyncConnection, AsyncPgConnection, RunQueryDsl};
 use judge_relay_protocol::states::DeliveryState;
-use judge_relay_protocol::webhook::delivery::{Decision, Health, Outcome, Rules, Selection, Start, Tries};
+use judge_relay_protocol::webhook::delivery::{
+    DeliveryDecision, DeliveryOutcome, DeliveryRules, EndpointHealth, HeadSelection, RequestStart, Tries,
+};
 use judge_relay_protocol::webhook::secrets::Secrets;
 use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
@@ -31,14 +33,14 @@ pub struct Sender<'a> {
     /// How long a new lease lasts.
     pub lease: Duration,
     /// The settings of the retries.
-    pub rules: &'a Rules,
+    pub rules: &'a DeliveryRules,
 }
 
 /// A finished request.
 pub struct Finished {
     pub lease: Uuid,
     /// How it ended.
-    pub outcome: Outcome,
+    pub outcome: DeliveryOutcome,
     /// The same for people.
     pub attempt: WebhookAttempt,
 }
@@ -46,16 +48,16 @@ pub struct Finished {
 /// What a step has done.
 pub struct Step {
     /// The endpoint afterwards.
-    pub endpoint: Endpoint,
+    pub endpoint: SendingEndpoint,
     /// What became of the finished requests, by event id.
-    pub decisions: Vec<(Uuid, Decision)>,
+    pub decisions: Vec<(Uuid, DeliveryDecision)>,
     /// The requests to send.
     pub leased: Vec<Lease>,
 }
 
 /// An endpoint as the sender needs it.
 #[derive(Deserialize)]
-pub struct Endpoint {
+pub struct SendingEndpoint {
     pub id: Uuid,
     pub tenant: String,
     pub name: String,
@@ -68,7 +70,7 @@ pub struct Endpoint {
     pub now: DateTime<Utc>,
     event_types: Vec<String>,
     position: i64,
-    health: Health,
+    health: EndpointHealth,
     leases: Vec<Lease>,
     disabled_reason: Option<String>,
     last_attempt: Option<Value>,
@@ -85,15 +87,15 @@ pub struct Lease {
     /// The same for each request of an event.
     pub event_id: Uuid,
     /// The delivery; none for a test event.
-    pub head: Option<Head>,
+    pub head: Option<DeliveryHead>,
     owner: Uuid,
     until: DateTime<Utc>,
-    start: Start,
+    start: RequestStart,
 }
 
 /// The first pending delivery of an aggregate.
 #[derive(Clone, Serialize, Deserialize)]
-pub struct Head {
+pub struct DeliveryHead {
     /// Its event's position in the log.
     pub position: i64,
     event_id: Uuid,
@@ -131,7 +133,7 @@ async fn step_in(
         None => step.lease_deliveries(connection, sender).await?,
         Some(_) => None,
     };
-    let Endpoint { test_id, test_result, leases, .. } = &step.endpoint;
+    let SendingEndpoint { test_id, test_result, leases, .. } = &step.endpoint;
     if let Some(test) = test_id.filter(|_| test_result.is_none() && leases.iter().all(|lease| lease.head.is_some())) {
         step.lease(sender, test, None);
     }
@@ -144,13 +146,13 @@ impl Step {
     async fn record(
         &mut self,
         connection: &mut AsyncPgConnection,
-        rules: &Rules,
+        rules: &DeliveryRules,
         finished: &[Finished],
     ) -> StoreResult<Vec<i64>> {
         let (endpoint, mut rows, mut positions) = (&mut self.endpoint, Vec::new(), Vec::new());
         for Finished { lease, outcome, attempt } in finished {
             let Some(lease) = endpoint.leases.extract_if(.., |held| held.id == *lease).next() else { continue };
-            let Some(Head { position, mut tries, .. }) = lease.head else {
+            let Some(DeliveryHead { position, mut tries, .. }) = lease.head else {
                 if endpoint.test_id == Some(lease.event_id) {
                     endpoint.test_result = Some(json!(attempt));
                 }
@@ -159,10 +161,10 @@ impl Step {
             let random = judge_relay_base::jitter::fraction();
             let decision = endpoint.health.record(rules, &mut tries, lease.start, *outcome, endpoint.now, random);
             let (state, due_at) = match decision {
-                Decision::Delivered => (DeliveryState::Delivered.as_str(), None),
-                Decision::Park => (DeliveryState::Parked.as_str(), None),
-                Decision::Retry(at) => (DeliveryState::Pending.as_str(), Some(at)),
-                Decision::Disable(reason) => {
+                DeliveryDecision::Delivered => (DeliveryState::Delivered.as_str(), None),
+                DeliveryDecision::Park => (DeliveryState::Parked.as_str(), None),
+                DeliveryDecision::Retry(at) => (DeliveryState::Pending.as_str(), Some(at)),
+                DeliveryDecision::Disable(reason) => {
                     endpoint.disabled_reason.get_or_insert_with(|| reason.to_owned());
                     (DeliveryState::Pending.as_str(), Some(endpoint.now))
                 }
@@ -190,18 +192,18 @@ impl Step {
     ) -> StoreResult<Option<DateTime<Utc>>> {
         let endpoint = &self.endpoint;
         let (wanted, heads) = match endpoint.health.select(sender.rules, endpoint.leases.len(), endpoint.now) {
-            Selection::Wait(until) => return Ok(Some(until)),
-            Selection::Due(0) => return Ok(None),
-            Selection::Due(limit) => (limit, endpoint.heads(connection, limit, false).await?),
-            Selection::Oldest => (1, endpoint.heads(connection, 1, true).await?),
-            Selection::LeastTried { untried_only } => {
+            HeadSelection::Wait(until) => return Ok(Some(until)),
+            HeadSelection::Due(0) => return Ok(None),
+            HeadSelection::Due(limit) => (limit, endpoint.heads(connection, limit, false).await?),
+            HeadSelection::Oldest => (1, endpoint.heads(connection, 1, true).await?),
+            HeadSelection::LeastTried { untried_only } => {
                 let query = statement::<Jsonb>(include_str!("least_tried.sql")).bind::<SqlUuid, _>(endpoint.id);
                 let found: Vec<Value> = query.bind::<Bool, _>(untried_only).load(connection).await?;
                 (1, if found.is_empty() { endpoint.heads(connection, 1, true).await? } else { found })
             }
         };
         for head in heads {
-            let head: Head = decode(head)?;
+            let head: DeliveryHead = decode(head)?;
             self.lease(sender, head.event_id, Some(head));
         }
         if self.leased.len() == wanted {
@@ -224,7 +226,7 @@ impl Step {
         Ok(next_due)
     }
 
-    fn lease(&mut self, sender: &Sender<'_>, event_id: Uuid, head: Option<Head>) {
+    fn lease(&mut self, sender: &Sender<'_>, event_id: Uuid, head: Option<DeliveryHead>) {
         let position = head.as_ref().map_or(0, |head| head.position);
         let (until, start) = (self.endpoint.now + sender.lease, self.endpoint.health.start(position));
         let lease = Lease { id: Uuid::new_v4(), event_id, head, owner: sender.instance, until, start };
@@ -233,7 +235,7 @@ impl Step {
     }
 }
 
-impl Endpoint {
+impl SendingEndpoint {
     /// A disabled endpoint gets deliveries too, so that its backlog and its losses can be seen.
     async fn copy_events(&mut self, connection: &mut AsyncPgConnection) -> StoreResult<Vec<i64>> {
         let (position, copied) = statement::<(BigInt, Array<BigInt>)>(include_str!("copy.sql"))

@@ -23,7 +23,7 @@ use futures_util::{FutureExt, StreamExt};
 use judge_relay_base::telemetry::METRICS;
 use judge_relay_controller::Controller;
 use judge_relay_protocol::shares::Turns;
-use judge_relay_store::attempts::Rules;
+use judge_relay_store::attempts::AttemptRules;
 use judge_relay_store::clock::DatabaseClock;
 use judge_relay_stream::Entry;
 use judge_relay_supervision::{ActorHandle, CheckedPolicy, Escalation, PassLoop, PolicyError};
@@ -65,7 +65,7 @@ struct Batch {
 pub struct DispatcherState {
     engine: Arc<Engine>,
     controller: Controller,
-    rules: Rules,
+    rules: AttemptRules,
     /// One for each POST that may be in progress.
     permits: Arc<Semaphore>,
     database_clock: Cell<Option<DatabaseClock>>,
@@ -85,8 +85,12 @@ impl DispatcherState {
     /// Creates an empty state.
     pub fn new(engine: Arc<Engine>, controller: Controller) -> DispatcherState {
         let pace = &engine.config.pace;
-        let rules =
-            Rules { instance: engine.instance, budget: pace.budget, retry: pace.retry, deadlines: pace.deadlines };
+        let rules = AttemptRules {
+            instance: engine.instance,
+            budget: pace.budget,
+            retry: pace.retry,
+            deadlines: pace.deadlines,
+        };
         DispatcherState {
             permits: Arc::new(Semaphore::new(engine.config.controller.concurrency)),
             controller,

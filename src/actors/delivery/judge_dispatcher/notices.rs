@@ -1,6 +1,6 @@
 //! What the dispatcher hears from other actors about callbacks and the controller, and the status that it tells them.
 
-use judge_relay_protocol::controller::answer::Fault;
+use judge_relay_protocol::controller::answer::RequestFault;
 
 use super::DispatcherState;
 use crate::actors::{CallbackNews, ControllerFault, DispatcherStatus, Receives};
@@ -9,14 +9,14 @@ use crate::actors::{CallbackNews, ControllerFault, DispatcherStatus, Receives};
 #[derive(Debug, Default)]
 pub(super) struct Faults {
     /// The last request of this replica. It may be the only one with a wrong key or a broken route.
-    pub(super) own: Option<Fault>,
+    pub(super) own: Option<RequestFault>,
     /// The shared model, as last read.
-    pub(super) shared: Option<Fault>,
+    pub(super) shared: Option<RequestFault>,
 }
 
 impl Faults {
     /// Why no job is sent.
-    pub(super) fn blocking(&self) -> Option<&Fault> {
+    pub(super) fn blocking(&self) -> Option<&RequestFault> {
         self.own.as_ref().or(self.shared.as_ref())
     }
 }

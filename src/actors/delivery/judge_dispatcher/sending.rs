@@ -9,10 +9,10 @@ use futures_util::stream::FuturesUnordered;
 use judge_relay_base::jitter;
 use judge_relay_base::kill_point::KillPoint;
 use judge_relay_base::telemetry::METRICS;
-use judge_relay_protocol::controller::answer::{Answer, Fault};
+use judge_relay_protocol::controller::answer::{Answer, RequestFault};
 use judge_relay_protocol::retry::Backoff;
 use judge_relay_protocol::submission::NoNeed;
-use judge_relay_store::attempts::{self, Begun, Request, SendOutcome, Sent, ToSend};
+use judge_relay_store::attempts::{self, Begun, JudgingRequest, SendOutcome, Sent, ToSend};
 use judge_relay_store::dead_letters::{self, DeadEntry};
 use judge_relay_store::{StoreError, StoreResult, controller};
 use judge_relay_stream::{Entry, JudgeRequested, Undecodable};
@@ -118,8 +118,8 @@ impl DispatcherState {
     }
 
     /// Starts the attempts of a batch. If the batch is refused, it retries one by one to isolate the bad entry.
-    async fn begin(&self, requests: &[(&Entry, Request)]) -> Vec<Option<Begun>> {
-        let batch: Vec<Request> = requests.iter().map(|(_, request)| request.clone()).collect();
+    async fn begin(&self, requests: &[(&Entry, JudgingRequest)]) -> Vec<Option<Begun>> {
+        let batch: Vec<JudgingRequest> = requests.iter().map(|(_, request)| request.clone()).collect();
         if batch.is_empty() {
             return Vec::new();
         }
@@ -154,7 +154,7 @@ impl DispatcherState {
         all
     }
 
-    async fn begin_caught(&self, requests: &[Request]) -> StoreResult<Vec<Begun>> {
+    async fn begin_caught(&self, requests: &[JudgingRequest]) -> StoreResult<Vec<Begun>> {
         isolation::caught(attempts::begin(&self.engine.pool, requests, &self.rules)).await
     }
 
@@ -179,7 +179,7 @@ impl DispatcherState {
     }
 
     /// What is wrong with the controller, if anything. A new fault stops all replicas until a check of the ControllerMonitor passes.
-    async fn fault_behind(&self, answer: &Answer) -> Option<Fault> {
+    async fn fault_behind(&self, answer: &Answer) -> Option<RequestFault> {
         let known = self.faults.borrow().own.clone();
         let fault = match answer.evident_fault().or(known) {
             Some(fault) => fault,
@@ -261,7 +261,7 @@ impl DispatcherState {
         entry: &Entry,
         cause_class: &'static str,
         why: String,
-        request: Option<&Request>,
+        request: Option<&JudgingRequest>,
     ) -> Option<Begun> {
         log::error!("{NAME}: entry {} of {} is a dead letter: {why}", entry.id, entry.key);
         let dead_letter = DeadEntry {
@@ -318,8 +318,8 @@ impl Drop for BatchInFlight<'_> {
     }
 }
 
-fn request(entry: &Entry, requested: &JudgeRequested) -> Request {
-    Request {
+fn request(entry: &Entry, requested: &JudgeRequested) -> JudgingRequest {
+    JudgingRequest {
         event_id: requested.event_id,
         submission: requested.submission,
         generation: requested.generation,

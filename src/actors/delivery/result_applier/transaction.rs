@@ -8,7 +8,7 @@ use judge_relay_base::telemetry::METRICS;
 use judge_relay_protocol::controller::limit::News;
 use judge_relay_protocol::submission::Applied;
 use judge_relay_store::dead_letters::DeadEntry;
-use judge_relay_store::results::{self, Incoming, Rules, Via};
+use judge_relay_store::results::{self, Incoming, ResultRules, Via};
 use judge_relay_store::{StoreError, StoreResult};
 use tokio::time::Instant;
 
@@ -21,9 +21,9 @@ const TRANSACTION_LIMIT: Duration = Duration::from_secs(5);
 const TRANSACTION_LIMIT_MAX: Duration = Duration::from_secs(15);
 
 impl ApplyQueue {
-    fn rules(&self) -> Rules {
+    fn rules(&self) -> ResultRules {
         let pace = &self.engine.config.pace;
-        Rules { budget: pace.budget, retry: pace.retry, streak_max: pace.streak_max }
+        ResultRules { budget: pace.budget, retry: pace.retry, streak_max: pace.streak_max }
     }
 
     /// Applies finishes together, or one by one if that fails. `None`: this finish must be tried again. Errors: an outage.

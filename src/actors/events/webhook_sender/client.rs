@@ -11,7 +11,7 @@ use awc::http::header::{RETRY_AFTER, USER_AGENT};
 use bytes::Bytes;
 use chrono::{DateTime, Utc};
 use judge_relay_protocol::webhook::address::AddressPolicy;
-use judge_relay_protocol::webhook::delivery::{Outcome, retry_after};
+use judge_relay_protocol::webhook::delivery::{DeliveryOutcome, retry_after};
 use judge_relay_store::webhooks::WebhookAttempt;
 use standardwebhooks::{HEADER_WEBHOOK_ID, HEADER_WEBHOOK_SIGNATURE, HEADER_WEBHOOK_TIMESTAMP};
 use tokio::time::{Instant, timeout_at};
@@ -65,7 +65,7 @@ impl Client {
     }
 
     /// Sends a request once.
-    pub async fn send(&self, request: &Request) -> (Outcome, WebhookAttempt) {
+    pub async fn send(&self, request: &Request) -> (DeliveryOutcome, WebhookAttempt) {
         let began = Instant::now();
         let (outcome, status, error) = match self.post(request, began).await {
             Ok((status, wait)) => {
@@ -74,7 +74,7 @@ impl Client {
                     300..=399 => Some(format!("HTTP {status}; redirects are not followed, so use the final URL")),
                     _ => Some(format!("HTTP {status}")),
                 };
-                (Outcome::Answered(status, wait), Some(status), error)
+                (DeliveryOutcome::Answered(status, wait), Some(status), error)
             }
             Err((outcome, error)) => {
                 (outcome, None, Some(judge_relay_base::visible::line(&error).chars().take(300).collect()))
@@ -84,12 +84,19 @@ impl Client {
     }
 
     /// Returns the status and `Retry-After`.
-    async fn post(&self, request: &Request, began: Instant) -> Result<(u16, Option<Duration>), (Outcome, String)> {
+    async fn post(
+        &self,
+        request: &Request,
+        began: Instant,
+    ) -> Result<(u16, Option<Duration>), (DeliveryOutcome, String)> {
         let deadline = began + self.timeout;
-        let url = Url::parse(&request.url).map_err(|error| (Outcome::NotSent, format!("invalid URL: {error}")))?;
+        let url =
+            Url::parse(&request.url).map_err(|error| (DeliveryOutcome::NotSent, format!("invalid URL: {error}")))?;
         let resolved = timeout_at(deadline, self.lookup(&url)).await.ok().flatten().unwrap_or_default();
-        let allowed =
-            self.policy.check(&url, |_| resolved).map_err(|rule| (Outcome::NotSent, format!("the URL {rule}")))?;
+        let allowed = self
+            .policy
+            .check(&url, |_| resolved)
+            .map_err(|rule| (DeliveryOutcome::NotSent, format!("the URL {rule}")))?;
         let mut error = "the host name cannot be resolved".to_owned();
         for address in allowed {
             let sending = self
@@ -103,13 +110,13 @@ impl Client {
                 .insert_header((HEADER_WEBHOOK_TIMESTAMP, request.at.timestamp()))
                 .insert_header((HEADER_WEBHOOK_SIGNATURE, request.signature.as_str()))
                 .send_body(request.body.clone());
-            let too_slow = |_| (Outcome::NoAnswer, format!("no answer within {:?}", self.timeout));
+            let too_slow = |_| (DeliveryOutcome::NoAnswer, format!("no answer within {:?}", self.timeout));
             match timeout_at(deadline, sending).await.map_err(too_slow)? {
                 Ok(answer) if answer.status().is_informational() => {
                     // awc has put the connection back into its pool, where another event would get this one's final answer.
                     self.http.replace(http_client(self.timeout, Arc::clone(&self.tls)));
                     return Err((
-                        Outcome::NoAnswer,
+                        DeliveryOutcome::NoAnswer,
                         format!("HTTP {}; turn interim answers off for this URL", answer.status()),
                     ));
                 }
@@ -122,10 +129,10 @@ impl Client {
                 Err(SendRequestError::Connect(cause)) if !matches!(cause, ConnectError::Disconnected) => {
                     error = format!("cannot connect: {cause}");
                 }
-                Err(cause) => return Err((Outcome::NoAnswer, format!("no valid answer: {cause}"))),
+                Err(cause) => return Err((DeliveryOutcome::NoAnswer, format!("no valid answer: {cause}"))),
             }
         }
-        Err((Outcome::NotSent, error))
+        Err((DeliveryOutcome::NotSent, error))
     }
 
     async fn lookup(&self, url: &Url) -> Option<Vec<IpAddr>> {

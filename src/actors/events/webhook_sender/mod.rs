@@ -17,9 +17,9 @@ use anyhow::Context;
 use judge_relay_base::telemetry::METRICS;
 use judge_relay_operations::events::{self, Event};
 use judge_relay_protocol::webhook::TEST_EVENT;
-use judge_relay_protocol::webhook::delivery::Decision;
+use judge_relay_protocol::webhook::delivery::DeliveryDecision;
 use judge_relay_store::event_log::{self, Payload};
-use judge_relay_store::webhooks::sending::{self, Endpoint, Finished, Lease, Sender, Step};
+use judge_relay_store::webhooks::sending::{self, Finished, Lease, Sender, SendingEndpoint, Step};
 use judge_relay_supervision::Progress;
 use serde_json::json;
 use tokio::task::JoinSet;
@@ -136,7 +136,7 @@ impl WebhookSender {
     }
 
     /// Starts a request, whose end wakes the actor.
-    fn send(&mut self, endpoint: &Endpoint, lease: &Lease, event: &Event) -> anyhow::Result<()> {
+    fn send(&mut self, endpoint: &SendingEndpoint, lease: &Lease, event: &Event) -> anyhow::Result<()> {
         let (id, at, body) = (event.id.to_string(), endpoint.now, serde_json::to_vec(event)?);
         let signature = endpoint.secrets.sign(&id, at, &body).ok().context("a webhook secret is invalid; rotate it")?;
         let request = Request { url: endpoint.url.clone(), id, at, signature, body: body.into() };
@@ -159,7 +159,7 @@ pub async fn sweep(engine: &Engine) -> anyhow::Result<usize> {
     Ok(deleted)
 }
 
-fn test_event(endpoint: &Endpoint, id: Uuid) -> serde_json::Result<Event> {
+fn test_event(endpoint: &SendingEndpoint, id: Uuid) -> serde_json::Result<Event> {
     Ok(Event {
         id,
         event_type: TEST_EVENT.to_owned(),
@@ -176,18 +176,18 @@ fn test_event(endpoint: &Endpoint, id: Uuid) -> serde_json::Result<Event> {
 }
 
 fn report(step: &Step) {
-    let Endpoint { tenant, name, .. } = &step.endpoint;
+    let SendingEndpoint { tenant, name, .. } = &step.endpoint;
     for (event, decision) in &step.decisions {
         let outcome = match decision {
-            Decision::Delivered => "delivered",
-            Decision::Retry(_) => "failed",
-            Decision::Park => {
+            DeliveryDecision::Delivered => "delivered",
+            DeliveryDecision::Retry(_) => "failed",
+            DeliveryDecision::Park => {
                 log::warn!(
                     "webhook {name} of tenant {tenant:?} keeps rejecting event {event}: parked; see `webhooks deliveries`"
                 );
                 "parked"
             }
-            Decision::Disable(reason) => {
+            DeliveryDecision::Disable(reason) => {
                 log::warn!(
                     "webhook {name} of tenant {tenant:?} is disabled ({reason}); repair it, then run `webhooks enable`"
                 );

@@ -13,9 +13,9 @@ use std::time::Duration;
 
 use judge_relay_operations::rejudge_items::{BEGUN_TOGETHER, begin_next, count, fail};
 use judge_relay_store::StoreError;
-use judge_relay_store::rejudge_batches::work::{self, Open};
+use judge_relay_store::rejudge_batches::work::{self, OpenBatch};
 use judge_relay_store::rejudge_batches::{repeats, shadows};
-use judge_relay_store::results::Rules;
+use judge_relay_store::results::ResultRules;
 use judge_relay_supervision::Progress;
 
 use crate::actors::Engine;
@@ -64,7 +64,7 @@ async fn batches(engine: &Engine) -> anyhow::Result<bool> {
 }
 
 /// Records finished items, then selects or starts the next ones. True: more work may be waiting.
-async fn step(engine: &Engine, batch: &Open) -> Result<bool, StoreError> {
+async fn step(engine: &Engine, batch: &OpenBatch) -> Result<bool, StoreError> {
     for state in work::settle(&engine.pool, batch.id).await? {
         count(&state, 1);
     }
@@ -89,9 +89,9 @@ async fn step(engine: &Engine, batch: &Open) -> Result<bool, StoreError> {
 }
 
 /// Applies the next shadow verdicts. If they are refused together, it retries one by one and reports the bad one.
-async fn apply_next(engine: &Engine, batch: &Open) -> Result<bool, StoreError> {
+async fn apply_next(engine: &Engine, batch: &OpenBatch) -> Result<bool, StoreError> {
     let pace = &engine.config.pace;
-    let rules = Rules { budget: pace.budget, retry: pace.retry, streak_max: pace.streak_max };
+    let rules = ResultRules { budget: pace.budget, retry: pace.retry, streak_max: pace.streak_max };
     match shadows::apply_next(&engine.pool, batch.id, &rules, APPLIED_TOGETHER).await {
         Ok(applied) => return Ok(applied.is_some_and(|applied| applied > 0)),
         Err(StoreError::Refused(why)) => log::warn!("{NAME}: batch {}: {why}", batch.id),

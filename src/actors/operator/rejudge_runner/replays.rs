@@ -1,7 +1,7 @@
 //! Event replays: requeues published events one window at a time, behind live events.
 
 use judge_relay_store::StoreError;
-use judge_relay_store::event_replays::work::{self, Open};
+use judge_relay_store::event_replays::work::{self, OpenReplay};
 use judge_relay_store::own_events::replay as own;
 
 use super::NAME;
@@ -31,7 +31,7 @@ pub(super) async fn pass(engine: &Engine) -> anyhow::Result<bool> {
     error.map_or(Ok(moved), Err)
 }
 
-async fn step(engine: &Engine, replay: &Open) -> Result<bool, StoreError> {
+async fn step(engine: &Engine, replay: &OpenReplay) -> Result<bool, StoreError> {
     let settled = work::settle(&engine.pool, replay.id, SETTLED_TOGETHER).await?;
     let moved = if !replay.is_running {
         false

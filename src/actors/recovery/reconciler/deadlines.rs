@@ -11,7 +11,7 @@ use judge_relay_protocol::controller::lost::Watch;
 use judge_relay_protocol::controller::{Model, Outage, PROBE_JOBS, Time};
 use judge_relay_store::controller::{self, held};
 use judge_relay_store::dead_letters::DeadEntry;
-use judge_relay_store::recovery::lost_jobs::Job;
+use judge_relay_store::recovery::lost_jobs::LostJob;
 use judge_relay_store::recovery::{lost_jobs as jobs, orphans};
 use judge_relay_store::{StoreError, StoreResult};
 use tokio::time::Instant;
@@ -100,7 +100,7 @@ pub(super) async fn look(engine: &Engine, memory: &Memory, listening_for: Durati
 }
 
 /// Finds out whether the controller is silent. Returns the overdue job to send again as a probe, if no newer job serves as one.
-async fn watch_silence(engine: &Engine, model: &Model, watch: &Watch<'_>) -> StoreResult<Option<Job>> {
+async fn watch_silence(engine: &Engine, model: &Model, watch: &Watch<'_>) -> StoreResult<Option<LostJob>> {
     let Some(overdue) = jobs::most_overdue(&engine.pool).await? else { return Ok(None) };
     if !model.callbacks.is_active() {
         controller::change(&engine.pool, |model, _| model.overdue(watch)).await?;
@@ -135,7 +135,7 @@ async fn takes_probe(engine: &Engine, since: Option<Time>, outage: fn(&mut Model
 }
 
 /// Errors: PostgreSQL is unavailable.
-async fn end(engine: &Engine, memory: &Memory, lost: &[Job]) -> StoreResult<usize> {
+async fn end(engine: &Engine, memory: &Memory, lost: &[LostJob]) -> StoreResult<usize> {
     if lost.is_empty() {
         return Ok(0);
     }
@@ -154,7 +154,7 @@ async fn end(engine: &Engine, memory: &Memory, lost: &[Job]) -> StoreResult<usiz
     Ok(all)
 }
 
-async fn end_alone(engine: &Engine, memory: &Memory, one: &Job) -> StoreResult<usize> {
+async fn end_alone(engine: &Engine, memory: &Memory, one: &LostJob) -> StoreResult<usize> {
     let error = match transaction(engine, &[*one]).await {
         Err(error) if !error.is_outage() => error,
         result => return result,
@@ -167,14 +167,14 @@ async fn end_alone(engine: &Engine, memory: &Memory, one: &Job) -> StoreResult<u
     Ok(0)
 }
 
-async fn transaction(engine: &Engine, lost: &[Job]) -> StoreResult<usize> {
+async fn transaction(engine: &Engine, lost: &[LostJob]) -> StoreResult<usize> {
     let pace = &engine.config.pace;
     let work = jobs::give_up(&engine.pool, lost, pace.budget, pace.retry, jitter::fraction());
     isolation::limited(&engine.pool, TRANSACTION_LIMIT, work).await
 }
 
 /// Writes one dead letter for each attempt, however often it is called.
-async fn write_dead_letter(engine: &Engine, one: &Job, why: String) -> StoreResult<()> {
+async fn write_dead_letter(engine: &Engine, one: &LostJob, why: String) -> StoreResult<()> {
     log::error!("{NAME}: attempt {} cannot be closed and is dead-lettered: {why}", one.judge_id);
     let dead_letter = DeadEntry {
         boundary: NAME,

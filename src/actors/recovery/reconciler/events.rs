@@ -4,7 +4,7 @@ use std::time::Duration;
 
 use judge_relay_protocol::outgoing::EVENTS;
 use judge_relay_store::clock;
-use judge_relay_store::recovery::lost_events::{self, Sent};
+use judge_relay_store::recovery::lost_events::{self, PublishedEvent};
 use judge_relay_store::recovery::redis_history::{self, Seen};
 use judge_relay_store::recovery::stream_losses::{self, Loss};
 
@@ -88,7 +88,7 @@ pub(super) async fn compare(engine: &Engine, loss: &Loss, history: Option<&str>)
         };
         let ids: Vec<_> = sent.iter().map(|sent| (&*sent.stream_id, sent.event_id)).collect();
         let present = engine.streams.present(EVENTS, &ids, history).await?;
-        let absent: Vec<&Sent> =
+        let absent: Vec<&PublishedEvent> =
             sent.iter().zip(present).filter(|(_, present)| !present).map(|(sent, _)| sent).collect();
         if !absent.is_empty() {
             due += lost_events::requeue(&engine.pool, &absent).await?;

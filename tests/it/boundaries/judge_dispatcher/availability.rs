@@ -1,6 +1,6 @@
 //! JudgeDispatcher: an outage of the controller stops all sending and costs no attempt; a bad request stops nobody.
 
-use judge_relay_fake_controller::{Config as FakeConfig, Key, Role, StatusAnswer, When};
+use judge_relay_fake_controller::{Config as FakeConfig, Key, KeyRole, StatusAnswer, When};
 use judge_relay_protocol::controller::Availability;
 
 use super::{ATTEMPTS, settles_as};
@@ -46,9 +46,9 @@ async fn recovers(relay: &Relay, status: &str, state: Availability, open: impl A
 fn a_key_of_the_wrong_role_is_rejecting_and_costs_nothing() {
     on_relay(Options::default(), async |relay| {
         let key = |role| Key { secret: FakeConfig::SECRET_KEY.to_owned(), role };
-        relay.fake.set_key(FakeConfig::ACCESS_KEY, &key(Role::Observer));
+        relay.fake.set_key(FakeConfig::ACCESS_KEY, &key(KeyRole::Observer));
         let fake = relay.fake.handle();
-        let open = async move || fake.set_key(FakeConfig::ACCESS_KEY, &key(Role::User));
+        let open = async move || fake.set_key(FakeConfig::ACCESS_KEY, &key(KeyRole::User));
         recovers(relay, "403", Availability::Rejecting, open).await;
     });
 }

@@ -4,7 +4,7 @@ use std::time::Duration;
 
 use judge_relay::actors::{ControllerFault, Receives};
 use judge_relay_protocol::controller::Availability;
-use judge_relay_protocol::controller::answer::Fault;
+use judge_relay_protocol::controller::answer::RequestFault;
 use judge_relay_store::instances;
 use uuid::Uuid;
 
@@ -97,7 +97,7 @@ fn with_the_controller_unavailable_or_the_lane_paused_requests_wait_and_finishes
         let (finished, requested) = (buffered(relay).await, published(relay).await);
         held_by(relay, "results", DEAD).await;
         held_by(relay, LANE, DEAD).await;
-        let fault = Fault::new(Availability::Unreachable, "down");
+        let fault = RequestFault::new(Availability::Unreachable, "down");
         relay.process.dispatcher_state.receive(ControllerFault::Stored(Some(fault)));
         relay.process.reaper.reap_all().await.unwrap();
         assert_eq!(relay.standing(finished).await, "judged 1 accepted");

@@ -6,7 +6,7 @@ use std::time::Duration;
 
 use judge_relay_protocol::{CallbackKind, SubmissionId};
 use judge_relay_store::instances;
-use judge_relay_stream::{BufferedFinish, Entry, GROUP, Pending};
+use judge_relay_stream::{BufferedFinish, Entry, GROUP, PendingEntry};
 use uuid::Uuid;
 
 use crate::harness::engine::{Options, Relay, on_relay};
@@ -47,7 +47,7 @@ async fn held_by(relay: &Relay, destination: &str, consumer: &str) -> Vec<Entry>
     relay.engine().streams.read_new(consumer, &[(destination.to_owned(), 1_000)]).await.unwrap()
 }
 
-async fn pending(relay: &Relay, destination: &str) -> Vec<Pending> {
+async fn pending(relay: &Relay, destination: &str) -> Vec<PendingEntry> {
     relay.engine().streams.pending(destination, "-", 1_000).await.unwrap()
 }
 

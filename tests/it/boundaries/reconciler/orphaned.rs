@@ -3,7 +3,7 @@
 use judge_relay::actors::recovery::reconciler::pass;
 use judge_relay_fake_controller::Restart;
 use judge_relay_protocol::{Generation, SubmissionId};
-use judge_relay_store::attempts::{self, Begun, Request, Rules, ToSend};
+use judge_relay_store::attempts::{self, AttemptRules, Begun, JudgingRequest, ToSend};
 use judge_relay_store::instances;
 use uuid::Uuid;
 
@@ -27,10 +27,15 @@ async fn begun_by(relay: &Relay, instance: Uuid, id: SubmissionId) -> ToSend {
         .await;
     let (event_id, stream_id) = row.split_once(' ').unwrap();
     let event_id = event_id.parse().unwrap();
-    let request = Request { event_id, submission: id, generation: Generation(1), stream_id: stream_id.to_owned() };
+    let request =
+        JudgingRequest { event_id, submission: id, generation: Generation(1), stream_id: stream_id.to_owned() };
     let pace = &relay.engine().config.pace;
-    let rules =
-        Rules { instance, retry: relay.engine().config.pace.retry, budget: pace.budget, deadlines: pace.deadlines };
+    let rules = AttemptRules {
+        instance,
+        retry: relay.engine().config.pace.retry,
+        budget: pace.budget,
+        deadlines: pace.deadlines,
+    };
     let consumer = instance.to_string();
     relay.engine().streams.read_new(&consumer, &[("judge:default".to_owned(), 10)]).await.unwrap();
     match attempts::begin(&relay.database.pool, &[request], &rules).await.unwrap().remove(0) {

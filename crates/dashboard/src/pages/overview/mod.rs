@@ -7,7 +7,7 @@ mod tiles;
 
 use chrono::TimeDelta;
 use judge_relay_api::admin::dead_letter_reads::whose;
-use judge_relay_operations::status::{Facts, Problem, Text, oldest_seconds};
+use judge_relay_operations::status::{Facts, Problem, StatusText, oldest_seconds};
 use judge_relay_protocol::controller::Availability;
 use judge_relay_store::controller::status::{self, ControllerStatus};
 use judge_relay_store::statistics::{self, Span, markers};
@@ -117,7 +117,7 @@ fn controller(context: &PageContext, controller: &ControllerStatus) -> Markup {
         }
         @match controller.judgers.as_deref() {
             None => p.quiet { (context.label(L::JudgersUnknown)) },
-            Some([]) => p { (context.preferences.text(Text::NoJudger)) },
+            Some([]) => p { (context.preferences.text(StatusText::NoJudger)) },
             Some(judgers) => ul.judgers tabindex="0" aria-label=(context.label(L::Judgers)) { @for judger in judgers { li {
                 div { span.clip { (verbatim(&judger.name)) } span.number { (number(judger.load)) " / " (number(judger.capacity)) } }
                 progress max=(judger.capacity.max(1)) value=(judger.load) aria-label=(context.label(L::JudgerLoad)) {}

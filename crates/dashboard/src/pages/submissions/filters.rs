@@ -4,7 +4,7 @@ use judge_relay_api::error::ApiError;
 use judge_relay_api::listing::patience;
 use judge_relay_protocol::Verdict;
 use judge_relay_protocol::submission::State;
-use judge_relay_store::names::{self, Kind};
+use judge_relay_store::names::{self, NameKind};
 use judge_relay_store::search::{Search, choices};
 use judge_relay_store::selection::{Count, EXCLUDED, Group, Selection};
 use maud::{Markup, html};
@@ -15,10 +15,10 @@ use crate::pages::submission_parts::{active_filter, facet, name_and_id};
 use crate::parts::{choice, condition, number, tenant_field, time_input};
 
 /// The filters that are folded away, with what can have a name.
-const EXACT: [(&str, L, Option<Kind>); 7] = [
-    ("user_id", L::User, Some(Kind::User)),
-    ("problem_id", L::Problem, Some(Kind::Problem)),
-    ("contest_id", L::Contest, Some(Kind::Contest)),
+const EXACT: [(&str, L, Option<NameKind>); 7] = [
+    ("user_id", L::User, Some(NameKind::User)),
+    ("problem_id", L::Problem, Some(NameKind::Problem)),
+    ("contest_id", L::Contest, Some(NameKind::Contest)),
     ("course_id", L::Course, None),
     ("external_id", L::ExternalId, None),
     ("lane", L::Lane, None),

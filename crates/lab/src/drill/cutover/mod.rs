@@ -17,7 +17,7 @@ use super::catalogue::{Drill, Kind, Size};
 use super::environment::{DrillEnvironment, PREFIX};
 use super::fault::Plan;
 use super::oracle;
-use super::report::{DrillReport, Figure};
+use super::report::{DrillFigure, DrillReport};
 use super::run::{Course, note_deadlocks};
 use super::waiting::eventually;
 
@@ -83,8 +83,8 @@ impl Migration<'_> {
             .await?;
         self.command(&["lanes", "resume", "default"]).await?;
         let mut report = self.examine().await?;
-        report.figures.push(Figure::new("differences found, as planted", differences as f64, ""));
-        report.figures.push(Figure::new("handed over by the rollback", handed_over as f64, ""));
+        report.figures.push(DrillFigure::new("differences found, as planted", differences as f64, ""));
+        report.figures.push(DrillFigure::new("handed over by the rollback", handed_over as f64, ""));
         Ok(report)
     }
 
@@ -200,7 +200,7 @@ impl Migration<'_> {
         violations.extend(doubled.iter().map(|number| format!("submission {number} was counted twice")));
         violations.extend(self.recount().await?);
         let figure =
-            |name, matches: fn(usize, &Row) -> bool| Figure::new(name, judge.numbers(matches).len() as f64, "");
+            |name, matches: fn(usize, &Row) -> bool| DrillFigure::new(name, judge.numbers(matches).len() as f64, "");
         let submissions = judge.rows.borrow().len() as u64;
         Ok(DrillReport {
             submissions,

@@ -17,8 +17,8 @@ use crate::drill::environment::{self, PREFIX};
 use crate::drill::fault::Plan;
 use crate::drill::feed_reader::FeedReader;
 use crate::drill::load_balancer::LoadBalancer;
-use crate::drill::oracle::{self, Evidence};
-use crate::drill::report::{DrillReport, Figure};
+use crate::drill::oracle::{self, Observations};
+use crate::drill::report::{DrillFigure, DrillReport};
 use crate::drill::run::{Course, summary};
 use crate::drill::scenarios::body;
 use crate::drill::watch::jobs_of;
@@ -67,7 +67,7 @@ pub(super) struct Service<'a> {
     feed: FeedReader,
     accepted: RefCell<Vec<Accepted>>,
     began: SystemTime,
-    figures: RefCell<Vec<Figure>>,
+    figures: RefCell<Vec<DrillFigure>>,
     violations: RefCell<Vec<String>>,
 }
 
@@ -226,14 +226,15 @@ impl<'a> Service<'a> {
         }
         self.accepted.replace(accepted);
         let listed = losses.iter().filter_map(|loss| loss["missing"].as_f64()).sum();
-        let figures = [Figure::new("lost and submitted again", lost, ""), Figure::new("listed as missing", listed, "")];
+        let figures =
+            [DrillFigure::new("lost and submitted again", lost, ""), DrillFigure::new("listed as missing", listed, "")];
         self.figures.borrow_mut().extend(figures);
         Ok(())
     }
 
     /// Notes a figure, and a violation if it is above its limit.
     pub(super) fn at_most(&self, name: &str, value: f64, limit: f64, unit: &'static str) {
-        self.figures.borrow_mut().push(Figure::new(name, value, unit));
+        self.figures.borrow_mut().push(DrillFigure::new(name, value, unit));
         if value > limit {
             self.violations.borrow_mut().push(format!("{name}: {value:.1}, more than {limit:.1}"));
         }
@@ -250,7 +251,7 @@ impl<'a> Service<'a> {
             let mut jobs = self.controller.with_journal(jobs_of);
             jobs.retain(|job| kept.contains(&job.submission));
             let running_since = self.replicas.borrow().iter().filter_map(Replica::running_since).collect();
-            let evidence = Evidence {
+            let evidence = Observations {
                 answered: answered.clone(),
                 jobs,
                 running_since,
@@ -268,7 +269,7 @@ impl<'a> Service<'a> {
         report.duplicates_of_judging =
             (self.controller.with_journal(jobs_of).len() as u64).saturating_sub(findings.generations);
         report.figures.extend(self.figures.take());
-        report.figures.push(Figure::new(
+        report.figures.push(DrillFigure::new(
             "end of the load until all is settled",
             load_ended.elapsed().as_secs_f64(),
             "s",

@@ -68,7 +68,7 @@ pub(super) async fn ask(database_url: &str, sql: &str) -> anyhow::Result<Vec<Str
 
 /// What a drill knows from outside of the service.
 #[derive(Clone, Debug)]
-pub struct Evidence {
+pub struct Observations {
     /// Every submission that was answered 202: its id, and the key that it was sent with.
     pub answered: HashMap<String, String>,
     /// What the controller was given.
@@ -110,7 +110,7 @@ pub struct Findings {
 ///
 /// # Errors
 /// A store does not answer.
-pub async fn examine(database_url: &str, redis: (&str, &str), evidence: &Evidence) -> anyhow::Result<Findings> {
+pub async fn examine(database_url: &str, redis: (&str, &str), evidence: &Observations) -> anyhow::Result<Findings> {
     let database = Database::connect(database_url).await?;
     let client = &database.client;
     let mut findings = counts(client).await?;

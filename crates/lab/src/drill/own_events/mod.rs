@@ -14,7 +14,7 @@ use super::catalogue::{Drill, Kind, Size};
 use super::environment::{self, PREFIX};
 use super::fault::Plan;
 use super::oracle;
-use super::report::{DrillReport, Figure, Injected};
+use super::report::{DrillFigure, DrillReport, Injected};
 use super::run::Course;
 use crate::ports::free_port;
 use crate::replica::Replica;
@@ -236,7 +236,7 @@ impl Run<'_> {
             ("duplicates that the consumer skipped", after.duplicates, None),
             ("of these, replayed from the archive", after.duplicates - before.duplicates, Some(before.old_version)),
         ] {
-            report.figures.push(Figure::new(name, found.into(), ""));
+            report.figures.push(DrillFigure::new(name, found.into(), ""));
             let missed = expected.filter(|expected| *expected != found);
             report.violations.extend(missed.map(|expected| format!("{name}: {found} instead of {expected}")));
         }

@@ -10,10 +10,10 @@ use uuid::Uuid;
 
 use crate::drill::client::{Client, Submission};
 use crate::drill::environment::DrillEnvironment;
-use crate::drill::report::Figure;
+use crate::drill::report::DrillFigure;
 use crate::drill::run::Course;
 use crate::drill::watch::Watcher;
-use crate::sql::totals::{self, Progress};
+use crate::sql::totals::{self, RunProgress};
 
 /// The most items that the API takes in one batch.
 const BATCH: usize = 500;
@@ -25,7 +25,7 @@ pub(super) struct Environment<'a> {
     pub(super) fake: &'a FakeHandle,
     pub(super) client: Client,
     pub(super) watcher: Watcher<'a>,
-    pub(super) figures: RefCell<Vec<Figure>>,
+    pub(super) figures: RefCell<Vec<DrillFigure>>,
     pub(super) violations: RefCell<Vec<String>>,
 }
 
@@ -89,7 +89,7 @@ impl<'a> Environment<'a> {
     /// Makes judging instant and waits until `judged + parked` submissions have ended, which must be in these numbers.
     pub(super) async fn settle(&self, judged: usize, parked: usize) -> anyhow::Result<()> {
         self.fake.set(|switches| switches.judge_seconds = 0.0);
-        let is_over = |progress: &Progress| {
+        let is_over = |progress: &RunProgress| {
             progress.judged + progress.parked == (judged + parked) as i64 && self.fake.with_journal(Journal::is_quiet)
         };
         let found = self.until("the end of all submissions", async || self.progress().await.filter(is_over)).await?;
@@ -99,7 +99,7 @@ impl<'a> Environment<'a> {
         Ok(())
     }
 
-    pub(super) async fn progress(&self) -> Option<Progress> {
+    pub(super) async fn progress(&self) -> Option<RunProgress> {
         totals::progress(self.watcher.pool()).await.ok()
     }
 
@@ -122,7 +122,7 @@ impl<'a> Environment<'a> {
     }
 
     pub(super) fn figure(&self, name: &str, value: f64, unit: &'static str) {
-        self.figures.borrow_mut().push(Figure::new(name, value, unit));
+        self.figures.borrow_mut().push(DrillFigure::new(name, value, unit));
     }
 
     /// Notes a figure, and a violation if it is above its limit.

@@ -5,7 +5,7 @@ use std::iter::repeat_n;
 use std::time::{Duration, SystemTime};
 
 use anyhow::ensure;
-use judge_relay_fake_controller::{Config, Flush, Journal, LoseAnswer, Refusal, Restart, When};
+use judge_relay_fake_controller::{Config, Flush, Journal, LoseAnswer, RequestRefusal, Restart, When};
 use serde_json::{Value, json};
 
 use super::environment::{Environment, body};
@@ -133,7 +133,7 @@ pub(super) async fn lost_jobs(env: &Environment<'_>, loss: Loss) -> anyhow::Resu
     env.figure("jobs lost", lost as f64, "");
     let (id, committed) = env.submit_single().await?;
     if loss == Loss::JobsAndKeys {
-        let is_rejected = |journal: &Journal| journal.counters.refusals.contains_key(&Refusal::UnknownKey);
+        let is_rejected = |journal: &Journal| journal.counters.refusals.contains_key(&RequestRefusal::UnknownKey);
         env.until_recorded("a request with the unknown key", is_rejected).await?;
         env.fake.restore_keys();
     }

@@ -17,7 +17,7 @@ use self::priority::Backlog;
 use super::catalogue::{Drill, Kind, Size};
 use super::environment::DrillEnvironment;
 use super::fault::Plan;
-use super::report::{DrillReport, Figure};
+use super::report::{DrillFigure, DrillReport};
 use super::run::{Course, note, note_deadlocks, note_replay, summary};
 
 /// What happens in a variant.
@@ -245,7 +245,7 @@ pub(super) fn add(total: &mut DrillReport, name: &str, report: DrillReport) {
     total.parked += report.parked;
     total.duplicates_of_judging += report.duplicates_of_judging;
     total.seconds += report.seconds;
-    let named = |figure: Figure| Figure { name: format!("{name}: {}", figure.name), ..figure };
+    let named = |figure: DrillFigure| DrillFigure { name: format!("{name}: {}", figure.name), ..figure };
     total.figures.extend(report.figures.into_iter().map(named));
     total.violations.extend(report.violations.iter().map(|text| format!("{name}: {text}")));
 }

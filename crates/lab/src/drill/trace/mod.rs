@@ -11,7 +11,7 @@ mod tests;
 use std::collections::HashSet;
 
 use judge_relay_config::VARIABLES;
-use judge_relay_protocol::model::Rules;
+use judge_relay_protocol::model::ModelRules;
 use judge_relay_protocol::submission::Budget;
 use judge_relay_store::{Pool, StoreResult};
 pub use replay::replay;
@@ -38,7 +38,7 @@ pub struct Replayed {
 ///
 /// # Errors
 /// PostgreSQL does not answer.
-pub async fn check(pool: &Pool, jobs: &[Job], rules: &Rules) -> StoreResult<Replayed> {
+pub async fn check(pool: &Pool, jobs: &[Job], rules: &ModelRules) -> StoreResult<Replayed> {
     let (mut replayed, mut announced, mut after) = (Replayed::default(), HashSet::new(), Uuid::nil());
     loop {
         let page = histories::page(pool, after, PAGE).await?;
@@ -56,7 +56,7 @@ pub async fn check(pool: &Pool, jobs: &[Job], rules: &Rules) -> StoreResult<Repl
 }
 
 impl Replayed {
-    fn note(&mut self, history: &History, rules: &Rules) {
+    fn note(&mut self, history: &History, rules: &ModelRules) {
         match replay(history, rules) {
             Ok(steps) => {
                 self.submissions += 1;
@@ -68,12 +68,12 @@ impl Replayed {
 }
 
 /// The rules of replicas that were started with these variables.
-pub fn rules_of(variables: &[(String, String)]) -> Rules {
+pub fn rules_of(variables: &[(String, String)]) -> ModelRules {
     let number = |name: &str| {
         let own = variables.iter().rev().find(|(other, _)| other == name).map(|(_, value)| &**value);
         let default = VARIABLES.iter().find(|variable| variable.name == name).and_then(|variable| variable.default);
         own.or(default).and_then(|text| text.parse().ok()).unwrap_or(u32::MAX)
     };
     let (attempts_max, rescues_max) = (number("JUDGE_RELAY_ATTEMPTS_MAX"), number("JUDGE_RELAY_RESCUES_MAX"));
-    Rules::production(Budget { attempts_max, rescues_max })
+    ModelRules::production(Budget { attempts_max, rescues_max })
 }

@@ -4,7 +4,7 @@
 use std::collections::HashSet;
 use std::hash::{DefaultHasher, Hash, Hasher};
 
-use judge_relay_protocol::model::Rules;
+use judge_relay_protocol::model::ModelRules;
 use judge_relay_protocol::submission::State;
 
 use super::steps::{Happened, Place};
@@ -33,7 +33,7 @@ struct Stuck {
 ///
 /// # Errors
 /// There is none. Says where the longest way ends, what the tables say came next, and what could have come.
-pub fn replay(history: &History, rules: &Rules) -> Result<usize, String> {
+pub fn replay(history: &History, rules: &ModelRules) -> Result<usize, String> {
     let items = items(history);
     if history.outbox.first().is_none_or(|row| row.cause != "submit" || row.generation != 1) {
         return Err("it was not submitted together with an intent of generation 1".to_owned());
@@ -72,7 +72,7 @@ fn next(
     done: &[bool],
     items: &[Item],
     history: &History,
-    rules: &Rules,
+    rules: &ModelRules,
     reasons: &mut Vec<String>,
 ) -> Vec<(Place, Vec<bool>)> {
     let open = || items.iter().zip(done).filter(|(_, done)| !**done).map(|(item, _)| item);

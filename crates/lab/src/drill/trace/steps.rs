@@ -1,7 +1,7 @@
 //! One step of a replay: applies a recorded step to the model and compares the result with the tables.
 
 use judge_relay_protocol::Verdict;
-use judge_relay_protocol::model::{Answer, Callback, Cause, DeadLetter, Entry, Fate, Rows, Rules, Says};
+use judge_relay_protocol::model::{Answer, Callback, DeadLetter, Entry, Fate, ModelRules, OutboxCause, Rows, Says};
 use judge_relay_protocol::submission::{AttemptState, Begin, State};
 
 use crate::sql::histories::{AttemptRecord, History, OutboxRecord};
@@ -41,7 +41,7 @@ impl Place {
     }
 
     /// The state after the step that this row records.
-    pub(super) fn after(&self, happened: Happened, history: &History, rules: &Rules) -> Result<Place, String> {
+    pub(super) fn after(&self, happened: Happened, history: &History, rules: &ModelRules) -> Result<Place, String> {
         let mut place = self.clone();
         match happened {
             Happened::Begun(attempt) => place.begin(attempt, history, rules)?,
@@ -62,12 +62,12 @@ impl Place {
         Ok(place)
     }
 
-    fn publish(&mut self, row: usize, rules: &Rules) {
+    fn publish(&mut self, row: usize, rules: &ModelRules) {
         let fence = self.rows.claim(row);
         self.rows.mark(fence, Entry { row, copy: 0 }, rules);
     }
 
-    fn begin(&mut self, attempt: usize, history: &History, rules: &Rules) -> Result<(), String> {
+    fn begin(&mut self, attempt: usize, history: &History, rules: &ModelRules) -> Result<(), String> {
         let tried = &history.attempts[attempt];
         let row = history.outbox.iter().position(|row| Some(row.event_id) == tried.event_id);
         let row = row.filter(|row| *row < self.rows.outbox.len()).ok_or("no intent had asked for it")?;
@@ -91,7 +91,7 @@ impl Place {
         Ok(())
     }
 
-    fn apply(&mut self, result: usize, history: &History, rules: &Rules) -> Result<(), String> {
+    fn apply(&mut self, result: usize, history: &History, rules: &ModelRules) -> Result<(), String> {
         let came = &history.results[result];
         let attempt = history.attempts.iter().position(|attempt| attempt.judge_id == came.judge_id);
         let known = attempt.and_then(|attempt| self.names[attempt]);
@@ -128,7 +128,7 @@ impl Place {
     }
 
     /// The steps that could have written the next outbox row without leaving any other row.
-    pub(super) fn outbox_row(&self, history: &History, rules: &Rules) -> Vec<Place> {
+    pub(super) fn outbox_row(&self, history: &History, rules: &ModelRules) -> Vec<Place> {
         let written = self.rows.outbox.len();
         let Some(next) = history.outbox.get(written) else { return Vec::new() };
         let mut ways = Vec::new();
@@ -184,7 +184,7 @@ impl Place {
     }
 
     /// The newest intent had entered its stream, and was lost there.
-    fn lose(&mut self, history: &History, rules: &Rules) -> bool {
+    fn lose(&mut self, history: &History, rules: &ModelRules) -> bool {
         let newest = self.rows.outbox.iter().rposition(|row| !row.cause.is_event() && row.fate != Fate::Superseded);
         newest.is_some_and(|row| {
             if self.rows.outbox[row].fate == Fate::Waiting && history.outbox[row].published.is_some() {
@@ -194,7 +194,7 @@ impl Place {
         })
     }
 
-    fn park(&mut self, next: &OutboxRecord, live: Option<usize>, rules: &Rules) -> bool {
+    fn park(&mut self, next: &OutboxRecord, live: Option<usize>, rules: &ModelRules) -> bool {
         let letter = next.letter.as_deref().unwrap_or_default();
         match (letter, live) {
             ("attempt_budget_spent", Some(attempt)) => self.rows.overdue(attempt, false, rules),
@@ -216,7 +216,7 @@ impl Place {
     fn agrees(&self, written: usize, history: &History) -> Result<(), String> {
         for (at, row) in self.rows.outbox.iter().enumerate().skip(written) {
             let outbox_row = history.outbox.get(at).ok_or_else(|| format!("{:?} was to follow", row.cause))?;
-            if outbox_row.cause.parse::<Cause>() != Ok(row.cause) || outbox_row.generation != row.generation {
+            if outbox_row.cause.parse::<OutboxCause>() != Ok(row.cause) || outbox_row.generation != row.generation {
                 let (cause, generation) = (&outbox_row.cause, outbox_row.generation);
                 let (meant, of) = (row.cause, row.generation);
                 return Err(format!("{meant:?} of generation {of} was to follow, not {cause} of {generation}"));

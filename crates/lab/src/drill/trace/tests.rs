@@ -72,7 +72,7 @@ fn history() -> History {
     }
 }
 
-fn rules() -> Rules {
+fn rules() -> ModelRules {
     rules_of(&[("JUDGE_RELAY_ATTEMPTS_MAX".to_owned(), "3".to_owned())])
 }
 

@@ -15,8 +15,8 @@ use super::catalogue::{Drill, Kind, Size};
 use super::client::Client;
 use super::environment::{DrillEnvironment, PREFIX};
 use super::fault::Plan;
-use super::oracle::{self, Evidence};
-use super::report::{DrillReport, Figure};
+use super::oracle::{self, Observations};
+use super::report::{DrillFigure, DrillReport};
 use super::run::{Course, note_deadlocks, summary};
 use super::scenarios::body;
 use super::waiting::{PATIENCE, eventually};
@@ -160,7 +160,7 @@ pub(super) async fn run(course: &Course<'_>) -> anyhow::Result<DrillReport> {
     .await?;
     drop(judge);
     let findings = eventually(course, async || {
-        let evidence = Evidence {
+        let evidence = Observations {
             answered: tables.submitted.clone(),
             jobs: environment.controller.with_journal(jobs_of),
             running_since: environment.running_since().await,
@@ -175,7 +175,7 @@ pub(super) async fn run(course: &Course<'_>) -> anyhow::Result<DrillReport> {
 
     let mut report = summary(began, None, &findings);
     report.violations = [environment.anomalies().await, client.heard().anomalies].concat();
-    report.figures.push(Figure::new("kills", kills as f64, ""));
+    report.figures.push(DrillFigure::new("kills", kills as f64, ""));
     compare(&mut report, &ask(VERDICTS).await?, &tables);
     note_deadlocks(&mut report, environment.keep_logs(course.logs).await?);
     Ok(report)
@@ -186,8 +186,8 @@ fn compare(report: &mut DrillReport, expected: &[String], tables: &Tables) {
     let ignored = |reason| tables.ignored.get(reason).copied().unwrap_or_default();
     report.lost += expected.iter().filter(|verdict| !applied.contains(verdict)).count() as u64;
     report.doubled += (tables.verdicts.len() - applied.len()) as u64;
-    report.figures.push(Figure::new("verdicts applied in MariaDB", tables.verdicts.len() as f64, ""));
-    report.figures.push(Figure::new("duplicate requests ignored", ignored("duplicate"), ""));
+    report.figures.push(DrillFigure::new("verdicts applied in MariaDB", tables.verdicts.len() as f64, ""));
+    report.figures.push(DrillFigure::new("duplicate requests ignored", ignored("duplicate"), ""));
     if ignored("signature") > 0.0 {
         report.violations.push(format!("the judge rejected {} signatures", ignored("signature")));
     }

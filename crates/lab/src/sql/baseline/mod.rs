@@ -87,7 +87,7 @@ pub struct Count {
 
 /// The stage that the submissions must have reached.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Stage {
+pub enum SeedStage {
     /// Committed with their intents.
     Submitted,
     /// Accepted by the controller.
@@ -97,11 +97,11 @@ pub enum Stage {
 }
 
 /// Counts the rows of which each submission in this stage must have an exact number.
-pub async fn counts(pool: &Pool, tenant: &str, stage: Stage) -> StoreResult<Vec<Count>> {
+pub async fn counts(pool: &Pool, tenant: &str, stage: SeedStage) -> StoreResult<Vec<Count>> {
     let sql = match stage {
-        Stage::Submitted => include_str!("count_submitted.sql"),
-        Stage::Sent => include_str!("count_sent.sql"),
-        Stage::Judged => include_str!("count_judged.sql"),
+        SeedStage::Submitted => include_str!("count_submitted.sql"),
+        SeedStage::Sent => include_str!("count_sent.sql"),
+        SeedStage::Judged => include_str!("count_judged.sql"),
     };
     let rows: Vec<(String, i64, i64)> =
         statement::<(Text, BigInt, BigInt)>(sql).bind::<Text, _>(tenant).load(&mut pool.get().await?).await?;
@@ -109,7 +109,7 @@ pub async fn counts(pool: &Pool, tenant: &str, stage: Stage) -> StoreResult<Vec<
 }
 
 /// An idle transaction that prevents the removal of dead rows until it is dropped.
-pub struct HeldOpen(judge_relay_store::connect::Session);
+pub struct HeldOpen(judge_relay_store::connect::ReadyConnection);
 
 impl HeldOpen {
     /// Opens it.

@@ -12,7 +12,7 @@ mod tests;
 use std::fmt;
 
 pub use kinds::case_verdict;
-pub use report::{Decision, Outcome, Report, parse_finish};
+pub use report::{CasesDecision, FinishOutcome, JudgeReport, parse_finish};
 pub use sanitised::{DEPTH_MAX, LITERAL_BYTES_MAX};
 
 use super::json::{self, Text, Value};

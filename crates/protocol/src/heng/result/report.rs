@@ -13,7 +13,7 @@ const MESSAGE_CHARACTERS_MAX: usize = 300;
 
 /// What the list of cases says by itself.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub enum Decision {
+pub enum CasesDecision {
     /// Every reported case was accepted; whether there are enough of them depends on the request.
     AllAccepted,
     /// The first case that was not accepted decides, or a compile message without any case.
@@ -24,7 +24,7 @@ pub enum Decision {
 
 /// What a finish is for its submission.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub enum Outcome {
+pub enum FinishOutcome {
     /// A verdict on the user's program.
     Verdict(Verdict),
     /// A failure of the judge. It is never a verdict; the attempt is retried.
@@ -33,9 +33,9 @@ pub enum Outcome {
 
 /// A result as it was read.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Report {
+pub struct JudgeReport {
     /// What the cases say.
-    pub decision: Decision,
+    pub decision: CasesDecision,
     /// The distinct verdicts of the failing cases, in the order of their first case.
     pub failures: Vec<Verdict>,
     /// The first failure of the judge in any case that it ran.
@@ -56,38 +56,38 @@ pub struct Report {
     pub sanitised_changed: bool,
 }
 
-impl Report {
-    /// Like [`Report::outcome`], but the failing case that is highest in `order` decides. The first entry is the highest; among
+impl JudgeReport {
+    /// Like [`JudgeReport::outcome`], but the failing case that is highest in `order` decides. The first entry is the highest; among
     /// verdicts that are not listed, the first case decides. Every case matters then, so none may have a failure of the judge.
-    pub fn outcome_by(&self, order: &[Verdict], cases_expected: u32) -> Outcome {
+    pub fn outcome_by(&self, order: &[Verdict], cases_expected: u32) -> FinishOutcome {
         match self.outcome(cases_expected) {
-            Outcome::Verdict(first) if !order.is_empty() => match &self.judge_failure {
-                Some(reason) => Outcome::SystemError(reason.clone()),
-                None => Outcome::Verdict(*order.iter().find(|one| self.failures.contains(one)).unwrap_or(&first)),
+            FinishOutcome::Verdict(first) if !order.is_empty() => match &self.judge_failure {
+                Some(reason) => FinishOutcome::SystemError(reason.clone()),
+                None => FinishOutcome::Verdict(*order.iter().find(|one| self.failures.contains(one)).unwrap_or(&first)),
             },
             outcome => outcome,
         }
     }
 
     /// What the result is, given how many cases the request has. A judger reports one case for a request without any.
-    pub fn outcome(&self, cases_expected: u32) -> Outcome {
+    pub fn outcome(&self, cases_expected: u32) -> FinishOutcome {
         let (reported, expected) = (self.cases_reported, cases_expected.max(1));
         match &self.decision {
             _ if reported > expected => {
-                Outcome::SystemError(format!("the result has {reported} cases, but the job has only {expected}"))
+                FinishOutcome::SystemError(format!("the result has {reported} cases, but the job has only {expected}"))
             }
-            Decision::Failed(verdict) => Outcome::Verdict(*verdict),
-            Decision::SystemError(reason) => Outcome::SystemError(reason.clone()),
-            Decision::AllAccepted if reported == expected => Outcome::Verdict(Verdict::Accepted),
-            Decision::AllAccepted => {
-                Outcome::SystemError(format!("the result has only {reported} of {expected} cases"))
+            CasesDecision::Failed(verdict) => FinishOutcome::Verdict(*verdict),
+            CasesDecision::SystemError(reason) => FinishOutcome::SystemError(reason.clone()),
+            CasesDecision::AllAccepted if reported == expected => FinishOutcome::Verdict(Verdict::Accepted),
+            CasesDecision::AllAccepted => {
+                FinishOutcome::SystemError(format!("the result has only {reported} of {expected} cases"))
             }
         }
     }
 }
 
 /// Reads the body of a finish. Never fails.
-pub fn parse_finish(body: &[u8]) -> Report {
+pub fn parse_finish(body: &[u8]) -> JudgeReport {
     let value = match json::parse(body) {
         Ok(value) => value,
         Err(error) => return unreadable(&error),
@@ -98,7 +98,7 @@ pub fn parse_finish(body: &[u8]) -> Report {
     let listed = cases.unwrap_or_default();
     let times = measured(listed, "time");
     let (failures, judge_failure) = failures(listed);
-    Report {
+    JudgeReport {
         decision: decide(result, cases),
         failures,
         judge_failure,
@@ -112,9 +112,9 @@ pub fn parse_finish(body: &[u8]) -> Report {
     }
 }
 
-fn unreadable(error: &json::ParseError) -> Report {
-    Report {
-        decision: Decision::SystemError(format!("the result is not JSON: {error}")),
+fn unreadable(error: &json::ParseError) -> JudgeReport {
+    JudgeReport {
+        decision: CasesDecision::SystemError(format!("the result is not JSON: {error}")),
         failures: Vec::new(),
         judge_failure: None,
         checker_failed: false,
@@ -127,26 +127,26 @@ fn unreadable(error: &json::ParseError) -> Report {
     }
 }
 
-fn decide(result: Option<&Value>, cases: Option<&[Value]>) -> Decision {
+fn decide(result: Option<&Value>, cases: Option<&[Value]>) -> CasesDecision {
     let Some(cases) = cases else {
-        return Decision::SystemError("the result has no list of cases".to_owned());
+        return CasesDecision::SystemError("the result has no list of cases".to_owned());
     };
     if cases.is_empty() {
         return if has_compile_message(result) {
-            Decision::Failed(Verdict::CompileError)
+            CasesDecision::Failed(Verdict::CompileError)
         } else {
-            Decision::SystemError("the result's list of cases is empty".to_owned())
+            CasesDecision::SystemError("the result's list of cases is empty".to_owned())
         };
     }
     for (at, case) in cases.iter().enumerate() {
         let word = case.get("kind").and_then(Value::as_str);
         match word.map_or(Kind::System, kind_of) {
             Kind::Accepted => {}
-            Kind::User(verdict) => return Decision::Failed(verdict),
-            Kind::System => return Decision::SystemError(system_reason(at, case)),
+            Kind::User(verdict) => return CasesDecision::Failed(verdict),
+            Kind::System => return CasesDecision::SystemError(system_reason(at, case)),
         }
     }
-    Decision::AllAccepted
+    CasesDecision::AllAccepted
 }
 
 fn failures(cases: &[Value]) -> (Vec<Verdict>, Option<String>) {

@@ -8,11 +8,11 @@ use super::*;
 
 const TRAFFIC: &str = include_str!("../../../../../tests/fixtures/heng-traffic.txt");
 
-fn report(text: &str) -> Report {
+fn report(text: &str) -> JudgeReport {
     parse_finish(text.as_bytes())
 }
 
-fn outcome(text: &str, cases_expected: u32) -> Outcome {
+fn outcome(text: &str, cases_expected: u32) -> FinishOutcome {
     report(text).outcome(cases_expected)
 }
 
@@ -21,8 +21,8 @@ fn cases(kinds: &[&str]) -> String {
     format!(r#"{{"result":{{"cases":[{}]}}}}"#, cases.join(","))
 }
 
-fn is_system_error(outcome: &Outcome) -> bool {
-    matches!(outcome, Outcome::SystemError(reason) if !reason.is_empty())
+fn is_system_error(outcome: &FinishOutcome) -> bool {
+    matches!(outcome, FinishOutcome::SystemError(reason) if !reason.is_empty())
 }
 
 #[test]
@@ -43,7 +43,7 @@ fn every_wire_name_is_mapped() {
         ("CompileFileLimitExceed", Verdict::CompileFileLimitExceeded),
         ("CompileFileLimitExceeded", Verdict::CompileFileLimitExceeded),
     ] {
-        assert_eq!(outcome(&cases(&[kind]), 1), Outcome::Verdict(verdict), "{kind}");
+        assert_eq!(outcome(&cases(&[kind]), 1), FinishOutcome::Verdict(verdict), "{kind}");
     }
     for kind in [
         "SystemError",
@@ -65,8 +65,8 @@ fn every_wire_name_is_mapped() {
 #[test]
 fn the_first_case_that_is_not_accepted_decides() {
     let fused = cases(&["Accepted", "WrongAnswer", "Unjudged", "Unjudged"]);
-    assert_eq!(outcome(&fused, 4), Outcome::Verdict(Verdict::WrongAnswer));
-    assert_eq!(outcome(&cases(&["WrongAnswer"]), 4), Outcome::Verdict(Verdict::WrongAnswer));
+    assert_eq!(outcome(&fused, 4), FinishOutcome::Verdict(Verdict::WrongAnswer));
+    assert_eq!(outcome(&cases(&["WrongAnswer"]), 4), FinishOutcome::Verdict(Verdict::WrongAnswer));
     assert!(is_system_error(&outcome(&cases(&["Accepted", "SystemError", "WrongAnswer"]), 3)));
     assert!(is_system_error(&outcome(&cases(&["Unjudged", "WrongAnswer"]), 2)));
 }
@@ -74,10 +74,13 @@ fn the_first_case_that_is_not_accepted_decides() {
 #[test]
 fn accepted_needs_as_many_cases_as_the_request_has_and_at_least_one() {
     let two = cases(&["Accepted", "Accepted"]);
-    assert_eq!(outcome(&two, 2), Outcome::Verdict(Verdict::Accepted));
-    assert_eq!(outcome(&cases(&["Accepted"]), 0), Outcome::Verdict(Verdict::Accepted));
-    assert_eq!(outcome(&two, 0), Outcome::SystemError("the result has 2 cases, but the job has only 1".to_owned()));
-    assert_eq!(outcome(&two, 3), Outcome::SystemError("the result has only 2 of 3 cases".to_owned()));
+    assert_eq!(outcome(&two, 2), FinishOutcome::Verdict(Verdict::Accepted));
+    assert_eq!(outcome(&cases(&["Accepted"]), 0), FinishOutcome::Verdict(Verdict::Accepted));
+    assert_eq!(
+        outcome(&two, 0),
+        FinishOutcome::SystemError("the result has 2 cases, but the job has only 1".to_owned())
+    );
+    assert_eq!(outcome(&two, 3), FinishOutcome::SystemError("the result has only 2 of 3 cases".to_owned()));
     assert!(is_system_error(&outcome(&cases(&[]), 0)));
 }
 
@@ -85,9 +88,9 @@ fn accepted_needs_as_many_cases_as_the_request_has_and_at_least_one() {
 fn an_empty_list_with_a_compile_message_is_a_compile_error() {
     let with = |cases: &str, extra: &str| format!(r#"{{"result":{{"cases":{cases},"extra":{extra}}}}}"#);
     let message = r#"{"user":{"compileMessage":"x.c:1: error"}}"#;
-    assert_eq!(outcome(&with("[]", message), 3), Outcome::Verdict(Verdict::CompileError));
+    assert_eq!(outcome(&with("[]", message), 3), FinishOutcome::Verdict(Verdict::CompileError));
     let broken = r#"{"user":{"compileMessage":"\ud800"}}"#;
-    assert_eq!(outcome(&with("[]", broken), 3), Outcome::Verdict(Verdict::CompileError));
+    assert_eq!(outcome(&with("[]", broken), 3), FinishOutcome::Verdict(Verdict::CompileError));
     for (cases, extra) in [
         ("[]", r#"{"user":{"compileMessage":""}}"#),
         ("[]", r#"{"user":{"compileMessage":null}}"#),
@@ -100,7 +103,7 @@ fn an_empty_list_with_a_compile_message_is_a_compile_error() {
         assert!(is_system_error(&outcome(&with(cases, extra), 1)), "{cases} {extra}");
     }
     let warned = with(r#"[{"kind":"Accepted"}]"#, message);
-    assert_eq!(outcome(&warned, 1), Outcome::Verdict(Verdict::Accepted), "a warning is no error");
+    assert_eq!(outcome(&warned, 1), FinishOutcome::Verdict(Verdict::Accepted), "a warning is no error");
 }
 
 #[test]
@@ -131,7 +134,7 @@ fn odd_bodies_are_system_errors_and_never_verdicts() {
         let report = report(body);
         assert!(is_system_error(&report.outcome(0)) && is_system_error(&report.outcome(1)), "{body}");
         serde_json::from_str::<serde_json::Value>(&report.sanitised).expect("JSON");
-        let Outcome::SystemError(reason) = report.outcome(1) else { unreachable!() };
+        let FinishOutcome::SystemError(reason) = report.outcome(1) else { unreachable!() };
         assert!(!reason.contains('\0'), "{body:?}");
     }
     let deep = format!("{{\"result\":{}{}}}", "[".repeat(100_000), "]".repeat(100_000));
@@ -142,9 +145,12 @@ fn odd_bodies_are_system_errors_and_never_verdicts() {
 fn the_reason_of_a_system_error_tells_what_the_judger_said() {
     let body =
         r#"{"result":{"cases":[{"kind":"Accepted"},{"kind":"SystemError","extraMessage":"no disk\u0000\ud800"}]}}"#;
-    assert_eq!(outcome(body, 2), Outcome::SystemError("case 2 is SystemError: no disk\u{fffd}\u{fffd}".to_owned()));
+    assert_eq!(
+        outcome(body, 2),
+        FinishOutcome::SystemError("case 2 is SystemError: no disk\u{fffd}\u{fffd}".to_owned())
+    );
     let long = format!(r#"{{"result":{{"cases":[{{"kind":"{0}","extraMessage":"{0}"}}]}}}}"#, "字".repeat(5_000));
-    let Outcome::SystemError(reason) = outcome(&long, 1) else { panic!("a verdict") };
+    let FinishOutcome::SystemError(reason) = outcome(&long, 1) else { panic!("a verdict") };
     assert!(reason.chars().count() < 400);
 }
 
@@ -158,7 +164,7 @@ fn times_and_memory_are_read_leniently() {
             {"kind":"Accepted","time":"7","memory":true},
             {"kind":"Accepted"}]}}"#,
     );
-    assert_eq!(report.outcome(5), Outcome::Verdict(Verdict::Accepted));
+    assert_eq!(report.outcome(5), FinishOutcome::Verdict(Verdict::Accepted));
     assert_eq!((report.time_max_ms, report.time_total_ms), (Some(16), Some(16)));
     assert_eq!(report.memory_max_bytes, Some(1_048_577));
     assert!(!report.sanitised_changed);
@@ -174,7 +180,7 @@ fn the_recorded_results_are_read() {
     let body = TRAFFIC.lines().find(|line| line.starts_with(r#"{"result":{"cases":[{"kind":"WrongAnswer""#));
     let body = body.expect("recorded");
     let report = report(body);
-    assert_eq!(report.outcome(2), Outcome::Verdict(Verdict::WrongAnswer));
+    assert_eq!(report.outcome(2), FinishOutcome::Verdict(Verdict::WrongAnswer));
     assert_eq!((report.cases_reported, report.time_max_ms, report.time_total_ms), (2, Some(15), Some(30)));
     assert_eq!(report.memory_max_bytes, Some(1_048_576));
     assert_eq!((report.sanitised.as_str(), report.sanitised_changed), (body, false));
@@ -222,7 +228,7 @@ fn a_message_of_megabytes_is_kept_whole() {
     let message = "x\\u0000".repeat(700_000);
     let body = format!(r#"{{"result":{{"cases":[{{"kind":"WrongAnswer","extraMessage":"{message}"}}]}}}}"#);
     let report = report(&body);
-    assert_eq!(report.outcome(1), Outcome::Verdict(Verdict::WrongAnswer));
+    assert_eq!(report.outcome(1), FinishOutcome::Verdict(Verdict::WrongAnswer));
     assert_eq!(report.sanitised.matches("x\u{fffd}").count(), 700_000);
 }
 

@@ -1,6 +1,6 @@
 //! The events from which test sequences are built.
 
-use super::super::Outcome;
+use super::super::FinishOutcome;
 use crate::Verdict;
 
 /// The content of a finish callback.
@@ -14,11 +14,11 @@ pub(super) enum Says {
 impl Says {
     pub(super) const ALL: [Says; 3] = [Says::Right, Says::Wrong, Says::Failed];
 
-    pub(super) fn outcome(self) -> Outcome {
+    pub(super) fn outcome(self) -> FinishOutcome {
         match self {
-            Says::Right => Outcome::Verdict(Verdict::Accepted),
-            Says::Wrong => Outcome::Verdict(Verdict::WrongAnswer),
-            Says::Failed => Outcome::SystemError("failed".to_owned()),
+            Says::Right => FinishOutcome::Verdict(Verdict::Accepted),
+            Says::Wrong => FinishOutcome::Verdict(Verdict::WrongAnswer),
+            Says::Failed => FinishOutcome::SystemError("failed".to_owned()),
         }
     }
 }

@@ -2,7 +2,7 @@
 
 use uuid::Uuid;
 
-use super::super::operator::{Cancelled, Refusal, cancel, redrive, rejudge};
+use super::super::operator::{Cancelled, CommandRefusal, cancel, redrive, rejudge};
 use super::super::*;
 
 const BUDGET: Budget = Budget { attempts_max: 3, rescues_max: 2 };
@@ -56,7 +56,7 @@ fn entries() -> String {
     text
 }
 
-fn applied(standing: Option<&Standing>, attempt: Option<AttemptState>, says: Outcome, same: bool) -> String {
+fn applied(standing: Option<&Standing>, attempt: Option<AttemptState>, says: FinishOutcome, same: bool) -> String {
     let one = Finish { generation: Generation(2), outcome: says, attempt, same_body_as_before: same };
     match finish(standing, &one, BUDGET) {
         Applied::Retry(_) => "retry".to_owned(),
@@ -92,8 +92,8 @@ fn finishes() -> String {
     ];
     let mut text = String::new();
     for (says, outcome) in [
-        ("a verdict", Outcome::Verdict(Verdict::WrongAnswer)),
-        ("a system error", Outcome::SystemError("x".to_owned())),
+        ("a verdict", FinishOutcome::Verdict(Verdict::WrongAnswer)),
+        ("a system error", FinishOutcome::SystemError("x".to_owned())),
     ] {
         text += &format!("{says:32}");
         text += &attempts.map(|(name, ..)| format!("{name:14}")).concat();
@@ -170,7 +170,7 @@ cancelled             it is cancelled, not parked      it is cancelled already
 
 fn actions() -> String {
     let mut text = format!("{:22}{:33}{}\n", "operator command", "redrive", "cancel");
-    let short = |refusal: Refusal| refusal.to_string().split([':', ';']).next().unwrap_or_default().to_owned();
+    let short = |refusal: CommandRefusal| refusal.to_string().split([':', ';']).next().unwrap_or_default().to_owned();
     for state in State::ALL {
         let standing = standing(state, 3, 0);
         for (name, verdict) in [(state.as_str(), None), ("  after a verdict", Some(Generation(1)))] {
@@ -206,7 +206,7 @@ fn a_late_finish_of_a_cancelled_rejudge_is_stale() {
     let back = Standing { last_generation: Generation(3), ..standing(State::Judged, 1, 0) };
     let one = Finish {
         generation: Generation(3),
-        outcome: Outcome::Verdict(Verdict::Accepted),
+        outcome: FinishOutcome::Verdict(Verdict::Accepted),
         attempt: Some(AttemptState::Closed),
         same_body_as_before: false,
     };
@@ -217,7 +217,7 @@ fn a_late_finish_of_a_cancelled_rejudge_is_stale() {
 fn a_finish_of_a_future_generation_is_kept_for_later() {
     let one = Finish {
         generation: Generation(3),
-        outcome: Outcome::Verdict(Verdict::Accepted),
+        outcome: FinishOutcome::Verdict(Verdict::Accepted),
         attempt: None,
         same_body_as_before: false,
     };

@@ -4,11 +4,11 @@
 
 use std::collections::{HashMap, HashSet};
 
-use super::super::operator::{self, Cancelled, Refusal};
+use super::super::operator::{self, Cancelled, CommandRefusal};
 use super::super::{Applied, Begin, Finish, LiveAttempt, NoNeed, Standing, State, begin, deltas, finish};
 use super::events::{Event, Says};
 use super::world::{BUDGET, PRODUCTION, Rules, World};
-use crate::submission::{Budget, Deltas, Outcome};
+use crate::submission::{Budget, Deltas, FinishOutcome};
 use crate::{Generation, Verdict};
 
 const LENGTH: usize = 6;
@@ -47,7 +47,7 @@ fn broken_state(world: &World) -> Option<&'static str> {
 
 /// The guarantee that a step violates.
 fn broken_step(before: &World, event: Event, after: &World) -> Option<&'static str> {
-    let is_verdict = |says: Says| matches!(says.outcome(), Outcome::Verdict(_));
+    let is_verdict = |says: Says| matches!(says.outcome(), FinishOutcome::Verdict(_));
     let is_usable = match event {
         Event::Finished(at, says) => is_verdict(says) && before.attempts[at].generation == before.generation,
         Event::FinishedUnknown(says) => is_verdict(says),
@@ -130,7 +130,7 @@ fn a_finish_that_ignores_generations_is_noticed() {
 fn a_finish_that_judges_again_is_noticed() {
     fn mutant(standing: Option<&Standing>, one: &Finish, budget: Budget) -> Applied {
         match (standing, &one.outcome) {
-            (Some(standing), Outcome::Verdict(verdict)) if one.generation == standing.generation => {
+            (Some(standing), FinishOutcome::Verdict(verdict)) if one.generation == standing.generation => {
                 Applied::Verdict(*verdict)
             }
             _ => finish(standing, one, budget),
@@ -194,7 +194,7 @@ fn deltas_that_forget_what_is_counted_are_noticed() {
 
 #[test]
 fn a_cancel_that_keeps_the_generation_of_the_rejudge_is_noticed() {
-    fn mutant(standing: &Standing, verdict: Option<Generation>) -> Result<Cancelled, Refusal> {
+    fn mutant(standing: &Standing, verdict: Option<Generation>) -> Result<Cancelled, CommandRefusal> {
         let left = operator::cancel(standing, verdict)?;
         Ok(Cancelled { generation: standing.generation, ..left })
     }

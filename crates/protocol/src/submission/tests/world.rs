@@ -3,7 +3,7 @@
 
 use uuid::Uuid;
 
-use super::super::operator::{self, Cancelled, Refusal};
+use super::super::operator::{self, Cancelled, CommandRefusal};
 use super::super::{
     Applied, AttemptState, Begin, Budget, Deltas, Finish, LiveAttempt, Standing, State, begin, deltas, finish,
 };
@@ -23,7 +23,7 @@ pub(super) struct Rules {
     pub begin: fn(Option<&Standing>, Option<&LiveAttempt>, Generation, Budget) -> Begin,
     pub finish: fn(Option<&Standing>, &Finish, Budget) -> Applied,
     pub deltas: fn(Option<Verdict>, Verdict) -> Deltas,
-    pub cancel: fn(&Standing, Option<Generation>) -> Result<Cancelled, Refusal>,
+    pub cancel: fn(&Standing, Option<Generation>) -> Result<Cancelled, CommandRefusal>,
     /// An unsent POST makes the submission due again only while its state is `judging`.
     pub not_sent_needs_judging: bool,
 }
