@@ -43,7 +43,7 @@ pub enum InjectedFailure {
 }
 
 impl FieldValue for InjectedFailure {
-    fn read(fields: &mut Fields<'_>, name: &str) -> Option<Self> {
+    fn read_value(fields: &mut Fields<'_>, name: &str) -> Option<Self> {
         fields.parsed(name, |word| Self::from_str(word, false).map_err(|_| "must be one of: panic, stop, hang"))
     }
 }

@@ -28,7 +28,7 @@ macro_rules! command {
             const FIELDS: &[&str] = &[$(stringify!($field)),+];
 
             fn from_fields(fields: &mut $crate::fields::Fields<'_>) -> Self {
-                $name { $($field: $crate::command::Field::read(fields, stringify!($field)),)+ }
+                $name { $($field: $crate::command::Field::read_field(fields, stringify!($field)),)+ }
             }
         }
     };
@@ -141,23 +141,23 @@ impl Validation {
 /// The type of a field's value.
 pub trait FieldValue: Sized {
     /// `None`: the field is missing or null, or it has another type, which is then reported.
-    fn read(fields: &mut Fields<'_>, name: &str) -> Option<Self>;
+    fn read_value(fields: &mut Fields<'_>, name: &str) -> Option<Self>;
 }
 
 /// The type of a field: a [`FieldValue`] that must be given, or an `Option` of one.
 pub trait Field {
-    fn read(fields: &mut Fields<'_>, name: &str) -> Self;
+    fn read_field(fields: &mut Fields<'_>, name: &str) -> Self;
 }
 
 impl<T: FieldValue + Default> Field for T {
-    fn read(fields: &mut Fields<'_>, name: &str) -> T {
-        fields.required_raw(name).and_then(|_| FieldValue::read(fields, name)).unwrap_or_default()
+    fn read_field(fields: &mut Fields<'_>, name: &str) -> T {
+        fields.required_raw(name).and_then(|_| FieldValue::read_value(fields, name)).unwrap_or_default()
     }
 }
 
 impl<T: FieldValue> Field for Option<T> {
-    fn read(fields: &mut Fields<'_>, name: &str) -> Option<T> {
-        T::read(fields, name)
+    fn read_field(fields: &mut Fields<'_>, name: &str) -> Option<T> {
+        T::read_value(fields, name)
     }
 }
 
@@ -166,13 +166,13 @@ impl<T: FieldValue> Field for Option<T> {
 pub struct Nullable<T>(pub Option<Option<T>>);
 
 impl<T: FieldValue> Field for Nullable<T> {
-    fn read(fields: &mut Fields<'_>, name: &str) -> Nullable<T> {
-        Nullable(if fields.is_null(name) { Some(None) } else { T::read(fields, name).map(Some) })
+    fn read_field(fields: &mut Fields<'_>, name: &str) -> Nullable<T> {
+        Nullable(if fields.is_null(name) { Some(None) } else { T::read_value(fields, name).map(Some) })
     }
 }
 
 impl<C: Command> FieldValue for C {
-    fn read(fields: &mut Fields<'_>, name: &str) -> Option<C> {
+    fn read_value(fields: &mut Fields<'_>, name: &str) -> Option<C> {
         let Input { command, problems } = C::read_at(fields.raw(name)?, &fields.path_of(name));
         fields.report_all(problems);
         Some(command)
@@ -180,20 +180,20 @@ impl<C: Command> FieldValue for C {
 }
 
 impl FieldValue for String {
-    fn read(fields: &mut Fields<'_>, name: &str) -> Option<String> {
+    fn read_value(fields: &mut Fields<'_>, name: &str) -> Option<String> {
         fields.text(name)
     }
 }
 
 impl FieldValue for DateTime<Utc> {
-    fn read(fields: &mut Fields<'_>, name: &str) -> Option<DateTime<Utc>> {
+    fn read_value(fields: &mut Fields<'_>, name: &str) -> Option<DateTime<Utc>> {
         fields.parsed(name, parse_time)
     }
 }
 
 /// A larger number counts as the largest.
 impl FieldValue for i64 {
-    fn read(fields: &mut Fields<'_>, name: &str) -> Option<i64> {
+    fn read_value(fields: &mut Fields<'_>, name: &str) -> Option<i64> {
         let number: i128 = typed(fields, name, "must be an integer number")?;
         Some(i64::try_from(number).unwrap_or(if number < 0 { i64::MIN } else { i64::MAX }))
     }
@@ -201,7 +201,7 @@ impl FieldValue for i64 {
 
 /// Any JSON, with its text as it came.
 impl FieldValue for Box<RawValue> {
-    fn read(fields: &mut Fields<'_>, name: &str) -> Option<Box<RawValue>> {
+    fn read_value(fields: &mut Fields<'_>, name: &str) -> Option<Box<RawValue>> {
         fields.raw(name).map(RawValue::to_owned)
     }
 }
@@ -215,7 +215,7 @@ pub fn typed<T: DeserializeOwned>(fields: &mut Fields<'_>, name: &str, rule: &st
 macro_rules! values {
     ($($kind:ty: $rule:literal,)+) => {$(
         impl FieldValue for $kind {
-            fn read(fields: &mut Fields<'_>, name: &str) -> Option<$kind> {
+            fn read_value(fields: &mut Fields<'_>, name: &str) -> Option<$kind> {
                 typed(fields, name, $rule)
             }
         }

@@ -88,7 +88,7 @@ command!(impl OldVerdict { idempotency_key, external_id, verdict, time_ms, memor
 
 /// Validates each item as it is read. The limits on items and problems bound the time and the size of the response.
 impl FieldValue for Vec<OldVerdict> {
-    fn read(fields: &mut Fields<'_>, name: &str) -> Option<Self> {
+    fn read_value(fields: &mut Fields<'_>, name: &str) -> Option<Self> {
         let Ok((items, 1..=ATTACH_MAX)) = first_items(fields.raw(name)?, ATTACH_MAX) else {
             fields.report(name, format!("must be a list of 1 to {ATTACH_MAX} results"));
             return None;

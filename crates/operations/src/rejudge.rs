@@ -33,7 +33,7 @@ command! {
 pub(crate) struct RequestPatch {}
 
 impl FieldValue for Priority {
-    fn read(fields: &mut Fields<'_>, name: &str) -> Option<Priority> {
+    fn read_value(fields: &mut Fields<'_>, name: &str) -> Option<Priority> {
         typed(fields, name, "must be low, normal or high")
     }
 }

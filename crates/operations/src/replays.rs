@@ -30,12 +30,12 @@ impl Command for Selection {
 
     fn from_fields(fields: &mut Fields<'_>) -> Selection {
         Selection {
-            ids: Field::read(fields, "ids"),
+            ids: Field::read_field(fields, "ids"),
             problem_id: fields.text("problem_id"),
             aggregate_type: fields.text("aggregate_type"),
             aggregate_id: fields.text("aggregate_id"),
-            from: FieldValue::read(fields, "from").map(|TimeBound(at)| at),
-            to: FieldValue::read(fields, "to").map(|TimeBound(at)| at),
+            from: FieldValue::read_value(fields, "from").map(|TimeBound(at)| at),
+            to: FieldValue::read_value(fields, "to").map(|TimeBound(at)| at),
         }
     }
 }

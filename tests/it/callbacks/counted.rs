@@ -7,7 +7,7 @@ use judge_relay_base::telemetry::METRICS;
 use judge_relay_protocol::CallbackKind;
 
 use super::{accepted, at_controller, post};
-use crate::harness::engine::{Options, Relay, on_relay};
+use crate::harness::engine::{Options, Relay, on_relay_with_outages};
 
 /// Set in the process that runs this test alone: counters are the whole process's.
 const ALONE: &str = "JUDGE_RELAY_TEST_ALONE";
@@ -70,7 +70,7 @@ async fn every_outcome(relay: &mut Relay) {
 #[test]
 fn every_callback_is_counted_once() {
     if std::env::var_os(ALONE).is_some() {
-        on_relay(Options::default(), every_outcome);
+        on_relay_with_outages(Options::default(), every_outcome);
         return;
     }
     let alone = Command::new(std::env::current_exe().unwrap())

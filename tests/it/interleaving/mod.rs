@@ -56,8 +56,8 @@ fn tell(seeds: Vec<u64>) -> (Cuts, Vec<String>) {
 
 #[test]
 fn whoever_takes_turns_and_whoever_is_cut_every_promise_is_kept() {
-    let first = number("JUDGE_RELAY_SWEEP_SEED").unwrap_or(0);
-    let count = number("JUDGE_RELAY_SWEEP_SEEDS").unwrap_or(SEEDS);
+    let first = number("TEST_SWEEP_SEED").unwrap_or(0);
+    let count = number("TEST_SWEEP_SEEDS").unwrap_or(SEEDS);
     let worker = |at| {
         let seeds = (first..first + count).filter(|seed| seed % THREADS == at).collect();
         thread::spawn(move || tell(seeds))
@@ -70,7 +70,7 @@ fn whoever_takes_turns_and_whoever_is_cut_every_promise_is_kept() {
         found.extend(wrong);
     }
     println!("{count} seeds; cuts after so many steps, of passes that came so far:\n{}", cuts.table());
-    let again = "tell one again with JUDGE_RELAY_SWEEP_SEED=… JUDGE_RELAY_SWEEP_SEEDS=1 cargo test --test it interleaving::whoever";
+    let again = "tell one again with TEST_SWEEP_SEED=… TEST_SWEEP_SEEDS=1 cargo test --test it interleaving::whoever";
     assert!(found.is_empty(), "{}\n{again}", found.join("\n"));
     if count >= SEEDS {
         let never: Vec<&str> = PLACES.iter().map(|(kind, _)| *kind).filter(|kind| cuts.of(kind) == 0).collect();
@@ -119,8 +119,8 @@ fn a_mark_before_the_append_is_found() {
 /// machine, PostgreSQL's timeouts can make runs diverge; the seed is then run again.
 #[test]
 fn a_seed_tells_the_same_story_again() {
-    let first = number("JUDGE_RELAY_SWEEP_SEED").unwrap_or(0);
-    let count = number("JUDGE_RELAY_SWEEP_SEEDS").unwrap_or(REPEATED_SEEDS);
+    let first = number("TEST_SWEEP_SEED").unwrap_or(0);
+    let count = number("TEST_SWEEP_SEEDS").unwrap_or(REPEATED_SEEDS);
     actix::System::new().block_on(async {
         let mut world = World::new().await;
         for seed in first..first + count {

@@ -8,9 +8,11 @@ use super::logical_server;
 use crate::harness::command::run_on;
 use crate::harness::database::{TestDatabase, connect, pool, rows, until};
 
+/// Without `no_replica`, since these tests start none.
 fn problem_codes(url: &str) -> Vec<String> {
     let status: Value = serde_json::from_slice(&run_on(url, &["status", "--json"]).stdout).unwrap();
-    status["problems"].as_array().unwrap().iter().filter_map(|one| Some(one["code"].as_str()?.to_owned())).collect()
+    let codes = status["problems"].as_array().unwrap().iter().map(|one| one["code"].as_str().unwrap().to_owned());
+    codes.filter(|code| code != "no_replica").collect()
 }
 
 #[tokio::test]

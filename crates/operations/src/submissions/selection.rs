@@ -54,7 +54,7 @@ command! {
 pub struct TimeBound(pub DateTime<Utc>);
 
 impl FieldValue for TimeBound {
-    fn read(fields: &mut Fields<'_>, name: &str) -> Option<TimeBound> {
+    fn read_value(fields: &mut Fields<'_>, name: &str) -> Option<TimeBound> {
         typed(fields, name, "must be a time with its offset: 2030-01-31T12:00:00Z").map(TimeBound)
     }
 }

@@ -52,7 +52,7 @@ command! {
 }
 
 impl FieldValue for Role {
-    fn read(fields: &mut Fields<'_>, name: &str) -> Option<Role> {
+    fn read_value(fields: &mut Fields<'_>, name: &str) -> Option<Role> {
         let rule = || format!("must be one of: {}", Role::ALL.map(Role::as_str).join(", "));
         fields.parsed(name, |word| Role::of(word).ok_or_else(rule))
     }

@@ -130,7 +130,7 @@ pub async fn waiting(pool: &Pool, condition: &Condition<'_>, limit: i64) -> Stor
     let text: String = statement::<Text>(waiting_sql())
         .bind::<Text, _>(condition.tenant)
         .bind::<Text, _>(condition.destination)
-        .bind::<SqlUuid, _>(condition.after.unwrap_or(Uuid::nil()))
+        .bind::<SqlUuid, _>(condition.after.unwrap_or_default())
         .bind::<Nullable<Text>, _>(condition.state)
         .bind::<BigInt, _>(limit + 1)
         .get_result(&mut pool.get().await?)

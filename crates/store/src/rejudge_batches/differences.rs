@@ -81,7 +81,7 @@ pub async fn list(
     let rows: Vec<String> = statement::<Text>(include_str!("differences.sql"))
         .bind::<SqlUuid, _>(batch)
         .bind::<Text, _>(tenant)
-        .bind::<SqlUuid, _>(after.unwrap_or(Uuid::nil()))
+        .bind::<SqlUuid, _>(after.unwrap_or_default())
         .bind::<BigInt, _>(limit)
         .bind::<Nullable<Text>, _>(&filter.change)
         .bind::<Nullable<Text>, _>(&filter.old_verdict)

@@ -121,7 +121,7 @@ fn current_status(context: &PageContext, answer: &SubmissionAnswer) -> Markup {
     let place = &answer.place;
     html! {
         section.sheet.where data-key="status" {
-            h2 { (context.label(L::WhereIsIt)) " " (badge(context, &self::place(answer))) }
+            h2 { (context.label(L::WhereIsIt)) " " (badge(context, self::place(answer))) }
             dl.facts {
                 div { dt { (context.label(L::WhoHoldsIt)) } dd { (history::sentence(context, &place.holder)) } }
                 div { dt { (context.label(L::WhatNext)) } dd { (history::sentence(context, &place.next)) } }
