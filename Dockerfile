@@ -12,11 +12,8 @@ COPY Cargo.toml Cargo.lock build.rs ./
 COPY migrations migrations
 COPY crates crates
 COPY src src
-# Without the demo, the drills and the benchmarks, which need servers that the image lacks. The cache keeps the compiled
-# dependencies between builds.
-RUN --mount=type=cache,target=/build/target \
-    cargo build --profile dist --locked --no-default-features \
-    && cp target/dist/judge-relay .
+# Without the demo, the drills and the benchmarks, which need servers that the image lacks.
+RUN cargo build --profile dist --locked --no-default-features
 
 COPY scripts/licences scripts/
 RUN cargo fetch --locked && scripts/licences notices > THIRD-PARTY-NOTICES
@@ -26,7 +23,7 @@ FROM debian:bookworm-slim
 RUN apt-get update \
     && apt-get install -y --no-install-recommends ca-certificates \
     && rm -rf /var/lib/apt/lists/*
-COPY --from=build /build/judge-relay /usr/local/bin/judge-relay
+COPY --from=build /build/target/dist/judge-relay /usr/local/bin/judge-relay
 COPY LICENSE-APACHE LICENSE-MIT /usr/share/doc/judge-relay/
 COPY --from=build /build/THIRD-PARTY-NOTICES /usr/share/doc/judge-relay/
 
