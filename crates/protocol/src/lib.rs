@@ -30,6 +30,7 @@ pub mod heng;
 
 pub mod consumer_lag;
 pub mod health;
+pub mod judger_status;
 pub mod named;
 pub mod position;
 pub mod random;

@@ -1,0 +1,61 @@
+//! What `judge-relay judger` reports of itself. The judger writes these types, and the service reads them.
+
+use serde::{Deserialize, Serialize};
+use utoipa::ToSchema;
+
+/// The route below the prefix. It takes a GET signed with `HENG_AK`; heng-controller answers 404.
+pub const ROUTE: &str = "/judger/status";
+/// The value of [`JudgerStatus::kind`].
+pub const KIND: &str = "judge-relay-judger";
+/// The header with the start id, in each answer of the judger.
+pub const START_ID_HEADER: &str = "x-judger-start-id";
+
+/// One answer of [`ROUTE`].
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(default)]
+pub struct JudgerStatus {
+    /// Always [`KIND`].
+    pub kind: String,
+    pub version: String,
+    /// Changes whenever the judger has forgotten its jobs.
+    pub start_id: String,
+    /// The age of the start id. Every job that was accepted earlier is lost.
+    pub uptime_ms: u64,
+    /// It got SIGTERM: it takes no jobs and starts none, but finishes those that run.
+    pub draining: bool,
+    /// Jobs that wait for a slot.
+    pub queued: usize,
+    /// Jobs in a slot.
+    pub running: usize,
+    /// Results that the service has not confirmed yet.
+    pub undelivered: usize,
+    /// By name.
+    pub sandboxes: Vec<SandboxStatus>,
+}
+
+/// A sandbox of the judger.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+#[serde(default)]
+pub struct SandboxStatus {
+    /// `local`, or the address and port of a go-judge.
+    pub name: String,
+    /// Jobs that it takes at once while it has no fault.
+    pub slots: usize,
+    /// Jobs that it runs now.
+    pub load: usize,
+    /// Why it gets no jobs.
+    pub fault: Option<String>,
+    /// The languages that passed their self-test here. Those that are being tested are in neither list.
+    pub languages: Vec<String>,
+    /// The languages that failed it.
+    pub failed_languages: Vec<FailedLanguage>,
+}
+
+/// A language whose known good program failed in a sandbox.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+#[serde(default)]
+pub struct FailedLanguage {
+    pub language: String,
+    /// What went wrong; it may quote the compiler.
+    pub reason: String,
+}
