@@ -33,6 +33,7 @@ use std::path::{Path, PathBuf};
 
 use anyhow::Context;
 pub use catalogue::{DRILLS, Drill, Size};
+use futures_util::future::LocalBoxFuture;
 use judge_relay_fake_controller::Random;
 pub use report::{DrillFigure, DrillReport, DrillRunReport, Injected};
 pub use restart::Recovery;
@@ -67,7 +68,15 @@ pub struct DrillSettings {
 ///
 /// # Errors
 /// A report cannot be written. A drill that breaks off is a drill that failed, and the next one follows.
-pub async fn run(options: &DrillSettings, say: &dyn Fn(&str, &str)) -> anyhow::Result<DrillRunReport> {
+pub fn run<'a>(
+    options: &'a DrillSettings,
+    say: &'a dyn Fn(&str, &str),
+) -> LocalBoxFuture<'a, anyhow::Result<DrillRunReport>> {
+    // Boxed, or the caller's crate would compile all drills, with full optimisation.
+    Box::pin(run_and_report(options, say))
+}
+
+async fn run_and_report(options: &DrillSettings, say: &dyn Fn(&str, &str)) -> anyhow::Result<DrillRunReport> {
     let (mut drills, mut left_out) = (Vec::new(), Vec::new());
     for drill in &options.drills {
         match drill.lacks() {

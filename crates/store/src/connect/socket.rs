@@ -20,8 +20,16 @@ use super::{ConnectCause, ConnectError};
 /// A client, and the future that drives its socket.
 type Opened = (Client, BoxFuture<'static, Result<(), tokio_postgres::Error>>);
 
-/// The caller limits the time.
-pub(super) async fn open(target: &Target, server: Server, application_name: &str) -> Result<Opened, ConnectError> {
+/// The caller limits the time. Boxed, or every crate that awaits a connection would compile the protocol and TLS code again.
+pub(super) fn open<'a>(
+    target: &'a Target,
+    server: Server,
+    application_name: &'a str,
+) -> BoxFuture<'a, Result<Opened, ConnectError>> {
+    connect(target, server, application_name).boxed()
+}
+
+async fn connect(target: &Target, server: Server, application_name: &str) -> Result<Opened, ConnectError> {
     let (endpoint, mut config) = (&target.endpoints[server.endpoint], target.common.clone());
     config.application_name(application_name);
     let unreachable =
