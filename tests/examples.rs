@@ -6,7 +6,7 @@ mod pages;
 
 use std::io::{BufRead, BufReader};
 use std::process::{Child, Command, Stdio};
-use std::sync::mpsc;
+use std::sync::{LazyLock, mpsc};
 use std::time::Duration;
 use std::{fs, thread};
 
@@ -144,11 +144,15 @@ fn every_example_works_against_the_demo() {
 
 /// The first subcommand or option of a `judge-relay` command line that the program does not have. Values are not checked.
 fn unknown_word(line: &str) -> Option<&str> {
-    let mut program = judge_relay::commands::definition();
-    program.build();
+    static PROGRAM: LazyLock<clap::Command> = LazyLock::new(|| {
+        let mut program = judge_relay::commands::definition();
+        program.build();
+        program
+    });
+    let program = &*PROGRAM;
     let mut words = line.split_whitespace().take_while(|word| !word.starts_with(['#', '|', '>', '&']));
     let name = words.find(|word| *word == "scripts/demo" || word.rsplit(['/', '(']).next() == Some("judge-relay"))?;
-    let mut command = if name == "scripts/demo" { program.find_subcommand("demo").unwrap() } else { &program };
+    let mut command = if name == "scripts/demo" { program.find_subcommand("demo").unwrap() } else { program };
     while let Some(word) = words.next() {
         if let Some(option) = word.strip_prefix("--") {
             match command.get_arguments().find(|known| known.get_long() == option.split('=').next()) {
