@@ -54,11 +54,12 @@ const ONLY_IN: &[(&str, &[&str], &str)] = &[
         "Redis is spoken in the streams only",
     ),
     ("bb8_redis::", &["crates/stream/src/"], "Redis is spoken in the streams only"),
-    // The self-test, the demo, the bench and the drills are clients of this service.
+    // The judger, the self-test, the demo, the bench and the drills are clients of this service.
     (
         "awc::",
         &[
             "crates/controller/src/lib.rs",
+            "crates/judger/",
             "src/actors/events/webhook_sender/client.rs",
             "crates/operations/src/self_test.rs",
             "src/demo/client.rs",
@@ -159,8 +160,9 @@ fn every_actor_says_what_happens_when_it_dies_and_has_its_place_in_the_book() {
     let headings: Vec<&str> = book.iter().flat_map(|book| book.lines()).filter(|line| line.starts_with('#')).collect();
     let mut problems = Vec::new();
     let mut actors = Vec::new();
-    for (path, text) in sources("src/actors") {
-        let file = path.trim_start_matches("src/actors/").trim_end_matches(".rs").trim_end_matches("/mod");
+    for (path, text) in sources("src/actors crates/judger/src/actors") {
+        let file = path.replace("crates/judger/src/actors/", "judger/");
+        let file = file.trim_start_matches("src/actors/").trim_end_matches(".rs").trim_end_matches("/mod");
         // An actor is `group/name.rs` or `group/name/mod.rs`; the other files in its directory are its parts.
         let [_group, file] = file.split('/').collect::<Vec<_>>()[..] else { continue };
         let header: Vec<&str> = text.lines().take_while(|line| line.starts_with("//!")).collect();

@@ -7,6 +7,7 @@ mod demo;
 #[cfg(feature = "lab")]
 mod drill;
 mod fake_controller;
+mod judger;
 mod serve;
 
 use std::process::ExitCode;
@@ -28,6 +29,9 @@ enum Command {
     /// Run the service. Configured by environment variables only; see `serve --help` for all of them.
     #[command(after_long_help = serve::variables_help())]
     Serve,
+    /// Judge real programs in go-judge or a local sandbox, in place of heng-controller.
+    #[command(after_long_help = judge_relay_judger::HELP)]
+    Judger(Box<judge_relay_judger::Options>),
     #[command(flatten)]
     Operator(Box<judge_relay_cli::OperatorCommand>),
     /// Print the OpenAPI document of the HTTP API.
@@ -64,6 +68,7 @@ pub fn definition() -> clap::Command {
 pub fn run() -> ExitCode {
     let code = match Cli::parse().command {
         Command::Serve => serve::serve(),
+        Command::Judger(options) => judger::judger(&options),
         Command::Operator(command) => judge_relay_cli::execute(&command),
         Command::Openapi => print(&judge_relay_api::document()),
         Command::Completions { shell } => completions(shell),

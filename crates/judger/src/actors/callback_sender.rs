@@ -1,0 +1,149 @@
+//! CallbackSender: delivers each job's callbacks in order, and repeats the last one until the service confirms it.
+//!
+//! Boundary: the judger to the service; the request may have arrived.
+//! Takes: `Callback` from JobScheduler.
+//! Leaves: nothing once the answer is 2xx.
+//! If it dies here: it keeps its callbacks and sends them again; the service ignores duplicates.
+//! Poison: a callback that is never confirmed delays no other job's.
+
+use std::collections::{HashMap, VecDeque};
+use std::rc::Rc;
+use std::time::Duration;
+
+use actix::fut::wrap_future;
+use actix::{Actor, ActorFutureExt, AsyncContext, Context, Handler, Message, Supervised};
+use awc::http::Method;
+use bytes::Bytes;
+use serde_json::json;
+use tokio::sync::Semaphore;
+use tokio::time::{sleep, timeout};
+use url::Url;
+
+use crate::http_client;
+use crate::job::CallbackUrls;
+use crate::metrics::Counter;
+use crate::report::Report;
+use crate::settings::Settings;
+
+const CONCURRENCY: usize = 64;
+const TIMEOUT: Duration = Duration::from_secs(10);
+const RETRY_BASE: Duration = Duration::from_millis(200);
+const RETRY_MAX: Duration = Duration::from_secs(5);
+
+#[derive(Clone, Message)]
+#[rtype("()")]
+pub struct Callback {
+    job: u64,
+    url: Url,
+    body: Bytes,
+    is_finish: bool,
+}
+
+impl Callback {
+    pub fn update(job: u64, urls: &CallbackUrls, state: &str) -> Callback {
+        Callback { job, url: urls.update.clone(), body: json!({"state": state}).to_string().into(), is_finish: false }
+    }
+
+    pub fn finish(job: u64, urls: &CallbackUrls, report: &Report) -> Callback {
+        Callback { job, url: urls.finish.clone(), body: json!({"result": report}).to_string().into(), is_finish: true }
+    }
+}
+
+/// Asks for the number of finishes that are not confirmed.
+#[derive(Message)]
+#[rtype(usize)]
+pub struct CountUndelivered;
+
+pub struct CallbackSender {
+    client: awc::Client,
+    permits: Rc<Semaphore>,
+    /// By job. The first of each is being sent.
+    pending: HashMap<u64, VecDeque<Callback>>,
+    /// Only the first failure in a row is logged.
+    is_failing: bool,
+}
+
+impl CallbackSender {
+    pub fn new(settings: &Settings) -> CallbackSender {
+        let (client, permits) = (http_client::client(Some(&settings.tls)), Rc::new(Semaphore::new(CONCURRENCY)));
+        CallbackSender { client, permits, pending: HashMap::new(), is_failing: false }
+    }
+
+    fn send_first(&mut self, job: u64, wait: Duration, ctx: &mut Context<Self>) {
+        let Some(callback) = self.pending.get(&job).and_then(VecDeque::front).cloned() else {
+            self.pending.remove(&job);
+            return;
+        };
+        let (client, permits) = (self.client.clone(), Rc::clone(&self.permits));
+        let sending = async move {
+            if !wait.is_zero() {
+                sleep(wait).await;
+            }
+            let _permit = permits.acquire().await;
+            timeout(TIMEOUT, post(&client, callback)).await.unwrap_or(Err(format!("no answer within {TIMEOUT:?}")))
+        };
+        ctx.spawn(wrap_future::<_, Self>(sending).map(move |result, sender, ctx| {
+            sender.record(&result);
+            let callbacks = sender.pending.entry(job).or_default();
+            // A later callback makes a failed update worthless.
+            if result.is_ok() || (callbacks.len() > 1 && !callbacks[0].is_finish) {
+                callbacks.pop_front();
+                sender.send_first(job, Duration::ZERO, ctx);
+            } else {
+                sender.send_first(job, (wait * 2).clamp(RETRY_BASE, RETRY_MAX), ctx);
+            }
+        }));
+    }
+
+    fn record(&mut self, result: &Result<(), String>) {
+        Counter::Callbacks.count(if result.is_ok() { "confirmed" } else { "failed" });
+        match (result, std::mem::replace(&mut self.is_failing, result.is_err())) {
+            (Err(why), false) => log::warn!("a callback fails, and is repeated: {why}. Check the service's BASE_URL"),
+            (Ok(()), true) => log::info!("callbacks are confirmed again"),
+            _ => {}
+        }
+    }
+}
+
+/// The error does not have the URL's path, which is secret.
+async fn post(client: &awc::Client, Callback { url, body, .. }: Callback) -> Result<(), String> {
+    let request = http_client::request(client, Method::POST, &url).content_type("application/json");
+    let origin = || url.origin().ascii_serialization();
+    let mut answer = request.send_body(body).await.map_err(|error| format!("{}: {error}", origin()))?;
+    // Reading the body frees the connection for the next callback.
+    drop(answer.body().await);
+    if answer.status().is_success() { Ok(()) } else { Err(format!("{} answers {}", origin(), answer.status())) }
+}
+
+impl Actor for CallbackSender {
+    type Context = Context<Self>;
+
+    fn started(&mut self, ctx: &mut Context<Self>) {
+        for job in self.pending.keys().copied().collect::<Vec<_>>() {
+            self.send_first(job, Duration::ZERO, ctx);
+        }
+    }
+}
+
+impl Supervised for CallbackSender {}
+
+impl Handler<Callback> for CallbackSender {
+    type Result = ();
+
+    fn handle(&mut self, callback: Callback, ctx: &mut Context<Self>) {
+        let job = callback.job;
+        let callbacks = self.pending.entry(job).or_default();
+        callbacks.push_back(callback);
+        if callbacks.len() == 1 {
+            self.send_first(job, Duration::ZERO, ctx);
+        }
+    }
+}
+
+impl Handler<CountUndelivered> for CallbackSender {
+    type Result = usize;
+
+    fn handle(&mut self, _: CountUndelivered, _: &mut Context<Self>) -> usize {
+        self.pending.values().filter(|callbacks| callbacks.iter().any(|callback| callback.is_finish)).count()
+    }
+}

@@ -1,0 +1,4 @@
+//! What tests, drills and benchmarks need of the judger.
+
+pub mod direct;
+pub mod stand_in;

@@ -1,0 +1,258 @@
+//! A stand-in for go-judge, which no package registry has: the part of its HTTP API that the judger uses, on the local sandbox.
+//!
+//! It keeps go-judge's surprises: a missing limit is zero, files never expire, any overflowing collector changes the status,
+//! and endless output ends as a time limit.
+
+use std::cell::RefCell;
+use std::collections::HashMap;
+use std::net::TcpListener;
+use std::rc::Rc;
+use std::sync::atomic::{AtomicBool, Ordering};
+use std::sync::{Arc, mpsc};
+use std::thread::{self, JoinHandle};
+use std::time::Duration;
+
+use actix_web::dev::ServerHandle;
+use actix_web::{App, HttpRequest, HttpResponse, HttpServer, web};
+use anyhow::{Context, anyhow, ensure};
+use bytes::Bytes;
+use serde::Deserialize;
+use serde_json::{Value, json};
+
+use crate::sandbox::local::LocalSandbox;
+use crate::sandbox::{Command, Descriptor, End, File, Limits, Outcome, Sandbox, SandboxError};
+use crate::settings::private_folder;
+
+/// How the imitated server was built and started.
+#[derive(Clone, Default)]
+pub struct Traits {
+    pub token: Option<String>,
+    pub lacks_cgroups: bool,
+    pub has_symlink_fault: bool,
+}
+
+/// Serves on threads of its own. Dropping it closes all connections, as the death of a server does.
+pub struct StandIn {
+    server: ServerHandle,
+    thread: Option<JoinHandle<()>>,
+    is_hung: Arc<AtomicBool>,
+}
+
+impl StandIn {
+    /// While it hangs, it accepts connections and answers nothing.
+    pub fn hang(&self, is_hung: bool) {
+        self.is_hung.store(is_hung, Ordering::Relaxed);
+    }
+}
+
+impl Drop for StandIn {
+    fn drop(&mut self) {
+        // The command is sent at once; the future only waits for it.
+        drop(self.server.stop(false));
+        drop(self.thread.take().map(JoinHandle::join));
+    }
+}
+
+/// A healthy server without a token.
+pub fn serve(listener: TcpListener) -> anyhow::Result<StandIn> {
+    serve_as(listener, Traits::default())
+}
+
+pub fn serve_as(listener: TcpListener, traits: Traits) -> anyhow::Result<StandIn> {
+    let folder = private_folder(&std::env::temp_dir())?;
+    let sandbox = Arc::new(LocalSandbox::new(folder.path(), false).map_err(anyhow::Error::msg)?);
+    let is_hung = Arc::new(AtomicBool::new(false));
+    let shared = Arc::clone(&is_hung);
+    let app = move || {
+        let (sandbox, traits, is_hung) = (Arc::clone(&sandbox), traits.clone(), Arc::clone(&shared));
+        let state = web::Data::new(State { sandbox, traits, is_hung, files: RefCell::default() });
+        App::new().app_data(state).app_data(web::PayloadConfig::new(1 << 30)).default_service(web::to(answer))
+    };
+    let (sender, started) = mpsc::channel();
+    let thread = thread::spawn(move || {
+        let served = actix::System::new().block_on(async {
+            // A closed connection cancels its run.
+            let server = HttpServer::new(app).workers(1).disable_signals().h1_allow_half_closed(false);
+            let server = server.listen(listener)?.run();
+            drop(sender.send(server.handle()));
+            server.await
+        });
+        drop((served, folder));
+    });
+    Ok(StandIn { server: started.recv().context("the stand-in cannot listen")?, thread: Some(thread), is_hung })
+}
+
+struct State {
+    sandbox: Arc<LocalSandbox>,
+    traits: Traits,
+    is_hung: Arc<AtomicBool>,
+    /// Name and file, by id.
+    files: RefCell<HashMap<String, (String, Rc<File>)>>,
+}
+
+#[derive(Default, Deserialize)]
+#[serde(default, rename_all = "camelCase")]
+struct Run {
+    cmd: Vec<WireCommand>,
+    pipe_mapping: Vec<Value>,
+}
+
+#[derive(Default, Deserialize)]
+#[serde(default, rename_all = "camelCase")]
+struct WireCommand {
+    args: Vec<String>,
+    env: Vec<String>,
+    files: Vec<Option<WireFile>>,
+    cpu_limit: u64,
+    clock_limit: u64,
+    memory_limit: u64,
+    copy_in: HashMap<String, WireFile>,
+    copy_out_cached: Vec<String>,
+    copy_out_max: u64,
+}
+
+#[derive(Default, Deserialize)]
+#[serde(default, rename_all = "camelCase")]
+struct WireFile {
+    file_id: Option<String>,
+    name: Option<String>,
+    max: u64,
+    pipe: bool,
+}
+
+async fn answer(state: web::Data<State>, request: HttpRequest, body: Bytes) -> HttpResponse {
+    while state.is_hung.load(Ordering::Relaxed) {
+        tokio::time::sleep(Duration::from_millis(20)).await;
+    }
+    let Traits { token, lacks_cgroups, has_symlink_fault } = &state.traits;
+    let given = request.headers().get("authorization").and_then(|value| value.to_str().ok()?.strip_prefix("Bearer "));
+    let id = request.path().strip_prefix("/file/").unwrap_or_default();
+    let file = state.files.borrow().get(id).map(|(_, file)| Rc::clone(file));
+    let answer = match (request.method().as_str(), request.path(), file) {
+        ("GET", "/version" | "/config", _) => Ok(
+            json!({"fixSymlinkEscape": !has_symlink_fault, "runnerConfig": {"cgroupType": u8::from(!lacks_cgroups)}}),
+        ),
+        _ if token.is_some() && given != token.as_deref() => return HttpResponse::Unauthorized().finish(),
+        ("GET", "/file", _) => Ok(state.files.borrow().iter().map(|(id, (name, _))| (id, name.as_str())).collect()),
+        ("POST", "/file", _) => state.upload(body).await,
+        ("POST", "/run", _) => state.run(&body).await,
+        ("GET", _, Some(file)) => match state.sandbox.get(&file).await {
+            Ok(bytes) => return HttpResponse::Ok().body(bytes),
+            Err(error) => Err(error.into()),
+        },
+        ("DELETE", _, Some(_)) => Ok(state.files.borrow_mut().remove(id).map(|(name, _)| name).into()),
+        _ => return HttpResponse::NotFound().finish(),
+    };
+    match answer {
+        Ok(value) => HttpResponse::Ok().json(value),
+        Err(error) => HttpResponse::InternalServerError().json(error.to_string()),
+    }
+}
+
+impl State {
+    fn keep(&self, name: &str, file: File) -> String {
+        let id = file.id.clone();
+        self.files.borrow_mut().insert(id.clone(), (name.to_owned(), Rc::new(file)));
+        id
+    }
+
+    /// Reads a form with one part.
+    async fn upload(&self, form: Bytes) -> anyhow::Result<Value> {
+        let head_end = form.windows(4).position(|window| window == b"\r\n\r\n").context("no form")?;
+        let head = String::from_utf8_lossy(&form[..head_end]);
+        let name = head.split_once("name=\"file\"; filename=\"").and_then(|(_, rest)| rest.split('"').next());
+        let tail = format!("\r\n{}--\r\n", head.lines().next().unwrap_or_default());
+        let content = form[head_end + 4..].strip_suffix(tail.as_bytes()).context("the form has no end")?;
+        let file = self.sandbox.put(&form.slice_ref(content).into()).await?;
+        Ok(self.keep(name.context("no field file")?, file).into())
+    }
+
+    async fn run(&self, body: &[u8]) -> anyhow::Result<Value> {
+        let Run { cmd, pipe_mapping } = serde_json::from_slice(body)?;
+        let pipe = |from, to| json!({"in": {"index": from, "fd": 1}, "out": {"index": to, "fd": 0}, "proxy": true});
+        let are_peers = pipe_mapping.contains(&pipe(0, 1)) && pipe_mapping.contains(&pipe(1, 0));
+        ensure!(cmd.len() == 1 || are_peers, "the stand-in connects two commands only through proxies");
+        let files = self.files.borrow().clone();
+        let commands = cmd.iter().map(|command| command.decoded(&files)).collect::<anyhow::Result<Vec<_>>>()?;
+        match self.sandbox.run(&commands).await {
+            Ok(outcomes) => Ok(cmd.iter().zip(outcomes).map(|(command, one)| self.result(command, one)).collect()),
+            Err(SandboxError::NotStarted(why)) => {
+                Ok(cmd.iter().map(|_| json!({"status": "Internal Error", "error": why})).collect())
+            }
+            Err(error) => Err(error.into()),
+        }
+    }
+
+    fn result(&self, command: &WireCommand, outcome: Outcome) -> Value {
+        let cached = command.copy_out_cached.first().map_or("", |name| name.trim_end_matches('?'));
+        let (mut files, mut errors) = (HashMap::new(), Vec::new());
+        let collectors = command.files.iter().flatten().filter_map(|file| Some((file.name.as_deref()?, file.max)));
+        let returned = collectors.filter(|(name, max)| *name != cached && *max > 0);
+        for ((name, max), text) in returned.zip(outcome.messages) {
+            if text.len() as u64 > max {
+                errors.push(json!({"name": name, "type": "CollectSizeExceeded"}));
+            }
+            files.insert(name, text);
+        }
+        let (status, exit_status) = match outcome.end {
+            End::Exited(0) if errors.is_empty() => ("Accepted", 0),
+            End::Exited(0) => ("Output Limit Exceeded", 0),
+            End::Exited(code) => ("Nonzero Exit Status", code),
+            End::Signalled(signal) => ("Signalled", signal),
+            End::TimeLimit => ("Time Limit Exceeded", 9),
+            End::MemoryLimit => ("Memory Limit Exceeded", 9),
+            End::OutputLimit if command.is_compiler() => {
+                errors.push(json!({"name": cached, "type": "CopyOutSizeExceeded"}));
+                ("File Error", 0)
+            }
+            End::OutputLimit => {
+                errors.push(json!({"name": cached, "type": "CollectSizeExceeded"}));
+                ("Time Limit Exceeded", 9)
+            }
+        };
+        let ids: HashMap<_, _> = outcome.file.map(|file| (cached, self.keep(cached, file))).into_iter().collect();
+        json!({
+            "status": status, "exitStatus": exit_status, "time": outcome.cpu.as_nanos() as u64, "memory": outcome.memory,
+            "files": files, "fileIds": ids, "fileError": errors,
+        })
+    }
+}
+
+impl WireCommand {
+    fn is_compiler(&self) -> bool {
+        self.copy_out_cached.iter().any(|name| name.ends_with('?'))
+    }
+
+    fn decoded<'a>(&'a self, files: &'a HashMap<String, (String, Rc<File>)>) -> anyhow::Result<Command<'a>> {
+        ensure!(self.env.iter().any(|pair| pair.starts_with("PATH=")), "a command needs PATH");
+        let cached = |file: &WireFile| {
+            let id = file.file_id.as_deref().unwrap_or_default();
+            files.get(id).map(|(_, file)| &**file).ok_or_else(|| anyhow!("file does not exists with id: {id:?}"))
+        };
+        let (mut descriptors, mut output) = (Vec::new(), self.copy_out_max);
+        for file in &self.files {
+            descriptors.push(match file {
+                None => Descriptor::Peer,
+                Some(file @ WireFile { file_id: Some(_), .. }) => Descriptor::Read(cached(file)?),
+                Some(WireFile { name: None, .. }) => Descriptor::Empty,
+                Some(WireFile { pipe: false, .. }) => anyhow::bail!("the stand-in collects only through pipes"),
+                Some(WireFile { name: Some(name), max, .. }) if self.copy_out_cached.contains(name) => {
+                    output = *max;
+                    Descriptor::Output
+                }
+                Some(WireFile { max: 0, .. }) => Descriptor::Discard,
+                Some(WireFile { max, .. }) => Descriptor::Message(*max as usize + 1),
+            });
+        }
+        let [cpu, wall] = [self.cpu_limit, self.clock_limit.max(self.cpu_limit)].map(Duration::from_nanos);
+        let files = self.copy_in.iter().map(|(name, file)| Ok((name.as_str(), cached(file)?)));
+        Ok(Command {
+            arguments: self.args.clone(),
+            environment: &self.env,
+            files: files.collect::<anyhow::Result<_>>()?,
+            descriptors,
+            limits: Limits { cpu, wall, memory: self.memory_limit, output },
+            is_compiler: self.is_compiler(),
+        })
+    }
+}

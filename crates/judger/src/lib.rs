@@ -1,0 +1,30 @@
+//! `judge-relay judger`: judges real programs in sandboxes, and speaks heng-controller's protocol towards the service.
+//!
+//! It stores nothing. After a restart it has a new start id, and the service sends its jobs again.
+//!
+//! A request arrives in `server`, becomes a `job`, and waits in `actors::job_scheduler`. `judging` runs it in a `sandbox` with
+//! its `test_data`, and `actors::callback_sender` delivers the `report`.
+
+mod actors;
+mod app;
+mod cache;
+mod content;
+mod http_client;
+mod job;
+mod judging;
+#[cfg(feature = "lab")]
+mod lab;
+mod languages;
+mod metrics;
+mod options;
+mod report;
+mod sandbox;
+mod server;
+mod settings;
+mod test_data;
+
+pub use app::Judger;
+#[cfg(feature = "lab")]
+pub use lab::{direct::judge_directly, stand_in};
+pub use options::{HELP, Options};
+pub use sandbox::local::check_local_sandbox;

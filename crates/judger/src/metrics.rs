@@ -1,0 +1,87 @@
+//! The judger's metrics. Counters are kept here; gauges are made from the status for each request.
+
+use std::sync::LazyLock;
+
+use judge_relay_protocol::judger_status::JudgerStatus;
+use judge_relay_supervision::{ActorState, ActorStatus};
+use prometheus::{CounterVec, GaugeVec, Opts, Registry, TextEncoder};
+
+const PREFIX: &str = "judge_relay_judger";
+
+/// A counter with one label.
+#[derive(Clone, Copy)]
+pub enum Counter {
+    Requests,
+    Jobs,
+    Repeats,
+    SlotSeconds,
+    Downloads,
+    Callbacks,
+}
+
+/// Name, label and help, in the order of [`Counter`].
+const COUNTERS: [(&str, &str, &str); 6] = [
+    ("requests_total", "status", "Judge requests, by the status of the answer."),
+    ("jobs_total", "kind", "Finished jobs, by the kind of their first case that was not accepted."),
+    ("repeats_total", "sandbox", "Jobs that were queued again because their sandbox failed."),
+    ("slot_seconds_total", "sandbox", "Time that finished jobs have spent in a slot."),
+    ("downloads_total", "outcome", "Files given by URL: cached, unchanged, downloaded or failed."),
+    ("callbacks_total", "outcome", "Callback requests: confirmed or failed."),
+];
+
+static COUNTS: LazyLock<[prometheus::Result<CounterVec>; 6]> =
+    LazyLock::new(|| COUNTERS.map(|(name, label, help)| CounterVec::new(options(name, help), &[label])));
+
+fn options(name: &str, help: &str) -> Opts {
+    Opts::new(name, help).namespace(PREFIX)
+}
+
+impl Counter {
+    pub fn count(self, label: &str) {
+        self.add(label, 1.0);
+    }
+
+    pub fn add(self, label: &str, amount: f64) {
+        if let Ok(counter) = &COUNTS[self as usize] {
+            counter.with_label_values(&[label]).inc_by(amount);
+        }
+    }
+}
+
+/// All metrics in Prometheus's text form.
+pub fn render(status: &JudgerStatus, actors: &[ActorStatus]) -> prometheus::Result<String> {
+    let registry = Registry::new();
+    for counter in COUNTS.iter().flatten() {
+        registry.register(Box::new(counter.clone()))?;
+    }
+    let gauge = |name: &str, labels: &[&str], help: &str| {
+        let gauge = GaugeVec::new(options(name, help), labels)?;
+        registry.register(Box::new(gauge.clone()))?;
+        prometheus::Result::Ok(move |labels: &[&str], value: usize| gauge.with_label_values(labels).set(value as f64))
+    };
+    let held = gauge("held_jobs", &["state"], "Jobs that are queued, running, or have an undelivered result.")?;
+    held(&["queued"], status.queued);
+    held(&["running"], status.running);
+    held(&["undelivered"], status.undelivered);
+
+    let up = gauge("sandbox_up", &["sandbox"], "1 while the sandbox has no fault.")?;
+    let slots = gauge("sandbox_slots", &["sandbox"], "Jobs that the sandbox takes at once.")?;
+    let load = gauge("sandbox_load", &["sandbox"], "Jobs that the sandbox runs now.")?;
+    let passed = gauge("language_up", &["sandbox", "language"], "1 if the self-test passed, 0 if it failed.")?;
+    for sandbox in &status.sandboxes {
+        let name = sandbox.name.as_str();
+        up(&[name], usize::from(sandbox.fault.is_none()));
+        slots(&[name], sandbox.slots);
+        load(&[name], sandbox.load);
+        sandbox.languages.iter().for_each(|language| passed(&[name, language], 1));
+        sandbox.failed_languages.iter().for_each(|failed| passed(&[name, &failed.language], 0));
+    }
+
+    let works = gauge("actor_up", &["actor"], "1 while the actor works.")?;
+    let restarts = gauge("actor_restarts", &["actor"], "Restarts since the process started.")?;
+    for actor in actors {
+        works(&[&actor.name], usize::from(actor.state == ActorState::Running));
+        restarts(&[&actor.name], usize::try_from(actor.restarts).unwrap_or(usize::MAX));
+    }
+    TextEncoder::new().encode_to_string(&registry.gather())
+}

@@ -1,0 +1,213 @@
+//! The local sandbox: bubblewrap hides the machine, and `watcher.c` inside it applies the limits. Not for hostile programs.
+
+mod setup;
+
+use std::ffi::OsString;
+use std::fs;
+use std::io::{self, Read};
+use std::os::unix::fs::PermissionsExt;
+use std::os::unix::process::CommandExt;
+use std::path::{Path, PathBuf};
+use std::process::{self, Child, Stdio};
+use std::time::Duration;
+
+use async_trait::async_trait;
+use bytes::Bytes;
+use futures_util::future::try_join_all;
+pub use setup::check_local_sandbox;
+use tempfile::TempDir;
+use tokio::io::AsyncReadExt;
+use tokio::net::unix::pipe::{Receiver, Sender};
+use uuid::Uuid;
+
+use super::{Command, Descriptor, End, File, Limits, Outcome, PROGRAM, STACK_BYTES, Sandbox, SandboxError, TASKS_MAX};
+use crate::content::{Content, read_file};
+
+/// The wait for the watcher's report beyond the wall limit.
+const REPORT_LIMIT: Duration = Duration::from_secs(30);
+const SIGXFSZ: i32 = 25;
+
+pub struct LocalSandbox {
+    /// Holds the files, each named by its id.
+    folder: PathBuf,
+    /// The arguments of bubblewrap that all commands share.
+    shared: Vec<OsString>,
+}
+
+/// A started command. Dropping it ends all its processes and deletes its folder.
+struct Running {
+    bubblewrap: Child,
+    /// Has the working folder `w`, and a file for each descriptor that is written.
+    folder: TempDir,
+}
+
+impl Drop for Running {
+    fn drop(&mut self) {
+        drop(self.bubblewrap.kill());
+        drop(self.bubblewrap.wait());
+    }
+}
+
+#[async_trait(?Send)]
+impl Sandbox for LocalSandbox {
+    async fn check(&self) -> Result<(), SandboxError> {
+        Ok(())
+    }
+
+    async fn put(&self, content: &Content) -> Result<File, SandboxError> {
+        let file = self.new_file();
+        content.link(&self.path(&file))?;
+        fs::set_permissions(self.path(&file), fs::Permissions::from_mode(0o700))?;
+        Ok(file)
+    }
+
+    async fn get(&self, file: &File) -> Result<Bytes, SandboxError> {
+        Ok(read_file(self.path(file)).await?)
+    }
+
+    async fn run(&self, commands: &[Command<'_>]) -> Result<Vec<Outcome>, SandboxError> {
+        let mut running = commands.iter().map(|command| self.start(command)).collect::<Result<Vec<_>, _>>()?;
+        let mut pipes = Vec::new();
+        if let [one, other] = &mut running[..] {
+            pipes.extend([forward(one, other)?, forward(other, one)?]);
+        }
+        let outcomes = commands.iter().zip(&mut running).map(|(command, running)| self.finish(command, running));
+        let both = async { tokio::try_join!(try_join_all(outcomes), try_join_all(pipes)) };
+        let limit = commands.iter().map(|command| command.limits.wall).max().unwrap_or_default() + REPORT_LIMIT;
+        let silent = |_| SandboxError::Failed(format!("bubblewrap has not ended after {limit:?}"));
+        Ok(tokio::time::timeout(limit, both).await.map_err(silent)??.0)
+    }
+}
+
+impl LocalSandbox {
+    fn path(&self, file: &File) -> PathBuf {
+        self.folder.join(&file.id)
+    }
+
+    fn new_file(&self) -> File {
+        let folder = self.folder.clone();
+        let release = move |id: &str| drop(fs::remove_file(folder.join(id)));
+        File { id: Uuid::new_v4().simple().to_string(), release: Box::new(release) }
+    }
+
+    fn bubblewrap(&self) -> process::Command {
+        let mut bubblewrap = process::Command::new("bwrap");
+        // In a process group of its own, so that Ctrl-C drains the judger instead of ending the programs.
+        bubblewrap.args(&self.shared).stderr(Stdio::piped()).process_group(0);
+        bubblewrap
+    }
+
+    /// bubblewrap ends with the thread that starts it, so this must not run on a thread of the blocking pool.
+    fn start(&self, command: &Command<'_>) -> Result<Running, SandboxError> {
+        let folder = tempfile::tempdir_in(&self.folder)?;
+        let work = folder.path().join("w");
+        fs::create_dir(&work)?;
+        let mut bubblewrap = self.bubblewrap();
+        for (name, file) in &command.files {
+            // A link in a writable folder would let the command change the cached file.
+            if command.is_compiler {
+                fs::copy(self.path(file), work.join(name))?;
+            } else {
+                fs::hard_link(self.path(file), work.join(name))?;
+            }
+        }
+        let mount = if command.is_compiler { &["--tmpfs", "/tmp", "--bind"][..] } else { &["--ro-bind"] };
+        bubblewrap.args(mount).arg(&work).args(["/w", "--chdir", "/w"]);
+        for (number, descriptor) in command.descriptors.iter().enumerate() {
+            let (written, inside) = (folder.path().join(number.to_string()), format!("/run/{number}"));
+            match (number, descriptor) {
+                (0, Descriptor::Read(file)) => bubblewrap.stdin(fs::File::open(self.path(file))?),
+                (0, Descriptor::Peer) => bubblewrap.stdin(Stdio::piped()),
+                (0, _) => bubblewrap.stdin(Stdio::null()),
+                (1, Descriptor::Peer) => bubblewrap.stdout(Stdio::piped()),
+                (1, Descriptor::Discard) => bubblewrap.stdout(Stdio::null()),
+                (1, _) => bubblewrap.stdout(fs::File::create(written)?),
+                (_, Descriptor::Read(file)) => bubblewrap.arg("--ro-bind").arg(self.path(file)).arg(inside),
+                (_, Descriptor::Message(_)) => {
+                    fs::File::create(&written)?;
+                    bubblewrap.arg("--bind").arg(written).arg(inside)
+                }
+                _ => continue,
+            };
+        }
+        for (name, value) in command.environment.iter().filter_map(|pair| pair.split_once('=')) {
+            bubblewrap.args(["--setenv", name, value]);
+        }
+        bubblewrap.args(watcher(command.limits)).args(&command.arguments);
+        let cannot_start = |error| SandboxError::Failed(format!("bubblewrap cannot be started: {error}"));
+        Ok(Running { bubblewrap: bubblewrap.spawn().map_err(cannot_start)?, folder })
+    }
+
+    async fn finish(&self, command: &Command<'_>, running: &mut Running) -> Result<Outcome, SandboxError> {
+        let mut report = Vec::new();
+        if let Some(stderr) = running.bubblewrap.stderr.take() {
+            Receiver::from_owned_fd(stderr.into())?.read_to_end(&mut report).await?;
+        }
+        let mut outcome = read_report(&report)?;
+        let mut kept = command.is_compiler.then(|| running.folder.path().join("w").join(PROGRAM));
+        for (number, descriptor) in command.descriptors.iter().enumerate() {
+            let written = running.folder.path().join(number.to_string());
+            match descriptor {
+                Descriptor::Output => kept = Some(written),
+                Descriptor::Message(bytes) => outcome.messages.push(beginning(&written, *bytes)?),
+                _ => {}
+            }
+        }
+        // The size decides, because Python survives the signal.
+        let mut has_too_much_output = outcome.end == End::Signalled(SIGXFSZ);
+        if let Some(path) = kept
+            && let Some(metadata) = path.symlink_metadata().ok().filter(fs::Metadata::is_file)
+        {
+            has_too_much_output |= metadata.len() > command.limits.output;
+            fs::rename(path, self.path(outcome.file.insert(self.new_file())))?;
+        }
+        Ok(outcome.within(command.limits, has_too_much_output))
+    }
+}
+
+/// The last arguments of bubblewrap before the command.
+fn watcher(limits: Limits) -> impl Iterator<Item = String> {
+    let Limits { cpu, wall, memory, output } = limits;
+    let numbers = [cpu.as_millis() as u64, wall.as_millis() as u64, memory, output + 1, STACK_BYTES, TASKS_MAX];
+    ["--remount-ro", "/", "/watcher"].map(str::to_owned).into_iter().chain(numbers.map(|number| number.to_string()))
+}
+
+/// Without a report, the text is bubblewrap's own error.
+fn read_report(bytes: &[u8]) -> Result<Outcome, SandboxError> {
+    let text = String::from_utf8_lossy(bytes);
+    let line = text.lines().last().unwrap_or("it was killed");
+    if let Some(why) = line.strip_prefix("cannot-start ") {
+        return Err(SandboxError::NotStarted(why.to_owned()));
+    }
+    let outcome = || {
+        let ["report", end, number, cpu, memory] = line.split(' ').collect::<Vec<_>>()[..] else { return None };
+        let end = match end {
+            "exit" => End::Exited(number.parse().ok()?),
+            "time" => End::TimeLimit,
+            "memory" => End::MemoryLimit,
+            _ => End::Signalled(number.parse().ok()?),
+        };
+        let (cpu, memory) = (Duration::from_micros(cpu.parse().ok()?), memory.parse().ok()?);
+        Some(Outcome { end, cpu, memory, messages: Vec::new(), file: None })
+    };
+    outcome().ok_or_else(|| SandboxError::Failed(format!("bubblewrap failed: {line}")))
+}
+
+fn beginning(path: &Path, bytes: usize) -> io::Result<String> {
+    let mut beginning = Vec::new();
+    fs::File::open(path)?.take(bytes as u64).read_to_end(&mut beginning)?;
+    Ok(String::from_utf8_lossy(&beginning).into_owned())
+}
+
+/// Copies one command's output to the other's input, and discards it once the other has ended.
+fn forward(from: &mut Running, to: &mut Running) -> io::Result<impl Future<Output = Result<(), SandboxError>> + use<>> {
+    let pipes = from.bubblewrap.stdout.take().zip(to.bubblewrap.stdin.take());
+    let (output, input) = pipes.ok_or_else(|| io::Error::other("two commands must be peers"))?;
+    let (mut output, mut input) = (Receiver::from_owned_fd(output.into())?, Sender::from_owned_fd(input.into())?);
+    Ok(async move {
+        if tokio::io::copy(&mut output, &mut input).await.is_err() {
+            tokio::io::copy(&mut output, &mut tokio::io::sink()).await?;
+        }
+        Ok(())
+    })
+}

@@ -1,0 +1,140 @@
+/* The first process of the local sandbox: it starts one command, ends it at a limit, and reports.
+ *
+ * Usage: watcher CPU_MS WALL_MS MEMORY_BYTES FILE_BYTES STACK_BYTES TASKS COMMAND...
+ *
+ * The command inherits descriptors 0 and 1, and gets /run/2, /run/3 and /run/4 as further ones, if they exist.
+ * The report is one line on descriptor 2: "report END NUMBER CPU_MICROSECONDS PEAK_BYTES", or "cannot-start TEXT".
+ *
+ * This is C because a forked child inherits its parent's peak memory, so the parent has to be tiny.
+ */
+#define _GNU_SOURCE
+#include <dirent.h>
+#include <errno.h>
+#include <fcntl.h>
+#include <signal.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/resource.h>
+#include <sys/wait.h>
+#include <time.h>
+#include <unistd.h>
+
+typedef long long number;
+
+struct usage {
+    number cpu_ms, memory, tasks;
+};
+
+static number now_ms(void) {
+    struct timespec now;
+    clock_gettime(CLOCK_MONOTONIC, &now);
+    return now.tv_sec * 1000LL + now.tv_nsec / 1000000;
+}
+
+/* Sums up all other processes of the sandbox, so that the passes of a compiler count while they run. */
+static struct usage measure(void) {
+    struct usage sum = {0, 0, 0};
+    DIR *processes = opendir("/proc");
+    for (struct dirent *entry; processes && (entry = readdir(processes));) {
+        char path[32], line[1024];
+        int id = atoi(entry->d_name);
+        snprintf(path, sizeof path, "/proc/%d/stat", id);
+        FILE *file = id > 1 ? fopen(path, "r") : NULL;
+        if (!file) continue;
+        char *fields = fgets(line, sizeof line, file) ? strrchr(line, ')') : NULL;
+        fclose(file);
+        number user, system, children_user, children_system, threads, pages;
+        /* Fields 14 to 17, 20 and 24 of proc_pid_stat(5). */
+        const char *format = ") %*s %*s %*s %*s %*s %*s %*s %*s %*s %*s %*s %lld %lld %lld %lld %*s %*s %lld %*s %*s %*s %lld";
+        if (!fields || sscanf(fields, format, &user, &system, &children_user, &children_system, &threads, &pages) != 6) continue;
+        sum.cpu_ms += (user + system + children_user + children_system) * 1000 / sysconf(_SC_CLK_TCK);
+        sum.memory += pages * sysconf(_SC_PAGESIZE);
+        sum.tasks += threads;
+    }
+    if (processes) closedir(processes);
+    return sum;
+}
+
+static int limit(int resource, number value) {
+    struct rlimit both = {value, value};
+    return setrlimit(resource, &both);
+}
+
+static int open_as(int descriptor, const char *path, int mode) {
+    int opened = open(path, mode);
+    if (opened >= 0 && opened != descriptor) {
+        dup2(opened, descriptor);
+        close(opened);
+    }
+    return opened;
+}
+
+/* Returns only if the command cannot be started. */
+static void start(char **command, number file_bytes, number stack_bytes) {
+    sigset_t none;
+    sigemptyset(&none);
+    sigprocmask(SIG_SETMASK, &none, NULL);
+    if (open_as(2, "/run/2", O_WRONLY) < 0 && open_as(2, "/dev/null", O_WRONLY) < 0) return;
+    open_as(3, "/run/3", O_RDONLY);
+    open_as(4, "/run/4", O_RDONLY);
+    /* No limit on the address space: it would turn too much memory into a crash. */
+    if (limit(RLIMIT_FSIZE, file_bytes) || limit(RLIMIT_STACK, stack_bytes) || limit(RLIMIT_CORE, 0)) return;
+    execvp(command[0], command);
+}
+
+int main(int count, char **arguments) {
+    if (count < 8) return 2;
+    number cpu_ms = atoll(arguments[1]), wall_ms = atoll(arguments[2]), memory = atoll(arguments[3]), tasks = atoll(arguments[6]);
+    sigset_t child_ended;
+    sigemptyset(&child_ended);
+    sigaddset(&child_ended, SIGCHLD);
+    sigprocmask(SIG_BLOCK, &child_ended, NULL);
+
+    /* Closed by a successful exec; otherwise it carries the error number. */
+    int failure[2], error = 0;
+    if (pipe2(failure, O_CLOEXEC)) return perror("pipe"), 2;
+    pid_t child = fork();
+    if (child < 0) return perror("fork"), 2;
+    if (child == 0) {
+        int out = fcntl(failure[1], F_DUPFD_CLOEXEC, 10);
+        close(failure[0]);
+        close(failure[1]);
+        start(arguments + 7, atoll(arguments[4]), atoll(arguments[5]));
+        error = errno;
+        _exit(write(out, &error, sizeof error) > 0 ? 127 : 126);
+    }
+    close(failure[1]);
+    if (read(failure[0], &error, sizeof error) > 0) {
+        fprintf(stderr, "cannot-start %s: %s\n", arguments[7], strerror(error));
+        return 0;
+    }
+
+    const struct timespec interval = {0, 10 * 1000 * 1000};
+    const char *end = NULL;
+    number began = now_ms(), peak = 0;
+    int status = 0;
+    while (!end) {
+        sigtimedwait(&child_ended, NULL, &interval);
+        if (waitpid(child, &status, WNOHANG) == child) {
+            end = WIFEXITED(status) ? "exit" : "signal";
+            break;
+        }
+        struct usage usage = measure();
+        if (usage.memory > peak) peak = usage.memory;
+        if (usage.cpu_ms > cpu_ms || now_ms() - began > wall_ms) end = "time";
+        else if (usage.memory >= memory) end = "memory";
+        else if (usage.tasks > tasks) end = "signal", status = SIGKILL;
+    }
+    /* Outside of a sandbox, this would end all processes of the user. */
+    kill(getpid() == 1 ? -1 : child, SIGKILL);
+    while (wait(NULL) > 0) {}
+
+    /* The kernel's figures include short peaks between two measurements. */
+    struct rusage used;
+    getrusage(RUSAGE_CHILDREN, &used);
+    if (used.ru_maxrss * 1024LL > peak) peak = used.ru_maxrss * 1024LL;
+    number cpu_us = (used.ru_utime.tv_sec + used.ru_stime.tv_sec) * 1000000LL + used.ru_utime.tv_usec + used.ru_stime.tv_usec;
+    fprintf(stderr, "report %s %d %lld %lld\n", end, WIFEXITED(status) ? WEXITSTATUS(status) : WTERMSIG(status), cpu_us, peak);
+    return 0;
+}

@@ -1,0 +1,164 @@
+//! The judger's HTTP server: heng-controller's route for jobs, the status, health checks and metrics.
+
+mod guard;
+
+use std::net::TcpListener;
+use std::sync::Arc;
+use std::time::{Duration, Instant};
+
+use actix_web::dev::Server;
+use actix_web::http::StatusCode;
+use actix_web::http::header::RETRY_AFTER;
+use actix_web::middleware::DefaultHeaders;
+use actix_web::{App, HttpRequest, HttpResponse, HttpServer, ResponseError, web};
+use guard::Guard;
+use judge_relay_protocol::heng::json::{Problem, stringify};
+use judge_relay_protocol::heng::request::{Expected, validate};
+use judge_relay_protocol::heng::signing::{BODY_BYTES_MAX, Credentials};
+use judge_relay_protocol::judger_status::{JudgerStatus, KIND, ROUTE, START_ID_HEADER, SandboxStatus};
+use judge_relay_supervision::Registry;
+use serde_json::{Value, json};
+use tokio::time::timeout;
+use uuid::Uuid;
+
+use crate::actors::Actors;
+use crate::actors::callback_sender::CountUndelivered;
+use crate::actors::job_scheduler::{GetStatus, Refusal, Submit};
+use crate::job::{CallbackUrls, Job};
+use crate::metrics::{self, Counter};
+use crate::settings::Settings;
+
+const PREFIX: &str = "/c/v1";
+/// The wait for an actor, which may be restarting.
+const ANSWER_LIMIT: Duration = Duration::from_secs(3);
+
+pub struct Api {
+    pub settings: Arc<Settings>,
+    pub actors: Actors,
+    pub registry: Registry,
+    guard: Guard,
+    start_id: String,
+    started: Instant,
+}
+
+/// An error in the form of heng-controller's. A list as the message means that the request itself is invalid.
+#[derive(Debug, thiserror::Error)]
+#[error("{message}")]
+struct Rejection {
+    status: u16,
+    message: Value,
+}
+
+impl Rejection {
+    fn new(status: u16, message: impl Into<Value>) -> Rejection {
+        Rejection { status, message: message.into() }
+    }
+
+    fn invalid(problem: String) -> Rejection {
+        Rejection::new(400, vec![problem])
+    }
+
+    fn not_now() -> Rejection {
+        Rejection::new(503, "the judger is draining, full or restarting")
+    }
+}
+
+impl ResponseError for Rejection {
+    fn error_response(&self) -> HttpResponse {
+        let status = StatusCode::from_u16(self.status).unwrap_or(StatusCode::BAD_REQUEST);
+        let mut response = HttpResponse::build(status);
+        if status == StatusCode::SERVICE_UNAVAILABLE {
+            response.insert_header((RETRY_AFTER, 1));
+        }
+        response.json(json!({"statusCode": self.status, "message": self.message, "error": status.canonical_reason()}))
+    }
+}
+
+impl Api {
+    pub fn new(settings: Arc<Settings>, credentials: Credentials, actors: Actors, registry: Registry) -> Api {
+        let (guard, start_id) = (Guard::new(credentials), Uuid::new_v4().simple().to_string());
+        Api { settings, actors, registry, guard, start_id, started: Instant::now() }
+    }
+
+    /// `None` while an actor does not answer.
+    pub async fn status(&self) -> Option<JudgerStatus> {
+        // In the order in which a job passes them, so that none is missed.
+        let jobs = timeout(ANSWER_LIMIT, self.actors.scheduler.send(GetStatus)).await.ok()?.ok()?;
+        let undelivered = timeout(ANSWER_LIMIT, self.actors.sender.send(CountUndelivered)).await.ok()?.ok()?;
+        Some(JudgerStatus {
+            kind: KIND.to_owned(),
+            version: judge_relay_base::version::get().to_owned(),
+            start_id: self.start_id.clone(),
+            uptime_ms: self.started.elapsed().as_millis() as u64,
+            undelivered,
+            ..jobs
+        })
+    }
+
+    async fn submit(&self, request: &HttpRequest, body: &[u8]) -> Result<(), Rejection> {
+        let body = self.guard.admit(request, body)?;
+        // Before the validation, so that the service's check request sees a drain too.
+        let status = self.status().await.filter(|status| !status.draining).ok_or_else(Rejection::not_now)?;
+        let problems: Vec<_> = validate(&body, Expected::Present).iter().map(Problem::controller_message).collect();
+        if !problems.is_empty() {
+            return Err(Rejection::new(400, problems));
+        }
+        let body: Value = serde_json::from_str(&stringify(&body))
+            .map_err(|error| Rejection::invalid(format!("the request cannot be read: {error}")))?;
+        let job = Job::read(&body, &self.settings.languages).map_err(Rejection::invalid)?;
+        let urls = CallbackUrls::read(&body).map_err(Rejection::invalid)?;
+        match self.actors.scheduler.send(Submit { job, urls, undelivered: status.undelivered }).await {
+            Ok(Ok(())) => Ok(()),
+            Ok(Err(Refusal::Language(reason))) => Err(Rejection::invalid(reason)),
+            Ok(Err(Refusal::NotNow)) | Err(_) => Err(Rejection::not_now()),
+        }
+    }
+}
+
+pub fn listen(listener: TcpListener, api: web::Data<Api>) -> std::io::Result<Server> {
+    let app = move || {
+        App::new()
+            .app_data(api.clone())
+            .app_data(web::PayloadConfig::new(BODY_BYTES_MAX))
+            .wrap(DefaultHeaders::new().add((START_ID_HEADER, api.start_id.clone())))
+            .route(&format!("{PREFIX}/judges"), web::post().to(create))
+            .route(&format!("{PREFIX}{ROUTE}"), web::get().to(status))
+            .route("/healthz", web::get().to(async || "ok\n"))
+            .route("/readyz", web::get().to(ready))
+            .route("/metrics", web::get().to(scrape))
+            .default_service(web::to(unknown))
+    };
+    Ok(HttpServer::new(app).workers(1).disable_signals().listen(listener)?.run())
+}
+
+async fn create(api: web::Data<Api>, request: HttpRequest, body: web::Bytes) -> HttpResponse {
+    let submitted = api.submit(&request, &body).await;
+    let response = submitted.map_or_else(|rejection| rejection.error_response(), |()| HttpResponse::Created().finish());
+    Counter::Requests.count(response.status().as_str());
+    response
+}
+
+async fn status(api: web::Data<Api>, request: HttpRequest) -> Result<HttpResponse, Rejection> {
+    api.guard.admit(&request, &[])?;
+    Ok(HttpResponse::Ok().json(api.status().await.ok_or_else(Rejection::not_now)?))
+}
+
+async fn ready(api: web::Data<Api>) -> Result<&'static str, Rejection> {
+    let status = api.status().await.filter(|status| !status.draining).ok_or_else(Rejection::not_now)?;
+    let is_ready = |sandbox: &SandboxStatus| {
+        let tested = sandbox.languages.len() + sandbox.failed_languages.len();
+        sandbox.fault.is_none() && tested == api.settings.languages.all().len()
+    };
+    let none = || Rejection::new(503, "no sandbox has ended its self-tests; see the judger's log");
+    status.sandboxes.iter().any(is_ready).then_some("ready\n").ok_or_else(none)
+}
+
+async fn scrape(api: web::Data<Api>) -> Result<String, Rejection> {
+    let status = api.status().await.ok_or_else(Rejection::not_now)?;
+    metrics::render(&status, &api.registry.snapshot()).map_err(|error| Rejection::new(500, error.to_string()))
+}
+
+/// The service reads the path from this message, to find a proxy that rewrites it.
+async fn unknown(request: HttpRequest) -> HttpResponse {
+    Rejection::new(404, format!("Cannot {} {}", request.method(), request.path())).error_response()
+}

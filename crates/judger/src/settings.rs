@@ -1,0 +1,98 @@
+//! The checked options, with the files that they name and the judger's private folder.
+
+use std::path::Path;
+use std::sync::Arc;
+use std::time::Duration;
+use std::{fs, thread};
+
+use anyhow::{Context, anyhow, bail, ensure};
+use judge_relay_protocol::webhook::address::{AddressPolicy, parse_ranges};
+use rustls::ClientConfig;
+use tempfile::TempDir;
+use url::Url;
+
+use crate::Options;
+use crate::content::Content;
+use crate::languages::Languages;
+use crate::sandbox::Source;
+use crate::sandbox::go_judge::Access;
+use crate::sandbox::local::LocalSandbox;
+
+/// The judger's share of the machine, and what it may use.
+pub struct Settings {
+    pub options: Options,
+    pub sources: Vec<Source>,
+    pub slots: usize,
+    pub languages: Languages,
+    pub download_policy: AddressPolicy,
+    pub tls: Arc<ClientConfig>,
+    pub folder: TempDir,
+}
+
+impl Settings {
+    /// Blocks while it tries the local sandbox. An error names the flag and the fix.
+    pub fn new(options: &Options, sandbox_token: Option<String>) -> anyhow::Result<Settings> {
+        let testlib = options.testlib.as_deref().map(|path| read("--testlib", path)).transpose()?;
+        let changes = options.languages.as_deref().map(|path| read("--languages", path)).transpose()?;
+        let mut languages =
+            Languages::new(&changes.unwrap_or_default(), testlib.map(Content::from)).context("--languages")?;
+        languages.keep_only(&options.only_languages).context("--only-languages")?;
+        let ranges = |flag: &str, list: &Option<String>| {
+            parse_ranges(list.as_deref().unwrap_or_default()).map_err(|rule| anyhow!("{flag} {rule}"))
+        };
+        let download_policy = AddressPolicy::new(
+            &ranges("--download-allow", &options.download_allow)?,
+            &ranges("--download-deny", &options.download_deny)?,
+        );
+        let tls = Arc::new(judge_relay_base::tls::client_config(options.ca_file.as_deref()).context("--ca-file")?);
+        let parent = options.work_dir.clone().unwrap_or_else(std::env::temp_dir);
+        let folder = private_folder(&parent)
+            .with_context(|| format!("--work-dir: cannot make a folder in {}", parent.display()))?;
+
+        let (sources, default_slots) = if options.sandbox == ["local"] {
+            ensure!(
+                options.listen.ip().is_loopback() || options.allow_public_local,
+                "--sandbox local is not meant for hostile programs, and other machines can reach --listen {}. \
+                 Listen on 127.0.0.1, use go-judge, or pass --allow-public-local",
+                options.listen
+            );
+            let sandbox = LocalSandbox::new(folder.path(), languages.find("rust").is_some()).map_err(|cause| {
+                anyhow!("--sandbox local: {cause}. Or use a go-judge server: --sandbox http://HOST:5050")
+            })?;
+            (vec![Source::Local(Arc::new(sandbox))], thread::available_parallelism().map_or(1, usize::from))
+        } else {
+            let access = Access { token: sandbox_token, allows_unsafe: options.allow_unsafe_go_judge };
+            (options.sandbox.iter().map(|url| go_judge(url, &access)).collect::<anyhow::Result<_>>()?, 2)
+        };
+        let slots = options.slots.map_or(default_slots, usize::from);
+        Ok(Settings { options: options.clone(), sources, slots, languages, download_policy, tls, folder })
+    }
+
+    pub fn download_time(&self) -> Duration {
+        Duration::from_millis(self.options.download_ms)
+    }
+}
+
+/// A new folder that only this user can enter.
+pub fn private_folder(parent: &Path) -> std::io::Result<TempDir> {
+    let private = std::os::unix::fs::PermissionsExt::from_mode(0o700);
+    tempfile::Builder::new().prefix("judge-relay-judger-").permissions(private).tempdir_in(parent)
+}
+
+fn read(flag: &str, path: &Path) -> anyhow::Result<String> {
+    let bytes = fs::read(path).with_context(|| format!("{flag}: cannot read {}", path.display()))?;
+    Ok(String::from_utf8_lossy(&bytes).into_owned())
+}
+
+/// The URL is never quoted in an error: it may hold a token.
+fn go_judge(text: &str, access: &Access) -> anyhow::Result<Source> {
+    let Some(url) = Url::parse(text.trim()).ok().filter(|url| url.scheme() == "http") else {
+        bail!("--sandbox must be `local` alone, or URLs of go-judge such as http://10.0.0.7:5050; it has no TLS");
+    };
+    ensure!(
+        url.username().is_empty() && url.password().is_none() && url.path() == "/" && url.query().is_none(),
+        "--sandbox takes only host and port, as in http://10.0.0.7:5050; put the token into JUDGER_SANDBOX_TOKEN"
+    );
+    let port = url.port_or_known_default().unwrap_or_default();
+    Ok(Source::GoJudge { authority: format!("{}:{port}", url.host_str().unwrap_or_default()), access: access.clone() })
+}

@@ -1,0 +1,10 @@
+//! The judger in-process, with real compilers and programs.
+#![allow(clippy::panic, clippy::expect_used, clippy::unwrap_used, reason = "all of it is tests")]
+
+mod downloads;
+mod harness;
+mod manual;
+mod protocol;
+mod sandboxes;
+mod verdicts;
+mod web;

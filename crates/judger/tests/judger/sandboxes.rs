@@ -1,0 +1,175 @@
+//! Sandboxes that die, hang, lack a language or must not be used, and the files that stay in them.
+
+use std::fs;
+
+use judge_relay_judger::stand_in::Traits;
+use serde_json::Value;
+use tempfile::NamedTempFile;
+
+use crate::harness::{GoJudge, Rig, Sandbox, TOKEN, kinds_of, plain, program, request, special, sum, until};
+
+fn judger(sandboxes: &[&GoJudge], languages: &str, flags: &[&str]) -> Rig {
+    let urls = sandboxes.iter().map(|sandbox| sandbox.url()).collect::<Vec<_>>().join(",");
+    Rig::start(&[&["--sandbox", &urls, "--only-languages", languages, "--slots", "1"], flags].concat(), TOKEN).unwrap()
+}
+
+fn until_working(rig: &Rig, count: usize) {
+    until(|| (rig.status().sandboxes.iter().filter(|one| one.fault.is_none()).count() == count).then_some(()));
+}
+
+fn until_fault(rig: &Rig, text: &str) {
+    until(|| rig.status().sandboxes.pop()?.fault.filter(|fault| fault.contains(text)));
+}
+
+fn slow() -> Value {
+    sum(program("python", "import time; time.sleep(1); print(3)"))
+}
+
+#[test]
+fn the_jobs_of_a_dead_sandbox_are_repeated_elsewhere_and_it_is_used_again() {
+    let (dying, other) = (GoJudge::start(), GoJudge::start());
+    let rig = judger(&[&dying, &other], "python", &[]);
+    until_working(&rig, 2);
+    dying.server.hang(true);
+    let jobs = [rig.submit(&slow()), rig.submit(&slow())];
+    let address = dying.address;
+    drop(dying);
+    assert_eq!(jobs.map(|job| kinds_of(&rig.result(job))), ["Accepted"; 2]);
+    until_working(&rig, 1);
+    assert!(rig.get("/metrics").body.contains(&format!("judge_relay_judger_sandbox_up{{sandbox=\"{address}\"}} 0")));
+
+    drop(other);
+    until_working(&rig, 0);
+    assert_eq!(rig.get("/readyz").word(), "503");
+    let waiting = rig.submit(&slow());
+    let _returned = GoJudge::at(address, Traits::default());
+    assert_eq!(kinds_of(&rig.result(waiting)), "Accepted");
+    assert!(jobs.iter().all(|job| rig.web.requests(&format!("/job/{job}/finish")).len() == 1));
+}
+
+#[test]
+fn the_jobs_of_a_hung_sandbox_are_repeated_elsewhere_and_it_is_used_again() {
+    let (hanging, other) = (GoJudge::start(), GoJudge::start());
+    let rig = judger(&[&hanging, &other], "python", &[]);
+    until_working(&rig, 2);
+    let jobs = [rig.submit(&slow()), rig.submit(&slow())];
+    hanging.server.hang(true);
+    assert_eq!(jobs.map(|job| kinds_of(&rig.result(job))), ["Accepted"; 2]);
+    until_working(&rig, 1);
+    hanging.server.hang(false);
+    until_working(&rig, 2);
+}
+
+#[test]
+fn an_unsafe_go_judge_gets_no_jobs_unless_that_is_allowed() {
+    let any_port = "127.0.0.1:0".parse().unwrap();
+    for (traits, fault) in [
+        (Traits { lacks_cgroups: true, ..Traits::default() }, "no cgroups"),
+        (Traits { has_symlink_fault: true, ..Traits::default() }, "symbolic links"),
+    ] {
+        let sandbox = GoJudge::at(any_port, traits);
+        let rig = judger(&[&sandbox], "plaintext", &[]);
+        until_fault(&rig, fault);
+        rig.submit(&plain());
+        assert_eq!(rig.status().queued, 1);
+        judger(&[&sandbox], "plaintext", &["--allow-unsafe-go-judge"]).expect(&plain(), "Accepted");
+    }
+    let sandbox = GoJudge::at(any_port, Traits { token: Some("another".to_owned()), ..Traits::default() });
+    until_fault(&judger(&[&sandbox], "plaintext", &[]), "JUDGER_SANDBOX_TOKEN");
+}
+
+#[test]
+fn a_host_name_stands_for_its_addresses() {
+    let sandbox = GoJudge::start();
+    let both = format!("http://localhost:{},{}", sandbox.address.port(), sandbox.url());
+    let rig = Rig::start(&["--sandbox", &both, "--only-languages", "plaintext"], TOKEN).unwrap().ready();
+    let names: Vec<_> = rig.status().sandboxes.into_iter().map(|sandbox| sandbox.name).collect();
+    assert_eq!(names, [sandbox.address.to_string()]);
+}
+
+#[test]
+fn a_language_that_fails_its_self_test_everywhere_is_refused_with_the_reason() {
+    let file = NamedTempFile::new().unwrap();
+    let broken = "c.compile = ['no-such-compiler', '{program}']\ncpp.compile = ['sh', '-c', 'echo no {program}; exit 1']\n\
+                  python.test = 'print(1)'";
+    fs::write(&file, broken).unwrap();
+    for sandbox in [Sandbox::Local, Sandbox::GoJudge] {
+        let rig = Rig::new(sandbox, "c,cpp,python,plaintext", &["--languages", file.path().to_str().unwrap()]);
+        rig.expect_refusal(&sum(program("c", "")), "no-such-compiler");
+        rig.expect_refusal(&sum(program("cpp", "")), "the compiler exited with code 1");
+        rig.expect_refusal(&special(plain(), program("python", "")), "judge.spj.environment.language python failed");
+        rig.expect(&plain(), "Accepted");
+        let status = rig.status().sandboxes.remove(0);
+        assert_eq!(
+            (status.fault, status.languages, status.failed_languages.len()),
+            (None, vec!["plaintext".into()], 3)
+        );
+    }
+}
+
+#[test]
+fn a_job_that_was_accepted_before_its_language_failed_gets_no_verdict() {
+    let (file, sandbox) = (NamedTempFile::new().unwrap(), GoJudge::start());
+    fs::write(&file, "plaintext.run = ['false']").unwrap();
+    sandbox.server.hang(true);
+    let rig = judger(&[&sandbox], "plaintext", &["--languages", file.path().to_str().unwrap()]);
+    let job = rig.submit(&plain());
+    sandbox.server.hang(false);
+    assert_eq!(kinds_of(&rig.result(job)), "SystemError");
+    rig.expect_refusal(&plain(), "failed its self-test");
+}
+
+#[test]
+fn a_compiler_that_breaks_after_its_test_is_no_compile_error() {
+    // The sandboxes are read-only, so the clock breaks this compiler.
+    let breaks_at = || judge_relay_base::clock::now().timestamp() + 3;
+    let file = NamedTempFile::new().unwrap();
+    let (rig, broken_from) = until(|| {
+        let time = breaks_at();
+        let compile = format!("[ $(date +%s) -lt {time} ] && cp {{source}} {{program}}");
+        fs::write(&file, format!("[plaintext]\ncompile = ['sh', '-c', '{compile}']\nrun = ['cat', '{{program}}']"))
+            .unwrap();
+        let rig = Rig::new(Sandbox::Local, "plaintext", &["--languages", file.path().to_str().unwrap()]);
+        rig.status().sandboxes[0].failed_languages.is_empty().then_some((rig, time))
+    });
+    until(|| (judge_relay_base::clock::now().timestamp() > broken_from).then_some(()));
+    rig.expect_message(&plain(), "SystemError", "failed its self-test");
+}
+
+#[test]
+fn a_checker_is_compiled_once_and_again_after_the_sandbox_has_lost_it() {
+    let sandbox = GoJudge::start();
+    let rig = judger(&[&sandbox], "c,plaintext", &[]);
+    let job = special(plain(), program("c", "#include <stdio.h>\nint main() { puts(\"ok\"); }"));
+    let judged_with = || {
+        rig.expect(&job, "Accepted");
+        until(|| <[String; 1]>::try_from(sandbox.files("judge-relay-program")).ok())
+    };
+    let first = judged_with();
+    assert_eq!(judged_with(), first);
+    sandbox.call("DELETE", &format!("/file/{}", first[0]), "");
+    assert_ne!(judged_with(), first);
+    assert_eq!(rig.updates(3).iter().filter(|state| *state == "preparing").count(), 1);
+}
+
+#[test]
+fn nothing_stays_in_a_file_cache_without_a_bound() {
+    let sandbox = GoJudge::start();
+    for name in ["judge-relay-output", "foreign"] {
+        let form =
+            format!("--b\r\nContent-Disposition: form-data; name=\"file\"; filename=\"{name}\"\r\n\r\nx\r\n--b--\r\n");
+        assert_eq!(sandbox.call("POST", "/file", &form).word(), "200");
+    }
+    // Room for two files.
+    let rig = judger(&[&sandbox], "plaintext", &["--sandbox-cache-bytes", "131072"]);
+    rig.expect(
+        &request(program("plaintext", ""), &["a", "b", "c", "d"].map(|input| (input, ""))),
+        &["Accepted"; 4].join(" "),
+    );
+    until(|| {
+        (sandbox.files("judge-relay-output").is_empty() && sandbox.files("judge-relay-").len() == 2).then_some(())
+    });
+    drop(rig);
+    assert_eq!(sandbox.files(""), sandbox.files("foreign"));
+    assert_eq!(sandbox.files("foreign").len(), 1);
+}
