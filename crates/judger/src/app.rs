@@ -20,7 +20,7 @@ use crate::{Options, actors};
 
 const STUCK_AFTER: Duration = Duration::from_secs(60);
 /// The time for deleting the judger's files in the sandboxes.
-const CLOSE_LIMIT: Duration = Duration::from_secs(2);
+const CLOSE_LIMIT: Duration = Duration::from_secs(4);
 
 /// A judger whose port is open. It serves while [`run`](Judger::run) is awaited.
 pub struct Judger {

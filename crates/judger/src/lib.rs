@@ -22,6 +22,7 @@ mod sandbox;
 mod server;
 mod settings;
 mod test_data;
+mod work_folder;
 
 pub use app::Judger;
 #[cfg(feature = "lab")]

@@ -8,7 +8,6 @@ use std::{fs, thread};
 use anyhow::{Context, anyhow, bail, ensure};
 use judge_relay_protocol::webhook::address::{AddressPolicy, parse_ranges};
 use rustls::ClientConfig;
-use tempfile::TempDir;
 use url::Url;
 
 use crate::Options;
@@ -17,8 +16,8 @@ use crate::languages::Languages;
 use crate::sandbox::Source;
 use crate::sandbox::go_judge::Access;
 use crate::sandbox::local::LocalSandbox;
+use crate::work_folder::WorkFolder;
 
-/// The judger's share of the machine, and what it may use.
 pub struct Settings {
     pub options: Options,
     pub sources: Vec<Source>,
@@ -26,7 +25,7 @@ pub struct Settings {
     pub languages: Languages,
     pub download_policy: AddressPolicy,
     pub tls: Arc<ClientConfig>,
-    pub folder: TempDir,
+    pub folder: WorkFolder,
 }
 
 impl Settings {
@@ -46,7 +45,7 @@ impl Settings {
         );
         let tls = Arc::new(judge_relay_base::tls::client_config(options.ca_file.as_deref()).context("--ca-file")?);
         let parent = options.work_dir.clone().unwrap_or_else(std::env::temp_dir);
-        let folder = private_folder(&parent)
+        let folder = WorkFolder::new(&parent)
             .with_context(|| format!("--work-dir: cannot make a folder in {}", parent.display()))?;
 
         let (sources, default_slots) = if options.sandbox == ["local"] {
@@ -71,12 +70,6 @@ impl Settings {
     pub fn download_time(&self) -> Duration {
         Duration::from_millis(self.options.download_ms)
     }
-}
-
-/// A new folder that only this user can enter.
-pub fn private_folder(parent: &Path) -> std::io::Result<TempDir> {
-    let private = std::os::unix::fs::PermissionsExt::from_mode(0o700);
-    tempfile::Builder::new().prefix("judge-relay-judger-").permissions(private).tempdir_in(parent)
 }
 
 fn read(flag: &str, path: &Path) -> anyhow::Result<String> {

@@ -21,7 +21,7 @@ use serde_json::{Value, json};
 
 use crate::sandbox::local::LocalSandbox;
 use crate::sandbox::{Command, Descriptor, End, File, Limits, Outcome, Sandbox, SandboxError};
-use crate::settings::private_folder;
+use crate::work_folder::WorkFolder;
 
 /// How the imitated server was built and started.
 #[derive(Clone, Default)]
@@ -59,7 +59,7 @@ pub fn serve(listener: TcpListener) -> anyhow::Result<StandIn> {
 }
 
 pub fn serve_as(listener: TcpListener, traits: Traits) -> anyhow::Result<StandIn> {
-    let folder = private_folder(&std::env::temp_dir())?;
+    let folder = WorkFolder::new(&std::env::temp_dir())?;
     let sandbox = Arc::new(LocalSandbox::new(folder.path(), false).map_err(anyhow::Error::msg)?);
     let is_hung = Arc::new(AtomicBool::new(false));
     let shared = Arc::clone(&is_hung);

@@ -132,6 +132,20 @@ fn a_drain_finishes_what_runs_and_takes_nothing_else() {
 }
 
 #[test]
+fn a_start_deletes_the_folders_of_killed_judgers_only() {
+    let parent = tempfile::tempdir().unwrap();
+    let start = || Rig::new(Sandbox::Local, "plaintext", &["--work-dir", parent.path().to_str().unwrap()]);
+    let living = start();
+    // A copy has no lock, like the folder of a killed process.
+    let (own, left) =
+        (parent.path().read_dir().unwrap().next().unwrap().unwrap(), parent.path().join("judge-relay-judger-x"));
+    assert!(std::process::Command::new("cp").arg("-r").args([&own.path(), &left]).status().unwrap().success());
+    start();
+    assert!(!left.exists());
+    living.expect(&plain(), "Accepted");
+}
+
+#[test]
 fn a_crash_of_an_actor_loses_no_job() {
     let rig = one_slot();
     let (first, gate) = gated(&rig);

@@ -8,7 +8,7 @@ use std::time::Duration;
 
 use super::{LocalSandbox, read_report, watcher};
 use crate::sandbox::{Limits, PATH};
-use crate::settings::private_folder;
+use crate::work_folder::WorkFolder;
 
 const WATCHER: &str = include_str!("watcher.c");
 /// Where a Rust toolchain from a home folder appears.
@@ -18,7 +18,7 @@ const ISOLATION: &str = "--unshare-all --die-with-parent --new-session --as-pid-
 
 /// Can the local sandbox run on this machine? The error names the cause and the fix. It blocks for a moment.
 pub fn check_local_sandbox() -> Result<(), String> {
-    let folder = private_folder(&std::env::temp_dir()).map_err(|error| format!("no temporary folder: {error}"))?;
+    let folder = WorkFolder::new(&std::env::temp_dir()).map_err(|error| format!("no temporary folder: {error}"))?;
     LocalSandbox::new(folder.path(), false).map(drop)
 }
 
