@@ -85,6 +85,32 @@ tests:
         eval_time: 13m
         exp_samples:
           - { labels: '{alertname="JudgeRelayDataLoss"}', value: 1 }
+  - name: JudgeRelaySeveralPrimaries
+    interval: 1m
+    input_series:
+      - { series: 'judge_relay_actor_up{actor="OutboxPoller", instance="a"}', values: '1x40' }
+      - { series: 'judge_relay_several_primaries', values: '0x10 1x30' }
+    promql_expr_test:
+      - expr: ALERTS
+        eval_time: 9m
+        exp_samples: []
+      - expr: count by (alertname) (ALERTS{alertstate="firing"})
+        eval_time: 14m
+        exp_samples:
+          - { labels: '{alertname="JudgeRelaySeveralPrimaries"}', value: 1 }
+  - name: JudgeRelayOriginalOrCopy
+    interval: 1m
+    input_series:
+      - { series: 'judge_relay_actor_up{actor="OutboxPoller", instance="a"}', values: '1x40' }
+      - { series: 'judge_relay_awaits_copy_decision', values: '0x10 1x30' }
+    promql_expr_test:
+      - expr: ALERTS
+        eval_time: 9m
+        exp_samples: []
+      - expr: count by (alertname) (ALERTS{alertstate="firing"})
+        eval_time: 14m
+        exp_samples:
+          - { labels: '{alertname="JudgeRelayOriginalOrCopy"}', value: 1 }
   - name: JudgeRelayActorDown
     interval: 1m
     input_series:

@@ -51,6 +51,22 @@ groups:
             "judge-relay data-loss show" has the time range. Have clients repeat their requests of that range with the same keys, then
             acknowledge the loss (docs/data-loss.md).
 
+      - alert: JudgeRelaySeveralPrimaries
+        expr: max(judge_relay_several_primaries) > 0
+        for: 1m
+        labels: { severity: page }
+        annotations:
+          summary: Several PostgreSQL servers take writes
+          action: GET /v1/status names them. Stop the one that should not be the primary, or remove it from DATABASE_URL (docs/data-loss.md).
+
+      - alert: JudgeRelayOriginalOrCopy
+        expr: max(judge_relay_awaits_copy_decision) > 0
+        for: 1m
+        labels: { severity: page }
+        annotations:
+          summary: Jobs and webhooks wait, because the database may be a copy
+          action: Run "judge-relay database original" or "judge-relay database copy" (docs/backups.md).
+
       - alert: JudgeRelayActorDown
         expr: judge_relay_actor_up == 0
         for: 2m

@@ -157,6 +157,13 @@ CREATE INDEX dead_letters_open ON dead_letters USING btree (cause_class, created
 CREATE INDEX dead_letters_open_newest ON dead_letters USING btree (id) WHERE resolved_at IS NULL;
 CREATE INDEX dead_letters_resolved ON dead_letters USING btree (resolved_at) WHERE resolved_at IS NOT NULL;
 
+CREATE TABLE deployment_marks (
+    mark text COLLATE "C" NOT NULL,
+    role text COLLATE "C",
+    seen_at timestamp with time zone NOT NULL DEFAULT clock_timestamp(),
+    CONSTRAINT deployment_marks_pkey PRIMARY KEY (mark)
+);
+
 CREATE TABLE enqueue_bindings (
     role regrole NOT NULL,
     tenant text COLLATE "C" NOT NULL,
@@ -314,6 +321,7 @@ CREATE TABLE instances (
     started_at timestamp with time zone NOT NULL DEFAULT clock_timestamp(),
     heartbeat_at timestamp with time zone NOT NULL DEFAULT clock_timestamp(),
     troubles jsonb NOT NULL DEFAULT '[]'::jsonb,
+    awaits_decision boolean NOT NULL DEFAULT false,
     CONSTRAINT instances_pkey PRIMARY KEY (instance_id)
 ) WITH (fillfactor=50);
 
@@ -861,6 +869,7 @@ CREATE TABLE watermarks (
     system bigint NOT NULL,
     timeline bigint NOT NULL,
     written_at timestamp with time zone NOT NULL DEFAULT clock_timestamp(),
+    origin text COLLATE "C",
     CONSTRAINT watermarks_pkey PRIMARY KEY (number)
 );
 

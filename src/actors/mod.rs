@@ -15,7 +15,7 @@ pub(crate) mod start;
 pub mod upkeep;
 
 use std::sync::Arc;
-use std::sync::atomic::{AtomicBool, AtomicUsize};
+use std::sync::atomic::{AtomicBool, AtomicUsize, Ordering};
 use std::time::Duration;
 
 use judge_relay_config::Config;
@@ -48,6 +48,8 @@ pub struct Engine {
     pub health: Arc<Health>,
     /// The OutboxPoller's latest [`Backlog`], for the HTTP server.
     pub has_backlog: Arc<AtomicBool>,
+    /// The database may be a copy, so no job and no webhook is sent. Start-up sets and clears it.
+    pub may_be_copy: AtomicBool,
     /// The EventLogWriter tells the open waits of the HTTP server that events were logged.
     pub logged: Arc<Notify>,
 }
@@ -55,8 +57,25 @@ pub struct Engine {
 impl Engine {
     /// The engine of a process whose actors have not started.
     pub fn new(config: Arc<Config>, pool: Pool, streams: Streams, instance: Uuid) -> Engine {
-        let (addresses, dispatching, evidence, health, has_backlog, logged) = Default::default();
-        Engine { config, pool, streams, instance, addresses, dispatching, evidence, health, has_backlog, logged }
+        let (addresses, dispatching, evidence, health, has_backlog, may_be_copy, logged) = Default::default();
+        Engine {
+            config,
+            pool,
+            streams,
+            instance,
+            addresses,
+            dispatching,
+            evidence,
+            health,
+            has_backlog,
+            may_be_copy,
+            logged,
+        }
+    }
+
+    /// Whether jobs and webhooks wait for an operator to say that the database is the original or a copy.
+    pub fn awaits_decision(&self) -> bool {
+        self.may_be_copy.load(Ordering::Relaxed)
     }
 
     /// The name of this process's consumers.

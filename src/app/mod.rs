@@ -1,6 +1,7 @@
 //! Wires up the pools, the supervised actors and the HTTP server, and orders their start-up and shutdown.
 
 pub mod callback_endpoint;
+mod copy_decision;
 pub mod pools;
 mod startup;
 

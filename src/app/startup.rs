@@ -1,4 +1,5 @@
-//! From the open port to readiness: waits for a supported, writable and migrated database, and checks Redis.
+//! From the open port to readiness: waits for a supported, writable and migrated database, checks what a restore or a
+//! move may have broken, and checks Redis.
 //!
 //! Until then no actor runs a pass and the pools hand out no connections. Callbacks are buffered in Redis meanwhile.
 
@@ -6,19 +7,26 @@ use std::time::Duration;
 
 use judge_relay_base::retries::Retries;
 use judge_relay_config::CONNECTIONS_MIN;
-use judge_relay_store::connect::{ConnectCause, ConnectError, ServerFacts};
-use judge_relay_store::{StoreError, migrations};
+use judge_relay_operations::watermark_feed::{self, Feed, FeedWatch};
+use judge_relay_store::connect::{ConnectCause, ConnectError, ReadyConnection, ServerFacts};
+use judge_relay_store::copies::{schemas, sequences};
+use judge_relay_store::{StoreError, migrations, privileges};
 use judge_relay_supervision::Registry;
 
 use crate::actors::Engine;
 use crate::actors::operator::health_reporter;
 use crate::actors::recovery::{loss_detector, reconciler};
+use crate::app::copy_decision;
 use crate::app::pools::Shares;
 
 /// A migration takes locks that the running replicas need, so one that failed is not repeated at once.
 const MIGRATE_AGAIN: Duration = Duration::from_secs(5);
 /// Redis knows which servers are outdated. Each try takes a second if it does not answer; then the start continues without it.
 const TIMELINE_TRIES: u32 = 5;
+const FOREIGN_REDIS: &str = "the Redis of REDIS_URL is in use with another database: it keeps receiving watermarks that were not \
+     written to the database of DATABASE_URL. Nothing in Redis was changed. Give a copy of the database a Redis or a \
+     JUDGE_RELAY_REDIS_PREFIX of its own; to move the service, stop the replicas of the old database first";
+
 /// A store that the service cannot work with; the process ends with the exit code of a wrong configuration.
 #[derive(Debug, thiserror::Error)]
 #[error("{0}")]
@@ -34,6 +42,11 @@ struct NotYet {
 impl NotYet {
     fn because(reason: &'static str) -> NotYet {
         NotYet { reason, error: ConnectError { cause: ConnectCause::Unreachable, text: reason.to_owned() } }
+    }
+
+    /// Waiting does not help.
+    fn never(text: impl Into<String>) -> NotYet {
+        ConnectError::new(ConnectCause::Unsupported, text).into()
     }
 
     fn hold(&self, engine: &Engine, registry: &Registry) {
@@ -60,21 +73,24 @@ pub(crate) fn hold(engine: &Engine, registry: &Registry) {
     NotYet::because("PostgreSQL has not been reached yet").hold(engine, registry);
 }
 
-/// Returns when both stores were reached, however long that takes. Readiness waits for PostgreSQL only.
+/// Returns when both stores were reached and the database is known to be this replica's, however long that takes. Readiness waits for
+/// PostgreSQL only.
 pub(crate) async fn run(engine: &Engine, registry: &Registry) -> Result<(), Unsupported> {
     let postgresql = async {
         tokio::select! {
-            reached = wait_for_postgresql(engine, registry) => reached,
+            reached = wait_for_postgresql(engine, registry) => reached?,
             never = health_reporter::report_during_start(engine) => match never {},
         }
+        copy_decision::wait(engine).await;
+        Ok(())
     };
     tokio::try_join!(postgresql, check_redis(engine)).map(drop)
 }
 
 async fn wait_for_postgresql(engine: &Engine, registry: &Registry) -> Result<(), Unsupported> {
-    let mut retries = Retries::default();
+    let (mut retries, mut watch) = (Retries::default(), FeedWatch::default());
     loop {
-        match prepare_postgresql(engine, registry).await {
+        match prepare_postgresql(engine, registry, &mut watch).await {
             Ok(facts) => break report(&facts, engine.config.database_connections),
             Err(NotYet { error, .. }) if error.cause == ConnectCause::Unsupported => {
                 return Err(Unsupported(error.text));
@@ -90,27 +106,63 @@ async fn wait_for_postgresql(engine: &Engine, registry: &Registry) -> Result<(),
         log::debug!("cannot create the streams; Reconciler will retry: {error:#}");
     }
     registry.hold(None);
-    if let Ok(Some(warning)) = judge_relay_store::privileges::schema_warning(&engine.pool).await {
+    if let Ok(Some(warning)) = privileges::schema_warning(&engine.pool).await {
         log::warn!("{warning}");
     }
     Ok(())
 }
 
-async fn prepare_postgresql(engine: &Engine, registry: &Registry) -> Result<ServerFacts, NotYet> {
-    let connector = engine.pool.connector();
+async fn prepare_postgresql(
+    engine: &Engine,
+    registry: &Registry,
+    watch: &mut FeedWatch,
+) -> Result<ServerFacts, NotYet> {
+    let (connector, streams) = (engine.pool.connector(), &engine.streams);
+    let mut redis_answers = false;
     for _ in 0..TIMELINE_TRIES {
-        if loss_detector::require_known_timeline(connector, &engine.streams, &engine.evidence).await.is_some() {
+        redis_answers = loss_detector::require_known_timeline(connector, streams, &engine.evidence).await.is_some();
+        if redis_answers {
             break;
         }
     }
-    let facts = connector.check_requirements().await?;
+    let checked = connector.check_requirements().await;
+    let is_outdated = checked.as_ref().is_err_and(|error| error.cause == ConnectCause::Outdated);
+    if is_outdated && watch.look(streams).await == Feed::Running {
+        return Err(NotYet::never(FOREIGN_REDIS));
+    }
+    let facts = checked?;
     if facts.is_read_only {
         let text = "DATABASE_URL leads to a standby or a read-only database; it must lead to the primary".to_owned();
         return Err(ConnectError { cause: ConnectCause::ReadOnly, text }.into());
     }
+    let mut session = migrated(engine, registry).await?;
+    NotYet::because("the database is being checked against Redis").hold(engine, registry);
+    if redis_answers && watermark_feed::is_running(streams, Some((connector, &mut session))).await? {
+        return Err(NotYet::never(FOREIGN_REDIS));
+    }
+    sequences::advance(connector, &mut session).await?;
+    privileges::wrong_rights(&mut session, None).await?.iter().for_each(|rights| log::warn!("{rights}"));
+    copy_decision::check(engine, &mut session).await?;
+    Ok(facts)
+}
+
+/// A connection to the database, once it has all migrations.
+async fn migrated(engine: &Engine, registry: &Registry) -> Result<ReadyConnection, NotYet> {
+    let connector = engine.pool.connector();
     let mut session = connector.single().await?;
-    if migrations::are_applied(&mut session).await? {
-        return Ok(facts);
+    match migrations::are_applied(&mut session).await {
+        Ok(true) => return Ok(session),
+        Ok(false) => {}
+        Err(error) => {
+            let missing =
+                privileges::wrong_rights(&mut session, None).await?.into_iter().find(|rights| rights.are_missing);
+            let Some(rights) = missing else { return Err(error.into()) };
+            let error = ConnectError::new(ConnectCause::Rejected, format!("check DATABASE_URL: {rights}"));
+            return Err(NotYet { reason: "the role lacks rights on the tables; the log has the commands", error });
+        }
+    }
+    if let Some(why) = schemas::overlooked(&mut session).await? {
+        return Err(NotYet::never(why));
     }
     if !engine.config.migrate_at_start {
         return Err(NotYet::because("the database is not migrated; run `judge-relay migrate`"));
@@ -125,7 +177,7 @@ async fn prepare_postgresql(engine: &Engine, registry: &Registry) -> Result<Serv
             return Err(failed);
         }
     }
-    Ok(facts)
+    Ok(connector.single().await?)
 }
 
 fn report(facts: &ServerFacts, most: u32) {

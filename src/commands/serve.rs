@@ -22,7 +22,7 @@ pub(super) fn variables_help() -> String {
         help.push_str(&format!("\n  {}  ({default})\n      {}\n", variable.name, variable.meaning));
     }
     help.push_str(
-        "\nExit codes: 0 after a drain, 64 configuration or unsupported store, 70 an actor kept failing, 71 a thread was stuck.\n\
+        "\nExit codes: 0 after a drain, 64 configuration or unusable store, 70 an actor kept failing, 71 a thread was stuck.\n\
          RUST_LOG chooses what is logged (default warn,judge_relay=info).\n",
     );
     help

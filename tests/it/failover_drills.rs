@@ -24,6 +24,11 @@ fn nothing_is_lost_when_the_postgresql_primary_hangs() {
 }
 
 #[test]
+fn nothing_is_lost_when_a_postgresql_standby_is_promoted_for_a_test() {
+    short("failover-postgres", "promoted-standby");
+}
+
+#[test]
 fn nothing_is_lost_when_the_redis_master_is_killed() {
     short("failover-redis", "killed");
 }

@@ -43,7 +43,7 @@ enum Verb {
     },
     /// Make all replicas write to an outdated PostgreSQL server. What only the newer server has is lost.
     ///
-    /// Stop the newer server for good first. Needs REDIS_URL and JUDGE_RELAY_REDIS_PREFIX as the service has them.
+    /// Stop the newer server for good first; while replicas work with it, the command is refused. Needs REDIS_URL and JUDGE_RELAY_REDIS_PREFIX as the service has them.
     AcceptServer {
         /// Why, for the audit log.
         #[arg(long)]
@@ -75,9 +75,13 @@ fn summary(loss: &DataLoss) -> String {
     let until = time(loss.lost_until + TimeDelta::seconds(1));
     let state = if loss.acknowledged_at.is_some() { "acknowledged" } else { "open" };
     let search = if loss.searched_at.is_some() { "" } else { " so far; the search still runs" };
+    let missing = match loss.missing {
+        0 => "not known; no submission has left a trace".to_owned(),
+        count => format!("at least {count}"),
+    };
     format!(
-        "{} ({state})\nlost:         from {from} to {until}\nmissing:      {}{search}\njudged again: {}\n\n",
-        loss.id, loss.missing, loss.resent
+        "{} ({state})\nlost:         from {from} to {until}\nmissing:      {missing}{search}\njudged again: {}\n\n",
+        loss.id, loss.resent
     )
 }
 

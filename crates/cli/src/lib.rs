@@ -11,6 +11,7 @@ mod cancel;
 mod conditions;
 mod cutover;
 mod data_loss;
+mod database;
 mod dead_letters;
 mod events;
 mod exclusions;
@@ -81,6 +82,8 @@ pub enum OperatorCommand {
     Instances(streams::InstanceArguments),
     /// Show what PostgreSQL has lost in a failover or restore, or accept an outdated server.
     DataLoss(data_loss::Arguments),
+    /// Say whether this database is the original or a copy, after a restore or a move.
+    Database(database::Arguments),
     /// Show the audit log of operator actions.
     Audit(audit::Arguments),
     /// List, create, rotate and revoke bearer tokens.
@@ -111,6 +114,7 @@ pub fn execute(command: &OperatorCommand) -> ExitCode {
         OperatorCommand::Actors(arguments) => actors::actors(arguments),
         OperatorCommand::Instances(arguments) => streams::instances(arguments),
         OperatorCommand::DataLoss(arguments) => data_loss::data_loss(arguments),
+        OperatorCommand::Database(arguments) => database::database(arguments),
         OperatorCommand::Audit(arguments) => audit::audit(arguments),
         OperatorCommand::Tokens(arguments) => tokens::tokens(arguments),
         OperatorCommand::Webhooks(arguments) => webhooks::webhooks(arguments),

@@ -1,4 +1,4 @@
-//! `migrate`: waits for PostgreSQL, applies pending migrations and says which.
+//! `migrate`: waits for PostgreSQL, applies pending migrations, says which, and advances sequences that a move left behind.
 
 use std::process::ExitCode;
 use std::time::{Duration, Instant};
@@ -8,18 +8,24 @@ use judge_relay_base::environment::from_process;
 use judge_relay_base::retries::Retries;
 use judge_relay_base::telemetry::logging;
 use judge_relay_config::DATABASE_URL;
-use judge_relay_store::connect::{ConnectCause, ConnectError, Connector};
-use judge_relay_store::{StoreError, migrations};
+use judge_relay_store::connect::{ConnectCause, ConnectError, Connector, ReadyConnection};
+use judge_relay_store::copies::{schemas, sequences};
+use judge_relay_store::{StoreError, StoreResult, migrations};
 
 use super::{asked_to_stop, fail};
 use crate::output::refuse;
 
 #[derive(Args)]
-#[command(after_help = "Exit codes: 0 up to date, 1 failed, 64 an unusable DATABASE_URL or an unsupported server.")]
+#[command(
+    after_help = "Exit codes: 0 up to date, 1 failed, 64 an unusable DATABASE_URL, an unsupported server, or an\ninstallation in another schema."
+)]
 pub struct Arguments {
     /// Wait this long for a PostgreSQL that is unreachable, starting or read-only. A rejected login fails at once.
     #[arg(long, value_name = "SECONDS", default_value_t = 300)]
     wait: u64,
+    /// Build a new installation although another schema of this database has one.
+    #[arg(long)]
+    second_installation: bool,
 }
 
 pub(super) fn migrate(arguments: &Arguments) -> ExitCode {
@@ -32,13 +38,14 @@ pub(super) fn migrate(arguments: &Arguments) -> ExitCode {
     actix::System::new().block_on(async {
         // The first process of a container ignores signals that it does not handle.
         tokio::select! {
-            code = run(&connector, Duration::from_secs(arguments.wait)) => code,
+            code = run(&connector, arguments) => code,
             () = asked_to_stop() => fail("stopped; a migration that was running is rolled back"),
         }
     })
 }
 
-async fn run(connector: &Connector, wait: Duration) -> ExitCode {
+async fn run(connector: &Connector, arguments: &Arguments) -> ExitCode {
+    let wait = Duration::from_secs(arguments.wait);
     let (began, mut retries) = (Instant::now(), Retries::default());
     let connect = async || {
         super::outdated_server::consult_redis(connector).await;
@@ -52,9 +59,8 @@ async fn run(connector: &Connector, wait: Duration) -> ExitCode {
     };
     loop {
         let error = match connect().await {
-            Ok(session) => match migrations::apply(session).await {
-                Ok(applied) if applied.is_empty() => break out!("nothing to apply: the database is up to date"),
-                Ok(applied) => break applied.iter().for_each(|name| out!("applied {name}")),
+            Ok(session) => match apply(connector, session, arguments.second_installation).await {
+                Ok(code) => return code,
                 Err(StoreError::Unavailable(text) | StoreError::Temporary { message: text, .. }) => {
                     ConnectError { cause: ConnectCause::Unreachable, text }
                 }
@@ -70,5 +76,17 @@ async fn run(connector: &Connector, wait: Duration) -> ExitCode {
         }
         retries.wait(format!("waiting for PostgreSQL: {error}")).await;
     }
-    ExitCode::SUCCESS
+}
+
+async fn apply(connector: &Connector, mut session: ReadyConnection, allows_second: bool) -> StoreResult<ExitCode> {
+    if !allows_second && let Some(why) = schemas::overlooked(&mut session).await? {
+        return Ok(refuse(&[why]));
+    }
+    let applied = migrations::apply(session).await?;
+    applied.iter().for_each(|name| out!("applied {name}"));
+    if applied.is_empty() {
+        out!("nothing to apply: the database is up to date");
+    }
+    sequences::advance(connector, &mut *connector.single().await?).await?;
+    Ok(ExitCode::SUCCESS)
 }

@@ -6,7 +6,7 @@ use judge_relay_store::{Pool, StoreError};
 use judge_relay_stream::{Position, StreamError, StreamResult, Streams};
 use uuid::Uuid;
 
-use crate::{OperationError, Outcome};
+use crate::{OperationError, Outcome, watermark_feed};
 
 /// Makes all replicas write to the outdated server that `pool` leads to, and returns its timeline.
 pub async fn accept_server(pool: &Pool, streams: &Streams, by: &str, reason: Option<&str>) -> Outcome<Timeline> {
@@ -22,6 +22,11 @@ pub async fn accept_server(pool: &Pool, streams: &Streams, by: &str, reason: Opt
         return Err(refused("DATABASE_URL leads to a server that is not outdated; there is nothing to accept."));
     };
     let server = pool.outdated_server().ok_or(StoreError::from(error))?;
+    if watermark_feed::is_running(streams, None).await? {
+        return Err(refused(
+            "Replicas are still working with a newer server, so nothing was changed. Check DATABASE_URL, or stop that server first.",
+        ));
+    }
     announce(streams, server).await.map_err(unavailable)?;
     pool.accept_timeline(server);
     store::record_acceptance(pool, server.number, by, reason).await?;

@@ -4,6 +4,7 @@
 pub mod actors;
 pub mod archive;
 pub mod command;
+pub mod copies;
 pub mod creation;
 pub mod cutover;
 pub mod data_losses;
@@ -32,6 +33,7 @@ pub mod status;
 pub mod streams;
 pub mod submissions;
 pub mod tokens;
+pub mod watermark_feed;
 pub mod webhooks;
 
 pub use error::{OperationError, Outcome, done};

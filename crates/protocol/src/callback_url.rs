@@ -70,6 +70,11 @@ impl CallbackKeys {
         self.all().map(|key| key.id.as_str())
     }
 
+    /// A value for each secret that identifies it, and that is no tag and no proof.
+    pub fn fingerprints(&self) -> impl Iterator<Item = String> {
+        self.all().map(|key| hex::encode(key.mac.clone().chain_update(b"v1|fingerprint").finalize().into_bytes()))
+    }
+
     /// The URL to give to the controller: `{base}/heng/{kind}/{submission}/{judge id}?g=…&k=…&t=…`.
     pub fn url(
         &self,

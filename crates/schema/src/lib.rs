@@ -165,6 +165,7 @@ diesel::table! {
         started_at -> Timestamptz,
         heartbeat_at -> Timestamptz,
         troubles -> Jsonb,
+        awaits_decision -> Bool,
     }
 }
 
@@ -497,6 +498,7 @@ pub const TABLES: &[&str] = &[
     "cutover_rules",
     "data_losses",
     "dead_letters",
+    "deployment_marks",
     "enqueue_bindings",
     "event_log",
     "event_log_held",

@@ -44,6 +44,8 @@ pub mod instances;
 
 pub mod recovery;
 
+pub mod copies;
+
 pub mod operator;
 
 pub mod quarantine;

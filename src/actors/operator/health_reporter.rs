@@ -1,7 +1,7 @@
 //! HealthReporter: finds out whether the stores accept writes, and reports to the metrics and the other processes.
 //!
 //! Boundary: a store that fails → a cause that people can read.
-//! Takes: one probe of each store, and the submissions that this process has refused.
+//! Takes: one probe of each store, one of the other hosts of PostgreSQL, and the submissions that this process has refused.
 //! Leaves: the causes in memory, in gauges, and in whichever store still takes them.
 //! If it dies here: the next pass probes again.
 //! Poison: none.
@@ -10,6 +10,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use judge_relay_base::telemetry::{METRICS, by_label};
+use judge_relay_operations::watermark_feed::{Feed, FeedWatch};
 use judge_relay_protocol::health::{HealthCause, StoreFault};
 use judge_relay_store::Pool;
 use judge_relay_store::instances::health_checks;
@@ -35,7 +36,10 @@ impl Periodic for HealthReporter {
     const SCHEDULE: Schedule = Schedule::new(NAME, EVERY).idle_up_to(EVERY_IDLE);
 
     async fn pass(&mut self) -> anyhow::Result<Progress> {
-        Ok(pass(&self.0).await)
+        let (progress, connector) = (pass(&self.0).await, self.0.pool.connector());
+        connector.look_for_primaries().await;
+        METRICS.several_primaries.set(i64::from(!connector.rival_primaries().is_empty()));
+        Ok(progress)
     }
 }
 
@@ -55,11 +59,18 @@ pub async fn pass(engine: &Engine) -> Progress {
     if engine.health.is_well() { Progress::Idle } else { Progress::Rest(EVERY) }
 }
 
-/// Reports in the actor's place during start-up, while no actor runs passes.
+/// Reports in the actor's place during start-up, while no actor runs passes. It leaves a Redis alone that other replicas are
+/// working with: they may belong to another database.
 pub(crate) async fn report_during_start(engine: &Engine) -> std::convert::Infallible {
+    let mut watch = FeedWatch::default();
     loop {
         tokio::time::sleep(EVERY).await;
-        pass(engine).await;
+        if watch.look(&engine.streams).await == Feed::Stopped {
+            pass(engine).await;
+        } else {
+            engine.health.probed(probe_postgres(&engine.pool).await, None);
+            show(&engine.health.report().troubles);
+        }
     }
 }
 

@@ -79,6 +79,9 @@ impl Periodic for PelReaper {
     const SCHEDULE: Schedule = Schedule::new(NAME, EVERY).idle_up_to(EVERY_IDLE);
 
     async fn pass(&mut self) -> anyhow::Result<Progress> {
+        if self.engine.awaits_decision() {
+            return Ok(Progress::Idle);
+        }
         // An acknowledgement deletes its entry, so with empty streams only old consumers are left to delete.
         if self.reaped_at.is_some_and(|at| at.elapsed() < self.consumer_idle) {
             let lanes = lanes::list(&self.engine.pool).await?.into_iter().map(|lane| format!("judge:{}", lane.name));

@@ -6,6 +6,7 @@ use std::time::Duration;
 use judge_relay::actors::Engine;
 use judge_relay::actors::periodic::Periodic;
 use judge_relay::actors::recovery::loss_detector::{Evidence, LossDetector};
+use judge_relay_protocol::position::Watermark;
 use judge_relay_protocol::{CallbackKind, Generation, JudgeId, SubmissionId};
 use judge_relay_store::recovery::data_losses::{self, MissingSubmission};
 use judge_relay_store::recovery::lost_results::Confirmed;
@@ -15,6 +16,7 @@ use uuid::Uuid;
 
 use super::{publish_events, until_contains};
 use crate::harness::command::json_of;
+use crate::harness::database::TestDatabase;
 use crate::harness::engine::{Options, Relay, on_relay, on_relay_with_outages};
 use crate::harness::process::reborn;
 use crate::harness::seed::{CASES, TENANT, finish_body, new_submission};
@@ -227,7 +229,7 @@ async fn finishes_are_remembered_for_fifteen_minutes_and_up_to_the_stated_number
 async fn the_api_shows_a_tenant_only_its_own_missing_submissions() {
     let scene = Scene::set().await;
     token_row(&scene.pool, "viewer-of-judge", "judge", "viewer").await.unwrap();
-    let lost = judge_relay_protocol::position::Watermark { number: 9, timeline: 1, written_at: Default::default() };
+    let lost = Watermark { number: 9, timeline: 1, written_at: Default::default() };
     watermarks::check_and_advance(&scene.pool, &[lost]).await.unwrap();
     let loss = data_losses::recent(&scene.pool).await.unwrap()[0].id;
     let named = [Some("judge"), Some("other"), None, Some("judge")].map(|tenant| MissingSubmission {
@@ -280,4 +282,23 @@ fn the_lost_range_lasts_until_the_last_replica_has_left_the_old_primary() {
         detect(&straggler).await;
         assert_eq!(database.row(&format!("select lost_until > '{last_write}' from data_losses")).await, "t");
     });
+}
+
+#[tokio::test]
+async fn the_watermarks_of_another_database_are_one_loss_that_claims_no_number() {
+    let database = TestDatabase::fresh().await;
+    for number in 1..=3 {
+        let advanced = async || format!("{:?}", watermarks::check_and_advance(&database.pool, &[]).await.unwrap().1);
+        until_contains(&format!("number: {number}, timeline"), advanced).await;
+        let written_at = judge_relay_store::clock::now(&database.pool).await.unwrap();
+        let foreign = Watermark { number: 100 + number, timeline: 1, written_at };
+        watermarks::check_and_advance(&database.pool, &[foreign]).await.unwrap();
+        database.execute(&format!("delete from watermarks where number > {number}")).await;
+    }
+    assert_eq!(database.row(LOSSES).await, "1");
+    let status = json_of(&database, &["status", "--json"]).0["problems"].to_string();
+    assert!(
+        status.contains("it is not known which submissions are missing") && !status.contains("at least"),
+        "{status}"
+    );
 }

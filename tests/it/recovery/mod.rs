@@ -1,9 +1,12 @@
 //! Stores that lose data, refuse writes or are changed by hand: what is repaired, and what people are told.
 
+mod copies;
 mod data_loss;
 mod diagnosis;
 mod manual_redis_changes;
 mod metrics;
+mod moves;
+mod promotions;
 mod split_redis;
 
 use std::sync::Arc;
@@ -16,7 +19,7 @@ use judge_relay_store::outbox;
 use redis::FromRedisValue;
 use redis::streams::StreamRangeReply;
 
-use crate::harness::database::TestDatabase;
+use crate::harness::database::{TestDatabase, rows, until};
 use crate::harness::engine::PATIENCE;
 use crate::harness::process::{config, engine};
 
@@ -71,4 +74,21 @@ fn command(variables: &[(&str, &str)], arguments: &str) -> (String, bool) {
     let mut program = std::process::Command::new(env!("CARGO_BIN_EXE_judge-relay"));
     let output = program.args(arguments.split(' ')).env_clear().envs(variables.iter().copied()).output().unwrap();
     (String::from_utf8([output.stdout, output.stderr].concat()).unwrap(), output.status.success())
+}
+
+/// Replaces a database with a dump of another. `dump` is a shell command that gets the source as `$1`.
+async fn restore_dump(dump: &str, from: &str, to: &TestDatabase) {
+    to.execute("drop schema public cascade; create schema public").await;
+    let script = format!(r#"set -o pipefail; {dump} | psql -Xq -v ON_ERROR_STOP=1 "$2""#);
+    let output = std::process::Command::new("bash")
+        .args(["-c", &script, "bash", from, &to.stores.database_url])
+        .output()
+        .unwrap();
+    assert!(output.status.success(), "{output:?}");
+}
+
+/// Waits until the replicas on this database have written two more watermarks, which takes them through all their polls.
+async fn two_watermarks(client: &tokio_postgres::Client) {
+    let newest = rows(client, "select coalesce(max(number), 0) from watermarks").await.remove(0);
+    until(client, &format!("select max(number) >= {newest} + 2 from watermarks"), "t").await;
 }

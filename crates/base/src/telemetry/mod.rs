@@ -59,6 +59,10 @@ metrics! {
     redis_failing: IntGaugeVec ["cause"],
     /// Losses of data in PostgreSQL that nobody has acknowledged.
     data_losses_open: Gauge,
+    /// 1 while several servers of DATABASE_URL take writes.
+    several_primaries: IntGauge,
+    /// 1 while this process waits to hear whether its database is the original or a copy.
+    awaits_copy_decision: IntGauge,
     /// Outbox rows leased, by destination kind.
     outbox_claimed_total: IntCounterVec ["destination"],
     /// Outbox rows appended to a stream, or found there already.

@@ -6,14 +6,16 @@ use std::time::Duration;
 use judge_relay_protocol::consumer_lag::ConsumerLag;
 use judge_relay_protocol::health::{HealthCause, HealthReport, StoreFault};
 use judge_relay_store::consumer_lag::{self};
+use judge_relay_store::copies::decision;
 use judge_relay_store::dead_letters::TenantScope;
 use judge_relay_store::instances::health_checks;
+use judge_relay_store::privileges::{self, WrongRights};
 use judge_relay_store::recovery::data_losses::{self, DataLoss};
 use judge_relay_store::storage::{self, Storage};
 use judge_relay_store::{Pool, StoreError, StoreResult};
 use judge_relay_stream::Streams;
 
-use super::{Argument, Problem, StatusText as T};
+use super::{Argument, Phrase, Problem, StatusText as T};
 use crate::health::{self, Health};
 
 /// The status does not wait longer for Redis.
@@ -28,6 +30,12 @@ pub struct StoreFacts {
     /// What the reader has found itself. The reports of the processes are more exact, so it counts only without one.
     found: Option<StoreFault>,
     losses: Vec<DataLoss>,
+    /// The servers that take writes, if there are several.
+    primaries: Vec<String>,
+    /// The replicas that wait to hear whether the database is a copy.
+    undecided: Vec<String>,
+    /// Empty for a tenant's token.
+    rights: Vec<WrongRights>,
     consumers: Vec<ConsumerLag>,
     /// Empty for a tenant's token: it describes the whole server.
     storage: Storage,
@@ -44,6 +52,9 @@ impl StoreFacts {
             reports: health_checks::reports(pool).await?,
             found: if has_heartbeat { None } else { health_checks::write_blocker(pool).await?.map(StoreFault::from) },
             losses: data_losses::list(pool, whose, true).await?,
+            primaries: pool.connector().rival_primaries(),
+            undecided: decision::waiting_hosts(pool).await?,
+            rights: if whose.include_unowned { wrong_rights(pool).await? } else { Vec::new() },
             storage: if whose.include_unowned { storage::read(pool).await? } else { Storage::default() },
             hides_details: !whose.include_unowned,
         })
@@ -106,13 +117,49 @@ impl StoreFacts {
         });
         let behind = self.consumers.iter().filter(|lag| lag.seconds > LAG_SECONDS_MAX).map(lagging);
         let storage = super::storage::problems(&self.storage);
-        troubles.chain(behind).chain(self.losses.iter().map(lost)).chain(storage).collect()
+        troubles.chain(self.copies()).chain(behind).chain(self.losses.iter().map(lost)).chain(storage).collect()
     }
+
+    /// What copies, restores and moves of the database leave to an operator.
+    fn copies(&self) -> Vec<Problem> {
+        let mut found = Vec::new();
+        if !self.primaries.is_empty() {
+            let servers = match self.hides_details {
+                true => Argument::count(self.primaries.len()),
+                false => Argument::Verbatim(self.primaries.join(", ")),
+            };
+            found.push(Problem::urgent("several_primaries", T::SeveralPrimaries, [servers], T::PrimariesAdvice));
+        }
+        if !self.undecided.is_empty() {
+            let hosts = Argument::Verbatim(self.undecided.join(", "));
+            found.push(Problem::urgent("original_or_copy", T::MayBeCopy, [hosts], T::MayBeCopyAdvice));
+        }
+        for rights in &self.rights {
+            let (text, advice) = match rights.are_missing {
+                true => (T::RightsAreMissing, T::MissingRightsAdvice),
+                false => (T::RightsAreWide, T::WideRightsAdvice),
+            };
+            let problem = Problem::note("database_rights", text, [Argument::verbatim(&rights.role)], advice);
+            found.push(Problem { detail: Some(rights.commands.clone()), ..problem });
+        }
+        found
+    }
+}
+
+/// A command may run with another role than the service.
+async fn wrong_rights(pool: &Pool) -> StoreResult<Vec<WrongRights>> {
+    let mut connection = pool.get().await?;
+    let service = decision::service_role(&mut connection).await?;
+    privileges::wrong_rights(&mut connection, service.as_deref()).await
 }
 
 fn lost(loss: &DataLoss) -> Problem {
     let from = loss.lost_from.map_or(Argument::text(T::UnknownTime), Argument::ExactTime);
-    let values = [from, Argument::ExactTime(loss.lost_until), Argument::verbatim(loss.missing)];
+    let missing = match loss.missing {
+        0 => Argument::text(T::MissingAreUnknown),
+        count => Argument::Phrase(Phrase::new(T::SomeAreMissing, [Argument::verbatim(count)])),
+    };
+    let values = [from, Argument::ExactTime(loss.lost_until), missing];
     Problem::urgent("data_loss", T::DataWasLost, values, T::DataLossAdvice)
 }
 

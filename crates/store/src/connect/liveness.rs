@@ -6,6 +6,7 @@ use std::sync::Arc;
 use std::time::{Duration, Instant};
 
 use super::link::{Link, Server};
+use super::primaries::Usage;
 use super::session::{Login, Purpose};
 use super::{ConnectCause, Connector};
 
@@ -75,7 +76,7 @@ async fn is_silent(connector: &Connector, server: Server) -> bool {
         match connector.limited(Login::to(connector.target(), server, Purpose::SINGLE)).await {
             Ok(login) => {
                 // Behind one address there may be a new primary by now; that closes the connections to the old one.
-                drop(connector.admit(&login.link));
+                drop(connector.admit(&login.link, Usage::Used));
                 return false;
             }
             // A refusal is an answer, too.

@@ -5,6 +5,7 @@
 mod error;
 mod link;
 mod liveness;
+mod primaries;
 mod requirements;
 mod scarcity;
 mod session;
@@ -21,6 +22,7 @@ use tokio_postgres::config::{Host, TargetSessionAttrs};
 pub use self::error::{ConnectCause, ConnectError};
 pub(super) use self::link::Owner;
 use self::link::{Link, Server};
+use self::primaries::Usage;
 pub use self::requirements::ServerFacts;
 use self::session::Login;
 pub(super) use self::session::Purpose;
@@ -42,10 +44,12 @@ struct Known {
     /// The server that worked last.
     preferred: Option<Server>,
     links: Vec<Weak<Link>>,
-    /// The highest timeline of each system. The last is that of the server in use.
+    /// The highest timeline of each system that a replica has used. The last is that of the server in use.
     timelines: Vec<Timeline>,
     /// Set while the only primary that can be found is an old one.
     outdated: Option<Timeline>,
+    /// When all hosts were last asked, and those that took writes if there were several.
+    survey: Option<(Instant, Vec<String>)>,
     /// The last refusal for a connection limit.
     refusal: Option<(Instant, ConnectError)>,
     /// Why pools hand out no connections yet.
@@ -80,34 +84,54 @@ impl Connector {
 
     /// Also returns when the time limit of that server ends.
     async fn login(&self, purpose: Purpose) -> Result<(Login, tokio::time::Instant), ConnectError> {
-        let (target, preferred) = (self.target(), self.known().preferred.unwrap_or_default());
+        let (target, last) = (self.target(), self.known().preferred);
+        let preferred = last.unwrap_or_default();
         let (mut failures, mut read_only, mut outdated) = (Vec::new(), None, None);
+        // Writable servers that no replica is known to have used, and hosts that may be in use and have refused the login.
+        let (mut unused, mut refusing) = (Vec::new(), Vec::new());
         for endpoint in (preferred.endpoint..target.endpoints.len()).chain(0..preferred.endpoint) {
             let mut failed = |error: ConnectError| {
+                let is_refusal = matches!(error.cause, ConnectCause::TooManyConnections | ConnectCause::Rejected);
+                if is_refusal && last.is_none_or(|last| last.endpoint == endpoint) {
+                    refusing.push(endpoint);
+                }
                 failures.push(ConnectError::new(error.cause, format!("{}: {error}", target.endpoints[endpoint])));
             };
             let mut servers = self.limited(self.resolve(endpoint)).await.map_err(&mut failed).unwrap_or_default();
             servers.sort_by_key(|server| *server != preferred);
+            let has_choice = target.endpoints.len() > 1 || servers.len() > 1;
             for server in servers {
                 let deadline = self.deadline();
-                let Ok(login) = self.until(deadline, Login::to(target, server, purpose)).await.map_err(&mut failed)
-                else {
+                let examined = async {
+                    let login = Login::to(target, server, purpose).await?;
+                    let usage = if has_choice { self.usage(&login).await? } else { Usage::Used };
+                    Ok((login, usage))
+                };
+                let Ok((login, usage)) = self.until(deadline, examined).await.map_err(&mut failed) else {
                     continue;
                 };
-                if let Err(error) = self.admit(&login.link) {
+                if let Err(error) = self.admit(&login.link, usage) {
                     outdated = login.link.state().timeline;
                     failed(error);
                 } else if !login.is_read_only
                     || target.common.get_target_session_attrs() == TargetSessionAttrs::ReadOnly
                 {
-                    self.prefer(server);
-                    return Ok((login, deadline));
+                    if usage == Usage::Used {
+                        self.choose(&login.link);
+                        return Ok((login, deadline));
+                    }
+                    unused.push((usage, login));
                 } else if login.is_standby && target.endpoints.len() > 1 {
                     failed(ConnectError::new(ConnectCause::Unreachable, "it is a standby"));
                 } else {
                     read_only = Some(login);
                 }
             }
+        }
+        match self.fail_over(unused, &refusing) {
+            Ok(Some(login)) => return Ok((login, self.deadline())),
+            Ok(None) => {}
+            Err(error) => failures.push(error),
         }
         self.known().outdated = outdated;
         // Without a writable server, reads still work.
@@ -128,26 +152,33 @@ impl Connector {
         }
     }
 
-    fn prefer(&self, server: Server) {
+    /// Makes this the server in use. Older timelines are refused from now on.
+    fn choose(&self, link: &Link) {
+        let (server, timeline) = (link.server, link.state().timeline);
         let mut known = self.known();
+        if let Some(timeline) = timeline {
+            known.require(timeline);
+            known.timelines.sort_by_key(|other| other.system == timeline.system);
+        }
         known.outdated = None;
         if known.preferred.replace(server).is_some_and(|before| before.endpoint != server.endpoint) {
             log::info!("PostgreSQL's primary is now {}", self.target().endpoints[server.endpoint]);
         }
     }
 
-    /// Registers a new connection, unless its server is on an older timeline than one that is known.
-    fn admit(&self, link: &Arc<Link>) -> Result<(), ConnectError> {
+    /// Registers a new connection, unless its server is on an older timeline than one that was used. A server that was used itself
+    /// makes older ones outdated.
+    fn admit(&self, link: &Arc<Link>, usage: Usage) -> Result<(), ConnectError> {
         let timeline = link.state().timeline;
         let mut known = self.known();
         known.links.retain(|link| link.strong_count() > 0);
         known.links.push(Arc::downgrade(link));
         let Some(timeline) = timeline else { return Ok(()) };
-        let highest = known.require(timeline);
-        known.timelines.sort_by_key(|other| other.system == timeline.system);
-        if highest == timeline.number {
-            return Ok(());
+        if usage == Usage::Used {
+            known.require(timeline);
         }
+        let is_newer = |other: &&Timeline| other.system == timeline.system && other.number > timeline.number;
+        let Some(highest) = known.timelines.iter().find(is_newer).map(|newer| newer.number) else { return Ok(()) };
         let text = format!(
             "it is an old primary (timeline {}, but {highest} was in use), so nothing is written to it; see `judge-relay status`",
             timeline.number
@@ -211,16 +242,14 @@ impl Connector {
 }
 
 impl Known {
-    /// Returns the highest timeline of that system.
-    fn require(&mut self, timeline: Timeline) -> u32 {
+    fn require(&mut self, timeline: Timeline) {
         match self.timelines.iter_mut().find(|known| known.system == timeline.system) {
-            Some(known) if known.number >= timeline.number => return known.number,
+            Some(known) if known.number >= timeline.number => return,
             Some(known) => *known = timeline,
             None => self.timelines.insert(0, timeline),
         }
         let is_older = |other: Timeline| other.system == timeline.system && other.number < timeline.number;
         let links = self.links.iter().filter_map(Weak::upgrade);
         links.filter(|link| link.state().timeline.is_some_and(is_older)).for_each(|link| link.close());
-        timeline.number
     }
 }

@@ -43,24 +43,6 @@ impl Connector {
                     use pool_mode = session, or connect to PostgreSQL directly";
         Err(ConnectError::new(ConnectCause::Unsupported, text))
     }
-
-    /// Queries all hosts at once, so that a new process skips an old primary even if it has no other record of the
-    /// failover.
-    async fn learn_timelines(&self) {
-        let ask = |endpoint| {
-            self.limited(async move {
-                for server in self.resolve(endpoint).await? {
-                    if let Ok(login) = Login::to(self.target(), server, Purpose::SINGLE).await {
-                        self.admit(&login.link)?;
-                    }
-                }
-                Ok(())
-            })
-        };
-        if self.target().endpoints.len() > 1 {
-            futures_util::future::join_all((0..self.target().endpoints.len()).map(ask)).await;
-        }
-    }
 }
 
 async fn facts(login: &Login) -> Result<ServerFacts, ConnectError> {

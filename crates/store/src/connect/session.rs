@@ -125,17 +125,24 @@ impl Login {
 /// No sequential scans where an index will do: a plan that was made while a table was empty would read all of it when it is full.
 fn options(target: &Target, purpose: Purpose) -> String {
     let limit = purpose.statement_limit.unwrap_or_default().as_millis();
-    let quoted = |text: &str| format!("E'{}'", text.replace('\\', "\\\\").replace('\'', "''"));
     let applies = |name: &str| limit > 0 || !name.eq_ignore_ascii_case("statement_timeout");
-    let from_url: String = (target.settings.iter().filter(|(name, _)| applies(name)))
-        .map(|(name, value)| format!("SELECT WHERE set_config({}, {}, false) IS NULL; ", quoted(name), quoted(value)))
-        .collect();
+    let from_url = set_all(target.settings.iter().filter(|(name, _)| applies(name)), false);
     format!(
         "SET statement_timeout = {limit}; SET lock_timeout = {limit}; SET idle_in_transaction_session_timeout = 10000; \
          SET default_transaction_isolation = 'read committed'; SET jit = off; SET enable_seqscan = off; \
          SET plan_cache_mode = force_generic_plan; {from_url}\
          SELECT (1000 * extract(epoch FROM current_setting('statement_timeout')::interval))::bigint"
     )
+}
+
+/// Statements without rows that apply these settings, to the transaction if `is_local` and otherwise to the session.
+pub(super) fn set_all<'a>(settings: impl Iterator<Item = &'a (String, String)>, is_local: bool) -> String {
+    let quoted = |text: &str| format!("E'{}'", text.replace('\\', "\\\\").replace('\'', "''"));
+    settings
+        .map(|(name, value)| {
+            format!("SELECT WHERE set_config({}, {}, {is_local}) IS NULL; ", quoted(name), quoted(value))
+        })
+        .collect()
 }
 
 /// A connection that is ready for the store's statements. Dropping it closes it.

@@ -1,13 +1,71 @@
-//! Who else may create objects in our schema. Such a role could add a function or an operator that our statements then run with
-//! our rights.
+//! Rights that are too wide or missing: on our schema, tables and functions. The service reports them and changes none.
 
-use diesel::sql_types::{Nullable, Text};
-use diesel_async::RunQueryDsl;
+use diesel::sql_types::{Array, Bool, Nullable, Text};
+use diesel_async::{AsyncPgConnection, RunQueryDsl};
 
+use super::schema::TABLES;
 use super::statement::statement;
 use super::{Pool, StoreResult};
 
-/// A warning that ends with the commands to run, if ordinary roles may create objects in our schema.
+/// Our relations besides [`TABLES`].
+const OTHER_RELATIONS: &[&str] = &[
+    "__diesel_schema_migrations",
+    "accepted_submissions_scoped",
+    "balloons_now",
+    "counter_moves_each",
+    "counter_moves_scoped",
+    "counter_moves_solved",
+    "display_names",
+    "earliest_unjudged",
+    "event_log_head",
+    "first_accepts_now",
+    "first_solves_now",
+    "problem_stats_now",
+    "scope_user_stats_now",
+    "user_stats_now",
+];
+
+/// A role whose rights are wrong.
+#[derive(Clone, Debug, PartialEq, Eq, diesel::Queryable)]
+pub struct WrongRights {
+    /// Quoted as in SQL; `PUBLIC` is every role.
+    pub role: String,
+    /// It is the service's role and lacks rights. Otherwise it is another role and has too many.
+    pub are_missing: bool,
+    /// The statements that correct them.
+    pub commands: String,
+}
+
+impl std::fmt::Display for WrongRights {
+    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        let WrongRights { role, are_missing, commands } = self;
+        if *are_missing {
+            write!(
+                f,
+                "the role {role} lacks rights on judge-relay's tables, as after a restore by another role; restore them with \
+                 `pg_restore --no-owner --role`, or as their owner, run: {commands}"
+            )
+        } else {
+            write!(
+                f,
+                "the role {role} may submit, change judge-relay's tables or read its secrets, as after a restore without grants or \
+                 through default privileges. Grant enqueue() and publish() to the roles that need them; then, as the owner, run: {commands}"
+            )
+        }
+    }
+}
+
+/// The roles with wrong rights on our tables and functions. `service` is the service's role; without it, that of this connection.
+pub async fn wrong_rights(connection: &mut AsyncPgConnection, service: Option<&str>) -> StoreResult<Vec<WrongRights>> {
+    Ok(statement::<(Text, Bool, Text)>(include_str!("wrong_rights.sql"))
+        .bind::<Array<Text>, _>([TABLES, OTHER_RELATIONS].concat())
+        .bind::<Nullable<Text>, _>(service)
+        .load(connection)
+        .await?)
+}
+
+/// A warning that ends with the commands to run, if ordinary roles may create objects in our schema. Such a role could add a
+/// function or an operator that our statements then run with our rights.
 pub async fn schema_warning(pool: &Pool) -> StoreResult<Option<String>> {
     let mut rows: Vec<(String, String, Option<String>)> =
         statement::<(Text, Text, Nullable<Text>)>(include_str!("other_creators.sql"))

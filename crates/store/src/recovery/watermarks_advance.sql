@@ -22,8 +22,8 @@ moved as (
 ),
 
 written as (
-    insert into watermarks (number, system, timeline)
-    select coalesce((select number from newest), 0) + 1, $2, $3
+    insert into watermarks (number, system, timeline, origin)
+    select coalesce((select number from newest), 0) + 1, $2, $3, current_database() || ' ' || 'watermarks'::regclass::oid
     where not exists (
         select 1
         from newest

@@ -5,6 +5,8 @@
 -- $2: numbers of the copies
 -- $3: their timelines
 -- $4: their times
+-- $5: the server's system identifier
+-- $6: the server's timeline
 
 with lost as (
     select *
@@ -14,10 +16,25 @@ with lost as (
         and seen.written_at is distinct from (select w.written_at from watermarks w where w.number = seen.number)
     order by written_at
     limit 1
+),
+
+-- A watermark from a time at which this database was already running was written by another one, which may write one every second.
+-- They all belong to one loss.
+continued as (
+    select latest.after_number
+    from lost, (select * from data_losses order by found_at desc limit 1) latest
+    where latest.is_confirmed
+        and latest.lost_until > clock_timestamp() - interval '1 minute'
+        and exists (
+            select 1
+            from watermarks w
+            where w.written_at between pg_postmaster_start_time() and lost.written_at
+                and (w.system, w.timeline, w.origin) = ($5, $6, current_database() || ' ' || 'watermarks'::regclass::oid)
+        )
 )
 
 insert into data_losses as l (id, after_number, lost_from, lost_until, is_confirmed)
-select $1, coalesce(kept.number, 0), kept.written_at, greatest(clock_timestamp(), lost.written_at), true
+select $1, coalesce((table continued), kept.number, 0), kept.written_at, greatest(clock_timestamp(), lost.written_at), true
 from lost
 left join lateral (
     select w.number, w.written_at

@@ -35,7 +35,7 @@ impl DispatcherState {
         let mut places = self.places(&lanes);
         places.total = places.total.min(self.free_permits());
         let requested = places.total;
-        if requested == 0 || self.faults.borrow().blocking().is_some() {
+        if requested == 0 || self.faults.borrow().blocking().is_some() || self.engine.awaits_decision() {
             return Ok(None);
         }
         let Ok(mut permits) = Arc::clone(&self.permits).try_acquire_many_owned(u32::try_from(requested)?) else {

@@ -57,6 +57,9 @@ impl Periodic for WebhookSender {
     const SCHEDULE: Schedule = Schedule::new(NAME, Duration::from_millis(10));
 
     async fn pass(&mut self) -> anyhow::Result<Progress> {
+        if self.engine.awaits_decision() {
+            return Ok(Progress::Rest(POLL));
+        }
         if let Some(rest) = self.unused_until.checked_duration_since(Instant::now()) {
             return Ok(Progress::Rest(rest));
         }

@@ -36,9 +36,11 @@ pub(super) enum Failure {
     Restored,
     /// It is replaced by a backup from before a failover, which an operator must accept.
     RestoredOlderTimeline,
+    /// Nothing, but a standby is promoted for a test, and the replicas restart.
+    PromotedStandby,
 }
 
-const VARIANTS: [(&str, Failure); 8] = [
+const VARIANTS: [(&str, Failure); 9] = [
     ("killed", Failure::Killed),
     ("hanging", Failure::Hanging),
     ("silent", Failure::Silent),
@@ -47,13 +49,14 @@ const VARIANTS: [(&str, Failure); 8] = [
     ("old-primary", Failure::Returns),
     ("restore", Failure::Restored),
     ("restore-older-timeline", Failure::RestoredOlderTimeline),
+    ("promoted-standby", Failure::PromotedStandby),
 ];
 
 impl Store {
     pub(super) fn variants(self) -> impl Iterator<Item = (&'static str, Failure)> {
-        VARIANTS
-            .into_iter()
-            .filter(move |(_, failure)| !matches!((self, failure), (Store::Redis, Failure::RestoredOlderTimeline)))
+        VARIANTS.into_iter().filter(move |(_, failure)| {
+            !matches!((self, failure), (Store::Redis, Failure::RestoredOlderTimeline | Failure::PromotedStandby))
+        })
     }
 }
 

@@ -19,6 +19,9 @@ use crate::tcp_proxy::TcpProxy;
 const NOTICE_AFTER: Duration = Duration::from_secs(5);
 /// The standby that is stopped to serve as a physical backup.
 const BACKUP: usize = 2;
+/// Changes when the service writes to a server.
+const CONTENTS: &str =
+    "select concat_ws(' ', count(*), count(verdict), (select max(heartbeat_at) from instances)) from submissions";
 
 struct Cluster {
     /// The first is the primary at the start.
@@ -35,7 +38,7 @@ pub(super) async fn run(failure: Failure, course: &Course<'_>) -> anyhow::Result
     let url = |replica| if has_proxy(replica) { through_proxy.clone() } else { direct.clone() };
     let service = Service::start(course, url, &redis.url()).await?;
     let primary = service.under_load(cluster.play(failure, &service, &redis.url())).await?;
-    if is_synchronous || failure == Failure::Returns {
+    if is_synchronous || matches!(failure, Failure::Returns | Failure::PromotedStandby) {
         service.reports_no_loss().await?;
     } else {
         service.repeat_lost_requests().await?;
@@ -84,6 +87,7 @@ impl Cluster {
             Failure::Restored | Failure::RestoredOlderTimeline => {
                 return self.restore(failure, service, redis_url).await;
             }
+            Failure::PromotedStandby => return self.try_out_standby(service).await,
         }
         sleep(NOTICE_AFTER).await;
         if failure == Failure::Silent {
@@ -119,15 +123,26 @@ impl Cluster {
     async fn old_primary_returns(&mut self, primary: usize, service: &Service<'_>) -> anyhow::Result<()> {
         self.servers[0].start_again()?;
         let old = self.servers[0].url();
-        let contents = "select concat_ws(' ', count(*), count(verdict), (select max(heartbeat_at) from instances)) from submissions";
-        let before = ask(&old, contents).await?;
+        let before = ask(&old, CONTENTS).await?;
         service.restart_replicas().await?;
         self.servers[primary].stop()?;
         service.reports("outdated_server").await?;
         self.servers[primary].start_again()?;
-        let after = ask(&old, contents).await?;
+        let after = ask(&old, CONTENTS).await?;
         ensure!(before == after, "the old primary was written to: {before:?} became {after:?}");
         Ok(())
+    }
+
+    /// Running and new processes must report the promoted standby, and stay with the primary.
+    async fn try_out_standby(&self, service: &Service<'_>) -> anyhow::Result<usize> {
+        let promoted = self.servers[self.promote(&[1]).await?].url();
+        let before = ask(&promoted, CONTENTS).await?;
+        service.reports("several_primaries").await?;
+        service.restart_replicas().await?;
+        service.recovers(&self.servers[0].url()).await?;
+        let after = ask(&promoted, CONTENTS).await?;
+        ensure!(before == after, "the promoted standby was written to: {before:?} became {after:?}");
+        Ok(0)
     }
 
     async fn restore(&mut self, failure: Failure, service: &Service<'_>, redis_url: &str) -> anyhow::Result<usize> {

@@ -1,0 +1,61 @@
+//! `database`: says whether the database is the original or a copy.
+
+use std::process::ExitCode;
+
+use clap::{Args, Subcommand};
+use judge_relay_operations::copies::{self, Stopped};
+use judge_relay_operations::{Outcome, Session};
+use serde_json::json;
+
+use super::operation::{self, CommandOutput, Operation};
+
+/// The arguments of the command.
+#[derive(Args)]
+#[command(after_help = operation::HELP)]
+pub struct Arguments {
+    #[command(flatten)]
+    operation: Operation,
+    /// Why, for the audit log.
+    #[arg(long, global = true)]
+    reason: Option<String>,
+    #[command(subcommand)]
+    verb: Verb,
+}
+
+#[derive(Subcommand)]
+enum Verb {
+    /// It is the real database: replicas with a new BASE_URL and new callback keys may send its jobs and webhooks.
+    Original,
+    /// It is a copy: disable the webhook endpoints, pause the rejudge batches and cancel the open submissions of all tenants.
+    ///
+    /// Run it before the first start on the copy. It is refused while replicas work with the database.
+    Copy,
+}
+
+/// Runs the subcommand.
+pub(super) fn database(arguments: &Arguments) -> ExitCode {
+    let reason = arguments.reason.as_deref();
+    arguments.operation.operate_for_any_tenant(async |session| match arguments.verb {
+        Verb::Original => original(session, reason).await,
+        Verb::Copy => copy(session, reason).await,
+    })
+}
+
+async fn original(session: Session<'_>, reason: Option<&str>) -> Outcome<CommandOutput> {
+    let hosts = copies::declare_original(session.pool, session.by, reason).await?;
+    let effect = match hosts.is_empty() {
+        true => "The next replica that starts may have a new address and new keys.".to_owned(),
+        false => format!("Jobs and webhooks continue on {}.", hosts.join(", ")),
+    };
+    Ok(CommandOutput::of(&json!({ "waiting_hosts": hosts }), format!("This database is the original.\n{effect}"), true))
+}
+
+async fn copy(session: Session<'_>, reason: Option<&str>) -> Outcome<CommandOutput> {
+    let stopped = copies::declare_copy(session.pool, session.by, reason).await?;
+    let Stopped { disabled_endpoints, paused_batches, cancelled_submissions } = stopped;
+    let text = format!(
+        "This database is a copy.\nwebhook endpoints disabled: {disabled_endpoints}\nrejudge batches paused:     {paused_batches}\n\
+         submissions cancelled:      {cancelled_submissions}\nThe endpoints keep the original's URLs and secrets; do not enable them."
+    );
+    Ok(CommandOutput::of(&stopped, text, true))
+}

@@ -1,0 +1,145 @@
+//! Chooses among several writable servers. A promotion alone proves no failover: somebody may be trying out a standby.
+
+use std::collections::BTreeMap;
+use std::time::{Duration, Instant};
+
+use futures_util::future::join_all;
+use tokio_postgres::error::SqlState;
+
+use super::link::Server;
+use super::session::{Login, Purpose, set_all};
+use super::{ConnectCause, ConnectError, Connector};
+
+/// A server that has answered a statement within this time is reachable. The heartbeat alone sends one every two seconds.
+const ANSWERS_WITHIN: Duration = Duration::from_secs(3);
+/// A running process asks the other hosts this often, and waits this long for each.
+const SURVEY_EVERY: Duration = Duration::from_secs(10);
+const SURVEY_LIMIT: Duration = Duration::from_secs(2);
+
+/// What a server's newest watermark says about it, from the worst choice to the best.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub(super) enum Usage {
+    /// There is none, or it was written on another system.
+    Never,
+    /// It was written before the server's promotion.
+    BeforePromotion,
+    /// It cannot be read now.
+    Unknown,
+    /// A replica has written on this timeline.
+    Used,
+}
+
+impl Connector {
+    /// A server without a timeline cannot be compared with others, and counts as used.
+    pub(super) async fn usage(&self, login: &Login) -> Result<Usage, ConnectError> {
+        let Some(timeline) = login.link.state().timeline else { return Ok(Usage::Used) };
+        let is_preferred = self.known().preferred == Some(login.link.server);
+        if is_preferred && self.known_timeline() == Some(timeline) {
+            return Ok(Usage::Used);
+        }
+        // The URL may set the search path. The statements are one transaction, so no setting stays behind in a pooler.
+        let sql = format!(
+            "{}SELECT WHERE set_config('lock_timeout', '500ms', true) IS NULL; \
+             SELECT system, timeline FROM watermarks ORDER BY number DESC LIMIT 1",
+            set_all(self.target().settings.iter(), true)
+        );
+        match login.row(&sql).await {
+            Ok([system, _]) if system != timeline.system.to_string() => Ok(Usage::Never),
+            Ok([_, number]) if number != timeline.number.to_string() => Ok(Usage::BeforePromotion),
+            Ok(_) => Ok(Usage::Used),
+            Err(error) if error.code() == Some(&SqlState::UNDEFINED_TABLE) => Ok(Usage::Never),
+            Err(error) if error.code().is_some() => Ok(Usage::Unknown),
+            Err(error) => Err(error.into()),
+        }
+    }
+
+    /// Chooses the best of the `unused` servers, after no used one has accepted a login. It refuses a promoted standby while the
+    /// server in use answers: on its open connections, or as one of the `refusing` hosts.
+    pub(super) fn fail_over(
+        &self,
+        unused: Vec<(Usage, Login)>,
+        refusing: &[usize],
+    ) -> Result<Option<Login>, ConnectError> {
+        let rank =
+            |(usage, login): &(Usage, Login)| (*usage, login.link.state().timeline.map(|timeline| timeline.number));
+        // Reversed, so that the first of equals wins.
+        let Some((usage, login)) = unused.into_iter().rev().max_by_key(rank) else { return Ok(None) };
+        let (endpoint, in_use) = (login.link.server.endpoint, self.known().preferred);
+        // A name that has moved to another server is a failover, whatever the old server does.
+        let answers = self.links().iter().any(|link| {
+            let state = link.state();
+            let is_recent = state.answered_at.is_some_and(|at| at.elapsed() < ANSWERS_WITHIN);
+            Some(link.server) == in_use && link.server.endpoint != endpoint && is_recent && !state.is_retired
+        });
+        if usage == Usage::BeforePromotion && (answers || refusing.iter().any(|other| *other != endpoint)) {
+            let text = format!(
+                "{}: it was promoted, but is not used while another host answers; for a failover, stop the old primary",
+                self.target().endpoints[endpoint]
+            );
+            return Err(ConnectError::new(ConnectCause::Unreachable, text));
+        }
+        self.choose(&login.link);
+        Ok(Some(login))
+    }
+
+    /// Asks all hosts, so that a new process skips an old primary even if it has no other record of the failover.
+    pub(super) async fn learn_timelines(&self) {
+        let writable = self.survey(self.target().connect_limit, None, true).await;
+        self.note_writable(writable);
+    }
+
+    /// Renews [`Connector::rival_primaries`] if that is due. It never changes the server in use.
+    pub async fn look_for_primaries(&self) {
+        if self.known().survey.as_ref().is_some_and(|(at, _)| at.elapsed() < SURVEY_EVERY) {
+            return;
+        }
+        // The server in use is spared the extra connection, unless there is another one to compare it with.
+        let in_use = self.known().preferred;
+        let mut writable = self.survey(SURVEY_LIMIT, in_use, false).await;
+        if !writable.is_empty() {
+            writable = self.survey(SURVEY_LIMIT, None, false).await;
+        }
+        self.note_writable(writable);
+    }
+
+    /// The hosts of the servers that take writes, if there are several.
+    pub fn rival_primaries(&self) -> Vec<String> {
+        self.known().survey.as_ref().map(|(_, hosts)| hosts.clone()).unwrap_or_default()
+    }
+
+    fn note_writable(&self, mut hosts: Vec<String>) {
+        if hosts.len() < 2 {
+            hosts.clear();
+        } else if hosts != self.rival_primaries() {
+            log::warn!("several PostgreSQL servers take writes: {}; see `judge-relay status`", hosts.join(", "));
+        }
+        self.known().survey = Some((Instant::now(), hosts));
+    }
+
+    /// Asks all hosts at once, and returns one for each writable server. The time of its start identifies a server behind two hosts.
+    async fn survey(&self, limit: Duration, except: Option<Server>, learns: bool) -> Vec<String> {
+        let endpoints = &self.target().endpoints;
+        if endpoints.len() < 2 {
+            return Vec::new();
+        }
+        let deadline = tokio::time::Instant::now() + limit;
+        let ask = |server: Server| {
+            self.until(deadline, async move {
+                let login = Login::to(self.target(), server, Purpose::SINGLE).await?;
+                if learns {
+                    drop(self.admit(&login.link, self.usage(&login).await?));
+                }
+                let [started] = login.row("SELECT extract(epoch FROM pg_postmaster_start_time())").await?;
+                Ok((!login.is_read_only).then_some((started, server.endpoint)))
+            })
+        };
+        let ask_host = |endpoint| async move {
+            let servers = self.until(deadline, self.resolve(endpoint)).await.unwrap_or_default();
+            join_all(servers.into_iter().filter(|server| Some(*server) != except).map(ask)).await
+        };
+        let answers = join_all((0..endpoints.len()).map(ask_host)).await;
+        let by_start: BTreeMap<String, usize> =
+            answers.into_iter().flatten().filter_map(|answer| answer.ok()?).collect();
+        by_start.into_values().map(|endpoint| endpoints[endpoint].to_string()).collect()
+    }
+}

@@ -1,0 +1,29 @@
+-- Returns whether a replica is accepted, and stores its marks if it is. It is accepted if it is the first, if one of its marks is
+-- known, or if an operator has left a permit, which it uses up. The caller begins the statement with the table `permit`.
+--
+-- $1: the replica's marks
+
+used as (
+    delete from deployment_marks
+    where mark = (select mark from permit)
+    returning mark
+),
+
+decision as (
+    select not exists (select 1 from deployment_marks where role is not null)
+        or exists (select 1 from deployment_marks where mark = any($1))
+        or exists (table used) as is_accepted
+),
+
+stored as (
+    insert into deployment_marks (mark, role)
+    select distinct unnest($1), current_user
+    from decision
+    where is_accepted
+    -- Replicas that start together lock the rows in the same order.
+    order by 1
+    on conflict (mark) do update
+    set role = excluded.role, seen_at = excluded.seen_at
+)
+
+table decision

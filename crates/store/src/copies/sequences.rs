@@ -1,0 +1,57 @@
+//! Advances sequences that are behind their tables. Logical replication copies the rows, but not the values of sequences.
+
+use diesel::dsl::sql;
+use diesel::sql_types::{Array, BigInt, Bool, Nullable, Text};
+use diesel_async::{AsyncConnection, AsyncPgConnection, RunQueryDsl, SimpleAsyncConnection};
+
+use crate::StoreResult;
+use crate::connect::Connector;
+use crate::recovery::watermarks;
+use crate::schema::TABLES;
+use crate::statement::{command, statement};
+
+/// Replicas that start together take turns. The number is arbitrary.
+const LOCK: &str = "select pg_advisory_xact_lock(7306652951287013154)";
+
+/// Advances them and logs what it did. A large table is read only if the database may have moved.
+pub async fn advance(connector: &Connector, connection: &mut AsyncPgConnection) -> StoreResult<()> {
+    let may_have_moved = watermarks::may_have_moved(connector, connection).await?;
+    connection.transaction(async |connection| advance_in(connection, may_have_moved).await).await
+}
+
+async fn advance_in(connection: &mut AsyncPgConnection, may_have_moved: bool) -> StoreResult<()> {
+    command(LOCK).execute(connection).await?;
+    let sequences: Vec<(String, String, bool)> = statement::<(Text, Text, Bool)>(include_str!("sequences.sql"))
+        .bind::<Array<Text>, _>(TABLES)
+        .bind::<Bool, _>(may_have_moved)
+        .load(connection)
+        .await?;
+    let mut was_behind = false;
+    for (sequence, highest, may_change) in sequences {
+        if !may_change {
+            if may_have_moved {
+                log::warn!(
+                    "this role may not check the sequence {sequence}; if the database was moved, run `judge-relay migrate` as its owner"
+                );
+            }
+            continue;
+        }
+        // The sequence is read after the table's snapshot is taken, so a healthy one is never behind.
+        let behind =
+            format!("(select n from ({highest}) t (n), {sequence} where n > last_value - (not is_called)::int)");
+        let found: Option<i64> = diesel::select(sql::<Nullable<BigInt>>(&behind)).get_result(connection).await?;
+        if let Some(value) = found {
+            command("select setval($1::regclass, greatest($2, nextval($1::regclass)))")
+                .bind::<Text, _>(&sequence)
+                .bind::<BigInt, _>(value)
+                .execute(connection)
+                .await?;
+            log::warn!("the sequence {sequence} was behind its table, as after a move; it now continues after {value}");
+            was_behind = true;
+        }
+    }
+    if was_behind || may_have_moved {
+        connection.batch_execute(include_str!("sequences_reorder.sql")).await?;
+    }
+    Ok(())
+}

@@ -1,0 +1,58 @@
+//! Holds back jobs and webhooks while the database may be a copy: it knows neither this replica's address nor any of its keys.
+
+use std::sync::atomic::Ordering;
+use std::time::Duration;
+
+use judge_relay_base::environment::hostname;
+use judge_relay_base::telemetry::METRICS;
+use judge_relay_store::connect::ReadyConnection;
+use judge_relay_store::copies::decision;
+use judge_relay_store::{StoreResult, instances};
+
+use crate::actors::Engine;
+
+const ASK_EVERY: Duration = Duration::from_secs(1);
+
+/// Call it before the first pass of any actor.
+pub(super) async fn check(engine: &Engine, session: &mut ReadyConnection) -> StoreResult<()> {
+    let callbacks = &engine.config.callbacks;
+    let is_accepted = decision::admit(session, &callbacks.base_url, &callbacks.keys).await?;
+    set_waiting(engine, !is_accepted);
+    if !is_accepted {
+        log::error!(
+            "jobs and webhooks wait: BASE_URL and all callback keys are new to this database, so it may be a copy. Run \
+             `judge-relay database original` or `judge-relay database copy`"
+        );
+    }
+    Ok(())
+}
+
+/// Returns when this replica is accepted.
+pub(super) async fn wait(engine: &Engine) {
+    while engine.awaits_decision() {
+        match ask(engine).await {
+            Ok(true) => {
+                log::info!("an operator has decided about the database; jobs and webhooks continue");
+                set_waiting(engine, false);
+                return engine.addresses.dispatcher.wake();
+            }
+            Ok(false) => {}
+            Err(error) => log::debug!("cannot read the decision about the database: {error}"),
+        }
+        tokio::time::sleep(ASK_EVERY).await;
+    }
+}
+
+async fn ask(engine: &Engine) -> StoreResult<bool> {
+    // The first heartbeat may not have created the replica's row yet.
+    instances::heartbeat(&engine.pool, engine.instance, &hostname()).await?;
+    let (callbacks, mut connection) = (&engine.config.callbacks, engine.pool.get().await?);
+    let is_accepted = decision::admit(&mut connection, &callbacks.base_url, &callbacks.keys).await?;
+    decision::set_waiting(&mut connection, engine.instance, !is_accepted).await?;
+    Ok(is_accepted)
+}
+
+fn set_waiting(engine: &Engine, is_waiting: bool) {
+    engine.may_be_copy.store(is_waiting, Ordering::Relaxed);
+    METRICS.awaits_copy_decision.set(i64::from(is_waiting));
+}

@@ -1,0 +1,112 @@
+//! A copy of the database is started beside its original.
+
+use judge_relay_protocol::callback_url::CallbackKeys;
+use judge_relay_store::copies::decision;
+
+use super::{command, restore_dump, two_watermarks, until_contains};
+use crate::faults::service::Service;
+use crate::harness::command::{json_of, run};
+use crate::harness::database::{TestDatabase, connect, rows, until};
+use crate::harness::seed::new_submission;
+use crate::webhooks::receiver::Receiver;
+
+const ALLOW: (&str, &str) = ("JUDGE_RELAY_WEBHOOK_ALLOW", "127.0.0.1");
+
+fn key(id: &str, secret: char) -> String {
+    format!("{id}:{}", secret.to_string().repeat(32))
+}
+
+async fn admits(database: &TestDatabase, address: &str, keys: &[String]) -> bool {
+    let keys = CallbackKeys::parse(&keys.join(",")).unwrap();
+    decision::admit(&mut database.pool.get().await.unwrap(), address, &keys).await.unwrap()
+}
+
+/// A service with a new address and a new key, on a database with an open submission and an event for an endpoint.
+async fn newcomer(receiver: &Receiver) -> (TestDatabase, Service) {
+    let database = TestDatabase::fresh().await;
+    let url = ("DATABASE_URL", &*database.stores.database_url);
+    assert!(admits(&database, "http://production.example", &[key("k1", 'a')]).await);
+    let tenant = ("JUDGE_RELAY_ADMIN_TENANT", crate::harness::seed::TENANT);
+    let (text, is_done) = command(&[url, ALLOW, tenant], &format!("webhooks create backend --url {}", receiver.url()));
+    assert!(is_done, "{text}");
+    database.judged(new_submission("judged"), "Accepted").await;
+    database.submit_all(&[new_submission("open")]).await;
+    let service = Service::start(&[url, ALLOW], "warn").await;
+    until_contains("original_or_copy", async || service.get("/v1/status").await.unwrap().text).await;
+    assert!(service.get("/metrics").await.unwrap().text.contains("awaits_copy_decision 1"));
+    until(&database.client, "select count(*) from outbox_events where published_at is null", "0").await;
+    two_watermarks(&database.client).await;
+    let sent = "select (select count(*) from judge_attempts), (select count(*) from webhook_deliveries)";
+    assert_eq!(database.row(sent).await, "1 0", "only the attempt of the judged one");
+    (database, service)
+}
+
+#[actix::test]
+async fn a_copy_sends_nothing_of_the_original_and_then_judges_its_own_submissions() {
+    let receiver = Receiver::start().await;
+    let (database, service) = newcomer(&receiver).await;
+    let (stopped, code) = json_of(&database, &["database", "copy", "--json"]);
+    assert_eq!((&stopped["disabled_endpoints"], &stopped["cancelled_submissions"], code), (&1.into(), &1.into(), 0));
+    service.submit("own", "// verdict: ac").await;
+    let states = "select string_agg(state, ' ' order by id) from submissions";
+    until(&database.client, states, "judged cancelled judged").await;
+    assert_eq!(database.row("select disabled_reason, last_attempt from webhook_endpoints").await, "manual ∅");
+    assert!(!service.get("/v1/status").await.unwrap().text.contains("original_or_copy"));
+}
+
+#[actix::test]
+async fn the_original_continues_its_jobs_and_webhooks_and_cannot_be_declared_a_copy() {
+    let receiver = Receiver::start().await;
+    let (database, _service) = newcomer(&receiver).await;
+    assert!(run(&database, &["database", "original"]).status.success());
+    receiver.answer(200).await;
+    until(&database.client, "select count(*) from submissions where state <> 'judged'", "0").await;
+    let (refusal, code) = json_of(&database, &["database", "copy", "--json"]);
+    assert!(code == 1 && refusal["refused"].as_str().unwrap().contains("may be the original"), "{refusal}");
+    assert_eq!(database.row("select disabled_reason from webhook_endpoints").await, "∅");
+}
+
+#[tokio::test]
+async fn only_a_new_address_together_with_new_keys_needs_a_decision() {
+    let (database, copy) = (TestDatabase::fresh().await, TestDatabase::fresh().await);
+    assert!(admits(&database, "one", &[key("k1", 'a')]).await, "the first start");
+    assert!(admits(&database, "one", &[key("k2", 'b')]).await, "new keys");
+    assert!(admits(&database, "two", &[key("k3", 'c'), key("renamed", 'b')]).await, "a new address during a rotation");
+    for _ in 0..2 {
+        assert!(!admits(&database, "three", &[key("k1", 'd')]).await, "a known id with a new secret");
+    }
+
+    // Said before the start, the decision holds for one deployment, and in no copy.
+    assert!(run(&database, &["database", "original"]).status.success());
+    restore_dump(r#"pg_dump "$1""#, &database.stores.database_url, &copy).await;
+    assert!(!admits(&copy, "three", &[key("k1", 'd')]).await);
+    assert!(admits(&database, "three", &[key("k1", 'd')]).await);
+    assert!(!admits(&database, "four", &[key("k1", 'e')]).await);
+    assert!(run(&copy, &["database", "copy"]).status.success());
+    assert!(admits(&copy, "four", &[key("k1", 'e')]).await);
+    assert!(!admits(&copy, "one", &[key("k1", 'a')]).await, "the original's settings are new to the copy");
+}
+
+#[actix::test]
+async fn a_dump_is_refused_the_redis_of_its_running_original_and_gets_it_after_a_move() {
+    let (mut original, copy) = (Service::start(&[], "warn").await, TestDatabase::fresh().await);
+    let client = connect(&original.stores.database_url).await;
+    two_watermarks(&client).await;
+    restore_dump(r#"pg_dump "$1""#, &original.stores.database_url, &copy).await;
+    let prefix = format!("{{{}}}", original.stores.redis_prefix.trim_end_matches(':'));
+    let variables = [("DATABASE_URL", &*copy.stores.database_url), ("JUDGE_RELAY_REDIS_PREFIX", &*prefix)];
+    let mut trial = Service::spawn(&variables, "warn");
+    assert_eq!(trial.ended().await.code(), Some(64), "{}", trial.log());
+    assert!(trial.log().contains("in use with another database"), "{}", trial.log());
+    let status = original.get("/v1/status").await.unwrap().text;
+    assert!(!status.contains("postgres_") && !status.contains("data_loss"), "{status}");
+    assert_eq!(rows(&client, "select count(*) from data_losses").await, ["0"]);
+
+    original.terminate();
+    original.ended().await;
+    restore_dump(r#"pg_dump "$1""#, &original.stores.database_url, &copy).await;
+    let moved = Service::start(&variables, "warn").await;
+    moved.submit("one", "// verdict: ac").await;
+    until(&copy.client, "select count(verdict) from submissions", "1").await;
+    assert_eq!(copy.row("select count(*) from data_losses where is_confirmed").await, "0");
+}

@@ -1,0 +1,88 @@
+//! A standby is promoted while its primary is healthy.
+
+use judge_relay_lab::stores::{Listen, PrivatePostgres, PrivateRedis, StoreOptions};
+use judge_relay_store::connect::{ConnectCause, Connector};
+use judge_relay_store::recovery::watermarks;
+use judge_relay_store::{migrations, timeline};
+
+use super::{command, replica, two_watermarks, until_contains};
+use crate::faults::service::Service;
+use crate::harness::database::{connect, pool, rows, until};
+
+fn host(server: &PrivatePostgres) -> String {
+    format!("127.0.0.1:{}", url::Url::parse(&server.url()).unwrap().port().unwrap())
+}
+
+async fn promote(standby: &PrivatePostgres) {
+    rows(&connect(&standby.url()).await, "select pg_promote()").await;
+}
+
+/// The timeline that a new process chooses.
+async fn chosen(url: &str) -> Result<u32, ConnectCause> {
+    let connector = Connector::new(url).unwrap();
+    connector.check_requirements().await.map_err(|error| error.cause)?;
+    Ok(timeline::of(&mut connector.single().await.unwrap()).await.unwrap().number)
+}
+
+#[tokio::test]
+async fn a_promoted_standby_moves_nobody_until_the_primary_is_gone_and_a_replica_has_written() {
+    let mut primary = PrivatePostgres::start(&StoreOptions::disposable().listen(Listen::Loopback)).unwrap();
+    let admin = connect(&primary.url()).await;
+    let password = url::Url::parse(&primary.url()).unwrap().password().unwrap().to_owned();
+    rows(&admin, &format!("create role relay login password '{password}'; create schema own authorization relay"))
+        .await;
+    let url_of = |hosts: &[String]| {
+        format!("postgres://relay:{password}@{}/postgres?connect_timeout=60&options=-csearch_path=own", hosts.join(","))
+    };
+    let alone = url_of(&[host(&primary)]);
+    migrations::run(&alone).await.unwrap();
+    watermarks::check_and_advance(&pool(&alone, 1), &[]).await.unwrap();
+    let standby = primary.start_standby().unwrap();
+    let hosts = [host(&standby), host(&primary)];
+    let both = url_of(&hosts);
+    let status = |url: &str| command(&[("DATABASE_URL", url)], "status --json").0;
+    assert!(!status(&url_of(&[host(&primary), host(&standby), host(&primary)])).contains("several_primaries"));
+
+    promote(&standby).await;
+    assert_eq!(chosen(&both).await, Ok(1));
+    assert!(command(&[("DATABASE_URL", &both)], "lanes pause contest").1);
+    assert_eq!(rows(&admin, "select count(*) from own.lanes where paused").await, ["1"]);
+    let text = status(&both);
+    assert!(text.contains("several_primaries") && hosts.iter().all(|host| text.contains(host)), "{text}");
+
+    // A refusal is an answer.
+    rows(&admin, "alter role relay connection limit 0").await;
+    assert_eq!(chosen(&both).await, Err(ConnectCause::TooManyConnections));
+    rows(&admin, "alter role relay connection limit -1").await;
+
+    primary.stop().unwrap();
+    assert_eq!(chosen(&both).await, Ok(2));
+    primary.start_again().unwrap();
+    assert_eq!(chosen(&both).await, Ok(1), "nothing was written");
+    let on_standby = pool(&url_of(&hosts[..1]), 1);
+    let written = async || format!("{:?}", watermarks::check_and_advance(&on_standby, &[]).await.unwrap().1);
+    until_contains("timeline: 2", written).await;
+    assert_eq!(chosen(&url_of(&[host(&primary), host(&standby)])).await, Ok(2));
+}
+
+/// The standby has the very watermark that Redis has at first.
+#[actix::test]
+async fn a_backup_on_a_higher_timeline_leaves_the_redis_of_the_running_original_alone() {
+    let primary = PrivatePostgres::start(&StoreOptions::disposable()).unwrap();
+    let (standby, redis) =
+        (primary.start_standby().unwrap(), PrivateRedis::start(&StoreOptions::disposable()).unwrap());
+    let (primary_url, standby_url, redis_url) = (primary.url(), standby.url(), redis.url());
+    let on = |url| [("DATABASE_URL", url), ("REDIS_URL", &*redis_url), ("JUDGE_RELAY_REDIS_PREFIX", "{judge-relay}")];
+    let original = Service::start(&on(&*primary_url), "warn").await;
+    let client = connect(&primary_url).await;
+    two_watermarks(&client).await;
+    let written = rows(&client, "select pg_current_wal_lsn()").await.remove(0);
+    until(&connect(&standby_url).await, &format!("select pg_last_wal_replay_lsn() >= '{written}'"), "t").await;
+    promote(&standby).await;
+
+    let mut trial = Service::spawn(&on(&*standby_url), "warn");
+    assert_eq!(trial.ended().await.code(), Some(64), "{}", trial.log());
+    let position = replica(&primary_url, &redis_url).streams.position().await.unwrap().position().unwrap();
+    assert_eq!(position.timeline, 1);
+    original.submit("one", "// verdict: ac").await;
+}
