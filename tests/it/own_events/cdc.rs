@@ -1,13 +1,26 @@
-//! The manual's publication, read with PostgreSQL's `pgoutput` as a connector does. Debezium itself is not run.
+//! The manual's set-up, read with PostgreSQL's `pgoutput` as a connector does. Debezium itself is not run.
 
 use std::collections::HashSet;
+use std::process::Command;
 
+use judge_relay_store::migrations;
+use serde_json::Value;
 use tokio_postgres::Client;
 
 use super::{events, logical_server};
 use crate::harness::database::{connect, rows};
 
 const CREATE_SLOT: &str = "select pg_create_logical_replication_slot('connector', 'pgoutput')";
+
+/// Runs the manual's script, and returns the connector's configuration.
+fn set_up(service_url: &str, admin_url: &str) -> Value {
+    let script = include_str!("../../../docs/cdc.md").split("```").nth(1).unwrap().strip_prefix("sh").unwrap();
+    let directory = tempfile::tempdir().unwrap();
+    let urls = [("DATABASE_URL", service_url), ("ADMIN_URL", admin_url)];
+    let output = Command::new("bash").args(["-ec", script]).envs(urls).current_dir(&directory).output().unwrap();
+    assert!(output.status.success(), "{output:?}");
+    serde_json::from_slice(&std::fs::read(directory.path().join("connector.json")).unwrap()).unwrap()
+}
 
 /// Commits `sql`, and does the work of EventLogWriter.
 async fn logged(client: &Client, sql: &str) {
@@ -67,8 +80,7 @@ impl Consumer {
 async fn a_connector_gets_every_event_in_order_across_late_commits_restarts_and_a_dropped_slot() {
     let mut server = logical_server().await;
     let (client, late) = (connect(&server.url()).await, connect(&server.url()).await);
-    let mut manual = include_str!("../../../docs/cdc.md").lines();
-    rows(&client, manual.find(|line| line.starts_with("create publication")).unwrap()).await;
+    set_up(&server.url(), &server.url());
     rows(&client, CREATE_SLOT).await;
     let mut consumer = Consumer::default();
 
@@ -102,4 +114,26 @@ async fn a_connector_gets_every_event_in_order_across_late_commits_restarts_and_
     logged(&client, &events("a", 1)).await;
     consumer.read(&client).await;
     assert_eq!((&*consumer.applied.join(" "), consumer.duplicates), ("a1 a2 late1 late2 a3 a4 a5 a6", 7));
+}
+
+#[tokio::test]
+async fn in_a_shared_database_the_connector_may_read_our_table_and_no_name_becomes_a_topic() {
+    // Its `public.event_log` stands for a table of the back end.
+    let server = logical_server().await;
+    let url = |role: &str| server.url().replacen("//postgres", &format!("//{role}"), 1);
+    let shared = "create role judge_relay login; create schema judge_relay authorization judge_relay";
+    rows(&connect(&server.url()).await, shared).await;
+    migrations::run(&url("judge_relay")).await.unwrap();
+    let config = set_up(&url("judge_relay"), &server.url());
+    let (service, connector) = (connect(&url("judge_relay")).await, connect(&url("debezium")).await);
+    rows(&connector, CREATE_SLOT).await;
+    logged(&service, &events("a", 1)).await;
+
+    assert_eq!(config["table.include.list"], "judge_relay.event_log");
+    let snapshot = config["snapshot.select.statement.overrides.judge_relay.event_log"].as_str().unwrap();
+    assert_eq!(rows(&connector, snapshot).await.len(), 1);
+    let mut consumer = Consumer::default();
+    consumer.read(&connector).await;
+    assert_eq!(consumer.applied, ["a1"]);
+    assert_eq!(config["transforms.outbox.route.topic.replacement"], "judge-relay.events");
 }
