@@ -4,6 +4,7 @@ def references: [.. | ."$ref"? // empty | split("/")[-1]];
 .components.schemas as $all
 | def closure: (. + ([$all[.[]]] | references) | unique) as $more | if $more == . then . else $more | closure end;
   .paths |= with_entries(select(.key | test("^/v1/(submissions|events)") and (endswith("/live") | not)))
+| del(.webhooks)
 | .components.schemas = (.paths | references | closure | map({key: ., value: $all[.]}) | from_entries)
 | del(.. | objects | (.description, .summary) | strings)
 | del(.. | objects | .example, .examples)

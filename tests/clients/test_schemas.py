@@ -61,3 +61,21 @@ class Schemas(unittest.TestCase):
             if "{" in path:
                 item |= next(iter(HTTP.get(path.split("/{")[0]).json().get("items", [])), {})
             self.call(method, path, id=item.get("id") or item["event_id"], name=item["name"], generation="1")
+
+    def test_every_event_of_a_submission_has_the_documented_payload(self) -> None:
+        HTTP.get("/v1/events?judging=true")
+        judged = self.call("post", "/v1/submissions", EXAMPLE)["id"]
+        while HTTP.get(f"/v1/submissions/{judged}?wait=30").json()["state"] != "judged":
+            pass
+        self.call("post", "/v1/admin/submissions:exclude", {"selection": {"ids": [judged]}})
+        cursor, seen = "", set[str]()
+        while not seen >= {"SubmissionJudging", "SubmissionJudged", "SubmissionParked", "SubmissionCancelled"}:
+            page = HTTP.get("/v1/events", params={"judging": "true", "after": cursor, "wait": 50}).json()
+            self.assertTrue(page["items"], f"only {seen}")
+            cursor = page["next"]
+            for event in (item for item in page["items"] if item["aggregate_type"] == "submission"):
+                seen.add(kind := event["type"])
+                body = DOCUMENT["webhooks"][kind]["post"]["requestBody"]
+                self.check(kind, event, body["content"]["application/json"])
+                fields = DOCUMENT["components"]["schemas"][f"{kind}Data"]["properties"]
+                self.assertLessEqual(event["data"].keys(), fields.keys())

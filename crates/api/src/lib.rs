@@ -19,6 +19,7 @@ mod live_status;
 mod monitoring;
 mod openapi;
 mod openapi_clients;
+mod openapi_events;
 mod own_events;
 pub mod paging;
 pub mod query;

@@ -17,7 +17,9 @@ pub const CALLBACK_PATHS: [&str; 3] = [
 
 /// The document.
 pub fn document() -> serde_json::Value {
-    super::openapi_clients::completed(serde_json::json!(Document::openapi().merge_from(Documented::openapi())))
+    let mut document = serde_json::json!(Document::openapi().merge_from(Documented::openapi()));
+    super::openapi_events::add_to(&mut document);
+    super::openapi_clients::completed(document)
 }
 
 #[derive(OpenApi)]

@@ -33,7 +33,7 @@ pub struct Event {
     pub sequence: i64,
     /// The version of the format of `data`.
     pub schema_version: i32,
-    /// The payload; its fields depend on the type.
+    /// The payload. Each built-in type has a schema for it, such as `SubmissionJudgedData`.
     #[schema(value_type = Object)]
     pub data: Payload,
     /// Cases and compiler message of a verdict, if they were requested and are small enough.
