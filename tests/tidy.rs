@@ -60,14 +60,14 @@ const ONLY_IN: &[(&str, &[&str], &str)] = &[
         &[
             "crates/controller/src/lib.rs",
             "crates/judger/",
-            "src/actors/events/webhook_sender/client.rs",
             "crates/operations/src/self_test.rs",
             "src/demo/client.rs",
             "crates/lab/src/bench/load.rs",
             "crates/lab/src/drill/client.rs",
         ],
-        "the controller and webhook receivers are each called in one place",
+        "the controller is called in one place",
     ),
+    ("hyper_util::", &["src/actors/events/webhook_sender/"], "webhook receivers are called in one place"),
 ];
 
 /// What decisions must be free of.

@@ -885,6 +885,7 @@ CREATE TABLE webhook_deliveries (
     attempts_used integer NOT NULL DEFAULT 0,
     successes_seen bigint,
     history jsonb NOT NULL DEFAULT '[]'::jsonb,
+    is_low_priority boolean NOT NULL DEFAULT false,
     CONSTRAINT webhook_deliveries_pkey PRIMARY KEY (endpoint_id, "position"),
     CONSTRAINT webhook_deliveries_endpoint_id_fkey FOREIGN KEY (endpoint_id) REFERENCES webhook_endpoints(id),
     CONSTRAINT webhook_deliveries_check CHECK (due_at IS NULL OR state = 'pending'::text),
@@ -893,6 +894,7 @@ CREATE TABLE webhook_deliveries (
 CREATE INDEX webhook_deliveries_aggregate ON webhook_deliveries USING btree (aggregate_id, endpoint_id, aggregate_type, state, "position");
 CREATE INDEX webhook_deliveries_event ON webhook_deliveries USING btree (event_id);
 CREATE INDEX webhook_deliveries_heads ON webhook_deliveries USING btree (endpoint_id, "position") WHERE due_at IS NOT NULL;
+CREATE INDEX webhook_deliveries_next ON webhook_deliveries USING btree (endpoint_id, is_low_priority, "position") WHERE due_at IS NOT NULL;
 CREATE INDEX webhook_deliveries_open ON webhook_deliveries USING btree (endpoint_id, state, "position") WHERE state <> 'delivered'::text;
 
 CREATE TABLE webhook_endpoints (
@@ -914,7 +916,10 @@ CREATE TABLE webhook_endpoints (
     expired bigint NOT NULL DEFAULT 0,
     created_at timestamp with time zone NOT NULL DEFAULT clock_timestamp(),
     deleted_at timestamp with time zone,
+    concurrency_max integer,
+    pace jsonb NOT NULL DEFAULT '{}'::jsonb,
     CONSTRAINT webhook_endpoints_pkey PRIMARY KEY (id),
+    CONSTRAINT webhook_endpoints_concurrency_max_check CHECK (concurrency_max >= 1),
     CONSTRAINT webhook_endpoints_disabled_reason_check CHECK (disabled_reason = ANY (ARRAY['manual'::text, 'gone'::text, 'failing'::text]))
 ) WITH (fillfactor=20);
 CREATE UNIQUE INDEX webhook_endpoints_name ON webhook_endpoints USING btree (tenant, name) WHERE deleted_at IS NULL;

@@ -62,9 +62,9 @@ struct Setting {
 }
 
 #[derive(Clone, Copy)]
-struct Cap(Option<i32>);
+pub(super) struct Cap(pub(super) Option<i32>);
 
-fn cap(text: &str) -> Result<Cap, String> {
+pub(super) fn cap(text: &str) -> Result<Cap, String> {
     match text.parse() {
         Ok(number) if number > 0 => Ok(Cap(Some(number))),
         _ if text == "none" => Ok(Cap(None)),

@@ -17,6 +17,7 @@ use judge_relay_store::webhooks::deliveries::{DeliveryFilter, RepeatedDeliveries
 use judge_relay_store::webhooks::endpoints::{self, WebhookEndpoint, WebhookSettings};
 use uuid::Uuid;
 
+use super::lanes::{Cap, cap};
 use super::operation::{self, CommandOutput, Operation, table, time};
 use super::values;
 
@@ -102,6 +103,9 @@ struct Settings {
     /// Include cases and compiler message in verdicts.
     #[arg(long, num_args = 0..=1, require_equals = true, default_missing_value = "true")]
     details: Option<bool>,
+    /// The most requests that it gets at once, up to 100; `none`: only JUDGE_RELAY_WEBHOOK_CONCURRENCY applies.
+    #[arg(long, value_name = "NUMBER|none", value_parser = cap)]
+    concurrency_max: Option<Cap>,
 }
 
 #[derive(Args)]
@@ -129,7 +133,8 @@ impl Settings {
     fn settings(&self) -> WebhookSettings {
         let event_types =
             self.event_types.as_ref().map(|names| names.iter().map(|name| name.trim().to_owned()).collect());
-        WebhookSettings { url: self.url.clone(), event_types, details: self.details }
+        let concurrency_max = self.concurrency_max.map(|Cap(max)| max);
+        WebhookSettings { url: self.url.clone(), event_types, details: self.details, concurrency_max }
     }
 }
 
@@ -153,9 +158,9 @@ async fn run(session: Session<'_>, verb: &Verb) -> Outcome<CommandOutput> {
         Verb::List => list(&endpoints::list(session.pool, Some(session.tenant)).await?),
         Verb::Show(Name { name }) => show(&webhooks::find(session, name).await?),
         Verb::Create(given) => {
-            let WebhookSettings { url, event_types, details } = given.settings();
-            let new =
-                NewWebhook { name: given.endpoint.name.clone(), url: url.unwrap_or_default(), event_types, details };
+            let WebhookSettings { url, event_types, details, concurrency_max } = given.settings();
+            let (name, url) = (given.endpoint.name.clone(), url.unwrap_or_default());
+            let new = NewWebhook { name, url, event_types, details, concurrency_max: concurrency_max.flatten() };
             show(&webhooks::create(session, &policy()?, new.into()).await?)
         }
         Verb::Set(given) => {
@@ -211,9 +216,10 @@ fn describe(attempt: &WebhookAttempt) -> String {
 fn list(endpoints: &[WebhookEndpoint]) -> CommandOutput {
     let row = |one: &WebhookEndpoint| {
         let lag = format!("{:.0} s", one.lag_seconds);
+        let pause = one.paused_until.map(|until| format!(" (Retry-After until {})", time(until)));
         vec![
             one.name.clone(),
-            one.state.to_string(),
+            one.state.to_string() + &pause.unwrap_or_default(),
             one.pending.to_string(),
             lag,
             one.parked.to_string(),
@@ -231,17 +237,20 @@ fn show(endpoint: &WebhookEndpoint) -> CommandOutput {
         ("URL", Some(endpoint.url.clone())),
         ("Event types", Some(endpoint.event_types.join(", "))),
         ("Details", Some(if endpoint.details { "yes" } else { "no" }.to_owned())),
+        ("Most requests at once", endpoint.concurrency_max.map(|max| max.to_string())),
+        ("Current limit", endpoint.concurrency.map(|limit| format!("{limit} at once"))),
         ("State", Some(endpoint.state.to_string())),
         ("Reason", endpoint.disabled_reason.clone()),
         ("Failing since", endpoint.failing_since.map(time)),
-        ("Paused until", endpoint.paused_until.map(time)),
+        ("Paused by Retry-After until", endpoint.paused_until.map(time)),
         ("Deliveries", Some(format!("{pending} pending (lag {lag_seconds:.0} s), {parked} parked, {expired} expired"))),
         ("Last request", endpoint.last_attempt.as_ref().map(describe)),
         ("Last test", endpoint.test_result.as_ref().map(describe)),
         ("Older secrets sign until", endpoint.old_secrets_expire_at.iter().copied().max().map(time)),
         ("Secret (not shown again)", endpoint.secret.clone()),
     ];
-    let lines = facts.into_iter().filter_map(|(name, value)| Some(format!("{name}: {}", visible::line(&value?))));
+    let facts = facts.into_iter().chain(endpoint.warnings.iter().map(|warning| ("Warning", Some(warning.clone()))));
+    let lines = facts.filter_map(|(name, value)| Some(format!("{name}: {}", visible::line(&value?))));
     CommandOutput::of(endpoint, lines.collect::<Vec<_>>().join("\n"), true)
 }
 

@@ -361,7 +361,11 @@ pub const VARIABLES: &[Variable] = &[
         "PEM file of certificate authorities for webhook receivers, beside the system's",
     ),
     optional("JUDGE_RELAY_WEBHOOK_TIMEOUT_MS", "15000", "longest time for one webhook request"),
-    optional("JUDGE_RELAY_WEBHOOK_CONCURRENCY", "16", "requests in flight for each endpoint, all replicas together"),
+    optional(
+        "JUDGE_RELAY_WEBHOOK_CONCURRENCY",
+        "16",
+        "most requests in flight for each endpoint, all replicas together",
+    ),
     optional(
         "JUDGE_RELAY_WEBHOOK_ATTEMPTS_MAX",
         "10",

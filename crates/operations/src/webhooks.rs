@@ -2,11 +2,12 @@
 
 use judge_relay_protocol::webhook::address::AddressPolicy;
 use judge_relay_protocol::webhook::secrets::{OVERLAP_SECONDS, OVERLAP_SECONDS_MAX};
-use judge_relay_protocol::webhook::{check_event_types, parse_name};
+use judge_relay_protocol::webhook::{event_types, parse_name};
+use judge_relay_store::event_log;
 use judge_relay_store::webhooks::deliveries::{self, DeliveryFilter, RepeatedDeliveries, STATES, WebhookDelivery};
 use judge_relay_store::webhooks::endpoints::{self, EndpointChange, Target, WebhookEndpoint, WebhookSettings};
 
-use crate::command::{Command, Input, Validation, typed};
+use crate::command::{Command, Field, Input, Nullable, Validation, typed};
 use crate::fields::Fields;
 use crate::{OperationError, Outcome, Session, command, done};
 
@@ -23,10 +24,24 @@ command! {
         pub event_types: Option<Vec<String>>,
         /// Include cases and compiler message in verdicts. The default is false.
         pub details: Option<bool>,
+        /// The most requests that it gets at once. By default only the service's limit applies.
+        #[schema(minimum = 1, maximum = 100)]
+        pub concurrency_max: Option<i32>,
     }
 }
 
-command!(impl WebhookSettings { url, event_types, details });
+impl Command for WebhookSettings {
+    const FIELDS: &[&str] = &["url", "event_types", "details", "concurrency_max"];
+
+    fn from_fields(fields: &mut Fields<'_>) -> Self {
+        WebhookSettings {
+            url: Field::read_field(fields, "url"),
+            event_types: Field::read_field(fields, "event_types"),
+            details: Field::read_field(fields, "details"),
+            concurrency_max: Nullable::read_field(fields, "concurrency_max").0,
+        }
+    }
+}
 
 command! {
     /// A rotation of the secret.
@@ -64,7 +79,8 @@ impl Command for DeliveryFilter {
 
 fn validate(settings: WebhookSettings, policy: &AddressPolicy, validation: &mut Validation) -> WebhookSettings {
     let url = settings.url.and_then(|url| validation.parsed("$.url", policy.parse_url(&url)));
-    validation.check("$.event_types", settings.event_types.as_deref().and_then(|types| check_event_types(types).err()));
+    validation.parsed("$.event_types", settings.event_types.as_deref().map_or(Ok(()), event_types::check));
+    validation.range("$.concurrency_max", settings.concurrency_max.flatten(), 1, 100);
     WebhookSettings { url, ..settings }
 }
 
@@ -74,11 +90,14 @@ pub async fn create(
     policy: &AddressPolicy,
     input: Input<NewWebhook>,
 ) -> Outcome<WebhookEndpoint> {
-    let (name, settings) = input.validated(|NewWebhook { name, url, event_types, details }, validation| {
+    let (name, settings) = input.validated(|new, validation| {
+        let NewWebhook { name, url, event_types, details, concurrency_max } = new;
         validation.check("$.name", parse_name(&name).err());
-        (name, validate(WebhookSettings { url: Some(url), event_types, details }, policy, validation))
+        let concurrency_max = concurrency_max.map(Some);
+        (name, validate(WebhookSettings { url: Some(url), event_types, details, concurrency_max }, policy, validation))
     })?;
-    change(session, &name, EndpointChange::Create(settings)).await
+    let warnings = warnings(session, &settings).await?;
+    Ok(WebhookEndpoint { warnings, ..change(session, &name, EndpointChange::Create(settings)).await? })
 }
 
 /// Changes the settings that are given.
@@ -89,7 +108,13 @@ pub async fn update(
     input: Input<WebhookSettings>,
 ) -> Outcome<WebhookEndpoint> {
     let settings = input.validated(|settings, validation| validate(settings, policy, validation))?;
-    change(session, name, EndpointChange::Update(settings)).await
+    let warnings = warnings(session, &settings).await?;
+    Ok(WebhookEndpoint { warnings, ..change(session, name, EndpointChange::Update(settings)).await? })
+}
+
+async fn warnings(session: Session<'_>, settings: &WebhookSettings) -> Outcome<Vec<String>> {
+    let Some(types) = &settings.event_types else { return Ok(Vec::new()) };
+    Ok(event_types::warnings(types, &session.store(event_log::recent_types(session.pool, session.tenant)).await?))
 }
 
 /// Adds a secret, which the result has.

@@ -51,6 +51,8 @@ named_enum! {
     /// The state of a webhook endpoint.
     pub enum EndpointState {
         Active = "active",
+        /// It waits for the end of a `Retry-After`.
+        Paused = "paused",
         Failing = "failing",
         Disabled = "disabled",
     }

@@ -455,6 +455,7 @@ diesel::table! {
         attempts_used -> Int4,
         successes_seen -> Nullable<Int8>,
         history -> Jsonb,
+        is_low_priority -> Bool,
     }
 }
 
@@ -478,6 +479,8 @@ diesel::table! {
         expired -> Int8,
         created_at -> Timestamptz,
         deleted_at -> Nullable<Timestamptz>,
+        concurrency_max -> Nullable<Int4>,
+        pace -> Jsonb,
     }
 }
 

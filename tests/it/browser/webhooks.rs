@@ -22,6 +22,8 @@ fn an_administrator_creates_tests_enables_repeats_and_deletes_an_endpoint() {
         dashboard.go("webhooks/backend").await;
         browser.run("document.querySelector('[name=event_types]').value = 'SubmissionJudged, Other'").await;
         confirm("data-method=PATCH").await;
+        browser.until_it_says("Other is no built-in event type").await;
+        browser.press("dialog button").await;
         browser.until_it_says("Change endpoint backend:").await;
         assert_eq!(
             dashboard.read("/v1/admin/webhooks/backend").await["event_types"],

@@ -1,26 +1,19 @@
-//! The address check with a fake resolver, the parsers, and the client that uses them.
+//! The address check with a fake resolver, and the parsers.
 
 use std::net::{IpAddr, Ipv4Addr};
-use std::sync::Arc;
-use std::time::Duration;
 
 use chrono::DateTime;
-use judge_relay::actors::events::webhook_sender::client::{Client, Request, Resolver};
 use judge_relay_protocol::webhook::address::{AddressPolicy, AddressRefused, parse_ranges};
-use judge_relay_protocol::webhook::delivery::{DeliveryOutcome, retry_after};
+use judge_relay_protocol::webhook::delivery::retry_after;
 use judge_relay_protocol::webhook::parse_url;
 use proptest::prelude::*;
 use proptest::test_runner::RngSeed;
-use tokio::io::AsyncWriteExt;
 
-use super::receiver::Receiver;
-use crate::harness::engine::PATIENCE;
-
-fn policy(allow: &str, deny: &str) -> AddressPolicy {
+pub(super) fn policy(allow: &str, deny: &str) -> AddressPolicy {
     AddressPolicy::new(&parse_ranges(allow).unwrap(), &parse_ranges(deny).unwrap())
 }
 
-fn addresses(list: &str) -> Vec<IpAddr> {
+pub(super) fn addresses(list: &str) -> Vec<IpAddr> {
     list.split_whitespace().map(|address| address.parse().unwrap()).collect()
 }
 
@@ -74,65 +67,4 @@ proptest! {
             prop_assert_eq!(parse_url(url.as_str()), Ok(url));
         }
     }
-}
-
-fn client(allow: &str, timeout: Duration, resolver: Resolver) -> Client {
-    Client::new(policy(allow, ""), timeout, Arc::new(judge_relay_base::tls::client_config(None).unwrap()), resolver)
-}
-
-fn request(receiver: &Receiver) -> Request {
-    let url = receiver.url().replace("127.0.0.1", "localhost");
-    Request { url, id: "id".to_owned(), at: DateTime::UNIX_EPOCH, signature: "v1,x".to_owned(), body: "{}".into() }
-}
-
-#[actix::test]
-async fn the_client_connects_to_the_checked_addresses_in_turn_and_follows_no_redirect() {
-    let by_name = Receiver::start().await;
-    let not_listening = tokio::net::TcpSocket::new_v4().unwrap();
-    not_listening.bind(([127, 0, 0, 2], by_name.port()).into()).unwrap();
-    let checked = Receiver::on(([127, 0, 0, 3], by_name.port()).into()).await;
-    let (client, request) = (client("loopback", PATIENCE, |_| addresses("127.0.0.2 127.0.0.3")), request(&by_name));
-    let redirect = async { checked.next().await.answer(307, &format!("Location: {}\r\n", by_name.url())).await };
-    let ((outcome, _), received) = tokio::select! {
-        both = async { tokio::join!(client.send(&request), redirect) } => both,
-        _ = by_name.next() => panic!("the client used an address that was not checked"),
-    };
-    assert_eq!(outcome, DeliveryOutcome::Answered(307, None));
-    assert_eq!(received.headers["host"], format!("localhost:{}", by_name.port()));
-}
-
-#[actix::test]
-async fn the_client_reports_a_refused_address_an_unknown_name_and_a_timeout() {
-    let receiver = Receiver::start().await;
-    // No request can be built with this header, so nothing connects even without the check.
-    let unsendable = Request { signature: "\n".to_owned(), ..request(&receiver) };
-    let (outcome, attempt) = client("", PATIENCE, |_| addresses("127.0.0.1")).send(&unsendable).await;
-    assert!(
-        outcome == DeliveryOutcome::NotSent && attempt.summary().contains("JUDGE_RELAY_WEBHOOK_ALLOW"),
-        "{attempt:?}"
-    );
-    let (outcome, attempt) = client("", PATIENCE, |_| Vec::new()).send(&unsendable).await;
-    assert!(outcome == DeliveryOutcome::NotSent && attempt.summary().contains("resolved"), "{attempt:?}");
-
-    let (client, request) = (client("loopback", PATIENCE, |_| addresses("127.0.0.1")), request(&receiver));
-    let silence = async {
-        let open = receiver.next().await;
-        tokio::time::pause();
-        open
-    };
-    assert_eq!(tokio::join!(client.send(&request), silence).0.0, DeliveryOutcome::NoAnswer);
-}
-
-#[actix::test]
-async fn a_connection_that_still_owes_its_final_answer_is_not_reused() {
-    let receiver = Receiver::start().await;
-    let (client, request) = (client("loopback", PATIENCE, |_| addresses("127.0.0.1")), request(&receiver));
-    let interim = async {
-        let mut open = receiver.next().await;
-        open.stream.write_all(b"HTTP/1.1 103 Early Hints\r\n\r\n").await.unwrap();
-        open
-    };
-    let ((first, _), _open) = tokio::join!(client.send(&request), interim);
-    let ((second, _), _) = tokio::join!(client.send(&request), receiver.answer(500));
-    assert_eq!([first, second], [DeliveryOutcome::NoAnswer, DeliveryOutcome::Answered(500, None)]);
 }

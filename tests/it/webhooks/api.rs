@@ -46,6 +46,40 @@ async fn bad_input_is_refused_with_its_field() {
 }
 
 #[actix::test]
+async fn a_reserved_event_type_in_the_wrong_case_is_refused_and_an_unknown_one_gives_a_warning() {
+    let scene = Scene::set().await;
+    super::log_events(&scene.database().await, "judge", "RatingChanged").await;
+    super::log_events(&scene.database().await, "other", "Private").await;
+    let wrong_case = post(&scene, "", json!({"name": "h", "url": URL, "event_types": ["submissionjudged"]})).await;
+    assert!(wrong_case.paths() == ["$.event_types"] && wrong_case.text.contains("write SubmissionJudged instead"));
+
+    let types = ["*", "SubmissionJudging", "RatingChanged"];
+    let created = post(&scene, "", json!({"name": "h", "url": URL, "event_types": types})).await;
+    assert!(created.status == 201 && created.json()["warnings"].is_null(), "{created:?}");
+    let change = json!({"event_types": ["submission.judged", "ratingchanged", "Private"]}).to_string();
+    let changed = scene.send("PATCH", "/v1/admin/webhooks/h", ADMIN, &[], change).await.json();
+    let warnings: Vec<_> = changed["warnings"].as_array().unwrap().iter().filter_map(Value::as_str).collect();
+    assert!(warnings[0].ends_with(" SubmissionJudged") && warnings[1].ends_with(" RatingChanged"), "{warnings:?}");
+    assert_eq!((warnings.len(), &changed["event_types"][0]), (3, &json!("submission.judged")));
+}
+
+#[actix::test]
+async fn the_limit_of_an_endpoint_is_set_kept_and_removed() {
+    let scene = Scene::set().await;
+    let create = async |max: i32| post(&scene, "", json!({"name": "h", "url": URL, "concurrency_max": max})).await;
+    for max in [0, 101] {
+        assert_eq!(create(max).await.paths(), ["$.concurrency_max"]);
+    }
+    assert_eq!(create(2).await.json()["concurrency_max"], 2);
+    for (change, max) in [(r#"{"details": true}"#, json!(2)), (r#"{"concurrency_max": null}"#, Value::Null)] {
+        assert_eq!(
+            scene.send("PATCH", "/v1/admin/webhooks/h", ADMIN, &[], change).await.json()["concurrency_max"],
+            max
+        );
+    }
+}
+
+#[actix::test]
 async fn a_time_range_is_listed_and_repeated_in_pages() {
     let scene = Scene::set().await;
     let database = scene.database().await;

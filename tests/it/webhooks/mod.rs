@@ -1,7 +1,8 @@
-//! Webhooks. Requests go only to receivers that a test has started and allowed. Refused addresses appear only where nothing can send.
+//! Webhooks. Requests go only to receivers that a test has started. Other addresses appear only where nothing can send.
 
 mod addresses;
 mod api;
+mod client;
 pub mod receiver;
 mod service;
 mod steps;

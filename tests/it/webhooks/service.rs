@@ -1,5 +1,6 @@
 //! The running service with real receivers, managed from the command line.
 
+use std::collections::{BTreeMap, BTreeSet};
 use std::process::Command;
 
 use serde_json::{Value, json};
@@ -106,10 +107,11 @@ async fn another_library_verifies_every_secret_of_a_rotation_and_no_secret_is_sh
 #[actix::test]
 async fn complete_verdicts_arrive_while_other_endpoints_hang() {
     let ((service, database), slow, quick) = (start().await, Receiver::start().await, Receiver::start().await);
-    // More requests than the service has database connections, and than awc allows by default.
+    // More requests than the service has database connections.
     for number in 0..7 {
         run(&service, &format!("webhooks create slow{number} --url {}", slow.url()), 0).await;
     }
+    rows(&database, r#"update webhook_endpoints set pace = '{"limit": 16}'"#).await;
     let types = "--event-types SubmissionJudging,SubmissionJudged";
     run(&service, &format!("webhooks create quick --details {types} --url {}", quick.url()), 0).await;
     log_events(&database, "default", "a b c d e f g h i j k l m n o p q").await;
@@ -147,6 +149,7 @@ async fn parked_deliveries_and_disabled_endpoints_are_reported() {
     until(&database, "select count(*) from webhook_deliveries where state = 'delivered'", "1").await;
     rejected.answer(503, "Retry-After: 3600\r\n").await;
     until_shown(&service, "/v1/admin/webhooks/hook", r#""paused_until":"2"#).await;
+    until_shown(&service, "/v1/status", "webhook_paused").await;
     run(&service, "webhooks enable hook", 0).await;
     assert_eq!(receiver.answer(400).await.event["type"], "a1");
     assert_eq!(receiver.answer(410).await.event["type"], "a2");
@@ -178,4 +181,26 @@ async fn own_events_arrive_signed_and_in_order() {
         assert_eq!([&received.event["id"], &received.event["aggregate_id"]], [id.as_str(), "42"]);
         assert!(verifies(&received, &endpoint));
     }
+}
+
+#[actix::test]
+async fn the_request_in_the_manual_has_a_valid_signature_and_the_form_of_a_real_one() {
+    let manual = include_str!("../../../docs/webhooks.md");
+    let between = |start: &str, end: &str| manual.split_once(start).unwrap().1.split_once(end).unwrap().0;
+    let (head, body) = between("POST /webhook HTTP/1.1\n", "\n```").split_once("\n\n").unwrap();
+    let headers: BTreeMap<_, _> = head.lines().map(|line| line.split_once(": ").unwrap()).collect();
+    let signer = standardwebhooks::Webhook::new(&format!("whsec_{}", between("`whsec_", "`"))).unwrap();
+    let signature = signer.sign(headers["webhook-id"], headers["webhook-timestamp"].parse().unwrap(), body.as_bytes());
+    assert_eq!(signature.unwrap(), headers["webhook-signature"]);
+    assert_eq!(body.len().to_string(), headers["content-length"]);
+
+    let ((service, _), receiver) = (start().await, Receiver::start().await);
+    run(&service, &format!("webhooks create hook --url {}", receiver.url()), 0).await;
+    service.submit("key", "// verdict: wrong_answer").await;
+    let real = receiver.answer(200).await;
+    assert_eq!(headers.into_keys().collect::<BTreeSet<_>>(), real.headers.keys().map(String::as_str).collect());
+    let fields = |event: &Value| {
+        [event, &event["data"]].map(|object| object.as_object().unwrap().keys().cloned().collect::<BTreeSet<_>>())
+    };
+    assert_eq!(fields(&serde_json::from_str(body).unwrap()), fields(&real.event));
 }

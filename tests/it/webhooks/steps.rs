@@ -54,10 +54,12 @@ impl Endpoint {
             finished.push(Finished { lease, outcome, attempt });
         }
         let running: Vec<Uuid> = self.running.iter().map(|(_, lease)| *lease).collect();
-        let sender = Sender { instance: self.replica, running: &running, lease: HOUR, rules: &self.rules };
+        let sender =
+            Sender { instance: self.replica, running: &running, timeout: HOUR, lease: HOUR, rules: &self.rules };
         let mut names = Vec::new();
         for lease in sending::step(&self.database.pool, self.id, &sender, &finished).await.unwrap().unwrap().leased {
-            let name = self.database.row(&format!("select type from event_log where id = '{}'", lease.event_id)).await;
+            let position = lease.head.as_ref().unwrap().position;
+            let name = self.database.row(&format!("select type from event_log where position = {position}")).await;
             self.running.push((name.clone(), lease.id));
             names.push(name);
         }
@@ -82,6 +84,20 @@ impl Endpoint {
     async fn has_failed_for(&self, time: &str) {
         let since = format!("jsonb_build_object('failing_since', clock_timestamp() - interval '{time}')");
         self.database.execute(&format!("update webhook_endpoints set health = health || {since}")).await;
+    }
+
+    /// Logs a verdict with this name as its type. `history` is the submission's earlier outbox rows, such as `(1, 'JudgeRequested')`.
+    async fn log_verdict(&self, name: &str, generation: i32, history: &str) {
+        let id = Uuid::new_v4();
+        let sql = format!(
+            "insert into outbox_events (event_id, aggregate_id, aggregate_sequence, generation, destination, event_type, cause, payload, superseded_at)
+             select gen_random_uuid(), '{id}', row_number() over (), generation, 'events', type, 'verdict', '{{}}', now()
+             from (values {history}, ({generation}, 'SubmissionJudged')) as row (generation, type);
+             insert into event_log select (select position + 1 from event_log_head), gen_random_uuid(), 't', 'submission', '{id}', '{name}',
+                    jsonb_build_object('generation', {generation}), count(*), 1, now(), now()
+             from outbox_events where aggregate_id = '{id}'"
+        );
+        self.database.execute(&sql).await;
     }
 
     async fn next_step_in(&self) -> Option<f64> {
@@ -170,6 +186,7 @@ async fn retry_after_and_backoff_wait_and_gone_disables() {
     let mut endpoint = Endpoint::with_events("a1 b1 b2").await;
     endpoint.play(&[("", "a1 b1"), ("a1=429", ""), ("b1=200", "")]).await;
     assert!(endpoint.next_step_in().await > Some(3_000.0) && endpoint.read().await.paused_until.is_some());
+    assert_eq!(endpoint.read().await.state.as_str(), "paused");
     endpoint.change(EndpointChange::Enable).await;
     endpoint.play(&[("", "a1 b2"), ("b2=200 a1=500", "a1")]).await;
     (endpoint.rules.backoff.base, endpoint.rules.attempts_max) = (HOUR, 4);
@@ -245,4 +262,54 @@ async fn a_late_success_at_the_start_of_an_outage_parks_nothing() {
     }
     let read = endpoint.read().await;
     assert_eq!((read.state.as_str(), read.pending, read.parked), ("failing", 2, 0));
+}
+
+#[actix::test]
+async fn the_limit_starts_low_grows_with_answers_halves_after_a_timeout_and_obeys_the_endpoint() {
+    let mut endpoint = Endpoint::with_events("a b c d e f g h i j k l m n o p q r").await;
+    endpoint.rules.concurrency = 6;
+    endpoint.play(&[("", "a b c d"), ("a=200", "e f"), ("b=200 c=200", "g h i"), ("i=504", "")]).await;
+    assert_eq!(endpoint.read().await.concurrency, Some(3));
+    endpoint.play(&[("d=200 e=200", ""), ("f=200", "i")]).await;
+
+    let limited = |max| EndpointChange::Update(WebhookSettings { concurrency_max: Some(max), ..Default::default() });
+    endpoint.change(limited(Some(1))).await;
+    endpoint.change(EndpointChange::Enable).await;
+    endpoint.play(&[("g=200 h=200", ""), ("i=200", "j"), ("j=200", "k")]).await;
+    endpoint.change(limited(None)).await;
+    endpoint.play(&[("k=200", "l m")]).await;
+}
+
+#[actix::test]
+async fn first_verdicts_go_before_rejudges() {
+    let mut endpoint = Endpoint::with_events("a1").await;
+    endpoint.rules.concurrency = 1;
+    endpoint.log_verdict("rejudged", 2, "(1, 'JudgeRequested'), (1, 'SubmissionJudged'), (2, 'JudgeRequested')").await;
+    endpoint.log_verdict("imported", 2, "(2, 'JudgeRequested')").await;
+    endpoint.log_verdict("first", 1, "(1, 'JudgeRequested')").await;
+    endpoint.log_verdict("rejudged_while_waiting", 2, "(1, 'JudgeRequested'), (2, 'JudgeRequested')").await;
+    endpoint.play(&[("", "a1"), ("a1=200", "first"), ("first=200", "rejudged_while_waiting")]).await;
+    endpoint.play(&[("rejudged_while_waiting=200", "rejudged"), ("rejudged=200", "imported")]).await;
+}
+
+#[actix::test]
+async fn new_events_go_before_repeats_and_replays_but_not_within_an_aggregate() {
+    let mut endpoint = Endpoint::with_events("a1 b1 c1 d1").await;
+    endpoint.rules.concurrency = 1;
+    endpoint.play(&[("", "a1"), ("a1=200", "b1"), ("b1=200", "c1")]).await;
+    let all = DeliveryFilter { from: Some(DateTime::UNIX_EPOCH), ..Default::default() };
+    deliveries::repeat(&endpoint.database.pool, TARGET, &all, 0, false).await.unwrap();
+    for (name, id, age) in [("replayed", "id", "0"), ("archived", "gen_random_uuid()", "100 days")] {
+        let again = format!(
+            "insert into event_log select (select position + 1 from event_log_head), {id}, tenant, aggregatetype, '{name}', '{name}',
+                    payload, sequence, schema_version, now() - interval '{age}', now() from event_log where type = 'a1'"
+        );
+        endpoint.database.execute(&again).await;
+    }
+    super::log_events(&endpoint.database.client, "t", "a2 e1").await;
+    let mut last = "c1";
+    for next in ["d1", "e1", "a1", "a2", "b1", "replayed", "archived"] {
+        endpoint.play(&[(&format!("{last}=200"), next)]).await;
+        last = next;
+    }
 }

@@ -80,6 +80,10 @@ async function act(form, button) {
   const { done, refused } = await execute(form, body);
   typedReasons.delete(form);
   if (form.dataset.reveal) await revealSecret(String(done[form.dataset.reveal]));
+  /** @type {string[]} */
+  const warnings = done.warnings ?? [];
+  const paragraphs = warnings.map((text) => make("p", {}, apiText(text)));
+  if (warnings.length) await ask(`${title}: ${words.done}`, paragraphs);
   if (form.dataset.then) {
     // The tenant follows the id, if another one was named.
     const [place, query] = form.dataset.then.split("?");

@@ -26,7 +26,7 @@ pub(super) async fn page(context: &PageContext) -> Result<Page, ApiError> {
         form.act.sheet.bar data-url=(context.api("admin/webhooks")) data-reveal="secret"
             data-confirm=(context.label(L::NewEndpointConfirm)) data-ask=(context.label(L::NewEndpointEffect)) {
             label { span { (context.label(L::Name)) } input name="name" required maxlength="64" autocomplete="off"; }
-            (settings(context, "", "*", false))
+            (settings(context, "", "*", false, None))
             button { (context.label(L::NewEndpoint)) }
         }
         section.sheet.bare { @if all.is_empty() { (empty(context, L::NoEndpoints)) } @else {
@@ -35,7 +35,10 @@ pub(super) async fn page(context: &PageContext) -> Result<Page, ApiError> {
                 tbody { @for endpoint in &all {
                     tr data-key=(endpoint.name) {
                         td { a href=(context.to(&format!("webhooks/{}", endpoint.name))) { (verbatim(&endpoint.name)) } }
-                        td { (badge(context, &endpoint.state)) }
+                        td {
+                            (badge(context, &endpoint.state))
+                            @if let Some(at) = endpoint.paused_until { " " (context.label(L::EndpointPausedUntil)) " " (time(context, at)) }
+                        }
                         td.code { (endpoint.url) }
                         td { (number(endpoint.pending)) }
                         td { (lag(context, endpoint)) }
@@ -76,7 +79,7 @@ pub(super) async fn endpoint(context: &PageContext, name: &str) -> Result<Page, 
         }
         form.act.sheet.bar data-method="PATCH" data-url=(url(""))
             data-confirm=(context.named(L::ChangeEndpointNamed, name)) data-ask=(context.label(L::ChangeEndpointEffect)) {
-            (settings(context, &endpoint.url, &endpoint.event_types.join(", "), endpoint.details))
+            (settings(context, &endpoint.url, &endpoint.event_types.join(", "), endpoint.details, endpoint.concurrency_max))
             button { (context.label(L::Save)) }
         }
         form.act.sheet.bar data-url=(url(":rotate")) data-reveal="secret"
@@ -92,6 +95,7 @@ pub(super) async fn endpoint(context: &PageContext, name: &str) -> Result<Page, 
             (fact(L::Behind, html! { (lag(context, &endpoint)) }))
             (fact(L::Parked, html! { (number(endpoint.parked)) }))
             (fact(L::ExpiredUnsent, html! { (number(endpoint.expired)) }))
+            @if let Some(limit) = endpoint.concurrency { (fact(L::EndpointConcurrency, html! { (limit) })) }
             @if let Some(reason) = reason { (fact(L::Reason, html! { (context.label(reason)) })) }
             @if let Some(at) = endpoint.failing_since { (fact(L::EndpointFailingSince, time(context, at))) }
             @if let Some(at) = endpoint.paused_until { (fact(L::EndpointPausedUntil, time(context, at))) }
@@ -168,7 +172,13 @@ fn repeat(context: &PageContext, name: &str, label: L, selection: &[(&str, &str)
     }
 }
 
-fn settings(context: &PageContext, url: &str, event_types: &str, details: bool) -> Markup {
+fn settings(
+    context: &PageContext,
+    url: &str,
+    event_types: &str,
+    details: bool,
+    concurrency_max: Option<i32>,
+) -> Markup {
     html! {
         label { span { (context.label(L::EndpointUrl)) } input type="url" name="url" value=(url) size="36" required autocomplete="off"; }
         label { span { (context.label(L::EndpointEventTypes)) } input name="event_types" value=(event_types) data-kind="list" required; }
@@ -178,6 +188,10 @@ fn settings(context: &PageContext, url: &str, event_types: &str, details: bool) 
                 option value="false" { (context.label(L::WithoutDetails)) }
                 option value="true" selected[details] { (context.label(L::WithDetails)) }
             }
+        }
+        label {
+            span { (context.label(L::EndpointConcurrencyMax)) }
+            input type="number" name="concurrency_max" value=[concurrency_max] min="1" max="100" placeholder="–" data-kind="number" data-empty="null";
         }
     }
 }

@@ -415,6 +415,8 @@ labels! {
     NoEndpoints "No endpoint yet." "还没有端点。"
     EndpointUrl "URL" "地址"
     EndpointEventTypes "Event types, comma-separated" "事件类型（逗号分隔）"
+    EndpointConcurrency "Current limit of requests at once" "当前并发上限"
+    EndpointConcurrencyMax "Most requests at once" "最大并发请求数"
     WithoutDetails "Summary" "摘要"
     WithDetails "With cases and compiler message" "含测试点和编译信息"
     EndpointActive "Active" "已启用"

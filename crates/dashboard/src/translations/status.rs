@@ -115,6 +115,8 @@ pub(crate) const fn chinese(text: StatusText) -> &'static str {
         StatusText::WebhookFailsAdvice => "用 `judge-relay webhooks show NAME` 查看错误。接收方恢复后会自动继续发送。",
         StatusText::WebhookIsDisabled => "Webhook 端点 {} 已停用；等待中的事件：{}",
         StatusText::WebhookIsDisabledAdvice => "接收方恢复后，请运行 `judge-relay webhooks enable NAME`。如不再需要，请删除该端点。",
+        StatusText::WebhookIsPaused => "Webhook 端点 {} 通过 Retry-After 要求暂停至 {}；等待中的事件：{}",
+        StatusText::WebhookIsPausedAdvice => "届时会自动继续发送。如需立即继续，请运行 `judge-relay webhooks enable NAME`。",
         StatusText::WebhookHasParked => "Webhook 端点 {} 拒收了部分事件；已搁置的投递：{}",
         StatusText::WebhookHasParkedAdvice => "修复接收方后，请运行 `judge-relay webhooks repeat NAME --state parked`。",
         StatusText::WatermarkIsFuture => "在 {} 之前，新提交都只做影子评测。",

@@ -223,6 +223,11 @@ impl Facts {
             if endpoint.parked > 0 {
                 report(false, "webhook_parked", T::WebhookHasParked, endpoint.parked, T::WebhookHasParkedAdvice);
             }
+            if let Some(until) = endpoint.paused_until.filter(|_| endpoint.disabled_reason.is_none()) {
+                let values = [Argument::verbatim(&endpoint.name), Argument::Time(until), Argument::count(pending)];
+                let paused = Problem::note("webhook_paused", T::WebhookIsPaused, values, T::WebhookIsPausedAdvice);
+                found.push(paused.on("webhooks"));
+            }
         }
     }
 

@@ -132,6 +132,8 @@ texts! {
     WebhookFailsAdvice "`judge-relay webhooks show NAME` has the error. Sending continues by itself once the receiver works."
     WebhookIsDisabled "Webhook endpoint {} is disabled; events waiting: {}"
     WebhookIsDisabledAdvice "Once the receiver works, run `judge-relay webhooks enable NAME`. Delete the endpoint if it is not needed."
+    WebhookIsPaused "Webhook endpoint {} has asked with Retry-After to wait until {}; events waiting: {}"
+    WebhookIsPausedAdvice "Sending continues by itself then. To continue now, run `judge-relay webhooks enable NAME`."
     WebhookHasParked "Webhook endpoint {} has rejected events; parked deliveries: {}"
     WebhookHasParkedAdvice "Repair the receiver, then run `judge-relay webhooks repeat NAME --state parked`."
     WatermarkIsFuture "Until {}, new submissions are only shadows."

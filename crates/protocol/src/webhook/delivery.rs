@@ -20,7 +20,7 @@ const FAILURES_MIN: u32 = 3;
 /// The settings of the retries.
 #[derive(Clone, Copy, Debug)]
 pub struct DeliveryRules {
-    /// Requests in flight for each endpoint, all replicas together.
+    /// The most requests in flight for each endpoint, all replicas together.
     pub concurrency: usize,
     /// Counted failures after which an event is parked.
     pub attempts_max: u32,
@@ -89,9 +89,9 @@ pub struct RequestStart {
 pub enum HeadSelection {
     /// None before this time.
     Wait(DateTime<Utc>),
-    /// Up to this many that are due, the oldest first.
+    /// Up to this many that are due: rejudges and repeats last, otherwise the oldest first.
     Due(usize),
-    /// The oldest, as a probe.
+    /// The first in that order, as a probe.
     Oldest,
     /// The newest of those with the fewest requests, as a probe; the oldest if there is none. Without this, an oldest event that the
     /// receiver always rejects would hide the endpoint's recovery.

@@ -1,7 +1,9 @@
-//! The rules of webhooks: valid settings, signatures, permitted addresses, and when a delivery is retried.
+//! The rules of webhooks: valid settings, signatures, permitted addresses, the pace, and when a delivery is retried.
 
 pub mod address;
 pub mod delivery;
+pub mod event_types;
+pub mod pace;
 pub mod secrets;
 
 use url::Url;
@@ -30,17 +32,5 @@ pub fn parse_url(text: &str) -> Result<Url, &'static str> {
         Err("must have at most 2,000 bytes")
     } else {
         Ok(url)
-    }
-}
-
-/// Checks the event types of an endpoint. Names are free, because a judge can publish events of its own.
-pub fn check_event_types(types: &[String]) -> Result<(), &'static str> {
-    let is_name = |name: &String| (1..=128).contains(&name.chars().count()) && !name.contains(char::is_control);
-    if !(1..=100).contains(&types.len()) || !types.iter().all(is_name) {
-        Err("must be 1 to 100 names of 1 to 128 printable characters, such as SubmissionJudged, or * for all")
-    } else if types.iter().any(|name| name != "*" && name.contains('*')) {
-        Err("must be whole names or a single *; patterns are not supported")
-    } else {
-        Ok(())
     }
 }

@@ -139,3 +139,12 @@ pub async fn expired(pool: &Pool, days: i32, limit: i64) -> StoreResult<Option<R
 pub async fn delete_through(pool: &Pool, position: i64) -> StoreResult<usize> {
     Ok(command(include_str!("delete_through.sql")).bind::<BigInt, _>(position).execute(&mut pool.get().await?).await?)
 }
+
+/// The types among a tenant's last 10,000 events.
+pub async fn recent_types(pool: &Pool, tenant: &str) -> StoreResult<Vec<String>> {
+    // read.sql explains the form of the range.
+    let sql = "select distinct type from (
+                   select type from event_log where tenant >= $1 and tenant <= $1 order by tenant desc, position desc limit 10000
+               ) recent";
+    Ok(statement::<Text>(sql).bind::<Text, _>(tenant).load(&mut pool.get().await?).await?)
+}

@@ -3,7 +3,7 @@
 use chrono::{DateTime, Utc};
 use diesel::dsl::{exists, not, sql};
 use diesel::pg::Pg;
-use diesel::sql_types::{Array, BigInt, Jsonb, Nullable, Timestamptz, Uuid as SqlUuid};
+use diesel::sql_types::{Array, BigInt, Bool, Jsonb, Nullable, Timestamptz, Uuid as SqlUuid};
 use diesel::{ExpressionMethods, NullableExpressionMethods, OptionalExtension, QueryDsl};
 use diesel_async::{AsyncConnection, AsyncPgConnection, RunQueryDsl};
 use judge_relay_protocol::states::DeliveryState;
@@ -169,6 +169,8 @@ pub async fn repeat(
             .filter(deliveries::position.eq_any(&positions))
             .set((
                 deliveries::state.eq(DeliveryState::Pending.as_str()),
+                // One that is pending anyway keeps its place.
+                deliveries::is_low_priority.eq(sql::<Bool>("is_low_priority or state <> 'pending'")),
                 deliveries::requests.eq(0),
                 deliveries::attempts_used.eq(0),
                 deliveries::successes_seen.eq(None::<i64>),

@@ -41,7 +41,11 @@ pub struct WebhookEndpoint {
     pub event_types: Vec<String>,
     /// Do verdicts include cases and compiler message?
     pub details: bool,
-    /// `active`, `failing` or `disabled`.
+    /// The most requests that it gets at once; null: only the service's limit applies.
+    pub concurrency_max: Option<i32>,
+    /// The current limit, which adapts to its answers; null until a replica has set it.
+    pub concurrency: Option<i32>,
+    /// `active`, `paused` (it waits until `paused_until`), `failing` or `disabled`.
     #[schema(value_type = String)]
     pub state: OrUnknown<EndpointState>,
     /// `manual`, `gone` (it answered 410) or `failing`.
@@ -71,6 +75,9 @@ pub struct WebhookEndpoint {
     /// The new signing secret. Only the answers to creation and rotation have it.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub secret: Option<String>,
+    /// Event types that may be misspelt. Only the answers to creation and change have it.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub warnings: Vec<String>,
 }
 
 impl WebhookEndpoint {
@@ -89,6 +96,9 @@ pub struct WebhookSettings {
     pub event_types: Option<Vec<String>>,
     /// Include cases and compiler message in verdicts.
     pub details: Option<bool>,
+    /// The most requests that it gets at once; null: only the service's limit applies.
+    #[schema(value_type = Option<i32>, minimum = 1, maximum = 100)]
+    pub concurrency_max: Option<Option<i32>>,
 }
 
 /// Who acts on which endpoint.
@@ -276,8 +286,15 @@ async fn apply(
     if let Some(details) = settings.details {
         row().set(endpoints::details.eq(details)).execute(connection).await?;
     }
+    if let Some(max) = settings.concurrency_max {
+        row().set(endpoints::concurrency_max.eq(max)).execute(connection).await?;
+    }
     let origin = settings.url.as_deref().and_then(|url| Some(parse_url(url).ok()?.origin().ascii_serialization()));
-    Ok(json!({ "origin": origin, "event_types": settings.event_types, "details": settings.details }))
+    let mut logged = json!({ "origin": origin, "event_types": settings.event_types, "details": settings.details });
+    if let Some(max) = settings.concurrency_max {
+        logged["concurrency_max"] = json!(max);
+    }
+    Ok(logged)
 }
 
 async fn subscribe_to_judging(
@@ -296,13 +313,16 @@ async fn subscribe_to_judging(
     Ok(())
 }
 
-/// Ends every wait, and restarts the time until the endpoint is disabled. An endpoint that is down begins with a probe.
+/// Ends every wait, and restarts the pace and the time until the endpoint is disabled. An endpoint that is down begins with a probe.
 async fn retry_now(connection: &mut AsyncPgConnection, id: Uuid, now: DateTime<Utc>) -> StoreResult<()> {
     let row = endpoints::table.find(id);
     let old: EndpointHealth = decode(row.select(endpoints::health).get_result(connection).await?)?;
     let health =
         EndpointHealth { successes: old.successes, probe_at: old.probe_at.map(|_| now), ..EndpointHealth::default() };
-    diesel::update(row).set(endpoints::health.eq(json!(health))).execute(connection).await?;
+    diesel::update(row)
+        .set((endpoints::health.eq(json!(health)), endpoints::pace.eq(json!({}))))
+        .execute(connection)
+        .await?;
     let waiting = deliveries::table.filter(deliveries::endpoint_id.eq(id)).filter(deliveries::due_at.gt(now));
     diesel::update(waiting).set(deliveries::due_at.eq(now)).execute(connection).await?;
     Ok(())

@@ -11,6 +11,7 @@ use judge_relay_protocol::states::DeliveryState;
 use judge_relay_protocol::webhook::delivery::{
     DeliveryDecision, DeliveryOutcome, DeliveryRules, EndpointHealth, HeadSelection, RequestStart, Tries,
 };
+use judge_relay_protocol::webhook::pace::{Pace, PaceSample};
 use judge_relay_protocol::webhook::secrets::Secrets;
 use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
@@ -30,6 +31,8 @@ pub struct Sender<'a> {
     pub instance: Uuid,
     /// The leases whose requests it is running. It has lost its others, in a crash of the actor or a failed step.
     pub running: &'a [Uuid],
+    /// The longest time for one request.
+    pub timeout: Duration,
     /// How long a new lease lasts.
     pub lease: Duration,
     /// The settings of the retries.
@@ -71,6 +74,8 @@ pub struct SendingEndpoint {
     event_types: Vec<String>,
     position: i64,
     health: EndpointHealth,
+    pace: Pace,
+    concurrency_max: Option<u32>,
     leases: Vec<Lease>,
     disabled_reason: Option<String>,
     last_attempt: Option<Value>,
@@ -91,6 +96,9 @@ pub struct Lease {
     owner: Uuid,
     until: DateTime<Utc>,
     start: RequestStart,
+    /// The endpoint's requests when this one began, itself included.
+    #[serde(default)]
+    in_flight: u32,
 }
 
 /// The first pending delivery of an aggregate.
@@ -125,12 +133,14 @@ async fn step_in(
         statement::<Jsonb>(include_str!("lock.sql")).bind::<SqlUuid, _>(id).bind::<Integer, _>(DEAD_AFTER_SECONDS);
     let Some(row) = lock.load::<Value>(connection).await?.pop() else { return Ok(None) };
     let mut step = Step { endpoint: decode(row)?, decisions: Vec::new(), leased: Vec::new() };
-    let mut changed = step.record(connection, sender.rules, finished).await?;
+    let mut changed = step.record(connection, sender, finished).await?;
     changed.extend(step.endpoint.copy_events(connection).await?);
     set_heads_due(connection, id, &changed, true).await?;
     step.endpoint.drop_lost_leases(sender);
+    let max = step.endpoint.concurrency_max.unwrap_or(u32::MAX).min(sender.rules.concurrency as u32);
+    let rules = DeliveryRules { concurrency: step.endpoint.pace.limit_within(max) as usize, ..*sender.rules };
     let next_due = match step.endpoint.disabled_reason {
-        None => step.lease_deliveries(connection, sender).await?,
+        None => step.lease_deliveries(connection, &Sender { rules: &rules, ..*sender }).await?,
         Some(_) => None,
     };
     let SendingEndpoint { test_id, test_result, leases, .. } = &step.endpoint;
@@ -146,7 +156,7 @@ impl Step {
     async fn record(
         &mut self,
         connection: &mut AsyncPgConnection,
-        rules: &DeliveryRules,
+        sender: &Sender<'_>,
         finished: &[Finished],
     ) -> StoreResult<Vec<i64>> {
         let (endpoint, mut rows, mut positions) = (&mut self.endpoint, Vec::new(), Vec::new());
@@ -158,8 +168,12 @@ impl Step {
                 }
                 continue;
             };
+            let (duration, is_retry) = (Duration::from_millis(attempt.duration_ms), tries.requests > 0);
+            let sample = PaceSample { outcome: *outcome, duration, in_flight: lease.in_flight, is_retry };
+            endpoint.pace.record(sample, sender.timeout, endpoint.now);
             let random = judge_relay_base::jitter::fraction();
-            let decision = endpoint.health.record(rules, &mut tries, lease.start, *outcome, endpoint.now, random);
+            let decision =
+                endpoint.health.record(sender.rules, &mut tries, lease.start, *outcome, endpoint.now, random);
             let (state, due_at) = match decision {
                 DeliveryDecision::Delivered => (DeliveryState::Delivered.as_str(), None),
                 DeliveryDecision::Park => (DeliveryState::Parked.as_str(), None),
@@ -229,7 +243,8 @@ impl Step {
     fn lease(&mut self, sender: &Sender<'_>, event_id: Uuid, head: Option<DeliveryHead>) {
         let position = head.as_ref().map_or(0, |head| head.position);
         let (until, start) = (self.endpoint.now + sender.lease, self.endpoint.health.start(position));
-        let lease = Lease { id: Uuid::new_v4(), event_id, head, owner: sender.instance, until, start };
+        let in_flight = self.endpoint.leases.len() as u32 + 1;
+        let lease = Lease { id: Uuid::new_v4(), event_id, head, owner: sender.instance, until, start, in_flight };
         self.endpoint.leases.push(lease.clone());
         self.leased.push(lease);
     }
@@ -272,7 +287,8 @@ impl SendingEndpoint {
     async fn save(&self, connection: &mut AsyncPgConnection, next_due: Option<DateTime<Utc>>) -> StoreResult<()> {
         let lease_check = (!self.leases.is_empty()).then(|| self.now + LEASE_CHECK);
         let sql = "update webhook_endpoints
-                   set position = $2, health = $3, leases = $4, next_step_at = $5, disabled_reason = $6, last_attempt = $7, test_result = $8
+                   set position = $2, health = $3, leases = $4, next_step_at = $5, disabled_reason = $6, last_attempt = $7, test_result = $8,
+                       pace = $9
                    where id = $1";
         command(sql)
             .bind::<SqlUuid, _>(self.id)
@@ -283,6 +299,7 @@ impl SendingEndpoint {
             .bind::<Nullable<Text>, _>(&self.disabled_reason)
             .bind::<Nullable<Jsonb>, _>(&self.last_attempt)
             .bind::<Nullable<Jsonb>, _>(&self.test_result)
+            .bind::<Jsonb, _>(json!(self.pace))
             .execute(connection)
             .await?;
         Ok(())

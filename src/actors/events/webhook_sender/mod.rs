@@ -7,6 +7,7 @@
 //! Poison: an event that fails while others succeed is parked. Until then only its own aggregate waits.
 
 pub mod client;
+pub mod connector;
 
 use std::collections::HashMap;
 use std::rc::Rc;
@@ -96,7 +97,7 @@ impl WebhookSender {
             config.access.webhook_addresses.clone(),
             config.webhooks.timeout,
             tls,
-            client::resolve,
+            connector::resolve,
         ));
         let (requests, running, finished) = Default::default();
         WebhookSender { engine, client, requests, running, finished, unused_until: Instant::now() }
@@ -105,8 +106,8 @@ impl WebhookSender {
     async fn step(&mut self, id: Uuid) -> anyhow::Result<()> {
         let (engine, began) = (Arc::clone(&self.engine), Instant::now());
         let (pool, config) = (&engine.pool, &engine.config.webhooks);
-        let lease = config.timeout + LEASE_MARGIN;
-        let sender = Sender { instance: engine.instance, running: &self.running, lease, rules: &config.rules };
+        let (timeout, lease) = (config.timeout, config.timeout + LEASE_MARGIN);
+        let sender = Sender { instance: engine.instance, running: &self.running, timeout, lease, rules: &config.rules };
         let finished = self.finished.get(&id).map_or(&[][..], Vec::as_slice);
         let Some(step) = sending::step(pool, id, &sender, finished).await? else { return Ok(()) };
         self.finished.remove(&id);

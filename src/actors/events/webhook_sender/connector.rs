@@ -1,0 +1,101 @@
+//! Opens the connections for webhooks: resolves the host, checks its addresses, and connects only to those that passed.
+
+use std::collections::HashMap;
+use std::net::{IpAddr, ToSocketAddrs};
+use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::time::Duration;
+
+use futures_util::StreamExt;
+use futures_util::stream::FuturesUnordered;
+use hyper::Uri;
+use hyper_rustls::{HttpsConnector, MaybeHttpsStream};
+use hyper_util::rt::TokioIo;
+use judge_relay_protocol::webhook::address::AddressPolicy;
+use tokio::net::TcpStream;
+use tokio::time::Instant;
+use tower::util::BoxCloneSyncService;
+use tower::{BoxError, ServiceBuilder};
+use url::Url;
+
+/// How long the addresses of a host are reused.
+const DNS_TTL: Duration = Duration::from_secs(10);
+/// The next address is tried beside one that has been silent for this long.
+const HEAD_START: Duration = Duration::from_millis(250);
+
+/// The addresses of a host name; none if the lookup fails. It may block.
+pub type Resolver = fn(&str) -> Vec<IpAddr>;
+
+/// The system's resolver.
+pub fn resolve(host: &str) -> Vec<IpAddr> {
+    (host, 0).to_socket_addrs().into_iter().flatten().map(|address| address.ip()).collect()
+}
+
+/// The host has no address that may be used.
+#[derive(Debug, thiserror::Error)]
+#[error("{0}")]
+pub(super) struct NoAddress(String);
+
+pub(super) type Connector = BoxCloneSyncService<Uri, MaybeHttpsStream<TokioIo<TcpStream>>, BoxError>;
+
+/// `timeout` covers the lookup, TCP and TLS.
+pub(super) fn connector(
+    policy: AddressPolicy,
+    timeout: Duration,
+    tls: Arc<rustls::ClientConfig>,
+    resolver: Resolver,
+) -> Connector {
+    let hosts = Arc::new(Hosts { policy, resolver, resolved: Mutex::default() });
+    let tcp = tower::service_fn(move |origin: Uri| Arc::clone(&hosts).connect(origin));
+    BoxCloneSyncService::new(ServiceBuilder::new().timeout(timeout).service(HttpsConnector::from((tcp, tls))))
+}
+
+type Resolved = HashMap<String, (Instant, Vec<IpAddr>)>;
+
+struct Hosts {
+    policy: AddressPolicy,
+    resolver: Resolver,
+    resolved: Mutex<Resolved>,
+}
+
+impl Hosts {
+    /// hyper's own connector would not show us an IP address in a URL, and tries the addresses of one family only in turn.
+    async fn connect(self: Arc<Self>, origin: Uri) -> Result<TokioIo<TcpStream>, BoxError> {
+        let url = Url::parse(&origin.to_string())?;
+        let found = self.lookup(&url).await.unwrap_or_default();
+        let allowed = self.policy.check(&url, |_| found).map_err(|rule| NoAddress(format!("the URL {rule}")))?;
+        let port = url.port_or_known_default().unwrap_or_default();
+        let (mut untried, mut connecting) = (allowed.into_iter(), FuturesUnordered::new());
+        let mut error = BoxError::from(NoAddress("the host name cannot be resolved".to_owned()));
+        loop {
+            if let Some(address) = untried.next() {
+                connecting.push(TcpStream::connect((address, port)));
+            }
+            match tokio::time::timeout(HEAD_START, connecting.next()).await {
+                Ok(Some(Ok(stream))) => {
+                    stream.set_nodelay(true)?;
+                    return Ok(TokioIo::new(stream));
+                }
+                Ok(Some(Err(cause))) => error = cause.into(),
+                Ok(None) => return Err(error),
+                Err(_silent) => {}
+            }
+        }
+    }
+
+    async fn lookup(&self, url: &Url) -> Option<Vec<IpAddr>> {
+        let host = url.domain()?;
+        if let Some((_, addresses)) = self.fresh().get(host) {
+            return Some(addresses.clone());
+        }
+        let (resolver, name) = (self.resolver, host.to_owned());
+        let addresses = tokio::task::spawn_blocking(move || resolver(&name)).await.ok()?;
+        self.fresh().insert(host.to_owned(), (Instant::now(), addresses.clone()));
+        Some(addresses)
+    }
+
+    fn fresh(&self) -> MutexGuard<'_, Resolved> {
+        let mut resolved = self.resolved.lock().unwrap_or_else(PoisonError::into_inner);
+        resolved.retain(|_, (at, addresses)| at.elapsed() < DNS_TTL && !addresses.is_empty());
+        resolved
+    }
+}

@@ -1,0 +1,139 @@
+//! The HTTP client, against receivers that the tests have started.
+
+use std::io::{Read, Write};
+use std::net::SocketAddr;
+use std::path::Path;
+use std::process::Command;
+use std::sync::Arc;
+use std::time::Duration;
+
+use chrono::DateTime;
+use judge_relay::actors::events::webhook_sender::client::{Client, Request};
+use judge_relay::actors::events::webhook_sender::connector::Resolver;
+use judge_relay_base::tls;
+use judge_relay_protocol::webhook::delivery::DeliveryOutcome;
+use rustls::pki_types::PrivateKeyDer;
+use rustls::pki_types::pem::PemObject;
+use tokio::io::AsyncWriteExt;
+use tokio::net::{TcpListener, TcpSocket, TcpStream};
+
+use super::addresses::{addresses, policy};
+use super::receiver::Receiver;
+use crate::harness::engine::PATIENCE;
+
+fn client(allow: &str, resolver: Resolver) -> Client {
+    Client::new(policy(allow, ""), PATIENCE, Arc::new(tls::client_config(None).unwrap()), resolver)
+}
+
+fn request_to(url: String) -> Request {
+    Request { url, id: "id".to_owned(), at: DateTime::UNIX_EPOCH, signature: "v1,x".to_owned(), body: "{}".into() }
+}
+
+fn request(receiver: &Receiver) -> Request {
+    request_to(receiver.url().replace("127.0.0.1", "localhost"))
+}
+
+/// A listener whose queue is full, so that the kernel ignores further attempts to connect.
+async fn silent(address: SocketAddr) -> (TcpListener, TcpStream) {
+    let socket = TcpSocket::new_v4().unwrap();
+    socket.bind(address).unwrap();
+    let listener = socket.listen(0).unwrap();
+    (listener, TcpStream::connect(address).await.unwrap())
+}
+
+#[actix::test]
+async fn the_client_passes_refusing_and_silent_addresses_uses_only_checked_ones_and_follows_no_redirect() {
+    let by_name = Receiver::start().await;
+    let at = |last| SocketAddr::from(([127, 0, 0, last], by_name.port()));
+    let not_listening = TcpSocket::new_v4().unwrap();
+    not_listening.bind(at(2)).unwrap();
+    let _silent = [silent(at(3)).await, silent(at(4)).await, silent(at(5)).await];
+    let checked = Receiver::on(at(6)).await;
+    let resolver: Resolver = |_| addresses("127.0.0.1 127.0.0.2 127.0.0.3 127.0.0.4 127.0.0.5 127.0.0.6");
+    let (client, request) = (client("127.0.0.2/31,127.0.0.4/30", resolver), request(&by_name));
+    let redirect = async { checked.next().await.answer(307, &format!("Location: {}\r\n", by_name.url())).await };
+    let ((outcome, _), received) = tokio::select! {
+        both = async { tokio::join!(client.send(&request), redirect) } => both,
+        _ = by_name.next() => panic!("the client used an address that did not pass"),
+    };
+    assert_eq!(outcome, DeliveryOutcome::Answered(307, None));
+    assert_eq!(received.headers["host"], format!("localhost:{}", by_name.port()));
+}
+
+#[actix::test]
+async fn the_client_reports_a_refused_address_an_unknown_name_and_a_timeout() {
+    let receiver = Receiver::start().await;
+    let request = request(&receiver);
+    for refused in [&request, &request_to(receiver.url())] {
+        let (outcome, attempt) = client("", |_| addresses("127.0.0.1")).send(refused).await;
+        assert_eq!(outcome, DeliveryOutcome::NotSent);
+        assert!(attempt.summary().starts_with("the URL must not lead to a loopback"), "{attempt:?}");
+    }
+    let (outcome, attempt) = client("", |_| Vec::new()).send(&request).await;
+    assert_eq!((outcome, &*attempt.summary()), (DeliveryOutcome::NotSent, "the host name cannot be resolved"));
+
+    let client = client("loopback", |_| addresses("127.0.0.1"));
+    let silence = async {
+        let open = receiver.next().await;
+        tokio::time::pause();
+        open
+    };
+    assert_eq!(tokio::join!(client.send(&request), silence).0.0, DeliveryOutcome::NoAnswer);
+    // The receiver does not answer the TLS handshake, so it cannot have the event.
+    let (outcome, attempt) = client.send(&request_to(receiver.url().replace("http:", "https:"))).await;
+    assert!(outcome == DeliveryOutcome::NotSent && attempt.summary().contains("timed out"), "{attempt:?}");
+}
+
+#[actix::test]
+async fn interim_answers_are_skipped() {
+    let receiver = Receiver::start().await;
+    let (client, request) = (client("loopback", |_| addresses("127.0.0.1")), request(&receiver));
+    let answer = async {
+        let mut open = receiver.next().await;
+        for interim in ["100 Continue", "102 Processing", "103 Early Hints\r\nRetry-After: 1"] {
+            open.stream.write_all(format!("HTTP/1.1 {interim}\r\n\r\n").as_bytes()).await.unwrap();
+        }
+        open.answer(429, "Retry-After: 7\r\n").await
+    };
+    let ((outcome, _), _) = tokio::join!(client.send(&request), answer);
+    assert_eq!(outcome, DeliveryOutcome::Answered(429, Some(Duration::from_secs(7))));
+}
+
+/// Answers one request over TLS with 204, and returns it. The directory gets `ca.crt`, which has signed the certificate for ::1.
+fn tls_receiver(directory: &Path) -> (SocketAddr, std::thread::JoinHandle<String>) {
+    let script = r#"
+        make() { n=$1; shift; openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -days 2 -subj /CN=$n -keyout $n.key -out $n.crt "$@"; }
+        make ca
+        make server -CA ca.crt -CAkey ca.key -addext subjectAltName=IP:::1 -addext basicConstraints=CA:FALSE"#;
+    let made = Command::new("sh").args(["-ec", script]).current_dir(directory).output().unwrap();
+    assert!(made.status.success(), "{made:?}");
+    let chain = tls::certificates(&directory.join("server.crt")).unwrap();
+    let key = PrivateKeyDer::from_pem_file(directory.join("server.key")).unwrap();
+    let config = rustls::ServerConfig::builder().with_no_client_auth().with_single_cert(chain, key).unwrap();
+    let listener = std::net::TcpListener::bind("[::1]:0").unwrap();
+    let address = listener.local_addr().unwrap();
+    let serve = move || {
+        let connection = rustls::ServerConnection::new(Arc::new(config)).unwrap();
+        let (mut stream, mut request) =
+            (rustls::StreamOwned::new(connection, listener.accept().unwrap().0), Vec::new());
+        while !request.ends_with(b"{}") {
+            let mut byte = [0];
+            stream.read_exact(&mut byte).unwrap();
+            request.extend(byte);
+        }
+        stream.write_all(b"HTTP/1.1 204 No Content\r\n\r\n").unwrap();
+        String::from_utf8(request).unwrap()
+    };
+    (address, std::thread::spawn(serve))
+}
+
+#[actix::test]
+async fn an_ipv6_address_is_reached_with_tls() {
+    let directory = tempfile::tempdir().unwrap();
+    let (address, receiver) = tls_receiver(directory.path());
+    let trusted = Arc::new(tls::client_config(Some(&directory.path().join("ca.crt"))).unwrap());
+    let client = Client::new(policy("::1", ""), PATIENCE, trusted, |_| Vec::new());
+    let (outcome, attempt) = client.send(&request_to(format!("https://{address}/"))).await;
+    assert_eq!(outcome, DeliveryOutcome::Answered(204, None), "{attempt:?}");
+    assert!(receiver.join().unwrap().contains(&format!("host: {address}\r\n")));
+}
