@@ -54,12 +54,11 @@ const ONLY_IN: &[(&str, &[&str], &str)] = &[
         "Redis is spoken in the streams only",
     ),
     ("bb8_redis::", &["crates/stream/src/"], "Redis is spoken in the streams only"),
-    // The judger, the self-test, the demo, the bench and the drills are clients of this service.
+    // The self-test, the demo, the bench and the drills are clients of this service.
     (
         "awc::",
         &[
             "crates/controller/src/lib.rs",
-            "crates/judger/",
             "crates/operations/src/self_test.rs",
             "src/demo/client.rs",
             "crates/lab/src/bench/load.rs",
@@ -67,7 +66,7 @@ const ONLY_IN: &[(&str, &[&str], &str)] = &[
         ],
         "the controller is called in one place",
     ),
-    ("hyper_util::", &["src/actors/events/webhook_sender/"], "webhook receivers are called in one place"),
+    ("hyper_util::", &["crates/http-client/"], "connections to foreign hosts are made in one place"),
 ];
 
 /// What decisions must be free of.

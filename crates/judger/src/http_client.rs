@@ -1,47 +1,47 @@
-//! What the judger's HTTP clients share: for callbacks, downloads and go-judge.
+//! What the judger's requests share: callbacks, downloads and those to go-judge.
 
-use std::sync::Arc;
-use std::time::Duration;
-
-use awc::http::Method;
-use awc::http::header::{CONTENT_LENGTH, HeaderMap, USER_AGENT};
-use awc::{Client, ClientRequest, Connector};
+use base64::prelude::{BASE64_STANDARD, Engine};
+use bytes::Bytes;
+use http_body_util::{BodyExt, Full, Limited};
+use hyper::body::Incoming;
+use hyper::header::{AUTHORIZATION, USER_AGENT};
+use hyper::http::request::Builder;
+use hyper::{Method, Request, Response};
+use judge_relay_http_client::{HttpClient, NoAddress, root_cause};
 use percent_encoding::percent_decode_str;
-use rustls::ClientConfig;
-use url::Url;
+use url::{Position, Url};
 
-const CONNECT_LIMIT: Duration = Duration::from_secs(5);
-/// Shorter than the idle timeouts of common servers: a request on a connection that the server is closing fails.
-const KEEP_ALIVE: Duration = Duration::from_secs(1);
-
-/// A client without redirects or a timeout. It belongs to the thread that makes it.
-pub fn client(tls: Option<&Arc<ClientConfig>>) -> Client {
-    let connector =
-        Connector::new().timeout(CONNECT_LIMIT).handshake_timeout(CONNECT_LIMIT).conn_keep_alive(KEEP_ALIVE).limit(0);
-    let connector = match tls {
-        Some(tls) => connector.rustls_0_23(Arc::clone(tls)),
-        None => connector,
-    };
-    Client::builder()
-        .connector(connector)
-        .disable_redirects()
-        .disable_timeout()
-        .add_default_header((USER_AGENT, concat!("judge-relay/", env!("CARGO_PKG_VERSION"))))
-        .finish()
+/// It never quotes the URL, which may be secret.
+#[derive(Debug, thiserror::Error)]
+pub enum HttpError {
+    #[error("the URL leads to an address that is not allowed")]
+    AddressRefused,
+    #[error("{0}")]
+    Failed(String),
 }
 
 /// A request that sends the URL's user and password as basic authentication.
-pub fn request(client: &Client, method: Method, url: &Url) -> ClientRequest {
-    let path = &url[url::Position::BeforePath..url::Position::AfterQuery];
-    let request = client.request(method, format!("{}{path}", url.origin().ascii_serialization()));
-    let decoded = |text| percent_decode_str(text).decode_utf8_lossy();
-    match (url.username(), url.password()) {
-        ("", None) => request,
-        (user, password) => request.basic_auth(decoded(user), decoded(password.unwrap_or_default())),
+pub fn request(method: Method, url: &Url) -> Builder {
+    let uri = format!("{}{}", url.origin().ascii_serialization(), &url[Position::BeforePath..Position::AfterQuery]);
+    let request = Request::builder().method(method).uri(uri).header(USER_AGENT, judge_relay_http_client::USER_AGENT);
+    let pair = format!("{}:{}", url.username(), url.password().unwrap_or_default());
+    if pair == ":" {
+        return request;
     }
+    let pair: Vec<u8> = percent_decode_str(&pair).collect();
+    request.header(AUTHORIZATION, format!("Basic {}", BASE64_STANDARD.encode(pair)))
 }
 
-/// The announced size of a body. Compare it: awc takes a connection that closes early for the end of the body.
-pub fn content_length(headers: &HeaderMap) -> Option<u64> {
-    headers.get(CONTENT_LENGTH)?.to_str().ok()?.parse().ok()
+pub async fn send(client: &HttpClient, request: Builder, body: Bytes) -> Result<Response<Incoming>, HttpError> {
+    let request = request.body(Full::new(body)).map_err(|error| HttpError::Failed(error.to_string()))?;
+    client.request(request).await.map_err(|error| match root_cause(&error) {
+        cause if matches!(cause.downcast_ref(), Some(NoAddress::Refused(_))) => HttpError::AddressRefused,
+        cause => HttpError::Failed(cause.to_string()),
+    })
+}
+
+/// The whole body of an answer.
+pub async fn read(answer: Response<Incoming>, bytes_max: usize) -> Result<Bytes, HttpError> {
+    let collected = Limited::new(answer.into_body(), bytes_max).collect().await;
+    Ok(collected.map_err(|error| HttpError::Failed(root_cause(&*error).to_string()))?.to_bytes())
 }

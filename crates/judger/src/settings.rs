@@ -6,8 +6,8 @@ use std::time::Duration;
 use std::{fs, thread};
 
 use anyhow::{Context, anyhow, bail, ensure};
+use judge_relay_http_client::{HttpClient, http_client, resolve};
 use judge_relay_protocol::webhook::address::{AddressPolicy, parse_ranges};
-use rustls::ClientConfig;
 use url::Url;
 
 use crate::Options;
@@ -18,13 +18,17 @@ use crate::sandbox::go_judge::Access;
 use crate::sandbox::local::LocalSandbox;
 use crate::work_folder::WorkFolder;
 
+const CONNECT_LIMIT: Duration = Duration::from_secs(5);
+
 pub struct Settings {
     pub options: Options,
     pub sources: Vec<Source>,
     pub slots: usize,
     pub languages: Languages,
-    pub download_policy: AddressPolicy,
-    pub tls: Arc<ClientConfig>,
+    /// For downloads, whose URLs may come from anybody.
+    pub guarded_client: HttpClient,
+    /// For the service and the sandboxes, which may be on this machine.
+    pub client: HttpClient,
     pub folder: WorkFolder,
 }
 
@@ -44,6 +48,9 @@ impl Settings {
             &ranges("--download-deny", &options.download_deny)?,
         );
         let tls = Arc::new(judge_relay_base::tls::client_config(options.ca_file.as_deref()).context("--ca-file")?);
+        let nearby = parse_ranges("loopback,link-local,0.0.0.0").map_err(anyhow::Error::msg)?;
+        let [guarded_client, client] = [download_policy, AddressPolicy::new(&nearby, &[])]
+            .map(|policy| http_client(policy, CONNECT_LIMIT, Arc::clone(&tls), resolve));
         let parent = options.work_dir.clone().unwrap_or_else(std::env::temp_dir);
         let folder = WorkFolder::new(&parent)
             .with_context(|| format!("--work-dir: cannot make a folder in {}", parent.display()))?;
@@ -60,11 +67,12 @@ impl Settings {
             })?;
             (vec![Source::Local(Arc::new(sandbox))], thread::available_parallelism().map_or(1, usize::from))
         } else {
-            let access = Access { token: sandbox_token, allows_unsafe: options.allow_unsafe_go_judge };
+            let access =
+                Access { client: client.clone(), token: sandbox_token, allows_unsafe: options.allow_unsafe_go_judge };
             (options.sandbox.iter().map(|url| go_judge(url, &access)).collect::<anyhow::Result<_>>()?, 2)
         };
         let slots = options.slots.map_or(default_slots, usize::from);
-        Ok(Settings { options: options.clone(), sources, slots, languages, download_policy, tls, folder })
+        Ok(Settings { options: options.clone(), sources, slots, languages, guarded_client, client, folder })
     }
 
     pub fn download_time(&self) -> Duration {

@@ -9,8 +9,8 @@ use std::time::Duration;
 
 use chrono::DateTime;
 use judge_relay::actors::events::webhook_sender::client::{Client, Request};
-use judge_relay::actors::events::webhook_sender::connector::Resolver;
 use judge_relay_base::tls;
+use judge_relay_http_client::Resolver;
 use judge_relay_protocol::webhook::delivery::DeliveryOutcome;
 use rustls::pki_types::PrivateKeyDer;
 use rustls::pki_types::pem::PemObject;

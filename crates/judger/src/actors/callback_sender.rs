@@ -12,8 +12,10 @@ use std::time::Duration;
 
 use actix::fut::wrap_future;
 use actix::{Actor, ActorFutureExt, AsyncContext, Context, Handler, Message, Supervised};
-use awc::http::Method;
 use bytes::Bytes;
+use hyper::Method;
+use hyper::header::CONTENT_TYPE;
+use judge_relay_http_client::HttpClient;
 use serde_json::json;
 use tokio::sync::Semaphore;
 use tokio::time::{sleep, timeout};
@@ -26,6 +28,7 @@ use crate::report::Report;
 use crate::settings::Settings;
 
 const CONCURRENCY: usize = 64;
+const ANSWER_BYTES_MAX: usize = 64 << 10;
 const TIMEOUT: Duration = Duration::from_secs(10);
 const RETRY_BASE: Duration = Duration::from_millis(200);
 const RETRY_MAX: Duration = Duration::from_secs(5);
@@ -55,7 +58,7 @@ impl Callback {
 pub struct CountUndelivered;
 
 pub struct CallbackSender {
-    client: awc::Client,
+    client: HttpClient,
     permits: Rc<Semaphore>,
     /// By job. The first of each is being sent.
     pending: HashMap<u64, VecDeque<Callback>>,
@@ -65,7 +68,7 @@ pub struct CallbackSender {
 
 impl CallbackSender {
     pub fn new(settings: &Settings) -> CallbackSender {
-        let (client, permits) = (http_client::client(Some(&settings.tls)), Rc::new(Semaphore::new(CONCURRENCY)));
+        let (client, permits) = (settings.client.clone(), Rc::new(Semaphore::new(CONCURRENCY)));
         CallbackSender { client, permits, pending: HashMap::new(), is_failing: false }
     }
 
@@ -106,13 +109,14 @@ impl CallbackSender {
 }
 
 /// The error does not have the URL's path, which is secret.
-async fn post(client: &awc::Client, Callback { url, body, .. }: Callback) -> Result<(), String> {
-    let request = http_client::request(client, Method::POST, &url).content_type("application/json");
+async fn post(client: &HttpClient, Callback { url, body, .. }: Callback) -> Result<(), String> {
+    let request = http_client::request(Method::POST, &url).header(CONTENT_TYPE, "application/json");
     let origin = || url.origin().ascii_serialization();
-    let mut answer = request.send_body(body).await.map_err(|error| format!("{}: {error}", origin()))?;
+    let answer = http_client::send(client, request, body).await.map_err(|error| format!("{}: {error}", origin()))?;
+    let status = answer.status();
     // Reading the body frees the connection for the next callback.
-    drop(answer.body().await);
-    if answer.status().is_success() { Ok(()) } else { Err(format!("{} answers {}", origin(), answer.status())) }
+    drop(http_client::read(answer, ANSWER_BYTES_MAX).await);
+    if status.is_success() { Ok(()) } else { Err(format!("{} answers {status}", origin())) }
 }
 
 impl Actor for CallbackSender {

@@ -6,9 +6,11 @@ use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
 use async_trait::async_trait;
-use awc::http::{Method, StatusCode};
 use bytes::Bytes;
 use futures_util::{StreamExt, stream};
+use hyper::header::{AUTHORIZATION, CONTENT_TYPE};
+use hyper::{Method, Request, StatusCode};
+use judge_relay_http_client::HttpClient;
 use serde::Deserialize;
 use serde::de::DeserializeOwned;
 use serde_json::{Value, json};
@@ -32,13 +34,9 @@ const SLOW: Duration = Duration::from_secs(30);
 const ANSWER_BYTES_MAX: usize = 129 << 20;
 const SIGXFSZ: i32 = 25;
 
-thread_local! {
-    /// A client belongs to its thread, while a sandbox travels in messages.
-    static CLIENT: awc::Client = http_client::client(None);
-}
-
 #[derive(Clone)]
 pub struct Access {
+    pub client: HttpClient,
     pub token: Option<String>,
     pub allows_unsafe: bool,
 }
@@ -141,38 +139,28 @@ impl GoJudge {
     ) -> Result<Bytes, SandboxError> {
         let failed = |why: String| SandboxError::Failed(format!("go-judge {why}"));
         let exchange = async {
-            let (request, is_file) = (self.request(method, path), path.starts_with("/file/"));
-            let sending = match body {
-                Some((content_type, body)) => request.content_type(content_type).send_body(body),
-                None => request.send(),
+            let mut request = Request::builder().method(method).uri(format!("http://{}{path}", self.address));
+            if let Some(token) = &self.access.token {
+                request = request.header(AUTHORIZATION, format!("Bearer {token}"));
+            }
+            let (request, body) = match body {
+                Some((content_type, body)) => (request.header(CONTENT_TYPE, content_type), body.into()),
+                None => (request, Bytes::new()),
             };
-            let mut answer = sending.await.map_err(|error| failed(format!("does not answer: {error}")))?;
-            let body = answer.body().limit(ANSWER_BYTES_MAX).await;
-            let body = body.map_err(|error| failed(format!("sends a broken answer: {error}")))?;
-            let is_whole = match http_client::content_length(answer.headers()) {
-                Some(length) => length == body.len() as u64,
-                // An output that was cut short would be a wrong answer. A server that still lives has sent all of it.
-                None => !is_file || self.request(Method::GET, "/version").send().await.is_ok(),
-            };
+            let no_answer = |error| failed(format!("does not answer: {error}"));
+            let answer = http_client::send(&self.access.client, request, body).await.map_err(no_answer)?;
+            let (status, body) =
+                (answer.status(), http_client::read(answer, ANSWER_BYTES_MAX).await.map_err(no_answer)?);
             let text = String::from_utf8_lossy(&body[..body.len().min(300)]);
-            match answer.status() {
-                _ if !is_whole => Err(failed("closed the connection within an answer".to_owned())),
+            match status {
                 StatusCode::OK => Ok(body),
                 StatusCode::UNAUTHORIZED => Err(failed("refuses the token; set JUDGER_SANDBOX_TOKEN".to_owned())),
-                StatusCode::NOT_FOUND if is_file => Err(SandboxError::FileGone),
+                StatusCode::NOT_FOUND if path.starts_with("/file/") => Err(SandboxError::FileGone),
                 _ if text.contains("file does not exist") => Err(SandboxError::FileGone),
                 status => Err(failed(format!("answers {path} with {}: {text}", status.as_u16()))),
             }
         };
         timeout(limit, exchange).await.unwrap_or_else(|_| Err(failed(format!("does not answer within {limit:?}"))))
-    }
-
-    fn request(&self, method: Method, path: &str) -> awc::ClientRequest {
-        let request = CLIENT.with(|client| client.request(method, format!("http://{}{path}", self.address)));
-        match &self.access.token {
-            Some(token) => request.bearer_auth(token),
-            None => request,
-        }
     }
 
     fn hold(&self, id: String) -> File {

@@ -1,20 +1,15 @@
-//! One download, by the address rules of webhooks: each hop is resolved and checked, and goes to an address that passed.
-
-use std::net::SocketAddr;
-use std::sync::Arc;
+//! One download, by the address rules of webhooks, which hold for each redirect too.
 
 use anyhow::{Context, anyhow, bail, ensure};
-use awc::ClientResponse;
-use awc::error::SendRequestError;
-use awc::http::Method;
-use awc::http::header::{
-    DATE, ETAG, HeaderMap, HeaderName, HeaderValue, IF_MODIFIED_SINCE, IF_NONE_MATCH, LAST_MODIFIED, LOCATION,
-};
-use futures_util::StreamExt;
+use bytes::Bytes;
+use http_body_util::BodyExt;
+use hyper::body::{Body, Incoming};
+use hyper::header::{DATE, ETAG, HeaderName, HeaderValue, IF_MODIFIED_SINCE, IF_NONE_MATCH, LAST_MODIFIED, LOCATION};
+use hyper::{HeaderMap, Method, Response};
 use url::Url;
 
 use crate::content::{Content, ContentWriter};
-use crate::http_client;
+use crate::http_client::{self, HttpError};
 use crate::settings::Settings;
 
 const REDIRECTS_MAX: usize = 5;
@@ -22,98 +17,68 @@ const REDIRECTS_MAX: usize = 5;
 /// The header that asks a server whether a file has changed.
 pub type Validator = (HeaderName, HeaderValue);
 
+/// `None` if the file is still the known one.
+type Downloaded = anyhow::Result<Option<(Content, Option<Validator>)>>;
+
 /// A failure that a second try may not have.
 #[derive(Debug, thiserror::Error)]
 #[error("{0}")]
 struct Transient(String);
 
-pub struct Downloader {
-    client: awc::Client,
-    settings: Arc<Settings>,
+/// The caller limits the time.
+pub async fn get(settings: &Settings, url: &Url, known: Option<&Validator>) -> Downloaded {
+    match get_once(settings, url, known).await {
+        Err(error) if error.is::<Transient>() => get_once(settings, url, known).await,
+        result => result,
+    }
 }
 
-impl Downloader {
-    pub fn new(settings: &Arc<Settings>) -> Downloader {
-        Downloader { client: http_client::client(Some(&settings.tls)), settings: Arc::clone(settings) }
-    }
-
-    /// `None` if the file is still the `known` one. The caller limits the time.
-    pub async fn get(
-        &self,
-        url: &Url,
-        known: Option<&Validator>,
-    ) -> anyhow::Result<Option<(Content, Option<Validator>)>> {
-        match self.get_once(url, known).await {
-            Err(error) if error.is::<Transient>() => self.get_once(url, known).await,
-            result => result,
+async fn get_once(settings: &Settings, url: &Url, known: Option<&Validator>) -> Downloaded {
+    let mut url = url.clone();
+    for hop in 0..=REDIRECTS_MAX {
+        // A redirect may lead to another file each time, and a validator holds for one file only.
+        let answer = send(settings, &url, known.filter(|_| hop == 0)).await?;
+        let location = answer.headers().get(LOCATION).and_then(|value| value.to_str().ok());
+        match (answer.status().as_u16(), location) {
+            (200, _) => {
+                let validator = validator(answer.headers()).filter(|_| hop == 0);
+                return Ok(Some((save(settings, answer.into_body()).await?, validator)));
+            }
+            (304, _) => return Ok(None),
+            (300..=399, Some(location)) => url = url.join(location).context("a redirect has an invalid URL")?,
+            (status @ 500.., _) => bail!(Transient(format!("the server answers {status}"))),
+            (status, _) => bail!("the server answers {status}"),
         }
     }
+    bail!("it has more than {REDIRECTS_MAX} redirects")
+}
 
-    async fn get_once(
-        &self,
-        url: &Url,
-        known: Option<&Validator>,
-    ) -> anyhow::Result<Option<(Content, Option<Validator>)>> {
-        let mut url = url.clone();
-        for hop in 0..=REDIRECTS_MAX {
-            // A redirect may lead to another file each time, and a validator holds for one file only.
-            let answer = self.send(&url, known.filter(|_| hop == 0)).await?;
-            let location = answer.headers().get(LOCATION).and_then(|value| value.to_str().ok());
-            match (answer.status().as_u16(), location) {
-                (200, _) => {
-                    let validator = validator(answer.headers()).filter(|_| hop == 0);
-                    return Ok(Some((self.save(answer).await?, validator)));
-                }
-                (304, _) => return Ok(None),
-                (300..=399, Some(location)) => url = url.join(location).context("a redirect has an invalid URL")?,
-                (status @ 500.., _) => bail!(Transient(format!("the server answers {status}"))),
-                (status, _) => bail!("the server answers {status}"),
-            }
-        }
-        bail!("it has more than {REDIRECTS_MAX} redirects")
+async fn send(settings: &Settings, url: &Url, known: Option<&Validator>) -> anyhow::Result<Response<Incoming>> {
+    ensure!(matches!(url.scheme(), "http" | "https"), "the URL must begin with http:// or https://");
+    let mut request = http_client::request(Method::GET, url);
+    if let Some((name, value)) = known {
+        request = request.header(name, value);
     }
+    http_client::send(&settings.guarded_client, request, Bytes::new()).await.map_err(|error| match error {
+        HttpError::AddressRefused => anyhow!(
+            "the URL must not lead to a loopback, link-local, metadata or denied address; use another host, or add its \
+             address to the judger's --download-allow"
+        ),
+        HttpError::Failed(why) => Transient(format!("no answer: {why}")).into(),
+    })
+}
 
-    async fn send(&self, url: &Url, known: Option<&Validator>) -> anyhow::Result<ClientResponse> {
-        ensure!(matches!(url.scheme(), "http" | "https"), "the URL must begin with http:// or https://");
-        let port = url.port_or_known_default().unwrap_or_default();
-        let found = match url.domain() {
-            Some(name) => tokio::net::lookup_host((name, port)).await.into_iter().flatten().collect(),
-            None => Vec::new(),
-        };
-        let allowed = self.settings.download_policy.check(url, |_| found.iter().map(SocketAddr::ip).collect());
-        let allowed = allowed.map_err(|_| {
-            anyhow!(
-                "the URL must not lead to a loopback, link-local, metadata or denied address; use another host, or \
-                 add its address to the judger's --download-allow"
-            )
-        })?;
-        let mut why = "the host name cannot be resolved".to_owned();
-        for address in allowed {
-            let mut request = http_client::request(&self.client, Method::GET, url).address((address, port).into());
-            if let Some(header) = known {
-                request = request.insert_header(header.clone());
-            }
-            match request.send().await {
-                Ok(answer) => return Ok(answer),
-                Err(SendRequestError::Connect(error)) => why = format!("cannot connect: {error}"),
-                Err(error) => bail!(Transient(format!("no valid answer: {error}"))),
-            }
-        }
-        bail!(Transient(why))
-    }
-
-    async fn save(&self, mut answer: ClientResponse) -> anyhow::Result<Content> {
-        let (length, limit) = (http_client::content_length(answer.headers()), self.settings.options.download_bytes);
-        let mut file = ContentWriter::new(self.settings.folder.path())?;
-        loop {
-            let size = file.size.max(length.unwrap_or(0));
-            ensure!(size <= limit, "it has more than {limit} bytes; raise the judger's --download-bytes");
-            match answer.next().await {
-                Some(Ok(chunk)) => file.append(&chunk).context("the judger's --work-dir cannot be written")?,
-                None if length.is_none_or(|length| length == file.size) => return Ok(file.finish()),
-                _ => bail!(Transient("the connection ended before the file".to_owned())),
-            }
-        }
+async fn save(settings: &Settings, mut body: Incoming) -> anyhow::Result<Content> {
+    let (announced, limit) = (body.size_hint().lower(), settings.options.download_bytes);
+    let mut file = ContentWriter::new(settings.folder.path())?;
+    loop {
+        ensure!(
+            file.size.max(announced) <= limit,
+            "it has more than {limit} bytes; raise the judger's --download-bytes"
+        );
+        let Some(frame) = body.frame().await else { return Ok(file.finish()) };
+        let frame = frame.map_err(|_| Transient("the connection ended before the file".to_owned()))?;
+        file.append(&frame.into_data().unwrap_or_default()).context("the judger's --work-dir cannot be written")?;
     }
 }
 

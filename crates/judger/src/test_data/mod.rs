@@ -8,7 +8,7 @@ use std::rc::Rc;
 use std::sync::Arc;
 
 use anyhow::{Context, anyhow, bail, ensure};
-use download::{Downloader, Validator};
+use download::Validator;
 use tokio::time::{Instant, timeout_at};
 use url::Url;
 pub use zip::{Archive, normalised};
@@ -24,7 +24,6 @@ const BLOCK_BYTES: u64 = 4096;
 
 pub struct TestData {
     settings: Arc<Settings>,
-    downloader: Downloader,
     cache: Cache<Download>,
 }
 
@@ -38,8 +37,7 @@ struct Download {
 
 impl TestData {
     pub fn new(settings: &Arc<Settings>) -> TestData {
-        let (downloader, cache) = (Downloader::new(settings), Cache::new(settings.options.cache_bytes));
-        TestData { settings: Arc::clone(settings), downloader, cache }
+        TestData { settings: Arc::clone(settings), cache: Cache::new(settings.options.cache_bytes) }
     }
 
     pub async fn file(&self, file: &FileRef) -> anyhow::Result<Content> {
@@ -90,7 +88,7 @@ impl TestData {
             return Ok(("cached", cached));
         }
         let known = cached.as_ref().and_then(|cached| cached.validator.as_ref());
-        let Some((content, validator)) = self.downloader.get(url, known).await? else {
+        let Some((content, validator)) = download::get(&self.settings, url, known).await? else {
             return Ok(("unchanged", cached.context("the server answers 304 to an unconditional request")?));
         };
         ensure!(

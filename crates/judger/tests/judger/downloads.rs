@@ -122,6 +122,8 @@ fn a_download_that_fails_is_a_system_error_with_its_reason_and_without_secrets()
     let fails = |file, message| rig.expect_message(&expecting(file), "SystemError", message);
     fails(hashed(&rig.web.file("/other", "3"), "4"), "differs from hashsum");
     fails(by_url(&rig.web.on("/short", |_| b"HTTP/1.1 200 OK\r\ncontent-length: 2\r\n\r\n3".to_vec())), "ended before");
+    let chunked = b"HTTP/1.1 200 OK\r\ntransfer-encoding: chunked\r\n\r\n1\r\n3\r\n";
+    fails(by_url(&rig.web.on("/chunked", |_| chunked.to_vec())), "ended before");
     fails(by_url(&rig.web.file("/large", vec![b' '; 2_000_001])), "--download-bytes");
     let unannounced = [&b"HTTP/1.0 200 OK\r\n\r\n"[..], &vec![b' '; 2_000_001]].concat();
     fails(by_url(&rig.web.on("/unannounced", move |_| unannounced.clone())), "--download-bytes");
@@ -134,6 +136,10 @@ fn a_download_that_fails_is_a_system_error_with_its_reason_and_without_secrets()
     let tries = AtomicUsize::new(0);
     let flaky = rig.web.on("/flaky", move |_| answer([503, 200][tries.fetch_add(1, Ordering::Relaxed)], "", b"3"));
     rig.expect(&expecting(by_url(&flaky)), "Accepted");
+
+    let hinted =
+        rig.web.on("/hinted", |_| [b"HTTP/1.1 103 Early Hints\r\n\r\n".to_vec(), answer(200, "", b"3")].concat());
+    rig.expect(&expecting(by_url(&hinted)), "Accepted");
 
     let zeros = vec![0; 2_000_001];
     let mut damaged = zip([("a", &b"some text"[..])]);

@@ -1,6 +1,5 @@
 //! One webhook request. No redirects, no proxies.
 
-use std::error::Error;
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -8,18 +7,13 @@ use bytes::Bytes;
 use chrono::{DateTime, Utc};
 use http_body_util::{BodyExt, Full, Limited};
 use hyper::header::{CONTENT_TYPE, RETRY_AFTER, USER_AGENT};
-use hyper_util::client::legacy;
-use hyper_util::rt::{TokioExecutor, TokioTimer};
+use judge_relay_http_client::{HttpClient, NoAddress, RequestError, Resolver, http_client, root_cause};
 use judge_relay_protocol::webhook::address::AddressPolicy;
 use judge_relay_protocol::webhook::delivery::{DeliveryOutcome, retry_after};
 use judge_relay_store::webhooks::WebhookAttempt;
 use standardwebhooks::{HEADER_WEBHOOK_ID, HEADER_WEBHOOK_SIGNATURE, HEADER_WEBHOOK_TIMESTAMP};
 use tokio::time::Instant;
 
-use super::connector::{Connector, NoAddress, Resolver, connector};
-
-/// Shorter than the idle timeouts of common servers: a request on a connection that the server is closing fails.
-const KEEP_ALIVE: Duration = Duration::from_secs(1);
 /// The body of an answer is read only to reuse the connection, and only within these limits.
 const BODY_BYTES_MAX: usize = 64 * 1024;
 const BODY_WAIT: Duration = Duration::from_millis(200);
@@ -40,18 +34,15 @@ pub struct Request {
 
 /// The client for all endpoints.
 pub struct Client {
-    http: legacy::Client<Connector, Full<Bytes>>,
+    http: HttpClient,
     timeout: Duration,
 }
 
 impl Client {
     /// `timeout` covers a whole request, with the lookup.
     pub fn new(policy: AddressPolicy, timeout: Duration, tls: Arc<rustls::ClientConfig>, resolver: Resolver) -> Client {
-        let http = legacy::Client::builder(TokioExecutor::new())
-            .pool_timer(TokioTimer::new())
-            .pool_idle_timeout(KEEP_ALIVE)
-            // The connector gives up first, which shows that the request was not sent.
-            .build(connector(policy, timeout * 2 / 3, tls, resolver));
+        // The connector gives up first, which shows that the request was not sent.
+        let http = http_client(policy, timeout * 2 / 3, tls, resolver);
         Client { http, timeout }
     }
 
@@ -82,7 +73,7 @@ impl Client {
     ) -> Result<(u16, Option<Duration>), (DeliveryOutcome, String)> {
         let post = hyper::Request::post(&request.url)
             .header(CONTENT_TYPE, "application/json")
-            .header(USER_AGENT, concat!("judge-relay/", env!("CARGO_PKG_VERSION")))
+            .header(USER_AGENT, judge_relay_http_client::USER_AGENT)
             .header(HEADER_WEBHOOK_ID, &request.id)
             .header(HEADER_WEBHOOK_TIMESTAMP, request.at.timestamp())
             .header(HEADER_WEBHOOK_SIGNATURE, &request.signature)
@@ -98,12 +89,8 @@ impl Client {
     }
 }
 
-fn failure(error: &legacy::Error) -> (DeliveryOutcome, String) {
-    // The outer errors only name hyper's steps.
-    let mut cause: &(dyn Error + 'static) = error;
-    while let Some(inner) = cause.source() {
-        cause = inner;
-    }
+fn failure(error: &RequestError) -> (DeliveryOutcome, String) {
+    let cause = root_cause(error);
     if cause.is::<NoAddress>() {
         (DeliveryOutcome::NotSent, cause.to_string())
     } else if error.is_connect() {

@@ -7,7 +7,6 @@
 //! Poison: an event that fails while others succeed is parked. Until then only its own aggregate waits.
 
 pub mod client;
-pub mod connector;
 
 use std::collections::HashMap;
 use std::rc::Rc;
@@ -97,7 +96,7 @@ impl WebhookSender {
             config.access.webhook_addresses.clone(),
             config.webhooks.timeout,
             tls,
-            connector::resolve,
+            judge_relay_http_client::resolve,
         ));
         let (requests, running, finished) = Default::default();
         WebhookSender { engine, client, requests, running, finished, unused_until: Instant::now() }

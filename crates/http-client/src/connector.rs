@@ -1,4 +1,4 @@
-//! Opens the connections for webhooks: resolves the host, checks its addresses, and connects only to those that passed.
+//! Opens a connection: resolves the host, checks its addresses, and connects only to those that passed.
 
 use std::collections::HashMap;
 use std::net::{IpAddr, ToSocketAddrs};
@@ -10,7 +10,7 @@ use futures_util::stream::FuturesUnordered;
 use hyper::Uri;
 use hyper_rustls::{HttpsConnector, MaybeHttpsStream};
 use hyper_util::rt::TokioIo;
-use judge_relay_protocol::webhook::address::AddressPolicy;
+use judge_relay_protocol::webhook::address::{AddressPolicy, AddressRefused};
 use tokio::net::TcpStream;
 use tokio::time::Instant;
 use tower::util::BoxCloneSyncService;
@@ -32,10 +32,14 @@ pub fn resolve(host: &str) -> Vec<IpAddr> {
 
 /// The host has no address that may be used.
 #[derive(Debug, thiserror::Error)]
-#[error("{0}")]
-pub(super) struct NoAddress(String);
+pub enum NoAddress {
+    #[error("the URL {0}")]
+    Refused(AddressRefused),
+    #[error("the host name cannot be resolved")]
+    Unresolved,
+}
 
-pub(super) type Connector = BoxCloneSyncService<Uri, MaybeHttpsStream<TokioIo<TcpStream>>, BoxError>;
+pub type Connector = BoxCloneSyncService<Uri, MaybeHttpsStream<TokioIo<TcpStream>>, BoxError>;
 
 /// `timeout` covers the lookup, TCP and TLS.
 pub(super) fn connector(
@@ -62,10 +66,10 @@ impl Hosts {
     async fn connect(self: Arc<Self>, origin: Uri) -> Result<TokioIo<TcpStream>, BoxError> {
         let url = Url::parse(&origin.to_string())?;
         let found = self.lookup(&url).await.unwrap_or_default();
-        let allowed = self.policy.check(&url, |_| found).map_err(|rule| NoAddress(format!("the URL {rule}")))?;
+        let allowed = self.policy.check(&url, |_| found).map_err(NoAddress::Refused)?;
         let port = url.port_or_known_default().unwrap_or_default();
         let (mut untried, mut connecting) = (allowed.into_iter(), FuturesUnordered::new());
-        let mut error = BoxError::from(NoAddress("the host name cannot be resolved".to_owned()));
+        let mut error = BoxError::from(NoAddress::Unresolved);
         loop {
             if let Some(address) = untried.next() {
                 connecting.push(TcpStream::connect((address, port)));
