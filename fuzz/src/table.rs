@@ -1,6 +1,6 @@
 //! The properties of the reader of exported tables.
 
-use judge_relay_tabular::{Column, Reader, Row, StatusCodes, TableOptions};
+use judge_relay_tabular::{Column, Quotes, Reader, Row, StatusCodes, TableOptions};
 
 const COLUMNS: &[Column] = &[Column::required("id", &[]), Column::optional("name", &[]), Column::optional("at", &[])];
 
@@ -20,6 +20,8 @@ pub fn table(data: &[u8]) {
         assert!(options.status(value).err().is_none_or(|message| !message.contains('\n')));
     }
     let file = rows.iter().fold(reader.refused_file().1, |file, row| file + &row.refused("a, \"reason\""));
+    // A value that had escaped line breaks may look like rows now.
+    let options = TableOptions { quotes: Some(Quotes::Csv), ..options };
     let again: Vec<Row> = Reader::new(file.as_bytes(), COLUMNS, &options).expect("our own file").flatten().collect();
     // Nested JSON loses its line breaks.
     let values = |row: &Row| ["id", "name", "at"].map(|name| row.get(name).map(|text| text.replace(['\r', '\n'], " ")));

@@ -1,4 +1,4 @@
-//! `submissions import`: opens the files and shows the progress. The work is in `judge_relay_operations::import`.
+//! `submissions import`, `imports` and `undo-import`: opens the files and shows the progress. The work is in `judge_relay_operations::import`.
 
 use std::fs::{self, File};
 use std::os::fd::AsFd;
@@ -9,10 +9,13 @@ use anyhow::{Context, bail};
 use clap::Args;
 use indicatif::{HumanCount, ProgressBar, ProgressStyle};
 use judge_relay_operations::import::{COLUMNS, Import, ImportOptions, RefusedFile};
+use judge_relay_operations::{Outcome, Session};
+use judge_relay_store::imports::{Run, undo};
 use judge_relay_store::{Pool, StoreResult, submissions};
 use judge_relay_tabular::Reader;
+use uuid::Uuid;
 
-use super::operation::{CommandOutput, actor, refused};
+use super::operation::{CommandOutput, actor, refused, table, time};
 
 #[derive(Args)]
 pub struct Arguments {
@@ -36,8 +39,8 @@ pub(super) fn help() -> String {
             .join(", ")
     };
     format!(
-        "Required columns: {}\nOptional columns: {}\n\nStart with --dry-run: an import cannot be undone. To resume one, \
-         repeat the command.\n\nExit codes: 0 every row was taken, 1 rows were refused or the import stopped, 2 invalid \
+        "Required columns: {}\nOptional columns: {}\n\nStart with --dry-run. To resume an import, repeat the command; \
+         `submissions undo-import` takes one back.\n\nExit codes: 0 every row was taken, 1 rows were refused or the import stopped, 2 invalid \
          command line.",
         names(true),
         names(false)
@@ -58,10 +61,35 @@ pub(super) async fn import(pool: &Pool, tenant: &str, arguments: &Arguments) -> 
         bar.set_message(format!("{} rows", HumanCount(rows)));
     };
     let (actor, options) = (actor(), &arguments.options);
-    let import = Import { pool, tenant, actor: &actor, source: &source, options, progress: &progress };
+    let run = Run { id: Uuid::now_v7(), tenant, source: &source, actor: &actor };
+    let import = Import { pool, run, options, progress: &progress };
     let report = import.run(reader, refused_file).await?;
     bar.finish_and_clear();
     Ok(CommandOutput::of(&report, report.to_string().trim_end().to_owned(), report.is_complete()))
+}
+
+pub(super) async fn runs(pool: &Pool, tenant: &str) -> StoreResult<CommandOutput> {
+    let runs = undo::runs(pool, tenant).await?;
+    let line = |run: &undo::RunRow| {
+        vec![
+            run.id.to_string(),
+            time(run.created_at),
+            run.added.to_string(),
+            run.created_by.clone(),
+            run.source.clone(),
+        ]
+    };
+    let text = table(&["run", "started", "added", "by", "file"], &runs.iter().map(line).collect::<Vec<_>>());
+    Ok(CommandOutput::of(&runs, text, true))
+}
+
+pub(super) async fn undo(session: Session<'_>, run: Uuid, dry_run: bool) -> Outcome<CommandOutput> {
+    let removed = judge_relay_operations::import::undo(session, run, dry_run).await?;
+    let text = format!(
+        "Submissions that {} removed, with their counters: {removed}",
+        if dry_run { "would be" } else { "were" }
+    );
+    Ok(CommandOutput::of(&serde_json::json!({ "run": run, "dry_run": dry_run, "removed": removed }), text, true))
 }
 
 fn open(arguments: &Arguments) -> anyhow::Result<(Reader<'static>, RefusedFile, ProgressBar)> {

@@ -74,6 +74,16 @@ enum Verb {
     /// Import submissions that another system has judged. They count like live ones, but create no events.
     #[command(after_help = super::import::help())]
     Import(Box<super::import::Arguments>),
+    /// List the runs of the import that have added submissions, newest first.
+    Imports,
+    /// Remove the submissions that one run of the import has added. Refused if one of them has changed or expired.
+    UndoImport {
+        /// The run, as the import and `submissions imports` print it.
+        run: Uuid,
+        /// Only check that it is possible, and count the submissions.
+        #[arg(long)]
+        dry_run: bool,
+    },
     /// Show a submission: its verdict, current status, next step and history.
     Show {
         /// The submission, by id or external id.
@@ -103,6 +113,8 @@ pub(super) fn submissions(arguments: &Arguments) -> ExitCode {
         Verb::Find { text, after } => find(pool, tenant, text, *after).await,
         Verb::Submit { file, key } => submit(session, file, key).await,
         Verb::Import(import) => Ok(super::import::import(pool, tenant, import).await?),
+        Verb::Imports => Ok(super::import::runs(pool, tenant).await?),
+        Verb::UndoImport { run, dry_run } => super::import::undo(session, *run, *dry_run).await,
         Verb::Show { id, request, report } => {
             show(pool, tenant, resolve(session, id).await?.0, (*request, *report)).await
         }

@@ -163,7 +163,7 @@ pub enum RowDecision {
 pub enum RowRefusal {
     #[error(
         "external_id was imported with another user, problem, contest, course or submission time, as submission {0}; \
-             check the ids and --time-zone"
+             check the ids, --time-zone and --none. If the earlier import was wrong, undo it"
     )]
     OtherIdentity(Uuid),
     #[error("it was imported with another verdict, time, memory or request, as submission {0}; --update replaces them")]

@@ -2,7 +2,7 @@
 //!
 //! The `csv` crate knows no escapes outside quotes, which MySQL writes, and lets an unclosed quote swallow later rows.
 
-use super::Escapes;
+use super::{Escapes, Quotes};
 
 #[derive(Clone, Copy, Debug)]
 pub(super) struct Dialect {
@@ -10,6 +10,8 @@ pub(super) struct Dialect {
     pub(super) line_end: u8,
     /// `None` until the first backslash.
     pub(super) escapes: Option<Escapes>,
+    /// `None` until the first cell that starts with a quote.
+    pub(super) quotes: Option<Quotes>,
 }
 
 #[derive(Default)]
@@ -17,7 +19,13 @@ pub(super) struct Record {
     pub(super) cells: Vec<String>,
     /// Its bytes in the text, with the line end.
     pub(super) length: usize,
-    pub(super) has_stray_quote: bool,
+    pub(super) quoted_cells: usize,
+    /// Does a cell start with a quote that is not closed at its end?
+    pub(super) has_unclosed_quote: bool,
+    /// Does a quoted cell have content that writers enclose in quotes?
+    has_needed_quotes: bool,
+    /// Is there a quote in a cell that is not quoted?
+    has_bare_quote: bool,
 }
 
 pub(super) fn can_separate(byte: u8) -> bool {
@@ -27,22 +35,38 @@ pub(super) fn can_separate(byte: u8) -> bool {
 impl Dialect {
     /// The record at the start of the text.
     pub(super) fn split(self, text: &str) -> Record {
-        let (mut record, mut rest, mut has_quoted_cell) = (Record::default(), text, false);
+        let (mut record, mut rest) = (Record::default(), text);
         loop {
             let opened = rest.trim_start_matches([' ', '\u{feff}']).strip_prefix('"');
-            let closed = opened.and_then(|inner| self.quoted(inner));
-            // Database clients write tabs and bars without quoting, so a value may start with a quote there.
-            record.has_stray_quote |= opened.is_some() && closed.is_none() && !b"\t|".contains(&self.separator);
-            has_quoted_cell |= closed.is_some();
-            let (cell, after) = closed.unwrap_or_else(|| self.until(rest, [self.separator, self.line_end]));
+            let opened = opened.filter(|_| self.quotes != Some(Quotes::None));
+            let (cell, after) = if let Some((cell, after)) = opened.and_then(|inner| self.quoted(inner)) {
+                record.quoted_cells += 1;
+                record.has_needed_quotes |= cell.is_empty() || cell.contains(['"', ',', ';', '\t', '|', '\r', '\n']);
+                (cell, after)
+            } else {
+                let (cell, after) = self.until(rest, [self.separator, self.line_end]);
+                record.has_unclosed_quote |= opened.is_some();
+                record.has_bare_quote |= cell.contains('"') && !cell.starts_with("=\"");
+                (cell, after)
+            };
             record.cells.push(cell.trim_matches(|c: char| c.is_whitespace() || "\0\u{1a}\u{feff}".contains(c)).into());
             rest = after.get(1..).unwrap_or_default();
             if after.as_bytes().first() != Some(&self.separator) {
-                // INTO OUTFILE without ENCLOSED BY quotes nothing either.
-                record.has_stray_quote &= has_quoted_cell || self.escapes != Some(Escapes::Backslash);
                 return Record { length: text.len() - rest.len(), ..record };
             }
         }
+    }
+
+    /// Database clients write tabs and bars without quoting, so a value may start with a quote there.
+    pub(super) fn may_be_unquoted(self) -> bool {
+        b"\t|".contains(&self.separator)
+    }
+
+    /// Does the record have a quote that its writer should have closed?
+    pub(super) fn has_stray_quote(self, record: &Record) -> bool {
+        // INTO OUTFILE without ENCLOSED BY quotes nothing either.
+        let is_outfile = record.quoted_cells == 0 && self.escapes == Some(Escapes::Backslash);
+        record.has_unclosed_quote && !self.may_be_unquoted() && !is_outfile
     }
 
     /// The cell after an opening quote and the text after it, if a closing quote ends the cell.
@@ -103,10 +127,36 @@ impl Dialect {
             return Some(Escapes::Backslash);
         }
         if separator != '\t' {
-            let is_needed = self.split(sample).has_stray_quote && escaped.contains(&'"');
+            let is_needed = self.split(sample).has_unclosed_quote && escaped.contains(&'"');
             return Some(if is_needed { Escapes::Backslash } else { Escapes::None });
         }
         let is_from_mysql = if has_bare_json { sample.contains("\\\\\"") } else { cells().any(|cell| cell == "NULL") };
         (is_from_mysql || escaped.iter().all(|c| *c == '\\')).then_some(Escapes::Backslash)
+    }
+
+    /// What the quotes in a sample mean. `rows` without a quoted cell came before it.
+    pub(super) fn detect_quotes(
+        self,
+        mut sample: &str,
+        mut rows: usize,
+        swallows_rows: impl Fn(&str, &Record) -> bool,
+    ) -> Quotes {
+        // Writers that use backslashes enclose every text or none. One quoted cell in a row may be a nickname.
+        let is_escaped = self.escapes == Some(Escapes::Backslash);
+        let (mut enclosed, mut needed, mut bare) = (0, 0, 0);
+        while !sample.is_empty() {
+            let record = self.split(sample);
+            let (text, rest) = sample.split_at(record.length);
+            rows += usize::from(record.cells.len() > 1);
+            if swallows_rows(text, &record) {
+                bare += 1;
+            } else {
+                enclosed += usize::from(record.quoted_cells > usize::from(is_escaped));
+                needed += usize::from(record.has_needed_quotes);
+                bare += usize::from(record.has_bare_quote);
+            }
+            sample = rest;
+        }
+        if 4 * enclosed > 3 * rows || !is_escaped && needed > bare { Quotes::Csv } else { Quotes::None }
     }
 }

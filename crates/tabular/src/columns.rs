@@ -31,6 +31,8 @@ impl Column {
 pub(super) struct Columns {
     pub(super) all: &'static [Column],
     pub(super) verbatim_ids: bool,
+    /// From `--none`: a column, and a value that means none there.
+    pub(super) nones: Vec<(usize, String)>,
     /// For each folded name: the columns that it stands for, and its rank among their names.
     by_name: HashMap<String, Vec<(usize, usize)>>,
     /// For each column: the header that `--column` gives it.
@@ -46,13 +48,18 @@ pub(super) struct Positions {
 
 impl Columns {
     pub(super) fn new(all: &'static [Column], options: &TableOptions) -> Result<Columns, Error> {
-        let mut mapped = vec![None; all.len()];
-        for (name, header) in &options.column {
-            let Some(at) = all.iter().position(|column| folded(column.name) == folded(name)) else {
+        let find = |option: &str, name: &str| {
+            all.iter().position(|column| folded(column.name) == folded(name)).ok_or_else(|| {
                 let names = all.iter().map(|column| column.name).collect::<Vec<_>>().join(", ");
-                return Err(Error::Format(format!("--column: {} before the = must be one of {names}", quoted(name))));
-            };
-            mapped[at] = Some(header.clone());
+                Error::Format(format!("{option}: {} before the = must be one of {names}", quoted(name)))
+            })
+        };
+        let (mut mapped, mut nones) = (vec![None; all.len()], Vec::new());
+        for (name, header) in &options.column {
+            mapped[find("--column", name)?] = Some(header.clone());
+        }
+        for (name, value) in &options.none {
+            nones.push((find("--none", name)?, value.clone()));
         }
         let is_free = |alias: &&str| !mapped.iter().flatten().any(|header| folded(header) == folded(alias));
         let mut by_name: HashMap<_, Vec<_>> = HashMap::new();
@@ -65,7 +72,7 @@ impl Columns {
                 by_name.entry(folded(name)).or_default().push((at, rank));
             }
         }
-        Ok(Columns { all, verbatim_ids: options.verbatim_ids, by_name, mapped })
+        Ok(Columns { all, verbatim_ids: options.verbatim_ids, nones, by_name, mapped })
     }
 
     pub(super) fn knows(&self, name: &str) -> bool {
@@ -88,6 +95,12 @@ impl Columns {
             duplicate: duplicate.map(|at| format!("two columns are named {}; rename one", quoted(&names[at]))),
             of_columns: best.into_iter().map(|(_, position, _)| position).collect(),
         }
+    }
+
+    /// Does a row with values in these columns have some, and all that are required?
+    pub(super) fn are_complete<T>(&self, values: &[Option<T>]) -> bool {
+        values.iter().any(Option::is_some)
+            && self.all.iter().zip(values).all(|(column, value)| !column.required || value.is_some())
     }
 
     /// The names in the file that `--column` refers to.

@@ -82,6 +82,9 @@ pub(super) fn next(text: &mut Text<'_>, columns: &Columns, notes: &mut Notes) ->
     loop {
         match text.rest().len() - without_punctuation(text.rest()).len() {
             0 if is_comment(text.rest()) || is_title(text) => {
+                // Lines that end in another way than the first are part of this one.
+                let joined = text.first_line().trim_start_matches(|c| c != '\r' && c != '\n');
+                check_single(text.line, joined, columns)?;
                 notes.skip(text.line);
                 text.skip_line()?;
             }
@@ -93,8 +96,12 @@ pub(super) fn next(text: &mut Text<'_>, columns: &Columns, notes: &mut Notes) ->
     match objects.next() {
         None => Ok(None),
         Some(Ok(fields)) => {
-            text.advance(objects.byte_offset())?;
-            Ok(Some(row(line, fields, columns, notes)))
+            let (length, row) = (objects.byte_offset(), row(line, fields, columns, notes));
+            if !columns.are_complete(&row.values) {
+                check_single(line, &text.rest()[..length], columns)?;
+            }
+            text.advance(length)?;
+            Ok(Some(row))
         }
         Some(Err(error)) => {
             let problem = if error.is_eof() && !text.is_complete {
@@ -104,11 +111,31 @@ pub(super) fn next(text: &mut Text<'_>, columns: &Columns, notes: &mut Notes) ->
             } else {
                 format!("the row is not valid JSON: {error} of the row")
             };
+            check_single(line, text.first_line(), columns)?;
             let original = Original::Damaged(text.first_line().trim_end().to_owned());
             text.skip_line()?;
             Ok(Some(Row::new(line, columns, Vec::new(), original, Some(problem))))
         }
     }
+}
+
+/// Fails if there is a row inside text that is about to be refused or skipped as one.
+fn check_single(line: u64, text: &str, columns: &Columns) -> Result<(), Error> {
+    /// Bounds the time, because each try may read the whole text.
+    const TRIES: usize = 2_000;
+    let starts = text.match_indices('{').map(|(at, _)| at).filter(|at| *at > 0);
+    let mut objects = starts.map(|at| &text[at..]).filter(|rest| rest[1..].trim_start().starts_with('"')).take(TRIES);
+    let is_row = |rest: &str| match serde_json::Deserializer::from_str(rest).into_iter::<Fields>().next() {
+        Some(Ok(fields)) => columns.are_complete(&row(line, fields, columns, &mut Notes::default()).values),
+        _ => false,
+    };
+    if !objects.any(is_row) {
+        return Ok(());
+    }
+    Err(Error::Format(format!(
+        "line {line} is no valid row, but has swallowed what look like other rows. Correct it, or export one object \
+         per line: jq -c '.rows[]' takes them out of a field called rows"
+    )))
 }
 
 fn row(line: u64, Fields(fields): Fields, columns: &Columns, notes: &mut Notes) -> Row {

@@ -1,6 +1,7 @@
 //! Reads tables as spreadsheets and database tools export them: delimited text and JSON, in bounded memory.
 //!
 //! The form of a file is detected. A value with two possible meanings is refused with the option that settles it.
+//! No row is lost without a trace: it is returned, its line is in the [`Notes`], or an error ends the reading before it.
 
 mod cells;
 mod columns;
@@ -14,10 +15,11 @@ mod time;
 mod write;
 
 use std::collections::BTreeSet;
+use std::fmt;
 use std::io::Read;
 
 pub use columns::Column;
-pub use options::{DateOrder, Escapes, StatusCodes, TableOptions};
+pub use options::{DateOrder, Escapes, Quotes, StatusCodes, TableOptions};
 pub use row::Row;
 pub use time::Zone;
 pub use write::{BOM, csv_line};
@@ -45,7 +47,9 @@ pub struct Notes {
     pub format: String,
     /// The first columns of the file that are not used.
     pub ignored_columns: BTreeSet<String>,
-    /// The first lines that were taken for titles, totals or comments.
+    /// How many lines were taken for titles, totals or comments.
+    pub skipped: u64,
+    /// The first of those lines.
     pub skipped_lines: Vec<u64>,
 }
 
@@ -59,9 +63,26 @@ impl Notes {
     }
 
     fn skip(&mut self, line: u64) {
+        self.skipped += 1;
         if self.skipped_lines.len() < Self::LISTED_MAX {
             self.skipped_lines.push(line);
         }
+    }
+}
+
+impl fmt::Display for Notes {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(f, "Format: {}", self.format)?;
+        if !self.ignored_columns.is_empty() {
+            let names: Vec<String> = self.ignored_columns.iter().map(|name| quoted(name)).collect();
+            write!(f, "\nIgnored columns (--column maps them): {}", names.join(", "))?;
+        }
+        if self.skipped > 0 {
+            let lines: Vec<String> = self.skipped_lines.iter().map(u64::to_string).collect();
+            let more = if self.skipped > lines.len() as u64 { ", …" } else { "" };
+            write!(f, "\nLines skipped as titles, totals or comments ({}): {}{more}", self.skipped, lines.join(", "))?;
+        }
+        Ok(())
     }
 }
 
@@ -98,6 +119,16 @@ impl<'a> Reader<'a> {
     /// The extension and the first line of a file for [`Row::refused`]. It can be read with the same options.
     pub fn refused_file(&self) -> (&'static str, String) {
         self.table.as_ref().map_or(("jsonl", String::new()), |table| ("csv", write::refused_header(&table.header)))
+    }
+
+    /// The line at which reading continues, or has failed; `None` at the end of the input.
+    pub fn line(&self) -> Option<u64> {
+        (!self.text.rest().is_empty()).then_some(self.text.line)
+    }
+
+    /// Passes over the remaining rows, and returns the number of the last line.
+    pub fn last_line(mut self) -> u64 {
+        self.text.skip_to_end()
     }
 
     /// About how many bytes of the input the rows so far have taken.

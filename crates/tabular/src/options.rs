@@ -21,6 +21,9 @@ pub struct TableOptions {
     /// Take a column from another header, as in user_id=author. NAME= ignores the column. Repeatable.
     #[arg(long, value_name = "NAME=HEADER", value_parser = pair, help_heading = HEADING)]
     pub column: Vec<(String, String)>,
+    /// A value that means "none" in a column, as in contest_id=0. Repeatable.
+    #[arg(long, value_name = "NAME=VALUE", value_parser = pair, help_heading = HEADING)]
+    pub none: Vec<(String, String)>,
     /// The names of the columns, for a file without a header row.
     #[arg(long, value_name = "NAME,…", value_delimiter = ',', help_heading = HEADING)]
     pub header: Vec<String>,
@@ -40,6 +43,9 @@ pub struct TableOptions {
     /// What a backslash in a cell means [default: detected]
     #[arg(long, value_enum, help_heading = HEADING)]
     pub escapes: Option<Escapes>,
+    /// What a quote at the start of a cell means [default: detected]
+    #[arg(long, value_enum, help_heading = HEADING)]
+    pub quotes: Option<Quotes>,
     /// Accept ids that look like numbers that a spreadsheet has reformatted, such as 12.0 or 1.2E+15.
     #[arg(long, help_heading = HEADING)]
     pub verbatim_ids: bool,
@@ -63,6 +69,15 @@ pub enum Escapes {
     None,
     /// It escapes the next character: mysql -B, INTO OUTFILE, PostgreSQL's text format.
     Backslash,
+}
+
+/// The meaning of a double quote at the start of a cell.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum)]
+pub enum Quotes {
+    /// It is an ordinary character: mysql -B, psql, PostgreSQL's text format.
+    None,
+    /// It encloses the cell, even if lines inside the cell look like rows.
+    Csv,
 }
 
 /// An online judge whose numeric status codes are built in.

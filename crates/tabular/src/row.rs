@@ -15,7 +15,7 @@ pub struct Row {
     pub problem: Option<String>,
     columns: &'static [Column],
     verbatim_ids: bool,
-    values: Vec<Option<String>>,
+    pub(super) values: Vec<Option<String>>,
     pub(super) original: Original,
 }
 
@@ -31,10 +31,15 @@ impl Row {
     pub(super) fn new(
         line: u64,
         columns: &Columns,
-        values: Vec<Option<String>>,
+        mut values: Vec<Option<String>>,
         original: Original,
         problem: Option<String>,
     ) -> Row {
+        for (column, none) in &columns.nones {
+            if let Some(value) = values.get_mut(*column) {
+                value.take_if(|value| value == none);
+            }
+        }
         let problem = problem.or_else(|| {
             let at = values.iter().position(|value| value.as_ref().is_some_and(|value| value.contains(INVALID)))?;
             let name = columns.all[at].name;

@@ -42,6 +42,8 @@ pub(super) struct Text<'a> {
     pub(super) line_end: u8,
     /// The number of the line at the start of the window.
     pub(super) line: u64,
+    /// Has a part of that line been consumed?
+    is_inside_line: bool,
     bytes_read: u64,
     /// Bytes of decoded text before the window.
     consumed: u64,
@@ -58,6 +60,7 @@ impl<'a> Text<'a> {
             is_complete: false,
             line_end: b'\n',
             line: 1,
+            is_inside_line: false,
             bytes_read: 0,
             consumed: 0,
         };
@@ -109,6 +112,9 @@ impl<'a> Text<'a> {
     /// Consumes bytes and refills the window.
     pub(super) fn advance(&mut self, bytes: usize) -> io::Result<()> {
         self.line += self.rest()[..bytes].matches(char::from(self.line_end)).count() as u64;
+        if bytes > 0 {
+            self.is_inside_line = self.rest().as_bytes()[bytes - 1] != self.line_end;
+        }
         self.start += bytes;
         self.consumed += bytes as u64;
         if self.start >= WINDOW_BYTES {
@@ -128,6 +134,12 @@ impl<'a> Text<'a> {
             self.advance(self.first_line().len())?;
         }
         Ok(())
+    }
+
+    /// Consumes the input as far as it can be read, and returns the number of its last line.
+    pub(super) fn skip_to_end(&mut self) -> u64 {
+        while !self.rest().is_empty() && self.advance(self.rest().len()).is_ok() {}
+        self.line - u64::from(!self.is_inside_line)
     }
 
     fn read(&mut self) -> io::Result<Vec<u8>> {

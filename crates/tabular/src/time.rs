@@ -64,6 +64,21 @@ impl TableOptions {
     }
 }
 
+/// Is it a time in some zone and order?
+pub(super) fn is_time(text: &str) -> bool {
+    const LONGEST: usize = 64;
+    if text.len() > LONGEST {
+        return false;
+    }
+    let text = plain(text);
+    match text.split_once(':') {
+        Some((before, _)) => [DateOrder::Ymd, DateOrder::Dmy, DateOrder::Mdy]
+            .iter()
+            .any(|order| calendar(&text, before, Some(*order)).is_ok()),
+        None => numeric(&text).is_some(),
+    }
+}
+
 /// `z`, `utc`, `+08`, `-0500`, `gmt+5:30`.
 fn offset(text: &str) -> Option<FixedOffset> {
     if matches!(text, "z" | "utc" | "gmt") {

@@ -31,7 +31,8 @@ async fn the_report_has_every_difference_and_a_late_old_verdict_changes_nothing_
 
     let export = "\u{feff}ID;Status;Time ms\r\n1;WA;1\r\n2;WA;2\r\n2;Accepted;2\r\n3;TLE;1001\r\n4;pending;\r\n6;AC;\r\n7;AC;\r\n";
     std::fs::write(&old, export).unwrap();
-    let expected = json!({"attached": 4, "live": 1, "without_verdict": 1, "unknown_lines": [8]});
+    let expected = json!({"attached": 4, "live": 1, "without_verdict": 1, "unknown_lines": [8],
+        "format": "cells separated by ';', UTF-8", "ignored_columns": [], "skipped": 0, "skipped_lines": []});
     assert_eq!(try_cutover(&database, &format!("attach {old}")), (expected, 1));
     assert_eq!(database.row(live).await, before);
 
@@ -57,4 +58,26 @@ async fn the_report_has_every_difference_and_a_late_old_verdict_changes_nothing_
     for other in ["tenan", "tenant2"] {
         assert_eq!(compare(&database.pool, other, &ComparisonFilter::default(), 9).await.unwrap().differences, []);
     }
+}
+
+#[tokio::test]
+async fn old_verdicts_are_read_as_the_import_reads_the_same_file() {
+    let (database, file) = (TestDatabase::fresh().await, tempfile::NamedTempFile::new().unwrap());
+    cutover(&database, "shadow");
+    for id in ["1", "2"] {
+        judged_shadow(&database, &numbered(id), "Accepted").await;
+    }
+    let export = "solution_id,author,problem,contest,结果,created_at,judge_time,runtime_ms,memory_kb,score\n\
+                  1,user,problem,0,WA,1700000000,1700000009,\"1,004 ms\",1.5,7\n\
+                  2,user,problem,0,AC,1700000000,0000-00-00 00:00:00,12.0,N/A,7\n";
+    std::fs::write(&file, export).unwrap();
+    let options = ["--column", "user_id=author", "--none", "contest_id=0"];
+    let summary = cutover(&database, &format!("attach {} {}", file.path().display(), options.join(" ")));
+    assert_eq!((&summary["attached"], &summary["ignored_columns"]), (&json!(2), &json!(["score"])));
+    crate::import::import_file(&database.stores.database_url, export, &options);
+    let attached = "select old_verdict, old_time_ms, old_memory_bytes, old_judged_at from submission_keys order by 1";
+    let imported = "select verdict, time_max_ms, memory_max_bytes, nullif(judged_at, created_at) from submissions where tenant = 'tenant' order by 1";
+    let attached = database.rows(attached).await;
+    assert!(attached[1].starts_with("wrong_answer 1004 1536 2023"), "{attached:?}");
+    assert_eq!(attached, database.rows(imported).await);
 }

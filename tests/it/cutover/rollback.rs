@@ -44,10 +44,16 @@ async fn it_cancels_what_is_open_and_says_who_must_judge_it() {
     assert_eq!(database.row("select state from submissions where tenant = 'other'").await, "pending");
     assert!(matches!(submit(&database, &numbered("new")).await, Submitted::Shadow(_)));
 
+    for empty in ["", "id\n"] {
+        std::fs::write(&export, empty).unwrap();
+        assert!(cutover(&database, &with_export)["warning"].as_str().unwrap().contains("has no rows"));
+    }
     std::fs::write(&export, "id\r\nparked\r\njudged\r\nnew\r\n").unwrap();
     let expected =
         ["key-pending neither queue", "key-judging neither queue", "key-parked both keep", "key-judged both remove"];
-    assert_eq!(listed(&cutover(&database, &with_export)), expected);
+    let output = cutover(&database, &with_export);
+    assert_eq!(listed(&output), expected);
+    assert!(output["warning"].is_null() && output["old_open"]["rows"] == 3, "{output}");
     cutover(&database, "set --percent 100");
     assert_eq!(listed(&cutover(&database, "rollback")), [""; 0], "a second migration has its own list");
 }

@@ -3,6 +3,7 @@
 mod files;
 mod rejudges;
 mod repeats;
+mod undo;
 
 use judge_relay_store::submissions::NewSubmission;
 use judge_relay_store::{reconciliation, statistics};
@@ -73,8 +74,10 @@ async fn an_unsorted_file_counts_and_sorts_by_its_original_times() {
                 x,ann,p,c,WA,2020-01-01T00:00:00Z\n1,cy,q,,System Error,2025-01-01T00:00:00Z\n";
     let mut dry = import(&database, rows, &["--dry-run"]);
     assert_eq!(database.row("select count(*), (select count(*) from operator_actions) from submissions").await, "0 0");
-    dry["dry_run"] = false.into();
-    assert_eq!((&import(&database, rows, &[]), &*outcome(&dry)), (&dry, "7 imported"));
+    let real = import(&database, rows, &[]);
+    assert!(dry["run"].is_null() && real["run"].is_string(), "{dry} {real}");
+    (dry["dry_run"], dry["run"]) = (false.into(), real["run"].clone());
+    assert_eq!((&real, &*outcome(&dry)), (&dry, "7 imported"));
     assert_consistent(&database).await;
     assert_eq!(
         database.row("select string_agg(external_id, ' ' order by id) from submissions").await,

@@ -1,5 +1,6 @@
 //! The reader of exported tables. Its fixtures are also the corpus of the fuzz target `table`.
 
+mod no_row_vanishes;
 mod properties;
 #[path = "../../../fuzz/src/table.rs"]
 mod table;
@@ -69,6 +70,7 @@ fn an_unusable_file_names_the_fix() {
         ("id,name\n", "--column at=when", "lacks when"),
         ("{\"id\": 1, \"whenever\": 2}", "--column at=when", "no field \"when\""),
         ("id,name\n", "--column when=at", "one of id, name, at"),
+        ("id,name\n", "--none when=0", "--none: \"when\""),
         ("id,name,ID\n", "", "two columns"),
         ("id\tname\n1\tLAB\\nick\n", "", "--escapes"),
     ] {

@@ -22,8 +22,10 @@ fn what_another_writer_wrote_is_read_back() {
             writer.write_record([name.as_str(), "1"]).unwrap();
             outfile += &(name.replace('\\', "\\\\").replace('\t', "\\\t").replace('\n', "\\\n") + "\t1\n");
         }
-        for (file, escapes) in [(writer.into_inner().unwrap(), "none"), (outfile.into_bytes(), "backslash")] {
-            let rows = read(file, &format!("--escapes {escapes}")).unwrap();
+        // With two columns, many lines of a cell look like rows.
+        let csv = (writer.into_inner().unwrap(), "--escapes none --quotes csv");
+        for (file, options) in [csv, (outfile.into_bytes(), "--escapes backslash")] {
+            let rows = read(file, options).unwrap();
             assert_eq!(rows.iter().map(|row| row.get("name").unwrap()).collect::<Vec<_>>(), names);
         }
     }

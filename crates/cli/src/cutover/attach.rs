@@ -4,29 +4,21 @@ use std::path::PathBuf;
 
 use clap::Args;
 use judge_relay_operations::cutover::{self, AttachVerdicts};
+use judge_relay_operations::import::old_verdicts::{self, VERDICT_COLUMNS};
 use judge_relay_operations::{Outcome, Session};
-use judge_relay_store::cutover::comparison::{ATTACH_MAX, Attachment, OldVerdict, old_verdict_name};
-use judge_relay_tabular::{Column, Row, TableOptions};
+use judge_relay_store::cutover::comparison::{ATTACH_MAX, Attachment, OldVerdict};
+use judge_relay_tabular::{Notes, Row, TableOptions};
 use serde::Serialize;
 
-use super::files::{self, EXTERNAL_ID, KEY};
+use super::files;
 use crate::operation::{CommandOutput, operate_again};
-
-const COLUMNS: &[Column] = &[
-    KEY,
-    EXTERNAL_ID,
-    Column::required("verdict", &["old_verdict", "status", "result"]),
-    Column::optional("time_ms", &["time_max_ms"]),
-    Column::optional("memory_bytes", &["memory_max_bytes"]),
-    Column::optional("judged_at", &[]),
-];
 
 /// How many lines of unknown submissions the text names.
 const EXAMPLES: usize = 10;
 
 #[derive(Args)]
 pub(super) struct Attach {
-    /// Columns: external_id or idempotency_key, verdict; optional: time_ms, memory_bytes, judged_at. - reads standard input.
+    /// As for `submissions import`, but it needs only verdict, and external_id or idempotency_key. - reads standard input.
     file: PathBuf,
     #[command(flatten)]
     options: TableOptions,
@@ -38,15 +30,18 @@ struct Summary {
     live: usize,
     without_verdict: usize,
     unknown_lines: Vec<u64>,
+    #[serde(flatten)]
+    notes: Notes,
 }
 
 pub(super) async fn attach(session: Session<'_>, asked: &Attach) -> Outcome<CommandOutput> {
-    let rows = match files::read(&asked.file, COLUMNS, &asked.options, |row| old_verdict(row, &asked.options)) {
-        Ok(rows) => rows,
+    let old_verdict = |row: &Row| Ok(old_verdicts::read(row, &asked.options)?.map(|verdict| (row.line, verdict)));
+    let (rows, notes) = match files::read(&asked.file, VERDICT_COLUMNS, &asked.options, old_verdict) {
+        Ok(read) => read,
         Err(why) => return Ok(files::unusable(why)),
     };
     let mut summary =
-        Summary { without_verdict: rows.iter().filter(|row| row.is_none()).count(), ..Summary::default() };
+        Summary { without_verdict: rows.iter().filter(|row| row.is_none()).count(), notes, ..Summary::default() };
     for rows in rows.chunks(ATTACH_MAX) {
         let (lines, verdicts): (Vec<u64>, Vec<OldVerdict>) = rows.iter().flatten().cloned().unzip();
         let command = AttachVerdicts { items: verdicts };
@@ -59,9 +54,13 @@ pub(super) async fn attach(session: Session<'_>, asked: &Attach) -> Outcome<Comm
             }
         }
     }
-    let Summary { attached, live, without_verdict, unknown_lines } = &summary;
-    let mut text =
-        format!("Attached: {attached}\nIgnored, because they are live: {live}\nWithout a verdict: {without_verdict}");
+    let Summary { attached, live, without_verdict, unknown_lines, notes } = &summary;
+    let mut text = format!(
+        "{notes}\n\nAttached: {attached}\nIgnored, because they are live: {live}\nWithout a verdict: {without_verdict}"
+    );
+    if rows.is_empty() {
+        text += "\nWarning: the file has no rows. Check the export.";
+    }
     if !unknown_lines.is_empty() {
         let examples: Vec<String> = unknown_lines.iter().take(EXAMPLES).map(u64::to_string).collect();
         text += &format!(
@@ -71,31 +70,4 @@ pub(super) async fn attach(session: Session<'_>, asked: &Attach) -> Outcome<Comm
         );
     }
     Ok(CommandOutput::of(&summary, text, unknown_lines.is_empty()))
-}
-
-/// The row's line and result; none if the old pipeline has not judged it.
-fn old_verdict(row: &Row, options: &TableOptions) -> Result<Option<(u64, OldVerdict)>, String> {
-    let (idempotency_key, external_id) = files::identity(row)?;
-    let status =
-        row.get("verdict").map(|text| options.status(text)).transpose().map_err(|rule| format!("verdict {rule}"))?;
-    let Some(verdict) = status.and_then(old_verdict_name) else { return Ok(None) };
-    let amount = |name: &str| {
-        let parse = |text: &str| text.parse().ok().filter(|number: &i64| *number >= 0);
-        row.get(name)
-            .map(|text| parse(text).ok_or_else(|| format!("{name} must be a whole number, at least 0")))
-            .transpose()
-    };
-    let verdict = OldVerdict {
-        idempotency_key,
-        external_id,
-        verdict: verdict.to_owned(),
-        time_ms: amount("time_ms")?,
-        memory_bytes: amount("memory_bytes")?,
-        judged_at: row
-            .get("judged_at")
-            .map(|text| options.time(text))
-            .transpose()
-            .map_err(|rule| format!("judged_at {rule}"))?,
-    };
-    Ok(Some((row.line, verdict)))
 }

@@ -5,14 +5,9 @@ use std::io::{Read, Write};
 use std::path::Path;
 
 use judge_relay_base::table::table;
-use judge_relay_operations::fields::id_problem;
-use judge_relay_operations::submissions::body::key_problem;
-use judge_relay_tabular::{BOM, Column, Reader, Row, TableOptions, csv_line};
+use judge_relay_tabular::{BOM, Column, Notes, Reader, Row, TableOptions, csv_line};
 use serde::Serialize;
 use serde_json::Value;
-
-pub(super) const KEY: Column = Column::optional("idempotency_key", &["key"]);
-pub(super) const EXTERNAL_ID: Column = Column::optional("external_id", &["submission_id", "id"]);
 
 /// Reading stops after so many invalid rows.
 const PROBLEMS_MAX: usize = 20;
@@ -23,14 +18,15 @@ pub(super) fn read<T>(
     columns: &'static [Column],
     options: &TableOptions,
     parse: impl Fn(&Row) -> Result<T, String>,
-) -> Result<Vec<T>, String> {
+) -> Result<(Vec<T>, Notes), String> {
     let failed = |error: &dyn std::fmt::Display| format!("Nothing was changed. {}: {error}", path.display());
     let input: Box<dyn Read> = match path.to_str() {
         Some("-") => Box::new(std::io::stdin()),
         _ => Box::new(File::open(path).map_err(|error| failed(&error))?),
     };
     let (mut values, mut problems) = (Vec::new(), Vec::new());
-    for row in Reader::new(input, columns, options).map_err(|error| failed(&error))? {
+    let mut reader = Reader::new(input, columns, options).map_err(|error| failed(&error))?;
+    for row in reader.by_ref() {
         let row = row.map_err(|error| failed(&error))?;
         match row.problem.clone().map_or_else(|| parse(&row), Err) {
             Ok(value) => values.push(value),
@@ -40,18 +36,10 @@ pub(super) fn read<T>(
             break;
         }
     }
-    if problems.is_empty() { Ok(values) } else { Err(failed(&format!("correct these rows:\n{}", problems.join("\n")))) }
-}
-
-/// The key and the external id of a row. It has at least one of them.
-pub(super) fn identity(row: &Row) -> Result<(Option<String>, Option<String>), String> {
-    let checked = |name: &str, problem: fn(&str) -> Option<&'static str>| {
-        let value = row.id(name)?;
-        value.and_then(problem).map_or_else(|| Ok(value.map(str::to_owned)), |rule| Err(format!("{name} {rule}")))
-    };
-    match (checked(KEY.name, key_problem)?, checked(EXTERNAL_ID.name, id_problem)?) {
-        (None, None) => Err("needs an external_id or an idempotency_key; --column names another column".to_owned()),
-        found => Ok(found),
+    if problems.is_empty() {
+        Ok((values, reader.notes()))
+    } else {
+        Err(failed(&format!("correct these rows:\n{}", problems.join("\n"))))
     }
 }
 

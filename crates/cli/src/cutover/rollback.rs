@@ -4,15 +4,16 @@ use std::path::PathBuf;
 use std::time::Duration;
 
 use clap::Args;
+use judge_relay_operations::import::old_verdicts::{ID_COLUMNS, identity};
 use judge_relay_protocol::submission::State;
 use judge_relay_store::cutover::rollback as store;
 use judge_relay_store::cutover::rollback::{Listed, OldOpen, RolledBack};
 use judge_relay_store::{Pool, StoreResult};
-use judge_relay_tabular::TableOptions;
+use judge_relay_tabular::{Notes, TableOptions};
 use serde::Serialize;
 use serde_json::json;
 
-use super::files::{self, EXTERNAL_ID, KEY};
+use super::files;
 use crate::operation::{CommandOutput, actor, again};
 
 const CSV_FIELDS: &[&str] = &[
@@ -27,6 +28,9 @@ const CSV_FIELDS: &[&str] = &[
     "side",
     "action",
 ];
+
+const EMPTY_EXPORT: &str = "the file of --old-open has no rows. Unless the old pipeline's queues are empty, the export has \
+                            failed, and the list has wrong actions. Check it, and run this again before you queue anything";
 
 #[derive(Args)]
 pub(super) struct Rollback {
@@ -54,8 +58,8 @@ struct Line {
 }
 
 pub(super) async fn rollback(pool: &Pool, tenant: &str, asked: &Rollback) -> StoreResult<CommandOutput> {
-    let old = match old_open(asked) {
-        Ok(old) => old,
+    let (old, notes) = match old_open(asked) {
+        Ok(read) => read,
         Err(why) => return Ok(files::unusable(why)),
     };
     let patience = Duration::from_secs(asked.wait.into());
@@ -76,19 +80,29 @@ pub(super) async fn rollback(pool: &Pool, tenant: &str, asked: &Rollback) -> Sto
     let mut json = json!(done);
     json["submissions"] = json!(lines);
     let is_done = done.open_transactions == 0 && failure.is_none();
-    Ok(CommandOutput { json, text: text(&done, &lines, asked.old_open.is_some()), is_done })
-}
-
-fn old_open(asked: &Rollback) -> Result<OldOpen, String> {
-    let mut old = OldOpen::default();
-    let Some(path) = &asked.old_open else { return Ok(old) };
-    for (key, external_id) in files::read(path, &[KEY, EXTERNAL_ID], &asked.options, files::identity)? {
-        match key {
-            Some(key) => old.keys.push(key),
-            None => old.external_ids.extend(external_id),
+    let mut text = text(&done, &lines, notes.is_some());
+    if let Some(notes) = notes {
+        let rows = old.keys.len() + old.external_ids.len();
+        text = format!("{notes}\nRows of --old-open: {rows}\n\n{text}");
+        json["old_open"] = json!(notes);
+        json["old_open"]["rows"] = rows.into();
+        if rows == 0 {
+            text += &format!("\nWarning: {EMPTY_EXPORT}.");
+            json["warning"] = EMPTY_EXPORT.into();
         }
     }
-    Ok(old)
+    Ok(CommandOutput { json, text, is_done })
+}
+
+fn old_open(asked: &Rollback) -> Result<(OldOpen, Option<Notes>), String> {
+    let mut old = OldOpen::default();
+    let Some(path) = &asked.old_open else { return Ok((old, None)) };
+    let (rows, notes) = files::read(path, ID_COLUMNS, &asked.options, |row| identity(row, &asked.options))?;
+    for (key, external_id) in rows {
+        old.keys.extend(key);
+        old.external_ids.extend(external_id);
+    }
+    Ok((old, Some(notes)))
 }
 
 fn text(done: &RolledBack, lines: &[Line], has_export: bool) -> String {

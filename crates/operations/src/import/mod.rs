@@ -4,9 +4,12 @@
 //! again resumes it, even with a different export.
 
 mod duplicates;
+pub mod old_verdicts;
 mod refused;
 mod report;
 mod rows;
+mod scopes;
+mod undo;
 
 use clap::Args;
 use judge_relay_protocol::import::{ImportPolicy, OldSubmission, RowDecision};
@@ -18,8 +21,10 @@ pub use refused::RefusedFile;
 pub use report::ImportReport;
 pub use rows::COLUMNS;
 use serde_json::json;
+pub use undo::undo;
 
 use self::duplicates::Duplicates;
+use self::report::NotRead;
 
 /// The most rows of one transaction.
 pub const BATCH_ROWS: usize = 1_000;
@@ -66,12 +71,8 @@ fn days(text: &str) -> Result<u16, String> {
 pub struct Import<'a> {
     /// The database.
     pub pool: &'a Pool,
-    /// The tenant of all rows.
-    pub tenant: &'a str,
-    /// The operator, for the audit log.
-    pub actor: &'a str,
-    /// The name of the file, for the audit log.
-    pub source: &'a str,
+    /// Its id, tenant, file and operator.
+    pub run: imports::Run<'a>,
     /// The options.
     pub options: &'a ImportOptions,
     /// Gets the bytes and rows so far, after each batch.
@@ -85,22 +86,28 @@ impl Import<'_> {
     /// Imports all rows. An error after the start is part of the report, beside what was done until then.
     pub async fn run(&self, mut reader: Reader<'_>, mut refused: RefusedFile) -> StoreResult<ImportReport> {
         let options = self.options;
-        let (keep_days, period) = imports::retention(self.pool, self.tenant).await?;
+        let (keep_days, period) = imports::retention(self.pool, self.run.tenant).await?;
         let policy = ImportPolicy { update: options.update, expired_period: period.filter(|_| !options.never_live) };
         let mut report = ImportReport::new(options.dry_run, options.keep_submissions_days.map_or(keep_days, i32::from));
-        report.live_without_external_id = imports::has_live_without_external_id(self.pool, self.tenant).await?;
-        let ended = self.batches(&mut reader, &mut refused, &policy, &mut report).await;
+        report.live_without_external_id = imports::has_live_without_external_id(self.pool, self.run.tenant).await?;
+        let mut uncounted = None;
+        let ended = self.batches(&mut reader, &mut refused, &policy, &mut report, &mut uncounted).await;
         report.error = ended.err().map(|error| format!("{error:#}"));
         report.notes = reader.notes();
+        report.run = (!options.dry_run && report.counts.imported > 0).then_some(self.run.id);
+        report.not_read = uncounted
+            .map(|first_line| NotRead { first_line, lines: (reader.last_line() + 1).saturating_sub(first_line) });
         Ok(report)
     }
 
+    /// Keeps `uncounted` at the first line whose row is not in the report.
     async fn batches(
         &self,
         reader: &mut Reader<'_>,
         refused: &mut RefusedFile,
         policy: &ImportPolicy,
         report: &mut ImportReport,
+        uncounted: &mut Option<u64>,
     ) -> anyhow::Result<()> {
         let (mut duplicates, mut summed, mut analysed) = (Duplicates::default(), 0, 0);
         loop {
@@ -108,8 +115,15 @@ impl Import<'_> {
             if !self.options.dry_run && !self.options.update {
                 duplicates = Duplicates::default();
             }
-            let batch = self.read_batch(reader, &mut duplicates)?;
-            self.store(&batch, refused, policy, report).await?;
+            let mut batch = Vec::new();
+            let read = self.read_batch(reader, &mut duplicates, &mut batch);
+            *uncounted = batch.first().map(|(row, _)| row.line);
+            let lines = self.store(&batch, policy, report).await?;
+            *uncounted = reader.line();
+            if !lines.is_empty() {
+                report.refused_file = Some(refused.write(&lines)?.display().to_string());
+            }
+            read?;
             (self.progress)(reader.bytes_read(), report.counts.rows);
             let (written, is_end) = (self.written(report), batch.is_empty());
             if written >= analysed + BATCH_ROWS as u64 && (is_end || written >= analysed * 8) {
@@ -130,12 +144,14 @@ impl Import<'_> {
         if self.options.dry_run { 0 } else { report.counts.imported + report.counts.updated }
     }
 
+    /// After an error, `batch` has the rows before it.
     fn read_batch(
         &self,
         reader: &mut Reader<'_>,
         duplicates: &mut Duplicates,
-    ) -> Result<Vec<(Row, Checked)>, tabular::Error> {
-        let (mut batch, end) = (Vec::new(), reader.bytes_read() + BATCH_BYTES);
+        batch: &mut Vec<(Row, Checked)>,
+    ) -> Result<(), tabular::Error> {
+        let end = reader.bytes_read() + BATCH_BYTES;
         while batch.len() < BATCH_ROWS
             && reader.bytes_read() < end
             && let Some(row) = reader.next().transpose()?
@@ -144,26 +160,26 @@ impl Import<'_> {
                 .and_then(|item| duplicates.is_first(&item).map(|is_first| (item, is_first)));
             batch.push((row, checked));
         }
-        Ok(batch)
+        Ok(())
     }
 
+    /// Stores and counts the rows. Returns the lines for the file of refused rows.
     async fn store(
         &self,
         batch: &[(Row, Checked)],
-        refused: &mut RefusedFile,
         policy: &ImportPolicy,
         report: &mut ImportReport,
-    ) -> anyhow::Result<()> {
+    ) -> StoreResult<String> {
         let valid = batch.iter().flat_map(|(_, checked)| checked);
         let items: Vec<&OldSubmission> = valid.filter(|(_, is_first)| *is_first).map(|(item, _)| item).collect();
         let decisions = if items.is_empty() {
             Vec::new()
         } else if self.options.dry_run {
-            imports::plan(&mut *self.pool.get().await?, self.tenant, &items, policy).await?.0
+            imports::plan(&mut *self.pool.get().await?, self.run.tenant, &items, policy).await?.0
         } else {
             // With the first rows, so that an import that is killed is in the audit log too.
             let start = (self.written(report) == 0).then(|| self.action("submission.import_start", json!({})));
-            imports::import(self.pool, self.tenant, &items, policy, start.as_ref()).await?
+            imports::import(self.pool, self.run, &items, policy, start.as_ref()).await?
         };
         let (mut decisions, mut lines) = (decisions.into_iter(), String::new());
         for (row, checked) in batch {
@@ -176,10 +192,7 @@ impl Import<'_> {
                 lines += &row.refused(&reason);
             }
         }
-        if !lines.is_empty() {
-            report.refused_file = Some(refused.write(&lines)?.display().to_string());
-        }
-        Ok(())
+        Ok(lines)
     }
 
     async fn record_end(&self, report: &ImportReport) -> StoreResult<()> {
@@ -190,7 +203,8 @@ impl Import<'_> {
     }
 
     fn action(&self, action: &'static str, mut details: serde_json::Value) -> Action<'_> {
-        details["tenant"] = self.tenant.into();
-        Action { actor: self.actor, action, target: self.source, outcome: DONE, details }
+        details["tenant"] = self.run.tenant.into();
+        details["run"] = json!(self.run.id);
+        Action { actor: self.run.actor, action, target: self.run.source, outcome: DONE, details }
     }
 }

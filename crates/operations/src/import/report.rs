@@ -6,6 +6,9 @@ use chrono::{DateTime, TimeDelta, Utc};
 use judge_relay_protocol::import::{OldSubmission, RowDecision};
 use judge_relay_tabular::{Notes, quoted};
 use serde::Serialize;
+use uuid::Uuid;
+
+use super::scopes::Scopes;
 
 const EXAMPLES_MAX: usize = 5;
 
@@ -13,11 +16,15 @@ const EXAMPLES_MAX: usize = 5;
 #[derive(Debug, Default, Serialize)]
 pub struct ImportReport {
     pub(super) dry_run: bool,
+    /// What an undo takes, if submissions were added.
+    pub(super) run: Option<Uuid>,
     #[serde(flatten)]
     pub(super) counts: Counts,
     /// Of the imported rows.
     first_submitted_at: Option<DateTime<Utc>>,
     last_submitted_at: Option<DateTime<Utc>>,
+    contests: Scopes,
+    courses: Scopes,
     retention: Retention,
     pub(super) live_without_external_id: bool,
     refused_examples: Vec<RefusedRow>,
@@ -26,6 +33,14 @@ pub struct ImportReport {
     pub(super) notes: Notes,
     /// Why it stopped before the end of the file.
     pub(super) error: Option<String>,
+    pub(super) not_read: Option<NotRead>,
+}
+
+/// The end of a file after a stop. Its rows are in none of the counts.
+#[derive(Debug, Serialize)]
+pub(super) struct NotRead {
+    pub(super) first_line: u64,
+    pub(super) lines: u64,
 }
 
 #[derive(Debug, Default, Serialize)]
@@ -75,6 +90,8 @@ impl ImportReport {
 
     /// Counts a row, or returns why it is refused.
     pub(super) fn count(&mut self, item: &OldSubmission, decision: RowDecision) -> Result<(), String> {
+        self.contests.count(item.contest_id.as_deref());
+        self.courses.count(item.course_id.as_deref());
         match decision {
             RowDecision::Insert | RowDecision::InsertBesideCancelled => self.count_new(item),
             RowDecision::Update(_) => self.counts.updated += 1,
@@ -115,16 +132,9 @@ impl fmt::Display for ImportReport {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let ImportReport { counts, notes, retention, .. } = self;
         if counts.rows == 0 && self.error.is_none() {
-            return f.write_str("The file has no rows. Check the export.");
+            return write!(f, "The file has no rows. Check the export.\n{notes}");
         }
-        writeln!(f, "Format: {}", notes.format)?;
-        if !notes.ignored_columns.is_empty() {
-            writeln!(f, "Ignored columns (--column maps them): {}", list(&notes.ignored_columns))?;
-        }
-        if !notes.skipped_lines.is_empty() {
-            let lines: Vec<String> = notes.skipped_lines.iter().map(u64::to_string).collect();
-            writeln!(f, "Lines skipped as titles, totals or comments: {}", lines.join(", "))?;
-        }
+        writeln!(f, "{notes}")?;
         let would = if self.dry_run { "would be " } else { "" };
         writeln!(f, "\n{:>9} read\n{:>9} {would}imported", counts.rows, counts.imported)?;
         let others = [
@@ -137,6 +147,14 @@ impl fmt::Display for ImportReport {
         ];
         for (count, label) in others.into_iter().filter(|(count, _)| *count > 0) {
             writeln!(f, "{count:>9} {label}")?;
+        }
+        if let Some(NotRead { first_line, lines }) = self.not_read {
+            writeln!(f, "{lines:>9} lines NOT READ, from line {first_line} to the end")?;
+        }
+        if counts.rows > counts.refused {
+            writeln!(f)?;
+            self.contests.describe("contest", f)?;
+            self.courses.describe("course", f)?;
         }
         if let (Some(first), Some(last)) = (self.first_submitted_at, self.last_submitted_at) {
             writeln!(f, "\nSubmitted from {} to {} UTC.\n{retention}", first.format("%F %T"), last.format("%F %T"))?;
@@ -155,6 +173,9 @@ impl fmt::Display for ImportReport {
         }
         if let Some(error) = &self.error {
             writeln!(f, "\nStopped: {error}\nFix the cause and repeat the command; no row is imported twice.")?;
+        }
+        if let Some(run) = self.run {
+            writeln!(f, "\nTo remove what this run has added: judge-relay submissions undo-import {run}")?;
         }
         f.write_str(if self.dry_run { "\nDry run: the database was not changed." } else { "" })
     }

@@ -1,5 +1,7 @@
 //! Stores submissions that another system has judged. One transaction writes a batch with all its effects.
 
+pub mod undo;
+
 use std::collections::HashSet;
 
 use chrono::{DateTime, Utc};
@@ -13,6 +15,20 @@ use uuid::Uuid;
 use super::operator::audit::{self, Action};
 use super::statement::{command, statement};
 use super::{Pool, StoreResult};
+
+/// Admits one batch or undo of a tenant at a time.
+const ONE_AT_A_TIME: &str = "select pg_advisory_xact_lock(hashtextextended('judge-relay import ' || $1, 0))";
+
+/// One execution of the import.
+#[derive(Clone, Copy, Debug)]
+pub struct Run<'a> {
+    pub id: Uuid,
+    pub tenant: &'a str,
+    /// The name of the file.
+    pub source: &'a str,
+    /// The operator.
+    pub actor: &'a str,
+}
 
 /// The days for which the replicas keep submissions, and [`ImportPolicy::expired_period`].
 pub async fn retention(pool: &Pool, tenant: &str) -> StoreResult<(i32, Option<[DateTime<Utc>; 2]>)> {
@@ -73,13 +89,12 @@ pub async fn plan(
 /// Executes the [`plan`]. If it writes anything, it also records `action`.
 pub async fn import(
     pool: &Pool,
-    tenant: &str,
+    run: Run<'_>,
     items: &[&OldSubmission],
     policy: &ImportPolicy,
     action: Option<&Action<'_>>,
 ) -> StoreResult<Vec<RowDecision>> {
-    const ONE_AT_A_TIME: &str = "select pg_advisory_xact_lock(hashtextextended('judge-relay import ' || $1, 0))";
-    let mut connection = pool.get().await?;
+    let (tenant, mut connection) = (run.tenant, pool.get().await?);
     connection
         .transaction(async |connection| {
             command(ONE_AT_A_TIME).bind::<Text, _>(tenant).execute(connection).await?;
@@ -91,7 +106,7 @@ pub async fn import(
                 .filter_map(|(place, (item, key))| Write::of(place, item, key, decisions[place], tenant))
                 .collect();
             if !writes.is_empty() {
-                let written = write(connection, tenant, &writes).await?;
+                let written = write(connection, run, &writes).await?;
                 for missed in writes.iter().filter(|write| !written.contains(&write.id)) {
                     decisions[missed.place] = RowDecision::Refuse(RowRefusal::Overtaken);
                 }
@@ -155,11 +170,11 @@ fn column<'a, Item, Value>(items: &'a [Item], value: impl Fn(&'a Item) -> Value)
     items.iter().map(value).collect()
 }
 
-async fn write(connection: &mut AsyncPgConnection, tenant: &str, rows: &[Write<'_>]) -> StoreResult<HashSet<Uuid>> {
+async fn write(connection: &mut AsyncPgConnection, run: Run<'_>, rows: &[Write<'_>]) -> StoreResult<HashSet<Uuid>> {
     let requests = column(rows, |row| row.item.request.as_ref());
     let saturated = |number: u32| i32::try_from(number).unwrap_or(i32::MAX);
     let ids: Vec<Uuid> = statement::<SqlUuid>(include_str!("write.sql"))
-        .bind::<Text, _>(tenant)
+        .bind::<Text, _>(run.tenant)
         .bind::<SqlUuid, _>(Uuid::now_v7())
         .bind::<Array<SqlUuid>, _>(column(rows, |row| row.id))
         .bind::<Array<Text>, _>(column(rows, |row| &*row.key))
@@ -184,6 +199,9 @@ async fn write(connection: &mut AsyncPgConnection, tenant: &str, rows: &[Write<'
             one.map(|one| saturated(one.facts.compile_time_ms))
         }))
         .bind::<Array<Bool>, _>(column(rows, |row| row.is_update))
+        .bind::<SqlUuid, _>(run.id)
+        .bind::<Text, _>(run.source)
+        .bind::<Text, _>(run.actor)
         .load(connection)
         .await?;
     Ok(ids.into_iter().collect())

@@ -4,6 +4,9 @@
 -- $1: tenant
 -- $2: id for the counter deltas
 -- $3 to $23: one array for each column of `item`
+-- $24: id of the run
+-- $25: name of its file
+-- $26: its operator
 
 with item as (
     select *, case when verdict is null then 'cancelled' else 'judged' end as state
@@ -74,13 +77,22 @@ written as not materialized (
 ),
 
 recorded as (
-    insert into imported_submissions as i (tenant, external_id, submission_id, identity_hash, result_hash, request_hash)
-    select $1, external_id, id, identity_hash, result_hash, request_hash
+    insert into imported_submissions as i
+        (tenant, external_id, submission_id, identity_hash, result_hash, request_hash, run_id, run_hash)
+    select $1, external_id, id, identity_hash, result_hash, request_hash, $24, result_hash # coalesce(request_hash, 0)
     from written
     on conflict (tenant, external_id) do update
     set
         result_hash = excluded.result_hash,
         request_hash = coalesce(excluded.request_hash, i.request_hash)
+),
+
+run as (
+    insert into import_runs as r (id, tenant, source, created_by, added)
+    select $24, $1, $25, $26, count(*)
+    from added
+    having count(*) > 0
+    on conflict (id) do update set added = r.added + excluded.added
 ),
 
 requests as (

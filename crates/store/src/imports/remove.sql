@@ -1,0 +1,52 @@
+-- Reverses write.sql for unchanged submissions. Their requests follow by cascade. Returns the users, problems and contests
+-- that they had, each with its kind.
+--
+-- $1: submission ids
+-- $2: id for the counter deltas
+
+with deleted as (
+    delete from submissions
+    where id = any($1)
+    returning id, tenant, user_id, problem_id, contest_id, course_id, verdict, created_at
+),
+
+recorded as (
+    delete from imported_submissions where submission_id = any($1)
+),
+
+accepts as (
+    delete from accepted_submissions
+    where ctid = any(array(
+        select a.ctid
+        from deleted d
+        cross join lateral (
+            select ctid
+            from accepted_submissions
+            where (tenant, problem_id, user_id, submitted_at, submission_id) = (d.tenant, d.problem_id, d.user_id, d.created_at, d.id)
+            offset 0
+        ) a
+    ))
+),
+
+deltas as (
+    insert into counter_moves (id, tenants, user_ids, problem_ids, contest_ids, course_ids, submits, accepts, eligible)
+    select
+        $2, array_agg(tenant), array_agg(user_id), array_agg(problem_id), array_agg(contest_id), array_agg(course_id),
+        array_agg(-1),
+        array_agg(-(verdict = 'accepted')::integer),
+        array_agg(-(not starts_with(verdict, 'compile_'))::integer)
+    from deleted
+    where verdict is not null
+    having count(*) > 0
+),
+
+-- The trigger submissions_gone takes them out of the other reconciliation counts.
+uncommitted as (
+    insert into ledger_moves (committed, judged, parked, cancelled)
+    select -count(*), 0, 0, 0 from deleted
+)
+
+select distinct kind, named.id
+from deleted
+cross join lateral (values ('user', user_id), ('problem', problem_id), ('contest', contest_id)) named (kind, id)
+where named.id is not null
