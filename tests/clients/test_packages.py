@@ -81,10 +81,15 @@ class Examples(unittest.TestCase):
         # As if it had died before it stored the cursor. The second verdict comes after the repeat of the first.
         database.execute("update feed set cursor = ''")
         self.kill_when([*command, SUBMISSION], lambda: value("select count(verdict) from solutions") == 2)
+        # As if newer verdicts had come first: events with unknown ids are late, and change nothing.
+        database.execute("delete from applied")
+        database.execute("update solutions set sequence = sequence + 1")
+        database.execute("update feed set cursor = ''")
+        self.kill_when([*command, SUBMISSION], lambda: value("select count(verdict) from solutions") == 3)
         rows = database.execute("select id, verdict, judgings from solutions").fetchall()
-        self.assertEqual([row[1:] for row in rows], [("accepted", 1)] * 2)
+        self.assertEqual([row[1:] for row in rows], [("accepted", 1)] * 3)
         submitted = RELAY.http.get("/v1/submissions", params={"external_id": [row[0] for row in rows]})
-        self.assertEqual(len(submitted.json()["items"]), 2)
+        self.assertEqual(len(submitted.json()["items"]), 3)
 
     def test_python(self) -> None:
         with closing(sqlite3.connect(f"{self.directory}/judge.db", isolation_level=None, timeout=120)) as database:

@@ -136,3 +136,15 @@ fn files_routes_and_variables_in_the_text_exist() {
     }
     assert_none(&problems);
 }
+
+#[test]
+fn consumers_of_every_kind_get_the_same_rule_for_duplicates() {
+    for page in ["api", "cdc", "events", "operations", "own-events", "webhooks"] {
+        let text = text_of(&format!("docs/{page}.md"));
+        assert!(text.contains("#apply-each-event-once)"), "docs/{page}.md does not link to the rule");
+        assert!(
+            !["Keep ids", "Keep the ids", "Keep an id"].iter().any(|own| text.contains(own)),
+            "docs/{page}.md has its own"
+        );
+    }
+}
