@@ -293,6 +293,16 @@ CREATE TABLE first_accepts (
     CONSTRAINT first_accepts_scope_kind_check CHECK (scope_kind = ANY (ARRAY['all'::text, 'contest'::text, 'course'::text]))
 ) WITH (fillfactor=70);
 
+CREATE TABLE import_runs (
+    id uuid NOT NULL,
+    tenant text COLLATE "C" NOT NULL,
+    source text COLLATE "C" NOT NULL,
+    created_by text COLLATE "C" NOT NULL,
+    created_at timestamp with time zone NOT NULL DEFAULT clock_timestamp(),
+    added bigint NOT NULL,
+    CONSTRAINT import_runs_pkey PRIMARY KEY (id)
+);
+
 CREATE TABLE imported_submissions (
     tenant text COLLATE "C" NOT NULL,
     external_id text COLLATE "C" NOT NULL,
@@ -301,9 +311,12 @@ CREATE TABLE imported_submissions (
     result_hash bigint NOT NULL,
     request_hash bigint,
     imported_at timestamp with time zone NOT NULL DEFAULT clock_timestamp(),
+    run_id uuid,
+    run_hash bigint,
     CONSTRAINT imported_submissions_pkey PRIMARY KEY (tenant, external_id),
     CONSTRAINT imported_submissions_submission_id_key UNIQUE (submission_id)
 );
+CREATE INDEX imported_submissions_by_run ON imported_submissions USING btree (run_id) WHERE run_id IS NOT NULL;
 
 CREATE TABLE instance_actors (
     instance_id uuid NOT NULL,
@@ -391,6 +404,7 @@ CREATE TABLE judge_requests (
     case_count integer,
     cpu_time_ms integer,
     compile_time_ms integer,
+    decided_at jsonb,
     CONSTRAINT judge_requests_pkey PRIMARY KEY (submission_id, generation),
     CONSTRAINT judge_requests_submission_id_fkey FOREIGN KEY (submission_id) REFERENCES submissions(id) ON DELETE CASCADE,
     CONSTRAINT judge_requests_case_count_check CHECK (case_count >= 0)
@@ -611,6 +625,7 @@ CREATE TABLE rejudge_batches (
     body_hash bytea,
     is_shadow boolean NOT NULL DEFAULT false,
     repeat integer NOT NULL DEFAULT 1,
+    patch_parts text[] COLLATE "C",
     CONSTRAINT rejudge_batches_pkey PRIMARY KEY (id),
     CONSTRAINT rejudge_batches_idempotency UNIQUE (tenant, idempotency_key),
     CONSTRAINT rejudge_batches_lane_fkey FOREIGN KEY (lane) REFERENCES lanes(name),

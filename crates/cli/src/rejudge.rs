@@ -15,6 +15,7 @@ use judge_relay_store::rejudge::Priority;
 use judge_relay_store::rejudge_batches::differences::{CHANGES, Difference, DifferenceFilter};
 use judge_relay_store::rejudge_batches::repeats::REPEAT_MAX;
 use judge_relay_store::rejudge_batches::{self as store, BatchRow, Control};
+use judge_relay_store::selection::Count;
 use uuid::Uuid;
 
 use super::conditions::{self, Conditions};
@@ -83,6 +84,9 @@ enum Verb {
         /// Leave out this submission, by id or external id; may be given several times.
         #[arg(long, value_name = "ID", value_parser = parse_id)]
         except: Vec<String>,
+        /// Apply this submission and no others; may be given several times.
+        #[arg(long, value_name = "ID", value_parser = parse_id, conflicts_with = "except")]
+        only: Vec<String>,
     },
 }
 
@@ -181,9 +185,10 @@ pub(super) fn rejudge(arguments: &Arguments) -> ExitCode {
         Verb::Resume { id } => batches::control(session, *id, Control::Resume).await.map(show),
         Verb::Cancel { id } => batches::control(session, *id, Control::Cancel).await.map(show),
         Verb::Diff { id, filter } => diff(session, *id, filter.clone()).await,
-        Verb::Apply { id, except } => {
-            let except = Some(resolve_all(session, except).await?);
-            batches::apply(session, *id, ApplyBatch { except }.into()).await.map(show)
+        Verb::Apply { id, except, only } => {
+            let except = Some(resolve_all(session, except).await?).filter(|ids| !ids.is_empty());
+            let only = Some(resolve_all(session, only).await?).filter(|ids| !ids.is_empty());
+            batches::apply(session, *id, ApplyBatch { except, only }.into()).await.map(show)
         }
     })
 }
@@ -304,6 +309,20 @@ fn show(row: BatchRow) -> CommandOutput {
     if !row.failures.is_empty() {
         let failures = row.failures.iter().map(|failed| vec![failed.submission_id.to_string(), failed.message.clone()]);
         text += &format!("\n\n{}", table(&["failed", "why"], &failures.collect::<Vec<_>>()));
+    }
+    let lines = |ids: &[Uuid]| ids.iter().map(|id| format!("\n  {id}")).collect::<String>();
+    if row.items.overtaken > 0 {
+        let (count, first) = (row.items.overtaken, lines(&row.overtaken));
+        text += &format!("\n\nSkipped, because they were rejudged or cancelled meanwhile: {count}{first}");
+    }
+    if let Some(arrived) = row.arrived.as_ref().filter(|arrived| arrived.count > 0) {
+        text += &format!(
+            "\n\nArrived meanwhile, and keep the old tests: {}{}\nTo cover them, start a batch with the same patch and \
+             conditions, and --from {}",
+            conditions::number(Count { count: arrived.count, is_exact: arrived.is_exact }),
+            lines(&arrived.examples),
+            operation::time(row.created_at)
+        );
     }
     CommandOutput::of(&row, text, true)
 }

@@ -177,6 +177,7 @@ pub(super) fn script_labels(language: Language) -> String {
         ("about", Label::About),
         ("newest", Label::TheNewest),
         ("changes", Label::WillChange),
+        ("unchanged", Label::SameVerdictApplied),
         ("left", Label::Left),
         ("once", Label::ShownOnce),
         ("done", Label::Done),

@@ -53,10 +53,12 @@ pub async fn rejudge(session: Session<'_>, id: SubmissionId, input: Input<Rejudg
     let (from, text) = found.ok_or(OperationError::NotFound("submission"))?;
     let text = text.ok_or_else(|| OperationError::NotNow(store::NO_REQUEST.to_owned()))?;
     let request = patch.as_ref().map(|patch| patch.apply(&text)).transpose().map_err(below_patch)?;
-    let (item, command) =
-        (RejudgeItem { submission: id, from, request }, store::RejudgeOrder { tenant, lane: &lane, by });
+    let (item, command) = (
+        RejudgeItem { submission: id, from, request },
+        store::RejudgeOrder { tenant, lane: &lane, by, patch: patch.as_ref() },
+    );
     let (creation, answered) = match &key {
-        Some(key) => session.store(store::rejudge_once(pool, item, &command, key, patch.as_ref())).await?,
+        Some(key) => session.store(store::rejudge_once(pool, item, &command, key)).await?,
         None => (Creation::New, session.store(store::rejudge(pool, item, &command)).await?),
     };
     stored_id(creation, id.0, "A rejudge of submission")?;

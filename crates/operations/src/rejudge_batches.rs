@@ -5,6 +5,7 @@ use judge_relay_store::rejudge::Priority;
 use judge_relay_store::rejudge_batches::differences::{Difference, DifferenceFilter};
 use judge_relay_store::rejudge_batches::patch_check::{self, PatchCheck};
 use judge_relay_store::rejudge_batches::repeats::REPEAT_MAX;
+use judge_relay_store::rejudge_batches::shadows::Choice;
 use judge_relay_store::rejudge_batches::{self as store, BatchRow, Control, NewBatch};
 use judge_relay_store::selection::Preview;
 use judge_relay_store::selection::queued::{self, Queued};
@@ -54,11 +55,13 @@ command! {
 }
 
 command! {
-    /// Exceptions when applying a shadow batch.
+    /// Which submissions of a shadow batch are applied; by default all.
     #[schema(as = ApplyBody)]
     pub struct ApplyBatch {
         /// Submissions whose verdict is to stay.
         pub except: Option<Vec<Uuid>>,
+        /// Instead of `except`: apply these submissions and no others.
+        pub only: Option<Vec<Uuid>>,
     }
 }
 
@@ -159,8 +162,14 @@ pub async fn control(session: Session<'_>, id: Uuid, control: Control) -> Outcom
 
 /// Starts to apply the verdicts of a compared shadow batch. Returns it as it is now.
 pub async fn apply(session: Session<'_>, id: Uuid, input: Input<ApplyBatch>) -> Outcome<BatchRow> {
-    let except = input.validated(|command, _| command.except.unwrap_or_default())?;
-    done(session.store(store::shadows::apply(session.pool, session.tenant, id, &except, session.by)).await?, "batch")?;
+    let ApplyBatch { except, only } = input.validated(|command, validation| {
+        if command.except.is_some() && command.only.is_some() {
+            validation.report("$.only", "cannot be combined with except; give one of them");
+        }
+        command
+    })?;
+    let choice = only.as_deref().map_or(Choice::Except(except.as_deref().unwrap_or_default()), Choice::Only);
+    done(session.store(store::shadows::apply(session.pool, session.tenant, id, choice, session.by)).await?, "batch")?;
     read(session, id).await
 }
 

@@ -22,18 +22,24 @@ pub async fn start_queued(pool: &Pool, batch: &NewBatch) {
     }
 }
 
-/// Begins or fails the next waiting items; returns how many.
+/// Begins, skips or fails the next waiting items; returns how many.
 pub async fn begin_next(pool: &Pool, batch: Uuid, patch: Option<&str>) -> Result<usize, StoreError> {
-    let (mut ready, mut failed) = (Vec::new(), Vec::new());
+    let (mut ready, mut overtaken, mut failed) = (Vec::new(), Vec::new(), Vec::new());
     for item in work::next(pool, batch, BEGUN_TOGETHER).await? {
-        let submission = item.submission;
+        let (submission, from) = (item.submission, item.from);
         match catch_item(async { prepare(item, patch) }).await {
-            Ok(Ok(generation_to_start)) => ready.push(generation_to_start),
+            Ok(Ok(Some(generation_to_start))) => ready.push(generation_to_start),
+            Ok(Ok(None)) => overtaken.extend(from.map(|from| (submission, from))),
             Ok(Err(message)) => failed.push((submission, message)),
             Err(panic) => failed.push((submission, panic.to_string())),
         }
     }
-    let reported = fail(pool, batch, &failed).await?;
+    let mut reported = fail(pool, batch, &failed).await?;
+    if !overtaken.is_empty() {
+        let skipped = work::skip(pool, batch, &overtaken).await?;
+        count("overtaken", skipped);
+        reported += skipped;
+    }
     if ready.is_empty() {
         return Ok(reported);
     }
@@ -77,20 +83,30 @@ pub fn count(outcome: &str, items: usize) {
     METRICS.rejudge_items_total.with_label_values(&[outcome]).inc_by(u64::try_from(items).unwrap_or(u64::MAX));
 }
 
-/// The generation to start, or why that is impossible.
-fn prepare(item: Next, patch: Option<&str>) -> Result<RejudgeItem, String> {
+/// The generation to start, or why that is impossible. `None` if newer decisions have left nothing to do.
+///
+/// The request ends up as if the batch had finished before the newer rejudges: it gets the parts that they have not replaced.
+fn prepare(item: Next, patch: Option<&str>) -> Result<Option<RejudgeItem>, String> {
     let from = item.from.ok_or("the tenant has no such submission any more")?;
+    if item.is_overtaken {
+        return Ok(None);
+    }
     if !item.has_request {
         return Err(judge_relay_store::rejudge::NO_REQUEST.to_owned());
     }
     let request = match (patch, item.body) {
         (Some(patch), Some(body)) => {
-            let patched = Patch::parse(patch.as_bytes()).and_then(|patch| patch.apply(&body));
-            Some(patched.map_err(|problems| describe(&problems))?)
+            let patch = Patch::parse(patch.as_bytes()).map_err(|problems| describe(&problems))?;
+            let mut parts = patch.parts();
+            parts.retain(|part| !item.newer_parts.iter().any(|newer| newer == part));
+            if parts.is_empty() {
+                return Ok(None);
+            }
+            Some(patch.apply_parts(&body, &parts).map_err(|problems| describe(&problems))?)
         }
         _ => None,
     };
-    Ok(RejudgeItem { submission: item.submission, from, request })
+    Ok(Some(RejudgeItem { submission: item.submission, from, request }))
 }
 
 /// The first few problems; the rest is counted.

@@ -197,6 +197,7 @@ diesel::table! {
         case_count -> Nullable<Int4>,
         cpu_time_ms -> Nullable<Int4>,
         compile_time_ms -> Nullable<Int4>,
+        decided_at -> Nullable<Jsonb>,
     }
 }
 
@@ -337,6 +338,7 @@ diesel::table! {
         body_hash -> Nullable<Bytea>,
         is_shadow -> Bool,
         repeat -> Int4,
+        patch_parts -> Nullable<Array<Text>>,
     }
 }
 
@@ -512,6 +514,7 @@ pub const TABLES: &[&str] = &[
     "expired_periods",
     "feed_readers",
     "first_accepts",
+    "import_runs",
     "imported_submissions",
     "instance_actors",
     "instances",

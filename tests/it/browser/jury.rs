@@ -115,3 +115,48 @@ fn a_problem_is_rejudged_compared_and_applied_but_for_one_in_seven_clicks() {
         browser.until_it_says("The patch is valid for all 3 requests").await;
     });
 }
+
+#[test]
+fn the_box_in_the_header_covers_all_pages_and_the_confirmation_lists_what_is_applied() {
+    on_dashboard(async |dashboard| {
+        let (browser, database) = (&dashboard.browser, connect(&dashboard.stack.postgres.url()).await);
+        for (external_id, user) in (1..).zip([0, 1, 0, 1, 1]) {
+            submit(dashboard, external_id, user, 0, ACCEPTED).await;
+        }
+        let verdicts = "select string_agg(left(coalesce(verdict, '-'), 1), '' order by external_id) from submissions where tenant = 'default'";
+        until(&database, verdicts, "aaaaa").await;
+        rows(&database, "update judge_requests set body = regexp_replace(body, 'verdict: [a-z]+', 'verdict: wa')")
+            .await;
+        dashboard.go("rejudges").await;
+        browser.write("[name='selection.problem_id']", "800").await;
+        browser.press("form.act button").await;
+        browser.press("dialog button[value=yes]").await;
+        browser.until("document.querySelector('[data-applies]')").await;
+        let batch = format!("rejudges/{}", rows(&database, "select id from rejudge_batches").await[0]);
+        submit(dashboard, 6, 0, 0, ACCEPTED).await;
+        let confirmation_lists = async |expected: &str| {
+            browser.press("form[data-url$=':apply'] button").await;
+            let listed =
+                "[...document.querySelectorAll('dialog td:first-child')].map((one) => one.innerText).join(' ')";
+            browser.until(&format!("{listed} === '{expected}'")).await;
+        };
+
+        // With a filter, it covers all that the filter shows.
+        dashboard.go(&format!("{batch}?limit=1&user_id=701")).await;
+        browser.press("[data-all]").await;
+        confirmation_lists("1 3").await;
+
+        dashboard.go(&format!("{batch}?limit=2")).await;
+        browser.press("[data-all]").await;
+        browser.press("[data-applies]").await;
+        confirmation_lists("1").await;
+        browser
+            .until("/^1 verdict will change.*keep the old tests: 1/.test(document.querySelector('dialog p').innerText)")
+            .await;
+        dashboard.check("apply-confirmation").await;
+        browser.press("dialog button[value=yes]").await;
+        browser.until_it_says("The new verdicts were applied").await;
+        until(&database, verdicts, "waaaaa").await;
+        browser.until("document.querySelectorAll('#arrived a').length === 1").await;
+    });
+}

@@ -6,6 +6,7 @@ mod cancel;
 mod command_line;
 mod exclusions;
 mod first_solves;
+mod overlaps;
 mod shadows;
 
 use judge_relay_protocol::submission::Applied;
@@ -140,7 +141,7 @@ async fn a_patched_text_is_pinned_to_its_generation_and_its_facts_are_used() {
         format!("{{\"test\":{}}}", request_text(3).split("\"test\":").nth(1).unwrap().strip_suffix('}').unwrap());
     let patch = judge_relay_protocol::heng::request::Patch::parse(patch.as_bytes()).unwrap();
     let request = patch.apply(&body.unwrap()).unwrap();
-    let command = rejudge::RejudgeOrder { tenant: TENANT, lane: rejudge::LANE, by: "ann" };
+    let command = rejudge::RejudgeOrder { tenant: TENANT, lane: rejudge::LANE, by: "ann", patch: None };
     let item = RejudgeItem { submission, from, request: Some(request) };
     assert_eq!(rejudge::rejudge(&database.pool, item, &command).await.unwrap(), Answered::Done(Generation(2)));
     let requests = "select generation, case_count, length(body) from judge_requests order by 1";
@@ -162,7 +163,7 @@ async fn a_generation_that_moved_on_is_not_rejudged_from_an_old_look() {
     let database = TestDatabase::fresh().await;
     let submission = database.submit(1).await[0];
     database.rejudge(submission).await;
-    let command = rejudge::RejudgeOrder { tenant: TENANT, lane: rejudge::LANE, by: "ann" };
+    let command = rejudge::RejudgeOrder { tenant: TENANT, lane: rejudge::LANE, by: "ann", patch: None };
     let item = RejudgeItem { submission, from: Generation(1), request: None };
     let answer = rejudge::rejudge(&database.pool, item, &command).await.unwrap();
     assert!(matches!(answer, Answered::Refused(_)), "{answer:?}");

@@ -6,17 +6,18 @@ use judge_relay::actors::operator::rejudge_runner::pass;
 use judge_relay_protocol::SubmissionId;
 use judge_relay_store::operator::Answered;
 use judge_relay_store::rejudge_batches as batches;
+use judge_relay_store::rejudge_batches::shadows::Choice;
 use judge_relay_store::rejudge_batches::{BatchRow, Control, NewBatch, differences, shadows};
 use judge_relay_store::selection::Selection;
 use judge_relay_supervision::Progress;
 use uuid::Uuid;
 
-use crate::harness::command::json_of;
+use crate::harness::command::{json_of, run};
 use crate::harness::engine::{Options, PATIENCE, Relay, on_relay, with_source};
 use crate::harness::seed::TENANT;
 use crate::harness::sweep::{cut_points, polled};
 
-async fn judged(relay: &Relay, problem: &str, number: usize) -> Vec<SubmissionId> {
+pub(super) async fn judged(relay: &Relay, problem: &str, number: usize) -> Vec<SubmissionId> {
     let mut ids = Vec::new();
     for _ in 0..number {
         let mut item = with_source("// verdict: wa");
@@ -28,7 +29,7 @@ async fn judged(relay: &Relay, problem: &str, number: usize) -> Vec<SubmissionId
 }
 
 /// From now on the judge answers otherwise for these.
-async fn changes_its_mind(relay: &Relay, ids: &[SubmissionId], word: &str) {
+pub(super) async fn changes_its_mind(relay: &Relay, ids: &[SubmissionId], word: &str) {
     for id in ids {
         let sql = format!(
             "update judge_requests set body = replace(body, 'verdict: wa', 'verdict: {word}') where submission_id = '{id}'"
@@ -56,17 +57,17 @@ async fn make(relay: &Relay, problem: &str) -> Uuid {
     batch.id
 }
 
-async fn read(relay: &Relay, id: Uuid) -> BatchRow {
+pub(super) async fn read(relay: &Relay, id: Uuid) -> BatchRow {
     batches::read(&relay.engine().pool, TENANT, id).await.unwrap().expect("it is there")
 }
 
-async fn apply(relay: &Relay, id: Uuid, but: &[Uuid]) {
-    let answered = shadows::apply(&relay.engine().pool, TENANT, id, but, "ann").await.unwrap();
+pub(super) async fn apply(relay: &Relay, id: Uuid, but: &[Uuid]) {
+    let answered = shadows::apply(&relay.engine().pool, TENANT, id, Choice::Except(but), "ann").await.unwrap();
     assert_eq!(answered, Answered::Done(()));
 }
 
 /// Passes of everything until the batch is in this state and nothing moves any more.
-async fn run_until(relay: &Relay, id: Uuid, state: &str) -> BatchRow {
+pub(super) async fn run_until(relay: &Relay, id: Uuid, state: &str) -> BatchRow {
     let started = Instant::now();
     loop {
         while pass(relay.engine()).await.expect("PostgreSQL answers") == Progress::More {}
@@ -125,7 +126,7 @@ fn nothing_that_stands_is_touched_until_an_operator_applies_the_differences() {
         assert_eq!(relay.database.rows(VERDICTS).await, ["1 wrong_answer 1", "2 accepted 2", "2 wrong_answer 2"]);
         let solved = format!("select submits, accepts from problem_stats_now where tenant = '{TENANT}'");
         assert_eq!(relay.database.row(&solved).await, "5 2");
-        let again = shadows::apply(&relay.engine().pool, TENANT, id, &[], "ann").await.unwrap();
+        let again = shadows::apply(&relay.engine().pool, TENANT, id, Choice::Except(&[]), "ann").await.unwrap();
         assert!(matches!(again, Answered::Refused(_)), "{again:?}");
     });
 }
@@ -156,6 +157,26 @@ fn what_was_rejudged_or_cancelled_meanwhile_is_left_out_and_reported() {
         let last = "select max(last_generation) from submissions where tenant = 'tenant'";
         assert_eq!(relay.database.row(last).await, "2", "nobody was judged a third time");
         assert_eq!(relay.standing(waiting).await, "cancelled 0 ∅");
+    });
+}
+
+#[test]
+fn only_the_named_are_applied_and_later_submissions_are_reported() {
+    on_relay(Options::default(), async |relay| {
+        let ids = judged(relay, "p", 3).await;
+        changes_its_mind(relay, &ids[..2], "ac").await;
+        let id = make(relay, "p").await;
+        assert_eq!(run_until(relay, id, "compared").await.arrived.unwrap().count, 0);
+        let later = judged(relay, "p", 1).await[0];
+        judged(relay, "other", 1).await;
+        let output = run(&relay.database, &["rejudge", "apply", &id.to_string(), "--only", &ids[1].to_string()]);
+        let text = String::from_utf8_lossy(&output.stdout);
+        assert!(text.contains(&format!("keep the old tests: 1\n  {later}")), "{output:?}");
+        let batch = run_until(relay, id, "done").await;
+        assert_eq!((batch.items.applied, batch.items.excluded), (1, 2));
+        assert_eq!(relay.database.rows(VERDICTS).await, ["1 wrong_answer 4", "2 accepted 1"]);
+        judged(relay, "p", 1).await;
+        assert_eq!(read(relay, id).await.arrived.unwrap().examples, [later.0], "what comes after it is no part of it");
     });
 }
 
@@ -219,7 +240,7 @@ fn make_repeated(relay: &Relay) -> Uuid {
 }
 
 /// Starts what the batch can start.
-async fn start_run(relay: &Relay) {
+pub(super) async fn start_run(relay: &Relay) {
     while pass(relay.engine()).await.unwrap() == Progress::More {}
 }
 

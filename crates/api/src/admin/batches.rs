@@ -5,6 +5,7 @@ use chrono::{DateTime, Utc};
 use judge_relay_operations::creation::Created;
 use judge_relay_operations::rejudge_batches::{self as batches, CreateBatch};
 use judge_relay_protocol::states::BatchState;
+use judge_relay_store::rejudge_batches::arrivals::Arrivals;
 use judge_relay_store::rejudge_batches::{BatchRow, Control};
 use judge_relay_store::{OrUnknown, rejudge_batches as store};
 use serde::Serialize;
@@ -67,6 +68,10 @@ pub struct BatchAnswer {
     pub changes: Vec<ChangeAnswer>,
     /// The first 100 items that could not be started; not included in lists.
     pub failures: Vec<FailureAnswer>,
+    /// The first 100 submissions that it skipped as `overtaken`; not included in lists.
+    pub overtaken: Vec<Uuid>,
+    /// Of a shadow batch that is compared or applied: the submissions that arrived meanwhile. Null in lists.
+    pub arrived: Option<Arrivals>,
 }
 
 /// The number of a batch's items in each state.
@@ -82,7 +87,7 @@ pub struct ItemsAnswer {
     pub parked: i64,
     /// Cancelled individually.
     pub cancelled: i64,
-    /// A newer rejudge came before their verdict.
+    /// Another rejudge or a cancellation came first.
     pub overtaken: i64,
     /// They could not be started or applied.
     pub failed: i64,
@@ -149,6 +154,8 @@ impl From<BatchRow> for BatchAnswer {
             finished_at: row.finished_at,
             changes: row.changes.into_iter().map(change).collect(),
             failures: row.failures.into_iter().map(failure).collect(),
+            overtaken: row.overtaken,
+            arrived: row.arrived,
         }
     }
 }

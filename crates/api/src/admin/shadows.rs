@@ -77,7 +77,7 @@ pub fn requested_differences(query: &Query) -> Result<(DifferenceFilter, Option<
 }
 
 /// Applies the verdicts of a compared shadow batch, each as a new generation. Submissions that were rejudged or
-/// cancelled meanwhile are left out. To discard the verdicts, cancel the batch.
+/// cancelled meanwhile are left out, and `arrived` reports those that are newer than the batch. To discard the verdicts, cancel the batch.
 #[utoipa::path(
     post, path = "/v1/admin/rejudge-batches/{id}:apply", tag = "operators", security(("bearer" = [])),
     params(

@@ -22,8 +22,11 @@ async function confirmAction(form, button, body) {
   let action = form.dataset.confirm ?? "";
   /** @type {string | number} */
   let number = 1;
-  if (form.dataset.changes !== undefined) {
-    effect.prepend(make("b", {}, fill(words.changes, Number(form.dataset.changes) - leftOut().size)), " ");
+  if (form.dataset.differences) {
+    const { changes, unchanged } = await chosenDifferences(form, body);
+    number = changes.length + unchanged;
+    effect.prepend(make("b", {}, fill(words.changes, changes.length)), " ");
+    content.push(tableOf(changes, changes.length), unchanged ? make("p", {}, fill(words.unchanged, unchanged)) : "");
   }
   if (form.dataset.preview !== undefined) {
     const response = await callApi(form, { ...body, dry_run: "true" });

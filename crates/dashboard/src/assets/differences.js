@@ -1,22 +1,99 @@
-// Which differences of a rejudge are applied. Unticked rows are remembered while the reader turns pages.
+// Which differences of a rejudge are applied. The ticks are remembered while the reader turns pages and changes filters.
 
-const LEFT_OUT_KEY = `left out of ${location.pathname}`;
+const TICKS_KEY = `ticks of ${location.pathname}`;
+const DIFFERENCE_FILTERS = ["change", "old_verdict", "new_verdict", "user_id", "problem_id", "language"];
 
-/** @returns {Set<string>} */
-function leftOut() {
-  return new Set(JSON.parse(sessionStorage.getItem(LEFT_OUT_KEY) ?? "[]"));
+/** @typedef {{others: boolean, rows: Record<string, boolean>}} Ticks `others` is for the rows that are not named. */
+
+/** @returns {Ticks} */
+function storedTicks() {
+  return JSON.parse(sessionStorage.getItem(TICKS_KEY) ?? '{"others": true, "rows": {}}');
+}
+
+/**
+ * @param {string[]} ids
+ * @param {boolean} isTicked
+ */
+function storeTicks(ids, isTicked, ticks = storedTicks()) {
+  for (const id of ids) {
+    if (isTicked === ticks.others) delete ticks.rows[id];
+    else ticks.rows[id] = isTicked;
+  }
+  sessionStorage.setItem(TICKS_KEY, JSON.stringify(ticks));
+}
+
+/** @type {Promise<unknown>} Ends when the header's box has reached the other pages. */
+let ticking = Promise.resolve();
+
+/**
+ * The differences of all pages that can be applied.
+ * @param {HTMLFormElement} form
+ * @param {[string, string][]} filters
+ */
+async function allDifferences(form, filters) {
+  const url = new URL(form.dataset.differences ?? "", location.href);
+  for (const [name, value] of [...filters, ["limit", "200"]]) url.searchParams.set(name, value);
+  /** @type {ApiObject[]} */
+  const rows = [];
+  for (;;) {
+    const page = await callApi(make("form", { "data-method": "GET", "data-url": url.href }), {});
+    rows.push(...page.items);
+    if (!page.next) return rows.filter((row) => row.state === "judged" && row.before !== row.after);
+    url.searchParams.set("after", page.next);
+  }
+}
+
+/**
+ * What the confirmation lists. The same rows go into `body`, so nothing else is applied.
+ * @param {HTMLFormElement} form
+ * @param {RequestBody} body
+ */
+async function chosenDifferences(form, body) {
+  await ticking;
+  const [rows, ticks] = [await allDifferences(form, []), storedTicks()];
+  const isTicked = (/** @type {ApiObject} */ row) => ticks.rows[row.submission_id] ?? ticks.others;
+  const exceptions = rows.filter((row) => isTicked(row) !== ticks.others);
+  body[ticks.others ? "except" : "only"] = exceptions.map((row) => JSON.stringify(row.submission_id));
+  const changes = rows.filter(isTicked).map((row) => ({
+    submission: row.external_id ?? row.submission_id,
+    user: row.user_name ?? row.user_id,
+    problem: row.problem_name ?? row.problem_id,
+    verdict_before: row.before,
+    verdict_after: row.after,
+  }));
+  return { changes, unchanged: ticks.others ? Number(form.dataset.unchanged) : 0 };
 }
 
 {
   const boxes = () => all(main, "input", "[data-applies]");
+  const filters = [...new URLSearchParams(location.search)].filter(
+    ([name, value]) => value && DIFFERENCE_FILTERS.includes(name),
+  );
   const restore = () => {
-    const ids = leftOut();
-    for (const box of boxes()) box.checked = !ids.has(box.value);
+    const { others, rows } = storedTicks();
+    for (const box of boxes()) box.checked = rows[box.value] ?? others;
+    const states = filters.length ? boxes().map((box) => box.checked) : [others, ...Object.values(rows)];
+    for (const header of all(main, "input", "[data-all-pages]")) {
+      header.checked = filters.length ? !states.includes(false) : others;
+      header.indeterminate = new Set(states).size > 1;
+    }
   };
-  document.addEventListener("change", () => {
-    const ids = leftOut();
-    for (const box of boxes()) ids[box.checked ? "delete" : "add"](box.value);
-    if (boxes().length) sessionStorage.setItem(LEFT_OUT_KEY, JSON.stringify([...ids]));
+  const tickAllPages = (/** @type {boolean} */ isTicked) => {
+    if (!filters.length) return storeTicks([], isTicked, { others: isTicked, rows: {} });
+    const shown = boxes().map((box) => box.value);
+    storeTicks(shown, isTicked);
+    const tickOthers = async () => {
+      const rows = await allDifferences(all(main, "form", "[data-differences]")[0], filters);
+      const hidden = rows.map((row) => row.submission_id).filter((id) => !shown.includes(id));
+      storeTicks(hidden, isTicked);
+    };
+    ticking = ticking.then(tickOthers).catch(showFailure);
+  };
+  document.addEventListener("change", ({ target }) => {
+    if (!(target instanceof HTMLInputElement)) return;
+    if (target.matches("[data-applies]")) storeTicks([target.value], target.checked);
+    if (target.matches("[data-all-pages]")) tickAllPages(target.checked);
+    restore();
   });
   document.addEventListener("page-updated", restore);
   restore();

@@ -36,9 +36,6 @@ function bodyOf(form) {
     const earlier = place[name];
     place[name] = field.dataset.kind === "item" ? [...(Array.isArray(earlier) ? earlier : []), text] : text;
   }
-  // Includes rows on other pages of the differences.
-  if (form.dataset.changes !== undefined && leftOut().size)
-    body.except = [...leftOut()].map((id) => JSON.stringify(id));
   return body;
 }
 

@@ -14,11 +14,11 @@ function shownValue(name, value) {
 }
 
 /** @param {ApiObject[] | undefined} items */
-function tableOf(items) {
+function tableOf(items, shown = ITEMS_SHOWN) {
   if (!items?.length) return "";
   const columns = [...new Set(items.flatMap(Object.keys))].filter((name) => items.some((item) => item[name] != null));
   const heads = columns.map((name) => make("th", { scope: "col" }, apiText(name)));
-  const rows = items.slice(0, ITEMS_SHOWN).map((item) => {
+  const rows = items.slice(0, shown).map((item) => {
     return make("tr", {}, ...columns.map((name) => make("td", {}, shownValue(name, String(item[name] ?? "")))));
   });
   const table = make("table", {}, make("thead", {}, make("tr", {}, ...heads)), make("tbody", {}, ...rows));

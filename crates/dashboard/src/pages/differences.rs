@@ -32,7 +32,7 @@ pub(super) async fn section(context: &PageContext, batch: &BatchAnswer) -> Resul
             @if rows.is_empty() { (empty(context, L::NoMatchingDifference)) } @else {
                 div.scroll { table.cards.difference-rows {
                     thead { tr {
-                        @if has_boxes { th.tick { label { input type="checkbox" checked data-all; span.skip { (context.label(L::ChooseAll)) } } } }
+                        @if has_boxes { th.tick { label { input type="checkbox" checked data-all data-all-pages; span.skip { (context.label(L::ChooseAllPages)) } } } }
                         @for head in [L::Submission, L::User, L::Problem, L::ProgramLanguage, L::Before, L::After] { th { (context.label(head)) } }
                         @if batch.shadow { th { (context.label(L::Outcome)) } }
                     } }
@@ -79,7 +79,7 @@ fn line(context: &PageContext, batch: &BatchAnswer, row: &Difference, has_boxes:
     runs.sort();
     html! { tr data-key=(row.submission_id) {
         // An unstable submission whose last run has the old verdict does not change.
-        @if has_boxes { td.tick { @if row.before.as_ref() != Some(&row.after) {
+        @if has_boxes { td.tick { @if row.before.as_ref() != Some(&row.after) && row.state == ItemState::Judged {
             input type="checkbox" checked data-applies value=(row.submission_id) aria-label={ (context.label(L::Apply)) " " (name) } translate="no";
         } } }
         td { (external_link(context, row.submission_id, row.external_id.as_deref())) }
@@ -120,7 +120,14 @@ pub(super) fn shadow_state_label(batch: &BatchAnswer) -> L {
     }
 }
 
-/// The apply and discard buttons, with the number of verdicts affected. The script sends the deselected rows along.
+/// A sentence on the submissions that are newer than a comparison, if there are any.
+pub(super) fn arrived(context: &PageContext, batch: &BatchAnswer) -> Option<String> {
+    let arrived = batch.arrived.as_ref().filter(|arrived| arrived.count > 0)?;
+    let count = number(arrived.count);
+    Some(context.named(L::ArrivedMeanwhile, &if arrived.is_exact { count } else { context.named(L::About, &count) }))
+}
+
+/// The apply and discard buttons. The script lists the ticked rows in the confirmation, and sends them along.
 pub(super) fn decision(context: &PageContext, batch: &BatchAnswer, name: &str) -> Markup {
     let call = |verb: &str| context.api(&format!("admin/rejudge-batches/{}:{verb}", batch.id));
     let changed: i64 = batch.changes.iter().map(|change| change.count).sum();
@@ -128,8 +135,10 @@ pub(super) fn decision(context: &PageContext, batch: &BatchAnswer, name: &str) -
     html! {
         @if context.may_operate() {
             @if batch.state == BatchState::Compared {
-                form.act data-url=(call("apply")) data-changes=(changed) data-confirm=(context.named(L::ApplyBatch, name))
-                    data-ask={ (context.label(L::ApplyAsks)) @if let Some(unstable @ 1..) = batch.unstable { " " (context.named(L::UnstableAreApplied, &number(unstable))) } }
+                form.act data-url=(call("apply")) data-differences=(context.api(&format!("admin/rejudge-batches/{}/differences", batch.id)))
+                    data-unchanged=(batch.items.judged - changed) data-confirm=(context.named(L::ApplyBatch, name))
+                    data-ask={ (context.label(L::ApplyAsks)) @if let Some(unstable @ 1..) = batch.unstable { " " (context.named(L::UnstableAreApplied, &number(unstable))) }
+                        @if let Some(text) = arrived(context, batch) { " " (text) } }
                     { button { (context.label(L::Apply)) } }
             }
             @if batch.state.is_any_of(&[BatchState::Running, BatchState::Paused, BatchState::Compared]) {

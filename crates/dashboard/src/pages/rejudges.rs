@@ -10,8 +10,9 @@ use judge_relay_store::rejudge_batches as store;
 use judge_relay_store::search::choices;
 use judge_relay_store::selection::Selection;
 use maud::{Markup, html};
+use uuid::Uuid;
 
-use super::differences::{self, decision, shadow_state_label};
+use super::differences::{self, arrived, decision, shadow_state_label};
 use super::rejudge_form::new_batch;
 use crate::context::PageContext;
 use crate::labels::{Label as L, fill};
@@ -162,6 +163,7 @@ pub(super) async fn batch(context: &PageContext, id: &str) -> Result<Page, ApiEr
                 div { dt { (context.label(L::BatchId)) } dd { (copyable(context, &batch.id.to_string())) } }
             }
         }
+        (not_covered(context, &batch))
         (changes(context, &batch))
         (differences)
         (failures(context, &batch))
@@ -204,6 +206,19 @@ fn changes(context: &PageContext, batch: &BatchAnswer) -> Markup {
                     }
                 } }
             }
+        }
+    }
+}
+
+/// The submissions that keep other tests than the batch's.
+fn not_covered(context: &PageContext, batch: &BatchAnswer) -> Markup {
+    let links = |ids: &[Uuid]| html! { p { @for id in ids { (submission_link(context, *id)) " " } } };
+    html! {
+        @if let (Some(text), Some(found)) = (arrived(context, batch), &batch.arrived) {
+            section.sheet.stack #arrived { p.alarm { (text) } p { (context.label(L::RejudgeArrived)) } (links(&found.examples)) }
+        }
+        @if batch.items.overtaken > 0 {
+            section.sheet.stack #overtaken { p { (context.named(L::SkippedForNewer, &number(batch.items.overtaken))) } (links(&batch.overtaken)) }
         }
     }
 }

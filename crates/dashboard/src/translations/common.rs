@@ -353,7 +353,7 @@ labels! {
     Matching "{} match." "匹配 {} 项。"
     About "about {}" "约 {}"
     TheNewest "The newest of them:" "其中最新的："
-    WillChange "{} verdicts will change." "将改变 {} 个结果。"
+    WillChange "{} verdict will change.|{} verdicts will change." "将改变 {} 个结果。|将改变 {} 个结果。"
     Left "{} left" "剩余 {} 项"
     ShownOnce "This is shown only once" "仅显示一次"
     Done "done" "完成"

@@ -63,6 +63,11 @@ labels! {
     GainsAccepted "Gains accepted" "变为通过"
     UnstableVerdict "Unstable" "不稳定"
     UnstableAreApplied "Unstable verdicts: {}. For these, the last run counts." "有 {} 个结果不稳定，以最后一次评测为准。"
-    UntickToKeep "Untick a row to keep its old verdict. Apply also covers rows that a filter hides." "取消勾选可保留原结果。应用时也包括被筛选隐藏的行。"
+    UntickToKeep "Untick a row to keep its old verdict. The box in the header covers all pages of this list. Apply also covers ticked rows that a filter hides." "取消勾选可保留原结果。表头的复选框作用于此列表的所有页。应用时也包括被筛选隐藏的已勾选行。"
+    ChooseAllPages "Select all, on all pages" "全选所有页"
+    SameVerdictApplied "Further submissions that keep their verdict, but get the new tests and results: {}." "另有 {} 个提交结果不变，但将采用新的测试数据和评测详情。"
+    ArrivedMeanwhile "Submissions that arrived after this batch began, and keep the old tests: {}." "有 {} 个提交在此批次开始后到达，仍使用旧的测试数据。"
+    RejudgeArrived "To cover them, start another batch for what was submitted since this one began. The newest:" "如需重判它们，请为此批次开始后的提交新建一个批次。最新的有："
+    SkippedForNewer "Skipped, because they were rejudged or cancelled meanwhile: {}." "已跳过 {} 个提交：它们在此期间被重判或取消。"
     NoMatchingDifference "No difference matches." "没有匹配的差异。"
 }

@@ -62,7 +62,7 @@ pub struct RejudgeItem {
     pub request: Option<JudgeRequest>,
 }
 
-/// The tenant, lane and operator of a rejudge.
+/// The tenant, lane, operator and patch of a rejudge.
 #[derive(Clone, Copy, Debug)]
 pub struct RejudgeOrder<'a> {
     pub tenant: &'a str,
@@ -70,6 +70,8 @@ pub struct RejudgeOrder<'a> {
     pub lane: &'a str,
     /// The operator, for the audit log.
     pub by: &'a str,
+    /// The patch of a single rejudge; that of a batch is in its row. Older batches leave its parts alone.
+    pub patch: Option<&'a Patch>,
 }
 
 /// Starts new generations in the caller's transaction and returns them. It skips submissions that belong to another
@@ -108,14 +110,13 @@ pub async fn rejudge_once(
     item: RejudgeItem,
     command: &RejudgeOrder<'_>,
     key: &str,
-    patch: Option<&Patch>,
 ) -> StoreResult<(Creation, Answered<Generation>)> {
     // The update changes nothing; it waits for a concurrent use of the key, and returns its row.
     const TAKE: &str = "
         insert into rejudge_keys as k (tenant, idempotency_key, submission_id, body_hash) values ($1, $2, $3, $4)
         on conflict (tenant, idempotency_key) do update set generation = k.generation
         returning submission_id, submission_id = $3 and body_hash = $4, generation";
-    let hash = hash_of(&serde_json::json!({ "lane": command.lane, "patch": patch.map(Patch::sorted) }));
+    let hash = hash_of(&serde_json::json!({ "lane": command.lane, "patch": command.patch.map(Patch::sorted) }));
     let key_row = rejudge_keys::table.find((command.tenant, key));
     let mut connection = pool.get().await?;
     connection

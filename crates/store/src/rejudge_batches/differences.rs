@@ -9,6 +9,7 @@ use utoipa::{IntoParams, ToSchema};
 use uuid::Uuid;
 
 use crate::reports::decoded;
+use crate::sql::template;
 use crate::statement::statement;
 use crate::{OrUnknown, Pool, StoreResult};
 
@@ -26,8 +27,8 @@ pub struct Difference {
     /// The new verdict: that of the last run.
     #[schema(value_type = String)]
     pub after: OrUnknown<Verdict>,
-    /// `judged`: the new verdict is in effect or, in a shadow batch, not applied yet. After a shadow batch is applied:
-    /// `applied`, `excluded` or `overtaken`.
+    /// `judged`: the new verdict is in effect or, in a shadow batch, not applied yet. In a shadow batch also `applied`,
+    /// `excluded`, or `overtaken`: it was rejudged or cancelled meanwhile, and is not applied.
     #[schema(value_type = String, example = "judged")]
     pub state: OrUnknown<ItemState>,
     /// In a shadow batch, the copy that was judged. Read it like a submission to see its cases.
@@ -78,18 +79,19 @@ pub async fn list(
     after: Option<Uuid>,
     limit: i64,
 ) -> StoreResult<Vec<Difference>> {
-    let rows: Vec<String> = statement::<Text>(include_str!("differences.sql"))
-        .bind::<SqlUuid, _>(batch)
-        .bind::<Text, _>(tenant)
-        .bind::<SqlUuid, _>(after.unwrap_or_default())
-        .bind::<BigInt, _>(limit)
-        .bind::<Nullable<Text>, _>(&filter.change)
-        .bind::<Nullable<Text>, _>(&filter.old_verdict)
-        .bind::<Nullable<Text>, _>(&filter.new_verdict)
-        .bind::<Nullable<Text>, _>(&filter.user_id)
-        .bind::<Nullable<Text>, _>(&filter.problem_id)
-        .bind::<Nullable<Text>, _>(&filter.language)
-        .load(&mut pool.get().await?)
-        .await?;
+    let rows: Vec<String> =
+        statement::<Text>(template!("differences.sql", applicable = include_str!("applicable.sql")))
+            .bind::<SqlUuid, _>(batch)
+            .bind::<Text, _>(tenant)
+            .bind::<SqlUuid, _>(after.unwrap_or_default())
+            .bind::<BigInt, _>(limit)
+            .bind::<Nullable<Text>, _>(&filter.change)
+            .bind::<Nullable<Text>, _>(&filter.old_verdict)
+            .bind::<Nullable<Text>, _>(&filter.new_verdict)
+            .bind::<Nullable<Text>, _>(&filter.user_id)
+            .bind::<Nullable<Text>, _>(&filter.problem_id)
+            .bind::<Nullable<Text>, _>(&filter.language)
+            .load(&mut pool.get().await?)
+            .await?;
     rows.iter().map(|text| decoded(text)).collect()
 }

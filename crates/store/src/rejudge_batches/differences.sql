@@ -14,7 +14,17 @@
 select row_to_json(d)::text
 from (
     select
-        i.submission_id, i.verdict_before as before, i.verdict_after as after, i.state, i.shadow_id,
+        i.submission_id, i.verdict_before as before, i.verdict_after as after, i.shadow_id,
+        case
+            -- Applying the batch will skip it.
+            when i.state = 'judged'
+                and (select state from rejudge_batches where id = $1) in ('compared', 'applying')
+                and not exists (
+                    {applicable}
+                )
+                then 'overtaken'
+            else i.state
+        end as state,
         i.earlier_verdicts || i.verdict_after as runs,
         i.verdict_after <> any(i.earlier_verdicts) as unstable,
         s.external_id, s.user_id, s.problem_id, r.language,

@@ -1,10 +1,10 @@
--- Returns the next shadow verdicts to apply: the original submission and its generation, and the shadow's attempt,
+-- Returns the next shadow verdicts to apply: the original submission, and the shadow's attempt,
 -- finish body, request and verdict order.
 --
 -- $1: batch id
 -- $2: maximum number of items
 
-select i.submission_id, i.generation, shadow.verdict_judge_id, r.body, q.body, r.verdict_order
+select i.submission_id, shadow.verdict_judge_id, r.body, q.body, r.verdict_order
 from rejudge_items i
 join submissions shadow on shadow.id = i.shadow_id
 join results r on r.submission_id = shadow.id and r.judge_id = shadow.verdict_judge_id and r.disposition = 'applied'

@@ -4,6 +4,7 @@
 //! a time, [`work::settle`] records how they ended, and [`work::finish`] ends the batch. The lock on the batch's row
 //! admits one replica at a time.
 
+pub mod arrivals;
 pub mod differences;
 pub mod patch_check;
 pub mod repeats;
@@ -80,6 +81,7 @@ async fn create_in(connection: &mut AsyncPgConnection, batch: &NewBatch) -> Stor
         content["include_queued"] = include_queued.into();
     }
     let hash = hash_of(&content);
+    let parts = batch.patch.as_ref().and_then(|text| Patch::parse(text.as_bytes()).ok()).map(|patch| patch.parts());
     let inserted = diesel::insert_into(rejudge_batches::table)
         .values((
             rejudge_batches::id.eq(batch.id),
@@ -88,6 +90,7 @@ async fn create_in(connection: &mut AsyncPgConnection, batch: &NewBatch) -> Stor
             rejudge_batches::created_by.eq(&batch.created_by),
             rejudge_batches::selection.eq(&selection),
             rejudge_batches::patch.eq(&batch.patch),
+            rejudge_batches::patch_parts.eq(parts),
             rejudge_batches::lane.eq(&batch.lane),
             rejudge_batches::open_max.eq(batch.open_max),
             rejudge_batches::idempotency_key.eq(&batch.idempotency_key),
@@ -197,7 +200,7 @@ pub struct ItemCounts {
     pub parked: i64,
     /// Their generation was cancelled individually.
     pub cancelled: i64,
-    /// A newer rejudge came before their verdict.
+    /// Another rejudge or a cancellation came first.
     pub overtaken: i64,
     /// They could not be begun, or not applied.
     pub failed: i64,
@@ -266,6 +269,11 @@ pub struct BatchRow {
     pub unstable: Option<i64>,
     /// The first failed items. Empty in lists.
     pub failures: Vec<ItemFailure>,
+    /// The submissions of the first overtaken items. Empty in lists.
+    #[serde(default)]
+    pub overtaken: Vec<Uuid>,
+    /// What a comparison has missed. Not in lists.
+    pub arrived: Option<arrivals::Arrivals>,
 }
 
 /// Up to `limit` batches of a tenant, the newest first; only those older than `before`, if it is given.
@@ -285,5 +293,7 @@ pub async fn read(pool: &Pool, tenant: &str, id: Uuid) -> StoreResult<Option<Bat
     let sql = include_str!("read.sql");
     let rows: Vec<String> =
         statement::<Text>(sql).bind::<Text, _>(tenant).bind::<SqlUuid, _>(id).load(&mut pool.get().await?).await?;
-    rows.into_iter().next().map(|text| decoded(&text)).transpose()
+    let Some(text) = rows.into_iter().next() else { return Ok(None) };
+    let batch: BatchRow = decoded(&text)?;
+    Ok(Some(BatchRow { arrived: arrivals::since(pool, tenant, &batch).await?, ..batch }))
 }

@@ -1,10 +1,18 @@
 -- Returns the waiting items that a running batch may start within its `open_max`: the submission, its generation,
--- whether it has a request, and the request if the batch has a patch.
+-- whether it has a request, the request if the batch has a patch, and what was decided after the batch was created.
 --
 -- $1: batch id
 -- $2: maximum number of items
 
-select i.submission_id, s.generation, r.submission_id is not null, case when b.patch is not null then r.body end
+select
+    i.submission_id, s.generation, r.submission_id is not null, case when b.patch is not null then r.body end,
+    array(select key from jsonb_each_text(r.decided_at) where value::timestamptz > b.created_at),
+    coalesce(
+        s.state = 'cancelled' and s.updated_at > b.created_at
+        -- Without a patch, it would only repeat the newer rejudge. A comparison does that on purpose.
+        or b.patch is null and not b.is_shadow and (r.decided_at ->> 'rejudge')::timestamptz > b.created_at,
+        false
+    )
 from rejudge_batches b
 cross join lateral (
     (

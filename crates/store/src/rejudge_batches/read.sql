@@ -1,4 +1,4 @@
--- Returns one rejudge batch as JSON for `BatchRow`, with its changed verdicts and first failures.
+-- Returns one rejudge batch as JSON for `BatchRow`, with its changed verdicts, and the first failed and overtaken items.
 --
 -- $1: tenant
 -- $2: batch id
@@ -44,6 +44,9 @@ select json_build_object(
         select count(*)
         from rejudge_items i
         where b.repeat > 1 and i.batch_id = b.id and i.verdict_after <> any(i.earlier_verdicts)
+    ),
+    'overtaken', array(
+        select submission_id from rejudge_items i where i.batch_id = b.id and i.state = 'overtaken' order by submission_id limit 100
     ),
     'failures', (
         select coalesce(json_agg(f), '[]')

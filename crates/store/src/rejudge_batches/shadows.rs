@@ -10,7 +10,7 @@ use std::time::Duration;
 
 use bytes::Bytes;
 use chrono::{DateTime, Utc};
-use diesel::sql_types::{Array, Binary, Integer, Nullable, Text, Uuid as SqlUuid};
+use diesel::sql_types::{Array, Binary, Bool, Integer, Nullable, Text, Uuid as SqlUuid};
 use diesel::{ExpressionMethods, QueryDsl, Queryable};
 use diesel_async::{AsyncConnection, AsyncPgConnection, RunQueryDsl};
 use judge_relay_protocol::heng::request::JudgeRequest;
@@ -26,7 +26,7 @@ use crate::operator::audit::{self, Action, DONE};
 use crate::rejudge::{self, RejudgeItem, RejudgeOrder};
 use crate::results::{self, Incoming, ResultRules, Via};
 use crate::schema::{rejudge_batches, submissions};
-use crate::sql::clock_timestamp;
+use crate::sql::{clock_timestamp, template};
 use crate::statement::{command, statement};
 use crate::{OrUnknown, Pool, StoreError, StoreResult, cancel, cutover};
 
@@ -82,8 +82,17 @@ pub async fn withdraw(pool: &Pool, batch: Uuid, limit: i32) -> StoreResult<usize
     Ok(answered.iter().filter(|answer| matches!(answer, Answered::Done(_))).count())
 }
 
-/// Starts applying a compared batch, leaving out the submissions in `except`, and writes the audit log.
-pub async fn apply(pool: &Pool, tenant: &str, id: Uuid, except: &[Uuid], by: &str) -> StoreResult<Answered<()>> {
+/// Which submissions of a compared batch are applied.
+#[derive(Clone, Copy, Debug)]
+pub enum Choice<'a> {
+    /// All but these.
+    Except(&'a [Uuid]),
+    /// These and no others.
+    Only(&'a [Uuid]),
+}
+
+/// Starts applying a compared batch, and writes the audit log.
+pub async fn apply(pool: &Pool, tenant: &str, id: Uuid, choice: Choice<'_>, by: &str) -> StoreResult<Answered<()>> {
     let mut connection = pool.get().await?;
     connection
         .transaction(async |connection| {
@@ -103,9 +112,14 @@ pub async fn apply(pool: &Pool, tenant: &str, id: Uuid, except: &[Uuid], by: &st
             let mut excluded = 0;
             if refusal.is_none() {
                 let sql = "update rejudge_items set state = 'excluded', updated_at = clock_timestamp()
-                           where batch_id = $1 and submission_id = any($2) and state = 'judged'";
-                excluded =
-                    command(sql).bind::<SqlUuid, _>(id).bind::<Array<SqlUuid>, _>(except).execute(connection).await?;
+                           where batch_id = $1 and state = 'judged' and (submission_id in (select unnest($2))) = $3";
+                let (Choice::Except(named) | Choice::Only(named)) = choice;
+                excluded = command(sql)
+                    .bind::<SqlUuid, _>(id)
+                    .bind::<Array<SqlUuid>, _>(named)
+                    .bind::<Bool, _>(matches!(choice, Choice::Except(_)))
+                    .execute(connection)
+                    .await?;
                 diesel::update(batch)
                     .set((
                         rejudge_batches::state.eq(BatchState::Applying.as_str()),
@@ -128,7 +142,6 @@ pub async fn apply(pool: &Pool, tenant: &str, id: Uuid, except: &[Uuid], by: &st
 #[derive(Queryable)]
 struct Judged {
     submission: Uuid,
-    from: i32,
     judge_id: Uuid,
     body: Vec<u8>,
     request: String,
@@ -136,7 +149,7 @@ struct Judged {
 }
 
 /// Applies the next verdicts of a batch. One transaction starts a new generation of each submission, applies the
-/// verdict as usual and marks the item. A submission that was rejudged or cancelled meanwhile is skipped.
+/// verdict as usual and marks the item. It skips the items that are overtaken (`applicable.sql`).
 ///
 /// Returns the number of items handled, or `None` if the batch is locked or not being applied.
 pub async fn apply_next(pool: &Pool, batch: Uuid, rules: &ResultRules, limit: i32) -> StoreResult<Option<usize>> {
@@ -152,13 +165,13 @@ pub async fn apply_next(pool: &Pool, batch: Uuid, rules: &ResultRules, limit: i3
                 .load(connection)
                 .await?;
             let Some((tenant, lane, by)) = found.into_iter().next() else { return Ok(None) };
-            type Types = (SqlUuid, Integer, SqlUuid, Binary, Text, Nullable<Array<Text>>);
+            type Types = (SqlUuid, SqlUuid, Binary, Text, Nullable<Array<Text>>);
             let rows: Vec<Judged> = statement::<Types>(include_str!("judged_shadows.sql"))
                 .bind::<SqlUuid, _>(batch)
                 .bind::<Integer, _>(limit)
                 .load(connection)
                 .await?;
-            let command = RejudgeOrder { tenant: &tenant, lane: &lane, by: &by };
+            let command = RejudgeOrder { tenant: &tenant, lane: &lane, by: &by, patch: None };
             apply_these(connection, batch, &rows, &command, rules).await?;
             Ok(Some(rows.len()))
         })
@@ -180,15 +193,15 @@ async fn apply_these(
     by: &RejudgeOrder<'_>,
     rules: &ResultRules,
 ) -> StoreResult<()> {
-    let to_item = |row: &Judged| {
+    let generations = applicable(connection, batch, rows).await?;
+    let to_item = |(row, from): (&Judged, i32)| {
         let request = JudgeRequest::parse(row.request.as_bytes())
             .map_err(|_| StoreError::Refused(format!("the request of {}'s shadow cannot be read", row.submission)))?;
-        Ok(RejudgeItem { submission: SubmissionId(row.submission), from: Generation(row.from), request: Some(request) })
+        Ok(RejudgeItem { submission: SubmissionId(row.submission), from: Generation(from), request: Some(request) })
     };
-    let items: Vec<RejudgeItem> = rows.iter().map(to_item).collect::<StoreResult<_>>()?;
-    let cancelled = cancelled_among(connection, &items).await?;
-    let items: Vec<RejudgeItem> = items.into_iter().filter(|item| !cancelled.contains(&item.submission.0)).collect();
-    let started = rejudge::start_generations(connection, &items, by, None).await?;
+    let kept = rows.iter().filter_map(|row| Some((row, (*generations.get(&row.submission)?)?)));
+    let items: Vec<RejudgeItem> = kept.map(to_item).collect::<StoreResult<_>>()?;
+    let started = rejudge::start_generations(connection, &items, by, Some(batch)).await?;
     let finish = |row: &Judged| {
         let generation = *started.get(&SubmissionId(row.submission))?;
         // Derive a new judge id, because the shadow's own id is already in the inbox.
@@ -213,12 +226,22 @@ async fn apply_these(
     mark(connection, batch, rows, &started).await
 }
 
-/// Locks the submissions in id order, like every other writer, and returns the cancelled ones.
-async fn cancelled_among(connection: &mut AsyncPgConnection, items: &[RejudgeItem]) -> StoreResult<Vec<Uuid>> {
-    let ids: Vec<Uuid> = items.iter().map(|item| item.submission.0).collect();
+/// Locks the submissions in id order, like every other writer. Returns the generation of each, unless its item is overtaken.
+async fn applicable(
+    connection: &mut AsyncPgConnection,
+    batch: Uuid,
+    rows: &[Judged],
+) -> StoreResult<HashMap<Uuid, Option<i32>>> {
+    let ids: Vec<Uuid> = rows.iter().map(|row| row.submission).collect();
     let named = submissions::table.filter(submissions::id.eq_any(&ids)).select(submissions::id);
-    named.clone().order(submissions::id).for_update().execute(connection).await?;
-    Ok(named.filter(submissions::state.eq("cancelled")).load(connection).await?)
+    named.order(submissions::id).for_update().execute(connection).await?;
+    let sql = template!("applicable_items.sql", applicable = include_str!("applicable.sql"));
+    let found: Vec<(Uuid, Option<i32>)> = statement::<(SqlUuid, Nullable<Integer>)>(sql)
+        .bind::<SqlUuid, _>(batch)
+        .bind::<Array<SqlUuid>, _>(&ids)
+        .load(connection)
+        .await?;
+    Ok(found.into_iter().collect())
 }
 
 async fn mark(

@@ -91,22 +91,29 @@ pub struct Next {
     pub has_request: bool,
     /// The request, if the batch has a patch.
     pub body: Option<String>,
+    /// The parts of the request that were patched by rejudges that are newer than the batch.
+    pub newer_parts: Vec<String>,
+    /// Has a newer rejudge or cancellation left the batch nothing to do, whatever its patch has?
+    pub is_overtaken: bool,
 }
 
 /// Returns up to `limit` waiting items that the batch may start now.
 pub async fn next(pool: &Pool, batch: Uuid, limit: i32) -> StoreResult<Vec<Next>> {
     let sql = include_str!("next_items.sql");
-    type Types = (SqlUuid, Nullable<Integer>, Bool, Nullable<Text>);
-    let rows: Vec<(Uuid, Option<i32>, bool, Option<String>)> = statement::<Types>(sql)
+    type Types = (SqlUuid, Nullable<Integer>, Bool, Nullable<Text>, Array<Text>, Bool);
+    type Row = (Uuid, Option<i32>, bool, Option<String>, Vec<String>, bool);
+    let rows: Vec<Row> = statement::<Types>(sql)
         .bind::<SqlUuid, _>(batch)
         .bind::<Integer, _>(limit)
         .load(&mut pool.get().await?)
         .await?;
-    let next = |(id, generation, has_request, body): (Uuid, Option<i32>, bool, Option<String>)| Next {
+    let next = |(id, generation, has_request, body, newer_parts, is_overtaken): Row| Next {
         submission: SubmissionId(id),
         from: generation.map(Generation),
         has_request,
         body,
+        newer_parts,
+        is_overtaken,
     };
     Ok(rows.into_iter().map(next).collect())
 }
@@ -133,7 +140,7 @@ pub async fn begin(pool: &Pool, batch: Uuid, items: &[RejudgeItem]) -> StoreResu
                 .await?;
             let Some((tenant, lane, by, open_max, is_shadow)) = found.into_iter().next() else { return Ok(None) };
             let items = still_waiting(connection, batch, items, open_max).await?;
-            let command = RejudgeOrder { tenant: &tenant, lane: &lane, by: &by };
+            let command = RejudgeOrder { tenant: &tenant, lane: &lane, by: &by, patch: None };
             if is_shadow {
                 return shadows::begin(connection, batch, &items, &command).await.map(Some);
             }
@@ -192,6 +199,21 @@ pub async fn fail(pool: &Pool, batch: Uuid, failed: &[(SubmissionId, String)]) -
         .bind::<SqlUuid, _>(batch)
         .bind::<Array<SqlUuid>, _>(failed.iter().map(|item| item.0.0).collect::<Vec<_>>())
         .bind::<Array<Text>, _>(failed.iter().map(|item| &*item.1).collect::<Vec<_>>())
+        .execute(&mut pool.get().await?)
+        .await?;
+    Ok(marked)
+}
+
+/// Marks waiting items as overtaken, each by the generation that its submission has. Returns their number.
+pub async fn skip(pool: &Pool, batch: Uuid, skipped: &[(SubmissionId, Generation)]) -> StoreResult<usize> {
+    let sql =
+        "update rejudge_items i set state = 'overtaken', generation = m.generation, updated_at = clock_timestamp()
+               from unnest($2::uuid[], $3::int[]) as m (id, generation)
+               where i.batch_id = $1 and i.submission_id = m.id and i.state = 'waiting'";
+    let marked = command(sql)
+        .bind::<SqlUuid, _>(batch)
+        .bind::<Array<SqlUuid>, _>(skipped.iter().map(|(id, _)| id.0).collect::<Vec<_>>())
+        .bind::<Array<Integer>, _>(skipped.iter().map(|(_, generation)| generation.0).collect::<Vec<_>>())
         .execute(&mut pool.get().await?)
         .await?;
     Ok(marked)

@@ -4,7 +4,7 @@ use std::collections::HashMap;
 
 use diesel::sql_types::{Array, Integer, Nullable, Text, Uuid as SqlUuid};
 use diesel_async::{AsyncPgConnection, RunQueryDsl};
-use judge_relay_protocol::heng::request::JudgeRequest;
+use judge_relay_protocol::heng::request::{JudgeRequest, Patch};
 use judge_relay_protocol::model::OutboxCause;
 use judge_relay_protocol::{Generation, SubmissionId};
 use uuid::Uuid;
@@ -41,6 +41,7 @@ pub async fn rejudge(
         .bind::<Array<Nullable<Integer>>, _>(fact(|request| request.facts.compile_time_ms))
         .bind::<Text, _>(command.lane)
         .bind::<Nullable<SqlUuid>, _>(batch)
+        .bind::<Array<Text>, _>(command.patch.map(Patch::parts).unwrap_or_default())
         .load(connection)
         .await?;
     let ids: Vec<Uuid> = started.iter().map(|(id, _)| *id).collect();

@@ -1,7 +1,7 @@
 -- Starts a new generation with its request. A submission without a request of the previous generation is left out. The
 -- submission moves to the lane and gets a fair tag there, like a new one. One that still waits for its first verdict
 -- keeps lane and tag, unless the named lane goes before its own. A batch takes time to reach a submission, so there it
--- is enough to have waited when the batch was created.
+-- is enough to have waited when the batch was created. A batch also leaves the place that a newer rejudge has given.
 --
 -- $1: submission ids
 -- $2: previous generations
@@ -12,14 +12,24 @@
 -- $7: their compile limits in ms
 -- $8: lane
 -- $9: batch id, or null
+-- $10: without a batch, the parts that the patch replaces
 
-with item as (
+with decision as materialized (
+    select
+        coalesce((select created_at from rejudge_batches where id = $9), clock_timestamp()) as at,
+        coalesce((select patch_parts from rejudge_batches where id = $9), $10) as parts
+),
+
+item as (
     select
         item.*, s.tenant, s.user_id,
         row_number() over (partition by s.user_id order by item.place) as nth,
         (
             s.verdict is null and s.state in ('pending', 'judging')
-            or s.verdict_generation = 1 and s.judged_at > (select created_at from rejudge_batches where id = $9)
+            or s.verdict_generation = 1 and s.judged_at > (select at from decision)
+            or s.state in ('pending', 'judging') and (
+                select (decided_at ->> 'rejudge')::timestamptz from judge_requests where submission_id = s.id and generation = s.generation
+            ) > (select at from decision)
         )
             and (select position from lanes where name = s.lane) <= (select position from lanes where name = $8)
             as keeps_place
@@ -36,12 +46,16 @@ tagged as (
 ),
 
 request as (
-    insert into judge_requests (submission_id, generation, body, case_count, cpu_time_ms, compile_time_ms)
+    insert into judge_requests (submission_id, generation, body, case_count, cpu_time_ms, compile_time_ms, decided_at)
     select
         t.id, t.generation, coalesce(t.body, old.body),
         case when t.body is null then old.case_count else t.case_count end,
         case when t.body is null then old.cpu_time_ms else t.cpu_time_ms end,
-        case when t.body is null then old.compile_time_ms else t.compile_time_ms end
+        case when t.body is null then old.compile_time_ms else t.compile_time_ms end,
+        coalesce(old.decided_at, '{}') || (
+            select jsonb_object_agg(part, greatest((old.decided_at ->> part)::timestamptz, at))
+            from decision, unnest(parts || 'rejudge'::text) as part
+        )
     from tagged t
     join judge_requests old on old.submission_id = t.id and old.generation = t.from_generation
     returning submission_id

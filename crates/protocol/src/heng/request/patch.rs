@@ -52,18 +52,30 @@ impl Patch {
         stringify(&value)
     }
 
+    /// The parts of a request that it replaces: fields such as `test`, and programs such as `user` for their limits.
+    pub fn parts(&self) -> Vec<&'static str> {
+        let fields = WHOLE.into_iter().filter(|name| self.value.get(name).is_some());
+        let has_limit = |program: &&str| self.value.get(LIMITS).is_some_and(|limits| limits.get(program).is_some());
+        fields.chain(PROGRAMS.into_iter().filter(has_limit)).collect()
+    }
+
     /// The request of `text` with what the patch changes, checked as at intake. Paths of problems are the patch's own where it is
     /// the patch that breaks a rule.
     pub fn apply(&self, text: &str) -> Result<JudgeRequest, Vec<Problem>> {
+        self.apply_parts(text, &self.parts())
+    }
+
+    /// The same with only some of its [`parts`](Self::parts).
+    pub fn apply_parts(&self, text: &str, parts: &[&str]) -> Result<JudgeRequest, Vec<Problem>> {
         let request = parse(text.as_bytes()).ok().and_then(|value| value.as_object().cloned());
         let mut request = request.ok_or_else(|| vec![Problem::new("$", "the stored request is no JSON object")])?;
         for name in WHOLE {
-            if let Some(value) = self.value.get(name) {
+            if let Some(value) = self.value.get(name).filter(|_| parts.contains(&name)) {
                 request = with_field(&request, name, value.clone());
             }
         }
         if let Some(limits) = self.value.get(LIMITS).and_then(Value::as_object) {
-            let judge = patched_judge(request.get("judge").and_then(Value::as_object), limits)?;
+            let judge = patched_judge(request.get("judge").and_then(Value::as_object), limits, parts)?;
             request = with_field(&request, "judge", Value::Object(judge));
         }
         let problems = |problems: Vec<Problem>| problems.into_iter().map(in_the_patch).collect();
@@ -83,11 +95,11 @@ fn unknown_fields(fields: &Object, path: &str, known: &[&str]) -> Vec<Problem> {
     unknown.take(20).map(problem).collect()
 }
 
-fn patched_judge(judge: Option<&Object>, limits: &Object) -> Result<Object, Vec<Problem>> {
+fn patched_judge(judge: Option<&Object>, limits: &Object, parts: &[&str]) -> Result<Object, Vec<Problem>> {
     let mut patched = judge.cloned().unwrap_or_default();
     let mut problems = Vec::new();
     for program in PROGRAMS {
-        let Some(limit) = limits.get(program) else { continue };
+        let Some(limit) = limits.get(program).filter(|_| parts.contains(&program)) else { continue };
         match patched.get(program).and_then(Value::as_object) {
             Some(executable) => {
                 let executable = with_field(executable, "limit", limit.clone());

@@ -1,0 +1,25 @@
+-- Subquery: the generation that the verdict of item `i`'s shadow may follow. It has no row if the item is overtaken.
+
+select s.generation
+from submissions s
+join rejudge_batches b on b.id = i.batch_id
+where s.id = i.submission_id
+    and s.state <> 'cancelled'
+    -- No verdict changes unless it is among the differences.
+    and (i.verdict_before = i.verdict_after and s.verdict <> i.verdict_after) is not true
+    and (
+        s.generation = i.generation
+        -- Only older batches have rejudged it since the shadow began, and this batch replaces all that they have patched.
+        or s.generation > i.generation and exists (
+            select
+            from judge_requests latest
+            left join judge_requests compared on compared.submission_id = s.id and compared.generation = i.generation
+            where latest.submission_id = s.id
+                and latest.generation = s.generation
+                and (latest.decided_at ->> 'rejudge')::timestamptz < b.created_at
+                and not exists (
+                    select from jsonb_each(latest.decided_at)
+                    where key <> all(b.patch_parts || 'rejudge'::text) and value is distinct from compared.decided_at -> key
+                )
+        )
+    )

@@ -1,0 +1,1 @@
+alter table judge_requests drop column decided_at;
