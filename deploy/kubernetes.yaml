@@ -7,7 +7,7 @@ metadata:
   labels: { app.kubernetes.io/name: judge-relay }
 data:
   JUDGE_RELAY_LISTEN: "0.0.0.0:8080"
-  # Change both: here everything lives in the namespace "judge". The controller, with its prefix, as the pods see it.
+  # Change both: here everything lives in the namespace "judge". The judger or heng-controller, with its prefix, as the pods see it.
   HENG_BASE_URL: "http://heng-controller.judge.svc.cluster.local:8080/c/v1"
   # The Service below as the controller sees it. It refuses names without a dot, so the whole name is needed.
   BASE_URL: "http://judge-relay.judge.svc.cluster.local:8080"
@@ -24,7 +24,7 @@ stringData:
   REDIS_URL: "redis://:CHANGE-ME@redis:6379/0"
   HENG_AK: "CHANGE-ME"
   HENG_SK: "CHANGE-ME"
-  # Optional: a second key, of role observer.
+  # Optional, for heng-controller: a second key, of role observer.
   HENG_OBSERVER_AK: ""
   HENG_OBSERVER_SK: ""
   JUDGE_RELAY_CALLBACK_KEYS: "CHANGE-ME"

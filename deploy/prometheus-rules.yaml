@@ -182,8 +182,24 @@ groups:
         for: 1m
         labels: { severity: page }
         annotations:
-          summary: No judger is connected to the controller
-          action: Start the judgers. Without an observer key this also fires when callbacks do not reach BASE_URL.
+          summary: No judger is connected to the controller, or no sandbox works
+          action: Start the judgers or sandboxes. With heng-controller and no observer key, this also fires when callbacks do not reach BASE_URL.
+
+      - alert: JudgeRelaySandboxFailing
+        expr: max(judge_relay_controller_problem{problem="sandbox_failing"}) == 1
+        for: 5m
+        labels: { severity: ticket }
+        annotations:
+          summary: A sandbox gets no jobs
+          action: The status names the sandbox and its fault. Start or repair it; the judger uses it again by itself.
+
+      - alert: JudgeRelayDifferentJudgers
+        expr: max(judge_relay_controller_problem{problem="different_judgers"}) == 1
+        for: 2m
+        labels: { severity: page }
+        annotations:
+          summary: The replicas reach different judgers
+          action: Run exactly one judger, and give all replicas the same HENG_BASE_URL.
 
       - alert: JudgeRelayCallbacksUndelivered
         expr: max(judge_relay_controller_problem{problem="undelivered_pile_up"}) == 1

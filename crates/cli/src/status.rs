@@ -5,6 +5,7 @@ use std::process::ExitCode;
 use clap::Args;
 use judge_relay_base::visible;
 use judge_relay_operations::status::{Facts, Problem, StoreFacts};
+use judge_relay_protocol::judger_status::SandboxStatus;
 use judge_relay_store::dead_letters::TenantScope;
 use judge_relay_store::reconciliation::{self, ReconciliationCounts};
 use judge_relay_store::{Pool, StoreResult, gauges};
@@ -85,14 +86,28 @@ fn text(status: &Status) -> String {
     let processes = if hosts.is_empty() { "none".to_owned() } else { visible::line(&hosts.join(", ")) };
     let controller = &status.facts.controller;
     let state = controller.state.as_str();
-    let judgers = controller.judgers.as_ref().map_or_else(String::new, |all| {
-        let (load, capacity) = all.iter().fold((0, 0), |sum, judger| (sum.0 + judger.load, sum.1 + judger.capacity));
-        format!("; {} judgers hold {load} of at most {capacity} jobs", all.len())
-    });
+    let judgers =
+        controller.judgers.as_ref().filter(|_| controller.sandboxes.is_none()).map_or_else(String::new, |all| {
+            let (load, capacity) =
+                all.iter().fold((0, 0), |sum, judger| (sum.0 + judger.load, sum.1 + judger.capacity));
+            format!("; {} judgers hold {load} of at most {capacity} jobs", all.len())
+        });
+    let sandboxes = controller.sandboxes.as_deref().map_or_else(String::new, sandboxes_text);
     format!(
-        "{problems}\n{lanes}\n\ncontroller: {state}{judgers}\nprocesses: {processes}\n{}",
+        "{problems}\n{lanes}\n\n{sandboxes}controller: {state}{judgers}\nprocesses: {processes}\n{}",
         reconciliation_counts(&status.submissions)
     )
+}
+
+fn sandboxes_text(sandboxes: &[SandboxStatus]) -> String {
+    let row = |sandbox: &SandboxStatus| {
+        let failed: Vec<&str> = sandbox.failed_languages.iter().map(|failed| &*failed.language).collect();
+        let state = if sandbox.fault.is_some() { "failing" } else { "working" };
+        let load = format!("{} of {}", sandbox.load, sandbox.slots);
+        vec![sandbox.name.clone(), state.to_owned(), load, sandbox.languages.join(", "), failed.join(", ")]
+    };
+    let rows: Vec<Vec<String>> = sandboxes.iter().map(row).collect();
+    table(&["sandbox", "", "slots busy", "languages", "not working"], &rows) + "\n\n"
 }
 
 /// Formats the reconciliation counts, which the metrics also show.

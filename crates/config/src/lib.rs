@@ -203,7 +203,7 @@ pub const VARIABLES: &[Variable] = &[
         "REDIS_URL",
         "Redis: redis://host:6379/0, rediss:// for verified TLS; with Sentinels redis+sentinel://host:26379,host:26379/name/0",
     ),
-    required("HENG_BASE_URL", "heng-controller with its prefix: http://controller.judge.svc:8080/c/v1"),
+    required("HENG_BASE_URL", "the judger or heng-controller, with its prefix: http://controller.judge.svc:8080/c/v1"),
     required("HENG_AK", "access key at the controller, role user"),
     required("HENG_SK", "secret key of that access key"),
     required("BASE_URL", "this service as the controller reaches it; its host needs a dot or an IP address"),

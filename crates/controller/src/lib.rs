@@ -13,8 +13,10 @@ use awc::http::header::{DATE, HeaderMap, RETRY_AFTER};
 use bytes::Bytes;
 use judge_relay_config::Config;
 use judge_relay_protocol::controller::answer::{Answer, Forbidden, Latency, RequestFault, Response};
+use judge_relay_protocol::controller::report::read_judger_status;
 use judge_relay_protocol::heng::request::with_callback_urls;
 use judge_relay_protocol::heng::signing::{Credentials, sign};
+use judge_relay_protocol::judger_status::{self, JudgerStatus, START_ID_HEADER};
 use judge_relay_protocol::{CallbackKind, Generation, JudgeId, SubmissionId};
 use tokio::time::Instant;
 
@@ -35,6 +37,7 @@ pub struct Controller {
     /// The controller's clock minus ours, milliseconds; corrects the timestamp that is signed and nothing else.
     clock_offset_ms: Rc<Cell<Option<i64>>>,
     latency: Rc<Cell<Latency>>,
+    is_judger: Rc<Cell<bool>>,
 }
 
 impl Controller {
@@ -50,12 +53,17 @@ impl Controller {
             .conn_lifetime(Duration::from_secs(300))
             .limit(config.controller.concurrency + 1);
         let client = awc::Client::builder().connector(connector).disable_redirects().no_default_headers().finish();
-        Controller { client, config, clock_offset_ms: Rc::default(), latency: Rc::default() }
+        Controller { client, config, clock_offset_ms: Rc::default(), latency: Rc::default(), is_judger: Rc::default() }
     }
 
     /// The controller's clock minus ours, as its answers show it.
     pub fn clock_offset_ms(&self) -> i64 {
         self.clock_offset_ms.get().unwrap_or(0)
+    }
+
+    /// Whether the answers come from `judge-relay judger`. False before the first one.
+    pub fn is_judger(&self) -> bool {
+        self.is_judger.get()
     }
 
     /// How many POSTs may be in progress now.
@@ -111,6 +119,14 @@ impl Controller {
         }
     }
 
+    /// The status of `judge-relay judger`. The error is a message for operators.
+    pub async fn judger_status(&self) -> Result<JudgerStatus, String> {
+        let route = judger_status::ROUTE;
+        let answer = self.request(&self.config.controller.credentials, Method::GET, route, "").await;
+        let (response, body) = answer.map_err(|error| error.to_string())?;
+        read_judger_status(&body).ok_or_else(|| format!("{} without a status for GET {route}", response.status))
+    }
+
     async fn create(&self, body: &str) -> Answer {
         let began = Instant::now();
         let answer = match self.request(&self.config.controller.credentials, Method::POST, "/judges", body).await {
@@ -156,6 +172,10 @@ impl Controller {
         let mut response = if body.is_empty() { request.send() } else { request.send_body(body.to_owned()) }.await?;
         self.learn_clock(response.headers());
         let (status, retry_after) = (response.status().as_u16(), retry_after(response.headers()));
+        // Other statuses may come from a proxy while the judger is down.
+        if matches!(status, 201 | 400) {
+            self.is_judger.set(response.headers().contains_key(START_ID_HEADER));
+        }
         let body = match status {
             201 => Bytes::new(),
             _ => {

@@ -1,8 +1,8 @@
-//! ControllerMonitor: probes the controller with the check request and the observer key. It sends no job.
+//! ControllerMonitor: probes the controller with the check request, and reads its status. It sends no job.
 //!
 //! Boundary: the controller's condition → the shared model.
 //! Takes: the start of the process, idle periods, POSTs that timed out, outages whose probe is due, and one poll a
-//! second of all replicas together.
+//! second: of all replicas together with heng-controller, and of each with `judge-relay judger`.
 //! Leaves: `unreachable` or `rejecting` set or cleared, the controller's report, and one log line for each change.
 //! If it dies here: neither request changes anything at the controller; it checks again when it restarts.
 //! Poison: none; an answer that cannot be read is reported as such.
@@ -16,7 +16,7 @@ use futures_util::future::LocalBoxFuture;
 use judge_relay_controller::Controller;
 use judge_relay_protocol::controller::answer::RequestFault;
 use judge_relay_protocol::controller::report::SystemStatus;
-use judge_relay_protocol::controller::{CHECKS, Model};
+use judge_relay_protocol::controller::{CHECKS, JUDGER_CHECKS, Model, Time};
 use judge_relay_protocol::retry::Backoff;
 use judge_relay_store::{StoreResult, controller as stored};
 use judge_relay_supervision::Progress;
@@ -70,9 +70,9 @@ impl Periodic for ControllerMonitor {
         if self.checking.is_none() {
             self.log();
         }
-        synced?;
-        self.poll().await?;
-        let is_watching = self.logged.is_some() || self.engine.config.controller.observer.is_some();
+        let (now, is_judger) = (synced?, self.controller.is_judger());
+        if is_judger { self.poll_judger(now).await } else { self.poll_controller().await }?;
+        let is_watching = self.logged.is_some() || is_judger || self.engine.config.controller.observer.is_some();
         Ok(if self.checking.is_some() {
             Progress::More
         } else if is_watching || self.has_jobs.get() {
@@ -128,7 +128,8 @@ impl ControllerMonitor {
     }
 
     fn backoff(&self) -> Backoff {
-        CHECKS.capped(self.engine.config.pace.retry.max)
+        let is_judger = self.model.is_judger || self.controller.is_judger();
+        if is_judger { JUDGER_CHECKS } else { CHECKS }.capped(self.engine.config.pace.retry.max)
     }
 
     /// Every replica probes, so that one that is cut off cannot keep the others from seeing a recovery.
@@ -150,21 +151,26 @@ impl ControllerMonitor {
         }
     }
 
-    /// Stores the result of the check, and reads what the other replicas have found.
-    async fn sync(&mut self) -> StoreResult<()> {
+    /// Stores the result of the check, and reads what the other replicas have found. Returns the database's time.
+    async fn sync(&mut self) -> StoreResult<Time> {
         let (engine, backoff) = (&self.engine, self.backoff());
         if let Some((fault, was_well)) = self.checked.clone() {
-            stored::change(&engine.pool, |model, now| model.checked(fault, was_well, backoff, now)).await?;
+            let is_judger = fault.is_none().then(|| self.controller.is_judger());
+            stored::change(&engine.pool, |model, now| {
+                model.is_judger = is_judger.unwrap_or(model.is_judger);
+                model.checked(fault, was_well, backoff, now);
+            })
+            .await?;
             self.checked = None;
         }
-        let model = stored::read(&engine.pool).await?.0;
+        let (model, now) = stored::read(&engine.pool).await?;
         if model.last_heard_at != self.model.last_heard_at {
             self.confirmed_at = Instant::now();
         }
         self.model = model;
         engine.addresses.controller_fault.tell(ControllerFault::Stored(self.model.requests.fault.clone()));
         self.waiting_since = self.request_fault().map(|_| self.waiting_since.unwrap_or_else(Instant::now));
-        Ok(())
+        Ok(now)
     }
 
     /// Why this replica sends no job.
@@ -186,20 +192,49 @@ impl ControllerMonitor {
         self.engine.addresses.dispatcher.wake();
     }
 
-    async fn poll(&mut self) -> StoreResult<()> {
+    async fn poll_controller(&mut self) -> StoreResult<()> {
         let Some(observer) = &self.engine.config.controller.observer else { return Ok(()) };
         let Some((before, at)) = stored::claim_poll(&self.engine.pool).await? else { return Ok(()) };
-        let body = timeout(POLL_LIMIT, self.controller.system_status(observer)).await;
-        let body = body.unwrap_or_else(|_| Err(format!("no answer within {POLL_LIMIT:?}")));
-        let polled = body.and_then(|body| {
+        let polled = in_time(self.controller.system_status(observer)).await.and_then(|body| {
             SystemStatus::read(&body, &before, at).ok_or_else(|| "the answer has no job counts".to_owned())
         });
-        // An outage of the controller has its own line.
-        let error = polled.as_ref().err().filter(|_| self.logged.is_none());
-        if let Some(why) = error.filter(|_| error != self.logged_poll.as_ref()) {
-            log::warn!("{NAME}: the observer key gets no status: {why}. Judging continues without it");
-        }
-        self.logged_poll = error.cloned();
+        self.log_poll(polled.as_ref().err());
         stored::store_poll(&self.engine.pool, &polled).await
     }
+
+    /// Every replica polls, because only that shows whether all reach the same judger.
+    async fn poll_judger(&mut self, at: Time) -> StoreResult<()> {
+        let polled = in_time(self.controller.judger_status()).await;
+        self.log_poll(polled.as_ref().err());
+        match polled {
+            Ok(status) => {
+                let start_id = status.start_id.clone();
+                if stored::store_judger_status(&self.engine.pool, status, at).await? {
+                    log::info!("{NAME}: the judger has the new start id {start_id}; earlier jobs are sent again");
+                    self.engine.addresses.reconciler.wake();
+                }
+            }
+            Err(why) => {
+                self.needs_check.set(true);
+                // Not while other replicas get a status.
+                if stored::claim_poll(&self.engine.pool).await?.is_some() {
+                    stored::store_poll(&self.engine.pool, &Err(why)).await?;
+                }
+            }
+        }
+        Ok(())
+    }
+
+    fn log_poll(&mut self, error: Option<&String>) {
+        // An outage of the controller has its own line.
+        let error = error.filter(|_| self.logged.is_none());
+        if let Some(why) = error.filter(|_| error != self.logged_poll.as_ref()) {
+            log::warn!("{NAME}: the controller's status cannot be read: {why}");
+        }
+        self.logged_poll = error.cloned();
+    }
+}
+
+async fn in_time<T>(poll: impl Future<Output = Result<T, String>>) -> Result<T, String> {
+    timeout(POLL_LIMIT, poll).await.unwrap_or_else(|_| Err(format!("no answer within {POLL_LIMIT:?}")))
 }

@@ -174,6 +174,8 @@ fn show_controller(metrics: &Metrics, controller: &ControllerStatus) {
         ("updates_missing", controller.updates_missing),
         ("undelivered_pile_up", controller.undelivered_pile_up),
         ("observer_error", controller.observer_error.is_some()),
+        ("different_judgers", controller.different_judgers),
+        ("sandbox_failing", controller.sandboxes.iter().flatten().any(|sandbox| sandbox.fault.is_some())),
     ] {
         metrics.controller_problem.with_label_values(&[problem]).set(i64::from(is_so));
     }

@@ -133,13 +133,13 @@ metrics! {
     controller_state: IntGaugeVec ["state"],
     /// 1 while the controller has this problem, else 0.
     controller_problem: IntGaugeVec ["problem"],
-    /// Jobs that were sent and have not started; with the observer key also queued and undelivered jobs.
+    /// Jobs that were sent and have not started; with the controller's status also queued and undelivered jobs.
     controller_jobs: GaugeVec ["stage"],
     /// The current limit on unstarted jobs.
     controller_unstarted_limit: Gauge,
-    /// Jobs that the judgers of this name take at once; needs the observer key.
+    /// Jobs that the judgers or the sandbox of this name take at once; needs the controller's status.
     judger_capacity: GaugeVec ["judger"],
-    /// Jobs that the judgers of this name hold; needs the observer key.
+    /// Jobs that the judgers or the sandbox of this name hold; needs the controller's status.
     judger_load: GaugeVec ["judger"],
     /// Callbacks, by kind and outcome.
     callbacks_total: IntCounterVec ["kind", "outcome"],

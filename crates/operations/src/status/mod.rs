@@ -5,6 +5,7 @@
 
 mod phrase;
 mod problem;
+mod sandboxes;
 mod storage;
 mod stores;
 mod texts;
@@ -163,10 +164,17 @@ impl Facts {
     fn judgers(&self, found: &mut Vec<Problem>) {
         let controller = &self.controller;
         match (controller.no_judger, &controller.judgers) {
+            (true, Some(_)) if controller.sandboxes.is_some() => {
+                found.push(Problem::urgent("no_judger", T::NoSandbox, [], T::NoSandboxAdvice))
+            }
             (true, Some(_)) => found.push(Problem::urgent("no_judger", T::NoJudger, [], T::NoJudgerAdvice)),
             (true, None) => found.push(Problem::urgent("nothing_starts", T::NothingStarts, [], T::SilentAdvice)),
             (false, _) => {}
         }
+        if controller.different_judgers {
+            found.push(Problem::urgent("different_judgers", T::JudgersDiffer, [], T::JudgersDifferAdvice));
+        }
+        found.extend(sandboxes::problems(controller.sandboxes.as_deref().unwrap_or_default()));
         match controller.failing_since {
             None if controller.judgers_at_fault => {
                 found.push(Problem::urgent("judger_broken", T::JudgerIsBroken, [], T::BrokenJudgerAdvice))

@@ -158,6 +158,8 @@ pub struct Unstarted {
 #[derive(Clone, Debug, Default)]
 pub struct Room {
     limit: usize,
+    /// Slots that are known to be free. Jobs for them start at once, so they come on top of the limit.
+    idle: usize,
     unstarted: HashSet<Uuid>,
     /// Jobs that have made room already.
     released: HashSet<Uuid>,
@@ -167,11 +169,12 @@ pub struct Room {
 }
 
 impl Room {
-    /// This replica's part of what `limit` leaves. `unstarted` is sorted, oldest first.
+    /// This replica's part of what `limit` leaves. `unstarted` is sorted, oldest first; `in_flight` includes them.
     pub fn new(
         model: &Model,
         limit: usize,
         mut unstarted: Vec<Unstarted>,
+        in_flight: usize,
         report: Option<&SystemStatus>,
         replicas: usize,
         now: Time,
@@ -187,12 +190,15 @@ impl Room {
                 !is_gone
             });
         }
+        let running = in_flight.saturating_sub(unstarted.len());
+        let idle = report.map_or(0, |report| report.slots().saturating_sub(running)).div_ceil(replicas.max(1));
         let limit = limit.min(unstarted.len()) + limit.saturating_sub(unstarted.len()).div_ceil(replicas.max(1));
         // A longer queue holds jobs of other clients, and says nothing about ours.
         let are_queued = report.is_some_and(|report| (1..=unstarted.len()).contains(&report.queued));
         let has_probe = !are_queued && model.is_stalled(&unstarted, now);
         Room {
             limit,
+            idle,
             unstarted: unstarted.iter().map(|job| job.judge_id).collect(),
             released: HashSet::new(),
             counted_at: now,
@@ -202,7 +208,10 @@ impl Room {
 
     /// How many jobs may be sent now, if `kept` places are to stay free.
     pub fn free(&self, kept: usize) -> usize {
-        self.limit.saturating_sub(self.unstarted.len() + kept).max(usize::from(self.has_probe))
+        self.limit
+            .saturating_add(self.idle)
+            .saturating_sub(self.unstarted.len() + kept)
+            .max(usize::from(self.has_probe))
     }
 
     /// This replica sends a job.
@@ -220,6 +229,7 @@ impl Room {
     /// A job has started. If another replica sent it since the count, its place passes to this one.
     pub fn started(&mut self, start: &Start) {
         self.has_probe = false;
+        self.idle = self.idle.saturating_sub(1);
         if !self.released.contains(&start.judge_id) && !self.release(start.judge_id) && start.sent_at > self.counted_at
         {
             self.limit += 1;

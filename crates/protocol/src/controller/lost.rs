@@ -20,6 +20,8 @@ pub struct Lost {
     pub deadline_before: Option<Time>,
     /// A job is lost if the controller accepted it before this: at that time it held no job.
     pub accepted_before: Option<Time>,
+    /// A job is lost if it was sent before this, with or without an answer: `judge-relay judger` started then.
+    pub sent_before: Option<Time>,
 }
 
 /// The context in which jobs are checked for loss.
@@ -43,22 +45,21 @@ impl Model {
             && !is_recent(self.callbacks.changed_at, watch.lost_after, watch.now)
     }
 
-    /// Which jobs are lost. While callbacks in general are late, only the controller's counts can prove a loss.
+    /// Which jobs are lost. While callbacks in general are late, only the controller's report can prove a loss.
     pub fn lost(&self, watch: &Watch<'_>) -> Lost {
         let has_backlog = watch
             .report
             .is_some_and(|report| report.is_fresh(watch.now) && report.callbacks_queued >= CALLBACK_BACKLOG);
         let is_timely = self.has_caught_up(watch) && !has_backlog && !self.requests.is_active();
         let long_ago = is_timely.then(|| watch.now - watch.lost_after);
+        let proof = |at: Option<Time>| at.filter(|at| *at <= watch.now && watch.listening_for >= BUFFERED);
         Lost {
             overtaken_before: long_ago,
             // Callbacks arrive in order. Once a job sent after the deadline has called back, the finish is not merely queued. It may
             // have failed, though, and gets the time to be repeated.
             deadline_before: self.started_until.min(long_ago),
-            accepted_before: watch
-                .report
-                .and_then(|report| report.empty_at)
-                .filter(|at| *at <= watch.now && watch.listening_for >= BUFFERED),
+            accepted_before: proof(watch.report.and_then(|report| report.empty_at)),
+            sent_before: proof(watch.report.and_then(|report| report.starts.changed_at)),
         }
     }
 

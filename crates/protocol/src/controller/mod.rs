@@ -7,6 +7,7 @@ pub mod failures;
 pub mod limit;
 pub mod lost;
 pub mod report;
+pub mod starts;
 #[cfg(test)]
 mod tests;
 
@@ -28,6 +29,8 @@ pub type Time = DateTime<Utc>;
 const RELAPSE: Duration = Duration::from_secs(600);
 /// Between two check requests.
 pub const CHECKS: Backoff = Backoff { base: Duration::from_secs(1), max: Duration::from_secs(30) };
+/// The same for `judge-relay judger`: the jobs that it lost in a restart wait for the next check.
+pub const JUDGER_CHECKS: Backoff = Backoff { max: CHECKS.base, ..CHECKS };
 /// Between two jobs that are sent as probes.
 pub const PROBE_JOBS: Backoff = Backoff { base: Duration::from_secs(5), max: Duration::from_secs(60) };
 
@@ -141,6 +144,8 @@ pub struct Model {
     pub failures: Failures,
     /// How many unstarted jobs the controller gets.
     pub reserve: Reserve,
+    /// The last check request that passed was answered by `judge-relay judger`, not by heng-controller.
+    pub is_judger: bool,
     /// When a callback last arrived. Stored in a column of its own, like the next field.
     #[serde(skip)]
     pub last_heard_at: Option<Time>,

@@ -1,4 +1,4 @@
-//! What the controller reports of itself to a key of role `observer`.
+//! What the controller reports of itself: heng-controller to a key of role `observer`, and `judge-relay judger` to any replica.
 
 use std::time::Duration;
 
@@ -6,7 +6,9 @@ use serde::{Deserialize, Serialize};
 use serde_json::Value;
 use utoipa::ToSchema;
 
+use super::starts::Starts;
 use super::{Time, elapsed, is_recent};
+use crate::judger_status::{JudgerStatus, KIND, SandboxStatus};
 
 /// An older report decides nothing and is not shown.
 const FRESH: Duration = Duration::from_secs(5);
@@ -15,7 +17,7 @@ const PILE: usize = 20;
 const PILE_FOR: Duration = Duration::from_secs(60);
 const NAME_CHARACTERS_MAX: usize = 64;
 
-/// A judger that the controller considers connected.
+/// A judger that the controller considers connected, or a sandbox of `judge-relay judger`.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 pub struct Judger {
     /// The name that it gave itself; not unique.
@@ -26,7 +28,7 @@ pub struct Judger {
     pub load: usize,
 }
 
-/// One answer of `GET /judger/systemStatus`. The counts include the jobs of other clients.
+/// The latest status. The counts include the jobs of other clients.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default)]
 pub struct SystemStatus {
@@ -43,10 +45,14 @@ pub struct SystemStatus {
     /// When the controller last held no job at all.
     pub empty_at: Option<Time>,
     pile_since: Option<Time>,
+    /// None for heng-controller.
+    pub sandboxes: Option<Vec<SandboxStatus>>,
+    /// Empty for heng-controller.
+    pub starts: Starts,
 }
 
 impl SystemStatus {
-    /// Reads an answer that follows the report `before`; none if it lacks the counts.
+    /// Reads an answer of `GET /judger/systemStatus` that follows the report `before`; none if it lacks the counts.
     pub fn read(body: &[u8], before: &SystemStatus, at: Time) -> Option<SystemStatus> {
         let status: Value = serde_json::from_slice(body).ok()?;
         let task = &status["controller"]["task"];
@@ -61,8 +67,43 @@ impl SystemStatus {
             undelivered,
             judgers,
             empty_at: if known == 0 { Some(at) } else { before.empty_at },
-            pile_since: (undelivered > PILE).then(|| before.pile_since.unwrap_or(at)),
+            pile_since: before.pile_with(undelivered, at),
+            ..SystemStatus::default()
         })
+    }
+
+    /// The report that follows this one, from a status that was requested after `at` and arrived before `now`.
+    pub fn with_judger(&self, status: JudgerStatus, at: Time, now: Time) -> SystemStatus {
+        let mut starts = self.starts.clone();
+        starts.hear(&status.start_id, Duration::from_millis(status.uptime_ms), now);
+        // While several judgers answer, one that is empty says nothing about the jobs of the others.
+        let is_empty = [status.queued, status.running, status.undelivered] == [0; 3] && !starts.are_concurrent(now);
+        let judger = |sandbox: &SandboxStatus| Judger {
+            name: sandbox.name.clone(),
+            capacity: if sandbox.fault.is_none() { sandbox.slots } else { 0 },
+            load: sandbox.load,
+        };
+        SystemStatus {
+            at,
+            queued: status.queued,
+            callbacks_queued: status.undelivered,
+            undelivered: status.undelivered,
+            judgers: status.sandboxes.iter().map(judger).collect(),
+            empty_at: if is_empty { Some(at) } else { self.empty_at },
+            pile_since: self.pile_with(status.undelivered, at),
+            sandboxes: Some(status.sandboxes),
+            starts,
+        }
+    }
+
+    fn pile_with(&self, undelivered: usize, at: Time) -> Option<Time> {
+        (undelivered > PILE).then(|| self.pile_since.unwrap_or(at))
+    }
+
+    /// The usable slots of `judge-relay judger`. Zero for heng-controller, which can list dead judgers.
+    pub fn slots(&self) -> usize {
+        let capacities = self.judgers.iter().map(|judger| judger.capacity);
+        if self.sandboxes.is_some() { capacities.fold(0, usize::saturating_add) } else { 0 }
     }
 
     /// Does it still describe the controller?
@@ -79,6 +120,17 @@ impl SystemStatus {
     pub fn has_pile(&self) -> bool {
         self.pile_since.is_some_and(|since| elapsed(since, self.at) >= PILE_FOR)
     }
+}
+
+/// Reads the status of `judge-relay judger`; none if it is something else. Its texts quote compilers and sandboxes, and lose
+/// U+0000, which PostgreSQL cannot store.
+pub fn read_judger_status(body: &[u8]) -> Option<JudgerStatus> {
+    let mut status: JudgerStatus = serde_json::from_slice(body).ok()?;
+    for sandbox in &mut status.sandboxes {
+        let reasons = sandbox.failed_languages.iter_mut().map(|failed| &mut failed.reason);
+        reasons.chain(&mut sandbox.fault).for_each(|text| text.retain(|character| character != '\0'));
+    }
+    (status.kind == KIND && !status.start_id.is_empty()).then_some(status)
 }
 
 fn count(value: &Value) -> Option<usize> {

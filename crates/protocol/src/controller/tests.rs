@@ -7,7 +7,7 @@ use super::answer::{Answer, Latency, Response, SendOutcome};
 use super::failures::JudgeFailure;
 use super::limit::{Bounds, Room, Start, Unstarted};
 use super::lost::{Lost, Watch};
-use super::report::SystemStatus;
+use super::report::{SystemStatus, read_judger_status};
 use super::*;
 use crate::SubmissionId;
 
@@ -202,18 +202,18 @@ fn unstarted(sent: &[f64]) -> Vec<Unstarted> {
 
 #[test]
 fn each_start_makes_room_once_also_for_a_job_of_another_replica() {
-    let mut room = Room::new(&Model::default(), 1, unstarted(&[0.0]), None, 2, at(1.0));
+    let mut room = Room::new(&Model::default(), 1, unstarted(&[0.0]), 1, None, 2, at(1.0));
     for (id, sent, free) in [(7, 0.5, 0), (0, 0.0, 1), (0, 0.0, 1), (8, 1.5, 2), (8, 1.5, 2)] {
         room.started(&start(id, sent, 0.0, 0.0));
         assert_eq!(room.free(0), free);
     }
-    assert_eq!(Room::new(&Model::default(), 9, unstarted(&[0.0]), None, 2, at(1.0)).free(0), 4);
+    assert_eq!(Room::new(&Model::default(), 9, unstarted(&[0.0]), 1, None, 2, at(1.0)).free(0), 4);
 }
 
 #[test]
 fn when_nothing_starts_single_jobs_go_beyond_the_limit_unless_the_queue_is_known() {
     let free = |sent: &[f64], report: Option<&SystemStatus>, second| {
-        Room::new(&Model::default(), 1, unstarted(sent), report, 1, at(second)).free(0)
+        Room::new(&Model::default(), 1, unstarted(sent), sent.len(), report, 1, at(second)).free(0)
     };
     let mut sent = vec![0.0];
     for second in (1..200).map(f64::from) {
@@ -221,7 +221,7 @@ fn when_nothing_starts_single_jobs_go_beyond_the_limit_unless_the_queue_is_known
     }
     assert_eq!(sent, [0.0, 2.0, 8.0, 32.0, 92.0, 152.0]);
     assert_eq!(
-        Room::new(&Model::default(), 3, unstarted(&[0.0]), None, 1, at(9.0)).free(2),
+        Room::new(&Model::default(), 3, unstarted(&[0.0]), 1, None, 1, at(9.0)).free(2),
         1,
         "also past lane reserves"
     );
@@ -279,5 +279,55 @@ fn a_report_counts_connected_judgers_and_survives_any_value() {
             *status.pointer_mut(path).unwrap() = odd;
             assert_eq!(read(&status).is_some(), path.starts_with("/judgers"), "{status}");
         }
+    }
+}
+
+/// The report after an answer of `judge-relay judger`, which has four usable slots.
+fn judger(before: &SystemStatus, id: &str, began: f64, running: usize, second: f64) -> SystemStatus {
+    let status = json!({
+        "kind": crate::judger_status::KIND, "start_id": id, "uptime_ms": ((second - began) * 1e3) as u64, "running": running,
+        "sandboxes": [{ "name": "a", "slots": 4 }, { "name": "b", "slots": 4, "fault": "no\0 answer" }],
+    });
+    before.with_judger(read_judger_status(status.to_string().as_bytes()).unwrap(), at(second), at(second))
+}
+
+#[test]
+fn the_jobs_of_an_earlier_start_of_the_judger_are_lost() {
+    let sent_before = |report: &SystemStatus| Model::default().lost(&watch(Some(report), 99.0)).sent_before;
+    let first = judger(&judger(&SystemStatus::default(), "a", 1.0, 1, 5.0), "a", 1.5, 1, 6.0);
+    assert_eq!(sent_before(&first), Some(at(1.0)));
+    let restarted = judger(&first, "b", 7.0, 1, 9.0);
+    assert_eq!((sent_before(&restarted), restarted.starts.are_concurrent(at(9.0))), (Some(at(7.0)), false));
+    assert_eq!(sent_before(&judger(&first, "b", 3.0, 1, 9.0)), Some(at(9.0)), "both ran for a while");
+    assert_eq!(first.sandboxes.unwrap()[1].fault.as_deref(), Some("no answer"));
+    assert_eq!(read_judger_status(br#"{"start_id":"a"}"#), None);
+}
+
+#[test]
+fn two_judgers_at_once_are_noticed_and_make_no_job_lost_again_and_again() {
+    let mut report = judger(&judger(&SystemStatus::default(), "a", 0.0, 1, 5.0), "b", 0.0, 0, 6.0);
+    let lost = Model::default().lost(&watch(Some(&report), 99.0));
+    for second in [7.0, 9.0] {
+        report = judger(&judger(&report, "a", 0.0, 1, second), "b", 0.0, 0, second + 1.0);
+        assert!(report.starts.are_concurrent(at(second + 1.0)));
+        assert_eq!(Model::default().lost(&watch(Some(&report), 99.0)), lost);
+    }
+    report = judger(&report, "b", 0.0, 0, 30.0);
+    assert_eq!((report.starts.are_concurrent(at(30.0)), report.empty_at), (false, Some(at(30.0))));
+}
+
+#[test]
+fn each_free_slot_of_the_judger_gets_one_job_beyond_the_limit() {
+    let report = judger(&SystemStatus::default(), "a", 0.0, 0, 1.0);
+    let room = |running, replicas, second| {
+        Room::new(&Model::default(), 1, Vec::new(), running, Some(&report), replicas, at(second))
+    };
+    assert_eq!([room(0, 1, 1.0), room(3, 1, 1.0), room(9, 1, 1.0)].map(|room| room.free(0)), [5, 2, 1]);
+    assert_eq!([room(0, 2, 1.0), room(0, 1, 9.0)].map(|room| room.free(0)), [3, 1], "shared, and only while fresh");
+    let mut room = room(0, 1, 1.0);
+    (0..5).for_each(|id| room.sent(Uuid::from_u128(id)));
+    for id in 0..4 {
+        room.started(&start(id, 1.0, 0.0, 0.0));
+        assert_eq!(room.free(0), 0, "the slot is taken now");
     }
 }

@@ -9,6 +9,7 @@ use diesel::sql_types::{Jsonb, Nullable, Text, Timestamptz};
 use diesel_async::{AsyncConnection, AsyncPgConnection, RunQueryDsl};
 use judge_relay_protocol::controller::report::SystemStatus;
 use judge_relay_protocol::controller::{Model, Time};
+use judge_relay_protocol::judger_status::JudgerStatus;
 use serde_json::{Value, json};
 
 use super::schema::controller_reports;
@@ -99,12 +100,33 @@ pub async fn claim_poll(pool: &Pool) -> StoreResult<Option<(SystemStatus, Time)>
 
 /// Stores what a poll found.
 pub async fn store_poll(pool: &Pool, polled: &Result<SystemStatus, String>) -> StoreResult<()> {
+    write_poll(&mut *pool.get().await?, polled).await
+}
+
+/// Stores a status of `judge-relay judger` that was requested after `at`. All replicas do that, so the row is locked. Returns whether
+/// its start id is new.
+pub async fn store_judger_status(pool: &Pool, status: JudgerStatus, at: Time) -> StoreResult<bool> {
+    let mut connection = pool.get().await?;
+    connection
+        .transaction(async |connection| {
+            let sql = "update controller_reports set polled_at = clock_timestamp() returning report, polled_at";
+            let (before, now) = statement::<(Nullable<Jsonb>, Timestamptz)>(sql).get_result(connection).await?;
+            let before = report_of(before).unwrap_or_default();
+            let report = before.with_judger(status, at, now);
+            let is_new = report.starts.changed_at != before.starts.changed_at;
+            write_poll(connection, &Ok(report)).await?;
+            Ok(is_new)
+        })
+        .await
+}
+
+async fn write_poll(connection: &mut AsyncPgConnection, polled: &Result<SystemStatus, String>) -> StoreResult<()> {
     let sql = "update controller_reports set report = coalesce($1, report), error = $2
                where (select set_config('synchronous_commit', 'off', true)) is not null";
     command(sql)
         .bind::<Nullable<Jsonb>, _>(polled.as_ref().ok().map(|report| json!(report)))
         .bind::<Nullable<Text>, _>(polled.as_ref().err())
-        .execute(&mut pool.get().await?)
+        .execute(connection)
         .await?;
     Ok(())
 }

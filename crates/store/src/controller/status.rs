@@ -7,6 +7,7 @@ use diesel::sql_types::{BigInt, Nullable, Text};
 use diesel_async::RunQueryDsl;
 use judge_relay_protocol::controller::report::Judger;
 use judge_relay_protocol::controller::{Availability, elapsed};
+use judge_relay_protocol::judger_status::SandboxStatus;
 use serde::Serialize;
 use utoipa::ToSchema;
 
@@ -14,7 +15,7 @@ use super::in_flight;
 use crate::statement::statement;
 use crate::{Pool, StoreResult};
 
-/// Without the observer key, no judger is assumed when nothing runs and a job has waited this long.
+/// Without a report, no judger is assumed when nothing runs and a job has waited this long.
 const NO_JUDGER_AFTER: Duration = Duration::from_secs(30);
 
 /// What is known of the controller and the judgers behind it.
@@ -42,13 +43,14 @@ pub struct ControllerStatus {
     pub held: i64,
     /// Several problems ended in system errors within the last minute: at least one judger is broken.
     pub judgers_at_fault: bool,
-    /// No judger is connected. Without the observer key: nothing runs, and a job has not started after 30 s.
+    /// No judger is connected, or no sandbox works. Without a status of the controller: nothing runs, and a job has not started after 30 s.
     pub no_judger: bool,
     /// Finishes arrive without updates, so only `JUDGE_RELAY_IN_FLIGHT_CAP` limits the controller's queue.
     pub updates_missing: bool,
     /// Jobs that were sent and have not started.
     pub unstarted: usize,
-    /// The connected judgers. Null without a current answer to the observer key, like the next two fields.
+    /// The connected judgers, or the sandboxes. Null without a current status, like the next two fields; heng-controller gives it only to
+    /// the observer key.
     pub judgers: Option<Vec<Judger>>,
     /// Jobs in the controller's queue, of all its clients.
     pub queued: Option<usize>,
@@ -56,8 +58,13 @@ pub struct ControllerStatus {
     pub undelivered: Option<usize>,
     /// More than 20 of these, for a minute.
     pub undelivered_pile_up: bool,
-    /// Why the observer key gets no answer.
+    /// Why the controller's status cannot be read.
     pub observer_error: Option<String>,
+    /// The sandboxes of `judge-relay judger`. Null with heng-controller, or without a current status. Only the environment's
+    /// administrator sees error texts here.
+    pub sandboxes: Option<Vec<SandboxStatus>>,
+    /// The replicas reach more than one `judge-relay judger`.
+    pub different_judgers: bool,
 }
 
 /// Reads the status.
@@ -94,6 +101,8 @@ pub async fn read(pool: &Pool) -> StoreResult<ControllerStatus> {
         queued: report.as_ref().map(|report| report.queued),
         undelivered: report.as_ref().map(|report| report.undelivered),
         undelivered_pile_up: report.as_ref().is_some_and(|report| report.has_pile()),
+        different_judgers: report.as_ref().is_some_and(|report| report.starts.are_concurrent(now)),
+        sandboxes: report.as_ref().and_then(|report| report.sandboxes.clone()),
         judgers: report.map(|report| report.judgers),
         observer_error,
     })

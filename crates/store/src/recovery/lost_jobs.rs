@@ -68,6 +68,7 @@ pub async fn find(
             .bind::<Bool, _>(model.reserve.has_updates())
             .bind::<Array<SqlUuid>, _>(skipped.iter().map(|submission| submission.0).collect::<Vec<_>>())
             .bind::<Integer, _>(limit)
+            .bind::<Nullable<Timestamptz>, _>(lost.sent_before)
             .load(&mut pool.get().await?)
             .await?;
     Ok(rows

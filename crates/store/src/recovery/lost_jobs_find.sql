@@ -7,10 +7,13 @@
 -- $4: whether the judgers send updates; if not, an overtaken job may be running and gets the time for that
 -- $5: submission ids to skip
 -- $6: maximum number of jobs
+-- $7: jobs are proven lost if they were sent before this time, once their POST has ended
 
 select judge_id, submission_id, generation, started_at, is_proven
 from (
-    select *, coalesce(state <> 'ambiguous' and answered_at < $3, false) as is_proven
+    select
+        *,
+        coalesce(state <> 'ambiguous' and answered_at < $3 or state <> 'sending' and started_at < $7, false) as is_proven
     from (
         {jobs}
     ) job

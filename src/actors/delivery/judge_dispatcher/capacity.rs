@@ -186,7 +186,7 @@ impl DispatcherState {
             return Ok(());
         }
         let is_limited = limit < engine.config.pace.in_flight.cap;
-        let report = if is_limited && engine.config.controller.observer.is_some() {
+        let report = if is_limited && (model.is_judger || engine.config.controller.observer.is_some()) {
             controller::report(&engine.pool).await?
         } else {
             None
@@ -201,7 +201,9 @@ impl DispatcherState {
         for (stream, taken) in taken {
             capacity.taken.entry(stream).or_default().begun -= taken.begun;
         }
-        capacity.room = is_limited.then(|| Room::new(model, limit, jobs.unstarted, report.as_ref(), replicas, jobs.at));
+        let all = usize::try_from(jobs.lanes.values().sum::<i64>()).unwrap_or_default();
+        capacity.room =
+            is_limited.then(|| Room::new(model, limit, jobs.unstarted, all, report.as_ref(), replicas, jobs.at));
         capacity.counted = jobs.lanes;
         capacity.count_at = Some(Instant::now() + rest_after(began.elapsed()).min(COUNT_AGE_MAX));
         Ok(())

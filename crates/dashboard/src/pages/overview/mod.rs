@@ -9,6 +9,7 @@ use chrono::TimeDelta;
 use judge_relay_api::admin::dead_letter_reads::whose;
 use judge_relay_operations::status::{Facts, Problem, StatusText, oldest_seconds};
 use judge_relay_protocol::controller::Availability;
+use judge_relay_protocol::judger_status::SandboxStatus;
 use judge_relay_store::controller::status::{self, ControllerStatus};
 use judge_relay_store::statistics::{self, Span, markers};
 use judge_relay_store::{attempts, lanes as lane_store};
@@ -117,11 +118,28 @@ fn controller(context: &PageContext, controller: &ControllerStatus) -> Markup {
         }
         @match controller.judgers.as_deref() {
             None => p.quiet { (context.label(L::JudgersUnknown)) },
+            Some([]) if controller.sandboxes.is_some() => p { (context.preferences.text(StatusText::NoSandbox)) },
             Some([]) => p { (context.preferences.text(StatusText::NoJudger)) },
-            Some(judgers) => ul.judgers tabindex="0" aria-label=(context.label(L::Judgers)) { @for judger in judgers { li {
+            Some(judgers) => ul.judgers tabindex="0" aria-label=(context.label(judgers_label(controller))) { @for judger in judgers { li {
                 div { span.clip { (verbatim(&judger.name)) } span.number { (number(judger.load)) " / " (number(judger.capacity)) } }
                 progress max=(judger.capacity.max(1)) value=(judger.load) aria-label=(context.label(L::JudgerLoad)) {}
+                @if let Some(sandbox) = controller.sandboxes.iter().flatten().find(|sandbox| sandbox.name == judger.name) { (sandbox_state(context, sandbox)) }
             } } },
+        }
+    }
+}
+
+fn judgers_label(controller: &ControllerStatus) -> L {
+    if controller.sandboxes.is_some() { L::Sandboxes } else { L::Judgers }
+}
+
+/// Without error texts: this panel is the same for every reader. The problems have them.
+fn sandbox_state(context: &PageContext, sandbox: &SandboxStatus) -> Markup {
+    let failed: Vec<&str> = sandbox.failed_languages.iter().map(|failed| &*failed.language).collect();
+    html! {
+        @if sandbox.fault.is_some() { div { span.badge.bad { (context.label(L::SandboxHasFault)) } } } @else {
+            div { small { (verbatim(&sandbox.languages.join(", "))) } }
+            @if !failed.is_empty() { div { small { (context.label(L::FailedLanguages)) " " (verbatim(&failed.join(", "))) } } }
         }
     }
 }

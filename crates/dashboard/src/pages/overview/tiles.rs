@@ -47,7 +47,11 @@ impl Tiles {
             ("verdicts", L::VerdictsPerMinute, recent.and_then(|recent| per_minute(context, recent, Stage::Verdict))),
             ("latency", L::TimeToVerdict, recent.and_then(|recent| latency(context, recent))),
             ("oldest", L::OldestWaiting, oldest.map(|oldest| waiting(context, oldest.as_ref()))),
-            ("judgers", L::Judgers, controller.map(|controller| judgers(context, controller))),
+            (
+                "judgers",
+                controller.map_or(L::Judgers, super::judgers_label),
+                controller.map(|controller| judgers(context, controller)),
+            ),
         ];
         let unknown = || Tile { value: "–".to_owned(), ..Tile::default() };
         Tiles(tiles.map(|(key, title, tile)| (key, title, tile.unwrap_or_else(unknown))))

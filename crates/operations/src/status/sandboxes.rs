@@ -1,0 +1,52 @@
+//! Problems of the sandboxes of `judge-relay judger`.
+
+use judge_relay_protocol::judger_status::SandboxStatus;
+
+use super::{Argument, Problem, StatusText as T};
+
+/// Sandboxes that get no jobs, or none in some language.
+pub(super) fn problems(sandboxes: &[SandboxStatus]) -> Vec<Problem> {
+    let works_anywhere = |language: &String| sandboxes.iter().any(|sandbox| sandbox.languages.contains(language));
+    let problem = |sandbox: &SandboxStatus| {
+        let name = Argument::verbatim(&sandbox.name);
+        if let Some(fault) = &sandbox.fault {
+            let values = [name, Argument::message(fault)];
+            return Some(Problem::note("sandbox_failing", T::SandboxFails, values, T::SandboxAdvice));
+        }
+        // A language that no sandbox has is probably not offered. A request in it is parked with the reason.
+        let failed = sandbox.failed_languages.iter();
+        let failed: Vec<_> =
+            failed.filter(|failed| sandbox.languages.is_empty() || works_anywhere(&failed.language)).collect();
+        let languages: Vec<&str> = failed.iter().map(|failed| &*failed.language).collect();
+        let values = [name, Argument::verbatim(languages.join(", ")), Argument::message(&failed.first()?.reason)];
+        Some(Problem::note("language_failing", T::LanguageFails, values, T::LanguageAdvice))
+    };
+    sandboxes.iter().filter_map(problem).collect()
+}
+
+#[cfg(test)]
+mod tests {
+    use judge_relay_protocol::judger_status::FailedLanguage;
+
+    use super::*;
+
+    #[test]
+    fn a_language_is_a_problem_where_it_is_missed() {
+        let sandbox = |name: &str, works: &[&str], fails: &[&str]| SandboxStatus {
+            name: name.to_owned(),
+            languages: works.iter().map(|language| (*language).to_owned()).collect(),
+            failed_languages: fails
+                .iter()
+                .map(|language| FailedLanguage { language: (*language).to_owned(), reason: "not found".to_owned() })
+                .collect(),
+            ..SandboxStatus::default()
+        };
+        let all = [
+            sandbox("a", &["c", "java"], &["rust"]),
+            sandbox("b", &["c"], &["java", "rust"]),
+            sandbox("c", &[], &["go"]),
+        ];
+        let texts: Vec<String> = problems(&all).into_iter().map(|problem| problem.text).collect();
+        assert_eq!(texts, ["Sandbox b cannot judge java: not found", "Sandbox c cannot judge go: not found"]);
+    }
+}

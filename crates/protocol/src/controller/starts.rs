@@ -1,0 +1,50 @@
+//! The starts of `judge-relay judger` that the replicas have seen. Each start forgets all jobs, and two at once are a mistake.
+
+use std::time::Duration;
+
+use serde::{Deserialize, Serialize};
+
+use super::{Time, is_recent};
+
+/// Start ids that are remembered.
+const KNOWN_MAX: usize = 16;
+/// Two judgers count as running for this long after their answers last alternated.
+const ALTERNATION: Duration = Duration::from_secs(15);
+
+/// What the start ids in the judger's answers have shown.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(default)]
+pub struct Starts {
+    /// The one that answered last is at the end.
+    known: Vec<String>,
+    answered_at: Option<Time>,
+    alternated_at: Option<Time>,
+    /// A job that was sent before this may have gone to an earlier start.
+    pub changed_at: Option<Time>,
+}
+
+impl Starts {
+    /// Records an answer. `now` is a time after it arrived, so the start is never placed too early.
+    pub(super) fn hear(&mut self, id: &str, uptime: Duration, now: Time) {
+        match self.known.iter().position(|known| known == id) {
+            Some(last) if last + 1 == self.known.len() => {}
+            Some(earlier) => {
+                self.known[earlier..].rotate_left(1);
+                self.alternated_at = Some(now);
+            }
+            None => {
+                let began_at = now - uptime.min(super::elapsed(Time::UNIX_EPOCH, now));
+                // A predecessor that answered after that may have taken jobs until now.
+                self.changed_at = Some(if self.answered_at > Some(began_at) { now } else { began_at });
+                self.known.push(id.to_owned());
+                self.known.drain(..self.known.len().saturating_sub(KNOWN_MAX));
+            }
+        }
+        self.answered_at = Some(now);
+    }
+
+    /// Do several judgers answer? After a restart the earlier id never returns.
+    pub fn are_concurrent(&self, now: Time) -> bool {
+        is_recent(self.alternated_at, ALTERNATION, now)
+    }
+}
