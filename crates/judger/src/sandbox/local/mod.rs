@@ -25,6 +25,9 @@ use crate::content::{Content, read_file};
 
 /// The wait for the watcher's report beyond the wall limit.
 const REPORT_LIMIT: Duration = Duration::from_secs(30);
+/// A compiler may write files of this size, as in go-judge, and the size of its program decides. gcc would report the signal for a
+/// file that is too large as an internal error.
+const COMPILER_FILE_BYTES: u64 = 256 << 20;
 const SIGXFSZ: i32 = 25;
 
 pub struct LocalSandbox {
@@ -133,7 +136,8 @@ impl LocalSandbox {
         for (name, value) in command.environment.iter().filter_map(|pair| pair.split_once('=')) {
             bubblewrap.args(["--setenv", name, value]);
         }
-        bubblewrap.args(watcher(command.limits)).args(&command.arguments);
+        let output = command.limits.output.max(if command.is_compiler { COMPILER_FILE_BYTES } else { 0 });
+        bubblewrap.args(watcher(Limits { output, ..command.limits })).args(&command.arguments);
         let cannot_start = |error| SandboxError::Failed(format!("bubblewrap cannot be started: {error}"));
         Ok(Running { bubblewrap: bubblewrap.spawn().map_err(cannot_start)?, folder })
     }
