@@ -1,4 +1,4 @@
-//! Runs the manual's examples against one demo. docs/testing.md explains the marks that a page may use.
+//! Runs the manual's examples against the demo. docs/testing.md explains the marks that a page may use.
 #![allow(clippy::panic, clippy::expect_used, clippy::unwrap_used, reason = "all of it is tests")]
 
 #[path = "tidy/pages.rs"]
@@ -15,6 +15,9 @@ use rustix::process::{Pid, Signal, kill_process};
 
 /// Only ends a test that has failed, such as an example that polls for something that never happens.
 const LIMIT: Duration = Duration::from_secs(120);
+
+/// The pages whose examples need real judging. The others choose verdicts and delays with comments, as the fake controller reads them.
+const REALLY_JUDGED: [&str; 2] = ["README.md", "docs/request.md"];
 
 /// Makes every failure end the shell: by default, these clients exit with 0 after an error from the server.
 const STRICT: &str = r#"
@@ -93,9 +96,14 @@ struct Demo {
 }
 
 impl Demo {
-    fn start() -> Demo {
+    fn start(options: &[&str]) -> Demo {
         let mut command = Command::new(env!("CARGO_BIN_EXE_judge-relay"));
-        command.args(["demo", "--serve"]).stdin(Stdio::null()).stdout(Stdio::null()).stderr(Stdio::piped());
+        command
+            .args(["demo", "--serve"])
+            .args(options)
+            .stdin(Stdio::null())
+            .stdout(Stdio::null())
+            .stderr(Stdio::piped());
         let mut demo = Demo { process: command.spawn().unwrap(), exports: String::new() };
         let stderr = BufReader::new(demo.process.stderr.take().unwrap());
         let (sender, lines) = mpsc::channel();
@@ -118,17 +126,28 @@ impl Drop for Demo {
     }
 }
 
-#[test]
-fn every_example_works_against_the_demo() {
-    let demo = Demo::start();
+/// Runs the examples of the pages that are, or are not, really judged. Returns their number.
+fn run_pages(demo: &Demo, are_really_judged: bool) -> usize {
     let (mut count, mut problems) = (0, Vec::new());
-    for (path, page) in pages() {
+    for (path, page) in pages().into_iter().filter(|(path, _)| REALLY_JUDGED.contains(&&**path) == are_really_judged) {
         match run(&page, &demo.exports) {
             Ok(ran) => count += ran,
             Err(problem) => problems.push(format!("{path}:{problem}")),
         }
     }
     assert!(problems.is_empty(), "\n{}", problems.join("\n\n"));
+    count
+}
+
+#[test]
+fn examples_with_real_programs_work_against_the_demo_with_a_judger() {
+    assert!(run_pages(&Demo::start(&["--judge", "local"]), true) > 0);
+}
+
+#[test]
+fn every_other_example_works_against_the_demo() {
+    let demo = Demo::start(&[]);
+    let count = run_pages(&demo, false);
     assert!(count >= 20, "only {count} examples were found");
 
     for broken in [

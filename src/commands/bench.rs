@@ -31,6 +31,7 @@ Each figure has a baseline (`floor` in the output): the same work done in the si
   import        inserts into a copy of the table submissions with its indexes, 1,000 rows a statement; one round
   end-to-end    the SQL of a submission's life alone, 100 rows a statement, 4 connections
   idle-latency  the same SQL, a row a statement
+  judger        the same sandbox called directly; this part runs real programs, without the fake controller
   backlog       the service's own statements in empty tables
   bloat         the same load for as long without the transaction
 `idle`, `memory` and `desk` (dashboard latency) have no baseline.
@@ -59,7 +60,7 @@ pub(super) struct Arguments {
     /// measured unless parts are given.
     #[arg(long, value_enum, value_name = "CURVE", num_args = 0.., require_equals = true, value_delimiter = ',')]
     curves: Option<Vec<Axis>>,
-    /// Events or submissions per round [default: 20000 events, 10000 submissions, 1000000 imported rows]. Sequential measurements send at most 500.
+    /// Events or submissions per round [default: 20000 events, 10000 submissions, 1000000 imported rows]. Sequential measurements send at most 500, and `judger` 100.
     #[arg(long, value_parser = clap::value_parser!(u32).range(1..=1_000_000))]
     count: Option<u32>,
     /// Number of rounds, each with its baseline. The medians are reported.
@@ -83,6 +84,9 @@ pub(super) struct Arguments {
     /// idle: how long the replica is watched.
     #[arg(long, value_name = "SECONDS", default_value_t = 60, value_parser = clap::value_parser!(u32).range(1..=3_600))]
     watched: u32,
+    /// judger: `local` for bubblewrap, or the URL of a go-judge.
+    #[arg(long, value_name = "local|URL", default_value = "local")]
+    judge: String,
     /// A quarter of the work of each round.
     #[arg(long, conflicts_with = "count")]
     quick: bool,
@@ -130,6 +134,8 @@ impl Arguments {
             finished: self.finished as usize,
             in_flight: self.in_flight as usize,
             imported: size(1_000_000),
+            programs: size(100).min(100),
+            sandbox: self.judge.clone(),
             held_seconds: self.held.into(),
             idle_seconds: self.watched.into(),
         }

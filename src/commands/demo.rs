@@ -8,9 +8,10 @@ use judge_relay_base::telemetry::logging;
 use judge_relay_cli::output::fail;
 use judge_relay_cli::{asked_to_stop, err, out};
 use judge_relay_lab::variables::ADMIN_TOKEN;
+use serde::Serialize;
 
 use crate::demo::stack::Stack;
-use crate::demo::{self, DemoReport, DemoSettings};
+use crate::demo::{self, DemoSettings, real_programs};
 
 /// The conventional exit code after Ctrl-C.
 const INTERRUPTED: u8 = 130;
@@ -18,6 +19,9 @@ const INTERRUPTED: u8 = 130;
 /// The options of the demo.
 #[derive(Args)]
 pub(super) struct DemoOptions {
+    /// Compile and run real programs: `local` in bubblewrap, or in the go-judge at this URL. Without it, judging is imitated.
+    #[arg(long, value_name = "local|URL", value_parser = sandbox, conflicts_with_all = ["count", "concurrency", "seed", "hopeless"])]
+    judge: Option<String>,
     /// How many submissions.
     #[arg(long, value_name = "N", default_value_t = 200, value_parser = clap::value_parser!(u32).range(1..=100_000))]
     count: u32,
@@ -49,70 +53,91 @@ and rate limiting. With --serve the faults stop after the run.
 The fake controller runs no program. A comment in the source chooses the verdict, for example \
 `// verdict: wrong_answer, case 2, slow 3s`. Without one the verdict is random.
 
-PostgreSQL and Redis must be installed, not running: apt-get install postgresql redis-server.
+With --judge, `judge-relay judger` takes the fake controller's place. The demo submits a real program for each verdict and \
+checks what it gets. The judger reads its JUDGER_… variables, such as JUDGER_SANDBOX_TOKEN and JUDGER_TESTLIB, and may download \
+from loopback. The local sandbox is not meant for hostile programs.
 
-Exit codes: 0 every count agrees, 1 one does not (a sentence says which), 130 Ctrl-C.";
+PostgreSQL and Redis must be installed, not running: apt-get install postgresql redis-server. `--judge local` also needs \
+bubblewrap, gcc, g++ and python3.
+
+Exit codes: 0 every count and verdict agrees, 1 one does not (a sentence says which), 130 Ctrl-C.";
 
 /// Runs the demo.
 pub(super) fn demo(arguments: &DemoOptions) -> ExitCode {
     logging::start("error");
+    let system = actix::System::new();
+    if let Some(sandbox) = &arguments.judge {
+        return system.block_on(session(real_programs::start(sandbox), arguments.serve, async |stack| {
+            let report = real_programs::run(stack.base_url()).await?;
+            let code = show(&report, &report.table(), report.ok, arguments.json);
+            Ok((code, "Programs are really compiled and run.".to_owned()))
+        }));
+    }
     let options = DemoSettings {
         count: arguments.count as usize,
         concurrency: arguments.concurrency as usize,
         seed: arguments.seed,
         hopeless: arguments.hopeless,
     };
-    actix::System::new().block_on(async {
-        let mut interrupted = pin!(asked_to_stop());
-        let stack = tokio::select! {
-            // A start-up in progress cannot be cancelled, but the servers exit with this process.
-            () = &mut interrupted => std::process::exit(i32::from(INTERRUPTED)),
-            started = demo::start(&options) => match started {
-                Ok(stack) => stack,
-                Err(error) => return fail(&format!("{error:#}")),
-            },
-        };
-        let outcome = tokio::select! {
-            () = &mut interrupted => None,
-            outcome = demo::run(&stack, &options) => Some(outcome),
-        };
-        let code = match outcome {
-            None => ExitCode::from(INTERRUPTED),
-            Some(Err(error)) => fail(&format!("{error:#}")),
-            Some(Ok(report)) => {
-                let code = show(&report, arguments.json);
-                if arguments.serve {
-                    demo::stop_faults(&stack);
-                    invite(&stack);
-                    interrupted.await;
-                }
-                code
+    system.block_on(session(demo::start(&options), arguments.serve, async |stack| {
+        let report = demo::run(stack, &options).await?;
+        let code = show(&report, &report.table(), report.ok, arguments.json);
+        demo::stop_faults(stack);
+        Ok((code, format!("Records of the fake controller: http://{}/_fake/ledger", stack.controller.address())))
+    }))
+}
+
+/// From the start to the end of a stack. `run` returns the exit code, and a line about the controller for the invitation.
+async fn session<Controller>(
+    start: impl Future<Output = anyhow::Result<Stack<Controller>>>,
+    serves: bool,
+    run: impl AsyncFnOnce(&Stack<Controller>) -> anyhow::Result<(ExitCode, String)>,
+) -> ExitCode {
+    let mut interrupted = pin!(asked_to_stop());
+    let stack = tokio::select! {
+        // A start-up in progress cannot be cancelled, but the servers exit with this process.
+        () = &mut interrupted => std::process::exit(i32::from(INTERRUPTED)),
+        started = start => match started {
+            Ok(stack) => stack,
+            Err(error) => return fail(&format!("{error:#}")),
+        },
+    };
+    let outcome = tokio::select! {
+        () = &mut interrupted => None,
+        outcome = run(&stack) => Some(outcome),
+    };
+    let code = match outcome {
+        None => ExitCode::from(INTERRUPTED),
+        Some(Err(error)) => fail(&format!("{error:#}")),
+        Some(Ok((code, controller))) => {
+            if serves {
+                invite(&stack, &controller);
+                interrupted.await;
             }
-        };
-        demo::abandon(stack);
-        code
-    })
+            code
+        }
+    };
+    demo::abandon(stack);
+    code
 }
 
-fn show(report: &DemoReport, as_json: bool) -> ExitCode {
-    match print(report, as_json) {
-        Err(error) => fail(&error.to_string()),
-        Ok(()) if report.ok => ExitCode::SUCCESS,
-        Ok(()) => ExitCode::FAILURE,
+fn show(report: &impl Serialize, table: &str, ok: bool, as_json: bool) -> ExitCode {
+    match serde_json::to_string_pretty(report) {
+        Ok(json) if as_json => out!("{json}"),
+        Ok(_) => out!("{}", judge_relay_base::table::fitted(table.trim_end())),
+        Err(error) => return fail(&error.to_string()),
     }
+    if ok { ExitCode::SUCCESS } else { ExitCode::FAILURE }
 }
 
-fn print(report: &DemoReport, as_json: bool) -> serde_json::Result<()> {
-    match as_json {
-        true => out!("{}", serde_json::to_string_pretty(report)?),
-        false => out!("{}", judge_relay_base::table::fitted(report.table().trim_end())),
-    }
-    Ok(())
+fn sandbox(text: &str) -> Result<String, &'static str> {
+    let is_valid = text == "local" || text.starts_with("http://");
+    is_valid.then(|| text.to_owned()).ok_or("give `local`, or the URL of a go-judge, such as http://127.0.0.1:5050")
 }
 
 /// On standard error, so that `--json` stays JSON.
-fn invite(stack: &Stack) {
-    let (base, controller) = (stack.base_url(), stack.controller.address());
+fn invite<Controller>(stack: &Stack<Controller>, controller: &str) {
+    let base = stack.base_url();
     // redis-cli would send the empty user name of `redis://:password@`, which Redis rejects.
     let redis = stack.redis.url().replacen("://:", "://default:", 1);
     err!(
@@ -130,7 +155,7 @@ fn invite(stack: &Stack) {
     }
     err!(
         "\nDashboard: {base}/dashboard/ (sign in with the value of TOKEN)\
-         \nRecords of the fake controller: http://{controller}/_fake/ledger\
+         \n{controller}\
          \nThe demo runs until Ctrl-C."
     );
 }

@@ -20,6 +20,9 @@ pub(super) enum DrillCommand {
     List,
     /// Run drills, one after another.
     Run(RunOptions),
+    /// A sandbox that `real-programs` starts and kills.
+    #[command(hide = true)]
+    Sandbox { port: u16 },
 }
 
 /// Which drills, and how.
@@ -58,7 +61,7 @@ pub(super) struct RunOptions {
 }
 
 /// The end of `--help`.
-pub(super) const HELP: &str = "Each drill starts a private PostgreSQL and Redis, several replicas and a fake heng-controller. It submits continuously with idempotency keys, retrying after a 503 or a timeout, and injects faults into the real processes. When all work is finished, an oracle checks every guarantee against the tables, the streams and the controller's records. A drill needs no configuration and leaves nothing behind, even after Ctrl-C.
+pub(super) const HELP: &str = "Each drill starts a private PostgreSQL and Redis, several replicas and a fake heng-controller (`real-programs`: the judger, which needs bubblewrap). It submits continuously with idempotency keys, retrying after a 503 or a timeout, and injects faults into the real processes. When all work is finished, an oracle checks every guarantee against the tables, the streams and the controller's records. A drill needs no configuration and leaves nothing behind, even after Ctrl-C.
 
 The controller repeats failed callbacks after 2 to 3.5 s, not after 40 to 70 s as the real one does. Retry delays and deadlines are also shorter than in production, so recovery is faster here.
 
@@ -78,6 +81,10 @@ pub(super) fn drill(command: DrillCommand) -> ExitCode {
     match command {
         DrillCommand::List => list(),
         DrillCommand::Run(options) => run(options),
+        DrillCommand::Sandbox { port } => match actix::System::new().block_on(drill::serve_sandbox(port)) {
+            Ok(()) => ExitCode::SUCCESS,
+            Err(error) => fail(&format!("{error:#}")),
+        },
     }
 }
 

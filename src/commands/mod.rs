@@ -15,7 +15,7 @@ use std::process::ExitCode;
 use clap::{CommandFactory, Parser, Subcommand};
 use judge_relay_cli::output::{self, fail, print};
 
-/// Delivers the submissions of an online judge to heng-controller and applies each verdict exactly once.
+/// Delivers the submissions of an online judge to its own judger or to heng-controller, and applies each verdict exactly once.
 #[derive(Parser)]
 #[command(name = "judge-relay", version, about)]
 #[cfg_attr(feature = "lab", command(after_help = "Try it without any configuration: judge-relay demo"))]

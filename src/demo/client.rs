@@ -84,6 +84,18 @@ impl Client {
         Ok(())
     }
 
+    /// Submits one, and returns its id.
+    pub async fn submit_alone(&self, key: &str, body: &Value) -> anyhow::Result<Uuid> {
+        accepted_id(&self.post(key, body).await?)
+    }
+
+    /// Reads a path of the API.
+    pub async fn get(&self, path: &str) -> anyhow::Result<Value> {
+        let request = self.http.get(format!("{}{path}", self.base)).bearer_auth(ADMIN_TOKEN);
+        let mut response = request.send().await.map_err(|error| anyhow!("GET {path}: {error}"))?;
+        Ok(response.json().await?)
+    }
+
     /// The responses so far.
     pub fn answers(self) -> Answers {
         self.answers.into_inner()
@@ -93,7 +105,7 @@ impl Client {
         if planned.repeat == Repeat::SameBody {
             return self.submit_twice(planned).await;
         }
-        let id = accepted_id(&self.post(&planned.key, &planned.body).await?)?;
+        let id = self.submit_alone(&planned.key, &planned.body).await?;
         self.answers.borrow_mut().accepted.insert(id, planned.expected);
         if planned.repeat == Repeat::OtherBody {
             let mut other = planned.body.clone();

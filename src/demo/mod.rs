@@ -1,9 +1,11 @@
 //! The demo: a private installation, a simulated back end, a faulty controller, and a final reconciliation.
 //!
-//! It runs the real service and uses only its HTTP API. The store counts, and the report compares.
+//! It runs the real service and uses only its HTTP API. The store counts, and the report compares. [`real_programs`] is the demo
+//! with a real judger.
 
 mod client;
 mod progress;
+pub mod real_programs;
 mod report;
 pub mod stack;
 
@@ -92,7 +94,7 @@ pub async fn run(stack: &Stack, options: &DemoSettings) -> anyhow::Result<DemoRe
 }
 
 /// Ends everything at once, without a drain: nobody will read these stores again.
-pub fn abandon(stack: Stack) {
+pub fn abandon<Controller>(stack: Stack<Controller>) {
     // The service would complain about its stores until the process ends, which is a moment later.
     log::set_max_level(log::LevelFilter::Off);
     let Stack { service, controller, redis, postgres } = stack;

@@ -49,6 +49,13 @@ impl Display {
         }
     }
 
+    /// One more submission has ended.
+    pub fn advance(&self) {
+        if let Some(bar) = &self.bar {
+            bar.inc(1);
+        }
+    }
+
     /// Leaves the terminal as it was.
     pub fn close(&self) {
         if let Some(bar) = &self.bar {

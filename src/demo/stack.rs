@@ -1,4 +1,4 @@
-//! A whole installation of its own: private stores, the fake controller and the service, for demos, benches and tests. Everything
+//! A whole installation of its own: private stores, a controller and the service, for demos, benches and tests. Everything
 //! ends with it.
 
 use std::net::SocketAddr;
@@ -92,11 +92,11 @@ pub struct StackOptions {
 }
 
 /// Everything together. The fields are dropped in this order: the service drains while its stores still live.
-pub struct Stack {
+pub struct Stack<Controller = FakeThread> {
     /// The service.
     pub service: ServiceThread,
     /// The controller.
-    pub controller: FakeThread,
+    pub controller: Controller,
     /// Redis.
     pub redis: PrivateRedis,
     /// PostgreSQL.
@@ -106,13 +106,25 @@ pub struct Stack {
 impl Stack {
     /// Starts everything; returns when the service is ready.
     pub fn start(options: StackOptions) -> anyhow::Result<Stack> {
-        let postgres = PrivatePostgres::start(&options.stores)?;
-        let redis = PrivateRedis::start(&options.stores)?;
         let controller =
             FakeController::spawn_thread(options.controller).context("the fake controller cannot start")?;
+        let url = controller.base_url();
+        Stack::around(controller, &url, &options.stores, options.variables)
+    }
+}
+
+impl<Controller> Stack<Controller> {
+    /// Starts the stores and the service for a controller that runs at this URL.
+    pub(super) fn around(
+        controller: Controller,
+        url: &str,
+        stores: &StoreOptions,
+        mut variables: Vec<(String, String)>,
+    ) -> anyhow::Result<Self> {
+        let postgres = PrivatePostgres::start(stores)?;
+        let redis = PrivateRedis::start(stores)?;
         let port = free_port()?;
-        let mut variables = options.variables;
-        variables.extend(variables_for(&postgres.url(), &redis.url(), &controller.base_url(), port));
+        variables.extend(variables_for(&postgres.url(), &redis.url(), url, port));
         let service = ServiceThread::start(variables)?;
         let stack = Stack { service, controller, redis, postgres };
         stack.wait_until_ready()?;

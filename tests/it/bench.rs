@@ -59,10 +59,11 @@ fn measured(parts: &[&str]) -> BTreeMap<String, Value> {
 }
 
 /// Every target refers to a measured figure. The parts are split among the tests so that they run in parallel.
-const SHARES: [&[&str]; 3] = [
+const SHARES: [&[&str]; 4] = [
     &["relay", "dispatch", "callbacks", "idle", "waits"],
     &["apply", "submit", "publish", "import", "end-to-end", "memory"],
     &["idle-latency", "backlog", "bloat", "desk"],
+    &["judger"],
 ];
 
 fn has_targets_of(figures: &BTreeMap<String, Value>, parts: &[&str]) {
@@ -104,6 +105,13 @@ fn full_tables_a_forgotten_transaction_and_single_submissions_are_measured() {
     has_targets_of(&figures, SHARES[2]);
     assert_eq!(figures["backlog_claim/per_second"]["scale"], 700);
     assert_eq!(figures["bloat/per_second"]["scale"], 1);
+}
+
+#[test]
+fn real_programs_are_measured_beside_their_sandbox() {
+    let figures = measured(SHARES[3]);
+    has_targets_of(&figures, SHARES[3]);
+    assert!(figures["judger/per_second"]["floor"].as_f64().unwrap() > 0.0);
 }
 
 #[test]

@@ -90,6 +90,35 @@ fn the_demo_counts_everything_and_every_count_agrees() {
 }
 
 #[test]
+fn with_a_judge_a_real_program_gets_each_verdict() {
+    let output = demo(&["--judge", "local", "--json"]).output().unwrap();
+    let said = String::from_utf8_lossy(&output.stderr);
+    let report: Value = serde_json::from_slice(&output.stdout).unwrap_or_else(|error| panic!("{error}; {said}"));
+    assert!(output.status.success() && report["ok"] == true, "{report:#}");
+    let programs = report["programs"].as_array().unwrap();
+    let of = |verdict: &str| programs.iter().find(|program| program["verdict"] == verdict).unwrap();
+    assert!(of("time_limit_exceeded")["time_ms"].as_u64() > Some(0), "{report:#}");
+    assert!(of("memory_limit_exceeded")["memory_bytes"].as_u64() >= Some(64 << 20), "{report:#}");
+}
+
+#[test]
+fn a_judge_that_cannot_be_used_is_named_with_the_cause() {
+    let failure = |command: &mut Command| {
+        let output = command.output().unwrap();
+        assert_eq!(output.status.code(), Some(1));
+        String::from_utf8_lossy(&output.stderr).into_owned()
+    };
+    let empty = tempfile::tempdir().unwrap();
+    let said = failure(demo(&["--judge", "local"]).env("PATH", empty.path()));
+    assert!(said.contains("scripts/install") && said.contains("Without --judge"), "{said}");
+    // It accepts connections and never answers.
+    let silent = std::net::TcpListener::bind("127.0.0.1:0").unwrap();
+    let address = silent.local_addr().unwrap();
+    let said = failure(&mut demo(&["--judge", &format!("http://{address}")]));
+    assert!(said.contains(&format!("sandbox {address} gets no jobs")), "{said}");
+}
+
+#[test]
 fn a_killed_demo_leaves_no_server_running() {
     let mut running = Running::start();
     running.demo.kill().unwrap();

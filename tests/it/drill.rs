@@ -66,6 +66,17 @@ fn every_actor_fails_under_load_and_works_again_and_nothing_is_lost() {
 }
 
 #[test]
+fn real_programs_get_their_verdicts_once_while_the_judger_a_sandbox_and_a_replica_are_killed() {
+    let output = drill(&["real-programs", "--count", "120", "--short", "--json"]).output().unwrap();
+    let said = String::from_utf8_lossy(&output.stderr);
+    let report: Value = serde_json::from_slice(&output.stdout).unwrap_or_else(|error| panic!("{error}; {said}"));
+    let drill = &report["drills"][0];
+    assert!(output.status.success() && drill["judged"] == 121, "{drill:#}\n{said}");
+    assert_eq!(drill["faults"].as_array().unwrap().len(), 3);
+    assert!(drill["duplicates_of_judging"].as_u64() > Some(0), "the judger died with jobs: {drill:#}");
+}
+
+#[test]
 fn the_list_names_every_drill_with_its_boundary() {
     let output = Command::new(env!("CARGO_BIN_EXE_judge-relay")).args(["drill", "list"]).output().unwrap();
     let list = String::from_utf8(output.stdout).unwrap();
@@ -179,7 +190,7 @@ async fn judged(relay: &Relay, began: SystemTime) -> Observations {
     }
     relay.run_until_settled().await;
     relay.fake.wait_until(Duration::from_secs(60), |journal| journal.is_quiet()).await.unwrap();
-    let jobs = relay.fake.with_journal(jobs_of);
+    let jobs = Some(relay.fake.with_journal(jobs_of));
     let consumers_go_after = Duration::from_secs(3600);
     Observations { answered, jobs, running_since: vec![began], consumers_go_after, events_may_be_lost: false }
 }
@@ -234,7 +245,7 @@ fn the_oracle_finds_what_only_streams_connections_and_the_controller_show() {
         let evidence = judged(relay, began).await;
         assert_eq!(found(relay, &evidence).await.violations, Vec::<String>::new());
 
-        let without_jobs = Observations { jobs: Vec::new(), ..evidence.clone() };
+        let without_jobs = Observations { jobs: Some(Vec::new()), ..evidence.clone() };
         expect(relay, &without_jobs, "never reached the controller and has no dead letter").await;
 
         let from_now = SystemTime::now() + Duration::from_secs(60);

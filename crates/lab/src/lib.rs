@@ -3,7 +3,9 @@
 
 pub mod bench;
 pub mod drill;
+pub mod judger;
 pub mod ports;
+pub mod programs;
 mod replica;
 mod spawning;
 pub mod sql;

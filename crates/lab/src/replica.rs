@@ -1,4 +1,4 @@
-//! Starts, kills, stops and restarts one process of the service.
+//! Starts, kills, stops and restarts one process of this program: a replica of the service, a judger or a sandbox.
 
 use std::fs::{File, OpenOptions};
 use std::io;
@@ -22,7 +22,11 @@ const LOG: &str = "warn,judge_relay=info";
 
 /// A replica, which ends with its handle, and with this process however that ends.
 pub(crate) struct Replica {
-    number: usize,
+    /// For messages.
+    name: String,
+    /// None: this program.
+    program: Option<PathBuf>,
+    arguments: Vec<String>,
     variables: Vec<(String, String)>,
     spawner: Arc<SpawningThread>,
     log: PathBuf,
@@ -38,7 +42,20 @@ impl Replica {
         spawner: Arc<SpawningThread>,
         log: PathBuf,
     ) -> Replica {
-        Replica { number, variables, spawner, log, child: None, started_at: SystemTime::now() }
+        Replica::of_command(format!("replica {}", number + 1), None, &["serve"], variables, spawner, log)
+    }
+
+    /// The same for another command than `serve`.
+    pub(crate) fn of_command(
+        name: String,
+        program: Option<PathBuf>,
+        arguments: &[&str],
+        variables: Vec<(String, String)>,
+        spawner: Arc<SpawningThread>,
+        log: PathBuf,
+    ) -> Replica {
+        let arguments = arguments.iter().map(|argument| (*argument).to_owned()).collect();
+        Replica { name, program, arguments, variables, spawner, log, child: None, started_at: SystemTime::now() }
     }
 
     /// Sets a variable from its next start on, or takes it back.
@@ -60,7 +77,7 @@ impl Replica {
             if let Some(status) = child.try_wait()? {
                 self.child = None;
                 let is_kill = status.signal() == Some(Signal::KILL.as_raw());
-                ensure!(is_kill, "replica {} was to die by SIGKILL and ended with {status}", self.number + 1);
+                ensure!(is_kill, "{} was to die by SIGKILL and ended with {status}", self.name);
                 return Ok(true);
             }
             tokio::time::sleep(LOOK_EVERY).await;
@@ -70,15 +87,15 @@ impl Replica {
 
     /// Starts it. Errors: the system refuses, or a program is missing.
     pub(crate) fn start(&mut self) -> anyhow::Result<()> {
-        let program = std::env::current_exe().context("this program's own path is unknown")?;
+        let program = self.program.clone().map_or_else(std::env::current_exe, Ok);
+        let program = program.context("this program's own path is unknown")?;
         let mut command = ends_with_owner(&program)?;
-        command.arg("serve").envs(self.variables.iter().cloned()).env("RUST_LOG", LOG);
+        command.args(&self.arguments).envs(self.variables.iter().cloned()).env("RUST_LOG", LOG);
         command.stdin(Stdio::null()).stdout(Stdio::null()).stderr(self.log()?);
         // Ctrl-C in the owner's terminal is the owner's to handle.
         command.process_group(0);
         self.started_at = SystemTime::now();
-        self.child =
-            Some(self.spawner.spawn(command).with_context(|| format!("replica {} cannot start", self.number + 1))?);
+        self.child = Some(self.spawner.spawn(command).with_context(|| format!("{} cannot start", self.name))?);
         Ok(())
     }
 
@@ -96,7 +113,7 @@ impl Replica {
     pub(crate) fn unexpected_exit(&mut self) -> Option<String> {
         let status = self.child.as_mut()?.try_wait().ok()??;
         self.child = None;
-        Some(format!("replica {} ended by itself: {status}", self.number + 1))
+        Some(format!("{} ended by itself: {status}", self.name))
     }
 
     /// Suspends it until [`Replica::thaw`]. Keep this below a minute, or its watchdog considers it stuck.
@@ -134,13 +151,22 @@ impl Replica {
                 if status.success() {
                     return Ok(());
                 }
-                bail!("replica {} was asked to end and ended with {status}", self.number + 1);
+                bail!("{} was asked to end and ended with {status}", self.name);
             }
             if Instant::now() > deadline {
                 self.kill()?;
-                bail!("replica {} did not end within {} s of SIGTERM", self.number + 1, DRAIN_LIMIT.as_secs());
+                bail!("{} did not end within {} s of SIGTERM", self.name, DRAIN_LIMIT.as_secs());
             }
             tokio::time::sleep(LOOK_EVERY).await;
+        }
+    }
+
+    /// Sends SIGTERM, and blocks until it has ended or the time is up.
+    pub(crate) fn ask_to_end(&mut self, limit: Duration) {
+        let deadline = Instant::now() + limit;
+        let is_asked = self.signal(Signal::TERM).is_ok();
+        while is_asked && self.child.is_some() && self.unexpected_exit().is_none() && Instant::now() < deadline {
+            std::thread::sleep(LOOK_EVERY);
         }
     }
 
@@ -153,7 +179,7 @@ impl Replica {
 impl Drop for Replica {
     fn drop(&mut self) {
         if let Err(error) = self.kill() {
-            log::warn!("replica {} may still run: {error}", self.number + 1);
+            log::warn!("{} may still run: {error}", self.name);
         }
     }
 }

@@ -4,6 +4,7 @@ mod controller_monitor;
 mod counter_keeper;
 mod gauge_collector;
 mod judge_dispatcher;
+mod judger;
 mod notices;
 mod outbox_poller;
 mod pel_reaper;

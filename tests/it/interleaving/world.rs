@@ -199,7 +199,7 @@ impl World {
         let stores = &self.database.stores;
         let evidence = Observations {
             answered: answered.iter().cloned().collect(),
-            jobs,
+            jobs: Some(jobs),
             running_since: vec![self.since; PROCESSES],
             // Redis's own clock says how long they idle, and no story moves that.
             consumers_go_after: Duration::from_secs(24 * 3600),

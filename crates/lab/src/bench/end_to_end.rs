@@ -95,7 +95,7 @@ pub(super) async fn journey(
 }
 
 /// An id that is smaller than any that the service makes from now on: ids of one millisecond have no order between processes.
-fn just_before() -> Uuid {
+pub(super) fn just_before() -> Uuid {
     let now = SystemTime::now().duration_since(SystemTime::UNIX_EPOCH).unwrap_or_default();
     let before = now.saturating_sub(Duration::from_millis(2));
     Uuid::new_v7(Timestamp::from_unix(NoContext, before.as_secs(), before.subsec_nanos()))

@@ -17,6 +17,7 @@ mod idle;
 mod idle_latency;
 mod import;
 mod installation;
+mod judger;
 mod load;
 mod machine;
 mod memory;
@@ -69,6 +70,8 @@ pub enum BenchPart {
     Import,
     /// How fast submissions get their verdict, under load.
     EndToEnd,
+    /// How fast real programs are judged through the service and the judger.
+    Judger,
     /// The latency of one submission on an idle system.
     IdleLatency,
     /// The cost of an idle replica.
@@ -118,6 +121,10 @@ pub struct BenchSettings {
     pub in_flight: usize,
     /// Rows of the imported file.
     pub imported: usize,
+    /// Real programs of one round.
+    pub programs: usize,
+    /// Where they run: `local`, or the URL of a go-judge.
+    pub sandbox: String,
     /// How long a transaction is held open.
     pub held_seconds: u64,
     /// How long an idle replica is watched.
@@ -139,6 +146,8 @@ impl Default for BenchSettings {
             finished: 10_000_000,
             in_flight: 100_000,
             imported: 1_000_000,
+            programs: 100,
+            sandbox: "local".to_owned(),
             held_seconds: 600,
             idle_seconds: 60,
         }
@@ -206,6 +215,7 @@ async fn measure(part: BenchPart, options: &BenchSettings, progress: ProgressSin
         BenchPart::Publish => publish::measure(options, progress).await,
         BenchPart::Import => import::measure(options, progress).await,
         BenchPart::EndToEnd => end_to_end::measure(options, progress).await,
+        BenchPart::Judger => judger::measure(options, progress).await,
         BenchPart::IdleLatency => idle_latency::measure(options, progress).await,
         BenchPart::Idle => idle::measure(options, progress).await,
         BenchPart::Memory => memory::measure(options, progress).await,

@@ -41,6 +41,8 @@ pub(super) enum Kind {
     Webhooks,
     /// A judge that moves here from another pipeline, and back.
     Cutover,
+    /// `judge-relay judger` with two sandboxes instead of the fake controller.
+    RealPrograms,
     /// Load, and actors that fail one after the other.
     Restart,
     /// Scripted scenarios of the controller side.
@@ -228,6 +230,7 @@ pub const DRILLS: &[Drill] = &[
     scenarios::RECOVERY,
     super::own_events::DRILL,
     super::cutover::DRILL,
+    super::real_programs::DRILL,
     failover::POSTGRES,
     failover::REDIS,
     drill(

@@ -67,7 +67,8 @@ async fn watch(backends: Arc<[Backend]>, number: usize) {
     }
 }
 
-async fn is_ready(address: SocketAddr) -> io::Result<bool> {
+/// Whether a replica or a judger answers 200 at `/readyz`.
+pub(crate) async fn is_ready(address: SocketAddr) -> io::Result<bool> {
     let mut stream = TcpStream::connect(address).await?;
     stream.write_all(b"GET /readyz HTTP/1.1\r\nHost: front\r\nConnection: close\r\n\r\n").await?;
     let mut answer = Vec::new();

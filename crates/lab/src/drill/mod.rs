@@ -15,11 +15,12 @@ mod fault;
 mod feed_reader;
 mod html;
 mod inject;
-mod load_balancer;
+pub(crate) mod load_balancer;
 mod meter;
 pub mod oracle;
 mod own_events;
 mod plans;
+mod real_programs;
 mod report;
 mod restart;
 mod run;
@@ -35,6 +36,7 @@ use anyhow::Context;
 pub use catalogue::{DRILLS, Drill, Size};
 use futures_util::future::LocalBoxFuture;
 use judge_relay_fake_controller::Random;
+pub use real_programs::serve_sandbox;
 pub use report::{DrillFigure, DrillReport, DrillRunReport, Injected};
 pub use restart::Recovery;
 use tempfile::TempDir;
@@ -111,6 +113,7 @@ async fn one(drill: &'static Drill, options: &DrillSettings, say: &dyn Fn(&str, 
         Kind::Fairness => fairness::run(&course).await,
         Kind::Webhooks => Box::pin(webhooks::run(&course)).await,
         Kind::Cutover => Box::pin(cutover::run(&course)).await,
+        Kind::RealPrograms => Box::pin(real_programs::run(&course)).await,
         Kind::OwnEvents => own_events::run(&course).await,
         Kind::Scenarios(variants) => scenarios::run(variants, &course).await,
         Kind::Failover(store) => failover::run(store, &course).await,

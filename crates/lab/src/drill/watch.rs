@@ -123,7 +123,7 @@ impl<'a> Watcher<'a> {
         loop {
             let evidence = Observations {
                 answered: client.heard().answered,
-                jobs: self.environment.controller.with_journal(jobs_of),
+                jobs: Some(self.environment.controller.with_journal(jobs_of)),
                 running_since: self.environment.running_since().await,
                 consumers_go_after: CONSUMERS_GO_AFTER,
                 events_may_be_lost,

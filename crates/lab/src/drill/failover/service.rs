@@ -253,7 +253,7 @@ impl<'a> Service<'a> {
             let running_since = self.replicas.borrow().iter().filter_map(Replica::running_since).collect();
             let evidence = Observations {
                 answered: answered.clone(),
-                jobs,
+                jobs: Some(jobs),
                 running_since,
                 consumers_go_after: PATIENCE,
                 events_may_be_lost: false,

@@ -71,8 +71,8 @@ pub(super) async fn ask(database_url: &str, sql: &str) -> anyhow::Result<Vec<Str
 pub struct Observations {
     /// Every submission that was answered 202: its id, and the key that it was sent with.
     pub answered: HashMap<String, String>,
-    /// What the controller was given.
-    pub jobs: Vec<Job>,
+    /// What the controller was given; none for a real judger, which keeps no records.
+    pub jobs: Option<Vec<Job>>,
     /// When each process that lives now was started.
     pub running_since: Vec<SystemTime>,
     /// The consumer of a dead process must be cleared away after so long.
@@ -128,7 +128,7 @@ pub async fn examine(database_url: &str, redis: (&str, &str), evidence: &Observa
     found.extend(missing.iter().map(|(id, key)| format!("submission {id} ({key}) was answered 202 and is not there")));
     let unheard = kept.iter().filter(|id| !evidence.answered.contains_key(**id));
     found.extend(unheard.map(|id| format!("submission {id} is there, and no 202 named it")));
-    found.extend(controller::violations(&rows, &evidence.jobs));
+    found.extend(evidence.jobs.iter().flat_map(|jobs| controller::violations(&rows, jobs)));
 
     let mut connection = streams::connect(redis.0).await?;
     found.extend(streams::undelivered(&mut connection, redis.1).await?);

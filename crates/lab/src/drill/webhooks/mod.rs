@@ -162,7 +162,7 @@ pub(super) async fn run(course: &Course<'_>) -> anyhow::Result<DrillReport> {
     let findings = eventually(course, async || {
         let evidence = Observations {
             answered: tables.submitted.clone(),
-            jobs: environment.controller.with_journal(jobs_of),
+            jobs: Some(environment.controller.with_journal(jobs_of)),
             running_since: environment.running_since().await,
             consumers_go_after: PATIENCE,
             events_may_be_lost: false,

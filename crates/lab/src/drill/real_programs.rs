@@ -1,0 +1,257 @@
+//! The drill `real-programs`: `judge-relay judger` compiles and runs programs in two sandboxes, while it, a sandbox and a replica are
+//! killed. Each sandbox is a process that offers go-judge's API on top of the local sandbox.
+
+use std::net::{Ipv4Addr, TcpListener};
+use std::path::Path;
+use std::sync::Arc;
+use std::time::{Duration, Instant, SystemTime};
+
+use anyhow::{Context, anyhow, ensure};
+use serde_json::json;
+
+use super::catalogue::{Drill, Kind, Size};
+use super::client::{Client, Submission};
+use super::environment::{DrillEnvironment, PREFIX};
+use super::fault::Plan;
+use super::oracle::{self, Observations};
+use super::report::{DrillFigure, DrillReport, Injected};
+use super::run::{Course, note_deadlocks, summary};
+use super::waiting::{PATIENCE, eventually};
+use crate::judger::PrivateJudger;
+use crate::ports::free_port;
+use crate::programs::QUICK;
+use crate::replica::Replica;
+use crate::spawning::SpawningThread;
+
+pub(super) const DRILL: Drill = Drill {
+    name: "real-programs",
+    boundary: "the judger and its sandboxes",
+    what: "real programs are judged while the judger, a sandbox and a replica are killed; a contest submission overtakes a backlog",
+    size: Size { count: 400, replicas: 2, seconds: 60.0 },
+    dies_at_points: false,
+    kind: Kind::RealPrograms,
+};
+
+/// Each stage has its share of the submissions.
+const STAGES: usize = 4;
+/// A smaller share could be judged before its stage's fault.
+const SHARE_MIN: usize = 20;
+/// Items of one request.
+const BATCH: usize = 100;
+/// Seconds from the judger's start until the jobs of the earlier start are sent again: in full, and with `--short`.
+const RESEND_LIMITS: (f64, f64) = (10.0, 60.0);
+const BOTH_SLOTS_BUSY: &str =
+    "(select count(*) from judge_attempts where finished_at is null and progress_at is not null) >= 2";
+const ALL_ENDED: &str = "not exists (select from submissions where state in ('pending', 'judging'))";
+
+/// Serves as one of the drill's sandboxes until the process is killed. Must be called inside an actix system.
+pub async fn serve_sandbox(port: u16) -> anyhow::Result<()> {
+    let _stand_in = judge_relay_judger::stand_in::serve(TcpListener::bind((Ipv4Addr::LOCALHOST, port))?)?;
+    std::future::pending().await
+}
+
+/// Starts a sandbox, whose files go into `directory`. Returns it with its URL.
+fn sandbox(number: usize, directory: &Path, logs: &Path) -> anyhow::Result<(Replica, String)> {
+    let (name, port) = (format!("sandbox-{number}"), free_port()?.to_string());
+    let (spawner, log) = (Arc::new(SpawningThread::start(&name)?), logs.join(format!("{name}.log")));
+    let variables = vec![("TMPDIR".to_owned(), directory.to_string_lossy().into_owned())];
+    let mut process = Replica::of_command(name, None, &["drill", "sandbox", &port], variables, spawner, log);
+    process.start()?;
+    Ok((process, format!("http://127.0.0.1:{port}")))
+}
+
+pub(super) async fn run(course: &Course<'_>) -> anyhow::Result<DrillReport> {
+    judge_relay_judger::check_local_sandbox().map_err(|why| anyhow!(why))?;
+    let directory = tempfile::tempdir()?;
+    let (_first, first_url) = sandbox(1, directory.path(), course.logs)?;
+    let (mut second, second_url) = sandbox(2, directory.path(), course.logs)?;
+    let options = ["--sandbox", &first_url, "--sandbox", &second_url, "--slots", "1", "--only-languages", "c,python"];
+    let mut judger = PrivateJudger::start(std::env::current_exe()?, &options, Some(course.logs))?;
+    judger.until_ready().await?;
+    let plan = Plan { variables: vec![("HENG_BASE_URL".to_owned(), judger.base_url())], ..Plan::default() };
+    let environment = DrillEnvironment::start(&plan, course.size.replicas, course.seed, course.logs).await?;
+    let client = Client::new(environment.urls());
+    let mut stages = Stages { course, environment, client, began: SystemTime::now(), report: DrillReport::default() };
+
+    stages.until_working_sandboxes(2).await?;
+    stages.overtake().await?;
+    stages.kill_sandbox(&mut second).await?;
+    stages.kill_judger(&mut judger).await?;
+    stages.kill_replica().await?;
+    judger.check_running()?;
+    stages.examine().await
+}
+
+struct Stages<'a> {
+    course: &'a Course<'a>,
+    environment: DrillEnvironment,
+    client: Client,
+    began: SystemTime,
+    /// The faults, figures and violations so far.
+    report: DrillReport,
+}
+
+impl Stages<'_> {
+    async fn overtake(&mut self) -> anyhow::Result<()> {
+        let backlog = self.fill("rejudge").await?;
+        let id = self.client.submit(&self.submission("contest", 0)).await?;
+        self.until(ALL_ENDED).await?;
+        let of_backlog = |condition| {
+            format!("select count(*) from submissions s, submissions contest where contest.id = '{id}' and {condition}")
+        };
+        let waiting = self.number(&of_backlog("s.lane = 'rejudge' and s.judged_at > contest.created_at")).await?;
+        let overtaken = self.number(&of_backlog("s.lane = 'rejudge' and s.judged_at > contest.judged_at")).await?;
+        self.figure("backlog when a contest submission arrived", waiting, "");
+        self.figure("verdicts before the contest submission's", waiting - overtaken, "");
+        // Those that run, those in the judger's queue, and those that the other slot judges meanwhile.
+        if waiting - overtaken > (backlog as f64 / 2.0).min(15.0) || overtaken == 0.0 {
+            self.report.violations.push(format!("a contest submission overtook only {overtaken} of {waiting}"));
+        }
+        Ok(())
+    }
+
+    async fn kill_sandbox(&mut self, sandbox: &mut Replica) -> anyhow::Result<()> {
+        self.fill("default").await?;
+        sandbox.kill()?;
+        self.note("SIGKILL of a sandbox").await?;
+        self.until_working_sandboxes(1).await?;
+        self.until(ALL_ENDED).await?;
+        let repeated = self.repeated().await?;
+        if repeated > 0.0 {
+            self.report.violations.push(format!("the service had to repeat {repeated} jobs after a sandbox died"));
+        }
+        sandbox.start()?;
+        self.until_working_sandboxes(2).await
+    }
+
+    async fn kill_judger(&mut self, judger: &mut PrivateJudger) -> anyhow::Result<()> {
+        self.fill("default").await?;
+        judger.kill()?;
+        self.note("SIGKILL of the judger").await?;
+        self.until("(select state from controller_state) = 'unreachable'").await?;
+        let started = Instant::now();
+        let now = self.number("select extract(epoch from clock_timestamp())").await?;
+        judger.start_again()?;
+        self.until(&format!(
+            "not exists (select from submissions s join judge_attempts a on a.submission_id = s.id
+                         where s.state in ('pending', 'judging')
+                         group by s.id having max(a.started_at) < to_timestamp({now}))"
+        ))
+        .await?;
+        let seconds = started.elapsed().as_secs_f64();
+        self.figure("from the judger's start until its lost jobs were sent again", seconds, "s");
+        if seconds > if self.course.is_short { RESEND_LIMITS.1 } else { RESEND_LIMITS.0 } {
+            self.report.violations.push(format!("the jobs of the earlier start were sent again after {seconds:.1} s"));
+        }
+        self.until(ALL_ENDED).await?;
+        let counted = self.number("select count(*) from submissions where attempts_used > 1").await?;
+        if counted > 0.0 {
+            self.report.violations.push(format!("the judger's restart cost {counted} submissions an attempt"));
+        }
+        Ok(())
+    }
+
+    async fn kill_replica(&mut self) -> anyhow::Result<()> {
+        self.fill("default").await?;
+        let mut replica = self.environment.replicas.last().context("the drill has no replica")?.lock().await;
+        replica.kill()?;
+        replica.start()?;
+        drop(replica);
+        self.note("SIGKILL of a replica").await?;
+        self.until(ALL_ENDED).await
+    }
+
+    /// The oracle compares each verdict with the comment in its source.
+    async fn examine(self) -> anyhow::Result<DrillReport> {
+        let environment = &self.environment;
+        let findings = eventually(self.course, async || {
+            let evidence = Observations {
+                answered: self.client.heard().answered,
+                jobs: None,
+                running_since: environment.running_since().await,
+                consumers_go_after: PATIENCE,
+                events_may_be_lost: false,
+            };
+            let findings =
+                oracle::examine(&environment.database_url, (&environment.redis_url, PREFIX), &evidence).await?;
+            ensure!(findings.violations.is_empty(), "{}", findings.violations.join("; "));
+            Ok(findings)
+        })
+        .await?;
+        let duplicates_of_judging = self.repeated().await? as u64;
+        let DrillReport { faults, figures, mut violations, .. } = self.report;
+        violations.extend([environment.anomalies().await, self.client.heard().anomalies].concat());
+        if findings.judged != findings.submissions {
+            violations.push(format!("only {} of {} submissions have a verdict", findings.judged, findings.submissions));
+        }
+        let mut report =
+            DrillReport { faults, figures, violations, duplicates_of_judging, ..summary(self.began, None, &findings) };
+        note_deadlocks(&mut report, environment.keep_logs(self.course.logs).await?);
+        Ok(report)
+    }
+
+    fn submission(&self, lane: &str, number: usize) -> Submission {
+        let key = format!("{lane}-{}-{number}", self.report.faults.len());
+        let request = QUICK[number % QUICK.len()].request(3);
+        Submission { key, body: json!({ "problem_id": "sum", "user_id": lane, "lane": lane, "request": request }) }
+    }
+
+    /// Submits one stage's share, and waits until both sandboxes work on it. Returns its size.
+    async fn fill(&self, lane: &str) -> anyhow::Result<usize> {
+        let share = self.course.size.count.div_ceil(STAGES).max(SHARE_MIN);
+        let all: Vec<Submission> = (0..share).map(|number| self.submission(lane, number)).collect();
+        for batch in all.chunks(BATCH) {
+            self.client.submit_batch(batch).await?;
+        }
+        self.until(BOTH_SLOTS_BUSY).await?;
+        Ok(share)
+    }
+
+    /// Waits until the status shows that this many of the two sandboxes judge both languages, and reports the others.
+    async fn until_working_sandboxes(&self, wanted: usize) -> anyhow::Result<()> {
+        eventually(self.course, async || {
+            let status = self.client.get("/v1/status").await?;
+            let (sandboxes, problems) = (&status["controller"]["sandboxes"], &status["problems"]);
+            let working = sandboxes.as_array().into_iter().flatten();
+            let working = working.filter(|sandbox| sandbox["fault"].is_null() && sandbox["languages"][1].is_string());
+            let failing = problems.as_array().into_iter().flatten().filter(|one| one["code"] == "sandbox_failing");
+            let is_shown = (working.count(), failing.count()) == (wanted, 2 - wanted);
+            ensure!(is_shown, "the status does not show {wanted} working sandboxes: {sandboxes}, {problems}");
+            Ok(())
+        })
+        .await
+    }
+
+    /// Jobs that the judger may have got beyond one for each submission.
+    async fn repeated(&self) -> anyhow::Result<f64> {
+        let sql = "select count(*) - count(distinct submission_id) from judge_attempts
+                   where close_reason is distinct from 'door'";
+        self.number(sql).await
+    }
+
+    async fn note(&mut self, what: &str) -> anyhow::Result<()> {
+        (self.course.say)(what);
+        let judged = self.number("select count(*) from submissions where state = 'judged'").await? as u64;
+        let at_seconds = self.began.elapsed()?.as_secs_f64();
+        self.report.faults.push(Injected { at_seconds, judged, what: what.to_owned() });
+        Ok(())
+    }
+
+    fn figure(&mut self, name: &str, value: f64, unit: &'static str) {
+        self.report.figures.push(DrillFigure::new(name, value, unit));
+    }
+
+    async fn number(&self, sql: &str) -> anyhow::Result<f64> {
+        Ok(oracle::ask(&self.environment.database_url, sql).await?.pop().context("no row")?.parse()?)
+    }
+
+    /// Looks often, because a stage lasts only a few seconds.
+    async fn until(&self, condition: &str) -> anyhow::Result<()> {
+        let deadline = Instant::now() + PATIENCE + Duration::from_secs_f64(self.course.size.seconds);
+        while self.number(&format!("select ({condition})::int")).await? == 0.0 {
+            ensure!(Instant::now() < deadline, "timed out waiting for {condition}");
+            tokio::time::sleep(Duration::from_millis(50)).await;
+        }
+        Ok(())
+    }
+}
