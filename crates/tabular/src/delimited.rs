@@ -139,6 +139,11 @@ impl Table {
                 continue;
             }
             self.check_single(text, &record)?;
+            if self.is_reordered_header(&record.cells) {
+                return Err(Error::Format(format!(
+                    "line {line} is another header with the columns in a new order. Read the two parts as two files"
+                )));
+            }
             let is_cut = record.length == text.rest().len() && !text.is_complete;
             text.advance(record.length)?;
             let has_stray_quote = self.dialect.has_stray_quote(&record);
@@ -167,6 +172,11 @@ impl Table {
             return Ok(Some(Row::new(line, columns, values, original, problem)));
         }
         Ok(None)
+    }
+
+    /// Joined exports have one. The rows after it would give their values to the wrong columns.
+    fn is_reordered_header(&self, cells: &[String]) -> bool {
+        cells.len() == self.header.len() && cells != self.header && self.header.iter().all(|name| cells.contains(name))
     }
 
     fn without_annotations(&self, mut cells: Vec<String>) -> Vec<String> {

@@ -133,6 +133,7 @@ fn swallowed_rows_stop_the_reading_with_their_line_and_the_fix() {
         ("id,name\n1,ann\r2,bob\r", "", ["line 2 has", "LF or CRLF"]),
         ("id,name,\"note\n1,ann,five\"\n", "", ["line 1 has", "--quotes none"]),
         ("1,ann,2024-03-15 14:05\nid,name,at\n", "", ["line 1 looks", "header is in line 2"]),
+        ("id,name\n1,ann\nname,id\n7,2\n", "", ["line 3 is another header", "two files"]),
         (r#"[{"id":1},{"id":2,},{"id":3}]"#, "", ["line 1 is", "one object per line"]),
         ("{\"id\":1}\n{\"id\":2,\"na{\"id\":3}\n", "", ["line 2 is", "swallowed"]),
         (r#"{"rows":[{"id":1},{"id":2}]}"#, "", ["line 1 is", "jq -c"]),
