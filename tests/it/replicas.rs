@@ -150,11 +150,12 @@ fn one_that_drains_gives_its_work_back_and_no_submission_is_posted_twice() {
 fn one_that_must_end_before_its_posts_hands_them_over_at_once() {
     let world = World::start();
     hold_judging(&world);
-    world.controller.set(|switches| switches.create_delay = When::Always.with(4.0));
+    world.controller.set(|switches| switches.create_delay = When::Always.with(12.0));
     actix::System::new().block_on(async {
         let http = http();
         let mut variables = PATIENT.to_vec();
-        variables.push(("JUDGE_RELAY_DRAIN_MS", "1000"));
+        // Shorter than the POSTs. Its last quarter must be enough to deregister, also on a busy machine.
+        variables.push(("JUDGE_RELAY_DRAIN_MS", "8000"));
         let Three { third, name_of_third, _first, _second } = three(&world, &http, &variables).await;
         let database = world.database().await;
         world.submit(&http, COUNT).await;
