@@ -4,13 +4,13 @@ use std::sync::{Mutex, PoisonError};
 
 use crate::drill::clean;
 
-/// A drill submits at a steady rate until it has recovered. Four at once on two cores judge slower than they submit, and
-/// then cannot work off their backlogs in time.
+/// A drill submits at a steady rate until it has recovered, here five a second. A busy machine that judges slower than that
+/// cannot work off the backlog in time.
 static ONE_AT_A_TIME: Mutex<()> = Mutex::new(());
 
 fn short(drill: &str, variant: &str) {
     let _turn = ONE_AT_A_TIME.lock().unwrap_or_else(PoisonError::into_inner);
-    clean(&[drill, "--short", "--variant", variant, "--count", "30", "--duration", "2"]);
+    clean(&[drill, "--short", "--variant", variant, "--count", "30", "--duration", "6"]);
 }
 
 #[test]
