@@ -8,7 +8,7 @@ use judge_relay_protocol::heng::request::{
 };
 use judge_relay_protocol::heng::result::{CasesDecision, FinishOutcome, parse_finish, parse_update};
 use judge_relay_protocol::heng::signing::{BODY_BYTES_MAX, Credentials, received_canonical, sign};
-use judge_relay_protocol::{CallbackKind, Generation, JudgeId, SubmissionId};
+use judge_relay_protocol::{CallbackKind, Generation, JudgeId, SubmissionId, connection_string};
 use judge_relay_stream::{BufferedFinish, Entry, EventOut, JudgeRequested, Undecodable};
 use serde_json::Value as Theirs;
 use uuid::Uuid;
@@ -227,6 +227,15 @@ pub fn stream_entry(data: &[u8]) {
     };
     let wanted = JudgeRequested { event_id: id, submission: SubmissionId(id), generation, occurred_ms: seed as i64 };
     assert_eq!(JudgeRequested::read(&entry(event.fields())), Ok(wanted));
+}
+
+/// Parameters that are written as pairs read the same again.
+pub fn connection_string(data: &[u8]) {
+    let Ok(mut parameters) = connection_string::parse(&String::from_utf8_lossy(data)) else { return };
+    parameters.retain(|_, value| str::from_utf8(value).is_ok());
+    let pairs = parameters.iter().map(|(name, value)| connection_string::pair(name, &String::from_utf8_lossy(value)));
+    let text = pairs.collect::<Vec<_>>().join(" ");
+    assert_eq!(connection_string::parse(&text).unwrap_or_default(), parameters);
 }
 
 fn entry(fields: impl IntoIterator<Item = (&'static str, impl Into<Vec<u8>>)>) -> Entry {

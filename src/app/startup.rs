@@ -6,7 +6,7 @@
 use std::time::Duration;
 
 use judge_relay_base::retries::Retries;
-use judge_relay_config::CONNECTIONS_MIN;
+use judge_relay_config::{CONNECTIONS_MIN, Config};
 use judge_relay_operations::watermark_feed::{self, Feed, FeedWatch};
 use judge_relay_store::connect::{ConnectCause, ConnectError, ReadyConnection, ServerFacts};
 use judge_relay_store::copies::{schemas, sequences};
@@ -91,7 +91,7 @@ async fn wait_for_postgresql(engine: &Engine, registry: &Registry) -> Result<(),
     let (mut retries, mut watch) = (Retries::default(), FeedWatch::default());
     loop {
         match prepare_postgresql(engine, registry, &mut watch).await {
-            Ok(facts) => break report(&facts, engine.config.database_connections),
+            Ok(facts) => break report(&facts, &engine.config),
             Err(NotYet { error, .. }) if error.cause == ConnectCause::Unsupported => {
                 return Err(Unsupported(error.text));
             }
@@ -180,23 +180,32 @@ async fn migrated(engine: &Engine, registry: &Registry) -> Result<ReadyConnectio
     Ok(connector.single().await?)
 }
 
-fn report(facts: &ServerFacts, most: u32) {
-    let ServerFacts { version, connections_allowed, connections_free, .. } = *facts;
+fn report(facts: &ServerFacts, config: &Config) {
+    let most = config.database_connections;
     let Shares { intake, results, .. } = Shares::of(most);
+    let available = match facts.connections {
+        Some((free, allowed)) => format!("has {free} of {allowed} connections available"),
+        None => "does not show its connection limits".to_owned(),
+    };
     log::info!(
-        "PostgreSQL {version} has {connections_free} of {connections_allowed} connections available; this replica opens at most {most}, \
-         of which {intake} are reserved for submissions and {results} for callbacks"
+        "PostgreSQL {} {available}; this replica opens at most {most}, of which {intake} are reserved for submissions and {results} \
+         for callbacks",
+        facts.version
     );
-    if connections_free < most {
+    if let Some((free, _)) = facts.connections.filter(|(free, _)| *free < most) {
         log::warn!(
-            "only {connections_free} connections are available; raise PostgreSQL's limit, or lower JUDGE_RELAY_DATABASE_CONNECTIONS \
+            "only {free} connections are available; raise PostgreSQL's limit, or lower JUDGE_RELAY_DATABASE_CONNECTIONS \
              (now {most}, at least {CONNECTIONS_MIN}) until all replicas fit"
         );
     }
-    if !facts.is_durable {
+    if !facts.has_fsync && !config.accepts_fsync_off {
         log::error!(
-            "PostgreSQL runs with fsync or synchronous_commit off: a crash loses what was acknowledged; turn both on"
+            "PostgreSQL runs with fsync off: a crash loses what was acknowledged; turn it on, or set \
+             JUDGE_RELAY_ACCEPT_FSYNC_OFF=true if the provider makes commits durable in another way"
         );
+    }
+    if !facts.has_synchronous_commit {
+        log::error!("PostgreSQL runs with synchronous_commit off: a crash loses what was acknowledged; turn it on");
     }
 }
 
@@ -209,10 +218,15 @@ async fn check_redis(engine: &Engine) -> Result<(), Unsupported> {
             Err(error) => retries.wait(error.to_string()).await,
         }
     }
-    if let Ok((Some(policy), _)) = engine.streams.settings().await
+    if let Ok(Some(policy)) = engine.streams.eviction_policy().await
         && policy != "noeviction"
     {
         log::error!("Redis evicts keys ({policy}): set maxmemory-policy noeviction");
+    }
+    if let Ok(None) = engine.streams.history().await {
+        log::warn!(
+            "Redis forbids INFO, so the newest events are not sent again if a restart or failover loses them; allow INFO"
+        );
     }
     Ok(())
 }

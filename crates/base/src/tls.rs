@@ -3,16 +3,15 @@
 use std::path::{Path, PathBuf};
 use std::sync::{Arc, LazyLock};
 
-use anyhow::{Context, ensure};
+use anyhow::{Context, anyhow, bail, ensure};
 use rustls::client::danger::{HandshakeSignatureValid, ServerCertVerified, ServerCertVerifier};
-use rustls::client::{WebPkiServerVerifier, verify_server_name};
+use rustls::client::{WantsClientCert, WebPkiServerVerifier, verify_server_name};
 use rustls::crypto::CryptoProvider;
 use rustls::pki_types::pem::PemObject;
 use rustls::pki_types::{CertificateDer, PrivateKeyDer, ServerName, UnixTime};
 use rustls::server::ParsedCertificate;
 use rustls::{
     CertificateError, ClientConfig, ConfigBuilder, DigitallySignedStruct, Error, RootCertStore, SignatureScheme,
-    WantsVerifier,
 };
 
 static SYSTEM_ROOTS: LazyLock<RootCertStore> = LazyLock::new(|| {
@@ -21,13 +20,24 @@ static SYSTEM_ROOTS: LazyLock<RootCertStore> = LazyLock::new(|| {
     roots
 });
 
-/// Trusts the system's certificate authorities and, if given, those of a PEM file.
+/// How to make a certificate that every client of this process accepts.
+pub const NEW_CERTIFICATE: &str = "make a new one with `openssl req -x509 -key NAME.key -out NAME.crt -days 365 -subj /CN=NAME \
+     -addext subjectAltName=DNS:NAME -addext basicConstraints=CA:FALSE`, and add `-CA ca.crt -CAkey ca.key` unless it is self-signed";
+
+/// The fault and its fix, if an error of rustls is about a kind of certificate that only OpenSSL's clients accept.
+pub fn certificate_fault(error: &str) -> Option<String> {
+    let faults = [
+        ("UnsupportedCertVersion", "has X.509 version 1, but version 3 is required"),
+        ("not valid for any names", "has no subjectAltName, and its common name does not count"),
+    ];
+    let (_, fault) = faults.into_iter().find(|(words, _)| error.contains(words))?;
+    Some(format!("the certificate {fault}; {NEW_CERTIFICATE}"))
+}
+
+/// Trusts the system's certificate authorities and, if given, the authorities and self-signed certificates of a PEM file.
 pub fn client_config(ca_file: Option<&Path>) -> anyhow::Result<ClientConfig> {
-    let mut roots = SYSTEM_ROOTS.clone();
-    if let Some(path) = ca_file {
-        roots.add_parsable_certificates(certificates(path)?);
-    }
-    Ok(builder()?.with_root_certificates(roots).with_no_client_auth())
+    let listed = ca_file.map(certificates).transpose()?;
+    Ok(trusting(SYSTEM_ROOTS.clone(), listed, false)?.with_no_client_auth())
 }
 
 /// The certificates of a PEM file: at least one, and all usable.
@@ -50,53 +60,66 @@ fn provider() -> Arc<CryptoProvider> {
     Arc::new(rustls::crypto::ring::default_provider())
 }
 
-fn builder() -> anyhow::Result<ConfigBuilder<ClientConfig, WantsVerifier>> {
-    Ok(ClientConfig::builder_with_provider(provider()).with_safe_default_protocol_versions()?)
+fn trusting(
+    mut roots: RootCertStore,
+    listed: Option<Vec<CertificateDer<'static>>>,
+    ignores_name: bool,
+) -> anyhow::Result<ConfigBuilder<ClientConfig, WantsClientCert>> {
+    let builder = ClientConfig::builder_with_provider(provider()).with_safe_default_protocol_versions()?;
+    let Some(listed) = listed else { return Ok(builder.with_root_certificates(roots)) };
+    roots.add_parsable_certificates(listed.iter().cloned());
+    let standard = WebPkiServerVerifier::builder_with_provider(roots.into(), provider()).build()?;
+    let verifier = PrivateAuthority { standard, listed, ignores_name };
+    Ok(builder.dangerous().with_custom_certificate_verifier(Arc::new(verifier)))
 }
 
-/// The TLS parameters of a PostgreSQL URL.
+/// The TLS parameters in the URL of a store.
 #[derive(Clone, Debug, Default)]
-pub struct PostgresTls {
+pub struct StoreTls {
     /// `sslrootcert`: trusted instead of the system's authorities.
     pub ca_file: Option<PathBuf>,
     /// `sslmode=verify-ca`. Counts only with `ca_file`: anybody can get a certificate from a public authority.
     pub ignores_name: bool,
-    /// `sslcert` and `sslkey`.
-    pub identity: Option<(PathBuf, PathBuf)>,
+    /// `sslcert`: the client's certificate.
+    pub certificate: Option<PathBuf>,
+    /// `sslkey`: its key.
+    pub key: Option<PathBuf>,
 }
 
-impl PostgresTls {
+impl StoreTls {
+    /// Whether the URL names any file.
+    pub fn has_files(&self) -> bool {
+        self.ca_file.is_some() || self.certificate.is_some() || self.key.is_some()
+    }
+
+    /// Fails if a file cannot be used.
+    pub fn check(&self) -> anyhow::Result<()> {
+        if self.has_files() { self.client_config().map(drop) } else { Ok(()) }
+    }
+
     /// Reads the files at each call, so that renewed certificates need no restart.
     pub fn client_config(&self) -> anyhow::Result<ClientConfig> {
-        let builder = match &self.ca_file {
-            None => builder()?.with_root_certificates(SYSTEM_ROOTS.clone()),
-            Some(path) => {
-                let listed = certificates(path).context("sslrootcert")?;
-                let mut roots = RootCertStore::empty();
-                roots.add_parsable_certificates(listed.iter().cloned());
-                let standard = WebPkiServerVerifier::builder_with_provider(roots.into(), provider()).build()?;
-                let verifier = PrivateAuthority { standard, listed, ignores_name: self.ignores_name };
-                builder()?.dangerous().with_custom_certificate_verifier(Arc::new(verifier))
-            }
+        let listed = self.ca_file.as_deref().map(certificates).transpose().context("sslrootcert")?;
+        let roots = if listed.is_some() { RootCertStore::empty() } else { SYSTEM_ROOTS.clone() };
+        let builder = trusting(roots, listed, self.ignores_name)?;
+        let (certificate, key) = match (&self.certificate, &self.key) {
+            (Some(certificate), Some(key)) => (certificate, key),
+            (None, None) => return Ok(builder.with_no_client_auth()),
+            _ => bail!("a client certificate needs both sslcert and sslkey"),
         };
-        let mut config = match &self.identity {
-            None => builder.with_no_client_auth(),
-            Some((certificate, key)) => {
-                let chain = certificates(certificate).context("sslcert")?;
-                // The parser's error may quote the key.
-                let key = PrivateKeyDer::from_pem_file(key)
-                    .ok()
-                    .with_context(|| format!("sslkey: {} must be a readable, unencrypted PEM key", key.display()))?;
-                builder.with_client_auth_cert(chain, key).context("sslcert and sslkey cannot be used together")?
-            }
-        };
-        // Required with sslnegotiation=direct.
-        config.alpn_protocols = vec![b"postgresql".to_vec()];
-        Ok(config)
+        let chain = certificates(certificate).context("sslcert")?;
+        // The parser's error may quote the key.
+        let key = PrivateKeyDer::from_pem_file(key)
+            .ok()
+            .with_context(|| format!("sslkey: {} must be a readable, unencrypted PEM key", key.display()))?;
+        builder.with_client_auth_cert(chain, key).map_err(|error| match certificate_fault(&error.to_string()) {
+            Some(fault) => anyhow!("sslcert: {fault}"),
+            None => anyhow!("sslcert and sslkey cannot be used together: {error}"),
+        })
     }
 }
 
-/// The standard verification, with two things that libpq allows: `verify-ca`, and a self-signed certificate as its own authority.
+/// The standard verification, with two things that OpenSSL allows: `verify-ca`, and a self-signed certificate as its own authority.
 #[derive(Debug)]
 struct PrivateAuthority {
     standard: Arc<WebPkiServerVerifier>,

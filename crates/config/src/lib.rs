@@ -72,6 +72,8 @@ pub struct Config {
     pub events: EventsConfig,
     /// HTTP worker threads.
     pub http_workers: usize,
+    /// PostgreSQL makes commits durable without `fsync`.
+    pub accepts_fsync_off: bool,
     /// Apply pending migrations at start.
     pub migrate_at_start: bool,
     /// Milliseconds added to the process's clock; 0 except in tests.
@@ -210,6 +212,12 @@ pub const VARIABLES: &[Variable] = &[
     required(
         "JUDGE_RELAY_CALLBACK_KEYS",
         "id:secret,id:secret of the callback tags; the first signs, all verify; secrets of 32 bytes or more",
+    ),
+    optional("PGPASSWORD", "", "password for PostgreSQL, unless DATABASE_URL has one"),
+    optional(
+        "JUDGE_RELAY_ACCEPT_FSYNC_OFF",
+        "false",
+        "log no error for PostgreSQL's fsync=off; for providers that make commits durable in another way",
     ),
     optional("JUDGE_RELAY_DATABASE_CONNECTIONS", "20", "most connections of one replica to PostgreSQL; at least 7"),
     optional(
@@ -358,7 +366,7 @@ pub const VARIABLES: &[Variable] = &[
     optional(
         "JUDGE_RELAY_WEBHOOK_CA_FILE",
         "",
-        "PEM file of certificate authorities for webhook receivers, beside the system's",
+        "PEM file of authorities or self-signed certificates of webhook receivers, beside the system's",
     ),
     optional("JUDGE_RELAY_WEBHOOK_TIMEOUT_MS", "15000", "longest time for one webhook request"),
     optional(
@@ -422,6 +430,7 @@ impl Config {
             events: events::read(&mut reader),
             http_workers: reader.number("JUDGE_RELAY_HTTP_WORKERS", 1, 64),
             webhooks: webhooks::read(&mut reader),
+            accepts_fsync_off: reader.boolean("JUDGE_RELAY_ACCEPT_FSYNC_OFF"),
             migrate_at_start: reader.boolean("JUDGE_RELAY_MIGRATE"),
             clock_offset_ms: reader.number("JUDGE_RELAY_CLOCK_OFFSET_MS", -DAY_MS, DAY_MS),
             hang_after: reader.duration("JUDGE_RELAY_HANG_AFTER_MS", 1_000, 600_000),

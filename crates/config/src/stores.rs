@@ -1,9 +1,9 @@
-//! The URLs of the stores, checked and joined with their CA files. `serve` and the other commands read them the same way.
+//! The URLs of the stores, checked and joined with their CA files and passwords. `serve` and the other commands read them the same way.
 
 use judge_relay_base::environment::from_process;
+use judge_relay_protocol::connection_string;
 use judge_relay_store::connect::Connector;
 use judge_relay_stream::Streams;
-use percent_encoding::{NON_ALPHANUMERIC, utf8_percent_encode};
 
 use super::read::Reader;
 
@@ -11,6 +11,7 @@ use super::read::Reader;
 pub struct StoreUrl {
     name: &'static str,
     ca_file: &'static str,
+    password: Option<&'static str>,
     problem: fn(&str) -> Option<String>,
 }
 
@@ -18,15 +19,16 @@ pub struct StoreUrl {
 pub const DATABASE_URL: StoreUrl = StoreUrl {
     name: "DATABASE_URL",
     ca_file: "JUDGE_RELAY_DATABASE_CA_FILE",
+    password: Some("PGPASSWORD"),
     problem: |url| Connector::new(url).err(),
 };
 
 /// Redis.
 pub const REDIS_URL: StoreUrl =
-    StoreUrl { name: "REDIS_URL", ca_file: "JUDGE_RELAY_REDIS_CA_FILE", problem: Streams::url_problem };
+    StoreUrl { name: "REDIS_URL", ca_file: "JUDGE_RELAY_REDIS_CA_FILE", password: None, problem: Streams::url_problem };
 
 impl StoreUrl {
-    /// Checks a URL that a command was given, and adds the CA file of the environment.
+    /// Checks a URL that a command was given, and adds the CA file and the password of the environment.
     pub fn complete(&self, url: &str) -> Result<String, String> {
         let environment = |name: &str| if name == self.name { Some(url.to_owned()) } else { from_process(name) };
         let mut reader = Reader::new(&environment);
@@ -35,7 +37,7 @@ impl StoreUrl {
         if problems.is_empty() { Ok(url) } else { Err(problems.join("; ")) }
     }
 
-    /// `sslrootcert` in the URL wins over the variable.
+    /// What the URL says wins over the variables.
     pub(super) fn read(&self, reader: &mut Reader<'_>) -> String {
         let (mut url, ca_file) = (reader.text(self.name), reader.text(self.ca_file));
         if url.is_empty() {
@@ -43,13 +45,14 @@ impl StoreUrl {
         }
         if !ca_file.is_empty() && !url.contains("sslrootcert=") {
             match judge_relay_base::tls::certificates(ca_file.as_ref()) {
-                Ok(_) => {
-                    let has_query = url.split_once('@').map_or(&*url, |(_, rest)| rest).contains('?');
-                    let path = utf8_percent_encode(&ca_file, NON_ALPHANUMERIC);
-                    url = format!("{url}{}sslrootcert={path}", if has_query { '&' } else { '?' });
-                }
+                Ok(_) => url = connection_string::with(&url, "sslrootcert", &ca_file),
                 Err(error) => reader.problem(self.ca_file, &format!("cannot be used: {error:#}")),
             }
+        }
+        if let Some(password) = self.password.map(|name| reader.text(name)).filter(|password| !password.is_empty())
+            && connection_string::parse(&url).is_ok_and(|parameters| !parameters.contains_key("password"))
+        {
+            url = connection_string::with(&url, "password", &password);
         }
         if let Some(problem) = (self.problem)(&url) {
             reader.problem(self.name, &problem);

@@ -28,6 +28,7 @@ pub mod model;
 
 pub mod heng;
 
+pub mod connection_string;
 pub mod consumer_lag;
 pub mod health;
 pub mod judger_status;

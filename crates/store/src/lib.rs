@@ -96,6 +96,7 @@ pub mod counters;
 pub mod reconciliation;
 
 mod error;
+mod hidden;
 mod or_unknown;
 mod standing;
 

@@ -4,6 +4,7 @@
 use diesel::sql_types::{BigInt, Text};
 use diesel_async::RunQueryDsl;
 
+use super::hidden::unless_hidden;
 use super::statement::{command, statement};
 use super::{Pool, StoreResult};
 
@@ -40,8 +41,9 @@ const ESTIMATED_SMALL: &str = "
 /// Analyses the tables that have outgrown the planner's estimate.
 pub async fn analyse(pool: &Pool) -> StoreResult<TableState> {
     let mut connection = pool.get().await?;
-    let new: Vec<(String, i64)> =
-        statement::<(Text, BigInt)>(ESTIMATED_SMALL).bind::<BigInt, _>(ROWS_MIN).load(&mut connection).await?;
+    let new = statement::<(Text, BigInt)>(ESTIMATED_SMALL).bind::<BigInt, _>(ROWS_MIN);
+    // Without the statistics, it is left to autovacuum.
+    let new = unless_hidden(new.load::<(String, i64)>(&mut connection).await)?.unwrap_or_default();
     let mut state = TableState::Analysed;
     for (table, analyse) in TABLES {
         match new.iter().find(|(name, _)| name == table) {

@@ -5,8 +5,12 @@
 use std::path::PathBuf;
 
 use anyhow::{Context, anyhow, bail, ensure};
+use judge_relay_base::tls::{StoreTls, without_bom};
 use percent_encoding::percent_decode_str;
-use redis::{ConnectionAddr, ConnectionInfo, IntoConnectionInfo, RedisConnectionInfo, RedisResult, TlsCertificates};
+use redis::{
+    ClientTlsConfig, ConnectionAddr, ConnectionInfo, IntoConnectionInfo, RedisConnectionInfo, RedisResult,
+    TlsCertificates,
+};
 
 const SENTINEL_PORT: u16 = 26379;
 const ESCAPES: &str = "in a password, write / as %2F, ? as %3F and # as %23";
@@ -14,8 +18,7 @@ const ESCAPES: &str = "in a password, write / as %2F, ? as %3F and # as %23";
 /// What a URL says. No `Debug`: it holds passwords.
 pub(super) struct Address {
     pub(super) route: Route,
-    /// `sslrootcert`: trusted instead of the system's authorities.
-    pub(super) ca_file: Option<PathBuf>,
+    pub(super) tls: StoreTls,
 }
 
 pub(super) enum Route {
@@ -38,20 +41,33 @@ impl Address {
             }
             _ => bail!("must begin with redis://, rediss://, redis+unix://, redis+sentinel:// or rediss+sentinel://"),
         };
-        let ca_file = parameter("sslrootcert").filter(|path| path != "system").map(PathBuf::from);
-        if let Some(path) = &ca_file {
-            ensure!(has_tls, "must begin with rediss, because sslrootcert or JUDGE_RELAY_REDIS_CA_FILE is set");
-            judge_relay_base::tls::certificates(path).context("cannot be used: sslrootcert")?;
-        }
-        Ok(Address { route, ca_file })
+        let tls = StoreTls {
+            ca_file: parameter("sslrootcert").filter(|path| path != "system").map(PathBuf::from),
+            ignores_name: false,
+            certificate: parameter("sslcert").map(PathBuf::from),
+            key: parameter("sslkey").map(PathBuf::from),
+        };
+        ensure!(
+            has_tls || !tls.has_files(),
+            "must begin with rediss, because sslrootcert, sslcert, sslkey or JUDGE_RELAY_REDIS_CA_FILE is set"
+        );
+        tls.check().context("cannot be used")?;
+        Ok(Address { route, tls })
     }
 }
 
-/// A server with the authorities to trust. Reads the file at each call, so that a renewed one needs no restart.
-pub(super) fn trusting(server: ConnectionInfo, ca_file: Option<&PathBuf>) -> RedisResult<ConnectionInfo> {
-    let Some(path) = ca_file else { return Ok(server) };
-    let root_cert = Some(judge_relay_base::tls::without_bom(&std::fs::read(path)?).to_vec());
-    let client = redis::Client::build_with_tls(server, TlsCertificates { client_tls: None, root_cert })?;
+/// A server with the authorities to trust and the client's certificate. Reads the files at each call, so that renewed ones need no
+/// restart.
+pub(super) fn with_tls(server: ConnectionInfo, tls: &StoreTls) -> RedisResult<ConnectionInfo> {
+    if !tls.has_files() {
+        return Ok(server);
+    }
+    let read = |path: &Option<PathBuf>| {
+        path.as_ref().map(|path| std::fs::read(path).map(|pem| without_bom(&pem).to_vec())).transpose()
+    };
+    let identity = read(&tls.certificate)?.zip(read(&tls.key)?);
+    let client_tls = identity.map(|(client_cert, client_key)| ClientTlsConfig { client_cert, client_key });
+    let client = redis::Client::build_with_tls(server, TlsCertificates { client_tls, root_cert: read(&tls.ca_file)? })?;
     Ok(client.get_connection_info().clone())
 }
 

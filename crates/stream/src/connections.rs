@@ -3,6 +3,7 @@
 //! A connection with an outstanding reply is never reused. When one fails, all are closed: they lead to the same
 //! server, and detecting each failure separately would cost a timeout each.
 
+use std::collections::HashMap;
 use std::ops::{Deref, DerefMut};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
@@ -13,9 +14,9 @@ use judge_relay_base::stale_connections::monotonic_ms;
 use redis::aio::{ConnectionLike, MultiplexedConnection};
 use redis::{Cmd, ConnectionInfo, Pipeline, RedisFuture, RedisResult, Value};
 
-use super::address::{Address, Route, tcp, trusting};
+use super::address::{Address, Route, tcp, with_tls};
 use super::diagnosis::explain;
-use super::error::NO_WRITES;
+use super::error::{NO_WRITES, unless_forbidden};
 use super::scripts;
 use super::sentinel::{Master, Sentinels};
 
@@ -76,7 +77,7 @@ impl Connections {
             Route::Server(server) => return Ok((*server.clone(), self.known().generation)),
             Route::Sentinels { sentinels, master, login, has_tls } => (sentinels, master, login, *has_tls),
         };
-        let named = self.0.sentinels.master(sentinels, name, self.0.address.ca_file.as_ref()).await;
+        let named = self.0.sentinels.master(sentinels, name, &self.0.address.tls).await;
         let mut known = self.known();
         // Without any Sentinel there is no failover either.
         let master = named.or_else(|failure| known.master.clone().ok_or(failure))?;
@@ -102,7 +103,7 @@ impl Connections {
         let made_at = monotonic_ms();
         let (server, generation) = self.server().await?;
         let exchange = async {
-            let manager = RedisConnectionManager::new(trusting(server.clone(), self.0.address.ca_file.as_ref())?)?;
+            let manager = RedisConnectionManager::new(with_tls(server.clone(), &self.0.address.tls)?)?;
             let mut connection = manager.connect().await?;
             connection.set_response_timeout(self.0.response_limit);
             // A restarted server has no scripts. Load them now, so that no batch fails on that.
@@ -164,9 +165,10 @@ impl ManageConnection for Connections {
     }
 }
 
+/// Asks with `HELLO`, which no ACL can forbid. A server without it counts as a master until it refuses a write.
 async fn is_master(connection: &mut MultiplexedConnection) -> RedisResult<bool> {
-    let role: Vec<Value> = redis::cmd("ROLE").query_async(connection).await?;
-    Ok(matches!(role.first(), Some(Value::BulkString(word)) if word == b"master"))
+    let hello: Option<HashMap<String, Value>> = unless_forbidden(redis::cmd("HELLO").query_async(connection).await)?;
+    Ok(!matches!(hello.unwrap_or_default().get("role"), Some(Value::BulkString(role)) if role != b"master"))
 }
 
 /// A connection with what its pool knows about it.

@@ -1,9 +1,12 @@
 //! Says what is wrong with a Redis: why connecting failed, or why it is not supported.
 
+use std::collections::HashMap;
+
+use judge_relay_base::tls::{NEW_CERTIFICATE, certificate_fault};
 use redis::{ConnectionAddr, ConnectionInfo, ErrorKind, RedisError};
 
-use super::error::classify;
-use super::{StreamResult, Streams};
+use super::error::{classify, unless_forbidden};
+use super::{Connection, StreamResult, Streams};
 
 const OLDEST_VERSION: u32 = 7;
 const CLUSTER_SLOTS: &str = "16384";
@@ -13,7 +16,12 @@ pub(super) fn explain(server: &ConnectionInfo, error: &RedisError) -> String {
     let text = error.to_string();
     let has_tls = matches!(server.addr(), ConnectionAddr::TcpTls { .. });
     let says = |words: &[&str]| words.iter().any(|word| text.contains(word));
-    let cause = if error.kind() == ErrorKind::AuthenticationFailed || says(&["WRONGPASS"]) {
+    // redis-rs takes no verifier of ours, which could accept it.
+    let self_signed = || format!("its certificate is self-signed and marked as an authority; {NEW_CERTIFICATE}");
+    let fault = certificate_fault(&text).or_else(|| says(&["CaUsedAsEndEntity"]).then(self_signed));
+    let cause = if let Some(fault) = &fault {
+        fault.as_str()
+    } else if error.kind() == ErrorKind::AuthenticationFailed || says(&["WRONGPASS"]) {
         "wrong user or password; correct REDIS_URL"
     } else if says(&["NOAUTH"]) {
         "it requires a password; add it to REDIS_URL"
@@ -27,6 +35,10 @@ pub(super) fn explain(server: &ConnectionInfo, error: &RedisError) -> String {
         "its TLS certificate is for another host name; use that name in REDIS_URL"
     } else if says(&["peer certificate"]) {
         "its TLS certificate is not trusted; name its authority with sslrootcert in REDIS_URL or with JUDGE_RELAY_REDIS_CA_FILE"
+    } else if says(&["CertificateRequired", "UnknownCA", "BadCertificate"]) {
+        "it requires a client certificate that it trusts; name one with sslcert and sslkey in REDIS_URL"
+    } else if says(&["NOPERM", "NoPerm"]) {
+        "its ACL forbids a command that the service needs; docs/stores.md lists them"
     } else if says(&["lookup address"]) {
         "the host name is unknown; correct REDIS_URL"
     } else if error.is_connection_refusal() {
@@ -34,7 +46,8 @@ pub(super) fn explain(server: &ConnectionInfo, error: &RedisError) -> String {
     } else if error.code().is_some() {
         "it refuses the connection"
     } else if has_tls {
-        "no answer over TLS; if it runs, check the port, and use redis:// for a port without TLS"
+        "no answer over TLS; if it runs, check the port, use redis:// for a port without TLS, and add sslcert and sslkey \
+         if it requires a client certificate"
     } else {
         "no answer; if it runs, check the port, and use rediss:// for a port with TLS"
     };
@@ -42,11 +55,10 @@ pub(super) fn explain(server: &ConnectionInfo, error: &RedisError) -> String {
 }
 
 impl Streams {
-    /// Why this server cannot be used, as a sentence.
+    /// Why this server cannot be used, as a sentence. What the server does not tell is not checked.
     pub async fn unsupported(&self) -> StreamResult<Option<String>> {
         let mut connection = self.connection().await?;
-        let failed = |error| classify(error, "of the server");
-        let info: String = redis::cmd("INFO").query_async(&mut **connection).await.map_err(failed)?;
+        let info = report(&mut connection, "INFO", "default").await?;
         // Valkey gives the version of Redis that it is compatible with.
         let version = field(&info, "redis_version").unwrap_or_default();
         if version
@@ -62,15 +74,33 @@ impl Streams {
         if field(&info, "cluster_enabled") != Some("1") {
             return Ok(None);
         }
-        let cluster: String = redis::cmd("CLUSTER").arg("INFO").query_async(&mut **connection).await.map_err(failed)?;
+        let cluster = report(&mut connection, "CLUSTER", "INFO").await?;
         // A single node with all slots never answers MOVED.
         let is_single = field(&cluster, "cluster_known_nodes") == Some("1")
             && field(&cluster, "cluster_slots_assigned") == Some(CLUSTER_SLOTS);
         let refusal = "REDIS_URL leads to a Redis Cluster, which is not supported; use a server without cluster mode, or Sentinel";
-        Ok((!is_single).then(|| refusal.to_owned()))
+        Ok((!is_single && !cluster.is_empty()).then(|| refusal.to_owned()))
+    }
+
+    /// `maxmemory-policy`, if `INFO` or `CONFIG` tells it.
+    pub async fn eviction_policy(&self) -> StreamResult<Option<String>> {
+        let mut connection = self.connection().await?;
+        if let Some(policy) = field(&report(&mut connection, "INFO", "memory").await?, "maxmemory_policy") {
+            return Ok(Some(policy.to_owned()));
+        }
+        let answer = redis::cmd("CONFIG").arg("GET").arg("maxmemory-policy").query_async(&mut **connection).await;
+        let values: Option<HashMap<String, String>> =
+            unless_forbidden(answer).map_err(|error| classify(error, "of the server"))?;
+        Ok(values.and_then(|values| values.into_values().next()))
     }
 }
 
-fn field<'a>(info: &'a str, name: &str) -> Option<&'a str> {
+/// The `name:value` lines of a command such as `INFO`. Empty if the command is forbidden.
+pub(super) async fn report(connection: &mut Connection<'_>, command: &str, argument: &str) -> StreamResult<String> {
+    let answer = redis::cmd(command).arg(argument).query_async::<String>(&mut ***connection).await;
+    unless_forbidden(answer).map(Option::unwrap_or_default).map_err(|error| classify(error, "of the server"))
+}
+
+pub(super) fn field<'a>(info: &'a str, name: &str) -> Option<&'a str> {
     info.lines().find_map(|line| line.strip_prefix(name)?.strip_prefix(':'))
 }

@@ -1,7 +1,7 @@
 //! Classifies Redis errors by the reaction that they need. It uses the error code, never the text.
 
 use judge_relay_base::stale_connections::StaleConnectionCheck;
-use redis::RedisError;
+use redis::{RedisError, RedisResult};
 
 /// The error codes of a server that was demoted in a failover.
 const TAKES_NO_WRITES: [&str; 2] = ["READONLY", "MASTERDOWN"];
@@ -33,6 +33,14 @@ pub type StreamResult<T> = Result<T, StreamError>;
 pub(super) fn note_code(refusal: &str) {
     if refusal.split(' ').next().is_some_and(|code| TAKES_NO_WRITES.contains(&code)) {
         NO_WRITES.note();
+    }
+}
+
+/// For a command that the service can do without. `None`: an ACL forbids it, or the server does not have it.
+pub(super) fn unless_forbidden<T>(answer: RedisResult<T>) -> RedisResult<Option<T>> {
+    match answer {
+        Err(error) if matches!(error.code(), Some("NOPERM" | "ERR")) => Ok(None),
+        other => other.map(Some),
     }
 }
 

@@ -1,28 +1,19 @@
 //! Reads Redis's replication history and checks what its streams contain. A restart or failover starts a new history
 //! and may lose the newest entries. The callers decide how to react.
 
-use redis::RedisError;
 use uuid::Uuid;
 
+use super::diagnosis::{field, report};
 use super::error::classify;
 use super::{Connection, EVENTS, StreamError, StreamResult, Streams, scripts};
 
 /// The replication id of the server behind this connection. Errors: also if it is a replica, which has its master's id but may lag.
 async fn history_of(connection: &mut Connection<'_>) -> StreamResult<Option<String>> {
-    let answer: Result<String, RedisError> =
-        redis::cmd("INFO").arg("replication").query_async(&mut ***connection).await;
-    match answer {
-        Ok(text) if text.lines().any(|line| line.trim() == "role:slave") => {
-            Err(StreamError::Unavailable("this server is a read only replica".to_owned()))
-        }
-        Ok(text) => {
-            let id = text.lines().find_map(|line| line.strip_prefix("master_replid:"));
-            Ok(id.map(|id| id.trim().to_owned()))
-        }
-        // Managed servers may forbid it.
-        Err(error) if error.code() == Some("NOPERM") => Ok(None),
-        Err(error) => Err(classify(error, "of the server")),
+    let info = report(connection, "INFO", "replication").await?;
+    if field(&info, "role") == Some("slave") {
+        return Err(StreamError::Unavailable("this server is a read only replica".to_owned()));
     }
+    Ok(field(&info, "master_replid").map(str::to_owned))
 }
 
 /// Does this connection lead to a master with another history than the `expected` one?
@@ -32,8 +23,8 @@ pub(super) async fn is_other(connection: &mut Connection<'_>, expected: Option<&
 }
 
 impl Streams {
-    /// The server's replication id. While it stays the same, entries can be lost only by deletion. `None`: no
-    /// permission to read it.
+    /// The server's replication id. While it stays the same, entries can be lost only by deletion. `None`: the
+    /// server does not tell it.
     pub async fn history(&self) -> StreamResult<Option<String>> {
         history_of(&mut self.connection().await?).await
     }

@@ -17,7 +17,7 @@ mod scripts;
 mod sentinel;
 mod takeover;
 
-use std::collections::{BTreeMap, HashMap};
+use std::collections::BTreeMap;
 use std::time::Duration;
 
 use bytes::Bytes;
@@ -348,21 +348,5 @@ impl Streams {
             .invoke_async(&mut **connection)
             .await
             .map_err(|error| classify(error, &key))
-    }
-
-    /// The server's settings that the guarantees depend on: `maxmemory-policy` and its version.
-    pub async fn settings(&self) -> StreamResult<(Option<String>, Option<String>)> {
-        let mut connection = self.connection().await?;
-        // Managed servers may forbid CONFIG; then nothing is known of the policy.
-        let policy: Result<HashMap<String, String>, RedisError> =
-            redis::cmd("CONFIG").arg("GET").arg("maxmemory-policy").query_async(&mut **connection).await;
-        let policy = policy.ok().and_then(|mut values| values.remove("maxmemory-policy"));
-        let server: String = redis::cmd("INFO")
-            .arg("server")
-            .query_async(&mut **connection)
-            .await
-            .map_err(|error| classify(error, "of the server"))?;
-        let version = server.lines().find_map(|line| line.strip_prefix("redis_version:").map(str::to_owned));
-        Ok((policy, version))
     }
 }

@@ -4,16 +4,16 @@
 //! little, and the newest configuration wins, so that one that was cut off with the old master is overruled.
 
 use std::collections::HashMap;
-use std::path::PathBuf;
 use std::time::Duration;
 
 use futures_util::StreamExt;
 use futures_util::stream::FuturesUnordered;
+use judge_relay_base::tls::StoreTls;
 use redis::aio::MultiplexedConnection;
 use redis::{ConnectionInfo, RedisResult};
 use tokio::sync::Mutex;
 
-use super::address::trusting;
+use super::address::with_tls;
 use super::diagnosis::explain;
 
 /// After an answer, the next is waited for this long.
@@ -27,13 +27,8 @@ pub(super) type Master = (String, u16);
 pub(super) struct Sentinels(Mutex<HashMap<usize, MultiplexedConnection>>);
 
 impl Sentinels {
-    pub(super) async fn master(
-        &self,
-        all: &[ConnectionInfo],
-        name: &str,
-        ca_file: Option<&PathBuf>,
-    ) -> Result<Master, String> {
-        let ask = |at: usize| async move { (at, self.ask(at, &all[at], name, ca_file).await) };
+    pub(super) async fn master(&self, all: &[ConnectionInfo], name: &str, tls: &StoreTls) -> Result<Master, String> {
+        let ask = |at: usize| async move { (at, self.ask(at, &all[at], name, tls).await) };
         let mut asking: FuturesUnordered<_> = (0..all.len()).map(ask).collect();
         let (mut answers, mut failures) = (Vec::new(), Vec::new());
         loop {
@@ -57,15 +52,13 @@ impl Sentinels {
         at: usize,
         sentinel: &ConnectionInfo,
         name: &str,
-        ca_file: Option<&PathBuf>,
+        tls: &StoreTls,
     ) -> RedisResult<(u64, Master)> {
         // It is put back only after it has answered.
         let open = self.0.lock().await.remove(&at);
         let mut connection = match open {
             Some(connection) => connection,
-            None => {
-                redis::Client::open(trusting(sentinel.clone(), ca_file)?)?.get_multiplexed_async_connection().await?
-            }
+            None => redis::Client::open(with_tls(sentinel.clone(), tls)?)?.get_multiplexed_async_connection().await?,
         };
         // During a failover only the second command names the promoted replica.
         let mut questions = redis::pipe();

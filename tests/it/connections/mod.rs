@@ -3,7 +3,9 @@
 mod hanging;
 mod limits;
 mod poolers;
+mod restricted;
 mod start;
+mod strings;
 mod tls;
 mod values;
 mod views;

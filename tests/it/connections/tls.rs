@@ -11,7 +11,8 @@ use tempfile::TempDir;
 use super::{Service, connect, judges_one, on_loopback, port_of, redis_answers};
 use crate::harness::database::rows;
 
-/// `ca` has signed `server`, which is for localhost only. `other` is self-signed.
+/// `ca` has signed `server`, which is for localhost only. `other` is self-signed, and so is `leaf`, which is no authority. `ca` has
+/// also signed `nameless`, which has only a common name, and `old`, which has version 1 unless OpenSSL is 3.2 or later.
 struct Certificates(TempDir);
 
 impl Certificates {
@@ -21,6 +22,10 @@ impl Certificates {
             make ca
             make other -addext subjectAltName=DNS:localhost
             make server -CA ca.crt -CAkey ca.key -addext subjectAltName=DNS:localhost -addext basicConstraints=CA:FALSE
+            make leaf -addext subjectAltName=DNS:localhost -addext basicConstraints=CA:FALSE
+            make nameless -CA ca.crt -CAkey ca.key -addext basicConstraints=CA:FALSE
+            cp server.key old.key
+            openssl req -new -key old.key -subj /CN=localhost | openssl x509 -req -days 2 -CA ca.crt -CAkey ca.key -out old.crt
             { printf '\357\273\277'; cat ca.crt other.crt | sed 's/$/\r/'; } >'windows bundle.crt'
             if [ "$(id -u)" = 0 ]; then chown -R postgres . || chown -R nobody .; fi"#;
         let directory = tempfile::tempdir().unwrap();
@@ -40,11 +45,13 @@ impl Certificates {
     }
 
     /// The server, and the URL of its TLS port.
-    fn redis(&self) -> (PrivateRedis, String) {
+    fn redis(&self, name: &str, asks_for_certificate: &str) -> (PrivateRedis, String) {
         let port = free_port().unwrap();
-        let options = on_loopback().setting("tls-port", &port.to_string()).setting("tls-auth-clients", "no");
-        let options = options.setting("tls-cert-file", &self.path("server.crt"));
-        let server = PrivateRedis::start(&options.setting("tls-key-file", &self.path("server.key"))).unwrap();
+        let options =
+            on_loopback().setting("tls-port", &port.to_string()).setting("tls-auth-clients", asks_for_certificate);
+        let options = options.setting("tls-ca-cert-file", &self.path("ca.crt"));
+        let options = options.setting("tls-cert-file", &self.path(&format!("{name}.crt")));
+        let server = PrivateRedis::start(&options.setting("tls-key-file", &self.path(&format!("{name}.key")))).unwrap();
         let url = server.url().replace(&format!("127.0.0.1:{}", port_of(&server.url())), &format!("localhost:{port}"));
         (server, url.replace("redis:", "rediss:"))
     }
@@ -54,6 +61,7 @@ impl Certificates {
 async fn every_sslmode_verifies_what_it_should_and_errors_name_the_fix() {
     let files = Certificates::new();
     let (signed, self_signed) = (files.postgres("server"), files.postgres("other"));
+    let (nameless, old) = (files.postgres("nameless"), files.postgres("old"));
     let plain = PrivatePostgres::start(&on_loopback()).unwrap();
     let cases = [
         (&signed, "localhost", "disable", "", None),
@@ -69,6 +77,9 @@ async fn every_sslmode_verifies_what_it_should_and_errors_name_the_fix() {
         (&self_signed, "localhost", "verify-full", "other.crt", None),
         (&self_signed, "127.0.0.1", "verify-full", "other.crt", Some("host name")),
         (&self_signed, "localhost", "verify-ca", "ca.crt", Some("sslrootcert")),
+        (&nameless, "localhost", "verify-ca", "ca.crt", None),
+        (&nameless, "localhost", "verify-full", "ca.crt", Some("has no subjectAltName")),
+        (&old, "localhost", "verify-full", "ca.crt", Some("openssl req")),
         (&plain, "localhost", "prefer", "ca.crt", None),
         (&plain, "localhost", "verify-ca", "ca.crt", Some("does not support TLS")),
     ];
@@ -88,11 +99,12 @@ async fn every_sslmode_verifies_what_it_should_and_errors_name_the_fix() {
 }
 
 #[actix::test]
-async fn the_service_works_with_ca_files_for_both_stores_and_a_client_certificate() {
+async fn the_service_works_with_ca_files_for_both_stores_and_client_certificates() {
     let files = Certificates::new();
-    let (postgres, (_redis, redis_url)) = (files.postgres("server"), files.redis());
+    let (postgres, (_redis, redis_url)) = (files.postgres("server"), files.redis("server", "yes"));
     let [ca, certificate, key] = ["windows bundle.crt", "server.crt", "server.key"].map(|name| files.path(name));
     let url = format!("{}?sslmode=verify-ca&sslcert={certificate}&sslkey={key}", postgres.url());
+    let redis_url = format!("{redis_url}?sslcert={certificate}&sslkey={key}");
     let variables = [
         ("DATABASE_URL", &*url),
         ("REDIS_URL", &redis_url),
@@ -108,7 +120,7 @@ async fn the_service_works_with_ca_files_for_both_stores_and_a_client_certificat
 #[tokio::test]
 async fn redis_errors_name_password_tls_port_or_database_number() {
     let files = Certificates::new();
-    let (server, with_tls) = files.redis();
+    let (server, with_tls) = files.redis("server", "no");
     let (plain, port) = (server.url(), port_of(&server.url()));
     let cases = [
         (format!("redis://:hunter2@127.0.0.1:{port}/0"), "wrong user or password"),
@@ -123,4 +135,19 @@ async fn redis_errors_name_password_tls_port_or_database_number() {
     ];
     let answers = futures_util::future::join_all(cases.iter().map(|(url, words)| redis_answers(url, words))).await;
     assert!(!answers.concat().contains("hunter2"), "{answers:?}");
+}
+
+#[tokio::test]
+async fn redis_errors_name_the_certificate_that_is_needed() {
+    let files = Certificates::new();
+    let cases = [
+        ("server", "yes", "ca.crt", "sslcert and sslkey"),
+        ("old", "no", "ca.crt", "openssl req"),
+        ("other", "no", "other.crt", "self-signed and marked as an authority"),
+        ("leaf", "no", "leaf.crt", "Ok("),
+    ];
+    for (name, asks_for_certificate, trusted, words) in cases {
+        let (_server, url) = files.redis(name, asks_for_certificate);
+        redis_answers(&format!("{url}?sslrootcert={}", files.path(trusted)), words).await;
+    }
 }

@@ -10,17 +10,8 @@ const CANCEL: u32 = 80_877_102;
 
 /// Housekeeping requests of a connection. They depend on its age and on other tests that use the same servers: the
 /// first client that misses a script loads it.
-const OWN_AFFAIRS: [&str; 9] = [
-    "SET ",
-    "select current_setting('transaction_read_only')",
-    "PING",
-    "ROLE",
-    "CLIENT",
-    "HELLO",
-    "SELECT ",
-    "AUTH",
-    "SCRIPT",
-];
+const OWN_AFFAIRS: [&str; 8] =
+    ["SET ", "select current_setting('transaction_read_only')", "PING", "CLIENT", "HELLO", "SELECT ", "AUTH", "SCRIPT"];
 /// How much of a request is logged.
 const BEGINNING: usize = 100;
 

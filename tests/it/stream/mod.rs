@@ -257,7 +257,6 @@ async fn a_server_that_is_not_there_is_unavailable_and_never_missing() {
 #[tokio::test]
 async fn the_settings_that_the_promises_rest_on_are_read() {
     let test = Test::empty().await;
-    let (policy, version) = test.streams.settings().await.unwrap();
-    assert_eq!(policy.as_deref(), Some("noeviction"));
-    assert!(version.unwrap().split('.').next().unwrap().parse::<u32>().unwrap() >= 6);
+    assert_eq!(test.streams.eviction_policy().await.unwrap().as_deref(), Some("noeviction"));
+    assert_eq!(test.streams.unsupported().await.unwrap(), None);
 }

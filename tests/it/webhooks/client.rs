@@ -99,16 +99,18 @@ async fn interim_answers_are_skipped() {
     assert_eq!(outcome, DeliveryOutcome::Answered(429, Some(Duration::from_secs(7))));
 }
 
-/// Answers one request over TLS with 204, and returns it. The directory gets `ca.crt`, which has signed the certificate for ::1.
-fn tls_receiver(directory: &Path) -> (SocketAddr, std::thread::JoinHandle<String>) {
+/// Answers one request over TLS with 204, and returns it. The directory gets `ca.crt`, which has signed `server.crt`, and the
+/// self-signed `own.crt`. Both are for ::1.
+fn tls_receiver(directory: &Path, name: &str) -> (SocketAddr, std::thread::JoinHandle<String>) {
     let script = r#"
         make() { n=$1; shift; openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -days 2 -subj /CN=$n -keyout $n.key -out $n.crt "$@"; }
         make ca
+        make own -addext subjectAltName=IP:::1
         make server -CA ca.crt -CAkey ca.key -addext subjectAltName=IP:::1 -addext basicConstraints=CA:FALSE"#;
     let made = Command::new("sh").args(["-ec", script]).current_dir(directory).output().unwrap();
     assert!(made.status.success(), "{made:?}");
-    let chain = tls::certificates(&directory.join("server.crt")).unwrap();
-    let key = PrivateKeyDer::from_pem_file(directory.join("server.key")).unwrap();
+    let chain = tls::certificates(&directory.join(format!("{name}.crt"))).unwrap();
+    let key = PrivateKeyDer::from_pem_file(directory.join(format!("{name}.key"))).unwrap();
     let config = rustls::ServerConfig::builder().with_no_client_auth().with_single_cert(chain, key).unwrap();
     let listener = std::net::TcpListener::bind("[::1]:0").unwrap();
     let address = listener.local_addr().unwrap();
@@ -128,12 +130,14 @@ fn tls_receiver(directory: &Path) -> (SocketAddr, std::thread::JoinHandle<String
 }
 
 #[actix::test]
-async fn an_ipv6_address_is_reached_with_tls() {
-    let directory = tempfile::tempdir().unwrap();
-    let (address, receiver) = tls_receiver(directory.path());
-    let trusted = Arc::new(tls::client_config(Some(&directory.path().join("ca.crt"))).unwrap());
-    let client = Client::new(policy("::1", ""), PATIENCE, trusted, |_| Vec::new());
-    let (outcome, attempt) = client.send(&request_to(format!("https://{address}/"))).await;
-    assert_eq!(outcome, DeliveryOutcome::Answered(204, None), "{attempt:?}");
-    assert!(receiver.join().unwrap().contains(&format!("host: {address}\r\n")));
+async fn an_ipv6_address_is_reached_with_tls_and_a_self_signed_certificate_can_be_trusted() {
+    for (name, ca_file) in [("server", "ca.crt"), ("own", "own.crt")] {
+        let directory = tempfile::tempdir().unwrap();
+        let (address, receiver) = tls_receiver(directory.path(), name);
+        let trusted = Arc::new(tls::client_config(Some(&directory.path().join(ca_file))).unwrap());
+        let client = Client::new(policy("::1", ""), PATIENCE, trusted, |_| Vec::new());
+        let (outcome, attempt) = client.send(&request_to(format!("https://{address}/"))).await;
+        assert_eq!(outcome, DeliveryOutcome::Answered(204, None), "{attempt:?}");
+        assert!(receiver.join().unwrap().contains(&format!("host: {address}\r\n")));
+    }
 }

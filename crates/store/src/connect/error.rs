@@ -1,5 +1,6 @@
 //! Connection failures, classified by what an operator must do about them.
 
+use judge_relay_base::tls::certificate_fault;
 use tokio_postgres::error::SqlState;
 
 /// The class of a failure.
@@ -58,6 +59,9 @@ impl From<tokio_postgres::Error> for ConnectError {
     fn from(error: tokio_postgres::Error) -> ConnectError {
         let code = error.code().cloned();
         let text = format!("{:#}", anyhow::Error::new(error));
+        if let Some(fault) = certificate_fault(&text) {
+            return ConnectError::new(ConnectCause::Rejected, format!("{text}; {fault}"));
+        }
         // tokio-postgres keeps the kind of its own errors private.
         let (cause, advice) = match code {
             Some(SqlState::TOO_MANY_CONNECTIONS) => {
@@ -76,7 +80,9 @@ impl From<tokio_postgres::Error> for ConnectError {
             _ if text.contains("does not support TLS") => {
                 (ConnectCause::Rejected, "; turn it on there, or change sslmode")
             }
-            _ if text.contains("password missing") => (ConnectCause::Rejected, "; add it to DATABASE_URL"),
+            _ if text.contains("password missing") => {
+                (ConnectCause::Rejected, "; add it to DATABASE_URL, or set PGPASSWORD")
+            }
             _ => (ConnectCause::Unreachable, ""),
         };
         ConnectError::new(cause, text + advice)

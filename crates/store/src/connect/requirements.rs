@@ -4,6 +4,7 @@ use uuid::Uuid;
 
 use super::session::{Login, Purpose};
 use super::{ConnectCause, ConnectError, Connector};
+use crate::hidden::is_hidden;
 
 const OLDEST_VERSION: u32 = 14;
 
@@ -14,12 +15,12 @@ pub struct ServerFacts {
     pub version: u32,
     /// A standby, or a database that is set read-only.
     pub is_read_only: bool,
-    /// `fsync` and `synchronous_commit` are on.
-    pub is_durable: bool,
-    /// The lowest of the limits of server, database and role.
-    pub connections_allowed: u32,
-    /// How many more this role can open now.
-    pub connections_free: u32,
+    /// `fsync` is on.
+    pub has_fsync: bool,
+    /// `synchronous_commit` is not off.
+    pub has_synchronous_commit: bool,
+    /// How many more this role can open now, and the lowest of the limits of server, database and role. `None`: they are hidden.
+    pub connections: Option<(u32, u32)>,
 }
 
 impl Connector {
@@ -47,8 +48,8 @@ impl Connector {
 
 async fn facts(login: &Login) -> Result<ServerFacts, ConnectError> {
     let sql = "SELECT current_setting('server_version_num')::int / 10000, current_setting('server_encoding'),
-                      current_setting('fsync')::bool AND current_setting('synchronous_commit') <> 'off'";
-    let [version, encoding, durable] = login.row(sql).await?;
+                      current_setting('fsync')::bool, current_setting('synchronous_commit') <> 'off'";
+    let [version, encoding, fsync, synchronous_commit] = login.row(sql).await?;
     let version = version.parse().unwrap_or_default();
     if version < OLDEST_VERSION {
         let text = format!("DATABASE_URL leads to PostgreSQL {version}; upgrade it to {OLDEST_VERSION} or later");
@@ -61,14 +62,17 @@ async fn facts(login: &Login) -> Result<ServerFacts, ConnectError> {
         );
         return Err(ConnectError::new(ConnectCause::Unsupported, text));
     }
-    let [connections_allowed, connections_free] =
-        login.row(include_str!("connection_limits.sql")).await?.map(|number| number.parse().unwrap_or_default());
+    let connections = match login.row(include_str!("connection_limits.sql")).await {
+        Ok([allowed, free]) => free.parse().ok().zip(allowed.parse().ok()),
+        Err(error) if error.code().is_some_and(|code| is_hidden(code.code())) => None,
+        Err(error) => return Err(error.into()),
+    };
     Ok(ServerFacts {
         version,
         is_read_only: login.is_read_only,
-        is_durable: durable == "t",
-        connections_allowed,
-        connections_free,
+        has_fsync: fsync == "t",
+        has_synchronous_commit: synchronous_commit == "t",
+        connections,
     })
 }
 

@@ -47,8 +47,10 @@ async fn connect(target: &Target, server: Server, application_name: &str) -> Res
         Host::Tcp(name) if config.get_ssl_mode() != SslMode::Disable => name,
         _ => return unencrypted(config, stream).await,
     };
-    let tls =
+    let mut tls =
         target.tls.client_config().map_err(|error| ConnectError::new(ConnectCause::Rejected, format!("{error:#}")))?;
+    // Required with sslnegotiation=direct.
+    tls.alpn_protocols = vec![b"postgresql".to_vec()];
     let Ok(tls) = MakeTlsConnect::<TcpStream>::make_tls_connect(&mut MakeRustlsConnect::new(tls), name);
     // The server first says with one byte whether it offers TLS.
     let (client, socket) = config.connect_raw(WithSqlstate::new(stream, 1), TlsBelowAdapter(tls)).await?;

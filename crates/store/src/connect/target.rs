@@ -1,4 +1,4 @@
-//! Reads `DATABASE_URL`. tokio-postgres parses it, except for the parameters of libpq that it does not know.
+//! Reads `DATABASE_URL`. tokio-postgres interprets its parameters, except those that it does not know or reads unlike libpq.
 //!
 //! Errors name the wrong part and never quote the URL: it holds a password.
 
@@ -6,8 +6,8 @@ use std::net::IpAddr;
 use std::path::PathBuf;
 use std::time::Duration;
 
-use judge_relay_base::tls::PostgresTls;
-use percent_encoding::percent_decode_str;
+use judge_relay_base::tls::StoreTls;
+use judge_relay_protocol::connection_string::{self, Parameters};
 use tokio_postgres::Config;
 use tokio_postgres::config::{Host, SslMode};
 
@@ -39,7 +39,7 @@ pub(super) struct Target {
     pub(super) endpoints: Vec<Endpoint>,
     /// Everything that is the same for all hosts, without a host.
     pub(super) common: Config,
-    pub(super) tls: PostgresTls,
+    pub(super) tls: StoreTls,
     /// The settings in `options`. They are applied after connecting, because poolers refuse that parameter.
     pub(super) settings: Vec<(String, String)>,
     pub(super) connect_limit: Duration,
@@ -48,19 +48,20 @@ pub(super) struct Target {
 impl Target {
     /// The error continues a sentence that begins with the variable's name.
     pub(super) fn parse(url: &str) -> Result<Target, String> {
-        let is_url = url.starts_with("postgres://") || url.starts_with("postgresql://");
-        if !is_url && (url.contains("://") || !url.contains('=')) {
-            return Err("must begin with postgres:// or postgresql://".to_owned());
-        }
-        let (rest, tls) = if is_url { take_tls(url)? } else { (url.to_owned(), PostgresTls::default()) };
-        let parsed: Config = rest.parse().map_err(|error| match std::error::Error::source(&error) {
-            Some(cause) if is_url => format!("cannot be used: {cause}; correct or remove that part"),
-            _ => "must look like postgres://user:password@host:5432/database".to_owned(),
+        let mut parameters = connection_string::parse(url)?;
+        let password = parameters.remove("password");
+        let (pairs, tls) = translate(&parameters)?;
+        let parsed: Config = pairs.parse().map_err(|error: tokio_postgres::Error| {
+            let cause = std::error::Error::source(&error).map(ToString::to_string).unwrap_or_default();
+            format!("cannot be used: {}; correct or remove that part", cause.replace("unknown", "unsupported"))
         })?;
-        if parsed.get_ssl_mode() != SslMode::Disable && (tls.ca_file.is_some() || tls.identity.is_some()) {
-            tls.client_config().map_err(|error| format!("cannot be used: {error:#}"))?;
+        if parsed.get_ssl_mode() != SslMode::Disable {
+            tls.check().map_err(|error| format!("cannot be used: {error:#}"))?;
         }
         let mut common = without_hosts(&parsed);
+        if let Some(password) = password {
+            common.password(password);
+        }
         let (settings, others) = split_options(parsed.get_options().unwrap_or_default());
         if !others.is_empty() {
             // Some providers route by them.
@@ -71,41 +72,39 @@ impl Target {
     }
 }
 
-/// Splits a URL into what tokio-postgres understands and the TLS parameters.
-fn take_tls(url: &str) -> Result<(String, PostgresTls), String> {
-    let (credentials, rest) = url.split_at(url.find('@').map_or(0, |at| at + 1));
-    let (location, query) = rest.split_once('?').unwrap_or((rest, ""));
-    let names = query.split('&').filter_map(|pair| pair.split('=').next());
-    if names.chain([location]).any(|part| part.contains('@')) {
-        return Err("has more than one @; write an @ in the user, password or database as %40".to_owned());
-    }
-    let (mut tls, mut certificate, mut key, mut kept) = (PostgresTls::default(), None, None, Vec::new());
-    for pair in query.split('&').filter(|pair| !pair.is_empty()) {
-        let (name, value) = pair.split_once('=').ok_or("has a parameter without a value; write name=value")?;
-        let path = (!value.is_empty()).then(|| PathBuf::from(&*percent_decode_str(value).decode_utf8_lossy()));
-        match (name, value) {
-            ("sslmode", "disable" | "prefer" | "require") => kept.push(pair),
+/// Splits the parameters into `name=value` pairs that tokio-postgres understands and the files for TLS.
+fn translate(parameters: &Parameters) -> Result<(String, StoreTls), String> {
+    let (mut tls, mut pairs) = (StoreTls::default(), Vec::new());
+    let mut keep = |name: &str, value: &str| pairs.push(connection_string::pair(name, value));
+    // In the order of the names, so that sslmode overrides ssl, and sslrootcert=system overrides both.
+    for (name, value) in parameters {
+        let value = &*String::from_utf8_lossy(value);
+        match (name.as_str(), value) {
+            ("sslmode", "disable" | "prefer" | "require") => keep(name, value),
             ("sslmode", "verify-ca" | "verify-full") | ("sslrootcert", "system") | ("ssl", "true") => {
                 tls.ignores_name = value == "verify-ca";
-                kept.push("sslmode=require");
+                keep("sslmode", "require");
             }
             ("sslmode", _) => {
-                return Err("has an unknown sslmode; use disable, prefer, require, verify-ca or verify-full".to_owned());
+                return Err(
+                    "has an unsupported sslmode; use disable, prefer, require, verify-ca or verify-full".to_owned()
+                );
             }
-            ("sslrootcert", _) => tls.ca_file = path,
-            ("sslcert", _) => certificate = path,
-            ("sslkey", _) => key = path,
-            ("target_session_attrs", "primary") => kept.push("target_session_attrs=read-write"),
-            // This is already the default behaviour.
-            ("gssencmode", "disable" | "prefer") | ("sslsni", "1") | ("client_encoding", "utf8" | "UTF8") => {}
-            _ => kept.push(pair),
+            ("sslrootcert", _) => tls.ca_file = Some(PathBuf::from(value)),
+            ("sslcert", _) => tls.certificate = Some(PathBuf::from(value)),
+            ("sslkey", _) => tls.key = Some(PathBuf::from(value)),
+            ("target_session_attrs", "primary") => keep(name, "read-write"),
+            // These ask for the default behaviour, or for a name that ours would replace.
+            ("gssencmode", "disable" | "prefer")
+            | ("sslsni", "1")
+            | ("sslcompression" | "keepalives_count", "0")
+            | ("client_encoding", "utf8" | "UTF8" | "utf-8" | "UTF-8")
+            | ("fallback_application_name", _) => {}
+            ("keepalives_count", _) if value.parse::<u32>().is_ok() => keep("keepalives_retries", value),
+            _ => keep(name, value),
         }
     }
-    if certificate.is_some() != key.is_some() {
-        return Err("must have both sslcert and sslkey, or neither".to_owned());
-    }
-    tls.identity = certificate.zip(key);
-    Ok((format!("{credentials}{location}?{}", kept.join("&")), tls))
+    Ok((pairs.join(" "), tls))
 }
 
 fn endpoints(config: &Config) -> Result<Vec<Endpoint>, String> {
@@ -115,7 +114,7 @@ fn endpoints(config: &Config) -> Result<Vec<Endpoint>, String> {
         hosts.extend(addresses.iter().map(|address| Host::Tcp(address.to_string())));
     }
     let is_malformed =
-        |host: &Host| matches!(host, Host::Tcp(name) if name.is_empty() || name.contains([' ', '<', '$']));
+        |host: &Host| matches!(host, Host::Tcp(name) if name.is_empty() || name.contains([' ', '<', '$', '@', '[']));
     if hosts.is_empty() || hosts.iter().any(is_malformed) {
         return Err("must name a host: postgres://user:password@host:5432/database".to_owned());
     }
@@ -147,14 +146,12 @@ fn without_hosts(from: &Config) -> Config {
     if let Some(user) = from.get_user() {
         to.user(user);
     }
-    if let Some(password) = from.get_password() {
-        to.password(password);
-    }
     if let Some(database) = from.get_dbname() {
         to.dbname(database);
     }
     if let Some(limit) = from.get_tcp_user_timeout() {
-        to.tcp_user_timeout(*limit);
+        // libpq counts milliseconds, which tokio-postgres has read as seconds.
+        to.tcp_user_timeout(*limit / 1000);
     }
     to
 }
@@ -181,4 +178,15 @@ fn split_options(options: &str) -> (Vec<(String, String)>, Vec<String>) {
         }
     }
     (settings, others)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn tcp_user_timeout_is_in_milliseconds() {
+        let target = Target::parse("postgres://db/relay?tcp_user_timeout=1500").expect("readable");
+        assert_eq!(target.common.get_tcp_user_timeout(), Some(&Duration::from_millis(1500)));
+    }
 }

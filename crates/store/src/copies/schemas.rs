@@ -4,15 +4,15 @@ use diesel::sql_types::{Nullable, Text};
 use diesel_async::{AsyncPgConnection, RunQueryDsl};
 
 use crate::StoreResult;
+use crate::hidden::unless_hidden;
 use crate::statement::statement;
 
 /// Why migrating would build a second installation, and what to do. `None`: it would not.
 pub async fn overlooked(connection: &mut AsyncPgConnection) -> StoreResult<Option<String>> {
-    let (role, database, Some(schema)): (String, String, Option<String>) =
-        statement::<(Text, Text, Nullable<Text>)>(include_str!("schemas.sql")).get_result(connection).await?
-    else {
-        return Ok(None);
-    };
+    let found = statement::<(Text, Text, Nullable<Text>)>(include_str!("schemas.sql"))
+        .get_result::<(String, String, Option<String>)>(connection)
+        .await;
+    let Some((role, database, Some(schema))) = unless_hidden(found)? else { return Ok(None) };
     Ok(Some(format!(
         "judge-relay is installed in the schema {schema}, but the role {role} would build a second, empty installation in another \
          schema; nothing was changed. To use the existing one, put its owner into DATABASE_URL, or run: \

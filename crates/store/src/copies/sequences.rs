@@ -6,6 +6,7 @@ use diesel_async::{AsyncConnection, AsyncPgConnection, RunQueryDsl, SimpleAsyncC
 
 use crate::StoreResult;
 use crate::connect::Connector;
+use crate::hidden::unless_hidden;
 use crate::recovery::watermarks;
 use crate::schema::TABLES;
 use crate::statement::{command, statement};
@@ -16,16 +17,29 @@ const LOCK: &str = "select pg_advisory_xact_lock(7306652951287013154)";
 /// Advances them and logs what it did. A large table is read only if the database may have moved.
 pub async fn advance(connector: &Connector, connection: &mut AsyncPgConnection) -> StoreResult<()> {
     let may_have_moved = watermarks::may_have_moved(connector, connection).await?;
-    connection.transaction(async |connection| advance_in(connection, may_have_moved).await).await
-}
-
-async fn advance_in(connection: &mut AsyncPgConnection, may_have_moved: bool) -> StoreResult<()> {
-    command(LOCK).execute(connection).await?;
-    let sequences: Vec<(String, String, bool)> = statement::<(Text, Text, Bool)>(include_str!("sequences.sql"))
+    let listed = statement::<(Text, Text, Bool)>(include_str!("sequences.sql"))
         .bind::<Array<Text>, _>(TABLES)
         .bind::<Bool, _>(may_have_moved)
-        .load(connection)
-        .await?;
+        .load::<(String, String, bool)>(connection)
+        .await;
+    let Some(sequences) = unless_hidden(listed)? else {
+        if may_have_moved {
+            log::warn!(
+                "this role may not list the sequences; if the database was moved, run `judge-relay migrate` with a role that may \
+                 read the catalogue"
+            );
+        }
+        return Ok(());
+    };
+    connection.transaction(async |connection| advance_in(connection, &sequences, may_have_moved).await).await
+}
+
+async fn advance_in(
+    connection: &mut AsyncPgConnection,
+    sequences: &[(String, String, bool)],
+    may_have_moved: bool,
+) -> StoreResult<()> {
+    command(LOCK).execute(connection).await?;
     let mut was_behind = false;
     for (sequence, highest, may_change) in sequences {
         if !may_change {
@@ -42,7 +56,7 @@ async fn advance_in(connection: &mut AsyncPgConnection, may_have_moved: bool) ->
         let found: Option<i64> = diesel::select(sql::<Nullable<BigInt>>(&behind)).get_result(connection).await?;
         if let Some(value) = found {
             command("select setval($1::regclass, greatest($2, nextval($1::regclass)))")
-                .bind::<Text, _>(&sequence)
+                .bind::<Text, _>(sequence)
                 .bind::<BigInt, _>(value)
                 .execute(connection)
                 .await?;

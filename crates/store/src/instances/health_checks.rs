@@ -5,6 +5,7 @@ use diesel_async::{RunQueryDsl, SimpleAsyncConnection};
 use judge_relay_protocol::health::{HealthCause, HealthReport, StoreFault};
 use uuid::Uuid;
 
+use crate::hidden::unless_hidden;
 use crate::instances::DEAD_AFTER_SECONDS;
 use crate::reports::decoded;
 use crate::statement::{command, statement};
@@ -14,11 +15,17 @@ const WRITE_BLOCKERS: &str = "
     select current_setting('transaction_read_only')::bool,
            exists (select 1 from pg_stat_activity
                    where wait_event = 'SyncRep' and query_start < clock_timestamp() - interval '2 seconds')";
+/// The same without `pg_stat_activity`.
+const READ_ONLY: &str = "select current_setting('transaction_read_only')::bool, false";
 
 /// Why a reachable server cannot commit, if it reports a reason.
 pub async fn write_blocker(pool: &Pool) -> StoreResult<Option<HealthCause>> {
+    let mut connection = pool.get().await?;
     let (is_read_only, waits): (bool, bool) =
-        statement::<(Bool, Bool)>(WRITE_BLOCKERS).get_result(&mut pool.get().await?).await?;
+        match unless_hidden(statement::<(Bool, Bool)>(WRITE_BLOCKERS).get_result(&mut connection).await)? {
+            Some(found) => found,
+            None => statement::<(Bool, Bool)>(READ_ONLY).get_result(&mut connection).await?,
+        };
     Ok(is_read_only.then_some(HealthCause::PostgresReadOnly).or(waits.then_some(HealthCause::PostgresNoStandby)))
 }
 

@@ -2,7 +2,7 @@
 
 do $$ begin
     -- This setting exists from PostgreSQL 17.
-    perform set_config(name, '0', false) from pg_settings where name = 'transaction_timeout';
+    perform set_config('transaction_timeout', '0', false) where current_setting('transaction_timeout', true) is not null;
     -- Lets the server stop a migration whose process has died. Some operating systems do not support it.
     begin
         set client_connection_check_interval = '2s';

@@ -7,6 +7,7 @@ use diesel::sql_types::{Double, Nullable, Text};
 use diesel_async::RunQueryDsl;
 use tokio::time::Instant;
 
+use super::hidden::unless_hidden;
 use super::statement::statement;
 use super::{Pool, StoreResult};
 
@@ -30,10 +31,10 @@ pub struct OpenTransactions(HashMap<OpenTransaction, Instant>);
 impl OpenTransactions {
     /// The oldest, and for how long it has been open at least.
     pub async fn oldest(&mut self, pool: &Pool) -> StoreResult<Option<(OpenTransaction, Duration)>> {
-        let rows: Vec<(OpenTransaction, Option<f64>)> =
-            statement::<((Text, Text, Text, Text), Nullable<Double>)>(include_str!("list.sql"))
-                .load(&mut pool.get().await?)
-                .await?;
+        let rows = statement::<((Text, Text, Text, Text), Nullable<Double>)>(include_str!("list.sql"))
+            .load::<(OpenTransaction, Option<f64>)>(&mut pool.get().await?)
+            .await;
+        let rows = unless_hidden(rows)?.unwrap_or_default();
         let before = std::mem::take(&mut self.0);
         let with_age = rows.into_iter().map(|(transaction, seconds)| {
             let first_seen = before.get(&transaction).copied().unwrap_or_else(Instant::now);

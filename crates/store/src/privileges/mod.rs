@@ -3,6 +3,7 @@
 use diesel::sql_types::{Array, Bool, Nullable, Text};
 use diesel_async::{AsyncPgConnection, RunQueryDsl};
 
+use super::hidden::unless_hidden;
 use super::schema::TABLES;
 use super::statement::statement;
 use super::{Pool, StoreResult};
@@ -57,11 +58,12 @@ impl std::fmt::Display for WrongRights {
 
 /// The roles with wrong rights on our tables and functions. `service` is the service's role; without it, that of this connection.
 pub async fn wrong_rights(connection: &mut AsyncPgConnection, service: Option<&str>) -> StoreResult<Vec<WrongRights>> {
-    Ok(statement::<(Text, Bool, Text)>(include_str!("wrong_rights.sql"))
+    let found = statement::<(Text, Bool, Text)>(include_str!("wrong_rights.sql"))
         .bind::<Array<Text>, _>([TABLES, OTHER_RELATIONS].concat())
         .bind::<Nullable<Text>, _>(service)
-        .load(connection)
-        .await?)
+        .load::<WrongRights>(connection)
+        .await;
+    Ok(unless_hidden(found)?.unwrap_or_default())
 }
 
 /// A warning that ends with the commands to run, if ordinary roles may create objects in our schema. Such a role could add a

@@ -16,7 +16,9 @@ use judge_relay_protocol::histogram;
 
 use self::series::Cell;
 pub use self::series::{Bin, Figures, LaneFigures, Point, Stage, StageStatistics, Statistics};
+use super::hidden::unless_hidden;
 use super::schema::{journey_statistics as cells, journey_statistics_mark as mark};
+use super::sql::template;
 use super::statement::{command, statement};
 use super::{Pool, StoreResult, clock};
 
@@ -65,14 +67,24 @@ impl Span {
 
 /// The longest range that one transaction counts, so that catching up after an outage takes small steps.
 const RANGE_MINUTES_MAX: i32 = 10;
+const OPEN_TRANSACTIONS: &str = "
+    select xact_start from pg_stat_activity
+    where datname = current_database() and pid <> pg_backend_pid() and backend_type = 'client backend'";
 
 /// Counts the next time range, unless another replica is doing so. Returns whether a further range is ready.
 pub async fn count(pool: &Pool) -> StoreResult<bool> {
     let mut connection = pool.get().await?;
-    connection.transaction(async |connection| count_in(connection).await).await
+    let next_range = template!("next_range.sql", open = OPEN_TRANSACTIONS);
+    let counted = connection.transaction(async |connection| count_in(connection, next_range).await).await;
+    if let Some(has_range) = unless_hidden(counted)? {
+        return Ok(has_range);
+    }
+    // Without `pg_stat_activity`, any transaction may still be open.
+    let next_range = template!("next_range.sql", open = "select '-infinity'::timestamptz");
+    connection.transaction(async |connection| count_in(connection, next_range).await).await
 }
 
-async fn count_in(connection: &mut AsyncPgConnection) -> StoreResult<bool> {
+async fn count_in(connection: &mut AsyncPgConnection, next_range: &'static str) -> StoreResult<bool> {
     let locked: Vec<bool> = mark::table.select(mark::only_row).for_update().skip_locked().load(connection).await?;
     if locked.is_empty() {
         return Ok(false);
@@ -80,7 +92,7 @@ async fn count_in(connection: &mut AsyncPgConnection) -> StoreResult<bool> {
     // A generic plan would expect the range to cover much of the tables, and would scan them fully.
     command("set local plan_cache_mode = force_custom_plan").execute(connection).await?;
     let (since, until, has_range): (DateTime<Utc>, DateTime<Utc>, bool) =
-        statement::<(Timestamptz, Timestamptz, Bool)>(include_str!("next_range.sql"))
+        statement::<(Timestamptz, Timestamptz, Bool)>(next_range)
             .bind::<Integer, _>(RANGE_MINUTES_MAX)
             .get_result(connection)
             .await?;

@@ -9,10 +9,7 @@ with settled as (
         least(clock_timestamp() - interval '1 second', min(xact_start)),
         clock_timestamp() - interval '30 seconds'
     ) as until
-    from pg_stat_activity
-    where datname = current_database()
-        and pid <> pg_backend_pid()
-        and backend_type = 'client backend'
+    from ({open}) as transactions (xact_start)
 ),
 
 -- Rows older than a day are skipped. A mark in the future, after a failover to a clock that is behind, moves back.

@@ -4,10 +4,21 @@ use diesel::sql_types::{Array, BigInt, Text};
 use diesel_async::RunQueryDsl;
 use serde::Deserialize;
 
+use super::hidden::unless_hidden;
 use super::reports::decoded;
 use super::sql::template;
 use super::statement::{command, statement};
 use super::{Pool, StoreResult};
+
+const SLOTS: &str = include_str!("slots.sql");
+/// Stands for [`SLOTS`] on a server that hides them.
+const NO_SLOTS: &str = "select '' as name, 0::bigint as bytes where false";
+const DATABASE_BYTES: &str =
+    "select sum(pg_database_size(oid)) from pg_database where has_database_privilege(oid, 'connect')";
+const TABLE_ROWS: &str = "
+    select name, pg_stat_get_live_tuples(id), pg_stat_get_dead_tuples(id)
+    from unnest($1::text[]) as name, to_regclass(name) as id
+    where id is not null";
 
 /// A replication slot.
 #[derive(Clone, Debug, Deserialize)]
@@ -42,7 +53,7 @@ impl Disk {
 }
 
 /// One of this service's tables, by PostgreSQL's statistics.
-#[derive(Clone, Debug, Deserialize)]
+#[derive(Clone, Debug, diesel::Queryable)]
 pub struct Table {
     pub name: String,
     /// Live rows.
@@ -58,6 +69,7 @@ pub struct Storage {
     pub slots: Vec<Slot>,
     /// The disk, if a replica knows its size.
     pub disk: Option<Disk>,
+    #[serde(skip)]
     pub tables: Vec<Table>,
     /// For how long the oldest row has waited for the archive.
     #[serde(skip)]
@@ -66,25 +78,36 @@ pub struct Storage {
 
 /// Updates the samples that are a minute old. `disk_bytes` is the size of the disk, or 0.
 pub async fn sample(pool: &Pool, disk_bytes: i64) -> StoreResult<()> {
-    let sample = command(template!("sample.sql", slots = include_str!("slots.sql"))).bind::<BigInt, _>(disk_bytes);
-    sample.execute(&mut pool.get().await?).await?;
+    let mut connection = pool.get().await?;
+    for (sql, disk_bytes) in [
+        (template!("sample.sql", slots = SLOTS, databases = DATABASE_BYTES), disk_bytes),
+        (template!("sample.sql", slots = NO_SLOTS, databases = DATABASE_BYTES), disk_bytes),
+        (template!("sample.sql", slots = SLOTS, databases = "0"), 0),
+    ] {
+        if unless_hidden(command(sql).bind::<BigInt, _>(disk_bytes).execute(&mut connection).await)?.is_some() {
+            break;
+        }
+    }
     Ok(())
 }
 
-/// Reads the current state.
+/// Reads the current state, without what the server hides.
 pub async fn read(pool: &Pool) -> StoreResult<Storage> {
-    let text: String = statement::<Text>(template!("read.sql", slots = include_str!("slots.sql")))
-        .bind::<Array<Text>, _>(crate::schema::TABLES)
-        .get_result(&mut pool.get().await?)
-        .await?;
-    Ok(Storage { archive_oldest_seconds: super::archive::oldest_seconds(pool).await?, ..decoded(&text)? })
+    let archive_oldest_seconds = super::archive::oldest_seconds(pool).await?;
+    let mut connection = pool.get().await?;
+    let with_slots = statement::<Text>(template!("read.sql", slots = SLOTS));
+    let text: String = match unless_hidden(with_slots.get_result(&mut connection).await)? {
+        Some(text) => text,
+        None => statement::<Text>(template!("read.sql", slots = NO_SLOTS)).get_result(&mut connection).await?,
+    };
+    let tables = statement::<(Text, BigInt, BigInt)>(TABLE_ROWS).bind::<Array<Text>, _>(crate::schema::TABLES);
+    let tables = unless_hidden(tables.load::<Table>(&mut connection).await)?.unwrap_or_default();
+    Ok(Storage { tables, archive_oldest_seconds, ..decoded(&text)? })
 }
 
 /// The size of each table with its indexes. Not part of [`read`], because it waits for exclusive locks.
 pub async fn table_bytes(pool: &Pool) -> StoreResult<Vec<(String, i64)>> {
     let sql = "select name, coalesce(pg_total_relation_size(to_regclass(name)), 0) from unnest($1::text[]) as name";
-    Ok(statement::<(Text, BigInt)>(sql)
-        .bind::<Array<Text>, _>(crate::schema::TABLES)
-        .load(&mut pool.get().await?)
-        .await?)
+    let sizes = statement::<(Text, BigInt)>(sql).bind::<Array<Text>, _>(crate::schema::TABLES);
+    Ok(unless_hidden(sizes.load::<(String, i64)>(&mut pool.get().await?).await)?.unwrap_or_default())
 }

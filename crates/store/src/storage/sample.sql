@@ -22,8 +22,7 @@ where name not in (select slot from recent)
 union all
 select
     '',
-    (select sum(pg_database_size(oid)) from pg_database where has_database_privilege(oid, 'connect'))
-        + greatest((select max(bytes) from slots), pg_size_bytes(current_setting('max_wal_size'))),
+    ({databases}) + greatest((select max(bytes) from slots), pg_size_bytes(current_setting('max_wal_size'))),
     $1
 where $1 > 0 and '' not in (select slot from recent)
 order by 1

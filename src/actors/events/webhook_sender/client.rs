@@ -59,7 +59,8 @@ impl Client {
                 (DeliveryOutcome::Answered(status, wait), Some(status), error)
             }
             Err((outcome, error)) => {
-                (outcome, None, Some(judge_relay_base::visible::line(&error).chars().take(300).collect()))
+                let shown: String = judge_relay_base::visible::line(&error).chars().take(300).collect();
+                (outcome, None, Some(shown + &advice(&error)))
             }
         };
         (outcome, WebhookAttempt { at: request.at, duration_ms: began.elapsed().as_millis() as u64, status, error })
@@ -86,6 +87,18 @@ impl Client {
         let wait = header.and_then(|value| retry_after(value, request.at + began.elapsed()));
         drop(tokio::time::timeout(BODY_WAIT, Limited::new(body, BODY_BYTES_MAX).collect()).await);
         Ok((head.status.as_u16(), wait))
+    }
+}
+
+/// What to do about a refused certificate; empty for other errors.
+fn advice(error: &str) -> String {
+    match judge_relay_base::tls::certificate_fault(error) {
+        Some(fault) => format!("; {fault}"),
+        None if ["UnknownIssuer", "CaUsedAsEndEntity"].iter().any(|words| error.contains(words)) => {
+            "; add its authority, or the certificate itself if it is self-signed, to JUDGE_RELAY_WEBHOOK_CA_FILE"
+                .to_owned()
+        }
+        None => String::new(),
     }
 }
 

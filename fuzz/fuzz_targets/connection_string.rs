@@ -1,0 +1,4 @@
+//! `scripts/fuzz connection_string`: what is checked is in `src/checks.rs`.
+#![no_main]
+
+libfuzzer_sys::fuzz_target!(|data: &[u8]| judge_relay_fuzz::checks::connection_string(data));
