@@ -245,6 +245,16 @@ tests:
         eval_time: 35m
         exp_samples:
           - { labels: '{alertname="JudgeRelayJudgerBroken"}', value: 1 }
+  - name: JudgeRelayCheckerFailing
+    interval: 1m
+    input_series:
+      - { series: 'judge_relay_actor_up{actor="OutboxPoller", instance="a"}', values: '1x40' }
+      - { series: 'judge_relay_controller_problem{problem="checker_failing"}', values: '0x20 1x20' }
+    promql_expr_test:
+      - expr: count by (alertname) (ALERTS{alertstate="firing"})
+        eval_time: 35m
+        exp_samples:
+          - { labels: '{alertname="JudgeRelayCheckerFailing"}', value: 1 }
   - name: JudgeRelayNoJudger
     interval: 1m
     input_series:

@@ -177,6 +177,13 @@ groups:
           summary: Several problems end in system errors; a judger is broken
           action: The history of a waiting submission has the judger's message. Find the judger by its log and stop it. These errors cost no attempt.
 
+      - alert: JudgeRelayCheckerFailing
+        expr: max(judge_relay_controller_problem{problem="checker_failing"}) == 1
+        labels: { severity: page }
+        annotations:
+          summary: The checker or interactor of a problem fails
+          action: The status of its tenant names the problem. Repair it and rejudge its submissions; otherwise they are parked.
+
       - alert: JudgeRelayNoJudger
         expr: max(judge_relay_controller_problem{problem="no_judger"}) == 1
         for: 1m

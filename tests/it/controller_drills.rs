@@ -32,6 +32,11 @@ fn submissions_with_a_broken_checker_are_judged_at_most_five_times() {
 }
 
 #[test]
+fn submissions_to_two_problems_with_one_broken_checker_are_judged_at_most_five_times() {
+    short("broken-checker", "shared", 10);
+}
+
+#[test]
 fn a_job_that_is_created_late_is_not_sent_again() {
     short("slow-controller", "late-job", 1);
 }

@@ -3,18 +3,21 @@
 use judge_relay::actors::operator::gauge_collector::collect;
 use judge_relay_base::telemetry::Metrics;
 use judge_relay_fake_controller::{OddBody, When};
+use judge_relay_operations::status::Facts;
 use judge_relay_protocol::controller::Availability;
 use judge_relay_protocol::submission::Applied;
 use judge_relay_protocol::{Generation, JudgeId, SubmissionId};
 use judge_relay_store::attempts::ToSend;
+use judge_relay_store::dead_letters::TenantScope;
 use judge_relay_store::results::{self, Incoming};
 use judge_relay_store::submissions::NewSubmission;
 use judge_relay_store::{instances, outbox};
 use judge_relay_stream::BufferedFinish;
 
+use crate::faults::service::Service;
 use crate::harness::database::TestDatabase;
-use crate::harness::engine::{Options, Relay, on_relay, with_source};
-use crate::harness::seed::{CASES, finish, finish_body, result_rules, unknown_attempt};
+use crate::harness::engine::{Options, PATIENCE, Relay, on_relay, with_source};
+use crate::harness::seed::{CASES, TENANT, finish, finish_body, result_rules, unknown_attempt};
 use crate::harness::settled::violations;
 use crate::harness::sweep::{cut_points, polled};
 
@@ -23,6 +26,8 @@ const HELD: &str = "select count(*) from outbox_events where cause = 'streak' an
                     and superseded_at is null and available_at > clock_timestamp() + interval '50 minutes'";
 const DUE: &str = "select count(*) from outbox_events where cause = 'streak' and published_at is null
                    and superseded_at is null and available_at <= clock_timestamp()";
+const RETRY_LATER: &str =
+    "update outbox_events set available_at = clock_timestamp() + interval '30 minutes' where cause = 'system_error'";
 const PARKED: &str = "select count(*) from submissions where state = 'parked'";
 const JUDGING: &str = "select count(*) from submissions where state = 'judging'";
 
@@ -55,8 +60,7 @@ async fn fail(relay: &Relay, count: usize) -> Vec<SubmissionId> {
     let all = relay.database.submit_all(&items).await;
     round_trip(relay).await;
     // The first two were counted; their backoff, which may be short, is not what these tests are about.
-    let later = "update outbox_events set available_at = clock_timestamp() + interval '30 minutes' where cause = 'system_error'";
-    relay.database.execute(later).await;
+    relay.database.execute(RETRY_LATER).await;
     all
 }
 
@@ -109,6 +113,67 @@ fn errors_of_one_problem_count_and_park_once_the_judgers_are_known_to_work() {
             relay.run_until_settled().await;
             assert_eq!(relay.database.row(PARKED).await, "6");
         });
+    }
+}
+
+/// Six submissions to two problems whose checker does not compile.
+async fn share_a_broken_checker(relay: &Relay) {
+    for problem in ["a", "b"].repeat(3) {
+        let item = with_source("// verdict: system_compile_error");
+        relay.submit_item(NewSubmission { problem_id: problem.to_owned(), ..item }).await;
+    }
+}
+
+#[test]
+fn a_checker_that_two_problems_share_counts_against_them_unless_nothing_else_is_judged() {
+    for (has_company, parked, state) in [(true, "6", Availability::Available), (false, "0", Availability::Failing)] {
+        on_relay(Options::default(), async |relay| {
+            share_a_broken_checker(relay).await;
+            for round in 0..5 {
+                relay.time_passes().await;
+                round_trip(relay).await;
+                relay.reconcile().await;
+                assert!(!relay.controller().await.judgers_at_fault);
+                if has_company && round == 0 {
+                    relay.database.execute(RETRY_LATER).await;
+                    relay.submit_item(of_new_problem("// verdict: ac")).await;
+                    round_trip(relay).await;
+                }
+            }
+            assert_eq!((relay.database.row(PARKED).await.as_str(), relay.controller().await.state), (parked, state));
+        });
+    }
+}
+
+#[test]
+fn a_failed_checker_is_named_to_its_tenant_at_once_and_until_it_accepts_something() {
+    on_relay(Options::default(), async |relay| {
+        let named = async |tenant: &str| {
+            let whose = TenantScope { tenant, include_unowned: true };
+            let problems = Facts::read(&relay.database.pool, whose, Some(0.0)).await.unwrap().problems();
+            let failing = problems.iter().filter(|problem| problem.code == "checker_failing");
+            failing.filter(|problem| problem.text.contains("problem sum-of-two")).count()
+        };
+        for (verdict, expected) in [("system_compile_error", 1), ("ce", 1), ("ac", 0)] {
+            let item = with_source(&format!("// verdict: {verdict}"));
+            relay.submit_item(NewSubmission { problem_id: "sum-of-two".to_owned(), ..item }).await;
+            round_trip(relay).await;
+            assert_eq!((named(TENANT).await, named("other").await), (expected, 0), "after {verdict}");
+            relay.database.execute(RETRY_LATER).await;
+        }
+    });
+}
+
+#[actix::test]
+async fn parking_is_logged_with_the_submission_and_the_cause() {
+    let service = Service::start(&[("JUDGE_RELAY_ATTEMPTS_MAX", "1")], "warn").await;
+    let id = service.submit("key", "// verdict: system_compile_error").await;
+    let is_logged =
+        |line: &str| line.contains(&format!("parking submission {id}")) && line.contains("attempt_budget_spent");
+    let began = std::time::Instant::now();
+    while !service.log().lines().any(is_logged) {
+        assert!(began.elapsed() < PATIENCE, "{}", service.log());
+        tokio::time::sleep(std::time::Duration::from_millis(20)).await;
     }
 }
 

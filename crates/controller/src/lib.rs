@@ -101,10 +101,9 @@ impl Controller {
         let prefix =
             seen.as_deref().and_then(|path| path.strip_suffix(NO_ROUTE)).filter(|seen| *seen != config.signed_prefix);
         let other_prefix = prefix.map(|prefix| if prefix.is_empty() { "/" } else { prefix }.to_owned());
-        Some(
-            Forbidden { is_signature_valid, other_prefix, is_clock_known: self.clock_offset_ms.get().is_some() }
-                .fault(),
-        )
+        let found =
+            Forbidden { is_signature_valid, other_prefix, is_clock_known: self.clock_offset_ms.get().is_some() };
+        Some(RequestFault { status: answer.status(), ..found.fault() })
     }
 
     /// The body of `GET /judger/systemStatus`. The error is a message for operators.

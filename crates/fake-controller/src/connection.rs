@@ -134,7 +134,7 @@ impl Connection {
             }),
             Route::Root => Reply::Answer(Answer::hello()),
             Route::Test => Reply::Answer(Answer::created()),
-            Route::Judges => create::create(&self.shared, head, received).await,
+            Route::Judges => create::through_proxy(&self.shared, create::create(&self.shared, head, received).await),
             Route::None => self.refused(RequestRefusal::NoRoute, Answer::not_found(&head.method, &head.target)),
         }
     }

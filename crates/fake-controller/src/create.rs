@@ -51,6 +51,16 @@ pub(super) async fn in_front(shared: &Shared) -> Option<Answer> {
     Some(answer)
 }
 
+/// What is left of the controller's reply behind a proxy.
+pub(super) fn through_proxy(shared: &Shared, reply: Reply) -> Reply {
+    match (reply, shared.with(|world| world.switches.create_error_page)) {
+        (Reply::Answer(answer), Some(status)) if answer.status >= 400 => {
+            Reply::Answer(Answer::gateway(StatusAnswer { status, ..StatusAnswer::default() }))
+        }
+        (reply, _) => reply,
+    }
+}
+
 /// Parses the body as the controller's body parser does, which comes before everything else, and computes what is signed.
 pub(super) fn receive(head: &Head, body: &[u8]) -> Result<Received, (RequestRefusal, Answer)> {
     if let Some(encoding) = head.content_encoding.as_deref().filter(|encoding| *encoding != "identity") {

@@ -181,6 +181,9 @@ pub struct Switches {
     /// Answer this status before anything is looked at; nothing is created.
     #[serde(rename = "create.status")]
     pub create_status: Switch<StatusAnswer>,
+    /// A proxy replaces each error answer with a page of its own, which has this status.
+    #[serde(rename = "create.error_page")]
+    pub create_error_page: Option<u16>,
     /// Look at the request only after this many seconds.
     #[serde(rename = "create.delay")]
     pub create_delay: Switch<f64>,
@@ -264,6 +267,7 @@ impl Default for Switches {
     fn default() -> Self {
         Self {
             create_status: Switch::default(),
+            create_error_page: None,
             create_delay: Switch::default(),
             create_lose_answer: Switch::default(),
             create_500_created: Switch::default(),

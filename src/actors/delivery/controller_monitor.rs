@@ -145,17 +145,22 @@ impl ControllerMonitor {
         let Some(checking) = &mut self.checking else { return };
         if let Ok(fault) = timeout(CHECK_SLICE, checking).await {
             self.confirmed_at = Instant::now();
-            let was_well = self.own_fault.replace(fault.clone()).is_none();
-            self.engine.addresses.controller_fault.tell(ControllerFault::Checked(fault.clone()));
+            let was_well = self.own_fault.borrow().is_none();
+            self.set_own_fault(fault.clone().filter(|fault| !fault.is_disproved(self.model.harmless_status)));
             (self.checking, self.waiting_since, self.checked) = (None, None, Some((fault, was_well)));
         }
+    }
+
+    fn set_own_fault(&self, fault: Option<RequestFault>) {
+        self.own_fault.replace(fault.clone());
+        self.engine.addresses.controller_fault.tell(ControllerFault::Checked(fault));
     }
 
     /// Stores the result of the check, and reads what the other replicas have found. Returns the database's time.
     async fn sync(&mut self) -> StoreResult<Time> {
         let (engine, backoff) = (&self.engine, self.backoff());
         if let Some((fault, was_well)) = self.checked.clone() {
-            let is_judger = fault.is_none().then(|| self.controller.is_judger());
+            let is_judger = self.own_fault.borrow().is_none().then(|| self.controller.is_judger());
             stored::change(&engine.pool, |model, now| {
                 model.is_judger = is_judger.unwrap_or(model.is_judger);
                 model.checked(fault, was_well, backoff, now);
@@ -164,8 +169,15 @@ impl ControllerMonitor {
             self.checked = None;
         }
         let (model, now) = stored::read(&engine.pool).await?;
-        if model.last_heard_at != self.model.last_heard_at {
+        // While a status counts as harmless, the checks go on: one that passes makes it a fault again.
+        if model.last_heard_at != self.model.last_heard_at && model.harmless_status.is_none() {
             self.confirmed_at = Instant::now();
+        }
+        if let Some(status) = model.harmless_status.filter(|_| model.harmless_status != self.model.harmless_status) {
+            log::info!("{NAME}: jobs are accepted although the check request gets {status}; that now counts as passed");
+        }
+        if self.own_fault.borrow().as_ref().is_some_and(|fault| fault.is_disproved(model.harmless_status)) {
+            self.set_own_fault(None);
         }
         self.model = model;
         engine.addresses.controller_fault.tell(ControllerFault::Stored(self.model.requests.fault.clone()));

@@ -170,6 +170,7 @@ fn show_controller(metrics: &Metrics, controller: &ControllerStatus) {
     }
     for (problem, is_so) in [
         ("judgers_at_fault", controller.judgers_at_fault),
+        ("checker_failing", !controller.failed_checkers.is_empty()),
         ("no_judger", controller.no_judger),
         ("updates_missing", controller.updates_missing),
         ("undelivered_pile_up", controller.undelivered_pile_up),

@@ -58,6 +58,34 @@ fn each_wrong_setting_is_named() {
     });
 }
 
+#[test]
+fn an_accepted_job_outweighs_a_check_request_whose_answer_a_proxy_replaces() {
+    for (status, state) in [(400, "rejecting"), (200, "rejecting"), (403, "rejecting"), (502, "unreachable")] {
+        on_relay(Options::default(), async |relay| {
+            relay.fake.set(|s| s.create_error_page = Some(status));
+            relay.engine().addresses.post_timed_out.tell(PostTimedOut);
+            relay.rounds_until(STATE, state).await;
+            relay.database.submit(3).await;
+            relay.run_until_settled().await;
+            assert_eq!(relay.database.row(STATE).await, "available");
+
+            // Another replica's check gets the same answer.
+            relay.die().await;
+            let before = relay.fake.journal().counters.requests;
+            relay.engine().addresses.post_timed_out.tell(PostTimedOut);
+            while relay.fake.journal().counters.requests == before {
+                poll(relay).await;
+            }
+            relay.database.submit(3).await;
+            relay.run_until_settled().await;
+            let ended_before_second_job = "select (model -> 'requests' ->> 'changed_at')::timestamptz
+                < (select started_at from judge_attempts order by 1 offset 1 limit 1) from controller_state";
+            assert_eq!(relay.database.row(ended_before_second_job).await, "t", "{status}");
+            assert_eq!((relay.database.row(STATE).await.as_str(), relay.jobs()), ("available", 6), "{status}");
+        });
+    }
+}
+
 #[actix::test]
 async fn a_wrong_key_gives_one_log_line_without_any_submission() {
     let service = Service::start(&[("HENG_AK", "typo")], "info").await;

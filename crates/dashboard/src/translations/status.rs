@@ -108,6 +108,8 @@ pub(crate) const fn chinese(text: StatusText) -> &'static str {
         StatusText::JudgerIsBroken => "一分钟内多道题目出现系统错误：有评测机发生故障",
         StatusText::BrokenJudgerAdvice => "请通过评测机日志找到并停止它。这些错误不计入尝试次数。",
         StatusText::SystemErrors => "最近的提交都以系统错误结束",
+        StatusText::CheckerFails => "题目 {} 的校验器或交互器在 {} 前出错",
+        StatusText::CheckerAdvice => "该题提交的历史中有评测机的消息。请修复后重测这些提交，否则它们会在最后一次尝试后被搁置。",
         StatusText::SystemErrorsAdvice => "提交的历史中有评测机的消息。请先检查题目的校验器和测试数据，再检查评测机。",
         StatusText::ResultsPileUp => "控制器中有 {} 个任务的结果尚未送达",
         StatusText::PileAdvice => "请检查控制器能否访问 BASE_URL 及其他客户端的回调地址。它丢失的任务也计入此数。",

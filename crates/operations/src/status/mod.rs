@@ -70,6 +70,8 @@ impl Facts {
         let open = DeadLetterFilter { is_open: Some(true), ..DeadLetterFilter::default() };
         let quarantined = quarantine::list(pool, whose.tenant, None, None, QUARANTINE_COUNTED).await?.len();
         let processes = actors::list(pool).await?;
+        let mut controller = status::read(pool).await?;
+        controller.failed_checkers.retain(|checker| checker.tenant == whose.tenant);
         Ok(Facts {
             now: clock::now(pool).await?,
             webhooks: endpoints::list(pool, Some(whose.tenant)).await?,
@@ -77,7 +79,7 @@ impl Facts {
             lanes: lanes::report(pool).await?,
             dead_letters: dead_letters::groups(pool, whose, &open).await?,
             quarantined: i64::try_from(quarantined).unwrap_or(i64::MAX),
-            controller: status::read(pool).await?,
+            controller,
             stores: StoreFacts::read(pool, whose, !processes.is_empty()).await?,
             processes,
             would_not_arrive: self_test::found().problem,
@@ -175,6 +177,10 @@ impl Facts {
             found.push(Problem::urgent("different_judgers", T::JudgersDiffer, [], T::JudgersDifferAdvice));
         }
         found.extend(sandboxes::problems(controller.sandboxes.as_deref().unwrap_or_default()));
+        for checker in &controller.failed_checkers {
+            let values = [Argument::verbatim(&checker.problem_id), Argument::span(self.now - checker.at)];
+            found.push(Problem::urgent("checker_failing", T::CheckerFails, values, T::CheckerAdvice).on("submissions"));
+        }
         match controller.failing_since {
             None if controller.judgers_at_fault => {
                 found.push(Problem::urgent("judger_broken", T::JudgerIsBroken, [], T::BrokenJudgerAdvice))

@@ -124,6 +124,8 @@ texts! {
     NothingStarts "No judger connected, or no callback arrives: a job has not started after 30 s"
     JudgerIsBroken "Several problems ended in system errors within a minute: a judger is broken"
     BrokenJudgerAdvice "Find it in the judgers' logs and stop it. These errors cost no attempt."
+    CheckerFails "The checker or interactor of problem {} failed {} ago"
+    CheckerAdvice "The history of its submissions has the judger's message. Repair it and rejudge them; otherwise they are parked after their last attempt."
     SystemErrors "The latest submissions ended in system errors"
     SystemErrorsAdvice "Their history has the judger's message. Check the problem's checker and test data, then the judgers."
     ResultsPileUp "The controller holds {} jobs whose result it has not delivered"

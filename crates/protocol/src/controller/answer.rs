@@ -72,6 +72,9 @@ pub struct RequestFault {
     /// The pause that the controller asked for.
     #[serde(default)]
     pub retry_after: Duration,
+    /// The status of the check request, if an accepted job can disprove it.
+    #[serde(default)]
+    pub status: Option<u16>,
 }
 
 impl RequestFault {
@@ -82,7 +85,13 @@ impl RequestFault {
             cause: summary.to_owned(),
             summary: Some(summary.to_owned()),
             retry_after: Duration::ZERO,
+            status: None,
         }
+    }
+
+    /// Is it only the status that the check request gets while jobs are accepted?
+    pub fn is_disproved(&self, harmless_status: Option<u16>) -> bool {
+        self.status.is_some() && self.status == harmless_status
     }
 
     /// Adds a cause with foreign text. PostgreSQL cannot store U+0000.
@@ -205,7 +214,10 @@ impl Answer {
                 "{status} for every request. Check HENG_BASE_URL and the proxy in front of the controller"
             )),
         };
-        Some(RequestFault { retry_after: response.retry_after.unwrap_or_default().min(RETRY_AFTER_MAX), ..fault })
+        let retry_after = response.retry_after.unwrap_or_default().min(RETRY_AFTER_MAX);
+        // No job is tried against a request to pause, or where its outcome would stay unknown.
+        let status = Some(response.status).filter(|status| retry_after.is_zero() && !matches!(status, 429 | 504));
+        Some(RequestFault { retry_after, status, ..fault })
     }
 
     /// What follows for the attempt, given what is wrong with the controller.

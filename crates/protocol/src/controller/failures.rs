@@ -16,6 +16,26 @@ const WINDOW: Duration = Duration::from_secs(60);
 const WORKING: Duration = Duration::from_secs(10);
 /// This many system errors are remembered.
 const RECENT_MAX: usize = 128;
+/// A failed checker is reported for this long, which covers the waits between retries.
+const CHECKER_REPORTED: Duration = Duration::from_secs(15 * 60);
+/// This many failed checkers are remembered.
+const CHECKERS_MAX: usize = 32;
+
+/// A problem whose checker or interactor has failed, and has accepted nothing since.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct FailedChecker {
+    pub tenant: String,
+    pub problem_id: String,
+    /// When it last failed.
+    pub at: Time,
+}
+
+impl FailedChecker {
+    /// Does it belong to this problem?
+    pub fn is_of(&self, tenant: &str, problem_id: &str) -> bool {
+        self.tenant == tenant && self.problem_id == problem_id
+    }
+}
 
 /// One system error.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -45,11 +65,31 @@ pub struct Failures {
     widespread_at: Option<Time>,
     /// Attempts that were counted before the judgers were found at fault. The Reconciler takes them off the budgets.
     pub to_refund: Vec<Uuid>,
+    /// Oldest first.
+    checkers: Vec<FailedChecker>,
 }
 
 impl Failures {
     pub(super) fn forget_old(&mut self, now: Time) {
         self.recent.retain(|(failure, _)| is_recent(Some(failure.at), WINDOW, now));
+        self.checkers.retain(|checker| is_recent(Some(checker.at), CHECKER_REPORTED, now));
+    }
+
+    /// The checkers that have failed lately.
+    pub fn checkers(&self, now: Time) -> impl Iterator<Item = &FailedChecker> {
+        self.checkers.iter().filter(move |checker| is_recent(Some(checker.at), CHECKER_REPORTED, now))
+    }
+
+    /// Records that a checker has failed.
+    pub fn checker_failed(&mut self, checker: FailedChecker) {
+        self.checker_works(&checker.tenant, &checker.problem_id);
+        self.checkers.push(checker);
+        self.checkers.drain(..self.checkers.len().saturating_sub(CHECKERS_MAX));
+    }
+
+    /// Records that a submission to this problem was accepted. Other verdicts may come about without the checker.
+    pub fn checker_works(&mut self, tenant: &str, problem_id: &str) {
+        self.checkers.retain(|checker| !checker.is_of(tenant, problem_id));
     }
 
     /// Did several problems end in system errors within the last minute?
@@ -93,24 +133,26 @@ impl Model {
     /// at least `threshold` submissions.
     ///
     /// `parks_unproven`: it would park its submission although nothing at all was judged during its retries. Where only
-    /// one problem is active, that is the only sign of broken judgers.
+    /// one problem is active, that is the only sign of broken judgers. The same holds for failures of checkers, which
+    /// problems may share.
     pub fn system_error(&mut self, failure: JudgeFailure, parks_unproven: bool, threshold: usize) -> bool {
         let (failures, now) = (&mut self.failures, failure.at);
         failures.forget_old(now);
         if failures.consecutive.len() < threshold && !failures.consecutive.contains(&failure.submission) {
             failures.consecutive.push(failure.submission);
         }
-        let is_widespread = failures.spans_problems(&failure, threshold);
+        let spans_problems = failures.spans_problems(&failure, threshold);
+        let is_widespread = spans_problems && !failure.is_checker;
         if is_widespread {
             failures.widespread_at = Some(now);
             for (old, is_counted) in &mut failures.recent {
-                if old.is_checker == failure.is_checker && std::mem::take(is_counted) {
+                if !old.is_checker && std::mem::take(is_counted) {
                     failures.to_refund.push(old.judge_id);
                 }
             }
         }
-        let nothing_works =
-            is_widespread && !is_recent(failures.verdict_at, WORKING, now) || parks_unproven && !failure.is_checker;
+        let all_fail = spans_problems && !is_recent(failures.verdict_at, WORKING, now);
+        let nothing_works = if failure.is_checker { all_fail && parks_unproven } else { all_fail || parks_unproven };
         if nothing_works && failures.consecutive.len() >= threshold {
             let cause = "every job ends in a system error. Check the judgers and their access to test data";
             self.judging.begin(RequestFault::new(Availability::Failing, cause), now);

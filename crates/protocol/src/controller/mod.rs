@@ -134,7 +134,7 @@ impl Outage {
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 #[serde(default)]
 pub struct Model {
-    /// `unreachable` or `rejecting`, until the check request passes.
+    /// `unreachable` or `rejecting`, until the check request passes or a job is accepted.
     pub requests: Outage,
     /// `silent`, until a callback arrives.
     pub callbacks: Outage,
@@ -144,6 +144,8 @@ pub struct Model {
     pub failures: Failures,
     /// How many unstarted jobs the controller gets.
     pub reserve: Reserve,
+    /// The check request gets this status although jobs are accepted, so it is no fault. A proxy may replace error answers.
+    pub harmless_status: Option<u16>,
     /// The last check request that passed was answered by `judge-relay judger`, not by heng-controller.
     pub is_judger: bool,
     /// When a callback last arrived. Stored in a column of its own, like the next field.
@@ -182,13 +184,25 @@ impl Model {
     /// Records a replica's check request. `was_well`: its previous request had succeeded. A replica that keeps failing
     /// after another has ended the outage is at fault itself, and does not stop the others again.
     pub fn checked(&mut self, fault: Option<RequestFault>, was_well: bool, backoff: Backoff, now: Time) {
-        match fault {
+        if fault.is_none() {
+            self.harmless_status = None;
+        }
+        match fault.filter(|fault| !fault.is_disproved(self.harmless_status)) {
             None => self.requests.end(now),
             Some(fault) if was_well || self.requests.is_active() => {
                 self.requests.take_probe(backoff, now);
                 self.requests.begin(fault, now);
             }
             Some(_) => {}
+        }
+    }
+
+    /// Records that a job was accepted in spite of a fault. `after` is the result of a check that followed: only a status that came
+    /// before and after the job is harmless, since otherwise the outage has simply ended.
+    pub fn accepted(&mut self, before: &RequestFault, after: Option<&RequestFault>, now: Time) {
+        self.requests.end(now);
+        if before.status.is_some() && before.status == after.and_then(|fault| fault.status) {
+            self.harmless_status = before.status;
         }
     }
 

@@ -4,7 +4,7 @@ use serde_json::json;
 use uuid::Uuid;
 
 use super::answer::{Answer, Latency, Response, SendOutcome};
-use super::failures::JudgeFailure;
+use super::failures::{FailedChecker, JudgeFailure};
 use super::limit::{Bounds, Room, Start, Unstarted};
 use super::lost::{Lost, Watch};
 use super::report::{SystemStatus, read_judger_status};
@@ -116,6 +116,48 @@ fn errors_of_one_problem_count_and_errors_of_several_do_not_even_if_others_succe
     assert_eq!(model.failures.to_refund, [501, 502].map(Uuid::from_u128));
     assert!(model.failures.are_widespread(at(63.0)) && model.state() == Availability::Available);
     assert!(fails(&mut model, 504, 4, false, 65.0) && !model.failures.are_widespread(at(65.0)));
+}
+
+#[test]
+fn a_checker_that_problems_share_counts_against_them_and_blames_no_judger() {
+    let mut model = Model::default();
+    assert!((0..50).all(|number| fails(&mut model, number, number % 2, true, 0.0)));
+    assert!(!model.failures.are_widespread(at(0.0)) && model.failures.to_refund.is_empty());
+    assert_eq!(model.state(), Availability::Available);
+}
+
+#[test]
+fn a_failed_checker_is_reported_once_until_it_works_or_is_long_past() {
+    let mut failures = Failures::default();
+    for (tenant, second) in [("a", 0.0), ("b", 1.0), ("a", 600.0)] {
+        failures.checker_failed(FailedChecker {
+            tenant: tenant.to_owned(),
+            problem_id: "p".to_owned(),
+            at: at(second),
+        });
+    }
+    assert_eq!([600.0, 1000.0, 1600.0].map(|second| failures.checkers(at(second)).count()), [2, 1, 0]);
+    failures.checker_works("a", "p");
+    assert_eq!(failures.checkers(at(600.0)).map(|checker| &*checker.tenant).collect::<Vec<_>>(), ["b"]);
+}
+
+#[test]
+fn a_status_of_the_check_is_harmless_if_it_comes_before_and_after_an_accepted_job() {
+    let page = |status| rejected(status, "<html>").fault_of_check();
+    let mut model = Model::default();
+    let state_after = |model: &mut Model, fault| {
+        model.checked(fault, true, CHECKS, at(0.0));
+        model.state()
+    };
+    model.accepted(&page(500).unwrap(), None, at(0.0));
+    assert_eq!(state_after(&mut model, page(500)), Availability::Rejecting, "that outage had ended");
+    model.accepted(&page(400).unwrap(), page(400).as_ref(), at(0.0));
+    assert_eq!(model.state(), Availability::Available);
+    assert_eq!(state_after(&mut model, page(502)), Availability::Unreachable);
+    assert_eq!(state_after(&mut model, page(400)), Availability::Available);
+    assert_eq!(state_after(&mut model, None), Availability::Available);
+    assert_eq!(state_after(&mut model, page(400)), Availability::Rejecting, "the proxy had gone");
+    assert_eq!([429, 504].map(|status| page(status).unwrap().status), [None, None]);
 }
 
 /// For five seconds from `from` on, this many jobs start every quarter of a second after this wait. Returns the limit then.

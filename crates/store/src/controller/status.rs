@@ -5,6 +5,7 @@ use std::time::Duration;
 use chrono::{DateTime, Utc};
 use diesel::sql_types::{BigInt, Nullable, Text};
 use diesel_async::RunQueryDsl;
+use judge_relay_protocol::controller::failures::FailedChecker;
 use judge_relay_protocol::controller::report::Judger;
 use judge_relay_protocol::controller::{Availability, elapsed};
 use judge_relay_protocol::judger_status::SandboxStatus;
@@ -43,6 +44,9 @@ pub struct ControllerStatus {
     pub held: i64,
     /// Several problems ended in system errors within the last minute: at least one judger is broken.
     pub judgers_at_fault: bool,
+    /// Of all tenants, so callers see them only as problems of their own status.
+    #[serde(skip)]
+    pub failed_checkers: Vec<FailedChecker>,
     /// No judger is connected, or no sandbox works. Without a status of the controller: nothing runs, and a job has not started after 30 s.
     pub no_judger: bool,
     /// Finishes arrive without updates, so only `JUDGE_RELAY_IN_FLIGHT_CAP` limits the controller's queue.
@@ -92,6 +96,7 @@ pub async fn read(pool: &Pool) -> StoreResult<ControllerStatus> {
         failing: model.failures.consecutive.len(),
         held,
         judgers_at_fault: model.failures.are_widespread(now),
+        failed_checkers: model.failures.checkers(now).cloned().collect(),
         no_judger: match &report {
             Some(report) => !report.has_judger(),
             None => nothing_starts && !model.requests.is_active(),

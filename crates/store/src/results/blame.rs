@@ -4,7 +4,8 @@ use std::collections::HashMap;
 
 use diesel::sql_types::{Array, Integer, Nullable, Timestamptz, Uuid as SqlUuid};
 use diesel_async::{AsyncPgConnection, RunQueryDsl};
-use judge_relay_protocol::controller::failures::JudgeFailure;
+use judge_relay_protocol::Verdict;
+use judge_relay_protocol::controller::failures::{FailedChecker, JudgeFailure};
 use judge_relay_protocol::controller::{Model, Time};
 use judge_relay_protocol::retry::Retry;
 use judge_relay_protocol::submission::Applied;
@@ -53,21 +54,33 @@ impl Blame {
         applied: Applied,
         rules: &ResultRules,
     ) -> Applied {
+        let (tenant, is_checker) = (row.real_tenant(), incoming.report.checker_failed);
         match applied {
             // An applied shadow was judged long ago.
-            Applied::Verdict(_) if incoming.via != Via::Shadow => self.model.verdict(self.now),
+            Applied::Verdict(verdict) if incoming.via != Via::Shadow => {
+                self.model.verdict(self.now);
+                if verdict == Verdict::Accepted {
+                    self.model.failures.checker_works(tenant, &row.problem_id);
+                }
+            }
             Applied::Retry(_) | Applied::Park(_) => {
                 let Earlier { since_verdict, refundable, .. } =
                     self.earlier.get(&incoming.submission.0).cloned().unwrap_or_default();
                 // All but the first attempt and this one: jobs that were running when the judgers broke may finish after the first.
+                // A checker is the likelier cause of its failures, so there any verdict is proof.
+                let exempt = if is_checker { 1 } else { 2 };
                 let parks_unproven = matches!(applied, Applied::Park(_))
-                    && since_verdict.unsigned_abs() + 2 >= rules.budget.attempts_max;
-                let problem = format!("{}\n{}", row.tenant.trim_start_matches("~shadow:"), row.problem_id);
+                    && since_verdict.unsigned_abs() + exempt >= rules.budget.attempts_max;
+                if is_checker {
+                    let (tenant, problem_id) = (tenant.to_owned(), row.problem_id.clone());
+                    self.model.failures.checker_failed(FailedChecker { tenant, problem_id, at: self.now });
+                }
+                let problem = format!("{tenant}\n{}", row.problem_id);
                 let failure = JudgeFailure {
                     judge_id: incoming.judge_id.0,
                     submission: incoming.submission,
                     problem: Uuid::new_v5(&Uuid::nil(), problem.as_bytes()),
-                    is_checker: incoming.report.checker_failed,
+                    is_checker,
                     at: self.now,
                 };
                 if !self.model.system_error(failure, parks_unproven, rules.streak_max) {

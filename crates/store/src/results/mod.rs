@@ -189,13 +189,17 @@ impl Batch<'_> {
 async fn decide_all<'a>(
     connection: &mut AsyncPgConnection,
     incoming: &'a [Incoming],
-    (mut rows, mut attempts, model, starts): Read,
+    (mut rows, mut attempts, (model, now), starts): Read,
     rules: &ResultRules,
 ) -> StoreResult<Batch<'a>> {
     let is_failure =
         |one: &&Incoming| matches!(outcome(one, rows.get(&one.submission.0)), FinishOutcome::SystemError(_));
     let failed: Vec<Uuid> = incoming.iter().filter(is_failure).map(|one| one.submission.0).collect();
-    let is_ordinary = failed.is_empty() && !model.needs_verdict();
+    let has_failed_checker = model
+        .failures
+        .checkers(now)
+        .any(|checker| rows.values().any(|row| checker.is_of(row.real_tenant(), &row.problem_id)));
+    let is_ordinary = failed.is_empty() && !model.needs_verdict() && !has_failed_checker;
     let mut blame = if is_ordinary { None } else { Some(Blame::lock(connection, &failed).await?) };
     let before = rows.iter().map(|(id, row)| (*id, row.counted)).collect();
     let decided = incoming.iter().map(|one| decide_one(one, &mut rows, &mut attempts, blame.as_mut(), rules)).collect();

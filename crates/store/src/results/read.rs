@@ -38,6 +38,13 @@ pub struct SubmissionForVerdict {
     pub verdict_order: Vec<Verdict>,
 }
 
+impl SubmissionForVerdict {
+    /// Its tenant, or the one whose shadow it is.
+    pub(super) fn real_tenant(&self) -> &str {
+        self.tenant.trim_start_matches("~shadow:")
+    }
+}
+
 pub(super) struct AttemptRow {
     pub(super) state: AttemptState,
     pub(super) finish_hash: Option<Vec<u8>>,
@@ -99,7 +106,7 @@ const READ_ATTEMPTS: &str = "
            case when progress_at is null and finish_hash is null and event_id is not null then started_at end, answered_at
     from judge_attempts where judge_id = any($1)";
 
-pub(super) type Read = (HashMap<Uuid, SubmissionForVerdict>, HashMap<Uuid, AttemptRow>, Model, Vec<Start>);
+pub(super) type Read = (HashMap<Uuid, SubmissionForVerdict>, HashMap<Uuid, AttemptRow>, (Model, Time), Vec<Start>);
 
 /// Locks, and then reads with a newer snapshot. All statements are pipelined.
 pub(super) async fn lock_and_read(shared: &AsyncPgConnection, incoming: &[Incoming]) -> StoreResult<Read> {
@@ -133,7 +140,7 @@ pub(super) async fn lock_and_read(shared: &AsyncPgConnection, incoming: &[Incomi
         })
         .collect();
     let attempts = attempts.into_iter().map(attempt_row).collect::<StoreResult<_>>()?;
-    Ok((rows, attempts, model, starts))
+    Ok((rows, attempts, (model, now), starts))
 }
 
 fn submission_row(columns: SubmissionColumns) -> StoreResult<(Uuid, SubmissionForVerdict)> {

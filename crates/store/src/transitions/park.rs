@@ -6,7 +6,7 @@ use judge_relay_protocol::{Generation, SubmissionId};
 use uuid::Uuid;
 
 use crate::StoreResult;
-use crate::statement::command;
+use crate::statement::statement;
 
 /// A submission to park.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -37,7 +37,7 @@ pub async fn park_with(connection: &mut AsyncPgConnection, parks: &[Park], with_
         return Ok(());
     }
     let fresh = || parks.iter().map(|_| Uuid::now_v7()).collect::<Vec<_>>();
-    command(include_str!("park.sql"))
+    let parked: Vec<(Uuid, String)> = statement::<(SqlUuid, Text)>(include_str!("park.sql"))
         .bind::<Array<SqlUuid>, _>(parks.iter().map(|park| park.submission.0).collect::<Vec<_>>())
         .bind::<Array<Integer>, _>(parks.iter().map(|park| park.generation.0).collect::<Vec<_>>())
         .bind::<Array<Text>, _>(parks.iter().map(|park| park.boundary).collect::<Vec<_>>())
@@ -48,7 +48,12 @@ pub async fn park_with(connection: &mut AsyncPgConnection, parks: &[Park], with_
         .bind::<Array<SqlUuid>, _>(fresh())
         .bind::<Bool, _>(with_dead_letters)
         .bind::<Array<Text>, _>(parks.iter().map(|park| park.summary).collect::<Vec<_>>())
-        .execute(connection)
+        .load(connection)
         .await?;
+    for (id, problem) in parked {
+        if let Some(Park { boundary, cause_class, summary, .. }) = parks.iter().find(|park| park.submission.0 == id) {
+            log::warn!("{boundary}: parking submission {id} of problem {problem:?} as {cause_class}: {summary}");
+        }
+    }
     Ok(())
 }

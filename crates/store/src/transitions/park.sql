@@ -1,5 +1,6 @@
 -- Parks open submissions, closes their live attempts, and writes a dead letter and an event for each. A submission that
--- is in another generation by now is left alone. An earlier verdict stays readable and counted.
+-- is in another generation by now is left alone. An earlier verdict stays readable and counted. Returns the id
+-- and the problem of each parked submission.
 --
 -- $1: submission ids
 -- $2: generations
@@ -69,3 +70,4 @@ select
         'message', summary
     )
 from parked
+returning aggregate_id, (select problem_id from submissions where id = aggregate_id)

@@ -145,7 +145,7 @@ impl DispatcherState {
         self.database_clock.set(Some(clock));
         let had_jobs = self.capacity.borrow().has_jobs();
         self.count(&model, limit, alive.len()).await?;
-        self.faults.borrow_mut().shared = model.requests.fault;
+        self.faults.borrow_mut().follow(&model);
         self.capacity.borrow_mut().limit = limit;
         self.tell_status();
         let mut capacity = self.capacity.borrow_mut();

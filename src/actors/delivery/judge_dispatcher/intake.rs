@@ -1,4 +1,4 @@
-//! How the dispatcher reads entries: lanes by weight, and only with permits, free slots and an available controller.
+//! How the dispatcher reads entries: lanes by weight, and only with permits, free slots and an available controller or a trial.
 
 use std::sync::Arc;
 
@@ -6,6 +6,7 @@ use judge_relay_store::lanes::Lane;
 use judge_relay_stream::Entry;
 use judge_relay_supervision::Progress;
 use tokio::sync::mpsc;
+use tokio::time::Instant;
 
 use super::capacity::Places;
 use super::{Batch, DispatcherState};
@@ -34,8 +35,12 @@ impl DispatcherState {
         let lanes: Vec<Lane> = self.capacity.borrow().lanes.iter().filter(|lane| !lane.paused).cloned().collect();
         let mut places = self.places(&lanes);
         places.total = places.total.min(self.free_permits());
+        let is_blocked = self.faults.borrow().blocking().is_some();
+        if is_blocked {
+            places.total = places.total.min(usize::from(self.faults.borrow().is_trial_due()));
+        }
         let requested = places.total;
-        if requested == 0 || self.faults.borrow().blocking().is_some() || self.engine.awaits_decision() {
+        if requested == 0 || self.engine.awaits_decision() {
             return Ok(None);
         }
         let Ok(mut permits) = Arc::clone(&self.permits).try_acquire_many_owned(u32::try_from(requested)?) else {
@@ -46,6 +51,9 @@ impl DispatcherState {
             self.mark_in_flight(if own.is_empty() { self.read_by_weight(&lanes, places).await? } else { own });
         if entries.is_empty() {
             return Ok(None);
+        }
+        if is_blocked {
+            self.faults.borrow_mut().tried_at = Some(Instant::now());
         }
         // Permits that found no entry are free again at once.
         drop(permits.split(requested.saturating_sub(entries.len())));

@@ -1,9 +1,16 @@
 //! What the dispatcher hears from other actors about callbacks and the controller, and the status that it tells them.
 
+use std::time::Duration;
+
+use judge_relay_protocol::controller::Model;
 use judge_relay_protocol::controller::answer::RequestFault;
+use tokio::time::Instant;
 
 use super::DispatcherState;
 use crate::actors::{CallbackNews, ControllerFault, DispatcherStatus, Receives};
+
+/// The check request may be wrong about the controller. So a job is tried when none has failed for this long.
+const TRIAL_EVERY: Duration = Duration::from_secs(30);
 
 /// Why requests to the controller fail.
 #[derive(Debug, Default)]
@@ -12,12 +19,27 @@ pub(super) struct Faults {
     pub(super) own: Option<RequestFault>,
     /// The shared model, as last read.
     pub(super) shared: Option<RequestFault>,
+    /// [`Model::harmless_status`], as last read.
+    pub(super) harmless_status: Option<u16>,
+    /// When a job of this replica last met a fault, or was taken to try one.
+    pub(super) tried_at: Option<Instant>,
 }
 
 impl Faults {
     /// Why no job is sent.
     pub(super) fn blocking(&self) -> Option<&RequestFault> {
         self.own.as_ref().or(self.shared.as_ref())
+    }
+
+    /// May one job be sent in spite of the fault?
+    pub(super) fn is_trial_due(&self) -> bool {
+        self.blocking().is_some_and(|fault| fault.status.is_some())
+            && self.tried_at.is_none_or(|at| at.elapsed() >= TRIAL_EVERY)
+    }
+
+    /// Takes over what all replicas know.
+    pub(super) fn follow(&mut self, model: &Model) {
+        (self.shared, self.harmless_status) = (model.requests.fault.clone(), model.harmless_status);
     }
 }
 

@@ -9,6 +9,7 @@ use futures_util::stream::FuturesUnordered;
 use judge_relay_base::jitter;
 use judge_relay_base::kill_point::KillPoint;
 use judge_relay_base::telemetry::METRICS;
+use judge_relay_protocol::controller::Model;
 use judge_relay_protocol::controller::answer::{Answer, RequestFault};
 use judge_relay_protocol::retry::Backoff;
 use judge_relay_protocol::submission::NoNeed;
@@ -84,6 +85,10 @@ impl DispatcherState {
                 }
                 None => {}
             }
+        }
+        if sends.is_empty() && !needless.is_empty() {
+            // If this was a trial, it has shown nothing.
+            self.faults.borrow_mut().tried_at = None;
         }
         self.ack(&needless).await;
         while let Some(first) = sends.next().await {
@@ -161,6 +166,7 @@ impl DispatcherState {
     /// Sends one attempt, and the check request if the answer leaves open whose fault it is. A panic is an unknown outcome.
     async fn send<'a>(&self, entry: &'a Entry, to_send: ToSend, read_at: Instant) -> (&'a Entry, Sent) {
         let (started, ToSend { judge_id, submission, generation, body, .. }) = (Instant::now(), to_send);
+        let known_fault = self.faults.borrow().blocking().cloned();
         KillPoint::Begun.pass();
         let answer = catch_item(self.controller.post(submission, generation, judge_id, &body)).await;
         let answer = answer.unwrap_or_else(|panic| Answer::Unknown { why: panic.to_string(), timed_out: false });
@@ -169,6 +175,9 @@ impl DispatcherState {
         METRICS.dispatch_seconds.observe(took.as_secs_f64());
         if answer == Answer::Accepted {
             self.capacity.borrow_mut().accepted(read_at.elapsed());
+            if let Some(fault) = known_fault.filter(|fault| fault.status.is_some()) {
+                self.overrule(&fault).await;
+            }
         } else if answer.timed_out() {
             self.engine.addresses.post_timed_out.tell(PostTimedOut);
         }
@@ -178,13 +187,33 @@ impl DispatcherState {
         (entry, Sent { judge_id, submission, generation, outcome, http_status, took })
     }
 
-    /// What is wrong with the controller, if anything. A new fault stops all replicas until a check of the ControllerMonitor passes.
+    /// A job was accepted in spite of this fault, which ends it for all replicas.
+    async fn overrule(&self, fault: &RequestFault) {
+        let after = self.controller.check().await;
+        let accepted = |model: &mut Model, now| {
+            model.accepted(fault, after.as_ref(), now);
+            model.clone()
+        };
+        match controller::change(&self.engine.pool, accepted).await {
+            Ok(model) => self.faults.borrow_mut().follow(&model),
+            Err(error) => log::warn!("{NAME}: cannot record that the controller accepts jobs: {error}"),
+        }
+        self.faults.borrow_mut().own = None;
+        self.faults.borrow_mut().tried_at = None;
+        self.tell_status();
+    }
+
+    /// What is wrong with the controller, if anything. A new fault stops all replicas until a check or a trial passes.
     async fn fault_behind(&self, answer: &Answer) -> Option<RequestFault> {
         let known = self.faults.borrow().own.clone();
         let fault = match answer.evident_fault().or(known) {
             Some(fault) => fault,
             None => self.controller.check().await?,
         };
+        if fault.is_disproved(self.faults.borrow().harmless_status) {
+            return None;
+        }
+        self.faults.borrow_mut().tried_at = Some(Instant::now());
         let is_new = self.faults.borrow_mut().own.replace(fault.clone()).is_none();
         self.tell_status();
         if is_new

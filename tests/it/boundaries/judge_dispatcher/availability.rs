@@ -111,14 +111,14 @@ fn a_request_that_was_never_sent_is_not_awaited() {
 }
 
 #[test]
-fn while_it_rejects_everything_no_replica_sends_a_job_and_the_probe_is_the_check_request() {
+fn while_it_rejects_everything_each_replica_tries_one_job_and_the_probe_is_the_check_request() {
     on_relay(Options::default(), async |relay| {
         relay.fake.remove_key(FakeConfig::ACCESS_KEY);
         relay.send("// verdict: ac").await;
         relay.die().await;
         relay.submit("// verdict: ac").await;
         relay.rounds_until("select model -> 'requests' ->> 'probes' from controller_state", "3").await;
-        assert_eq!(relay.database.rows(ATTEMPTS).await, ["closed door 500"]);
+        assert_eq!(relay.database.rows(ATTEMPTS).await, ["closed door 500"; 2]);
         relay.fake.restore_keys();
         relay.run_until_settled().await;
         assert_eq!(relay.jobs(), 2);

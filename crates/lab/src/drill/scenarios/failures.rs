@@ -1,7 +1,6 @@
 //! Failures of single requests, of one problem, of judgers and of the controller: none may block or park other submissions.
 
 use std::collections::HashSet;
-use std::iter::repeat_n;
 use std::time::{Duration, SystemTime};
 
 use anyhow::ensure;
@@ -56,9 +55,9 @@ fn normal(count: usize, problems: usize) -> impl Iterator<Item = Value> {
 
 /// Submits failing submissions with normal ones behind them in the same lane; exactly the failing ones must be parked. Returns their ids, and when
 /// the last normal one started.
-async fn beside_normal(env: &Environment<'_>, failing: Value) -> anyhow::Result<(Vec<String>, SystemTime)> {
+async fn beside_normal(env: &Environment<'_>, failing: &[Value]) -> anyhow::Result<(Vec<String>, SystemTime)> {
     let count = env.course.size.count;
-    let mut ids = env.submit(repeat_n(failing, count).chain(normal(NORMAL, NORMAL))).await?;
+    let mut ids = env.submit(failing.iter().cycle().take(count).cloned().chain(normal(NORMAL, NORMAL))).await?;
     let (committed, mut last_start) = (SystemTime::now(), SystemTime::UNIX_EPOCH);
     for id in ids.split_off(count) {
         last_start = last_start.max(env.until_started(&id).await?);
@@ -72,7 +71,7 @@ async fn beside_normal(env: &Environment<'_>, failing: Value) -> anyhow::Result<
 pub(super) async fn bad_requests(env: &Environment<'_>) -> anyhow::Result<()> {
     let mut bad = body("bad", "default", "accepted");
     bad["request"]["judge"]["user"]["environment"]["options"] = json!({ "constructor": "x" });
-    let (_, last_start) = beside_normal(env, bad).await?;
+    let (_, last_start) = beside_normal(env, &[bad]).await?;
     let (journal, mut seen) = (env.fake.journal(), HashSet::new());
     let early = journal.rejections().filter(|record| record.at < last_start);
     let repeated = early.filter_map(|record| whose(&record.finish_url)).filter(|(id, _)| !seen.insert(id.clone()));
@@ -81,10 +80,11 @@ pub(super) async fn bad_requests(env: &Environment<'_>) -> anyhow::Result<()> {
     Ok(())
 }
 
-/// The checker of one problem does not compile.
-pub(super) async fn broken_checker(env: &Environment<'_>) -> anyhow::Result<()> {
+/// The checker of these problems does not compile.
+pub(super) async fn broken_checker(env: &Environment<'_>, problems: usize) -> anyhow::Result<()> {
     env.fake.set(|switches| switches.judge_seconds = 0.1);
-    let (ids, _) = beside_normal(env, body("broken", "default", "system_compile_error")).await?;
+    let broken = |problem| body(&format!("broken-{problem}"), "default", "system_compile_error");
+    let (ids, _) = beside_normal(env, &(0..problems).map(broken).collect::<Vec<_>>()).await?;
     env.at_most("most judgings of one submission", env.most_judgings(&ids), BUDGET, "");
     Ok(())
 }

@@ -27,7 +27,9 @@ enum Scenario {
     /// The backlog of `Priority` without an in-flight limit: the baseline of the judgers' idle share.
     Unlimited,
     BadRequests,
-    BrokenChecker,
+    BrokenChecker {
+        problems: usize,
+    },
     Slow(Delay),
     Lost(Loss),
     BrokenJudgers {
@@ -94,10 +96,13 @@ pub(super) const BAD_REQUESTS: Drill = drill(
 
 pub(super) const BROKEN_CHECKER: Drill = drill(
     "broken-checker",
-    "system errors of one problem",
-    "the checker of one problem does not compile: its submissions are parked after at most five judgings each",
+    "system errors that are a problem's fault",
+    "the checker of one or two problems does not compile: their submissions are parked after at most five judgings each",
     120,
-    &[variant("compile-error", 4, Scenario::BrokenChecker)],
+    &[
+        variant("compile-error", 4, Scenario::BrokenChecker { problems: 1 }),
+        variant("shared", 4, Scenario::BrokenChecker { problems: 2 }),
+    ],
 );
 
 pub(super) const SLOW_CONTROLLER: Drill = drill(
@@ -205,7 +210,7 @@ async fn play(scenario: Scenario, baseline: f64, env: &Environment<'_>) -> anyho
         Scenario::Priority(backlog) => priority::limited(env, backlog, baseline).await,
         Scenario::Unlimited => priority::unlimited(env).await,
         Scenario::BadRequests => failures::bad_requests(env).await,
-        Scenario::BrokenChecker => failures::broken_checker(env).await,
+        Scenario::BrokenChecker { problems } => failures::broken_checker(env, problems).await,
         Scenario::Slow(delay) => failures::slow_controller(env, delay).await,
         Scenario::Lost(loss) => failures::lost_jobs(env, loss).await,
         Scenario::BrokenJudgers { broken, problems } => failures::broken_judgers(env, broken, problems).await,
@@ -221,7 +226,7 @@ fn plan(variant: &Variant, is_short: bool) -> Plan {
         Scenario::Unlimited => vec![("JUDGE_RELAY_RESERVE_MIN", "512")],
         // The default: the order of first attempts and first retries depends on it.
         Scenario::BadRequests => vec![("JUDGE_RELAY_RETRY_BASE_MS", "2000")],
-        Scenario::BrokenChecker | Scenario::BrokenJudgers { .. } => quick_retries.to_vec(),
+        Scenario::BrokenChecker { .. } | Scenario::BrokenJudgers { .. } => quick_retries.to_vec(),
         // The full form shows that new submissions do not wait until the old jobs count as lost.
         Scenario::Lost(_) if is_short => quick_losses.to_vec(),
         Scenario::Recovery(_) => quick_losses.to_vec(),
