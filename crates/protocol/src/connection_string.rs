@@ -1,7 +1,7 @@
 //! libpq's two forms of connection strings, a URL and `name=value` pairs, as one set of parameters.
 //!
-//! tokio-postgres reads both too, but it stops at parameters that it does not know, and adds a second `host` or `port` to the first
-//! where libpq replaces it. Errors continue a sentence that begins with the variable's name, and quote no value.
+//! tokio-postgres reads both too, but it stops at parameters that it does not know, and adds a `host` or `port` to the URL's own
+//! where libpq replaces that. Errors continue a sentence that begins with the variable's name, and quote no value.
 
 use std::collections::BTreeMap;
 
@@ -12,7 +12,7 @@ pub type Parameters = BTreeMap<String, Vec<u8>>;
 
 const NO_VALUE: &str = "has a parameter without a value; write name=value";
 
-/// Of several values for one name, the last counts. An empty value stands for the default, and is left out.
+/// An empty value stands for the default, and is left out.
 pub fn parse(text: &str) -> Result<Parameters, &'static str> {
     let mut parameters = match text.strip_prefix("postgres://").or(text.strip_prefix("postgresql://")) {
         Some(rest) => of_url(rest)?,
@@ -72,12 +72,22 @@ fn of_url(url: &str) -> Result<Parameters, &'static str> {
     let (hosts, ports) = (hosts.join(","), if ports.concat().is_empty() { String::new() } else { ports.join(",") });
     let parts = [("user", user), ("password", password), ("host", &*hosts), ("port", &*ports), ("dbname", database)];
     let mut parameters = Parameters::new();
-    for pair in parts.into_iter().map(Some).chain(query.map(|pair| pair.split_once('='))) {
-        let (name, value) = pair.ok_or(NO_VALUE)?;
-        parameters
-            .insert(percent_decode_str(name).decode_utf8_lossy().into_owned(), percent_decode_str(value).collect());
+    for pair in query {
+        let (name, value) = pair.split_once('=').ok_or(NO_VALUE)?;
+        add(&mut parameters, &percent_decode_str(name).decode_utf8_lossy(), percent_decode_str(value).collect());
+    }
+    for (name, value) in parts {
+        parameters.entry(name.to_owned()).or_insert_with(|| percent_decode_str(value).collect());
     }
     Ok(parameters)
+}
+
+/// Repeated hosts and ports are a list, as in tokio-postgres. Of other values, the last counts.
+fn add(parameters: &mut Parameters, name: &str, value: Vec<u8>) {
+    match parameters.get_mut(name) {
+        Some(list) if matches!(name, "host" | "hostaddr" | "port") => list.extend([b','].into_iter().chain(value)),
+        _ => drop(parameters.insert(name.to_owned(), value)),
+    }
 }
 
 /// An IPv6 address is in brackets.
@@ -103,7 +113,7 @@ fn of_pairs(mut text: &str) -> Result<Parameters, &'static str> {
                 (Some(character), _) => value.push(character),
             }
         }
-        parameters.insert(name.trim().to_owned(), value.into_bytes());
+        add(&mut parameters, name.trim(), value.into_bytes());
         text = characters.as_str();
     }
     Ok(parameters)

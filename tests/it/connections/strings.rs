@@ -15,14 +15,15 @@ fn read(text: &str) -> String {
 }
 
 #[test]
-fn both_forms_give_the_same_parameters_and_the_last_value_counts() {
+fn both_forms_give_the_same_parameters_and_repeated_hosts_are_a_list() {
     for (text, parameters) in [
         ("postgres://u:p%40@a:1,[::1]/d", "dbname=d|host=a,::1|password=p@|port=1,|user=u"),
         ("postgres://u:/p?@a/d", "dbname=d|host=a|password=/p?|user=u"),
         ("postgresql://a:1/d?host=%2Frun&port=2&dbname=", "host=/run|port=2"),
         ("postgresql://a:1/d?user=u@server", "dbname=d|host=a|port=1|user=u@server"),
+        ("postgresql:///?host=a&port=1&host=b&port=2&user=x&user=u", "host=a,b|port=1,2|user=u"),
         ("postgresql://a,b?port=2", "host=a,b|port=2"),
-        (r"host=a host = b password='x \' ://'user=c\ d options=''", "host=b|password=x ' ://|user=c d"),
+        (r"host=a host = b password='x \' ://'user=c\ d options=''", "host=a,b|password=x ' ://|user=c d"),
     ] {
         assert_eq!(read(text), parameters, "{text}");
         assert_eq!(read(&with(text, "zz", r"a '\&@%41")), format!(r"{parameters}|zz=a '\&@%41"), "{text}");
