@@ -15,9 +15,11 @@ const ANSWER: &str = "case.answer";
 /// Runs its arguments, and then keeps the pipes open until the other side ends.
 const STAY: [&str; 4] = ["sh", "-c", r#""$@"; cat >/dev/null; exit"#, "sh"];
 
-pub async fn normal(
+/// A normal problem, or with a checker a special one.
+pub async fn batch(
     runner: &Runner,
     user: &Executable<'_>,
+    checker: Option<&Executable<'_>>,
     input: &Content,
     expected: &Content,
 ) -> Result<CaseReport, SandboxError> {
@@ -26,23 +28,11 @@ pub async fn normal(
     if let Some(failure) = rulings::of_user(run.end) {
         return Ok(report(&run, failure));
     }
-    let (output, expected) = (runner.sandbox.get(output_of(&run)?).await?, expected.read().await?);
-    let ruling = tokio::task::spawn_blocking(move || rulings::by_comparison(&output, &expected)).await;
-    Ok(report(&run, ruling.map_err(std::io::Error::from)?))
-}
-
-pub async fn special(
-    runner: &Runner,
-    user: &Executable<'_>,
-    checker: &Executable<'_>,
-    input: &Content,
-    expected: &Content,
-) -> Result<CaseReport, SandboxError> {
-    let input = runner.upload(input).await?;
-    let [run] = runner.run([user.command(vec![Read(&input), Output, Discard])]).await?;
-    if let Some(failure) = rulings::of_user(run.end) {
-        return Ok(report(&run, failure));
-    }
+    let Some(checker) = checker else {
+        let (output, expected) = (runner.sandbox.get(output_of(&run)?).await?, expected.read().await?);
+        let ruling = tokio::task::spawn_blocking(move || rulings::by_comparison(&output, &expected)).await;
+        return Ok(report(&run, ruling.map_err(std::io::Error::from)?));
+    };
     let (output, expected, message) =
         (output_of(&run)?, runner.upload(expected).await?, Message(rulings::MESSAGE_BYTES));
     let mut command = checker.command(vec![Read(output), message, message, Read(&input), Read(&expected)]);

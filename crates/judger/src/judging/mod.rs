@@ -82,9 +82,10 @@ async fn judge_once(job: &Job, runner: &Runner, data: &TestData, compiled: &impl
     for case in &job.test.cases {
         let (input, expected) = (file(&case.input).await?, file(&case.output).await?);
         let result = match (&job.jury, &executables[..]) {
-            (Jury::Checker(_), [user, checker]) => cases::special(runner, user, checker, &input, &expected).await,
-            (_, [user, interactor]) => cases::interactive(runner, user, interactor, &input, &expected).await,
-            (_, programs) => cases::normal(runner, &programs[0], &input, &expected).await,
+            (Jury::Interactor(_), [user, interactor]) => {
+                cases::interactive(runner, user, interactor, &input, &expected).await
+            }
+            (_, programs) => cases::batch(runner, &programs[0], programs.get(1), &input, &expected).await,
         };
         report.add(job, result?);
         if job.test.policy == Policy::Fuse && report.kind() != Kind::Accepted {
