@@ -68,6 +68,7 @@ Directives, in a comment in any language, up to the end of the line:
   // verdict: accepted              any verdict, or short: ac wa pe tle mle ole re ce
   // verdict: wrong_answer, case 2  only the second case is like that
   // verdict: tle, slow 3s          judging takes three seconds longer
+  // verdict: ac, download 2s       the first update comes two seconds after the job took its place
   // verdict: system_error          the judge itself fails; also system_compile_error, unjudged
   // verdict: never                 no finish ever comes
 

@@ -22,6 +22,16 @@ fn a_contest_submission_overtakes_a_rejudge_with_two_replicas() {
 }
 
 #[test]
+fn judgers_that_download_test_data_stay_busy() {
+    short("priority", "8-judgers-downloads", 100);
+}
+
+#[test]
+fn judgers_that_download_test_data_stay_busy_with_the_observer_key() {
+    short("priority", "8-judgers-downloads-observer", 100);
+}
+
+#[test]
 fn requests_that_always_get_500_are_parked_and_block_nobody() {
     short("bad-requests", "constructor", 10);
 }

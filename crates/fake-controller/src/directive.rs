@@ -5,6 +5,7 @@
 //! * `system_error`, `system_compile_error`: the judge itself fails; `unjudged`: it judges nothing;
 //! * `case 3`: only the third case is like that, the cases before it are accepted;
 //! * `slow 3s`, `slow 250ms`: judging takes so much longer;
+//! * `download 2s`: the job holds its place for so long before its first update;
 //! * `never`: no finish ever;
 //! * `status 403`: no job; something in front of the controller, a filter of contents, answers so instead.
 //!
@@ -34,6 +35,7 @@ pub(super) struct Directive {
     /// Counted from 1; none: every case.
     pub(super) case: Option<usize>,
     pub(super) slow: Duration,
+    pub(super) download: Duration,
     pub(super) never: bool,
     /// The answer instead of a job.
     pub(super) status: Option<u16>,
@@ -56,6 +58,7 @@ impl Directive {
         match word.split_once(' ') {
             Some(("case", number)) => self.case = number.trim().parse().ok().filter(|number| *number > 0),
             Some(("slow", span)) => self.slow = duration(span.trim()).unwrap_or_default(),
+            Some(("download", span)) => self.download = duration(span.trim()).unwrap_or_default(),
             Some(("status", number)) => self.status = number.trim().parse().ok(),
             Some(_) => {}
             None if word == "never" => self.never = true,

@@ -30,6 +30,8 @@ pub(super) struct Held {
 /// A judging that has begun.
 struct Begun {
     number: u64,
+    /// Before the first update.
+    download: Duration,
     duration: Duration,
 }
 
@@ -49,6 +51,10 @@ pub(super) async fn resume_held(shared: Arc<Shared>, runs: Vec<Run>, after: Dura
 }
 
 async fn judge_slowly(shared: Arc<Shared>, begun: Begun) {
+    if !begun.download.is_zero() {
+        tokio::time::sleep(begun.download).await;
+        shared.change(|world| world.downloaded(begun.number));
+    }
     // Preparing is the smaller part of it.
     let preparing = begun.duration.mul_f64(0.2);
     tokio::time::sleep(preparing).await;
@@ -80,16 +86,25 @@ impl World {
             let directed = run.job.task.directive.slow;
             let duration = seconds(self.switches.judge_seconds).saturating_add(directed);
             let duration = duration.mul_f64(self.config.timing.judging_scale);
-            self.tell_state(&run.job, "preparing");
+            let download = run.job.task.directive.download.mul_f64(self.config.timing.judging_scale);
             self.held.insert(number, Held { run, slot, is_compiled: false });
-            if duration.is_zero() {
+            if download.is_zero() {
+                self.downloaded(number);
+            }
+            if download.is_zero() && duration.is_zero() {
                 self.compiled(number);
                 self.end_run(number);
             } else {
-                slow.push(Begun { number, duration });
+                slow.push(Begun { number, download, duration });
             }
         }
         slow
+    }
+
+    /// Sends the first update of a judging, unless a flush has taken it away.
+    fn downloaded(&mut self, number: u64) {
+        let Some(job) = self.held.get(&number).map(|held| held.run.job.clone()) else { return };
+        self.tell_state(&job, "preparing");
     }
 
     /// Moves a judging from `preparing` to `judging`, unless a flush has taken it away.

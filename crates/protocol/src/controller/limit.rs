@@ -13,7 +13,7 @@ use super::report::SystemStatus;
 use super::{Model, Time, elapsed, is_recent};
 
 /// A job that waits no longer than this has started at once. The reserve holds work for this long.
-const AT_ONCE: Duration = Duration::from_millis(150);
+pub(super) const AT_ONCE: Duration = Duration::from_millis(150);
 /// The rate of starts is averaged over this.
 const SMOOTHING: Duration = Duration::from_millis(500);
 /// After this long without an update, updates may be missing.
@@ -50,6 +50,8 @@ pub struct News {
     pub bare_verdicts: u32,
     /// The jobs that started.
     pub starts: Vec<Start>,
+    /// [`Room::running`] at the replica's last count.
+    pub running: usize,
 }
 
 /// The adaptive part of the limit.
@@ -158,8 +160,10 @@ pub struct Unstarted {
 #[derive(Clone, Debug, Default)]
 pub struct Room {
     limit: usize,
-    /// Slots that are known to be free. Jobs for them start at once, so they come on top of the limit.
+    /// Places that are free, or hold a job that is being prepared. Jobs for them do not queue, so they come on top of the limit.
     idle: usize,
+    /// Jobs that were known to have left the controller's queue, and had not finished.
+    pub running: usize,
     unstarted: HashSet<Uuid>,
     /// Jobs that have made room already.
     released: HashSet<Uuid>,
@@ -191,7 +195,10 @@ impl Room {
             });
         }
         let running = in_flight.saturating_sub(unstarted.len());
-        let idle = report.map_or(0, |report| report.slots().saturating_sub(running)).div_ceil(replicas.max(1));
+        // A reserve of more than one job already stands for jobs that are being prepared.
+        let estimate = || (model.places.to_fill(running, now) + 1).saturating_sub(limit);
+        let places = report.and_then(SystemStatus::slots).unwrap_or_else(estimate);
+        let idle = places.saturating_sub(running).div_ceil(replicas.max(1));
         let limit = limit.min(unstarted.len()) + limit.saturating_sub(unstarted.len()).div_ceil(replicas.max(1));
         // A longer queue holds jobs of other clients, and says nothing about ours.
         let are_queued = report.is_some_and(|report| (1..=unstarted.len()).contains(&report.queued));
@@ -199,6 +206,7 @@ impl Room {
         Room {
             limit,
             idle,
+            running,
             unstarted: unstarted.iter().map(|job| job.judge_id).collect(),
             released: HashSet::new(),
             counted_at: now,
@@ -226,10 +234,20 @@ impl Room {
         self.unstarted.remove(&judge_id)
     }
 
+    /// Jobs have finished. While places are idle, a start only fills one of them, and it is the finish that makes room.
+    pub fn finished(&mut self, jobs: usize) {
+        if self.idle > 0 {
+            self.idle += jobs;
+        }
+    }
+
     /// A job has started. If another replica sent it since the count, its place passes to this one.
     pub fn started(&mut self, start: &Start) {
         self.has_probe = false;
-        self.idle = self.idle.saturating_sub(1);
+        // Any other job was counted as running already.
+        if self.unstarted.contains(&start.judge_id) || start.sent_at > self.counted_at {
+            self.idle = self.idle.saturating_sub(1);
+        }
         if !self.released.contains(&start.judge_id) && !self.release(start.judge_id) && start.sent_at > self.counted_at
         {
             self.limit += 1;

@@ -6,7 +6,10 @@ pub mod answer;
 pub mod failures;
 pub mod limit;
 pub mod lost;
+pub mod places;
 pub mod report;
+#[cfg(test)]
+mod simulation;
 pub mod starts;
 #[cfg(test)]
 mod tests;
@@ -20,6 +23,7 @@ use utoipa::ToSchema;
 use self::answer::RequestFault;
 use self::failures::Failures;
 use self::limit::{News, Reserve};
+use self::places::Places;
 use super::retry::Backoff;
 
 /// A time of the database's clock.
@@ -144,6 +148,8 @@ pub struct Model {
     pub failures: Failures,
     /// How many unstarted jobs the controller gets.
     pub reserve: Reserve,
+    /// How many jobs the judgers take at once.
+    pub places: Places,
     /// The check request gets this status although jobs are accepted, so it is no fault. A proxy may replace error answers.
     pub harmless_status: Option<u16>,
     /// The last check request that passed was answered by `judge-relay judger`, not by heng-controller.
@@ -209,6 +215,7 @@ impl Model {
     /// Records the callbacks that a replica has received. `send_time` is how long that replica needs to send a job.
     pub fn hear(&mut self, news: &News, send_time: Duration, now: Time) {
         self.last_heard_at = Some(now);
+        self.places.hear(news, self.started_until, now);
         self.started_until = self.started_until.max(news.starts.iter().map(|start| start.sent_at).max());
         self.callbacks.end(now);
         self.failures.forget_old(now);

@@ -100,10 +100,10 @@ impl SystemStatus {
         (undelivered > PILE).then(|| self.pile_since.unwrap_or(at))
     }
 
-    /// The usable slots of `judge-relay judger`. Zero for heng-controller, which can list dead judgers.
-    pub fn slots(&self) -> usize {
+    /// The usable slots of `judge-relay judger`. None for heng-controller, which can list dead judgers.
+    pub fn slots(&self) -> Option<usize> {
         let capacities = self.judgers.iter().map(|judger| judger.capacity);
-        if self.sandboxes.is_some() { capacities.fold(0, usize::saturating_add) } else { 0 }
+        self.sandboxes.is_some().then(|| capacities.fold(0, usize::saturating_add))
     }
 
     /// Does it still describe the controller?

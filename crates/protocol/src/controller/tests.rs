@@ -187,54 +187,6 @@ fn start(id: u128, sent: f64, waited: f64, since_finish: f64) -> Start {
     }
 }
 
-/// An endless backlog for judgers that prepare and then judge for about this many seconds. Returns, for the second of two minutes, the
-/// judgers' busy share and the longest queue.
-fn simulate(judgers: usize, preparing: f64, judging: f64) -> (f64, usize) {
-    let mut random = crate::random::Random::new(1);
-    let (mut model, mut news, mut queue) = (Model::default(), News::default(), std::collections::VecDeque::new());
-    // Sent, first update, finish.
-    let mut held: Vec<(f64, Option<f64>, f64)> = Vec::new();
-    let (mut finished, mut busy, mut longest) = (0.0, 0, 0);
-    for tick in 0..12_000 {
-        let now = f64::from(tick) / 100.0;
-        if held.extract_if(.., |job| job.2 <= now).count() > 0 {
-            finished = now;
-        }
-        while held.len() < judgers
-            && let Some(sent) = queue.pop_front()
-        {
-            let update = now + preparing * (0.9 + 0.2 * random.fraction());
-            held.push((sent, Some(update), update + judging * (0.5 + random.fraction())));
-        }
-        for (sent, update, _) in &mut held {
-            news.starts.extend(update.take_if(|at| *at <= now).map(|_| start(0, *sent, now - *sent, now - finished)));
-        }
-        if tick % 25 == 0 {
-            model.hear(&std::mem::take(&mut news), seconds(0.005), at(now));
-        }
-        let unstarted = queue.len() + held.iter().filter(|job| job.1.is_some()).count();
-        queue.extend(vec![now; model.limit(BOUNDS, at(now)).saturating_sub(unstarted)]);
-        if tick >= 6_000 {
-            (busy, longest) = (busy + held.len(), longest.max(queue.len()));
-        }
-    }
-    (busy as f64 / (6_000 * judgers) as f64, longest)
-}
-
-#[test]
-fn judgers_stay_busy_and_the_queue_short_also_if_the_first_update_is_late() {
-    let mut wrong = Vec::new();
-    for judgers in [2, 8, 64] {
-        for (preparing, judging) in [(0.0, 0.5), (0.0, 5.0), (0.2, 0.5), (0.5, 5.0), (1.5, 0.5), (1.5, 5.0)] {
-            let (busy, queue) = simulate(judgers, preparing, judging);
-            if busy < if preparing > 0.0 { 0.85 } else { 0.97 } || queue > judgers + usize::from(preparing > 0.0) {
-                wrong.push((judgers, preparing, judging, busy, queue));
-            }
-        }
-    }
-    assert_eq!(wrong, []);
-}
-
 fn unstarted(sent: &[f64]) -> Vec<Unstarted> {
     (0..)
         .zip(sent)

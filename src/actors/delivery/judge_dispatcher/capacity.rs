@@ -87,6 +87,9 @@ impl Capacity {
     /// Callbacks arrived, and ended this many attempts.
     pub(super) fn hear(&mut self, news: News, ended: usize) {
         self.ended += i64::try_from(ended).unwrap_or_default();
+        if let Some(room) = &mut self.room {
+            room.finished(ended);
+        }
         let all = self.news.get_or_insert_default();
         all.has_update |= news.has_update;
         all.bare_verdicts = all.bare_verdicts.saturating_add(news.bare_verdicts);
@@ -167,9 +170,10 @@ impl DispatcherState {
 
     async fn sync_model(&self) -> StoreResult<(Model, Time)> {
         let news = self.capacity.borrow_mut().news.take();
-        let Some(news) = news else {
+        let Some(mut news) = news else {
             return controller::read(&self.engine.pool).await;
         };
+        news.running = self.capacity.borrow().room.as_ref().map_or(0, |room| room.running);
         let (shortest, before) = self.capacity.borrow().send_time;
         let send_time = shortest.unwrap_or(before);
         self.capacity.borrow_mut().send_time = (None, send_time);

@@ -76,7 +76,7 @@ impl ApplyQueue {
         };
         let bare_verdicts = incoming.iter().zip(&done.applied).map(is_bare).sum();
         let (addresses, has_starts) = (&self.engine.addresses, !done.starts.is_empty());
-        let news = News { has_update: false, bare_verdicts, starts: done.starts };
+        let news = News { bare_verdicts, starts: done.starts, ..News::default() };
         addresses.callback_news.tell(CallbackNews { news, ended });
         if has_starts || ended > 0 {
             addresses.dispatcher.wake();

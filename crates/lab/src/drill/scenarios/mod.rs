@@ -25,7 +25,7 @@ use super::run::{Course, note, note_deadlocks, note_replay, summary};
 enum Scenario {
     Priority(Backlog),
     /// The backlog of `Priority` without an in-flight limit: the baseline of the judgers' idle share.
-    Unlimited,
+    Unlimited(Backlog),
     BadRequests,
     BrokenChecker {
         problems: usize,
@@ -57,6 +57,18 @@ const fn observed(name: &'static str, judgers: usize, scenario: Scenario) -> Var
     Variant { has_observer_key: true, ..variant(name, judgers, scenario) }
 }
 
+impl Variant {
+    /// The run without a limit that its idle share is compared with: its name, and its backlog.
+    fn baseline(&self) -> Option<(String, Backlog)> {
+        let (suffix, backlog) = match self.scenario {
+            Scenario::Priority(Backlog::Downloads) => ("-downloads", Backlog::Downloads),
+            Scenario::Priority(_) => ("", Backlog::Lane),
+            _ => return None,
+        };
+        Some((format!("{}-judgers{suffix}-unlimited", self.judgers), backlog))
+    }
+}
+
 /// Only `priority` uses the seconds: it measures for that long.
 const fn drill(
     name: &'static str,
@@ -81,6 +93,8 @@ pub(super) const PRIORITY: Drill = drill(
         observed("8-judgers-observer", 8, Scenario::Priority(Backlog::Lane)),
         Variant { replicas_min: 2, ..variant("8-judgers-2-replicas", 8, Scenario::Priority(Backlog::Lane)) },
         variant("8-judgers-batch", 8, Scenario::Priority(Backlog::Batch)),
+        variant("8-judgers-downloads", 8, Scenario::Priority(Backlog::Downloads)),
+        observed("8-judgers-downloads-observer", 8, Scenario::Priority(Backlog::Downloads)),
         variant("64-judgers", 64, Scenario::Priority(Backlog::Lane)),
         observed("64-judgers-observer", 64, Scenario::Priority(Backlog::Lane)),
     ],
@@ -162,12 +176,11 @@ pub(super) async fn run(variants: &[Variant], course: &Course<'_>) -> anyhow::Re
     let requested: Vec<&Variant> = variants.iter().filter(is_requested).collect();
     ensure!(!requested.is_empty(), "there is no such variant");
     let mut total = DrillReport::default();
-    for group in requested.chunk_by(|one, next| one.judgers == next.judgers) {
+    for group in requested.chunk_by(|one, next| one.baseline() == next.baseline()) {
         // The short form compares with judgers that are never idle.
         let mut baseline = 0.0;
-        if matches!(group[0].scenario, Scenario::Priority(_)) && !course.is_short {
-            let name = format!("{}-judgers-unlimited", group[0].judgers);
-            let report = once(&name, &variant("", group[0].judgers, Scenario::Unlimited), 0.0, course).await?;
+        if let Some((name, backlog)) = group[0].baseline().filter(|_| !course.is_short) {
+            let report = once(&name, &variant("", group[0].judgers, Scenario::Unlimited(backlog)), 0.0, course).await?;
             let idle = report.figures.iter().find(|figure| figure.name == priority::IDLE);
             baseline = idle.map_or(0.0, |figure| figure.value);
             add(&mut total, &name, report);
@@ -208,7 +221,7 @@ async fn once(name: &str, variant: &Variant, baseline: f64, course: &Course<'_>)
 async fn play(scenario: Scenario, baseline: f64, env: &Environment<'_>) -> anyhow::Result<()> {
     match scenario {
         Scenario::Priority(backlog) => priority::limited(env, backlog, baseline).await,
-        Scenario::Unlimited => priority::unlimited(env).await,
+        Scenario::Unlimited(backlog) => priority::unlimited(env, backlog).await,
         Scenario::BadRequests => failures::bad_requests(env).await,
         Scenario::BrokenChecker { problems } => failures::broken_checker(env, problems).await,
         Scenario::Slow(delay) => failures::slow_controller(env, delay).await,
@@ -223,7 +236,7 @@ fn plan(variant: &Variant, is_short: bool) -> Plan {
     let quick_retries = [("JUDGE_RELAY_RETRY_BASE_MS", "100"), ("JUDGE_RELAY_RETRY_MAX_MS", "200")];
     let quick_losses = [("JUDGE_RELAY_LOST_AFTER_MS", "2000"), ("JUDGE_RELAY_DEADLINE_FLOOR_MS", "3000")];
     let mut variables = match variant.scenario {
-        Scenario::Unlimited => vec![("JUDGE_RELAY_RESERVE_MIN", "512")],
+        Scenario::Unlimited(_) => vec![("JUDGE_RELAY_RESERVE_MIN", "512")],
         // The default: the order of first attempts and first retries depends on it.
         Scenario::BadRequests => vec![("JUDGE_RELAY_RETRY_BASE_MS", "2000")],
         Scenario::BrokenChecker { .. } | Scenario::BrokenJudgers { .. } => quick_retries.to_vec(),

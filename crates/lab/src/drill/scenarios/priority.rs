@@ -16,6 +16,8 @@ pub(super) const IDLE: &str = "judgers idle while work waits";
 /// The controller sends one callback at a time, and a slow machine answers those of about 100 jobs a second. Beyond that the baseline's
 /// judgers are busy only because its verdicts queue up in the controller, so their idle share would say nothing about the limit.
 const JOBS_PER_SECOND_MAX: f64 = 64.0;
+/// Downloads cannot be made instant after the measurement, so their backlog is no longer than this.
+const DOWNLOADS_MAX: usize = 180;
 
 /// How the rejudge lane is filled.
 #[derive(Clone, Copy, Debug, PartialEq)]
@@ -24,49 +26,58 @@ pub(super) enum Backlog {
     Lane,
     /// By a rejudge batch: the service has just seen the same submissions judged in no time.
     Batch,
+    /// With new submissions to ten problems, whose test data takes 0 to 3 s before a job's first update.
+    Downloads,
 }
 
 /// Sends single contest submissions, one after another, for as long as the backlog lasts or the drill's duration says.
 pub(super) async fn limited(env: &Environment<'_>, backlog: Backlog, baseline: f64) -> anyhow::Result<()> {
     let window = Window::open(env, backlog).await?;
     let mut random = Random::new(env.course.seed);
-    let (mut singles, mut most_ahead, mut longest) = (0, 0, 0.0_f64);
+    let (mut ahead, mut longest) = (Vec::new(), 0.0_f64);
     while window.is_open(env) {
         // The submissions arrive at every phase of the judgers' cycle.
-        tokio::time::sleep(random.within(job_time(env))).await;
+        tokio::time::sleep(random.within(job_time(env, backlog))).await;
         let (id, committed) = env.submit_single().await?;
         let started = env.until_started(&id).await?;
         let is_ahead = |run: &&RunRecord| (committed..started).contains(&run.started_at);
-        most_ahead = most_ahead.max(env.fake.with_journal(|journal| journal.runs().filter(is_ahead).count()));
+        ahead.push(env.fake.with_journal(|journal| journal.runs().filter(is_ahead).count()) as f64);
         longest = longest.max(seconds(committed, started));
-        singles += 1;
     }
+    let (singles, judgers) = (ahead.len(), window.judgers as f64);
     env.figure("contest submissions", singles as f64, "");
-    env.at_most("most jobs that started before one of them", most_ahead as f64, window.judgers as f64, "");
+    let has_downloads = backlog == Backlog::Downloads;
+    let (most, most_allowed) =
+        (ahead.iter().copied().fold(0.0, f64::max), if has_downloads { f64::MAX } else { judgers });
+    env.at_most("most jobs that started before one of them", most, most_allowed, "");
+    env.at_most("mean of these jobs", ahead.iter().sum::<f64>() / singles.max(1) as f64, judgers, "");
     env.figure("longest time from commit to start", longest, "s");
-    env.at_most(IDLE, window.idle(env), baseline + env.full_or_short(3.0, 25.0), "%");
+    env.at_most(IDLE, window.idle(env), baseline + env.full_or_short(if has_downloads { 5.0 } else { 3.0 }, 25.0), "%");
     window.drain(env, singles).await
 }
 
 /// Measures the idle share alone.
-pub(super) async fn unlimited(env: &Environment<'_>) -> anyhow::Result<()> {
-    let window = Window::open(env, Backlog::Lane).await?;
+pub(super) async fn unlimited(env: &Environment<'_>, backlog: Backlog) -> anyhow::Result<()> {
+    let window = Window::open(env, backlog).await?;
     while window.is_open(env) {
-        tokio::time::sleep(job_time(env)).await;
+        tokio::time::sleep(job_time(env, backlog)).await;
     }
     env.figure(IDLE, window.idle(env), "%");
     window.drain(env, 0).await
 }
 
-fn job_time(env: &Environment<'_>) -> Duration {
+fn job_time(env: &Environment<'_>, backlog: Backlog) -> Duration {
     let judgers = env.fake.switches().judge_parallel as f64;
-    Duration::from_millis(env.full_or_short(500, 1000)).max(Duration::from_secs_f64(judgers / JOBS_PER_SECOND_MAX))
+    let full = if backlog == Backlog::Downloads { 1000 } else { 500 };
+    Duration::from_millis(env.full_or_short(full, 1000)).max(Duration::from_secs_f64(judgers / JOBS_PER_SECOND_MAX))
 }
 
 /// The time that is measured: after the warm-up, while the backlog lasts.
 struct Window {
     opened: SystemTime,
     judgers: usize,
+    /// The size of the backlog.
+    count: usize,
     /// The controller's count of judgings once the whole backlog has started.
     runs_at_end: usize,
 }
@@ -74,15 +85,23 @@ struct Window {
 impl Window {
     async fn open(env: &Environment<'_>, backlog: Backlog) -> anyhow::Result<Window> {
         let (count, judgers) = (env.course.size.count, env.fake.switches().judge_parallel);
+        let count = if backlog == Backlog::Downloads { count.min(DOWNLOADS_MAX) } else { count };
         if backlog == Backlog::Batch {
             env.submit(repeat_n(body("old", "default", "accepted"), count)).await?;
             env.settle(count, 0).await?;
         }
         let before = env.fake.with_journal(|journal| journal.runs().len());
-        let judge_seconds = job_time(env).as_secs_f64();
+        let judge_seconds = job_time(env, backlog).as_secs_f64();
         env.fake.set(|switches| switches.judge_seconds = judge_seconds);
         match backlog {
             Backlog::Lane => drop(env.submit(repeat_n(body("old", "rejudge", "accepted"), count)).await?),
+            Backlog::Downloads => {
+                let mut random = Random::new(env.course.seed);
+                let of = |problem: u64| {
+                    body(&format!("old-{problem}"), "rejudge", &format!("accepted, download {}ms", problem * 3000 / 9))
+                };
+                env.submit((0..count).map(|_| of(random.below(10)))).await?;
+            }
             Backlog::Batch => {
                 let batch = json!({ "selection": { "problem_id": "old" } });
                 env.client.send("/v1/admin/rejudge-batches", Some("rejudge"), &batch, 201).await?;
@@ -91,7 +110,7 @@ impl Window {
         let warm_up = judgers * env.full_or_short(6, 3);
         ensure!(count > warm_up + 5 * judgers, "{count} submissions are too few for {judgers} judgers");
         env.until_recorded("the warm-up", |journal| journal.runs().len() >= before + warm_up).await?;
-        let window = Window { opened: SystemTime::now(), judgers, runs_at_end: before + count };
+        let window = Window { opened: SystemTime::now(), judgers, count, runs_at_end: before + count };
         ensure!(window.is_open(env), "the backlog was judged before anything was measured");
         Ok(window)
     }
@@ -110,7 +129,7 @@ impl Window {
         env.fake.set(|switches| switches.judge_seconds = 0.0);
         env.until_recorded("the end of the backlog", |journal| journal.runs().len() >= self.runs_at_end + singles)
             .await?;
-        env.settle(env.course.size.count + singles, 0).await
+        env.settle(self.count + singles, 0).await
     }
 }
 

@@ -1,0 +1,53 @@
+//! How many jobs the judgers take at once, as far as callbacks show it.
+//!
+//! A judger fetches the test data before its first update, so a job without a callback may wait in the queue or hold a place. The jobs
+//! that are known to hold one are a lower bound of the places, and their peak comes close to it.
+
+use std::time::Duration;
+
+use serde::{Deserialize, Serialize};
+
+use super::limit::{AT_ONCE, News, Start};
+use super::{Time, elapsed, is_recent};
+
+/// The peak fades with this time constant, and a sign of preparation holds for this long.
+const MEMORY: Duration = Duration::from_secs(60);
+/// Only more jobs than the peak can show that there are more places. If there are none, half as many jobs as places are queued.
+const HEADROOM: f64 = 1.5;
+/// Judgers may have left, and lost jobs raise the peak. So it is believed only up to this multiple of the jobs that run now.
+const BELIEVED: usize = 4;
+
+/// The evidence for the number of places.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(default)]
+pub struct Places {
+    peak: usize,
+    peak_at: Option<Time>,
+    /// When a job was last seen to have held a place before its first update.
+    prepared_at: Option<Time>,
+}
+
+impl Places {
+    fn faded_peak(&self, now: Time) -> f64 {
+        self.peak_at.map_or(0.0, |at| self.peak as f64 * (-elapsed(at, now).div_duration_f64(MEMORY)).exp())
+    }
+
+    /// `started_until`: when the newest job that had called back before these news was sent.
+    pub(super) fn hear(&mut self, news: &News, started_until: Option<Time>, now: Time) {
+        if news.running as f64 > self.faded_peak(now) {
+            (self.peak, self.peak_at) = (news.running, Some(now));
+        }
+        // Without preparation, jobs call back in order: at once, or right after a finish.
+        let was_prepared =
+            |start: &Start| Some(now - start.waited) < started_until || start.waited.min(start.since_finish) > AT_ONCE;
+        if news.starts.iter().any(was_prepared) {
+            self.prepared_at = Some(now);
+        }
+    }
+
+    /// How many jobs are needed to fill all places. Zero while judgers report each start at once: then the reserve is enough.
+    pub(super) fn to_fill(&self, running: usize, now: Time) -> usize {
+        let places = ((self.faded_peak(now) * HEADROOM) as usize).min(BELIEVED * (running + 1));
+        if is_recent(self.prepared_at, MEMORY, now) { places } else { 0 }
+    }
+}
