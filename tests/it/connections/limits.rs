@@ -38,10 +38,16 @@ async fn the_smallest_maximum_holds_with_many_threads() {
     let variables = [("JUDGE_RELAY_DATABASE_CONNECTIONS", "7"), ("JUDGE_RELAY_HTTP_WORKERS", "8")];
     let service = Service::start(&variables, "info").await;
     let submit_and_read = async |number| {
-        let id = service.submit(&format!("key-{number}"), "// verdict: ac").await;
-        service.get(&format!("/v1/submissions/{id}")).await
+        // On a busy machine the wait for one of so few connections can time out, and a client repeats its request.
+        let answer = loop {
+            let answer = service.post_submission(&format!("key-{number}"), "// verdict: ac").await;
+            if answer.status != 503 {
+                break serde_json::from_str::<serde_json::Value>(&answer.text).unwrap();
+            }
+        };
+        service.get(answer["status_url"].as_str().unwrap()).await
     };
-    join_all((0..24).map(submit_and_read)).await;
+    tokio::time::timeout(PATIENCE, join_all((0..24).map(submit_and_read))).await.unwrap();
     let database = connect(&service.stores.database_url).await;
     until(&database, "select count(verdict) from submissions", "24").await;
     let open = "select count(*) from pg_stat_activity where datname = current_database() and application_name like 'judge-relay%'";

@@ -80,11 +80,16 @@ impl Service {
         Some(Answer { status: response.status().as_u16(), closes, text })
     }
 
-    /// Submits one under this key and returns its id.
-    pub async fn submit(&self, key: &str, source: &str) -> String {
+    /// Sends one submission under this key, once.
+    pub async fn post_submission(&self, key: &str, source: &str) -> Answer {
         let body = json!({"problem_id": "p", "user_id": "u", "request": crate::journey::request(source)}).to_string();
         let headers = [("Idempotency-Key", key), ("Content-Type", "application/json")];
-        let answer = self.call("POST", "/v1/submissions", &headers, &body).await.unwrap();
+        self.call("POST", "/v1/submissions", &headers, &body).await.unwrap()
+    }
+
+    /// Submits one under this key and returns its id.
+    pub async fn submit(&self, key: &str, source: &str) -> String {
+        let answer = self.post_submission(key, source).await;
         assert_eq!(answer.status, 202, "{answer:?}");
         let answer: Value = serde_json::from_str(&answer.text).unwrap();
         answer["id"].as_str().unwrap().to_owned()
