@@ -36,7 +36,7 @@ fn odd_bodies() -> Vec<(Vec<u8>, Option<&'static str>)> {
             ),
             Some("wrong_answer"),
         ),
-        (text(r#"{"result":{"cases":[],"extra":{"user":{"compileMessage":"no ; \u0000"}}}}"#), Some("compile_error")),
+        (text(r#"{"result":{"cases":[],"extra":{"user":{"compileMessage":"no ; \u0000"}}}}"#), None),
         (
             format!(r#"{{"result":{{"cases":[{case},{case}],"extra":{{"user":{{"compileMessage":"{long}"}}}}}}}}"#)
                 .into_bytes(),

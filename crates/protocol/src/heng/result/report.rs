@@ -16,7 +16,7 @@ const MESSAGE_CHARACTERS_MAX: usize = 300;
 pub enum CasesDecision {
     /// Every reported case was accepted; whether there are enough of them depends on the request.
     AllAccepted,
-    /// The first case that was not accepted decides, or a compile message without any case.
+    /// The first case that was not accepted decides.
     Failed(Verdict),
     /// The judge failed; the reason is a readable message.
     SystemError(String),
@@ -99,7 +99,7 @@ pub fn parse_finish(body: &[u8]) -> JudgeReport {
     let times = measured(listed, "time");
     let (failures, judge_failure) = failures(listed);
     JudgeReport {
-        decision: decide(result, cases),
+        decision: decide(cases),
         failures,
         judge_failure,
         checker_failed: listed.iter().filter_map(|case| case.get("kind")?.as_str()).any(is_of_checker),
@@ -127,16 +127,13 @@ fn unreadable(error: &json::ParseError) -> JudgeReport {
     }
 }
 
-fn decide(result: Option<&Value>, cases: Option<&[Value]>) -> CasesDecision {
+fn decide(cases: Option<&[Value]>) -> CasesDecision {
     let Some(cases) = cases else {
         return CasesDecision::SystemError("the result has no list of cases".to_owned());
     };
     if cases.is_empty() {
-        return if has_compile_message(result) {
-            CasesDecision::Failed(Verdict::CompileError)
-        } else {
-            CasesDecision::SystemError("the result's list of cases is empty".to_owned())
-        };
+        // The compiler's message proves nothing: a warning looks like an error.
+        return CasesDecision::SystemError("the result's list of cases is empty".to_owned());
     }
     for (at, case) in cases.iter().enumerate() {
         let word = case.get("kind").and_then(Value::as_str);
@@ -161,12 +158,6 @@ fn failures(cases: &[Value]) -> (Vec<Verdict>, Option<String>) {
         }
     }
     (verdicts, of_judge)
-}
-
-fn has_compile_message(result: Option<&Value>) -> bool {
-    let user = result.and_then(|result| result.get("extra")).and_then(|extra| extra.get("user"));
-    let message = user.and_then(|user| user.get("compileMessage")).and_then(Value::as_text);
-    message.is_some_and(|message| !message.is_empty())
 }
 
 fn system_reason(at: usize, case: &Value) -> String {

@@ -85,13 +85,12 @@ fn accepted_needs_as_many_cases_as_the_request_has_and_at_least_one() {
 }
 
 #[test]
-fn an_empty_list_with_a_compile_message_is_a_compile_error() {
+fn a_finish_without_cases_is_no_verdict_whatever_the_compiler_says() {
     let with = |cases: &str, extra: &str| format!(r#"{{"result":{{"cases":{cases},"extra":{extra}}}}}"#);
     let message = r#"{"user":{"compileMessage":"x.c:1: error"}}"#;
-    assert_eq!(outcome(&with("[]", message), 3), FinishOutcome::Verdict(Verdict::CompileError));
-    let broken = r#"{"user":{"compileMessage":"\ud800"}}"#;
-    assert_eq!(outcome(&with("[]", broken), 3), FinishOutcome::Verdict(Verdict::CompileError));
+    assert!(is_system_error(&outcome(&with("[]", message), 0)));
     for (cases, extra) in [
+        ("[]", message),
         ("[]", r#"{"user":{"compileMessage":""}}"#),
         ("[]", r#"{"user":{"compileMessage":null}}"#),
         ("[]", r#"{"spj":{"compileMessage":"x"}}"#),
