@@ -3,6 +3,8 @@
 use std::collections::HashMap;
 use std::time::Duration;
 
+use judge_relay_protocol::callback_url::files_beside;
+use judge_relay_protocol::problem::icpc::{self, Comparison};
 use serde::Deserialize;
 use serde_json::Value;
 use url::Url;
@@ -15,18 +17,27 @@ const NORMAL_MEMORY_MIN: u64 = 16 << 20;
 
 pub struct Job {
     pub user: Program,
-    pub jury: Jury,
+    /// The checker or interactor.
+    pub jury: Option<Program>,
+    pub rules: Rules,
     pub data: Option<FileRef>,
     /// The dynamic files, by name.
     pub files: HashMap<String, FileRef>,
     pub test: Test,
+    /// How the URLs of the service's own files begin. The address rules do not hold for them.
+    pub service_files: Option<String>,
 }
 
 /// What rules on the user's output.
-pub enum Jury {
+#[derive(Clone)]
+pub enum Rules {
     Comparison,
-    Checker(Program),
-    Interactor(Program),
+    Checker,
+    Interactor,
+    IcpcComparison(Comparison),
+    /// With its arguments, like the next.
+    IcpcValidator(Vec<String>),
+    IcpcInteractor(Vec<String>),
 }
 
 pub struct Program {
@@ -119,30 +130,38 @@ impl Job {
     pub fn read(request: &Value, languages: &Languages) -> Result<Job, String> {
         let kind = request["judge"]["type"].as_str();
         let mut user = Program::read(request, "user", languages)?;
-        let jury = match kind {
-            Some("special") => Jury::Checker(Program::read(request, "spj", languages)?),
-            Some("interactive") => Jury::Interactor(Program::read(request, "interactor", languages)?),
+        let (jury_role, rules) = match kind {
+            Some("special") => {
+                (Some("spj"), icpc_arguments(request, "spj")?.map_or(Rules::Checker, Rules::IcpcValidator))
+            }
+            Some("interactive") => {
+                let arguments = icpc_arguments(request, "interactor")?;
+                (Some("interactor"), arguments.map_or(Rules::Interactor, Rules::IcpcInteractor))
+            }
             _ => {
                 user.limits.runtime.memory = user.limits.runtime.memory.max(NORMAL_MEMORY_MIN);
-                Jury::Comparison
+                let comparison = icpc_arguments(request, "user")?.as_deref().map(Comparison::parse).transpose();
+                let comparison =
+                    comparison.map_err(|rule| format!("judge.user.environment.options.arguments {rule}"))?;
+                (None, comparison.map_or(Rules::Comparison, Rules::IcpcComparison))
             }
         };
+        let jury = jury_role.map(|role| Program::read(request, role, languages)).transpose()?;
         let files: Option<Vec<DynamicFile>> = field(&request["dynamicFiles"], "dynamicFiles")?;
         let files = files.into_iter().flatten().filter_map(|file| match file {
             DynamicFile::Remote { name, file } => Some((name, file)),
             DynamicFile::Builtin {} => None,
         });
         let (data, test) = (field(&request["data"], "data")?, field(&request["test"], "test")?);
-        Ok(Job { user, jury, data, files: files.collect(), test })
+        // The service adds the callback URLs itself, so no submitter can choose this address.
+        let finish = request["callbackUrls"]["finish"].as_str().and_then(|url| Url::parse(url).ok());
+        let service_files = finish.and_then(|url| files_beside(url.as_str()));
+        Ok(Job { user, jury, rules, data, files: files.collect(), test, service_files })
     }
 
     /// The user's program, and the checker or interactor.
     pub fn programs(&self) -> impl Iterator<Item = &Program> {
-        let jury = match &self.jury {
-            Jury::Comparison => None,
-            Jury::Checker(program) | Jury::Interactor(program) => Some(program),
-        };
-        std::iter::once(&self.user).chain(jury)
+        std::iter::once(&self.user).chain(&self.jury)
     }
 }
 
@@ -163,6 +182,18 @@ impl Program {
             return Err(format!("judge.{role}.environment.language {name} cannot check answers; use another one"));
         }
         Ok(Program { role, source: field(&program["source"], &format!("judge.{role}.source"))?, recipe, limits })
+    }
+}
+
+/// `None` unless the options of this program select the ICPC rules.
+fn icpc_arguments(request: &Value, role: &str) -> Result<Option<Vec<String>>, String> {
+    let options = &request["judge"][role]["environment"]["options"];
+    if options[icpc::OPTION] != true {
+        return Ok(None);
+    }
+    match Option::<Vec<String>>::deserialize(&options[icpc::ARGUMENTS_OPTION]).map(Option::unwrap_or_default) {
+        Ok(arguments) if !arguments.iter().any(|argument| argument.contains('\0')) => Ok(Some(arguments)),
+        _ => Err(format!("judge.{role}.environment.options.arguments must be a list of texts without U+0000")),
     }
 }
 

@@ -9,6 +9,8 @@ pub const ROUTE: &str = "/judger/status";
 pub const KIND: &str = "judge-relay-judger";
 /// The header with the start id, in each answer of the judger.
 pub const START_ID_HEADER: &str = "x-judger-start-id";
+/// The header by which it says, in each answer, that it knows the ICPC rules. Other judges ignore the options that select them.
+pub const ICPC_HEADER: &str = "x-judger-icpc";
 
 /// One answer of [`ROUTE`].
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]

@@ -1,48 +1,77 @@
 //! Runs one test case of each type of problem.
 
+use super::icpc;
 use super::rulings::{self, Ruling};
 use super::runner::{Executable, Runner};
 use crate::content::Content;
+use crate::job::Rules;
 use crate::report::CaseReport;
 use crate::sandbox::Descriptor::{Discard, Message, Output, Peer, Read};
 use crate::sandbox::{End, File, Outcome, SandboxError};
 
 /// The names of the files that a checker or interactor gets as arguments.
-const INPUT: &str = "case.input";
+pub const INPUT: &str = "case.input";
 const OUTPUT: &str = "case.output";
-const ANSWER: &str = "case.answer";
+pub const ANSWER: &str = "case.answer";
 
 /// Runs its arguments, and then keeps the pipes open until the other side ends.
 const STAY: [&str; 4] = ["sh", "-c", r#""$@"; cat >/dev/null; exit"#, "sh"];
 
-/// A normal problem, or with a checker a special one.
-pub async fn batch(
+/// `jury` is the checker or interactor, if the job has one.
+pub async fn run(
     runner: &Runner,
+    rules: &Rules,
     user: &Executable<'_>,
-    checker: Option<&Executable<'_>>,
+    jury: Option<&Executable<'_>>,
     input: &Content,
     expected: &Content,
 ) -> Result<CaseReport, SandboxError> {
+    match (rules, jury) {
+        (Rules::Interactor, Some(jury)) => return interactive(runner, user, jury, input, expected).await,
+        (Rules::IcpcInteractor(arguments), Some(jury)) => {
+            return icpc::interactive(runner, user, jury, arguments, input, expected).await;
+        }
+        _ => {}
+    }
     let input = runner.upload(input).await?;
     let [run] = runner.run([user.command(vec![Read(&input), Output, Discard])]).await?;
     if let Some(failure) = rulings::of_user(run.end) {
         return Ok(report(&run, failure));
     }
-    let Some(checker) = checker else {
-        let (output, expected) = (runner.sandbox.get(output_of(&run)?).await?, expected.read().await?);
-        let ruling = tokio::task::spawn_blocking(move || rulings::by_comparison(&output, &expected)).await;
-        return Ok(report(&run, ruling.map_err(std::io::Error::from)?));
+    let output = output_of(&run)?;
+    let Some(jury) = jury else { return Ok(report(&run, compare(runner, rules, output, expected).await?)) };
+    let expected = runner.upload(expected).await?;
+    let files = [&*input, output, &*expected];
+    let ruling = match rules {
+        Rules::IcpcValidator(arguments) => icpc::validate(runner, jury, arguments, files).await,
+        _ => check(runner, jury, files).await,
     };
-    let (output, expected, message) =
-        (output_of(&run)?, runner.upload(expected).await?, Message(rulings::MESSAGE_BYTES));
-    let mut command = checker.command(vec![Read(output), message, message, Read(&input), Read(&expected)]);
-    command.files.extend([(INPUT, &*input), (OUTPUT, output), (ANSWER, &*expected)]);
-    command.arguments.extend([INPUT, OUTPUT, ANSWER].map(str::to_owned));
-    let [check] = runner.run([command]).await?;
-    Ok(report(&run, rulings::of_checker(&check)))
+    Ok(report(&run, ruling?))
 }
 
-pub async fn interactive(
+async fn compare(runner: &Runner, rules: &Rules, output: &File, expected: &Content) -> Result<Ruling, SandboxError> {
+    let (output, expected, rules) = (runner.sandbox.get(output).await?, expected.read().await?, rules.clone());
+    let compare = move || match rules {
+        Rules::IcpcComparison(comparison) => rulings::by_icpc_comparison(comparison, &output, &expected),
+        _ => rulings::by_comparison(&output, &expected),
+    };
+    Ok(tokio::task::spawn_blocking(compare).await.map_err(std::io::Error::from)?)
+}
+
+async fn check(
+    runner: &Runner,
+    checker: &Executable<'_>,
+    [input, output, expected]: [&File; 3],
+) -> Result<Ruling, SandboxError> {
+    let message = Message(rulings::MESSAGE_BYTES);
+    let mut command = checker.command(vec![Read(output), message, message, Read(input), Read(expected)]);
+    command.files.extend([(INPUT, input), (OUTPUT, output), (ANSWER, expected)]);
+    command.arguments.extend([INPUT, OUTPUT, ANSWER].map(str::to_owned));
+    let [check] = runner.run([command]).await?;
+    Ok(rulings::of_checker(&check))
+}
+
+async fn interactive(
     runner: &Runner,
     user: &Executable<'_>,
     interactor: &Executable<'_>,
@@ -82,6 +111,6 @@ fn output_of(run: &Outcome) -> Result<&File, SandboxError> {
     run.file.as_ref().ok_or_else(|| SandboxError::Failed("the answer lacks the output".to_owned()))
 }
 
-fn report(run: &Outcome, (kind, message): Ruling) -> CaseReport {
+pub fn report(run: &Outcome, (kind, message): Ruling) -> CaseReport {
     CaseReport { kind, time: run.milliseconds(), memory: run.memory, message }
 }

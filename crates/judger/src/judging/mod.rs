@@ -1,6 +1,7 @@
 //! Judges one job in one sandbox: get the data, compile, and run the cases in order.
 
 mod cases;
+mod icpc;
 mod rulings;
 mod runner;
 
@@ -8,7 +9,7 @@ use anyhow::Context;
 use runner::Executable;
 pub use runner::Runner;
 
-use crate::job::{Job, Jury, Policy};
+use crate::job::{Job, Policy};
 use crate::report::{Kind, Report};
 use crate::sandbox::SandboxError;
 use crate::test_data::{TestData, normalised};
@@ -53,24 +54,23 @@ pub async fn judge(
 }
 
 async fn judge_once(job: &Job, runner: &Runner, data: &TestData, compiled: &impl AsyncFn()) -> Result<Report, Stop> {
+    let service = job.service_files.as_deref();
     let archive = match &job.data {
-        Some(file) => Some(data.archive(file).await.context("data")?),
+        Some(file) => Some(data.archive(file, service).await.context("data")?),
         None => None,
     };
     let file = async |name: &String| match job.files.get(name) {
-        Some(file) => data.file(file).await.with_context(|| format!("dynamic file {name}")),
+        Some(file) => data.file(file, service).await.with_context(|| format!("dynamic file {name}")),
         None => (archive.as_ref().and_then(|archive| archive.get(&normalised(name)).cloned()))
             .with_context(|| format!("a case names the file {name}, which is neither in data nor in dynamicFiles")),
     };
 
     let (mut report, mut executables) = (Report::default(), Vec::new());
     for program in job.programs() {
-        let source = data.file(&program.source).await.with_context(|| format!("judge.{}.source", program.role))?;
+        let source = data.file(&program.source, service).await;
+        let source = source.with_context(|| format!("judge.{}.source", program.role))?;
         let compilation = runner.compile(program, &source).await?;
-        // Without cases, the service would take a warning for a compile error.
-        if compilation.file.is_err() || !job.test.cases.is_empty() {
-            report.extra.extend(compilation.report.map(|compiler| (program.role, compiler)));
-        }
+        report.extra.extend(compilation.report.map(|compiler| (program.role, compiler)));
         match compilation.file {
             Ok(file) => executables.push(Executable { program, file }),
             Err(end) if program.role == "user" => return Ok(report.filled(job, rulings::of_compiler(end))),
@@ -81,13 +81,7 @@ async fn judge_once(job: &Job, runner: &Runner, data: &TestData, compiled: &impl
     compiled().await;
     for case in &job.test.cases {
         let (input, expected) = (file(&case.input).await?, file(&case.output).await?);
-        let result = match (&job.jury, &executables[..]) {
-            (Jury::Interactor(_), [user, interactor]) => {
-                cases::interactive(runner, user, interactor, &input, &expected).await
-            }
-            (_, programs) => cases::batch(runner, &programs[0], programs.get(1), &input, &expected).await,
-        };
-        report.add(job, result?);
+        report.add(job, cases::run(runner, &job.rules, &executables[0], executables.get(1), &input, &expected).await?);
         if job.test.policy == Policy::Fuse && report.kind() != Kind::Accepted {
             break;
         }

@@ -1,5 +1,7 @@
 //! The rules that turn the end of a command, or an output, into the kind of a case.
 
+use judge_relay_protocol::problem::icpc::Comparison;
+
 use crate::report::{Kind, cut};
 use crate::sandbox::{End, Outcome};
 
@@ -37,16 +39,23 @@ pub fn of_user(end: End) -> Option<Ruling> {
 pub fn of_checker(outcome: &Outcome) -> Ruling {
     let message: String = outcome.messages.iter().map(|message| cut(message, MESSAGE_BYTES).trim()).collect();
     let begins = |word: &str| message.get(..word.len()).is_some_and(|start| start.eq_ignore_ascii_case(word));
-    let failure = match outcome.end {
-        End::Exited(0) if begins("ok") || begins("ac") => return (Kind::Accepted, message),
-        End::Exited(2) if begins("pe") => return (Kind::PresentationError, message),
-        End::Exited(code @ 0..=8) if code != FAIL => return (Kind::WrongAnswer, message),
+    match outcome.end {
+        End::Exited(0) if begins("ok") || begins("ac") => (Kind::Accepted, message),
+        End::Exited(2) if begins("pe") => (Kind::PresentationError, message),
+        End::Exited(code @ 0..=8) if code != FAIL => (Kind::WrongAnswer, message),
+        end => of_failed_checker(end, &message),
+    }
+}
+
+/// For a checker or interactor that has not ruled.
+pub fn of_failed_checker(end: End, message: &str) -> Ruling {
+    let failure = match end {
         End::OutputLimit => Kind::SystemOutpuLimitExceeded,
         End::TimeLimit => Kind::SystemTimeLimitExceed,
         End::MemoryLimit => Kind::SystemMemoryLimitExceed,
         End::Exited(_) | End::Signalled(_) => Kind::SystemRuntimeError,
     };
-    (failure, format!("the checker or interactor {}. {message}", outcome.end).trim_end().to_owned())
+    (failure, format!("the checker or interactor {end}. {message}").trim_end().to_owned())
 }
 
 /// Blanks at the end of a line and empty lines at the end do not count. Other blanks make a presentation error.
@@ -60,6 +69,12 @@ pub fn by_comparison(output: &[u8], expected: &[u8]) -> Ruling {
     } else {
         (Kind::WrongAnswer, "WA")
     };
+    (kind, message.to_owned())
+}
+
+pub fn by_icpc_comparison(comparison: Comparison, output: &[u8], expected: &[u8]) -> Ruling {
+    let (kind, message) =
+        if comparison.accepts(output, expected) { (Kind::Accepted, "AC") } else { (Kind::WrongAnswer, "WA") };
     (kind, message.to_owned())
 }
 

@@ -50,6 +50,7 @@ impl Executable<'_> {
             descriptors,
             limits: self.program.limits.runtime.into(),
             is_compiler: false,
+            has_tmp: false,
         }
     }
 }
@@ -128,6 +129,7 @@ impl Runner {
             ],
             limits: limits.into(),
             is_compiler: true,
+            has_tmp: true,
         };
         let [outcome] = self.run([command]).await?;
         let message = cut(&outcome.messages.concat(), message_bytes).to_owned();
@@ -151,6 +153,7 @@ impl Runner {
                 descriptors: vec![Descriptor::Empty, Descriptor::Discard, Descriptor::Discard],
                 limits: TEST_LIMITS.runtime.into(),
                 is_compiler: false,
+                has_tmp: false,
             };
             let [Outcome { end, .. }] = self.run([command]).await?;
             if end != End::Exited(0) {

@@ -253,6 +253,7 @@ impl WireCommand {
             descriptors,
             limits: Limits { cpu, wall, memory: self.memory_limit, output },
             is_compiler: self.is_compiler(),
+            has_tmp: true,
         })
     }
 }

@@ -252,7 +252,7 @@ fn collector(descriptor: usize) -> String {
 }
 
 fn encoded(command: &Command<'_>) -> Value {
-    let Command { arguments, environment, files, descriptors, limits, is_compiler } = command;
+    let Command { arguments, environment, files, descriptors, limits, is_compiler, .. } = command;
     let mut cached = if *is_compiler { vec![format!("{PROGRAM}?")] } else { Vec::new() };
     // Without `pipe`, what is collected would count as the program's memory.
     let encoded = descriptors.iter().enumerate().map(|(number, descriptor)| match descriptor {

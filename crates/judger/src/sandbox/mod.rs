@@ -84,6 +84,8 @@ pub struct Command<'a> {
     pub limits: Limits,
     /// It may write files, and [`PROGRAM`] becomes [`Outcome::file`].
     pub is_compiler: bool,
+    /// It needs an empty `/tmp` that it may write. In go-judge, every command has one.
+    pub has_tmp: bool,
 }
 
 #[derive(Clone, Copy)]

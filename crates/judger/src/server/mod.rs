@@ -15,7 +15,7 @@ use guard::Guard;
 use judge_relay_protocol::heng::json::{Problem, stringify};
 use judge_relay_protocol::heng::request::{Expected, validate};
 use judge_relay_protocol::heng::signing::{BODY_BYTES_MAX, Credentials};
-use judge_relay_protocol::judger_status::{JudgerStatus, KIND, ROUTE, START_ID_HEADER, SandboxStatus};
+use judge_relay_protocol::judger_status::{ICPC_HEADER, JudgerStatus, KIND, ROUTE, START_ID_HEADER, SandboxStatus};
 use judge_relay_supervision::Registry;
 use serde_json::{Value, json};
 use tokio::time::timeout;
@@ -120,7 +120,7 @@ pub fn listen(listener: TcpListener, api: web::Data<Api>) -> std::io::Result<Ser
         App::new()
             .app_data(api.clone())
             .app_data(web::PayloadConfig::new(BODY_BYTES_MAX))
-            .wrap(DefaultHeaders::new().add((START_ID_HEADER, api.start_id.clone())))
+            .wrap(DefaultHeaders::new().add((START_ID_HEADER, api.start_id.clone())).add((ICPC_HEADER, "1")))
             .route(&format!("{PREFIX}/judges"), web::post().to(create))
             .route(&format!("{PREFIX}{ROUTE}"), web::get().to(status))
             .route("/healthz", web::get().to(async || "ok\n"))

@@ -1,4 +1,4 @@
-//! One download, by the address rules of webhooks, which hold for each redirect too.
+//! One download, by the address rules of webhooks, which hold for each redirect too. The service's own files are exempt.
 
 use anyhow::{Context, anyhow, bail, ensure};
 use bytes::Bytes;
@@ -6,7 +6,8 @@ use http_body_util::BodyExt;
 use hyper::body::{Body, Incoming};
 use hyper::header::{DATE, ETAG, HeaderName, HeaderValue, IF_MODIFIED_SINCE, IF_NONE_MATCH, LAST_MODIFIED, LOCATION};
 use hyper::{HeaderMap, Method, Response};
-use url::Url;
+use judge_relay_http_client::HttpClient;
+use url::{Position, Url};
 
 use crate::content::{Content, ContentWriter};
 use crate::http_client::{self, HttpError};
@@ -25,19 +26,21 @@ type Downloaded = anyhow::Result<Option<(Content, Option<Validator>)>>;
 #[error("{0}")]
 struct Transient(String);
 
-/// The caller limits the time.
-pub async fn get(settings: &Settings, url: &Url, known: Option<&Validator>) -> Downloaded {
-    match get_once(settings, url, known).await {
-        Err(error) if error.is::<Transient>() => get_once(settings, url, known).await,
+/// The caller limits the time. `service` is how the URLs of the service's own files begin.
+pub async fn get(settings: &Settings, url: &Url, known: Option<&Validator>, service: Option<&str>) -> Downloaded {
+    match get_once(settings, url, known, service).await {
+        Err(error) if error.is::<Transient>() => get_once(settings, url, known, service).await,
         result => result,
     }
 }
 
-async fn get_once(settings: &Settings, url: &Url, known: Option<&Validator>) -> Downloaded {
+async fn get_once(settings: &Settings, url: &Url, known: Option<&Validator>, service: Option<&str>) -> Downloaded {
     let mut url = url.clone();
     for hop in 0..=REDIRECTS_MAX {
+        let is_of_service = service.is_some_and(|start| is_file_below(&url, start));
+        let client = if is_of_service { &settings.client } else { &settings.guarded_client };
         // A redirect may lead to another file each time, and a validator holds for one file only.
-        let answer = send(settings, &url, known.filter(|_| hop == 0)).await?;
+        let answer = send(client, &url, known.filter(|_| hop == 0)).await?;
         let location = answer.headers().get(LOCATION).and_then(|value| value.to_str().ok());
         match (answer.status().as_u16(), location) {
             (200, _) => {
@@ -53,13 +56,19 @@ async fn get_once(settings: &Settings, url: &Url, known: Option<&Validator>) -> 
     bail!("it has more than {REDIRECTS_MAX} redirects")
 }
 
-async fn send(settings: &Settings, url: &Url, known: Option<&Validator>) -> anyhow::Result<Response<Incoming>> {
+/// A path with escapes is not: a proxy may decode them into `../`.
+fn is_file_below(url: &Url, start: &str) -> bool {
+    let path = url[..Position::AfterPath].strip_prefix(start);
+    path.is_some_and(|path| path.bytes().all(|byte| byte.is_ascii_hexdigit() || b"-/".contains(&byte)))
+}
+
+async fn send(client: &HttpClient, url: &Url, known: Option<&Validator>) -> anyhow::Result<Response<Incoming>> {
     ensure!(matches!(url.scheme(), "http" | "https"), "the URL must begin with http:// or https://");
     let mut request = http_client::request(Method::GET, url);
     if let Some((name, value)) = known {
         request = request.header(name, value);
     }
-    http_client::send(&settings.guarded_client, request, Bytes::new()).await.map_err(|error| match error {
+    http_client::send(client, request, Bytes::new()).await.map_err(|error| match error {
         HttpError::AddressRefused => anyhow!(
             "the URL must not lead to a loopback, link-local, metadata or denied address; use another host, or add its \
              address to the judger's --download-allow"

@@ -40,30 +40,38 @@ impl TestData {
         TestData { settings: Arc::clone(settings), cache: Cache::new(settings.options.cache_bytes) }
     }
 
-    pub async fn file(&self, file: &FileRef) -> anyhow::Result<Content> {
+    /// `service` is [`Job::service_files`](crate::job::Job::service_files).
+    pub async fn file(&self, file: &FileRef, service: Option<&str>) -> anyhow::Result<Content> {
         match file {
             FileRef::Direct { content } => Ok(content.clone().into()),
             FileRef::Url { url, hashsum } => {
-                self.fetch(url, hashsum.as_deref(), false).await?.get("").cloned().context("the download is missing")
+                let files = self.fetch(url, hashsum.as_deref(), false, service).await?;
+                files.get("").cloned().context("the download is missing")
             }
         }
     }
 
-    pub async fn archive(&self, file: &FileRef) -> anyhow::Result<Rc<Archive>> {
+    pub async fn archive(&self, file: &FileRef, service: Option<&str>) -> anyhow::Result<Rc<Archive>> {
         match file {
             FileRef::Direct { .. } => bail!("a zip is not text; give it as a file of type url"),
-            FileRef::Url { url, hashsum } => self.fetch(url, hashsum.as_deref(), true).await,
+            FileRef::Url { url, hashsum } => self.fetch(url, hashsum.as_deref(), true, service).await,
         }
     }
 
-    async fn fetch(&self, url: &str, hash: Option<&str>, is_zip: bool) -> anyhow::Result<Rc<Archive>> {
+    async fn fetch(
+        &self,
+        url: &str,
+        hash: Option<&str>,
+        is_zip: bool,
+        service: Option<&str>,
+    ) -> anyhow::Result<Rc<Archive>> {
         let url = Url::parse(url).context("the URL must begin with http:// or https://")?;
         let hash = hash.filter(|hash| !hash.is_empty()).map(str::to_ascii_lowercase);
         let key = format!("{is_zip} {:?}", hash.as_deref().ok_or(url.as_str()));
         let limit = self.settings.download_time();
         let deadline = Instant::now() + limit;
         let fetching = self.cache.get(&key, async |cached| {
-            let (outcome, download) = self.renew(&url, hash.as_deref(), is_zip, cached, deadline).await?;
+            let (outcome, download) = self.renew(&url, hash.as_deref(), is_zip, service, cached, deadline).await?;
             Counter::Downloads.count(outcome);
             let bytes = download.files.values().map(|file| file.size.max(BLOCK_BYTES)).sum();
             anyhow::Ok((download, bytes))
@@ -81,6 +89,7 @@ impl TestData {
         url: &Url,
         hash: Option<&str>,
         is_zip: bool,
+        service: Option<&str>,
         cached: Option<Download>,
         deadline: Instant,
     ) -> anyhow::Result<(&'static str, Download)> {
@@ -88,7 +97,7 @@ impl TestData {
             return Ok(("cached", cached));
         }
         let known = cached.as_ref().and_then(|cached| cached.validator.as_ref());
-        let Some((content, validator)) = download::get(&self.settings, url, known).await? else {
+        let Some((content, validator)) = download::get(&self.settings, url, known, service).await? else {
             return Ok(("unchanged", cached.context("the server answers 304 to an unconditional request")?));
         };
         ensure!(

@@ -6,8 +6,8 @@ use std::sync::atomic::{AtomicUsize, Ordering};
 use serde_json::{Value, json};
 use sha2::{Digest, Sha256};
 
-use crate::harness::{Rig, Sandbox, by_url, plain, until, with};
-use crate::web::answer;
+use crate::harness::{JUDGES, Rig, Sandbox, by_url, kinds_of, plain, until, with};
+use crate::web::{Web, answer};
 
 fn judger(flags: &[&str]) -> Rig {
     Rig::new(Sandbox::Local, "plaintext", &[&["--download-allow", "127.0.0.1"], flags].concat())
@@ -114,6 +114,29 @@ fn each_hop_must_lead_to_an_allowed_address() {
     let strict = Rig::new(Sandbox::Local, "plaintext", &[]);
     strict.expect_message(&expecting(by_url(&strict.web.file("/file", "3"))), "SystemError", "--download-allow");
     assert!(strict.web.requests("/file").is_empty());
+}
+
+#[test]
+fn of_the_service_only_the_files_of_problems_are_exempt_from_the_address_rules() {
+    let (rig, other) = (Rig::new(Sandbox::Local, "plaintext", &[]), Web::start());
+    let kinds = |job: &str, url: String| {
+        let finish = format!("/relay/heng/finish/{job}");
+        let urls = json!({"update": rig.web.url("/update"), "finish": rig.web.url(&finish)});
+        let request = with(expecting(by_url(&url)), "/callbackUrls", urls);
+        assert_eq!(rig.signed("POST", JUDGES, &request.to_string()).word(), "201");
+        kinds_of(&until(|| rig.web.requests(&finish).pop()).json()["result"])
+    };
+    assert_eq!(kinds("a", rig.web.file("/relay/heng/file/0-1/ab?ticket=1", "3")), "Accepted");
+    rig.web.file("/relay/metrics", "3");
+    let moved = rig.web.on("/relay/heng/file/0", |_| answer(302, "location: /relay/metrics\r\n", b""));
+    for (job, url) in [
+        ("b", rig.web.url("/relay/heng/file/../../metrics")),
+        ("c", rig.web.file("/relay/heng/file/..%2f..%2fmetrics", "3")),
+        ("d", other.file("/relay/heng/file/0-1/ab", "3")),
+        ("e", moved),
+    ] {
+        assert_eq!(kinds(job, url), "SystemError", "{job}");
+    }
 }
 
 #[test]

@@ -73,6 +73,18 @@ pub enum Sandbox {
     GoJudge,
 }
 
+macro_rules! in_both_sandboxes {
+    ($($test:ident),+ $(,)?) => {
+        mod local {
+            $(#[test] fn $test() { super::$test(super::Sandbox::Local) })+
+        }
+        mod go_judge {
+            $(#[test] fn $test() { super::$test(super::Sandbox::GoJudge) })+
+        }
+    };
+}
+pub(crate) use in_both_sandboxes;
+
 pub struct Rig {
     pub address: SocketAddr,
     pub web: Web,

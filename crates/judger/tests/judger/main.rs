@@ -3,6 +3,7 @@
 
 mod downloads;
 mod harness;
+mod icpc;
 mod manual;
 mod protocol;
 mod sandboxes;

@@ -114,8 +114,11 @@ impl LocalSandbox {
                 fs::hard_link(self.path(file), work.join(name))?;
             }
         }
-        let mount = if command.is_compiler { &["--tmpfs", "/tmp", "--bind"][..] } else { &["--ro-bind"] };
-        bubblewrap.args(mount).arg(&work).args(["/w", "--chdir", "/w"]);
+        if command.has_tmp {
+            bubblewrap.args(["--tmpfs", "/tmp"]);
+        }
+        let mount = if command.is_compiler { "--bind" } else { "--ro-bind" };
+        bubblewrap.arg(mount).arg(&work).args(["/w", "--chdir", "/w"]);
         for (number, descriptor) in command.descriptors.iter().enumerate() {
             let (written, inside) = (folder.path().join(number.to_string()), format!("/run/{number}"));
             match (number, descriptor) {

@@ -76,8 +76,9 @@ static void start(char **command, number file_bytes, number stack_bytes) {
     sigemptyset(&none);
     sigprocmask(SIG_SETMASK, &none, NULL);
     if (open_as(2, "/run/2", O_WRONLY) < 0 && open_as(2, "/dev/null", O_WRONLY) < 0) return;
-    open_as(3, "/run/3", O_RDONLY);
-    open_as(4, "/run/4", O_RDONLY);
+    /* A file to read is mounted read-only. */
+    if (open_as(3, "/run/3", O_WRONLY) < 0) open_as(3, "/run/3", O_RDONLY);
+    if (open_as(4, "/run/4", O_WRONLY) < 0) open_as(4, "/run/4", O_RDONLY);
     /* No limit on the address space: it would turn too much memory into a crash. */
     if (limit(RLIMIT_FSIZE, file_bytes) || limit(RLIMIT_STACK, stack_bytes) || limit(RLIMIT_CORE, 0)) return;
     execvp(command[0], command);

@@ -1,0 +1,129 @@
+//! The ICPC rules as a request selects them, and their default comparison.
+
+/// The option that selects the rules if it is `true`: of the user's program for the comparison, else of the checker or interactor.
+pub const OPTION: &str = "icpc";
+/// The option beside it that lists the arguments, as texts.
+pub const ARGUMENTS_OPTION: &str = "arguments";
+
+/// Compares tokens. By default, ASCII case and the kind and amount of white space do not count.
+#[derive(Clone, Copy, Debug, Default, PartialEq)]
+pub struct Comparison {
+    is_case_sensitive: bool,
+    is_space_sensitive: bool,
+    absolute_tolerance: Option<f64>,
+    relative_tolerance: Option<f64>,
+}
+
+impl Comparison {
+    /// The error is a rule, to follow the name of the field.
+    pub fn parse(arguments: &[String]) -> Result<Comparison, String> {
+        let (mut comparison, mut words) = (Comparison::default(), arguments.iter());
+        while let Some(word) = words.next() {
+            let mut tolerance = || {
+                let tolerance = words.next().and_then(|text| number(text.as_bytes())).filter(|value| *value >= 0.0);
+                tolerance.ok_or_else(|| format!("must have a number that is not negative after {word}, such as 1e-6"))
+            };
+            match word.as_str() {
+                "case_sensitive" => comparison.is_case_sensitive = true,
+                "space_change_sensitive" => comparison.is_space_sensitive = true,
+                "float_absolute_tolerance" => comparison.absolute_tolerance = Some(tolerance()?),
+                "float_relative_tolerance" => comparison.relative_tolerance = Some(tolerance()?),
+                "float_tolerance" => {
+                    comparison.absolute_tolerance = Some(tolerance()?);
+                    comparison.relative_tolerance = comparison.absolute_tolerance;
+                }
+                _ => {
+                    return Err(format!(
+                        "must not have {word:.64}; the comparison knows case_sensitive, space_change_sensitive, \
+                         float_tolerance, float_absolute_tolerance and float_relative_tolerance"
+                    ));
+                }
+            }
+        }
+        Ok(comparison)
+    }
+
+    pub fn accepts(&self, output: &[u8], answer: &[u8]) -> bool {
+        let mut output = self.parts(output);
+        self.parts(answer).all(|expected| output.next().is_some_and(|given| self.matches(given, expected)))
+            && output.next().is_none()
+    }
+
+    /// The tokens, and the white space around them if it counts.
+    fn parts<'a>(&self, text: &'a [u8]) -> impl Iterator<Item = &'a [u8]> + use<'a> {
+        let is_space_sensitive = self.is_space_sensitive;
+        let runs = text.chunk_by(|one, next| is_space(one) == is_space(next));
+        runs.filter(move |run| is_space_sensitive || !run.first().is_some_and(is_space))
+    }
+
+    fn matches(&self, given: &[u8], expected: &[u8]) -> bool {
+        if self.absolute_tolerance.or(self.relative_tolerance).is_some()
+            && let Some(expected) = number(expected)
+        {
+            let relative = self.relative_tolerance.unwrap_or(0.0) * expected.abs();
+            let tolerance = self.absolute_tolerance.unwrap_or(0.0).max(relative);
+            return number(given).is_some_and(|given| (given - expected).abs() <= tolerance);
+        }
+        if self.is_case_sensitive { given == expected } else { given.eq_ignore_ascii_case(expected) }
+    }
+}
+
+/// Rust's own test leaves out the vertical tab.
+fn is_space(byte: &u8) -> bool {
+    byte.is_ascii_whitespace() || *byte == 0x0b
+}
+
+/// `inf` and `nan` are words.
+fn number(token: &[u8]) -> Option<f64> {
+    std::str::from_utf8(token).ok()?.parse().ok().filter(|value: &f64| value.is_finite())
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn parsed(arguments: &str) -> Result<Comparison, String> {
+        Comparison::parse(&arguments.split_whitespace().map(str::to_owned).collect::<Vec<_>>())
+    }
+
+    #[test]
+    fn each_argument_has_its_effect() {
+        for (arguments, output, answer, is_accepted) in [
+            ("", "\n yes\t\u{b}1\r\n", "YES 1", true),
+            ("", "\n", "", true),
+            ("", "12", "1 2", false),
+            ("", "1 2", "1", false),
+            ("", "1", "1 2", false),
+            ("", "1.0", "1", false),
+            ("", "é", "É", false),
+            ("case_sensitive", "yes", "YES", false),
+            ("case_sensitive", " YES", "YES", true),
+            ("space_change_sensitive", "a b\n", "A B\n", true),
+            ("space_change_sensitive", "a b", "a b\n", false),
+            ("space_change_sensitive", "a  b", "a b", false),
+            ("space_change_sensitive float_tolerance 1", " 1", "1", false),
+            ("float_absolute_tolerance 0.5", "100.5 word", "100 WORD", true),
+            ("float_absolute_tolerance 0.5", "101", "100", false),
+            ("float_relative_tolerance 0.5", "-50", "-100", true),
+            ("float_relative_tolerance 0.5", "100", "50", false),
+            ("float_relative_tolerance 0.5", "1e-9", "0", false),
+            ("float_tolerance 1e-6", "+.1E-6 1000000.9", "0 1000000", true),
+            ("float_tolerance 0", "1.0", "1", true),
+            ("float_tolerance 1e9", "nan", "1", false),
+            ("float_tolerance 1e9", "0x1", "1", false),
+            ("float_tolerance 1e9", "1,0", "1", false),
+            ("float_tolerance 1e-6", "INF", "inf", true),
+        ] {
+            let accepts = parsed(arguments).expect("valid").accepts(output.as_bytes(), answer.as_bytes());
+            assert_eq!(accepts, is_accepted, "{arguments}: {output:?} for {answer:?}");
+        }
+    }
+
+    #[test]
+    fn a_wrong_argument_is_named() {
+        for arguments in ["float_tolerance", "float_tolerance -1", "float_tolerance nan", "float_tolerance small"] {
+            assert!(parsed(arguments).is_err_and(|rule| rule.contains("after float_tolerance")), "{arguments}");
+        }
+        assert!(parsed("case_sensitive fuzzy").is_err_and(|rule| rule.starts_with("must not have fuzzy")));
+    }
+}
