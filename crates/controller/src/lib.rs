@@ -16,7 +16,7 @@ use judge_relay_protocol::controller::answer::{Answer, Forbidden, Latency, Reque
 use judge_relay_protocol::controller::report::read_judger_status;
 use judge_relay_protocol::heng::request::with_callback_urls;
 use judge_relay_protocol::heng::signing::{Credentials, sign};
-use judge_relay_protocol::judger_status::{self, JudgerStatus, START_ID_HEADER};
+use judge_relay_protocol::judger_status::{self, ICPC_HEADER, JudgerStatus, START_ID_HEADER};
 use judge_relay_protocol::{CallbackKind, Generation, JudgeId, SubmissionId};
 use tokio::time::Instant;
 
@@ -38,6 +38,7 @@ pub struct Controller {
     clock_offset_ms: Rc<Cell<Option<i64>>>,
     latency: Rc<Cell<Latency>>,
     is_judger: Rc<Cell<bool>>,
+    knows_icpc_rules: Rc<Cell<Option<bool>>>,
 }
 
 impl Controller {
@@ -53,7 +54,8 @@ impl Controller {
             .conn_lifetime(Duration::from_secs(300))
             .limit(config.controller.concurrency + 1);
         let client = awc::Client::builder().connector(connector).disable_redirects().no_default_headers().finish();
-        Controller { client, config, clock_offset_ms: Rc::default(), latency: Rc::default(), is_judger: Rc::default() }
+        let (clock_offset_ms, latency, is_judger, knows_icpc_rules) = Default::default();
+        Controller { client, config, clock_offset_ms, latency, is_judger, knows_icpc_rules }
     }
 
     /// The controller's clock minus ours, as its answers show it.
@@ -64,6 +66,11 @@ impl Controller {
     /// Whether the answers come from `judge-relay judger`. False before the first one.
     pub fn is_judger(&self) -> bool {
         self.is_judger.get()
+    }
+
+    /// Whether the judge knows the ICPC rules; `None` before its first answer.
+    pub fn knows_icpc_rules(&self) -> Option<bool> {
+        self.knows_icpc_rules.get()
     }
 
     /// How many POSTs may be in progress now.
@@ -174,6 +181,7 @@ impl Controller {
         // Other statuses may come from a proxy while the judger is down.
         if matches!(status, 201 | 400) {
             self.is_judger.set(response.headers().contains_key(START_ID_HEADER));
+            self.knows_icpc_rules.set(Some(response.headers().contains_key(ICPC_HEADER)));
         }
         let body = match status {
             201 => Bytes::new(),

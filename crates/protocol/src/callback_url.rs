@@ -1,6 +1,6 @@
-//! Callback URLs and their tags (signatures), which prove that this service issued a URL.
+//! Signatures, which prove that this service issued a URL: the tags of callbacks, and the tickets for live status and problem files.
 //!
-//! This module only authenticates a callback and identifies its attempt. It does not read the body.
+//! This module only authenticates a URL and identifies its subject. It reads no body and no clock.
 
 use std::fmt;
 
@@ -8,7 +8,9 @@ use hmac::Mac;
 use subtle::ConstantTimeEq;
 use uuid::Uuid;
 
+use super::heng::request::CALLBACK_BASE_BYTES_MAX;
 use super::heng::signing::{HmacSha256, keyed_mac};
+use super::problem::FileHash;
 use super::{CallbackKind, Generation, JudgeId, SubmissionId};
 
 /// Shorter secrets could be guessed offline from one URL.
@@ -19,6 +21,16 @@ pub const KEY_ID_BYTES_MAX: usize = 16;
 
 /// A tag is this many hex digits.
 const TAG_DIGITS: usize = 64;
+
+const FILES_PATH: &str = "/heng/file/";
+/// The longest [`CallbackKeys::file_url`]: base, path, version, hash, expiry and tag.
+pub const FILE_URL_BYTES_MAX: usize =
+    CALLBACK_BASE_BYTES_MAX + FILES_PATH.len() + 36 + "/".len() + 64 + "?ticket=.".len() + 19 + TAG_DIGITS;
+
+/// How the file URLs of the service that issued this finish callback begin.
+pub fn files_beside(finish_url: &str) -> Option<String> {
+    finish_url.rsplit_once("/heng/finish/").map(|(base, _)| format!("{base}{FILES_PATH}"))
+}
 
 /// The keys of the tags. The first signs, all verify. Secrets cannot be read back.
 #[derive(Clone)]
@@ -122,15 +134,28 @@ impl CallbackKeys {
 
     /// Lets its holder follow one submission's status until `expires`, in Unix seconds.
     pub fn ticket(&self, submission: SubmissionId, expires: i64) -> String {
-        self.signing.ticket(submission, expires)
+        self.signing.ticket(&format!("live|{submission}"), expires)
     }
 
     /// The expiry of an authentic ticket for this submission.
     pub fn verify_ticket(&self, submission: SubmissionId, ticket: &str) -> Option<i64> {
+        self.expiry(&format!("live|{submission}"), ticket)
+    }
+
+    /// Lets its holder download one file of one problem version, and so of one tenant, until `expires`, in Unix seconds.
+    pub fn file_url(&self, base: &str, version: Uuid, hash: FileHash, expires: i64) -> String {
+        let ticket = self.signing.ticket(&format!("file|{version}|{hash}"), expires);
+        format!("{}{FILES_PATH}{version}/{hash}?ticket={ticket}", base.trim_end_matches('/'))
+    }
+
+    /// The expiry of an authentic ticket for this file.
+    pub fn verify_file_ticket(&self, version: Uuid, hash: FileHash, ticket: &str) -> Option<i64> {
+        self.expiry(&format!("file|{version}|{hash}"), ticket)
+    }
+
+    fn expiry(&self, subject: &str, ticket: &str) -> Option<i64> {
         let expires = ticket.split_once('.')?.0.parse().ok()?;
-        self.all()
-            .any(|key| key.ticket(submission, expires).as_bytes().ct_eq(ticket.as_bytes()).into())
-            .then_some(expires)
+        self.all().any(|key| key.ticket(subject, expires).as_bytes().ct_eq(ticket.as_bytes()).into()).then_some(expires)
     }
 
     fn all(&self) -> impl Iterator<Item = &Key> {
@@ -145,10 +170,10 @@ impl fmt::Debug for CallbackKeys {
 }
 
 impl Key {
-    /// The word `live` keeps a ticket from being the tag of any callback.
-    fn ticket(&self, submission: SubmissionId, expires: i64) -> String {
+    /// The first word of the subject keeps a ticket from being one of another kind, or the tag of a callback.
+    fn ticket(&self, subject: &str, expires: i64) -> String {
         let mut mac = self.mac.clone();
-        mac.update(format!("v1|live|{submission}|{expires}").as_bytes());
+        mac.update(format!("v1|{subject}|{expires}").as_bytes());
         format!("{expires}.{}", hex::encode(mac.finalize().into_bytes()))
     }
 
@@ -323,6 +348,21 @@ mod tests {
         assert!(verified(&both, &url_of(&keys(OLD), CallbackKind::Finish)).is_ok());
         assert!(verified(&both, &url_of(&both, CallbackKind::Finish)).is_ok());
         assert_eq!(verified(&keys(OLD), &url_of(&both, CallbackKind::Finish)), Err(Rejection::UnknownKey));
+    }
+
+    #[test]
+    fn a_file_ticket_opens_one_file_of_one_version_also_after_a_rotation() {
+        let (version, hash) = (Uuid::from_u128(1), FileHash::of(b"data"));
+        let url = keys(OLD).file_url(&format!("{BASE}/"), version, hash, 1000);
+        let start = files_beside(&url_of(&keys(OLD), CallbackKind::Finish)).expect("a finish URL");
+        let ticket = url.strip_prefix(&format!("{start}{version}/{hash}?ticket=")).expect("form");
+        let both = keys(&format!("{NEW},{OLD}"));
+        assert_eq!(both.verify_file_ticket(version, hash, ticket), Some(1000));
+        assert_eq!(both.verify_file_ticket(Uuid::from_u128(2), hash, ticket), None);
+        assert_eq!(both.verify_file_ticket(version, FileHash::of(b"other"), ticket), None);
+        assert_eq!(both.verify_file_ticket(version, hash, &ticket.replacen("1000", "2000", 1)), None);
+        assert_eq!(both.verify_ticket(SubmissionId(version), ticket), None);
+        assert_eq!(keys(NEW).verify_file_ticket(version, hash, ticket), None);
     }
 
     #[test]

@@ -161,8 +161,10 @@ impl ControllerMonitor {
         let (engine, backoff) = (&self.engine, self.backoff());
         if let Some((fault, was_well)) = self.checked.clone() {
             let is_judger = self.own_fault.borrow().is_none().then(|| self.controller.is_judger());
+            let knows_icpc_rules = is_judger.and(self.controller.knows_icpc_rules());
             stored::change(&engine.pool, |model, now| {
                 model.is_judger = is_judger.unwrap_or(model.is_judger);
+                model.knows_icpc_rules = knows_icpc_rules.or(model.knows_icpc_rules);
                 model.checked(fault, was_well, backoff, now);
             })
             .await?;

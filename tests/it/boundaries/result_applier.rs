@@ -36,6 +36,7 @@ async fn at_controller(relay: &Relay) -> ToSend {
         submission,
         generation: Generation(1),
         body: String::new(),
+        definition: None,
         is_rescue: false,
     }
 }

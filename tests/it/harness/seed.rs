@@ -259,6 +259,7 @@ pub fn unknown_attempt(submission: SubmissionId, generation: i32) -> ToSend {
         submission,
         generation: Generation(generation),
         body: String::new(),
+        definition: None,
         is_rescue: false,
     }
 }

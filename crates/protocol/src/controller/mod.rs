@@ -148,6 +148,8 @@ pub struct Model {
     pub harmless_status: Option<u16>,
     /// The last check request that passed was answered by `judge-relay judger`, not by heng-controller.
     pub is_judger: bool,
+    /// Whether that judge knows the ICPC rules; none before the first such request.
+    pub knows_icpc_rules: Option<bool>,
     /// When a callback last arrived. Stored in a column of its own, like the next field.
     #[serde(skip)]
     pub last_heard_at: Option<Time>,

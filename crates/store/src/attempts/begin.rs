@@ -49,8 +49,10 @@ pub struct ToSend {
     pub judge_id: JudgeId,
     pub submission: SubmissionId,
     pub generation: Generation,
-    /// The canonical request text, without callback URLs.
+    /// The canonical request text, without callback URLs; or the short form, if there is a definition.
     pub body: String,
+    /// The definition of the problem's version as JSON, for the short form.
+    pub definition: Option<String>,
     /// Whether it repeats an attempt whose sender died. That does not count against the attempt budget.
     pub is_rescue: bool,
 }
@@ -72,9 +74,13 @@ pub struct AttemptRules {
 /// not, and the rows must not be read before they are locked.
 pub(super) const LOCK: &str = "select s.id from submissions s where s.id = any($1) order by s.id for update";
 
+/// A stored request, and the definition of its problem.
+type Texts = (String, Option<String>);
+
 type ReadTypes = (
     SqlUuid,
     StandingTypes,
+    Nullable<Text>,
     Nullable<Text>,
     Nullable<(Integer, Integer, Integer)>,
     Nullable<(SqlUuid, Text, Nullable<Text>)>,
@@ -85,6 +91,7 @@ struct ReadRow {
     id: Uuid,
     standing: StandingRow,
     body: Option<String>,
+    definition: Option<String>,
     facts: Option<(i32, i32, i32)>,
     live: Option<(Uuid, OrUnknown<AttemptState>, Option<String>)>,
 }
@@ -93,12 +100,13 @@ struct ReadRow {
 struct Locked {
     standing: Standing,
     body: Option<String>,
+    definition: Option<String>,
     /// Cases, CPU limit and compiler's CPU limit in milliseconds, if they were read at intake.
     facts: Option<(u32, u32, u32)>,
     live: Option<(JudgeId, AttemptState, Option<String>)>,
 }
 
-fn locked(ReadRow { id, standing, body, facts, live }: ReadRow) -> StoreResult<(Uuid, Locked)> {
+fn locked(ReadRow { id, standing, body, definition, facts, live }: ReadRow) -> StoreResult<(Uuid, Locked)> {
     let facts = facts.map(|(cases, cpu, compile)| (cases.unsigned_abs(), cpu.unsigned_abs(), compile.unsigned_abs()));
     let live = match live {
         Some((judge_id, state, entry)) => {
@@ -106,7 +114,7 @@ fn locked(ReadRow { id, standing, body, facts, live }: ReadRow) -> StoreResult<(
         }
         None => None,
     };
-    Ok((id, Locked { standing: standing.of_submission(id)?, body, facts, live }))
+    Ok((id, Locked { standing: standing.of_submission(id)?, body, definition, facts, live }))
 }
 
 /// A decided attempt, before its row is written.
@@ -172,7 +180,7 @@ async fn begin_fast(
 ) -> StoreResult<Option<Vec<ToSend>>> {
     let judge_ids: Vec<Uuid> = requests.iter().map(|_| Uuid::now_v7()).collect();
     let DeadlinePolicy { factor, queue_allowance, floor, ceiling } = rules.deadlines;
-    let bodies: Vec<(Uuid, String)> = statement::<(SqlUuid, Text)>(include_str!("begin_fast.sql"))
+    let bodies: Vec<(Uuid, Texts)> = statement::<(SqlUuid, (Text, Nullable<Text>))>(include_str!("begin_fast.sql"))
         .bind::<Array<SqlUuid>, _>(&judge_ids)
         .bind::<Array<SqlUuid>, _>(requests.iter().map(|request| request.submission.0).collect::<Vec<_>>())
         .bind::<Array<Integer>, _>(requests.iter().map(|request| request.generation.0).collect::<Vec<_>>())
@@ -185,11 +193,11 @@ async fn begin_fast(
         .bind::<Integer, _>(milliseconds(ceiling))
         .load(connection)
         .await?;
-    let mut bodies: HashMap<Uuid, String> = bodies.into_iter().collect();
+    let mut bodies: HashMap<Uuid, Texts> = bodies.into_iter().collect();
     let to_send = |(request, judge_id): (&JudgingRequest, Uuid)| {
-        let body = bodies.remove(&judge_id)?;
+        let (body, definition) = bodies.remove(&judge_id)?;
         let (submission, generation) = (request.submission, request.generation);
-        Some(ToSend { judge_id: JudgeId(judge_id), submission, generation, body, is_rescue: false })
+        Some(ToSend { judge_id: JudgeId(judge_id), submission, generation, body, definition, is_rescue: false })
     };
     Ok(requests.iter().zip(judge_ids).map(to_send).collect())
 }
@@ -292,6 +300,7 @@ fn plan(
         submission: request.submission,
         generation: request.generation,
         body,
+        definition: row.definition.take(),
         is_rescue,
     };
     Ok(Planned {

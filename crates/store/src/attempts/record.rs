@@ -94,20 +94,28 @@ async fn record_failed(
                 let retry = Retry { place: RetryPlace::Behind, ..rules.retry.counted_retry(used, most, random) };
                 again.push(Requeue { submission, cause: OutboxCause::NotSent, budget: BudgetChange::Keep, retry });
             }
-            _ => parks.push(Park {
-                submission: sent.submission,
-                generation: sent.generation,
-                boundary: "JudgeDispatcher",
-                cause_class: format!("refused_{}", sent.http_status.unwrap_or_default()),
-                summary: "the controller refused the request",
-                message: sent.outcome.message().unwrap_or_default().to_owned(),
-                event_id: None,
-            }),
+            _ => parks.push(park(sent)),
         }
     }
     transitions::forget_withdrawn(connection, &judge_ids).await?;
     transitions::requeue(connection, &again).await?;
     transitions::park(connection, &parks).await
+}
+
+fn park(sent: &Sent) -> Park {
+    let (cause_class, summary) = match sent.http_status {
+        Some(status) => (format!("refused_{status}"), "the controller refused the request"),
+        None => ("unusable_problem".to_owned(), "no request can be made for its problem"),
+    };
+    Park {
+        submission: sent.submission,
+        generation: sent.generation,
+        boundary: "JudgeDispatcher",
+        cause_class,
+        summary,
+        message: sent.outcome.message().unwrap_or_default().to_owned(),
+        event_id: None,
+    }
 }
 
 /// A progress update of an attempt.

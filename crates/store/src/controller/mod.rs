@@ -37,6 +37,11 @@ pub async fn read(pool: &Pool) -> StoreResult<(Model, Time)> {
     read_in(&*pool.get().await?).await
 }
 
+/// Whether the judge knows the ICPC rules; `None` until a replica has reached it.
+pub async fn knows_icpc_rules(pool: &Pool) -> StoreResult<Option<bool>> {
+    Ok(read(pool).await?.0.knows_icpc_rules)
+}
+
 pub(super) async fn read_in(connection: &AsyncPgConnection) -> StoreResult<(Model, Time)> {
     load(connection, READ).await
 }

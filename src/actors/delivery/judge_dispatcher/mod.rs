@@ -10,6 +10,7 @@ mod capacity;
 mod intake;
 mod notices;
 mod sending;
+mod short_form;
 
 use std::cell::{Cell, RefCell};
 use std::collections::HashSet;

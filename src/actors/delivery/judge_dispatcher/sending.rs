@@ -165,7 +165,19 @@ impl DispatcherState {
 
     /// Sends one attempt, and the check request if the answer leaves open whose fault it is. A panic is an unknown outcome.
     async fn send<'a>(&self, entry: &'a Entry, to_send: ToSend, read_at: Instant) -> (&'a Entry, Sent) {
-        let (started, ToSend { judge_id, submission, generation, body, .. }) = (Instant::now(), to_send);
+        let ToSend { judge_id, submission, generation, body, definition, .. } = to_send;
+        let ended = |outcome: SendOutcome, http_status, took| {
+            METRICS.dispatch_total.with_label_values(&[outcome_name(&outcome)]).inc();
+            (entry, Sent { judge_id, submission, generation, outcome, http_status, took })
+        };
+        let built = match definition {
+            Some(definition) => self.build_request(&body, &definition).await,
+            None => Ok(body),
+        };
+        let (body, started) = match built {
+            Ok(body) => (body, Instant::now()),
+            Err(why) => return ended(SendOutcome::Refused(why), None, Duration::ZERO),
+        };
         let known_fault = self.faults.borrow().blocking().cloned();
         KillPoint::Begun.pass();
         let answer = catch_item(self.controller.post(submission, generation, judge_id, &body)).await;
@@ -182,9 +194,7 @@ impl DispatcherState {
             self.engine.addresses.post_timed_out.tell(PostTimedOut);
         }
         let fault = if answer.needs_check() { self.fault_behind(&answer).await } else { None };
-        let outcome = answer.outcome(fault.as_ref());
-        METRICS.dispatch_total.with_label_values(&[outcome_name(&outcome)]).inc();
-        (entry, Sent { judge_id, submission, generation, outcome, http_status, took })
+        ended(answer.outcome(fault.as_ref()), http_status, took)
     }
 
     /// A job was accepted in spite of this fault, which ends it for all replicas.
