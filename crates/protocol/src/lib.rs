@@ -34,6 +34,7 @@ pub mod health;
 pub mod judger_status;
 pub mod named;
 pub mod position;
+pub mod problem;
 pub mod random;
 pub mod states;
 pub mod token;

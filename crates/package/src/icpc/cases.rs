@@ -1,0 +1,109 @@
+//! The cases of an ICPC package, and the settings of their groups.
+
+use std::collections::BTreeMap;
+
+use super::unsupported;
+use crate::draft::Case;
+use crate::tree::Tree;
+use crate::yaml::Settings;
+use crate::{Error, options, refuse, some_of};
+
+/// Keys of a group or a case, with the feature that they ask for.
+const UNSUPPORTED_KEYS: [(&str, &str); 6] = [
+    ("args", "arguments for the submission"),
+    ("max_score", "scoring"),
+    ("require_pass", "scoring"),
+    ("score_aggregation", "scoring"),
+    ("static_validation_score", "static validation"),
+    ("static_validator_args", "static validation"),
+];
+
+/// No verdict of a pass-fail problem depends on these.
+const HARMLESS_KEYS: &str = "accept_score description full_feedback hint input_validator_args input_validator_flags \
+                             input_visualizer_args on_reject output_visualizer_args range reject_score";
+
+/// These flags of the default grader accept a submission although a case has failed.
+const LENIENT_FLAGS: [&str; 3] = ["accept_if_any_accepted", "always_accept", "ignore_sample"];
+
+pub fn read(tree: &Tree, warnings: &mut Vec<String>) -> Result<Vec<Case>, Error> {
+    let paths = || tree.below("data/sample/").chain(tree.below("data/secret/"));
+    if let Some(path) = paths().find(|path| path.contains(".files/")) {
+        return Err(unsupported(path, "files beside the submission (.files)"));
+    }
+    let mut stems: Vec<&str> = paths().filter_map(|path| path.strip_suffix(".in")).collect();
+    stems.sort_by(|one, other| one.split('/').cmp(other.split('/')));
+    let case = |stem: &&str| Case {
+        name: stem["data/".len()..].to_owned(),
+        input: format!("{stem}.in"),
+        answer: format!("{stem}.ans"),
+    };
+    let cases: Vec<Case> = stems.iter().map(case).collect();
+    let unanswered = some_of(cases.iter().filter(|case| !tree.has(&case.answer)).map(|case| &*case.input));
+    if !unanswered.is_empty() {
+        refuse!(
+            "the answer is missing for {unanswered}; in an ICPC package it has the same name with .ans, and may be empty"
+        );
+    }
+    if cases.is_empty() {
+        refuse!(
+            "there is no case: an ICPC package has its .in and .ans files below data/sample and data/secret; to upload plain \
+             pairs, leave out problem.yaml"
+        );
+    }
+    let lacks_input = |path: &&str| path.strip_suffix(".ans").is_some_and(|stem| !tree.has(&format!("{stem}.in")));
+    let lone_answers = some_of(paths().filter(lacks_input));
+    if !lone_answers.is_empty() {
+        warnings.push(format!("these answers have no input and are not used: {lone_answers}"));
+    }
+    Ok(cases)
+}
+
+/// The validator's arguments, which must be the same for all cases. Adds keys without effect to `unknown`.
+pub fn arguments(tree: &Tree, cases: &[Case], unknown: &mut Vec<String>) -> Result<Vec<String>, Error> {
+    let mut by_file: BTreeMap<String, Option<Vec<String>>> = BTreeMap::new();
+    let mut first: Option<(&str, Vec<String>)> = None;
+    for case in cases {
+        let mut nearest = None;
+        for path in settings_of(case).filter(|path| tree.has(path)) {
+            if !by_file.contains_key(&path) {
+                by_file.insert(path.clone(), read_settings(tree, &path, unknown)?);
+            }
+            nearest = nearest.or_else(|| by_file.get(&path).cloned().flatten());
+        }
+        let arguments = nearest.unwrap_or_default();
+        let (name, expected) = first.get_or_insert_with(|| (&case.name, arguments.clone()));
+        if *expected != arguments {
+            refuse!(
+                "arguments that differ between cases are not supported: {name} has {expected:?}, and {} has {arguments:?}; give \
+                 all cases the same",
+                case.name
+            );
+        }
+    }
+    Ok(first.map(|(_, arguments)| arguments).unwrap_or_default())
+}
+
+/// The files that may have settings for a case, the nearest first.
+fn settings_of(case: &Case) -> impl Iterator<Item = String> {
+    let folders = case.input.rmatch_indices('/').map(|(at, _)| &case.input[..=at]);
+    let groups = folders.flat_map(|folder| [format!("{folder}test_group.yaml"), format!("{folder}testdata.yaml")]);
+    std::iter::once(format!("data/{}.yaml", case.name)).chain(groups)
+}
+
+/// Checks one such file, and returns its arguments for the validator.
+fn read_settings(tree: &Tree, path: &str, unknown: &mut Vec<String>) -> Result<Option<Vec<String>>, Error> {
+    let mut settings = Settings::read(tree, path)?;
+    if settings.text("grading")?.is_some_and(|grading| grading != "default") {
+        return Err(unsupported(&format!("{path}: grading"), "graders"));
+    }
+    let flags = settings.words("grader_flags")?.unwrap_or_default();
+    if let Some(flag) = flags.iter().find(|flag| LENIENT_FLAGS.contains(&flag.as_str())) {
+        return Err(unsupported(&format!("{path}: grader_flags"), &format!("graders ({flag})")));
+    }
+    let arguments = settings.words("output_validator_args")?.or(settings.words("output_validator_flags")?);
+    options::check_arguments(arguments.as_deref().unwrap_or_default())?;
+    let keys = settings.finish(&UNSUPPORTED_KEYS, HARMLESS_KEYS)?;
+    // The warning names only the first few, and a package may have thousands of such files.
+    unknown.extend(keys.into_iter().take(100_usize.saturating_sub(unknown.len())));
+    Ok(arguments)
+}

@@ -1,0 +1,132 @@
+//! Reads a problem from a folder or a zip: pairs of files, or an ICPC problem package.
+//!
+//! The result is a [`Definition`] and the files that it names. It depends only on the content, not on how that was packed.
+//! Everything here blocks. Test data is streamed, so memory is bounded.
+
+mod draft;
+mod flat_zip;
+mod icpc;
+mod options;
+mod pairs;
+mod programs;
+mod solutions;
+mod spool;
+mod text;
+mod tree;
+mod yaml;
+
+use std::fs::File;
+use std::io;
+use std::path::PathBuf;
+
+use judge_relay_protocol::problem::{CASES_MAX, Definition, UploadOptions};
+
+pub use self::options::check_options;
+pub use self::spool::PackageFile;
+use self::spool::Spool;
+use self::tree::Tree;
+
+/// Where the problem is.
+#[derive(Debug)]
+pub enum Input {
+    /// A folder or a zip that the operator named. The checker or interactor may be any file of this machine.
+    Local(PathBuf),
+    /// A zip from a client. Nothing else is opened.
+    Uploaded(File),
+}
+
+/// The most test data that a problem may have. The defaults are those of the judger.
+#[derive(Clone, Copy, Debug)]
+pub struct Bounds {
+    /// For the flat zip, and for each file in it.
+    pub packed_bytes: u64,
+    /// For all files in it together.
+    pub unpacked_bytes: u64,
+}
+
+impl Default for Bounds {
+    fn default() -> Bounds {
+        Bounds { packed_bytes: 256 << 20, unpacked_bytes: 1 << 30 }
+    }
+}
+
+/// A problem that is ready to be stored.
+#[derive(Debug)]
+pub struct Package {
+    pub definition: Definition,
+    /// Each file of the definition, once.
+    pub files: Vec<PackageFile>,
+    /// What the uploader should know: defaults that were taken, data that was converted, files that are not used.
+    pub warnings: Vec<String>,
+    content: File,
+}
+
+impl Package {
+    /// Fills the buffer with a part of one of the [`files`](Self::files).
+    pub fn read_at(&self, file: &PackageFile, offset: u64, buffer: &mut [u8]) -> io::Result<()> {
+        file.read_at(&self.content, offset, buffer)
+    }
+}
+
+#[derive(Debug, thiserror::Error)]
+pub enum Error {
+    /// The files or options are wrong, or need what we do not support.
+    #[error("{0}")]
+    Refused(String),
+    #[error("{0}")]
+    TooLarge(String),
+    #[error("a temporary file cannot be written; check TMPDIR and its free space: {0}")]
+    Io(#[from] io::Error),
+}
+
+/// Returns [`Error::Refused`] with a formatted message.
+macro_rules! refuse {
+    ($($message:tt)+) => {
+        return Err($crate::Error::Refused(format!($($message)+)))
+    };
+}
+pub(crate) use refuse;
+
+/// Reads and checks a problem. All that can be refused without the test data is refused before that is read.
+pub fn read(input: Input, options: &UploadOptions, bounds: &Bounds) -> Result<Package, Error> {
+    check_options(options)?;
+    let tree = Tree::open(input)?;
+    let (mut spool, mut warnings) = (Spool::new()?, Vec::new());
+    let draft = if tree.is_icpc_package() {
+        icpc::read(&tree, &mut warnings)?
+    } else {
+        pairs::read(&tree, options, &mut warnings)?
+    };
+    if draft.cases.len() > CASES_MAX {
+        refuse!("there are {} cases, and a problem may have {CASES_MAX}; join some of them", draft.cases.len());
+    }
+    let (time_ms, time_percent) = draft.time(options, &mut warnings)?;
+    let mut limits = draft.limits(time_ms, options)?;
+    let judging = draft.judging(&tree, options, &mut spool, &mut warnings)?;
+    let (solutions, skipped_solutions) = solutions::read(&tree, &mut spool)?;
+    let keeps_bytes = options.keep_bytes.unwrap_or(false);
+    let data = flat_zip::write(&tree, &draft.cases, keeps_bytes, bounds, &mut spool, &mut warnings)?;
+    limits.output_mib = draft.output_for(limits.output_mib, data.largest_answer, options, &mut warnings);
+    let definition = Definition {
+        limits,
+        time_percent,
+        policy: options.policy.unwrap_or(draft.defaults.policy),
+        cases: draft.cases.into_iter().map(|case| case.name).collect(),
+        data: data.hash,
+        judging,
+        solutions,
+        skipped_solutions,
+    };
+    let (content, files) = spool.finish();
+    Ok(Package { definition, files, warnings, content })
+}
+
+/// The first few names for a message, and how many more there are.
+fn some_of<'a>(names: impl IntoIterator<Item = &'a str>) -> String {
+    let mut names = names.into_iter();
+    let shown = names.by_ref().take(5).collect::<Vec<_>>().join(", ");
+    match names.count() {
+        0 => shown,
+        more => format!("{shown} and {more} more"),
+    }
+}

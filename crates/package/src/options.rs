@@ -1,0 +1,73 @@
+//! Checks the uploader's options, as far as that needs no files.
+
+use std::collections::BTreeMap;
+use std::ops::RangeInclusive;
+
+use judge_relay_protocol::problem::{MEMORY_MIB, OUTPUT_MIB, TIME_MS, UploadOptions, canonical_language};
+
+use crate::{Error, refuse};
+
+const FACTORS_MAX: usize = 32;
+const ARGUMENTS_MAX: usize = 32;
+const ARGUMENTS_BYTES_MAX: usize = 1024;
+
+/// [`read`](crate::read) calls this too. Call it earlier to refuse an upload before its transfer.
+pub fn check_options(options: &UploadOptions) -> Result<(), Error> {
+    let check = |name: &str, value: Option<u32>, range: RangeInclusive<u32>| match value {
+        Some(value) if !range.contains(&value) => {
+            refuse!("the option {name} must be from {} to {}, not {value}", range.start(), range.end())
+        }
+        _ => Ok(()),
+    };
+    check("time_limit_ms", options.time_limit_ms, TIME_MS)?;
+    check("memory_limit_mib", options.memory_limit_mib, MEMORY_MIB)?;
+    check("output_limit_mib", options.output_limit_mib, OUTPUT_MIB)?;
+    time_percent(options)?;
+    check_arguments(&arguments(options).unwrap_or_default())?;
+    let has_program = options.checker.is_some() || options.interactor.is_some();
+    if (has_program && options.comparison.is_some()) || (options.checker.is_some() && options.interactor.is_some()) {
+        refuse!("give only one of the options comparison, checker and interactor");
+    }
+    if options.convention.is_some() && !has_program {
+        refuse!("the option convention needs the option checker or interactor");
+    }
+    Ok(())
+}
+
+pub fn arguments(options: &UploadOptions) -> Option<Vec<String>> {
+    options.arguments.as_ref().map(|text| text.split_whitespace().map(str::to_owned).collect())
+}
+
+/// Arguments become a part of every request, and of a command line.
+pub fn check_arguments(arguments: &[String]) -> Result<(), Error> {
+    if arguments.len() > ARGUMENTS_MAX || arguments.join(" ").len() > ARGUMENTS_BYTES_MAX {
+        refuse!("there may be {ARGUMENTS_MAX} arguments, with {ARGUMENTS_BYTES_MAX} bytes together");
+    }
+    let is_odd = |word: &&String| word.is_empty() || word.contains(|c: char| c.is_whitespace() || c.is_control());
+    match arguments.iter().find(is_odd) {
+        Some(word) => refuse!("the argument {word:?} must be one word, without spaces or control characters"),
+        None => Ok(()),
+    }
+}
+
+/// The time factors in percent. A factor of 1 is left out, because it changes nothing.
+pub fn time_percent(options: &UploadOptions) -> Result<BTreeMap<String, u32>, Error> {
+    let mut factors = BTreeMap::new();
+    let items = options.time_factors.as_deref().unwrap_or_default().split([',', ';', '，']).map(str::trim);
+    for item in items.filter(|item| !item.is_empty()) {
+        let (language, factor) = item.split_once('=').unwrap_or_default();
+        let (language, factor) = (canonical_language(language.trim()), factor.trim().parse().unwrap_or(0.0_f64));
+        let is_name = (1..=64).contains(&language.len()) && language.bytes().all(|byte| byte.is_ascii_graphic());
+        if !is_name || !(0.1..=100.0).contains(&factor) {
+            refuse!("the option time_factors must look like java=2,python=3.5, with factors from 0.1 to 100");
+        }
+        if factors.insert(language.clone(), (factor * 100.0).round() as u32).is_some() {
+            refuse!("the option time_factors names {language} twice; keep one");
+        }
+        if factors.len() > FACTORS_MAX {
+            refuse!("the option time_factors may name {FACTORS_MAX} languages");
+        }
+    }
+    factors.retain(|_, percent| *percent != 100);
+    Ok(factors)
+}

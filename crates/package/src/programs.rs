@@ -1,0 +1,148 @@
+//! The language of a source file, and a checker or interactor as one source with its headers pasted in.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::fs::File;
+use std::io::Read;
+use std::path::Path;
+
+use judge_relay_protocol::problem::Program;
+use serde_json::Value;
+
+use crate::spool::Spool;
+use crate::tree::{Tree, split_extension, split_folder, unreadable};
+use crate::{Error, refuse, text};
+
+pub const HEADERS: [&str; 6] = ["h", "hh", "hpp", "hxx", "h++", "inc"];
+
+/// For a checker with its headers; `testlib.h` has a fifth of it.
+const SOURCE_BYTES_MAX: usize = 1 << 20;
+const HEADERS_MAX: usize = 64;
+
+pub type Options = BTreeMap<String, Value>;
+
+/// The language of a file, if the judger has it built in.
+pub fn language_of(path: &str) -> Option<&'static str> {
+    match split_extension(path).1 {
+        "C" => Some("cpp"),
+        extension => match extension.to_ascii_lowercase().as_str() {
+            "c" => Some("c"),
+            "cc" | "cpp" | "cxx" | "c++" => Some("cpp"),
+            "java" => Some("java"),
+            "py" | "py3" => Some("python"),
+            "rs" => Some("rust"),
+            _ => None,
+        },
+    }
+}
+
+/// The options with which the source runs, or why it cannot. ICPC packages expect newer standards than heng's defaults.
+pub fn options_for(tree: &Tree, path: &str, language: &str, source: &str) -> Result<Options, &'static str> {
+    let class = split_extension(split_folder(path).1).0;
+    let is_word = |c: char| c.is_ascii_alphanumeric() || c == '_';
+    let words = || source.split(|c| !is_word(c)).filter(|word| !word.is_empty());
+    let option = match language {
+        _ if source.contains('\0') => return Err("it is not a text file"),
+        "python" if source.lines().next().is_some_and(|line| line.contains("python2")) => return Err("it is Python 2"),
+        "java" if words().zip(words().skip(1)).any(|pair| pair == ("class", class)) => Some(("className", class)),
+        "c" if tree.is_icpc_package() => Some(("version", "gnu17")),
+        "cpp" if tree.is_icpc_package() => Some(("version", "gnu++20")),
+        "rust" if tree.is_icpc_package() => Some(("edition", "2021")),
+        _ => None,
+    };
+    Ok(option.into_iter().map(|(name, value)| (name.to_owned(), Value::from(value))).collect())
+}
+
+pub fn jury_program(tree: &Tree, path: &str, spool: &mut Spool, warnings: &mut Vec<String>) -> Result<Program, Error> {
+    let is_on_disk = tree.is_local && tree.find(path).is_none();
+    let mut paster = Paster { tree, is_on_disk, seen: BTreeSet::new(), bytes: 0, missing: BTreeSet::new() };
+    let Some(found) = paster.find(path) else { refuse!("the checker or interactor {path} is not among the files") };
+    let Some(language) = language_of(&found) else {
+        refuse!(
+            "the checker or interactor {path} must be a source in C, C++, Python 3, Java or Rust, with its extension"
+        );
+    };
+    let source = if matches!(language, "c" | "cpp") { paster.paste(&found)? } else { paster.read(&found)? };
+    let mut options = match options_for(tree, &found, language, &source) {
+        Ok(options) => options,
+        Err(why) => refuse!("the checker or interactor {path} is not supported: {why}"),
+    };
+    if paster.missing.remove("testlib.h") {
+        options.insert("testlib".to_owned(), Value::Bool(true));
+        warnings.push(format!("testlib.h is not beside {path}, so the judge must have its own"));
+    }
+    if !paster.missing.is_empty() {
+        let missing = crate::some_of(paster.missing.iter().map(String::as_str));
+        warnings.push(format!("{path} includes {missing}, which is not among the files; the compiler must have it"));
+    }
+    Ok(Program { language: language.to_owned(), options, source: spool.add(&source)? })
+}
+
+struct Paster<'a> {
+    tree: &'a Tree,
+    /// The program is not a part of the problem's files.
+    is_on_disk: bool,
+    seen: BTreeSet<String>,
+    bytes: usize,
+    missing: BTreeSet<String>,
+}
+
+impl Paster<'_> {
+    fn find(&self, path: &str) -> Option<String> {
+        if !self.is_on_disk {
+            return self.tree.find(path);
+        }
+        let (folder, name) = split_folder(path);
+        let file = Path::new(".").join(folder).canonicalize().ok()?.join(name);
+        file.to_str().filter(|_| file.is_file()).map(str::to_owned)
+    }
+
+    fn read(&mut self, path: &str) -> Result<String, Error> {
+        let text = if self.is_on_disk {
+            let mut bytes = Vec::new();
+            let read = File::open(path).and_then(|file| file.take(SOURCE_BYTES_MAX as u64 + 1).read_to_end(&mut bytes));
+            self.bytes += read.map_err(|error| unreadable(path, error))?;
+            text::decode(&bytes)
+        } else {
+            let text = self.tree.text(path, SOURCE_BYTES_MAX)?;
+            self.bytes += text.len();
+            text
+        };
+        self.seen.insert(path.to_owned());
+        if self.bytes > SOURCE_BYTES_MAX || self.seen.len() > HEADERS_MAX {
+            refuse!(
+                "with {path}, the checker or interactor has more than {SOURCE_BYTES_MAX} bytes or {HEADERS_MAX} files"
+            );
+        }
+        Ok(text)
+    }
+
+    /// The text of the file, in which each local header stands at its first `#include`.
+    fn paste(&mut self, path: &str) -> Result<String, Error> {
+        let mut pasted = String::new();
+        for line in self.read(path)?.lines() {
+            let directive = line.trim_start().strip_prefix('#').unwrap_or_default().trim_start();
+            match local_header(directive) {
+                Some(name) => match self.find(&format!("{}{name}", split_folder(path).0)) {
+                    Some(header) if self.seen.contains(&header) => {}
+                    Some(header) => pasted += &self.paste(&header)?,
+                    None => {
+                        pasted += &format!("#include \"{name}\"");
+                        self.missing.insert(name.to_owned());
+                    }
+                },
+                None if directive.split_whitespace().take(2).eq(["pragma", "once"]) => {}
+                None => pasted += line,
+            }
+            pasted.push('\n');
+        }
+        Ok(pasted)
+    }
+}
+
+fn local_header(directive: &str) -> Option<&str> {
+    let operand = directive.strip_prefix("include")?.trim_start();
+    if operand.starts_with("<testlib.h>") {
+        return Some("testlib.h");
+    }
+    Some(operand.strip_prefix('"')?.split_once('"')?.0).filter(|name| name.len() <= 400)
+}

@@ -1,0 +1,144 @@
+//! Lists the entries of a folder or a zip, within limits, and decodes their names.
+
+use std::fs::{self, File};
+use std::os::unix::ffi::OsStrExt;
+use std::os::unix::fs::FileExt;
+use std::path::{Path, PathBuf};
+use std::rc::Rc;
+
+use rawzip::{CompressionMethod, FileReader, ZipArchive, ZipArchiveEntryWayfinder};
+
+use super::{ENTRIES_MAX, PATH_BYTES_MAX, is_hidden, unreadable};
+use crate::{Error, Input, refuse};
+
+/// The first bytes of the archives that are not zips.
+const OTHER_ARCHIVES: [(&[u8], &str); 5] =
+    [(b"Rar!", "RAR"), (b"7z\xbc\xaf", "7z"), (b"\x1f\x8b", "gzip"), (b"\xfd7zXZ", "xz"), (b"BZh", "bzip2")];
+
+pub enum Entry {
+    File(Content),
+    /// A symbolic link, with its target.
+    Link(String),
+    /// A symbolic link, whose content is its target.
+    ZippedLink(Content),
+}
+
+#[derive(Clone)]
+pub struct Content {
+    pub place: Place,
+    pub size: u64,
+}
+
+#[derive(Clone)]
+pub enum Place {
+    Disk(Rc<Path>),
+    Zip { wayfinder: ZipArchiveEntryWayfinder, method: CompressionMethod, is_encrypted: bool },
+}
+
+/// An entry whose name is not yet decoded.
+struct Raw {
+    name: Vec<u8>,
+    is_marked_utf_8: bool,
+    entry: Entry,
+}
+
+type Zip = ZipArchive<FileReader>;
+type Listing = (Option<Zip>, Vec<(String, Entry)>);
+
+pub fn list(input: Input) -> Result<Listing, Error> {
+    let (zip, raw) = match input {
+        Input::Local(path) if path.is_dir() => (None, list_folder(&path)?),
+        Input::Local(path) => list_zip(File::open(&path).map_err(|error| unreadable(path.display(), error))?)?,
+        Input::Uploaded(file) => list_zip(file)?,
+    };
+    // Some names in GBK are valid UTF-8 too, so all names decide together.
+    let is_gbk = raw.iter().any(|one| !one.is_marked_utf_8 && str::from_utf8(&one.name).is_err());
+    let decoded = |Raw { name, is_marked_utf_8, entry }| {
+        (if is_gbk && !is_marked_utf_8 { from_gbk(&name) } else { name_of(&name) }, entry)
+    };
+    Ok((zip, raw.into_iter().map(decoded).collect()))
+}
+
+pub fn name_of(bytes: &[u8]) -> String {
+    str::from_utf8(bytes).map_or_else(|_| from_gbk(bytes), str::to_owned)
+}
+
+/// A name that is not GBK either is read as Western European, which keeps different names different.
+fn from_gbk(bytes: &[u8]) -> String {
+    let gbk = encoding_rs::GBK.decode_without_bom_handling_and_without_replacement(bytes);
+    gbk.unwrap_or_else(|| encoding_rs::WINDOWS_1252.decode_without_bom_handling(bytes).0).into_owned()
+}
+
+fn check_limits(count: usize, name: &[u8]) -> Result<(), Error> {
+    if count > ENTRIES_MAX {
+        let advice = "leave out what judging does not need";
+        return Err(Error::TooLarge(format!("there are more than {ENTRIES_MAX} files and folders; {advice}")));
+    }
+    if name.len() > PATH_BYTES_MAX {
+        let start = String::from_utf8_lossy(&name[..60]);
+        refuse!("the path that begins with {start:?} has more than {PATH_BYTES_MAX} bytes; shorten it");
+    }
+    Ok(())
+}
+
+fn list_zip(file: File) -> Result<(Option<Zip>, Vec<Raw>), Error> {
+    let mut start = [0; 8];
+    if file.read_exact_at(&mut start, 0).is_ok()
+        && let Some((_, kind)) = OTHER_ARCHIVES.iter().find(|(magic, _)| start.starts_with(magic))
+    {
+        refuse!("the file is packed with {kind}; unpack it, and make a zip");
+    }
+    // One header with the longest name, extra field and comment fits.
+    let mut buffer = vec![0; 256 << 10];
+    let Ok(zip) = ZipArchive::from_file(file, &mut buffer) else {
+        refuse!("the file is not a zip, or it was cut short")
+    };
+    let (mut entries, mut raw) = (zip.entries(&mut buffer), Vec::new());
+    while let Some(header) = entries.next_entry().map_err(|error| unreadable("the zip", error))? {
+        let mut name: Vec<u8> = header.file_path().as_ref().to_vec();
+        check_limits(raw.len() + 1, &name)?;
+        // Some programs mark a folder only by its mode.
+        if header.mode().value() & 0o170_000 == 0o040_000 {
+            name.push(b'/');
+        }
+        let (wayfinder, method, flags) = (header.wayfinder(), header.compression_method(), header.flags());
+        let content = Content {
+            place: Place::Zip { wayfinder, method, is_encrypted: flags.is_encrypted() },
+            // Much compressed data can unpack to nothing, and any number of entries can share it.
+            size: header.uncompressed_size_hint().max(header.compressed_size_hint() / 2),
+        };
+        let entry = if header.mode().is_symlink() { Entry::ZippedLink(content) } else { Entry::File(content) };
+        raw.push(Raw { name, is_marked_utf_8: flags.is_utf8(), entry });
+    }
+    Ok((Some(zip), raw))
+}
+
+fn list_folder(top: &Path) -> Result<Vec<Raw>, Error> {
+    let (mut raw, mut folders, mut count) = (Vec::new(), vec![PathBuf::new()], 0);
+    while let Some(folder) = folders.pop() {
+        let failed = |error: std::io::Error| unreadable(top.join(&folder).display(), error);
+        for found in fs::read_dir(top.join(&folder)).map_err(failed)? {
+            let found = found.map_err(failed)?;
+            if found.file_name().to_str().is_some_and(is_hidden) {
+                continue;
+            }
+            let path = folder.join(found.file_name());
+            count += 1;
+            check_limits(count, path.as_os_str().as_bytes())?;
+            // This does not follow links.
+            let metadata = found.metadata().map_err(failed)?;
+            let entry = if metadata.is_dir() {
+                folders.push(path);
+                continue;
+            } else if metadata.is_symlink() {
+                Entry::Link(name_of(fs::read_link(found.path()).map_err(failed)?.as_os_str().as_bytes()))
+            } else if metadata.is_file() {
+                Entry::File(Content { place: Place::Disk(found.path().into()), size: metadata.len() })
+            } else {
+                refuse!("{} is not a regular file; remove it", path.display());
+            };
+            raw.push(Raw { name: path.as_os_str().as_bytes().to_vec(), is_marked_utf_8: false, entry });
+        }
+    }
+    Ok(raw)
+}

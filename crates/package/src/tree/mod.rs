@@ -1,0 +1,229 @@
+//! The files of a folder or zip by path, without the traces of how they were packed.
+//!
+//! Paths have `/`, are in Unicode's composed form and have extensions in lower case. Hidden files and folders on top are
+//! gone, and links are resolved. A path is only a key: nothing is ever written to it.
+
+mod links;
+mod listing;
+
+use std::collections::BTreeMap;
+use std::fmt::Display;
+use std::fs::File;
+use std::io::Read;
+use std::ops::Bound;
+
+use flate2::read::DeflateDecoder;
+use rawzip::{CompressionMethod, FileReader, ZipArchive};
+use unicode_normalization::UnicodeNormalization;
+
+use self::listing::{Content, Entry, Place};
+use crate::{Error, Input, refuse, some_of, text};
+
+/// The most files and folders, counting those that a link to a folder repeats.
+const ENTRIES_MAX: usize = 20_000;
+const PATH_BYTES_MAX: usize = 400;
+
+/// A folder with one of these is an ICPC package.
+const PACKAGE_FILES: [&str; 2] = ["problem.yaml", "domjudge-problem.ini"];
+
+pub struct Tree {
+    zip: Option<ZipArchive<FileReader>>,
+    files: BTreeMap<String, Content>,
+    /// The folders above the problem, each with its `/`.
+    top: String,
+    /// Whether options may name other files of this machine.
+    pub is_local: bool,
+}
+
+impl Tree {
+    pub fn open(input: Input) -> Result<Tree, Error> {
+        let is_local = matches!(input, Input::Local(_));
+        let (zip, listed) = listing::list(input)?;
+        let mut tree = Tree { zip, files: BTreeMap::new(), top: String::new(), is_local };
+        let (mut files, mut links) = (BTreeMap::new(), BTreeMap::new());
+        for (name, entry) in listed {
+            let Some(path) = clean(&name)? else { continue };
+            if files.contains_key(&path) || links.contains_key(&path) {
+                refuse!("{path} is there twice; keep one");
+            }
+            let target = match entry {
+                Entry::File(content) => {
+                    files.insert(path, content);
+                    continue;
+                }
+                Entry::Link(target) => target,
+                Entry::ZippedLink(content) => listing::name_of(&tree.bytes(&path, &content, PATH_BYTES_MAX)?),
+            };
+            links.insert(path, target.nfc().collect());
+        }
+        let files = links::resolve(files, &links)?;
+        tree.top = top_of(&files)?;
+        for (path, content) in files {
+            let Some(path) = path.strip_prefix(&tree.top) else { continue };
+            if tree.files.insert(with_plain_extension(path), content).is_some() {
+                refuse!("{path} is there twice, with the extension in upper and in lower case; keep one");
+            }
+        }
+        Ok(tree)
+    }
+
+    pub fn is_icpc_package(&self) -> bool {
+        PACKAGE_FILES.iter().any(|name| self.has(name))
+            || ["output_validator/", "output_validators/"].iter().any(|folder| self.has_below(folder))
+    }
+
+    pub fn has(&self, path: &str) -> bool {
+        self.files.contains_key(path)
+    }
+
+    pub fn has_below(&self, folder: &str) -> bool {
+        self.below(folder).next().is_some()
+    }
+
+    /// The paths that begin with `folder`, which is empty or ends with `/`.
+    pub fn below<'a>(&'a self, folder: &'a str) -> impl Iterator<Item = &'a str> {
+        below(&self.files, folder).map(|(path, _)| path.as_str())
+    }
+
+    /// The file that a person means, who may have written `\`, `..` or the folders on top.
+    pub fn find(&self, written: &str) -> Option<String> {
+        let mut parts = Vec::new();
+        for part in written.split(['/', '\\']) {
+            match part {
+                "" | "." => {}
+                ".." => parts.truncate(parts.len().checked_sub(1)?),
+                _ => parts.push(part),
+            }
+        }
+        let top = format!("/{}", self.top);
+        let without = |count: usize| {
+            let is_top = count == 0 || top.ends_with(&format!("/{}/", parts[..count].join("/")));
+            let path = with_plain_extension(&parts[count..].join("/").nfc().collect::<String>());
+            (is_top && self.has(&path)).then_some(path)
+        };
+        (0..parts.len()).find_map(without)
+    }
+
+    /// Reading the file gives no more than this, and reads no more than twice this of the zip.
+    pub fn size(&self, path: &str) -> u64 {
+        self.files.get(path).map_or(0, |content| content.size)
+    }
+
+    pub fn reader(&self, path: &str) -> Result<Box<dyn Read + '_>, Error> {
+        self.reader_of(path, self.content(path)?)
+    }
+
+    /// The whole of a small text file.
+    pub fn text(&self, path: &str, bytes_max: usize) -> Result<String, Error> {
+        Ok(text::decode(&self.bytes(path, self.content(path)?, bytes_max)?))
+    }
+
+    fn content(&self, path: &str) -> Result<&Content, Error> {
+        self.files.get(path).ok_or_else(|| unreadable(path, "it does not exist"))
+    }
+
+    fn bytes(&self, path: &str, content: &Content, bytes_max: usize) -> Result<Vec<u8>, Error> {
+        if content.size > bytes_max as u64 {
+            refuse!("{path} must have at most {bytes_max} bytes");
+        }
+        let mut bytes = Vec::new();
+        self.reader_of(path, content)?.read_to_end(&mut bytes).map_err(|error| unreadable(path, error))?;
+        Ok(bytes)
+    }
+
+    fn reader_of(&self, path: &str, content: &Content) -> Result<Box<dyn Read + '_>, Error> {
+        match (&content.place, &self.zip) {
+            (Place::Disk(file), _) => {
+                Ok(Box::new(File::open(file).map_err(|error| unreadable(path, error))?.take(content.size)))
+            }
+            (Place::Zip { is_encrypted: true, .. }, _) => {
+                refuse!("{path} is encrypted; make the zip without a password")
+            }
+            (Place::Zip { wayfinder, method, .. }, Some(zip)) => {
+                let entry = zip.get_entry(*wayfinder).map_err(|error| unreadable(path, error))?;
+                // The verifying reader fails on a wrong checksum, and as soon as it passes the stated size.
+                match *method {
+                    CompressionMethod::STORE => Ok(Box::new(entry.verifying_reader(entry.reader()))),
+                    CompressionMethod::DEFLATE => {
+                        Ok(Box::new(entry.verifying_reader(DeflateDecoder::new(entry.reader()))))
+                    }
+                    other => refuse!("{path} is compressed with method {other}; make the zip with the method Deflate"),
+                }
+            }
+            (Place::Zip { .. }, None) => Err(unreadable(path, "its zip is missing")),
+        }
+    }
+}
+
+pub fn unreadable(path: impl Display, why: impl Display) -> Error {
+    Error::Refused(format!("{path} cannot be read: {why}"))
+}
+
+/// The folder, which is empty or ends with `/`, and the name.
+pub fn split_folder(path: &str) -> (&str, &str) {
+    path.split_at(path.rfind('/').map_or(0, |at| at + 1))
+}
+
+/// The path without its extension, and the extension without its dot.
+pub fn split_extension(path: &str) -> (&str, &str) {
+    path.rsplit_once('.').filter(|(_, extension)| !extension.contains('/')).unwrap_or((path, ""))
+}
+
+/// The deepest folder that holds all these paths.
+pub fn common_folder<'a>(paths: impl Iterator<Item = &'a str>) -> &'a str {
+    let narrow = |mut common: &'a str, folder: &'a str| {
+        while !folder.starts_with(common) {
+            common = split_folder(common.trim_end_matches('/')).0;
+        }
+        common
+    };
+    paths.map(|path| split_folder(path).0).reduce(narrow).unwrap_or_default()
+}
+
+fn below<'a, T>(map: &'a BTreeMap<String, T>, folder: &str) -> impl Iterator<Item = (&'a String, &'a T)> {
+    let from = map.range::<str, _>((Bound::Included(folder), Bound::Unbounded));
+    from.take_while(move |(path, _)| path.starts_with(folder))
+}
+
+/// What file managers and version control leave behind. `.timelimit` is DOMjudge's.
+fn is_hidden(name: &str) -> bool {
+    (name.starts_with('.') && name != ".timelimit")
+        || ["__MACOSX", "Thumbs.db", "desktop.ini", "Icon\r"].contains(&name)
+}
+
+/// `None` for a folder or a hidden file.
+fn clean(name: &str) -> Result<Option<String>, Error> {
+    let parts: Vec<&str> = name.split(['/', '\\']).filter(|part| !matches!(*part, "" | ".")).collect();
+    if parts.contains(&"..") {
+        refuse!("the path {name:?} leaves its folder; make the zip from inside the problem's folder");
+    }
+    if parts.is_empty() || name.ends_with(['/', '\\']) || parts.iter().any(|part| is_hidden(part)) {
+        return Ok(None);
+    }
+    if name.contains(char::is_control) {
+        refuse!("the path {name:?} has a control character; rename the file");
+    }
+    Ok(Some(parts.join("/").nfc().collect()))
+}
+
+/// `.C` stays, because it means C++.
+fn with_plain_extension(path: &str) -> String {
+    match split_extension(path) {
+        (_, "" | "C") => path.to_owned(),
+        (stem, extension) => format!("{stem}.{}", extension.to_ascii_lowercase()),
+    }
+}
+
+/// The folder of the one ICPC package, else the folder that holds everything.
+fn top_of(files: &BTreeMap<String, Content>) -> Result<String, Error> {
+    let paths = || files.keys().map(String::as_str);
+    let is_of_package = |(_, name): &(&str, &str)| PACKAGE_FILES.contains(&with_plain_extension(name).as_str());
+    let mut packages: Vec<&str> = paths().map(split_folder).filter(is_of_package).map(|(folder, _)| folder).collect();
+    packages.sort_unstable();
+    packages.dedup();
+    match packages.first() {
+        None => Ok(common_folder(paths()).to_owned()),
+        Some(first) if packages.iter().all(|folder| folder.starts_with(*first)) => Ok((*first).to_owned()),
+        Some(_) => refuse!("there are several problems, in {}; upload each by itself", some_of(packages)),
+    }
+}

@@ -1,0 +1,202 @@
+//! Uploaded problems: the definition of a version, and the requests that are made of it.
+//!
+//! A definition is stored as JSON and must open in every later version: add only fields with a default. Unknown fields are
+//! refused, so that an older replica never judges by a part of the rules.
+
+mod file_hash;
+pub mod icpc;
+mod options;
+pub mod request;
+pub mod stored;
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::ops::RangeInclusive;
+
+use serde::{Deserialize, Serialize};
+use utoipa::ToSchema;
+
+pub use self::file_hash::{FileHash, NotAFileHash};
+pub use self::options::UploadOptions;
+use crate::Verdict;
+use crate::named::named_enum;
+
+/// The processor times that a request may ask for.
+pub const TIME_MS: RangeInclusive<u32> = 200..=60_000;
+/// The memory that a request may ask for.
+pub const MEMORY_MIB: RangeInclusive<u32> = 4..=2048;
+/// The output limits that a request may ask for.
+pub const OUTPUT_MIB: RangeInclusive<u32> = 4..=128;
+/// The names of so many cases take three quarters of a request; the rest is for the source.
+pub const CASES_MAX: usize = 2_000;
+
+/// Everything that one version of a problem says. The same content gives an equal definition, and the same JSON.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(deny_unknown_fields)]
+pub struct Definition {
+    pub limits: Limits,
+    /// The time factors in percent, by [`canonical_language`]. Other languages have 100.
+    pub time_percent: BTreeMap<String, u32>,
+    pub policy: Policy,
+    /// The real names of the cases, in their order and without extension. There is at least one.
+    pub cases: Vec<String>,
+    /// A flat zip, in which the files of a case have the names of [`case_files`].
+    pub data: FileHash,
+    pub judging: Judging,
+    /// The solutions that came with the problem, by path.
+    pub solutions: Vec<Solution>,
+    pub skipped_solutions: Vec<SkippedSolution>,
+}
+
+impl Definition {
+    /// The time limit for a program in this language, which may have any of its names.
+    pub fn time_ms(&self, language: &str) -> u32 {
+        let percent = self.time_percent.get(&canonical_language(language)).copied().unwrap_or(100);
+        (self.limits.time_ms.saturating_mul(percent) / 100).clamp(*TIME_MS.start(), *TIME_MS.end())
+    }
+
+    /// All files that the version needs.
+    pub fn files(&self) -> BTreeSet<FileHash> {
+        let jury = self.judging.jury_program().map(|jury| jury.program.source);
+        self.solutions.iter().map(|solution| solution.program.source).chain(jury).chain([self.data]).collect()
+    }
+}
+
+/// The names of the input and the expected output in the flat zip, for an index of [`Definition::cases`]: 0 gives `1.in`.
+pub fn case_files(index: usize) -> (String, String) {
+    (format!("{}.in", index + 1), format!("{}.out", index + 1))
+}
+
+/// One name for all names of a built-in language; any other name in lower case.
+pub fn canonical_language(name: &str) -> String {
+    match name.to_ascii_lowercase().as_str() {
+        "cxx" | "c++" => "cpp",
+        "py" | "py3" | "python3" => "python",
+        other => other,
+    }
+    .to_owned()
+}
+
+/// The limits of the user's program for one case.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(deny_unknown_fields)]
+pub struct Limits {
+    pub time_ms: u32,
+    pub memory_mib: u32,
+    pub output_mib: u32,
+}
+
+named_enum! {
+    /// Which cases run: `all`, or with `fuse` those up to the first that is not accepted.
+    #[derive(ToSchema)]
+    #[schema(as = CasePolicy)]
+    pub enum Policy {
+        All = "all",
+        Fuse = "fuse",
+    }
+}
+
+named_enum! {
+    /// Whose rules hold for a comparison, a checker or an interactor: heng's (and testlib's), or those of ICPC packages.
+    #[derive(ToSchema)]
+    pub enum Convention {
+        Heng = "heng",
+        Icpc = "icpc",
+    }
+}
+
+/// What decides whether an output is right.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "snake_case", deny_unknown_fields)]
+pub enum Judging {
+    HengComparison,
+    IcpcComparison { arguments: Vec<String> },
+    Checker(JuryProgram),
+    Interactor(JuryProgram),
+}
+
+impl Judging {
+    pub fn jury_program(&self) -> Option<&JuryProgram> {
+        match self {
+            Judging::HengComparison | Judging::IcpcComparison { .. } => None,
+            Judging::Checker(jury) | Judging::Interactor(jury) => Some(jury),
+        }
+    }
+
+    /// Only our judger knows the ICPC rules; heng's would ignore them silently.
+    pub fn convention(&self) -> Convention {
+        match self {
+            Judging::HengComparison => Convention::Heng,
+            Judging::IcpcComparison { .. } => Convention::Icpc,
+            Judging::Checker(jury) | Judging::Interactor(jury) => jury.convention,
+        }
+    }
+}
+
+/// A checker or an interactor.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(deny_unknown_fields)]
+pub struct JuryProgram {
+    pub convention: Convention,
+    pub program: Program,
+    /// Empty with heng's convention. An argument is not empty, and has no white space and no control character.
+    pub arguments: Vec<String>,
+}
+
+/// One source file, in UTF-8.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(deny_unknown_fields)]
+pub struct Program {
+    pub language: String,
+    /// The request's `environment.options`, such as `className`, `version` or `testlib`: texts and booleans.
+    pub options: BTreeMap<String, serde_json::Value>,
+    pub source: FileHash,
+}
+
+/// A solution that `problems verify` judges.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(deny_unknown_fields)]
+pub struct Solution {
+    /// Its path below `submissions/`.
+    pub path: String,
+    pub label: Label,
+    pub program: Program,
+}
+
+/// A solution that cannot be verified.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+#[serde(deny_unknown_fields)]
+pub struct SkippedSolution {
+    /// Its path below `submissions/`.
+    pub path: String,
+    pub reason: String,
+}
+
+named_enum! {
+    /// The folder of a solution, which says what verdict it should get.
+    #[derive(ToSchema)]
+    #[schema(as = SolutionLabel)]
+    pub enum Label {
+        Accepted = "accepted",
+        WrongAnswer = "wrong_answer",
+        TimeLimitExceeded = "time_limit_exceeded",
+        RunTimeError = "run_time_error",
+        Rejected = "rejected",
+        BruteForce = "brute_force",
+    }
+}
+
+impl Label {
+    /// The format has no verdicts for memory, output or presentation, and no label for a program that does not compile.
+    pub fn agrees_with(self, verdict: Verdict) -> bool {
+        let is_crash =
+            matches!(verdict, Verdict::RuntimeError | Verdict::MemoryLimitExceeded | Verdict::OutputLimitExceeded);
+        match self {
+            Label::Accepted => verdict == Verdict::Accepted,
+            Label::WrongAnswer => matches!(verdict, Verdict::WrongAnswer | Verdict::PresentationError),
+            Label::TimeLimitExceeded => verdict == Verdict::TimeLimitExceeded,
+            Label::RunTimeError => is_crash,
+            Label::Rejected => verdict.is_eligible() && verdict != Verdict::Accepted,
+            Label::BruteForce => is_crash || verdict == Verdict::TimeLimitExceeded,
+        }
+    }
+}

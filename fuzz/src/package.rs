@@ -1,0 +1,70 @@
+//! The properties of the reader of problems.
+
+use std::collections::BTreeSet;
+use std::io::Write;
+
+use judge_relay_package::{Bounds, Error, Input, Package, read};
+use judge_relay_protocol::problem::{Definition, FileHash, UploadOptions};
+
+/// The paths and contents of files. A path `link -> target` stands for a symbolic link.
+pub type Files = Vec<(Vec<u8>, Vec<u8>)>;
+
+/// In this notation, which survives changes better than a zip, each line `@path` begins a file.
+pub fn files_of(notation: &[u8]) -> Files {
+    let mut files = Files::new();
+    for line in notation.split_inclusive(|byte| *byte == b'\n') {
+        match (line.strip_prefix(b"@"), files.last_mut()) {
+            (Some(path), _) => files.push((path.trim_ascii().to_vec(), Vec::new())),
+            (None, Some((_, content))) => content.extend(line),
+            (None, None) => {}
+        }
+    }
+    files
+}
+
+/// A zip without compression, whose names are exactly these bytes.
+pub fn zip(files: &Files) -> Vec<u8> {
+    let mut zip = rawzip::ZipArchiveWriter::new(Vec::new());
+    for (path, content) in files {
+        let (path, content, mode) = match path.windows(4).position(|part| part == b" -> ") {
+            Some(at) => (&path[..at], &path[at + 4..], 0o120_777),
+            None => (&path[..], &content[..], 0o100_644),
+        };
+        let entry = zip.new_file(rawzip::path::EntryPath::verbatim(path)).unix_permissions(mode);
+        let (mut entry, config) = entry.start().expect("a header");
+        let mut writer = config.wrap(&mut entry);
+        writer.write_all(content).expect("memory");
+        let (_, descriptor) = writer.finish().expect("memory");
+        entry.finish(descriptor).expect("memory");
+    }
+    zip.finish().expect("memory")
+}
+
+pub fn uploaded(zip: &[u8], options: &UploadOptions, bounds: &Bounds) -> Result<Package, Error> {
+    let mut file = tempfile::tempfile().expect("a temporary file");
+    file.write_all(zip).expect("room for it");
+    read(Input::Uploaded(file), options, bounds)
+}
+
+pub fn content(package: &Package, hash: FileHash) -> Vec<u8> {
+    let file = package.files.iter().find(|file| file.hash == hash).expect("the file is listed");
+    let mut bytes = vec![0; file.size as usize];
+    package.read_at(file, 0, &mut bytes).expect("it can be read");
+    bytes
+}
+
+/// Any upload is refused, or gives a definition that PostgreSQL can store, with exactly the files that it names.
+pub fn package(data: &[u8]) {
+    let bytes = if data.starts_with(b"PK") { data.to_vec() } else { zip(&files_of(data)) };
+    let bounds = Bounds { packed_bytes: 1 << 20, unpacked_bytes: 1 << 20 };
+    let package = match uploaded(&bytes, &UploadOptions::default(), &bounds) {
+        Err(Error::Refused(_) | Error::TooLarge(_)) => return,
+        other => other.expect("bad input is not a fault of the service"),
+    };
+    let json = serde_json::to_string(&package.definition).expect("JSON");
+    assert!(!json.replace("\\\\", "").contains("\\u0000") && !package.definition.cases.is_empty(), "{json}");
+    assert_eq!(serde_json::from_str::<Definition>(&json).expect("our own JSON"), package.definition);
+    let named = package.definition.files();
+    assert_eq!(package.files.len(), named.len());
+    assert_eq!(named.iter().map(|hash| FileHash::of(&content(&package, *hash))).collect::<BTreeSet<_>>(), named);
+}

@@ -1,0 +1,153 @@
+//! Archives as people make them, links, damage and zip bombs.
+
+use judge_relay_package::{Bounds, Error};
+use judge_relay_protocol::problem::{FileHash, UploadOptions};
+use serde_json::json;
+
+use super::properties::{Files, files_of, uploaded, zip};
+use super::{assert_refused, assert_warns, data, data_text, read, read_both};
+
+const PAIRS: &str = "@tests/测试.in\n1 2\n@tests/测试.out\n3\n@submissions/accepted/a.py\n# 求两个整数的和\npass\n";
+const PACKAGE: &str = "@problem.yaml\nvalidation: custom\nlimits:\n  memory: 99\n@.timelimit\n3\n@data/secret/测试.in\n1 2\n\
+                       @data/secret/测试.ans\n3\n@output_validators/v.cc\n#include \"v.h\"\n@output_validators/v.h\nint i;\n";
+
+fn gbk(text: &str) -> Vec<u8> {
+    let known: [(char, [u8; 2]); 9] = [
+        ('测', *b"\xb2\xe2"),
+        ('试', *b"\xca\xd4"),
+        ('求', *b"\xc7\xf3"),
+        ('两', *b"\xc1\xbd"),
+        ('个', *b"\xb8\xf6"),
+        ('整', *b"\xd5\xfb"),
+        ('数', *b"\xca\xfd"),
+        ('的', *b"\xb5\xc4"),
+        ('和', *b"\xba\xcd"),
+    ];
+    let bytes = |c: char| known.iter().find(|(one, _)| *one == c).map_or(vec![c as u8], |(_, pair)| pair.to_vec());
+    text.chars().flat_map(bytes).collect()
+}
+
+fn refusal(zip: &[u8], bounds: &Bounds) -> Error {
+    uploaded(zip, &UploadOptions::default(), bounds).unwrap_err()
+}
+
+#[test]
+fn every_way_to_pack_a_problem_gives_the_same_definition() {
+    for plain in [PAIRS, PACKAGE] {
+        let changed = |path: fn(&str) -> String, content: fn(&str) -> Vec<u8>| -> Files {
+            let text = |bytes| String::from_utf8(bytes).unwrap();
+            let files = files_of(plain.as_bytes()).into_iter();
+            files.map(|(name, bytes)| (path(&text(name)).into_bytes(), content(&text(bytes)))).collect()
+        };
+        let upper_case = |path: &str| match path.rsplit_once('.') {
+            Some((stem, extension)) if !stem.is_empty() => format!("{stem}.{}", extension.to_uppercase()),
+            _ => path.to_owned(),
+        };
+        let utf_16 = |text: &str| format!("\u{feff}{text}").encode_utf16().flat_map(u16::to_le_bytes).collect();
+        let litter = files_of(b"@__MACOSX/a/._9.in\n@.DS_Store\n@a/b/.git/9.in\n@Thumbs.db\n");
+        let variants = [
+            [changed(|path| format!("a/b/{path}"), |text| text.into()), litter].concat(),
+            changed(|path| format!("top/{path}").replace('/', "\\"), |text| text.into()),
+            changed(upper_case, |text| text.into()),
+            changed(|path| format!("./{path}"), |text| text.replace('\n', "\r\n").into()),
+            changed(str::to_owned, |text| format!("\u{feff}{text}").into()),
+            changed(str::to_owned, utf_16),
+            files_of(&gbk(plain)),
+            files_of(plain.as_bytes()).into_iter().rev().collect(),
+        ];
+        let expected = read(plain).definition;
+        for (number, files) in variants.iter().enumerate() {
+            assert_eq!(read_both(files, json!({})).unwrap().definition, expected, "variant {number}");
+        }
+    }
+    assert_eq!(read("@e\u{301}.in\n@\u{e9}.out\n").definition.cases, ["é"]);
+}
+
+#[test]
+fn the_second_byte_of_a_chinese_character_is_no_backslash() {
+    let files = files_of(b"@top\\\xd5\x5c.in\n@top\\\xd5\x5c.out\n");
+    assert_eq!(read_both(&files, json!({})).unwrap().definition.cases, ["誠"]);
+}
+
+#[test]
+fn line_ends_are_converted_across_chunks_but_never_in_binary_or_kept_data() {
+    let pair = |input: &[u8]| vec![(b"1.in".to_vec(), input.to_vec()), (b"1.out".to_vec(), Vec::new())];
+    let packed = |input: &[u8], fields| read_both(&pair(input), fields).unwrap();
+    // Lines of an odd length, so that some chunk ends between CR and LF.
+    let unix: String = (0..70_000).map(|n| format!("{:03}\n", n * 7919 % 997)).collect();
+    let windows = packed(unix.replace('\n', "\r\n").as_bytes(), json!({}));
+    assert_eq!(windows.definition, packed(unix.as_bytes(), json!({})).definition);
+    assert_warns(&windows, "converted in 1.in");
+    for (input, fields) in
+        [(&b"a\rb\r"[..], json!({})), (b"\0\r\n", json!({})), (b"\xef\xbb\xbfa\r\n", json!({"keep_bytes": true}))]
+    {
+        assert_eq!(data(&packed(input, fields))[0].1, input);
+    }
+}
+
+#[test]
+fn links_are_followed_inside_the_problem_only() {
+    let package = read("@a/1.in\nx\n@a/1.out -> ../b/1.in\n@b -> a\n@c/2.in -> ../b/./1.out\n@c/2.out\ny\n");
+    assert_eq!(package.definition.cases, ["a/1", "b/1", "c/2"]);
+    assert_eq!(data_text(&package), "@1.in\nx\n@1.out\nx\n@2.in\nx\n@2.out\nx\n@3.in\nx\n@3.out\ny\n");
+    for (links, expected) in [
+        ("@1.out -> ../1.in", "the link 1.out leads out"),
+        ("@1.out -> /1.in", "the link 1.out leads out"),
+        ("@1.out -> gone", "leads to gone, which is missing"),
+        ("@1.out -> 1.out", "loop"),
+        ("@a/up -> ..", "loop"),
+        ("@a/x -> ../b\n@b/y -> ../a", "loop"),
+    ] {
+        assert_refused(&format!("@1.in\n{links}\n"), json!({}), expected);
+    }
+    let doubling: String = (0..20).map(|n| format!("@{n}/a -> ../{0}\n@{n}/b -> ../{0}\n", n + 1)).collect();
+    assert_refused(&format!("{doubling}@20/1.in\n"), json!({}), "more than 20000 files");
+}
+
+#[test]
+fn odd_and_damaged_archives_are_refused_with_the_cause() {
+    let of = |notation: &str| zip(&files_of(notation.as_bytes()));
+    let sound = of("@1.in\ncontent\n@1.out\n");
+    let header = sound.windows(4).position(|part| part == b"PK\x01\x02").unwrap();
+    let changed = |at: usize, byte: u8| [&sound[..at], &[byte], &sound[at + 1..]].concat();
+    for (zip, expected) in [
+        (Vec::new(), "not a zip"),
+        (sound[..header].to_vec(), "cut short"),
+        (b"Rar!\x1a\x07\x01\x00".to_vec(), "packed with RAR"),
+        (changed(sound.windows(7).position(|part| part == b"content").unwrap(), b'C'), "1.in cannot be read"),
+        (changed(header + 8, 1), "1.in is encrypted"),
+        (changed(header + 10, 14), "with the method Deflate"),
+        // It states a smaller size than it has.
+        (changed(header + 24, 1), "1.in cannot be read"),
+        (of("@../1.in\n"), "leaves its folder"),
+        (of("@1.in\n@./1.in\n"), "1.in is there twice"),
+        (of("@1.in\n@1.IN\n"), "is there twice"),
+        (of("@a\0b.in\n"), "control character"),
+        (of(&format!("@{}.in\n", "a".repeat(400))), "more than 400 bytes"),
+        (of("@a/problem.yaml\n@b/problem.yaml\n"), "several problems, in a/, b/"),
+    ] {
+        let error = refusal(&zip, &Bounds::default());
+        assert!(matches!(&error, Error::Refused(message) if message.contains(expected)), "{expected}: {error:?}");
+    }
+}
+
+#[test]
+fn too_much_data_is_refused() {
+    let bounds = Bounds { packed_bytes: 1000, unpacked_bytes: 4000 };
+    let cases = |count: u8, content: fn(u8) -> Vec<u8>| {
+        let case = |n| [(format!("{n}.in").into_bytes(), content(n)), (format!("{n}.out").into_bytes(), Vec::new())];
+        zip(&(0..count).flat_map(case).collect())
+    };
+    let random = |n: u8| (0..20).flat_map(|part| FileHash::of(&[n, part]).0).collect();
+    let hidden = zip(&(0..=20_000).map(|n| (format!(".{n}").into_bytes(), Vec::new())).collect());
+    for (zip, expected) in [
+        (cases(1, |_| vec![0; 1001]), "0.in has more than 1000 bytes"),
+        (cases(5, |_| vec![0; 1000]), "has more than 4000 bytes"),
+        (cases(2, random), "more than 1000 bytes as a zip"),
+        (hidden, "more than 20000 files"),
+    ] {
+        let error = refusal(&zip, &bounds);
+        assert!(matches!(&error, Error::TooLarge(message) if message.contains(expected)), "{expected}: {error:?}");
+    }
+    uploaded(&cases(3, |_| vec![0; 1000]), &UploadOptions::default(), &bounds).unwrap();
+}

@@ -1,0 +1,143 @@
+//! ICPC packages in both formats: what is read, and what is refused.
+
+use judge_relay_protocol::problem::{Convention, Judging, Limits, Policy};
+use serde_json::json;
+
+use super::{assert_refused, assert_warns, data_text, jury_source, read, read_with};
+
+/// A package with one case, this `problem.yaml` and whatever files follow that.
+fn package(rest: &str) -> String {
+    format!("@data/secret/1.in\n@data/secret/1.ans\n@problem.yaml\n{rest}\n")
+}
+
+fn comparison(arguments: &str) -> Judging {
+    Judging::IcpcComparison { arguments: arguments.split_whitespace().map(str::to_owned).collect() }
+}
+
+#[test]
+fn cases_are_samples_then_secrets_in_lexicographic_order() {
+    let names = ["sample/z", "secret/10", "secret/2", "secret/g/1", "secret/g-2"];
+    let cases = names.map(|name| format!("@data/{name}.in\n@data/{name}.ans\n")).concat();
+    let others = "@data/invalid_input/1.in\n@data/sample/2.interaction\n@data/sample/z.out\nno\n@statement/1.in\n";
+    let package = read(&format!("@problem.yaml\n# only a comment\n{cases}{others}"));
+    let definition = &package.definition;
+    assert_eq!(definition.cases, names);
+    assert!(!data_text(&package).contains("no"));
+    assert_eq!(definition.limits, Limits { time_ms: 2000, memory_mib: 2048, output_mib: 8 });
+    assert_eq!((definition.policy, &definition.judging), (Policy::Fuse, &comparison("")));
+}
+
+#[test]
+fn the_time_limit_comes_from_the_first_place_that_has_one() {
+    let places = ["limits: {time_limit: 0.3}\n", "@domjudge-problem.ini\ntimelimit = '4' ; s\n", "@.timelimit\n1.5\n"];
+    let time = |from: usize, fields| read_with(&package(&places[from..].concat()), fields).definition.limits.time_ms;
+    assert_eq!([0, 1, 2, 3].map(|from| time(from, json!({}))), [300, 4000, 1500, 2000]);
+    assert_eq!(time(0, json!({"time_limit_ms": 700})), 700);
+    let limits = read_with(&package("limits: {memory: 4096, output: 16}"), json!({"memory_limit_mib": 64}));
+    assert_eq!(limits.definition.limits, Limits { time_ms: 2000, memory_mib: 64, output_mib: 16 });
+}
+
+#[test]
+fn arguments_come_from_the_problem_and_the_nearest_group() {
+    let legacy = "validator_flags: case_sensitive\nstray: 1\nlimits: {code: 8}\n@data/testdata.yaml\noutput_validator_flags: no\n\
+                  @data/secret/testdata.yaml\noutput_validator_flags: float_tolerance 1e-6\non_reject: break";
+    let read_legacy = read(&package(legacy));
+    assert_eq!(read_legacy.definition.judging, comparison("case_sensitive float_tolerance 1e-6"));
+    assert_warns(&read_legacy, "no effect: problem.yaml: stray, problem.yaml: limits.code");
+    let current = "problem_format_version: 2025-09\n@data/secret/test_group.yaml\noutput_validator_args: [no]\n\
+                   @data/secret/1.yaml\noutput_validator_args: [float_tolerance, 1.0e-4]";
+    assert_eq!(read(&package(current)).definition.judging, comparison("float_tolerance 1.0e-4"));
+    let replaced = read_with(&package(current), json!({"comparison": "heng"}));
+    assert_eq!(replaced.definition.judging, Judging::HengComparison);
+    assert_warns(&replaced, "arguments are not used: float_tolerance");
+}
+
+#[test]
+fn a_validator_is_one_source_with_each_header_once() {
+    let validator = "@output_validators/v/v.C\n#include <set>\n#include \"a.h\"\n # include \"lib/b.h\"\nmain\n\
+                     @output_validators/v/a.h\n#pragma once\n#include \"lib/b.h\"\na\n\
+                     @output_validators/v/lib/b.h\n#include \"../a.h\"\nb\n@output_validators/v/README";
+    let custom = read(&package(&format!("validation: custom\nvalidator_flags: x\n{validator}")));
+    let Judging::Checker(jury) = &custom.definition.judging else { panic!("{custom:?}") };
+    assert_eq!((jury.convention, &*jury.program.language, &*jury.arguments[0]), (Convention::Icpc, "cpp", "x"));
+    assert_eq!(jury_source(&custom).split_whitespace().collect::<Vec<_>>(), ["#include", "<set>", "b", "a", "main"]);
+    let unused = read(&package(validator));
+    assert_eq!(unused.definition.judging, comparison(""));
+    assert_warns(&unused, "output_validators/ is not used");
+
+    for kind in ["type: [pass-fail, interactive]", "type: pass-fail interactive", "validation: custom interactive"] {
+        let files = package(&format!("problem_format_version: 2023-07-draft\n{kind}\n@output_validator/deeper/v.py"));
+        assert!(matches!(read(&files).definition.judging, Judging::Interactor(_)), "{kind}");
+        assert_refused(&files, json!({"comparison": "heng"}), "the package is interactive");
+    }
+}
+
+#[test]
+fn what_we_do_not_support_is_refused_by_name() {
+    for (rest, expected) in [
+        ("type: scoring", "type asks for scoring"),
+        ("validation: custom score", "validation asks for scoring"),
+        ("scoring: {objective: min}", "scoring asks for scoring"),
+        ("type: [interactive, multi-pass]", "several passes"),
+        ("type: submit-answer", "submit-answer"),
+        ("type: puzzle", "unknown word \"puzzle\""),
+        ("problem_format_version: 2031-01", "problem_format_version must be"),
+        ("constants: {n: 1}", "constants"),
+        ("allow_file_writing: true", "allow_file_writing"),
+        ("languages: [c, cpp]", "languages"),
+        ("@graders/g.py", "graders/"),
+        ("@include/cpp/a.h", "include/"),
+        ("@static_validator/s.py", "static_validator/"),
+        ("@data/secret/1.files/a.txt", "data/secret/1.files/a.txt"),
+        ("@data/secret/1.yaml\nargs: [a]", "data/secret/1.yaml: args"),
+        ("@data/testdata.yaml\ngrading: custom", "grading asks for graders"),
+        ("@data/testdata.yaml\ngrader_flags: ignore_sample", "ignore_sample"),
+        ("@data/secret/test_group.yaml\nmax_score: 50", "max_score asks for scoring"),
+        (
+            "@data/secret/2.in\n@data/secret/2.ans\n@data/secret/2.yaml\noutput_validator_args: [a]",
+            "differ between cases",
+        ),
+        ("@data/secret/1.yaml\noutput_validator_args: [a b]", "must be one word"),
+        ("@domjudge-problem.ini\nspecial_compare=float", "special_compare"),
+        ("validation: custom", "asks for a validator"),
+        ("@output_validator/build\n@output_validator/v.cc", "output_validator/build asks for a build or run script"),
+        ("@output_validator/a.cc\n@output_validator/b.kt", "several validators, or several sources"),
+        ("@output_validator/v.kt", "output_validator/v.kt must be a source in"),
+        ("@output_validator/v.py\n#!/usr/bin/python2", "Python 2"),
+        ("limits: {memory: 4096}", "limits.memory must be a number of MiB from 4 to 2048"),
+        ("@.timelimit\n1,5", ".timelimit must be a number of seconds from 0.2 to 60"),
+        ("@data/secret/2.in\n@data/secret/2.out", "the answer is missing for data/secret/2.in"),
+        ("name: a\nname: [", "problem.yaml cannot be read as YAML: line"),
+        ("type: scoring\ntype: pass-fail", "is there twice"),
+        ("name: a\n---\ntype: scoring", "several documents"),
+        ("a: &a [1, 1]\nb: [*a, *a]", "line 2: aliases"),
+        (&format!("a: {}{}", "[".repeat(99), "]".repeat(99)), "nested too deeply"),
+    ] {
+        assert_refused(&package(rest), json!({}), expected);
+    }
+    read(&package("allow_file_writing: false\nlanguages: all\nconstants:\n@include/.gitkeep"));
+}
+
+#[test]
+fn solutions_that_cannot_be_judged_are_listed_with_the_reason() {
+    let solutions = [
+        "accepted/a.c\n",
+        "accepted/folder/b.rs\n",
+        "accepted/old.py\n#!/usr/bin/env python2\n",
+        "accepted/two/a.py\n",
+        "accepted/two/b.py\n",
+        "brute_force/slow.java\nclass Main {} // not the class slower\n",
+        "slow_accepted/a.c\n",
+        "submissions.yaml\naccepted/a.c:\n  permitted: [AC, TLE]\n",
+    ];
+    let definition = read(&package(&solutions.map(|one| format!("@submissions/{one}")).concat())).definition;
+    let judged: Vec<_> = definition.solutions.iter().map(|one| (&one.path, one.label, &one.program.options)).collect();
+    let expected = json!([
+        ["accepted/a.c", "accepted", {"version": "gnu17"}],
+        ["accepted/folder", "accepted", {"edition": "2021"}],
+        ["brute_force/slow.java", "brute_force", {}],
+    ]);
+    assert_eq!(json!(judged), expected);
+    let skipped: Vec<_> = definition.skipped_solutions.iter().map(|one| &one.path).collect();
+    assert_eq!(skipped, ["accepted/old.py", "accepted/two", "slow_accepted/a.c", "submissions.yaml"]);
+}

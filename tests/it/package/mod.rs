@@ -1,0 +1,93 @@
+//! Problems as folders and zips: how they are read, and `problems verify`. Files are written as in `properties::files_of`.
+
+mod archives;
+mod icpc;
+mod pairs;
+#[path = "../../../fuzz/src/package.rs"]
+pub mod properties;
+mod verify;
+
+use std::ffi::OsStr;
+use std::fs;
+use std::io::Read;
+use std::os::unix::ffi::OsStrExt;
+
+use judge_relay_package::{Bounds, Error, Input, Package};
+use judge_relay_protocol::problem::UploadOptions;
+use serde_json::{Value, json};
+use tempfile::TempDir;
+
+use self::properties::{Files, content, files_of, uploaded, zip};
+
+fn options(fields: Value) -> UploadOptions {
+    serde_json::from_value(fields).unwrap()
+}
+
+fn folder(files: &Files) -> TempDir {
+    let folder = tempfile::tempdir().unwrap();
+    for (path, content) in files {
+        let link = str::from_utf8(path).ok().and_then(|path| path.split_once(" -> "));
+        let path = folder.path().join(OsStr::from_bytes(link.map_or(&path[..], |(link, _)| link.as_bytes())));
+        fs::create_dir_all(path.parent().unwrap()).unwrap();
+        match link {
+            Some((_, target)) => std::os::unix::fs::symlink(target, path).unwrap(),
+            None => fs::write(path, content).unwrap(),
+        }
+    }
+    folder
+}
+
+/// Reads the files as a folder and as a zip, which must agree.
+fn read_both(files: &Files, fields: Value) -> Result<Package, Error> {
+    let (options, bounds, folder) = (options(fields), Bounds::default(), folder(files));
+    let local = judge_relay_package::read(Input::Local(folder.path().into()), &options, &bounds);
+    let zipped = uploaded(&zip(files), &options, &bounds);
+    match (&local, &zipped) {
+        (Ok(local), Ok(zipped)) => {
+            assert_eq!((&local.definition, &local.warnings), (&zipped.definition, &zipped.warnings))
+        }
+        (Err(local), Err(zipped)) => assert_eq!(local.to_string(), zipped.to_string()),
+        _ => panic!("the folder gives {local:?}, and the zip {zipped:?}"),
+    }
+    zipped
+}
+
+fn read_with(notation: &str, fields: Value) -> Package {
+    read_both(&files_of(notation.as_bytes()), fields).unwrap_or_else(|error| panic!("{error}, for\n{notation}"))
+}
+
+fn read(notation: &str) -> Package {
+    read_with(notation, json!({}))
+}
+
+#[track_caller]
+fn assert_refused(notation: &str, fields: Value, expected: &str) {
+    let message = read_both(&files_of(notation.as_bytes()), fields).expect_err(notation).to_string();
+    assert!(message.contains(expected), "{message:?} lacks {expected:?}, for\n{notation}");
+}
+
+#[track_caller]
+fn assert_warns(package: &Package, expected: &str) {
+    assert!(package.warnings.iter().any(|warning| warning.contains(expected)), "{:?}", package.warnings);
+}
+
+/// The names and contents in the flat zip.
+fn data(package: &Package) -> Vec<(String, Vec<u8>)> {
+    let archive = rawzip::ZipArchive::from_slice(content(package, package.definition.data)).unwrap();
+    let mut files = Vec::new();
+    for header in archive.entries().map(Result::unwrap) {
+        let (entry, mut bytes) = (archive.get_entry(header.wayfinder()).unwrap(), Vec::new());
+        entry.verifying_reader(flate2::read::DeflateDecoder::new(entry.data())).read_to_end(&mut bytes).unwrap();
+        files.push((String::from_utf8(header.file_path().as_ref().to_vec()).unwrap(), bytes));
+    }
+    files
+}
+
+/// The same in the notation of the tests.
+fn data_text(package: &Package) -> String {
+    data(package).into_iter().map(|(name, bytes)| format!("@{name}\n{}", String::from_utf8(bytes).unwrap())).collect()
+}
+
+fn jury_source(package: &Package) -> String {
+    String::from_utf8(content(package, package.definition.judging.jury_program().unwrap().program.source)).unwrap()
+}

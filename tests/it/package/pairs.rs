@@ -1,0 +1,121 @@
+//! The plain layout, and the uploader's options.
+
+use std::fs;
+
+use judge_relay_package::{Bounds, Input};
+use judge_relay_protocol::problem::{Definition, FileHash, Judging};
+use serde_json::json;
+
+use super::properties::{files_of, uploaded, zip};
+use super::{assert_refused, assert_warns, data_text, folder, jury_source, options, read, read_both, read_with};
+
+const PAIR: &str = "@1.in\n@1.out\n";
+
+#[test]
+fn cases_are_in_natural_order_under_short_names() {
+    let package = read("@t/10.in\nc\n@t/10.ans\nC\n@t/2.in\nb\n@t/2.out\nB\n@t/01.in\n@t/01.out\n@t/3.out\n@spj.cpp\n");
+    assert_eq!(package.definition.cases, ["01", "2", "10"]);
+    assert_eq!(data_text(&package), "@1.in\n@1.out\n@2.in\nb\n@2.out\nB\n@3.in\nc\n@3.out\nC\n");
+    assert_warns(&package, "not used: spj.cpp, t/3.out");
+    assert_warns(&package, "no time limit");
+    let names = ["a2/9", "a2/10", "A10/1", "b", "b99999999999999999999999", "b100000000000000000000000"];
+    assert_eq!(read(&names.map(|name| format!("@{name}.in\n@{name}.out\n")).concat()).definition.cases, names);
+}
+
+/// Stored definitions must open for ever.
+#[test]
+fn the_definition_keeps_its_json() {
+    let files = "@1.in\n@1.out\n@c.py\npass\n@submissions/accepted/A.java\nclass A {}\n@submissions/accepted/a.go\n";
+    let fields = json!({
+        "time_limit_ms": 500, "memory_limit_mib": 32, "time_factors": "Java=2, py3=3.5, c=1", "policy": "fuse",
+        "checker": "c.py", "convention": "icpc", "arguments": " a  b",
+    });
+    let package = read_with(files, fields);
+    let stored = json!({
+        "limits": {"time_ms": 500, "memory_mib": 32, "output_mib": 64},
+        "time_percent": {"java": 200, "python": 350},
+        "policy": "fuse",
+        "cases": ["1"],
+        "data": package.definition.data,
+        "judging": {"checker": {
+            "convention": "icpc",
+            "program": {"language": "python", "options": {}, "source": FileHash::of(b"pass\n")},
+            "arguments": ["a", "b"],
+        }},
+        "solutions": [{
+            "path": "accepted/A.java",
+            "label": "accepted",
+            "program": {"language": "java", "options": {"className": "A"}, "source": FileHash::of(b"class A {}\n")},
+        }],
+        "skipped_solutions": [{"path": "accepted/a.go", "reason": "its language is not supported"}],
+    });
+    assert_eq!(json!(package.definition), stored);
+    assert_eq!(serde_json::from_value::<Definition>(stored).unwrap(), package.definition);
+    assert_eq!(["python3", "JAVA", "c"].map(|language| package.definition.time_ms(language)), [1750, 1000, 500]);
+    assert_eq!(package.warnings, [""; 0]);
+}
+
+#[test]
+fn incomplete_cases_are_refused_by_name() {
+    assert_refused("@1.in\n@1.out\n@sub/2.in\n", json!({}), "the answer is missing for sub/2.in");
+    assert_refused("@1.in\n@1.out\n@1.ans\n", json!({}), "1.in has two answers");
+    assert_refused("@input1.txt\n@output1.txt\n", json!({}), "found input1.txt, output1.txt");
+    assert_refused("", json!({}), "found no file");
+    let many: String = (0..=2_000).map(|n| format!("@{n}.in\n@{n}.out\n")).collect();
+    assert_refused(&many, json!({}), "there are 2001 cases");
+}
+
+#[test]
+fn wrong_options_are_refused_by_name() {
+    for (fields, expected) in [
+        (json!({"time_limit_ms": 2}), "time_limit_ms must be from 200 to 60000"),
+        (json!({"memory_limit_mib": 4096}), "memory_limit_mib must be"),
+        (json!({"output_limit_mib": 0}), "output_limit_mib must be"),
+        (json!({"time_factors": "java"}), "time_factors must look like"),
+        (json!({"time_factors": "java=NaN"}), "time_factors must look like"),
+        (json!({"time_factors": "py=2,python=3"}), "names python twice"),
+        (json!({"time_factors": "java=40"}), "gives java 80000 ms"),
+        (json!({"checker": "a.py", "interactor": "a.py"}), "only one of"),
+        (json!({"checker": "a.py", "comparison": "icpc"}), "only one of"),
+        (json!({"convention": "icpc"}), "needs the option checker"),
+        (json!({"arguments": "case_sensitive"}), "only the ICPC rules"),
+        (json!({"comparison": "icpc", "arguments": "fuzzy"}), "fuzzy"),
+        (json!({"checker": "nowhere.cpp"}), "nowhere.cpp is not among the files"),
+        (json!({"checker": "1.in"}), "must be a source in"),
+    ] {
+        assert_refused(PAIR, fields, expected);
+    }
+}
+
+#[test]
+fn a_checker_gets_its_headers_and_else_the_judges_testlib() {
+    let checker = "@top/1.in\n@top/1.out\n@top/Check.CPP\n#include <testlib.h>\nmain\n";
+    let package = read_with(checker, json!({"checker": "top\\Check.CPP"}));
+    let Judging::Checker(jury) = &package.definition.judging else { panic!("{package:?}") };
+    assert_eq!(json!([jury.convention, jury.program.options]), json!(["heng", {"testlib": true}]));
+    assert_eq!(jury_source(&package), "#include \"testlib.h\"\nmain\n");
+
+    let package = read_with(&format!("{checker}@top/testlib.h\nlibrary\n"), json!({"interactor": "Check.cpp"}));
+    assert!(matches!(&package.definition.judging, Judging::Interactor(jury) if jury.program.options.is_empty()));
+    assert_eq!(jury_source(&package), "library\n\nmain\n");
+}
+
+#[test]
+fn only_the_command_line_may_name_a_checker_elsewhere() {
+    let (pair, elsewhere) = (files_of(PAIR.as_bytes()), folder(&files_of(b"@c.cc\n#include \"c.h\"\n@c.h\nheader\n")));
+    let options = options(json!({"checker": elsewhere.path().join("c.cc")}));
+    let path = elsewhere.path().join("problem.zip");
+    fs::write(&path, zip(&pair)).unwrap();
+    let local = judge_relay_package::read(Input::Local(path), &options, &Bounds::default()).unwrap();
+    assert_eq!(jury_source(&local), "header\n\n");
+    let refusal = uploaded(&zip(&pair), &options, &Bounds::default()).unwrap_err().to_string();
+    assert!(refusal.contains("is not among the files"), "{refusal}");
+}
+
+#[test]
+fn a_default_output_limit_grows_with_the_answers() {
+    let mut files = files_of(b"@problem.yaml\n@data/secret/1.in\n@data/secret/1.ans\n");
+    files[2].1 = vec![b'7'; 5 << 20];
+    assert_eq!(read_both(&files, json!({})).unwrap().definition.limits.output_mib, 10);
+    assert_warns(&read_both(&files, json!({"output_limit_mib": 4})).unwrap(), "more than the output limit of 4 MiB");
+}
