@@ -19,8 +19,23 @@ pub(super) fn completed(mut document: Value) -> Value {
     for (name, schema) in request::schemas() {
         document["components"]["schemas"][name] = schema;
     }
+    complete_short_form(&mut document["components"]["schemas"]);
     open_free_form_objects(&mut document);
     document
+}
+
+/// Copies the fields that both forms of a submission have. A shared base would change the classes that generators make of the long form.
+fn complete_short_form(schemas: &mut Value) {
+    let mut shared = schemas["SubmissionBody"]["properties"].clone();
+    let short = &mut schemas["SourceSubmissionBody"];
+    for (name, field) in fields(&mut shared).filter(|(name, _)| *name != "request") {
+        short["properties"][name] = field.take();
+    }
+    short["required"] = json!(["problem_id", "user_id", "language", "source"]);
+    // A batch of whole requests matches both choices.
+    if let Some(choices) = schemas["AnyBatchBody"].as_object_mut().and_then(|batch| batch.remove("oneOf")) {
+        schemas["AnyBatchBody"]["anyOf"] = choices;
+    }
 }
 
 fn fields(object: &mut Value) -> impl Iterator<Item = (&String, &mut Value)> {

@@ -4,10 +4,12 @@
 
 use actix_web::{HttpRequest, HttpResponse, web};
 use chrono::{DateTime, Utc};
+use judge_relay_operations::events::name_cases;
 use judge_relay_operations::submissions::SubmissionSummary;
 use judge_relay_operations::submissions::current_status::{CurrentStatus, current_status};
 use judge_relay_operations::submissions::history::{TimelineEvent, timeline};
 use judge_relay_protocol::SubmissionId;
+use judge_relay_protocol::heng::request::Warning;
 use judge_relay_store::live_status::LiveStatus;
 use judge_relay_store::reports::{self, Journey};
 use judge_relay_store::submissions::Mode;
@@ -48,6 +50,13 @@ pub struct SubmissionAnswer {
     pub imported_at: Option<DateTime<Utc>>,
     /// False if it was imported without a request.
     pub can_be_rejudged: bool,
+    /// For an uploaded problem: the number of the version behind its verdict, or without a verdict the one that will judge it.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schema(nullable = false)]
+    pub problem_version: Option<i32>,
+    /// Why its current request cannot work as it is meant. Left out if there is no such reason.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub warnings: Vec<Warning>,
     /// The cases of the current verdict; without the judger's messages for viewers.
     pub cases: Vec<ReportedCase>,
     /// The compiler's output for the current verdict. It quotes the program, so it is null for viewers.
@@ -78,6 +87,8 @@ impl SubmissionAnswer {
             verdict_order: journey.report.as_ref().and_then(|report| report.verdict_order.clone()),
             imported_at: journey.imported_at,
             can_be_rejudged: journey.has_request,
+            problem_version: journey.problem.as_ref().map(|version| version.number),
+            warnings: journey.warnings.clone(),
             cases: report.cases,
             compile_message: report.compile_message,
             report_truncated: report.is_truncated,
@@ -86,6 +97,7 @@ impl SubmissionAnswer {
             place: current_status(journey),
             timeline: timeline(journey),
         };
+        name_cases(&mut answer.cases, journey);
         if !caller.may(Permission::Submit) {
             answer.compile_message = None;
             answer.cases.iter_mut().for_each(|case| case.extra_message = None);

@@ -11,12 +11,14 @@ use judge_relay_base::kill_point::KillPoint;
 use judge_relay_base::telemetry::METRICS;
 use judge_relay_operations::InvalidField;
 use judge_relay_operations::submissions::body as submission_body;
-use judge_relay_operations::submissions::body::{BatchBody, Checked, SubmissionBody};
+use judge_relay_operations::submissions::body::{AnyBatchBody, AnySubmissionBody, Checked};
+use judge_relay_operations::submissions::short_form;
+use judge_relay_protocol::heng::request::{Warning, warnings};
 use judge_relay_protocol::submission::State;
 use judge_relay_protocol::{Generation, SubmissionId};
 use judge_relay_store::OrUnknown;
 use judge_relay_store::submissions::{Mode, NewSubmission, Submitted, states, submit_all, tenant_problem};
-use serde::{Deserialize, Serialize};
+use serde::Serialize;
 use utoipa::ToSchema;
 
 use super::auth::{Permission, caller};
@@ -27,7 +29,7 @@ use super::idempotency::{REPLAYED, required_key};
 use super::{Api, reads};
 
 /// The answer to a submission that is committed, now or by an earlier request with the same key and content.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, ToSchema)]
 pub struct AcceptedSubmission {
     /// Its id; ids sort by time.
     #[schema(value_type = uuid::Uuid)]
@@ -42,12 +44,22 @@ pub struct AcceptedSubmission {
     pub status_url: String,
     /// Decided once for the key. It is `live` unless the tenant has a cutover rule or the request asks for a shadow.
     pub mode: Mode,
+    /// Why its request cannot work as it is meant. Left out if there is no such reason.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub warnings: Vec<Warning>,
 }
 
 impl AcceptedSubmission {
-    fn of(id: SubmissionId, mode: Mode) -> Self {
+    fn of(id: SubmissionId, mode: Mode, request: &str) -> Self {
         let status_url = reads::url_of(id);
-        Self { id, generation: Generation(1), state: State::Pending.into(), status_url, mode }
+        Self {
+            id,
+            generation: Generation(1),
+            state: State::Pending.into(),
+            status_url,
+            mode,
+            warnings: warnings(request),
+        }
     }
 }
 
@@ -91,7 +103,7 @@ enum Outcome {
         ("Idempotency-Key" = String, Header, description = "1 to 255 visible ASCII characters; the same key with the same body is the same submission"),
         ("tenant" = Option<String>, Query, description = "Another tenant; only for the environment's administrator token"),
     ),
-    request_body(content = SubmissionBody),
+    request_body(content = AnySubmissionBody),
     responses(
         (status = 202, description = "Committed, now or by an earlier request with this key", body = AcceptedSubmission, headers(
             ("Location" = String, description = "The URL of the new resource"),
@@ -110,7 +122,7 @@ pub async fn submit(api: web::Data<Api>, request: HttpRequest, body: web::Payloa
     let body = read_json(&request, body, api.body_limits.single).await?;
     let lanes = api.lane_names().await?;
     let checked = submission_body::single(&body, required_key(&request), &lanes);
-    let mut outcomes = counted(store(&api, &caller.tenant, vec![checked]).await)?;
+    let mut outcomes = counted(store(&api, &caller.tenant, vec![checked], |_| "$".to_owned()).await)?;
     match outcomes.pop() {
         Some(Outcome::Committed { submission, is_replay }) => Ok(accepted(&submission, is_replay)),
         Some(Outcome::KeyTaken(owner)) => Err(ApiError::KeyTaken(owner)),
@@ -124,7 +136,7 @@ pub async fn submit(api: web::Data<Api>, request: HttpRequest, body: web::Payloa
 #[utoipa::path(
     post, path = "/v1/submissions:batch", tag = "submissions", security(("bearer" = [])),
     params(("tenant" = Option<String>, Query, description = "Another tenant; only for the environment's administrator token")),
-    request_body(content = BatchBody),
+    request_body(content = AnyBatchBody),
     responses(
         (status = 200, description = "One answer per item, in order", body = BatchAnswer),
         (status = 401, description = "No valid token", body = ProblemDetails, content_type = "application/problem+json"),
@@ -143,7 +155,7 @@ pub async fn submit_batch(
     let body = read_json(&request, body, api.body_limits.batch).await?;
     let lanes = api.lane_names().await?;
     let checked = submission_body::batch(&body, &lanes).map_err(ApiError::Invalid)?;
-    let outcomes = counted(store(&api, &caller.tenant, checked).await)?;
+    let outcomes = counted(store(&api, &caller.tenant, checked, |at| format!("$.items[{at}]")).await)?;
     let items = outcomes.into_iter().map(item_answer).collect();
     Ok(HttpResponse::Ok().json(BatchAnswer { items }))
 }
@@ -192,8 +204,14 @@ fn item_answer(outcome: Outcome) -> BatchItemAnswer {
 
 /// Stores the valid items and returns the outcome of each, in order.
 ///
-/// Of several items with one key only the first goes to the store; the others are compared with it.
-async fn store(api: &Api, tenant: &str, checked: Vec<Checked>) -> Result<Vec<Outcome>, ApiError> {
+/// Of several items with one key only the first goes to the store; the others are compared with it. `path_of` gives the JSON
+/// path of an item.
+async fn store(
+    api: &Api,
+    tenant: &str,
+    checked: Vec<Checked>,
+    path_of: fn(usize) -> String,
+) -> Result<Vec<Outcome>, ApiError> {
     if let Some(rule) = tenant_problem(tenant) {
         return Ok(vec![Outcome::Invalid(vec![super::query::problem("tenant", rule)]); checked.len()]);
     }
@@ -222,11 +240,11 @@ async fn store(api: &Api, tenant: &str, checked: Vec<Checked>) -> Result<Vec<Out
     if became.iter().any(|one| matches!(one, Submitted::New | Submitted::Shadow(_))) {
         (api.wake)();
     }
-    let outcome = |item: Result<Planned, Vec<InvalidField>>| match item {
+    let outcome = |(at, item): (usize, Result<Planned, Vec<InvalidField>>)| match item {
         Err(problems) => Outcome::Invalid(problems),
-        Ok(plan) => outcome_of(&plan, &distinct[plan.place], &became[plan.place]),
+        Ok(plan) => outcome_of(&plan, &distinct[plan.place], &became[plan.place], || path_of(at)),
     };
-    with_current_states(api, planned.into_iter().map(outcome).collect()).await
+    with_current_states(api, planned.into_iter().enumerate().map(outcome).collect()).await
 }
 
 /// A repeated key is answered with the state that its submission has now.
@@ -264,7 +282,7 @@ struct Planned {
     has_same_body: bool,
 }
 
-fn outcome_of(plan: &Planned, stored: &NewSubmission, became: &Submitted) -> Outcome {
+fn outcome_of(plan: &Planned, stored: &NewSubmission, became: &Submitted, path: impl Fn() -> String) -> Outcome {
     let owner = match became {
         Submitted::New => stored.id,
         Submitted::Known(owner) | Submitted::Shadow(owner) | Submitted::KeyTaken(owner) => *owner,
@@ -272,7 +290,11 @@ fn outcome_of(plan: &Planned, stored: &NewSubmission, became: &Submitted) -> Out
         // The lane was deleted between the check and the insert.
         Submitted::NoLane => {
             let rule = format!("must be one of the lanes; {:?} was deleted just now", stored.lane);
-            return Outcome::Invalid(vec![InvalidField::new("$.lane", rule)]);
+            return Outcome::Invalid(vec![InvalidField::new(path() + ".lane", rule)]);
+        }
+        Submitted::NoProblem => return Outcome::Invalid(vec![short_form::no_problem(&path())]),
+        Submitted::SourceTooLarge { room, bytes } => {
+            return Outcome::Invalid(vec![short_form::too_large(&path(), *room, *bytes)]);
         }
     };
     if !plan.has_same_body || matches!(became, Submitted::KeyTaken(_)) {
@@ -280,7 +302,7 @@ fn outcome_of(plan: &Planned, stored: &NewSubmission, became: &Submitted) -> Out
     }
     let mode = if matches!(became, Submitted::Shadow(_)) { Mode::Shadow } else { Mode::Live };
     Outcome::Committed {
-        submission: AcceptedSubmission::of(owner, mode),
+        submission: AcceptedSubmission::of(owner, mode, &stored.request),
         is_replay: !plan.is_first || owner != stored.id,
     }
 }

@@ -21,6 +21,7 @@ mod migrate;
 mod operation;
 mod outbox;
 mod outdated_server;
+mod problems;
 mod quarantine;
 mod readers;
 mod redrive;
@@ -30,6 +31,7 @@ mod statistics;
 mod status;
 mod streams;
 mod submissions;
+mod submit;
 mod tokens;
 mod values;
 mod webhooks;
@@ -48,6 +50,8 @@ pub enum OperatorCommand {
     Status(status::Arguments),
     /// List, count, find, show, create and import submissions.
     Submissions(submissions::Arguments),
+    /// Upload, list, show and verify problems.
+    Problems(problems::Arguments),
     /// Send parked submissions again: same generation, fresh budget.
     Redrive(redrive::Arguments),
     /// Rejudge one submission or a batch.
@@ -100,6 +104,7 @@ pub fn execute(command: &OperatorCommand) -> ExitCode {
         OperatorCommand::Migrate(arguments) => migrate::migrate(arguments),
         OperatorCommand::Status(arguments) => status::status(arguments),
         OperatorCommand::Submissions(arguments) => submissions::submissions(arguments),
+        OperatorCommand::Problems(arguments) => problems::problems(arguments),
         OperatorCommand::Redrive(arguments) => redrive::redrive(arguments),
         OperatorCommand::Rejudge(arguments) => rejudge::rejudge(arguments),
         OperatorCommand::Cancel(arguments) => cancel::cancel(arguments),

@@ -1,28 +1,26 @@
 //! `submissions`: lists, counts, finds, creates and shows submissions.
 
-use std::path::{Path, PathBuf};
 use std::process::ExitCode;
 use std::time::Duration;
 
 use clap::{Args, Subcommand};
 use judge_relay_operations::fields::parse_id;
-use judge_relay_operations::submissions::body::read_submission;
+use judge_relay_operations::submissions::SubmissionSummary;
 use judge_relay_operations::submissions::current_status::{CurrentStatus, current_status};
 use judge_relay_operations::submissions::history::{TimelineEvent, timeline};
 use judge_relay_operations::submissions::selection::{filter, resolve, resolve_all};
-use judge_relay_operations::submissions::{SubmissionSummary, submit};
-use judge_relay_operations::{OperationError, Outcome, Session, lanes};
+use judge_relay_operations::{OperationError, Outcome, Session};
 use judge_relay_protocol::SubmissionId;
+use judge_relay_protocol::heng::request::Warning;
 use judge_relay_store::search::{Search, Terms};
 use judge_relay_store::selection::{self, Selection};
-use judge_relay_store::submissions::{self, Mode};
 use judge_relay_store::{Pool, rejudge, reports};
 use serde::Serialize;
 use serde_json::json;
 use uuid::Uuid;
 
 use super::conditions::{self, Conditions, number};
-use super::operation::{self, CommandOutput, Operation, operate_again, refused, table, time};
+use super::operation::{self, CommandOutput, Operation, table, time};
 
 /// The arguments of the command.
 #[derive(Args)]
@@ -40,12 +38,6 @@ enum Verb {
     List {
         #[command(flatten)]
         conditions: Box<Conditions>,
-        /// Any part of an external id, or of the id or name of a user, problem or contest. Case and spaces are ignored.
-        #[arg(long, value_name = "TEXT", help_heading = "Conditions")]
-        search: Option<String>,
-        /// In this language.
-        #[arg(long, help_heading = "Conditions")]
-        language: Option<String>,
         /// Maximum number of rows.
         #[arg(long, default_value_t = 50, value_parser = clap::value_parser!(i64).range(1..=10_000))]
         limit: i64,
@@ -63,14 +55,8 @@ enum Verb {
         #[arg(long, value_name = "ID")]
         after: Option<Uuid>,
     },
-    /// Create a submission, as POST /v1/submissions does. The running replicas pick it up.
-    Submit {
-        /// The file with the body that the API takes; - reads standard input.
-        file: PathBuf,
-        /// The idempotency key. The same key with the same body always returns the same submission.
-        #[arg(long)]
-        key: String,
-    },
+    /// Submit a program for an uploaded problem, or a body as POST /v1/submissions takes it. The running replicas pick it up.
+    Submit(Box<super::submit::Arguments>),
     /// Import submissions that another system has judged. They count like live ones, but create no events.
     #[command(after_help = super::import::help())]
     Import(Box<super::import::Arguments>),
@@ -89,7 +75,7 @@ enum Verb {
         /// The submission, by id or external id.
         #[arg(value_parser = parse_id)]
         id: String,
-        /// Also the request as it is sent to the controller, the program's source included.
+        /// Also the stored request, the program's source included.
         #[arg(long)]
         request: bool,
         /// Also the controller's report for the current verdict.
@@ -101,17 +87,20 @@ enum Verb {
 /// Runs the subcommand.
 pub(super) fn submissions(arguments: &Arguments) -> ExitCode {
     arguments.operation.operate(async |session @ Session { pool, tenant, .. }| match &arguments.verb {
-        Verb::List { conditions, search, language, limit, after } => {
-            let terms = Terms { text: search.clone().filter(|text| !text.is_empty()), language: language.clone() };
+        Verb::List { conditions, limit, after } => {
+            let mut conditions = conditions.selection();
+            // A list finds these two faster through the search index.
+            let (text, language) = (conditions.search.take(), conditions.language.take());
+            let terms = Terms { text: text.filter(|text| !text.is_empty()), language };
             let after = resolve_all(session, after.as_slice()).await?.pop();
-            list(pool, tenant, &filter(session, conditions.selection()).await?, &terms, *limit, after).await
+            list(pool, tenant, &filter(session, conditions).await?, &terms, *limit, after).await
         }
         Verb::Count(conditions) => {
             let count = selection::count(pool, tenant, &filter(session, conditions.selection()).await?).await?;
             Ok(CommandOutput::of(&count, number(count), true))
         }
         Verb::Find { text, after } => find(pool, tenant, text, *after).await,
-        Verb::Submit { file, key } => submit(session, file, key).await,
+        Verb::Submit(submit) => super::submit::submit(session, submit).await,
         Verb::Import(import) => Ok(super::import::import(pool, tenant, import).await?),
         Verb::Imports => Ok(super::import::runs(pool, tenant).await?),
         Verb::UndoImport { run, dry_run } => super::import::undo(session, *run, *dry_run).await,
@@ -119,30 +108,6 @@ pub(super) fn submissions(arguments: &Arguments) -> ExitCode {
             show(pool, tenant, resolve(session, id).await?.0, (*request, *report)).await
         }
     })
-}
-
-async fn submit(session: Session<'_>, file: &Path, key: &str) -> Outcome<CommandOutput> {
-    if let Some(rule) = submissions::tenant_problem(session.tenant) {
-        return Ok(refused(format!("--tenant {rule}")));
-    }
-    let read =
-        if file == Path::new("-") { std::io::read_to_string(std::io::stdin()) } else { std::fs::read_to_string(file) };
-    let body = match read {
-        Ok(body) => body,
-        Err(error) => return Ok(refused(format!("{} cannot be read: {error}", file.display()))),
-    };
-    let new = match read_submission(&body, key, &lanes::names(session).await?) {
-        Ok(new) => new,
-        Err(problems) => {
-            let lines: Vec<String> = problems.iter().map(|one| format!("{} {}", one.path, one.rule)).collect();
-            return Ok(CommandOutput { json: json!({ "refused": problems }), text: lines.join("\n"), is_done: false });
-        }
-    };
-    let receipt = operate_again(async || submit::submit(session, &new).await).await?;
-    let kind = if receipt.mode == Mode::Shadow { "shadow submission" } else { "submission" };
-    let text =
-        format!("{kind} {}{}", receipt.id, if receipt.replayed { ", created earlier with this key" } else { "" });
-    Ok(CommandOutput::of(&receipt, text, true))
 }
 
 async fn find(pool: &Pool, tenant: &str, text: &str, after: Option<Uuid>) -> Outcome<CommandOutput> {
@@ -182,6 +147,10 @@ struct Story {
     #[serde(flatten)]
     summary: SubmissionSummary,
     attempts_used: i32,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    problem_version: Option<i32>,
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    warnings: Vec<Warning>,
     #[serde(rename = "where")]
     place: CurrentStatus,
     timeline: Vec<TimelineEvent>,
@@ -191,7 +160,8 @@ async fn show(pool: &Pool, tenant: &str, id: Uuid, (request, report): (bool, boo
     let journey = reports::journey(pool, tenant, id).await?.ok_or(OperationError::NotFound("submission"))?;
     let (place, timeline) = (current_status(&journey), timeline(&journey));
     let attempts_used = journey.submission.attempts_used;
-    let story = Story { summary: journey.submission.into(), attempts_used, place, timeline };
+    let (problem_version, warnings) = (journey.problem.map(|version| version.number), journey.warnings);
+    let story = Story { summary: journey.submission.into(), attempts_used, problem_version, warnings, place, timeline };
     let mut said = CommandOutput::of(&story, story.text(), true);
     said.json["imported_at"] = json!(journey.imported_at);
     said.json["can_be_rejudged"] = json!(journey.has_request);
@@ -218,15 +188,18 @@ impl Story {
         let next_at = place.next_at.map(|at| format!(" (at the latest {})", time(at))).unwrap_or_default();
         let user = conditions::named(&summary.user_id, summary.user_name.as_deref());
         let problem = conditions::named(&summary.problem_id, summary.problem_name.as_deref());
+        let version = self.problem_version.map(|number| format!(" in version {number}")).unwrap_or_default();
         let external_id = summary.external_id.as_ref().map(|id| format!("external id {id}"));
         let facts = [
             ("submission", conditions::named(&summary.id.to_string(), external_id.as_deref())),
-            ("of", format!("user {user}, problem {problem}, lane {}", summary.lane)),
+            ("of", format!("user {user}, problem {problem}{version}, lane {}", summary.lane)),
             ("state", format!("{}, generation {}, verdict {verdict}", summary.state, summary.generation)),
             ("held by", place.holder.clone()),
             ("next", format!("{}{next_at}", place.next)),
         ];
-        let facts: Vec<Vec<String>> = facts.into_iter().map(|(name, value)| vec![name.to_owned(), value]).collect();
+        let warnings = self.warnings.iter().map(|warning| ("warning", format!("{} {}", warning.path, warning.message)));
+        let facts: Vec<Vec<String>> =
+            facts.into_iter().chain(warnings).map(|(name, value)| vec![name.to_owned(), value]).collect();
         let line = |event: &TimelineEvent| {
             let word = serde_json::to_value(event.event).unwrap_or_default();
             vec![time(event.at), word.as_str().unwrap_or_default().to_owned(), event.detail.clone()]

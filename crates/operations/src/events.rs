@@ -3,6 +3,7 @@
 use chrono::{DateTime, Utc};
 use judge_relay_store::event_log::reports::{self, VerdictKey};
 use judge_relay_store::event_log::{LoggedEvent, Payload};
+use judge_relay_store::reports::Journey;
 use judge_relay_store::{Pool, StoreResult};
 use serde::Serialize;
 use utoipa::ToSchema;
@@ -131,6 +132,17 @@ pub struct ReportedCase {
     pub memory: Option<serde_json::Number>,
     /// The judger's message.
     pub extra_message: Option<String>,
+    /// Its name in the uploaded problem. Only a read of the submission has it.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schema(nullable = false)]
+    pub name: Option<String>,
+}
+
+/// Gives the cases of a submission's current verdict the names that they have in the uploaded problem.
+pub fn name_cases(cases: &mut [ReportedCase], journey: &Journey) {
+    for (case, name) in cases.iter_mut().zip(journey.problem.iter().flat_map(|version| &version.cases)) {
+        case.name = Some(name.clone());
+    }
 }
 
 fn reported_cases(result: &serde_json::Value) -> Vec<ReportedCase> {
@@ -141,6 +153,7 @@ fn reported_cases(result: &serde_json::Value) -> Vec<ReportedCase> {
         time: number(case, "time"),
         memory: number(case, "memory"),
         extra_message: text(case, "extraMessage"),
+        name: None,
     };
     result
         .get("cases")

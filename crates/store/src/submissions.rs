@@ -1,13 +1,15 @@
 //! Stores new submissions with their requests, once per idempotency key. Their later changes of state are in
 //! `transitions`.
 
+use std::borrow::Cow;
 use std::collections::HashMap;
 
 use chrono::{DateTime, Utc};
-use diesel::sql_types::{Array, Binary, Nullable, Text, Uuid as SqlUuid};
+use diesel::sql_types::{Array, Binary, Integer, Nullable, Text, Uuid as SqlUuid};
 use diesel::{ExpressionMethods, QueryDsl};
-use diesel_async::RunQueryDsl;
+use diesel_async::{AsyncPgConnection, RunQueryDsl};
 use judge_relay_protocol::heng::request::JudgeRequest;
+use judge_relay_protocol::problem::stored::StoredRequest;
 use judge_relay_protocol::submission::State;
 use judge_relay_protocol::{Generation, SubmissionId};
 use serde::{Deserialize, Serialize};
@@ -39,7 +41,7 @@ pub struct NewSubmission {
     pub contest_id: Option<String>,
     pub course_id: Option<String>,
     pub lane: String,
-    /// The canonical text to be sent.
+    /// The canonical text to be sent, or a [`StoredRequest`]. With the nil version, it gets the current one and its three figures.
     pub request: String,
     /// Cases of the request.
     pub case_count: i32,
@@ -154,6 +156,10 @@ pub enum Submitted {
     KeyCancelled,
     /// No such lane.
     NoLane,
+    /// It has the short form, but its problem was never uploaded.
+    NoProblem,
+    /// Its source has more bytes than its problem leaves room for.
+    SourceTooLarge { room: i32, bytes: i32 },
 }
 
 /// A row of [`KNOWN`].
@@ -181,7 +187,68 @@ pub async fn submit(pool: &Pool, tenant: &str, items: &[NewSubmission]) -> Store
 /// Like [`submit`], with a tenant for each item.
 pub async fn submit_all(pool: &Pool, items: &[(&str, &NewSubmission)]) -> StoreResult<Vec<Submitted>> {
     let mut connection = pool.get().await?;
-    let decided = transitions::submit(&mut connection, items).await?;
+    let ready = with_versions(&mut connection, items).await?;
+    let storable: Vec<(&str, &NewSubmission)> =
+        items.iter().zip(&ready).filter_map(|((tenant, _), item)| Some((*tenant, item.as_deref().ok()?))).collect();
+    let mut stored = store(&mut connection, &storable).await?.into_iter();
+    Ok(ready.into_iter().filter_map(|item| item.err().or_else(|| stored.next())).collect())
+}
+
+const VERSIONS: &str = "
+    select v.id, v.case_count, v.cpu_time_ms, v.compile_time_ms, v.exceeded_room
+    from unnest($1::text[], $2::text[], $3::text[], $4::int[]) with ordinality as item (tenant, problem_id, key, bytes, place)
+    left join lateral version_to_submit(tenant, problem_id, key, bytes) v on true
+    order by place";
+
+/// Each item as it is stored, or its refusal. Only items in the short form cost a statement, which they share.
+async fn with_versions<'a>(
+    connection: &mut AsyncPgConnection,
+    items: &[(&str, &'a NewSubmission)],
+) -> StoreResult<Vec<Result<Cow<'a, NewSubmission>, Submitted>>> {
+    let mut ready: Vec<_> = items.iter().map(|(_, item)| Ok(Cow::Borrowed(*item))).collect();
+    let short: Vec<(usize, StoredRequest)> = (items.iter().enumerate())
+        .filter_map(|(at, (_, item))| {
+            Some((at, StoredRequest::read(&item.request).filter(|sent| sent.version.is_nil())?))
+        })
+        .collect();
+    if short.is_empty() {
+        return Ok(ready);
+    }
+    let texts = |pick: fn(&NewSubmission) -> &str| short.iter().map(|(at, _)| pick(items[*at].1)).collect::<Vec<_>>();
+    let sizes: Vec<i32> = short.iter().map(|(_, sent)| sent.source_bytes().try_into().unwrap_or(i32::MAX)).collect();
+    type Types = (Nullable<(SqlUuid, Integer, Integer, Integer)>, Nullable<Integer>);
+    type Row = (Option<(Uuid, i32, i32, i32)>, Option<i32>);
+    let versions: Vec<Row> = statement::<Types>(VERSIONS)
+        .bind::<Array<Text>, _>(short.iter().map(|(at, _)| items[*at].0).collect::<Vec<_>>())
+        .bind::<Array<Text>, _>(texts(|item| &item.problem_id))
+        .bind::<Array<Text>, _>(texts(|item| &item.idempotency_key))
+        .bind::<Array<Integer>, _>(&sizes)
+        .load(connection)
+        .await?;
+    for (((at, sent), bytes), found) in short.into_iter().zip(sizes).zip(versions) {
+        ready[at] = match found {
+            (None, _) => Err(Submitted::NoProblem),
+            (_, Some(room)) => Err(Submitted::SourceTooLarge { room, bytes }),
+            (Some((version, case_count, cpu_time_ms, compile_time_ms)), None) => {
+                let request = StoredRequest { version, ..sent }.text();
+                Ok(Cow::Owned(NewSubmission {
+                    request,
+                    case_count,
+                    cpu_time_ms,
+                    compile_time_ms,
+                    ..items[at].1.clone()
+                }))
+            }
+        };
+    }
+    Ok(ready)
+}
+
+async fn store(connection: &mut AsyncPgConnection, items: &[(&str, &NewSubmission)]) -> StoreResult<Vec<Submitted>> {
+    if items.is_empty() {
+        return Ok(Vec::new());
+    }
+    let decided = transitions::submit(connection, items).await?;
     let all = || items.iter().copied().zip(decided.iter().copied());
     let stored_under = |tenant: &str, mode| match mode {
         Some(Mode::Shadow) => tenant_of_shadows(tenant),
@@ -196,7 +263,7 @@ pub async fn submit_all(pool: &Pool, items: &[(&str, &NewSubmission)]) -> StoreR
         known = statement::<(Text, Text, SqlUuid, Binary, Nullable<Binary>, Nullable<Text>)>(KNOWN)
             .bind::<Array<Text>, _>(tenants)
             .bind::<Array<Text>, _>(keys)
-            .load(&mut connection)
+            .load(connection)
             .await?;
     }
     let known: HashMap<(&str, &str), &Known> = known.iter().map(|row| ((&*row.tenant, &*row.key), row)).collect();

@@ -176,13 +176,7 @@ async fn the_options_of_enqueue_work_with_integer_ids_and_last_for_one_call() {
     assert_eq!(database.row(&format!("{}; commit", enqueue("plain", ""))).await, "live");
     let names = database.rows("select tenant, kind, id, name from display_names order by kind").await;
     assert_eq!(names, ["default contest 10 Spring", "default user 7 李雷"]);
-    for option in [
-        "mode => 'on'",
-        "submitted_at => 'infinity'",
-        "contest_name => 'x'",
-        "user_name => repeat('x', 201)",
-        "problem_name => chr(27)",
-    ] {
+    for option in ["mode => 'on'", "submitted_at => 'infinity'", "contest_name => 'x'"] {
         let error = database.client.simple_query(&enqueue("bad", &format!(", {option}"))).await.unwrap_err();
         let (error, name) = (error.as_db_error().unwrap(), option.split(' ').next().unwrap());
         assert!(error.code().code() == "22023" && error.message().starts_with(&format!("{name} must")), "{error}");

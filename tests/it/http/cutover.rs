@@ -47,16 +47,10 @@ async fn a_back_end_learns_the_mode_reads_its_shadow_and_cancels_keys() {
 #[actix::test]
 async fn invalid_fields_are_named() {
     let scene = Scene::set().await;
-    for (field, value) in [
-        ("submitted_at", "2030-01-31T12:00:00"),
-        ("mode", "on"),
-        ("user_name", "a\0"),
-        ("problem_name", &"x".repeat(201)),
-    ] {
-        assert_eq!(
-            scene.submit("key", &with(&format!("/{field}"), json!(value))).await.paths(),
-            [format!("$.{field}")]
-        );
+    for (field, value) in
+        [("submitted_at", json!("2030-01-31T12:00:00")), ("mode", json!("on")), ("user_name", json!(7))]
+    {
+        assert_eq!(scene.submit("key", &with(&format!("/{field}"), value)).await.paths(), [format!("$.{field}")]);
     }
     let rule = json!({"live_from": "tomorrow", "contests": [""], "percent": 101, "verdict_order": ["accepted"]});
     assert_eq!(set_rule(&scene, rule).await.paths(), ["$.live_from", "$.contests", "$.percent", "$.verdict_order"]);

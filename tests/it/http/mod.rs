@@ -25,6 +25,7 @@ mod reports;
 mod rights;
 mod roles;
 mod search;
+mod short_form;
 mod statistics;
 mod submission_pages;
 mod tenants;
@@ -215,14 +216,14 @@ impl Scene {
         path: &str,
         token: &str,
         headers: &[(&str, &str)],
-        body: impl Into<String>,
+        body: impl AsRef<[u8]>,
     ) -> Answer {
         let client = awc::Client::builder().timeout(PATIENCE).disable_redirects().finish();
         let mut request = client.request(method.parse().expect("a method"), self.url(path));
         if !token.is_empty() {
             request = request.insert_header(("Authorization", format!("Bearer {token}")));
         }
-        let body: String = body.into();
+        let body = body.as_ref().to_vec();
         if !body.is_empty() {
             request = request.insert_header(("Content-Type", "application/json"));
         }

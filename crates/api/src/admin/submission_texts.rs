@@ -14,6 +14,7 @@ use crate::error::{ApiError, ProblemDetails};
 use crate::error_responses::ForOperators;
 
 /// Reads the request of the current generation as it is sent to the controller, without callback addresses. It holds the program.
+/// For an uploaded problem it has only the version's id, the language and the source.
 #[utoipa::path(
     get, path = "/v1/admin/submissions/{id}/request", tag = "operators", security(("bearer" = [])),
     params(

@@ -20,10 +20,14 @@ labels! {
     CasesPassed "{} of {} cases passed" "通过 {} 个测试点，共 {} 个"
     SelectedRows "Selected submissions" "选中的提交"
     AllMatchingRows "All matching submissions, on every page" "所有匹配的提交（含其他页）"
-    BulkNeedsExactFilters "Select rows to act on them. Actions on all matches need filters other than the search text and the language." "勾选提交后即可操作。若要操作全部匹配项，请改用搜索词和语言以外的筛选条件。"
+    JudgedWith "Version of the problem" "题目版本"
+    OlderProblemVersion "Older" "旧版本"
+    CurrentProblemVersion "Current" "当前版本"
 
     // One submission.
     HasNoRequest "Cannot be rejudged: imported without a request." "无法重判：导入时没有评测请求。"
+    RequestWarnings "Warnings about the request" "评测请求的警告"
+    VersionOfProblem "Problem version" "题目版本"
     RejudgeAndCompare "Rejudge and compare" "重判并比较"
     RejudgeAtOnce "Rejudge directly" "直接重判"
     SourceCode "Source code" "源代码"

@@ -5,11 +5,11 @@ use judge_relay_protocol::Verdict;
 use judge_relay_protocol::heng::request::JudgeRequest;
 use judge_relay_protocol::import::{ForeignStatus as Status, OldSubmission};
 use judge_relay_tabular::{Column, Row, TableOptions, quoted};
-use unicode_normalization::UnicodeNormalization;
 
 use super::ImportOptions;
 use crate::fields::id_problem;
 use crate::submissions::body::key_problem;
+use crate::submissions::display_name;
 
 /// Other names of the column `verdict`. The first is only for the files of a cutover.
 pub(super) const VERDICT_NAMES: &[&str] = &["old_verdict", "result", "status", "结果", "状态"];
@@ -41,7 +41,6 @@ pub const COLUMNS: &[Column] = &[
 
 /// How far two machines' clocks may differ.
 const CLOCK_SKEW: TimeDelta = TimeDelta::minutes(1);
-const NAME_CHARACTERS_MAX: usize = 200;
 
 /// The submission in a row, or why it is refused.
 pub(super) fn read(row: &Row, options: &ImportOptions) -> Result<OldSubmission, String> {
@@ -68,15 +67,9 @@ pub(super) fn read(row: &Row, options: &ImportOptions) -> Result<OldSubmission, 
         time_total_ms: values.milliseconds("time_total_ms"),
         memory_max_bytes: values.memory_bytes(),
         request: values.request(options.drop_invalid_requests),
-        names: ["user_name", "problem_name", "contest_name"].map(|column| row.get(column).map(name)),
+        names: ["user_name", "problem_name", "contest_name"].map(|column| row.get(column).map(display_name::repaired)),
     };
     values.checked(submission)
-}
-
-/// A name is only displayed, so it is repaired instead of costing a verdict.
-fn name(text: &str) -> String {
-    let words = text.split(|c: char| c.is_control() || c.is_whitespace()).filter(|word| !word.is_empty());
-    words.collect::<Vec<_>>().join(" ").nfc().take(NAME_CHARACTERS_MAX).collect()
 }
 
 /// Each method returns `None` for a value that is missing or that it has reported.

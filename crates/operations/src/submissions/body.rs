@@ -4,7 +4,7 @@
 
 use chrono::{DateTime, Utc};
 use judge_relay_protocol::SubmissionId;
-use judge_relay_protocol::heng::json::PROBLEMS_MAX;
+use judge_relay_protocol::heng::json::{PROBLEMS_MAX, Value, parse};
 use judge_relay_protocol::heng::request::JudgeRequest;
 use judge_relay_store::submissions::{Mode, NewSubmission, SubmitOptions};
 use serde::{Deserialize, Serialize};
@@ -12,6 +12,8 @@ use serde_json::value::RawValue;
 use utoipa::ToSchema;
 use uuid::Uuid;
 
+use super::display_name;
+use super::short_form::{self, SourceBatchItemBody, SourceSubmissionBody};
 use crate::InvalidField;
 use crate::fields::Fields;
 use crate::json_list::first_items;
@@ -25,9 +27,6 @@ const ITEM_PROBLEMS_MAX: usize = 50;
 /// The longest idempotency key, in characters.
 const KEY_CHARACTERS_MAX: usize = 255;
 
-/// The longest display name, in characters.
-const NAME_CHARACTERS_MAX: usize = 200;
-
 const ITEM_FIELDS: &[&str] = &[
     "idempotency_key",
     "problem_id",
@@ -36,6 +35,9 @@ const ITEM_FIELDS: &[&str] = &[
     "lane",
     "external_id",
     "request",
+    "language",
+    "source",
+    "options",
     "submitted_at",
     "mode",
     "user_name",
@@ -45,7 +47,16 @@ const ITEM_FIELDS: &[&str] = &[
 /// A single submission has its key in a header.
 const SINGLE_FIELDS: &[&str] = ITEM_FIELDS.split_at(1).1;
 
-/// A new submission. All its problems are reported at once.
+/// A new submission, with a whole request or for an uploaded problem. All its problems are reported at once.
+// Used only for the OpenAPI document.
+#[derive(ToSchema)]
+#[serde(untagged)]
+pub enum AnySubmissionBody {
+    Request(Box<SubmissionBody>),
+    Source(SourceSubmissionBody),
+}
+
+/// A new submission with a whole request.
 // Used only for the OpenAPI document.
 #[derive(Debug, Serialize, Deserialize, ToSchema)]
 pub struct SubmissionBody {
@@ -69,14 +80,11 @@ pub struct SubmissionBody {
     pub submitted_at: Option<DateTime<Utc>>,
     /// Overrides the cutover rule. `live` also submits the key of a shadow live; a live key stays live.
     pub mode: Option<Mode>,
-    /// The user's name, for the dashboard. A retry may differ in it.
-    #[schema(max_length = 200)]
+    /// The user's name, for the dashboard. It is put on one line and cut to 200 characters. A retry may differ in it.
     pub user_name: Option<String>,
-    /// The problem's name, for the dashboard. A retry may differ in it.
-    #[schema(max_length = 200)]
+    /// The problem's name, for the dashboard. It is put on one line and cut to 200 characters. A retry may differ in it.
     pub problem_name: Option<String>,
-    /// The contest's name, for the dashboard. A retry may differ in it.
-    #[schema(max_length = 200)]
+    /// The contest's name, for the dashboard. It is put on one line and cut to 200 characters. A retry may differ in it.
     pub contest_name: Option<String>,
 }
 
@@ -93,7 +101,34 @@ pub struct Scope {
 
 crate::command!(impl Scope { contest, course });
 
-/// A batch of submissions.
+/// A batch of submissions in either form.
+// Used only for the OpenAPI document. `BatchBody` is a special case of the other, and stays for the code that was generated from it.
+#[derive(ToSchema)]
+#[serde(untagged)]
+pub enum AnyBatchBody {
+    Requests(BatchBody),
+    Mixed(MixedBatchBody),
+}
+
+/// A batch whose items may have either form.
+// Used only for the OpenAPI document.
+#[derive(ToSchema)]
+pub struct MixedBatchBody {
+    /// 1 to 500 submissions, each answered on its own.
+    #[schema(min_items = 1, max_items = 500)]
+    pub items: Vec<AnyBatchItemBody>,
+}
+
+/// One item of a batch, in either form.
+// Used only for the OpenAPI document.
+#[derive(ToSchema)]
+#[serde(untagged)]
+pub enum AnyBatchItemBody {
+    Request(Box<BatchItemBody>),
+    Source(SourceBatchItemBody),
+}
+
+/// A batch of submissions with whole requests.
 // Used only for the OpenAPI document.
 #[derive(Debug, Serialize, Deserialize, ToSchema)]
 pub struct BatchBody {
@@ -201,8 +236,8 @@ fn submission(mut fields: Fields<'_>, key: Option<String>, lanes: &[String]) -> 
     let options = options(&mut fields, contest_id.is_some());
     let problems = fields.into_problems();
     match (problems.is_empty(), key, problem_id, user_id, request) {
-        (true, Some(idempotency_key), Some(problem_id), Some(user_id), Some(request)) => {
-            let saturated = |number: u32| i32::try_from(number).unwrap_or(i32::MAX);
+        (true, Some(idempotency_key), Some(problem_id), Some(user_id), Some((request, sorted, figures))) => {
+            let [case_count, cpu_time_ms, compile_time_ms] = figures.map(|n| i32::try_from(n).unwrap_or(i32::MAX));
             let mut new = NewSubmission {
                 id: SubmissionId(Uuid::now_v7()),
                 idempotency_key,
@@ -214,16 +249,16 @@ fn submission(mut fields: Fields<'_>, key: Option<String>, lanes: &[String]) -> 
                 contest_id,
                 course_id,
                 lane,
-                request: request.text,
-                case_count: saturated(request.facts.cases),
-                cpu_time_ms: saturated(request.facts.cpu_time_ms),
-                compile_time_ms: saturated(request.facts.compile_time_ms),
+                request,
+                case_count,
+                cpu_time_ms,
+                compile_time_ms,
                 options,
             };
             new.body_hash = new.hash_with(&new.request);
             // Many JSON libraries write sorted fields.
-            let is_sorted = request.sorted == new.request;
-            new.content_hash = if is_sorted { new.body_hash } else { new.hash_with(&request.sorted) };
+            let is_sorted = sorted == new.request;
+            new.content_hash = if is_sorted { new.body_hash } else { new.hash_with(&sorted) };
             Ok(new)
         }
         _ => Err(problems),
@@ -234,9 +269,9 @@ fn options(fields: &mut Fields<'_>, is_of_contest: bool) -> SubmitOptions {
     let options = SubmitOptions {
         submitted_at: fields.time("submitted_at"),
         mode: fields.parsed("mode", |text| Mode::of(text).ok_or("must be live or shadow")),
-        user_name: fields.parsed("user_name", display_name).flatten(),
-        problem_name: fields.parsed("problem_name", display_name).flatten(),
-        contest_name: fields.parsed("contest_name", display_name).flatten(),
+        user_name: name(fields, "user_name"),
+        problem_name: name(fields, "problem_name"),
+        contest_name: name(fields, "contest_name"),
     };
     if options.contest_name.is_some() && !is_of_contest {
         fields.report("contest_name", "must come with the id of the contest");
@@ -245,13 +280,13 @@ fn options(fields: &mut Fields<'_>, is_of_contest: bool) -> SubmitOptions {
 }
 
 /// An empty name counts as none: many judges store that for a user without one.
-fn display_name(text: &str) -> Result<Option<String>, &'static str> {
-    match text.trim_matches(' ') {
-        "" => Ok(None),
-        name if name.chars().count() > NAME_CHARACTERS_MAX => Err("must have at most 200 characters"),
-        name if name.chars().any(char::is_control) => Err("must not hold control characters"),
-        name => Ok(Some(name.to_owned())),
-    }
+fn name(fields: &mut Fields<'_>, field: &str) -> Option<String> {
+    // A name that JavaScript has cut may end in half of a surrogate pair.
+    let Ok(Value::String(text)) = parse(fields.raw(field)?.get().as_bytes()) else {
+        fields.report(field, "must be a string");
+        return None;
+    };
+    Some(display_name::repaired(&text.to_lossy())).filter(|name| !name.is_empty())
 }
 
 fn scope(fields: &mut Fields<'_>) -> Option<Scope> {
@@ -289,17 +324,27 @@ pub fn unknown_lane(lanes: &[String]) -> String {
     format!("must be one of the lanes: {}", lanes.join(", "))
 }
 
-fn request(fields: &mut Fields<'_>) -> Option<JudgeRequest> {
-    // A missing request is reported here; the protocol's rules validate one that is present.
-    let raw = fields.required_raw("request")?;
-    match JudgeRequest::parse(raw.get().as_bytes()) {
-        Ok(request) => Some(request),
-        Err(problems) => {
-            let prefix = fields.path_of("request");
-            fields.report_all(problems.into_iter().map(|problem| InvalidField::below(&prefix, problem)).collect());
-            None
+/// The text to store, the same with sorted fields, and its three figures.
+fn request(fields: &mut Fields<'_>) -> Option<(String, String, [u32; 3])> {
+    let short = short_form::FIELDS.into_iter().find(|name| fields.raw(name).is_some());
+    match (fields.raw("request"), short) {
+        (None, None) => fields.report("request", "must be given, or else language and source for an uploaded problem"),
+        (Some(_), Some(name)) => fields.report(name, "must be left out beside request; send one form or the other"),
+        // The store takes the figures from the problem's version.
+        (None, Some(_)) => {
+            return short_form::read(fields).map(|sent| sent.text()).map(|text| (text.clone(), text, [0; 3]));
         }
+        (Some(raw), None) => match JudgeRequest::parse(raw.get().as_bytes()) {
+            Ok(JudgeRequest { text, sorted, facts }) => {
+                return Some((text, sorted, [facts.cases, facts.cpu_time_ms, facts.compile_time_ms]));
+            }
+            Err(problems) => {
+                let prefix = fields.path_of("request");
+                fields.report_all(problems.into_iter().map(|problem| InvalidField::below(&prefix, problem)).collect());
+            }
+        },
     }
+    None
 }
 
 /// Names the schema that is derived from the rules of a request.

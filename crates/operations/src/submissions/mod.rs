@@ -3,8 +3,10 @@
 pub mod body;
 pub mod bulk;
 pub mod current_status;
+pub(crate) mod display_name;
 pub mod history;
 pub mod selection;
+pub mod short_form;
 pub mod single;
 pub mod submit;
 mod summary;

@@ -1,7 +1,7 @@
 -- Returns (role, whether its rights are missing, commands that correct them).
 --
 -- Rights are too wide if they are PUBLIC's or come from default privileges, or if they let a role change a table or read the
--- webhooks' secrets. Anybody may read the views. Members of the owner and the service's own role are left out.
+-- webhooks' secrets or test data. Anybody may read the views. Members of the owner and the service's own role are left out.
 --
 -- $1: our tables and views
 -- $2: the service's role; null: the current one
@@ -22,7 +22,7 @@ relations as (
 
 objects (kind, name, owner, acl, default_kind, is_view, is_secret, is_missing) as materialized (
     select 'TABLE', format('%s.%I', (table home)::regnamespace, relname), relowner, relacl, 'r', relkind = 'v',
-        relname = 'webhook_endpoints', not has_table_privilege((table service), oid, 'select')
+        relname in ('webhook_endpoints', 'problem_file_chunks'), not has_table_privilege((table service), oid, 'select')
     from relations
     union all
     select 'SEQUENCE', format('%s.%I', s.relnamespace::regnamespace, s.relname), s.relowner, s.relacl, 'S', false, false, false
@@ -35,7 +35,10 @@ objects (kind, name, owner, acl, default_kind, is_view, is_secret, is_missing) a
         coalesce(proacl, acldefault('f', proowner)), 'f', false, false, false
     from pg_proc
     where pronamespace = (table home)
-        and proname in ('enqueue', 'publish', 'append_event_log', 'note_uncounted_submissions', 'queue_submission_ids', 'queue_submission_deltas')
+        and proname in (
+            'enqueue', 'enqueue_source', 'publish', 'append_event_log', 'note_uncounted_submissions', 'queue_submission_ids',
+            'queue_submission_deltas'
+        )
         and (prosecdef or proname = 'append_event_log')
 ),
 

@@ -10,6 +10,18 @@ select json_build_object(
     'now', clock_timestamp(),
     'imported_at', (select imported_at from imported_submissions where submission_id = $1),
     'has_request', exists (select from judge_requests where submission_id = $1),
+    'long_request', (
+        select body from judge_requests where submission_id = $1 and generation = s.generation and problem_version is null
+    ),
+    'problem', (
+        select json_build_object('id', v.id, 'number', v.number, 'cases', v.definition -> 'cases')
+        from problem_versions v
+        where v.id = (
+            select problem_version
+            from judge_requests
+            where submission_id = $1 and generation = coalesce(s.verdict_generation, s.generation)
+        )
+    ),
     'lane_paused', (select paused from lanes where name = s.lane),
     -- Why a live replica cannot send to the controller. `hindrance` is the stored name of that field.
     'blocked_by', (

@@ -4,9 +4,10 @@ use chrono::{DateTime, Utc};
 use diesel::sql_types::{Text, Uuid as SqlUuid};
 use diesel_async::RunQueryDsl;
 use judge_relay_protocol::Verdict;
+use judge_relay_protocol::heng::request::{Warning, warnings};
 use judge_relay_protocol::submission::{AttemptState, State};
-use serde::Deserialize;
 use serde::de::DeserializeOwned;
+use serde::{Deserialize, Deserializer};
 use uuid::Uuid;
 
 use super::statement::statement;
@@ -188,6 +189,11 @@ pub struct Journey {
     pub imported_at: Option<DateTime<Utc>>,
     /// Without a request it cannot be rejudged.
     pub has_request: bool,
+    /// The flaws of its current request.
+    #[serde(rename = "long_request", deserialize_with = "warnings_of")]
+    pub warnings: Vec<Warning>,
+    /// In the short form: the version behind its verdict, or else the one that will judge it.
+    pub problem: Option<ProblemVersion>,
     /// Why nothing can be sent to the controller, if a live replica reports a reason.
     pub blocked_by: Option<String>,
     pub submission: SubmissionRow,
@@ -201,6 +207,19 @@ pub struct Journey {
     pub dead_letters: Vec<DeadLetterRow>,
     /// The controller's report for the current verdict.
     pub report: Option<StoredReport>,
+}
+
+fn warnings_of<'de, D: Deserializer<'de>>(request: D) -> Result<Vec<Warning>, D::Error> {
+    Ok(Option::<String>::deserialize(request)?.as_deref().map(warnings).unwrap_or_default())
+}
+
+/// A version of an uploaded problem.
+#[derive(Clone, Debug, PartialEq, Deserialize)]
+pub struct ProblemVersion {
+    pub id: Uuid,
+    pub number: i32,
+    /// The names of its cases.
+    pub cases: Vec<String>,
 }
 
 /// The report of a result.

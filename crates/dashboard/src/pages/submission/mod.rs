@@ -10,6 +10,7 @@ use judge_relay_api::reads::{self, SubmissionAnswer};
 use judge_relay_api::report;
 use judge_relay_protocol::submission::State;
 use judge_relay_store::programs::{self, Outline};
+use judge_relay_store::reports::ProblemVersion;
 use maud::{Markup, html};
 use serde_json::Value;
 
@@ -47,8 +48,9 @@ pub(super) async fn page(context: &PageContext, id: &str) -> Result<Page, ApiErr
             }
             @if may_act { (buttons(context, &answer, &name, outline.has_request)) }
         }
+        @if !answer.warnings.is_empty() { (warnings(context, &answer)) }
         @if summary.state != State::Judged { (current_status(context, &answer)) }
-        section.sheet data-key="facts" { (facts(context, &answer, &outline)) }
+        section.sheet data-key="facts" { (facts(context, &answer, &outline, journey.problem.as_ref())) }
         (source)
         @if answer.report_truncated { (super::json::truncation_notice(context, &whole_report(context, &answer))) }
         @if !answer.cases.is_empty() { (cases(context, &answer, &outline)) }
@@ -131,6 +133,15 @@ fn current_status(context: &PageContext, answer: &SubmissionAnswer) -> Markup {
     }
 }
 
+fn warnings(context: &PageContext, answer: &SubmissionAnswer) -> Markup {
+    html! {
+        section.sheet #warnings data-key="warnings" {
+            h2 { (context.label(L::RequestWarnings)) " " span.badge.warn { (answer.warnings.len()) } }
+            ul { @for warning in &answer.warnings { li { code { (warning.path) } " " (context.preferences.message(warning.message)) } } }
+        }
+    }
+}
+
 fn milliseconds(value: Option<i64>) -> String {
     value.map_or_else(|| "–".to_owned(), |value| format!("{} ms", number(value)))
 }
@@ -139,7 +150,7 @@ fn kibibytes(bytes: Option<i64>) -> String {
     bytes.map_or_else(|| "–".to_owned(), |bytes| format!("{} KiB", number(bytes / 1024)))
 }
 
-fn facts(context: &PageContext, answer: &SubmissionAnswer, outline: &Outline) -> Markup {
+fn facts(context: &PageContext, answer: &SubmissionAnswer, outline: &Outline, version: Option<&ProblemVersion>) -> Markup {
     let summary = &answer.summary;
     let linked = [
         (L::User, "user_id", Some(&summary.user_id), &summary.user_name),
@@ -155,6 +166,9 @@ fn facts(context: &PageContext, answer: &SubmissionAnswer, outline: &Outline) ->
             @for (label, filter, id, name) in linked { @if let Some(id) = id {
                 div { dt { (context.label(label)) } dd { a href=(list_of(context, filter, id)) { (name_and_id(id, name.as_deref())) } } }
             } }
+            @if let Some(version) = version {
+                div { dt { (context.label(L::VersionOfProblem)) } dd { a href=(context.to(&format!("problems/{}", version.id))) { (version.number) } } }
+            }
             div { dt { (context.label(L::LongestCase)) } dd { (milliseconds(summary.time_max_ms)) } }
             div { dt { (context.label(L::Memory)) } dd { (kibibytes(summary.memory_max_bytes)) } }
             div { dt { (context.label(L::Submitted)) } dd { (time(context, summary.created_at)) } }
@@ -189,7 +203,7 @@ fn cases(context: &PageContext, answer: &SubmissionAnswer, outline: &Outline) ->
                 } }
                 tbody { @for (at, case) in answer.cases.iter().enumerate() { tr {
                     @let result = case_result(case.kind.as_deref().unwrap_or_default());
-                    td { (at + 1) }
+                    td { (at + 1) @if let Some(name) = &case.name { " " small { (verbatim(name)) } } }
                     td { (badge(context, result)) @if result == "system_error" { " " code { (case.kind.as_deref().unwrap_or_default()) } } }
                     td.number { (milliseconds(whole(&case.time))) } td.number { (kibibytes(whole(&case.memory))) }
                     @if has_messages { td.code { (case.extra_message.as_deref().unwrap_or_default()) } }

@@ -45,6 +45,8 @@ pub fn journey(state: &str) -> Journey {
         lane_paused: false,
         imported_at: None,
         has_request: true,
+        warnings: Vec::new(),
+        problem: None,
         blocked_by: None,
         submission,
         intents,

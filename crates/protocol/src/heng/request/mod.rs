@@ -1,6 +1,6 @@
 //! Judge requests: the controller's validation rules, and our stricter ones at intake.
 //!
-//! This module neither sends nor stores, and does not predict how the judger treats a valid request.
+//! This module neither sends nor stores.
 
 mod intake;
 mod patch;
@@ -10,6 +10,7 @@ mod schema;
 #[cfg(test)]
 mod tests;
 mod urls;
+mod warnings;
 
 pub use intake::{
     CALLBACK_URLS_BYTES_MAX, JudgeRequest, JudgeType, REQUEST_BYTES_MAX, RequestFacts, with_callback_urls,
@@ -19,6 +20,7 @@ pub use program::{Program, Source};
 pub use rules::{Expected, validate};
 pub use schema::schemas;
 pub use urls::{CALLBACK_BASE_BYTES_MAX, callback_host_problem, is_accepted_url};
+pub use warnings::{Warning, warnings};
 
 use super::json::Problem;
 

@@ -1,0 +1,125 @@
+//! What is stored for a submission in the short form: the problem's version, the language and the source.
+//!
+//! The text keeps heng's paths for source and language, so whatever reads those reads both forms. SQL writes the same text
+//! (`enqueue_source()`), and finds the version at a fixed place in it (`link_problem_version()`).
+
+use std::collections::BTreeMap;
+
+use serde::{Deserialize, Serialize};
+use serde_json::Value;
+use uuid::Uuid;
+
+/// The longest name of a language, in characters.
+pub const LANGUAGE_CHARACTERS_MAX: usize = 64;
+
+/// The largest options of a language, as compact JSON.
+pub const OPTIONS_BYTES_MAX: usize = 512;
+
+/// How the text begins. The version follows.
+const PREFIX: &str = r#"{"problem":{"version":""#;
+
+/// Options of a language, such as Java's `className`. Each is a text, a whole number or a boolean.
+pub type LanguageOptions = BTreeMap<String, Value>;
+
+/// A submission in the short form.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct StoredRequest {
+    /// The id of the problem's version. It is nil until the submission is stored, and in its hashes.
+    pub version: Uuid,
+    /// The language as the client named it.
+    pub language: String,
+    /// What the client passed to the language.
+    pub options: LanguageOptions,
+    /// The program.
+    pub source: String,
+}
+
+impl StoredRequest {
+    /// The version that a stored text names, or `None` for a text in the long form. It reads only the start of the text.
+    pub fn version_of(text: &str) -> Option<Uuid> {
+        text.strip_prefix(PREFIX)?.get(..uuid::fmt::Hyphenated::LENGTH)?.parse().ok()
+    }
+
+    /// The same text with another version, or `None` for a text in the long form.
+    pub fn with_version(text: &str, version: Uuid) -> Option<String> {
+        let rest = text.strip_prefix(PREFIX)?.get(uuid::fmt::Hyphenated::LENGTH..)?;
+        Some(format!("{PREFIX}{version}{rest}"))
+    }
+
+    /// `None` for a text in the long form, or a damaged one.
+    pub fn read(text: &str) -> Option<StoredRequest> {
+        let version = Self::version_of(text)?;
+        let User { environment: Environment { language, options }, source } =
+            serde_json::from_str::<Text>(text).ok()?.judge.user;
+        Some(StoredRequest { version, language, options, source: source.content })
+    }
+
+    /// The text to store. Equal submissions have equal texts.
+    pub fn text(&self) -> String {
+        let environment = Environment { language: self.language.clone(), options: self.options.clone() };
+        let environment = serde_json::to_string(&environment).unwrap_or_default();
+        let (version, content) = (self.version, Value::from(self.source.as_str()));
+        format!(
+            r#"{PREFIX}{version}"}},"judge":{{"user":{{"environment":{environment},"source":{{"type":"direct","content":{content}}}}}}}}}"#
+        )
+    }
+
+    /// The room that the source takes in a request: its bytes as a JSON text, without the quotes.
+    pub fn source_bytes(&self) -> usize {
+        Value::from(self.source.as_str()).to_string().len() - 2
+    }
+}
+
+#[derive(Deserialize)]
+struct Text {
+    judge: Judge,
+}
+
+#[derive(Deserialize)]
+struct Judge {
+    user: User,
+}
+
+#[derive(Deserialize)]
+struct User {
+    environment: Environment,
+    source: Source,
+}
+
+#[derive(Serialize, Deserialize)]
+struct Environment {
+    language: String,
+    #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
+    options: LanguageOptions,
+}
+
+#[derive(Deserialize)]
+struct Source {
+    content: String,
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::heng::request::{Program, Source};
+
+    const TEXT: &str = r#"{"problem":{"version":"00000000-0000-0000-0000-000000000007"},"judge":{"user":{"environment":{"language":"java","options":{"className":"A","stackSize":512}},"source":{"type":"direct","content":"\"é\"\n"}}}}"#;
+
+    #[test]
+    fn the_stored_text_keeps_its_form() {
+        let stored = StoredRequest::read(TEXT).expect("the short form");
+        assert_eq!((stored.version, &*stored.language, &*stored.source), (Uuid::from_u128(7), "java", "\"é\"\n"));
+        assert_eq!((stored.text(), stored.source_bytes()), (TEXT.to_owned(), 8));
+        assert_eq!(Program::of(TEXT), Some(Program { source: Source::Text(stored.source.clone()), extension: "java" }));
+        let moved = StoredRequest { version: Uuid::max(), ..stored };
+        assert_eq!(StoredRequest::with_version(TEXT, Uuid::max()), Some(moved.text()));
+    }
+
+    #[test]
+    fn other_texts_are_not_the_short_form() {
+        for text in ["", r#"{"judge":{}}"#, PREFIX, &TEXT[..TEXT.len() - 1]] {
+            assert_eq!(StoredRequest::read(text), None, "{text}");
+        }
+        assert_eq!(StoredRequest::with_version(r#"{"judge":{}}"#, Uuid::max()), None);
+    }
+}
