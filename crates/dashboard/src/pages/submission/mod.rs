@@ -150,7 +150,12 @@ fn kibibytes(bytes: Option<i64>) -> String {
     bytes.map_or_else(|| "–".to_owned(), |bytes| format!("{} KiB", number(bytes / 1024)))
 }
 
-fn facts(context: &PageContext, answer: &SubmissionAnswer, outline: &Outline, version: Option<&ProblemVersion>) -> Markup {
+fn facts(
+    context: &PageContext,
+    answer: &SubmissionAnswer,
+    outline: &Outline,
+    version: Option<&ProblemVersion>,
+) -> Markup {
     let summary = &answer.summary;
     let linked = [
         (L::User, "user_id", Some(&summary.user_id), &summary.user_name),
