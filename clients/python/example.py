@@ -1,6 +1,5 @@
-"""A judge's back end. It may crash at any line: `python example.py [SUBMISSION.json ...]` continues the work."""
+"""A judge's back end. It may crash at any line: `python example.py [PROBLEM LANGUAGE FILE]` continues the work."""
 
-import json
 import os
 import sqlite3
 import sys
@@ -8,29 +7,45 @@ import uuid
 from datetime import datetime
 from pathlib import Path
 
-from judge_relay import Relay
+from judge_relay import Relay, RelayError
 
 relay = Relay(os.environ["RELAY"], os.environ["TOKEN"])
 db = sqlite3.connect("judge.db", isolation_level=None)
 db.executescript("""
     create table if not exists solutions (
-        id text primary key, body text, verdict text, judgings int default 0, sequence int default 0, at real default 0);
+        id text primary key, problem text, language text, source text, state text default 'waiting', message text,
+        verdict text, judgings int default 0, sequence int default 0, at real default 0);
     create table if not exists applied (event_id text primary key);
     create table if not exists feed as select '' as cursor""")
 
-# Commit first, then submit whatever lacks a verdict. The key makes a repeat harmless.
-for path in sys.argv[1:]:
-    db.execute("insert into solutions (id, body) values (?, ?)", [str(uuid.uuid4()), Path(path).read_text("utf-8")])
-for key, body in db.execute("select id, body from solutions where verdict is null").fetchall():
-    relay.submit(key, json.loads(body) | {"external_id": key})
+# Commit first, then submit whatever still waits. The key makes a repeat harmless.
+if sys.argv[1:]:
+    row = [str(uuid.uuid4()), sys.argv[1], sys.argv[2], Path(sys.argv[3]).read_text("utf-8")]
+    db.execute("insert into solutions (id, problem, language, source) values (?, ?, ?, ?)", row)
+waiting = db.execute("select id, problem, language, source from solutions where state = 'waiting'").fetchall()
+for key, problem, language, source in waiting:
+    try:
+        relay.submit(
+            key, {"problem_id": problem, "user_id": "ann", "language": language, "source": source, "external_id": key}
+        )
+    except RelayError as error:
+        if not error.is_refusal:
+            raise
+        db.execute("update solutions set state = 'refused', message = ? where id = ?", [str(error), key])
 
-# An event can come again at any age, so its id is committed with its effect, and kept. A late verdict changes nothing.
+# An event can come again at any age, so its id is committed with its effect, and kept. A late event changes nothing.
+# A parked solution waits for an operator. A cancelled rejudge names the state "judged", and leaves the verdict.
+STATES = {"SubmissionJudged": "judged", "SubmissionParked": "parked", "SubmissionCancelled": "cancelled"}
 (cursor,) = db.execute("select cursor from feed").fetchone()
 for event in relay.events(cursor, save=lambda new: db.execute("update feed set cursor = ?", [new])):
+    if event["type"] not in STATES:
+        continue
+    values = {"state": STATES[event["type"]], "message": None, "verdict": None, "standing_verdict": None}
+    values |= event["data"]
     db.execute("begin")
-    is_new = db.execute("insert or ignore into applied values (?)", [event["id"]]).rowcount
-    if is_new and event["type"] == "SubmissionJudged":
-        update = """update solutions set verdict = :verdict, judgings = judgings + 1, sequence = :sequence, at = :at
+    if db.execute("insert or ignore into applied values (?)", [event["id"]]).rowcount:
+        update = """update solutions set state = :state, message = :message, sequence = :sequence, at = :at,
+                        verdict = coalesce(:verdict, :standing_verdict), judgings = judgings + (:verdict is not null)
                     where id = :external_id and (sequence < :sequence or at < :at)"""
-        db.execute(update, event["data"] | {"at": datetime.fromisoformat(event["timestamp"]).timestamp()})
+        db.execute(update, {**values, "at": datetime.fromisoformat(event["timestamp"]).timestamp()})
     db.execute("commit")

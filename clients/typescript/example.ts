@@ -1,32 +1,52 @@
-// A judge's back end. It may crash at any line: `node dist/example.js [SUBMISSION.json ...]` continues the work.
+// A judge's back end. It may crash at any line: `node dist/example.js [PROBLEM LANGUAGE FILE]` continues the work.
 import { readFileSync } from "node:fs";
-import { Relay } from "judge-relay";
+import { Relay, RelayError } from "judge-relay";
 import pg from "pg";
 
 const relay = new Relay(process.env.RELAY ?? "", process.env.TOKEN ?? "");
 const db = new pg.Pool({ connectionString: process.env.DATABASE_URL });
 await db.query(`
   create table if not exists solutions (
-    id text primary key, body json, verdict text, judgings int default 0, sequence bigint default 0, at timestamptz);
+    id text primary key, problem_id text, language text, source text, state text default 'waiting', message text,
+    verdict text, judgings int default 0, sequence bigint default 0, at timestamptz default '-infinity');
   create table if not exists applied (event_id uuid primary key);
   create table if not exists feed as select '' as cursor`);
 
-// Commit first, then submit whatever lacks a verdict. The key makes a repeat harmless.
-for (const path of process.argv.slice(2)) {
-  await db.query("insert into solutions (id, body) values (gen_random_uuid(), $1)", [readFileSync(path, "utf8")]);
+// Commit first, then submit whatever still waits. The key makes a repeat harmless.
+const [problem, language, file] = process.argv.slice(2);
+if (file) {
+  const row = [problem, language, readFileSync(file, "utf8")];
+  await db.query(
+    "insert into solutions (id, problem_id, language, source) values (gen_random_uuid(), $1, $2, $3)",
+    row,
+  );
 }
-for (const { id, body } of (await db.query("select id, body from solutions where verdict is null")).rows) {
-  await relay.submit(id, { ...body, external_id: id });
+const waiting = await db.query("select id, problem_id, language, source from solutions where state = 'waiting'");
+for (const { id, ...program } of waiting.rows) {
+  try {
+    await relay.submit(id, { ...program, user_id: "ann", external_id: id });
+  } catch (error) {
+    if (!(error instanceof RelayError && error.isRefusal)) throw error;
+    await db.query("update solutions set state = 'refused', message = $1 where id = $2", [error.message, id]);
+  }
 }
 
-// An event can come again at any age, so its id is committed with its effect, and kept. A late verdict changes nothing.
+// An event can come again at any age, so its id is committed with its effect, and kept. A late event changes nothing.
+// A parked solution waits for an operator. A cancelled rejudge names the state "judged", and leaves the verdict.
+const states = new Map([
+  ["SubmissionJudged", "judged"],
+  ["SubmissionParked", "parked"],
+  ["SubmissionCancelled", "cancelled"],
+]);
 const { cursor } = (await db.query("select cursor from feed")).rows[0];
 for await (const event of relay.events(cursor, (next) => db.query("update feed set cursor = $1", [next]))) {
-  if (event.type !== "SubmissionJudged") continue;
+  if (!states.has(event.type)) continue;
+  const { external_id, state = states.get(event.type), message, verdict, standing_verdict } = event.data;
   await db.query(
     `with unseen as (insert into applied values ($1) on conflict do nothing returning 1)
-     update solutions set verdict = $2, judgings = judgings + 1, sequence = $4, at = $5
-     from unseen where id = $3 and (sequence < $4 or at < $5)`,
-    [event.id, event.data.verdict, event.data.external_id, event.sequence, event.timestamp],
+     update solutions set state = $3, message = $4, sequence = $7, at = $8,
+       verdict = coalesce($5::text, $6), judgings = judgings + ($5 is not null)::int
+     from unseen where id = $2 and (sequence < $7 or at < $8)`,
+    [event.id, external_id, state, message, verdict, standing_verdict, event.sequence, event.timestamp],
   );
 }

@@ -50,6 +50,11 @@ class Proxy(BaseHTTPRequestHandler):
 
 
 class Examples(unittest.TestCase):
+    @classmethod
+    def setUpClass(cls) -> None:
+        upload = ["judge-relay", "problems", "upload", "sum", ROOT / "docs/examples/sum", "--comparison", "heng"]
+        subprocess.run(upload, check=True)
+
     def setUp(self) -> None:
         self.directory = self.enterContext(tempfile.TemporaryDirectory())
         self.proxy = self.enterContext(ThreadingHTTPServer(("127.0.0.1", 0), Proxy))
@@ -73,23 +78,46 @@ class Examples(unittest.TestCase):
         def value(sql: str) -> Any:
             return database.execute(sql).fetchall()[0][0]
 
-        self.assertLess(len((ROOT / source).read_text().splitlines()), 40)
+        def solving(problem: str, directive: str) -> list[Any]:
+            file = Path(self.directory, "solution.py")
+            file.write_text(f"# verdict: {directive}")
+            return [*command, problem, "python", file]
+
+        def has(state: str) -> Callable[[], Any]:
+            return lambda: value(f"select count(*) from solutions where state = '{state}'")
+
+        def cancel_the_waiting_one() -> Any:
+            for (key,) in database.execute("select id from solutions where state = 'waiting'").fetchall():
+                for item in RELAY.http.get("/v1/submissions", params={"external_id": key}).json()["items"]:
+                    RELAY.http.post(f"/v1/submissions/{item['id']}:cancel")
+            return has("cancelled")()
+
+        self.assertLess(len((ROOT / source).read_text().splitlines()), 55)
         # Between the commit and the request.
-        self.kill_when([*command, SUBMISSION], lambda: self.proxy.refused >= 2)
+        self.kill_when(solving("sum", "accepted"), lambda: self.proxy.refused >= 2)
         self.proxy.is_down = False
         self.kill_when(command, lambda: value("select verdict from solutions") and value("select cursor from feed"))
         # As if it had died before it stored the cursor. The second verdict comes after the repeat of the first.
         database.execute("update feed set cursor = ''")
-        self.kill_when([*command, SUBMISSION], lambda: value("select count(verdict) from solutions") == 2)
+        self.kill_when(solving("sum", "accepted"), lambda: value("select count(verdict) from solutions") == 2)
         # As if newer verdicts had come first: events with unknown ids are late, and change nothing.
         database.execute("delete from applied")
         database.execute("update solutions set sequence = sequence + 1")
         database.execute("update feed set cursor = ''")
-        self.kill_when([*command, SUBMISSION], lambda: value("select count(verdict) from solutions") == 3)
+        self.kill_when(solving("sum", "accepted"), lambda: value("select count(verdict) from solutions") == 3)
         rows = database.execute("select id, verdict, judgings from solutions").fetchall()
         self.assertEqual([row[1:] for row in rows], [("accepted", 1)] * 3)
         submitted = RELAY.http.get("/v1/submissions", params={"external_id": [row[0] for row in rows]})
         self.assertEqual(len(submitted.json()["items"]), 3)
+        # A refusal stops neither this run nor the next ones.
+        self.kill_when(solving("unknown", "accepted"), has("refused"))
+        self.kill_when(solving("sum", "never"), cancel_the_waiting_one)
+        self.kill_when(solving("sum", "system_error"), has("parked"))
+        others = "select state, verdict, judgings, message from solutions where state <> 'judged' order by state"
+        cancelled, parked, refused = database.execute(others).fetchall()
+        self.assertEqual(cancelled, ("cancelled", None, 0, None))
+        self.assertEqual(parked[:3], ("parked", None, 0))
+        self.assertIn("problem_id", refused[3])
 
     def test_python(self) -> None:
         with closing(sqlite3.connect(f"{self.directory}/judge.db", isolation_level=None, timeout=120)) as database:

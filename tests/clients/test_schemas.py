@@ -1,9 +1,11 @@
 """Real bodies and answers against the schemas of the OpenAPI document."""
 
+import io
 import json
 import os
 import unittest
 import uuid
+import zipfile
 from pathlib import Path
 from typing import Any
 
@@ -38,9 +40,21 @@ class Schemas(unittest.TestCase):
         self.check(f"{method} {path}", answer.json(), operation["responses"][str(answer.status_code)]["content"][kind])
         return answer.json()
 
+    def upload(self, problem_id: str) -> None:
+        with zipfile.ZipFile(content := io.BytesIO(), "w") as files:
+            files.writestr("1.in", "1")
+            files.writestr("1.out", "1")
+        answer = HTTP.put(f"/v1/admin/problems/{problem_id}", content=content.getvalue())
+        documented = DOCUMENT["paths"]["/v1/admin/problems/{problem_id}"]["put"]["responses"]["201"]
+        self.check("upload", answer.json(), documented["content"]["application/json"])
+
     def test_every_route_answers_as_documented(self) -> None:
         self.call("post", "/v1/submissions", EXAMPLE)
         self.call("post", "/v1/submissions:batch", {"items": [EXAMPLE | {"idempotency_key": "schemas"}]})
+        self.upload("schemas")
+        short = {"problem_id": "schemas", "user_id": "u", "language": "cpp", "source": "// verdict: accepted"}
+        self.call("post", "/v1/submissions", short)
+        self.call("post", "/v1/submissions:batch", {"items": [short | {"idempotency_key": "schemas-short"}]})
         self.call("post", "/v1/admin/tokens", {"name": "schemas", "role": "viewer", "tenant": "default"})
         hook = {"name": "schemas", "url": os.environ["RELAY"] + "/healthz", "event_types": ["Unused"]}
         self.call("post", "/v1/admin/webhooks", hook)
@@ -49,7 +63,11 @@ class Schemas(unittest.TestCase):
         for dry_run in (True, False):
             common = {"selection": {"ids": [judged]}, "dry_run": dry_run}
             self.call("post", "/v1/admin/submissions:cancel", common)
-            self.call("post", "/v1/admin/rejudge-batches", common | {"patch": {"test": EXAMPLE["request"]["test"]}})
+            self.call(
+                "post",
+                "/v1/admin/rejudge-batches",
+                common | {"patch": {"limits": {"user": {"runtime": {"cpuTime": 2000}}}}},
+            )
             self.call("post", "/v1/admin/event-replays", common)
 
         # Reads first. A route with a parameter gets the first item of its list; a route that needs a body answers with a problem.
@@ -60,7 +78,8 @@ class Schemas(unittest.TestCase):
             item = {"event_id": judged, "name": "nobody"}
             if "{" in path:
                 item |= next(iter(HTTP.get(path.split("/{")[0]).json().get("items", [])), {})
-            self.call(method, path, id=item.get("id") or item["event_id"], name=item["name"], generation="1")
+            known = {"id": item.get("id") or item["event_id"], "name": item["name"]}
+            self.call(method, path, **known, generation="1", problem_id="schemas")
 
     def test_every_event_of_a_submission_has_the_documented_payload(self) -> None:
         HTTP.get("/v1/events?judging=true")

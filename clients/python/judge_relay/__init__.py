@@ -11,7 +11,16 @@ from urllib.parse import quote
 import httpx
 from standardwebhooks import Webhook, WebhookVerificationError
 
-from .schema import AcceptedSubmission, Event, EventPage, LiveUrl, SubmissionAnswer, SubmissionBody, VerdictDetails
+from .schema import (
+    AcceptedSubmission,
+    Event,
+    EventPage,
+    LiveUrl,
+    SourceSubmissionBody,
+    SubmissionAnswer,
+    SubmissionBody,
+    VerdictDetails,
+)
 
 __all__ = ["Event", "Relay", "RelayError", "WebhookVerificationError", "verify_webhook"]
 
@@ -29,6 +38,11 @@ class RelayError(Exception):
         is_problem = response.headers.get("content-type") == "application/problem+json"
         self.problem: dict[str, Any] = response.json() if is_problem else {}
 
+    @property
+    def is_refusal(self) -> bool:
+        """Whether the fault is in this request's content, so that other requests can still succeed."""
+        return self.status in {409, 413, 422}
+
 
 class Relay:
     """One tenant's access. After temporary failures, a request is repeated for up to `retry_seconds`."""
@@ -43,7 +57,7 @@ class Relay:
     def __exit__(self, *_: object) -> None:
         self.http.close()
 
-    def submit(self, key: str, submission: SubmissionBody) -> AcceptedSubmission:
+    def submit(self, key: str, submission: SourceSubmissionBody | SubmissionBody) -> AcceptedSubmission:
         """Submits once per `key`, however often it is called. Derive the key from a row that you have committed."""
         request = self.http.build_request("POST", "/v1/submissions", json=submission, headers={"Idempotency-Key": key})
         return cast(AcceptedSubmission, self._send(request, self.retry_seconds))

@@ -116,7 +116,13 @@ class ReportedCase(TypedDict):
     extraMessage: NotRequired[str | None]
     kind: NotRequired[str | None]
     memory: NotRequired[float | None]
+    name: NotRequired[str]
     time: NotRequired[float | None]
+
+
+class RequestWarning(TypedDict):
+    message: str
+    path: str
 
 
 class Scope(TypedDict):
@@ -191,6 +197,7 @@ class AcceptedSubmission(TypedDict):
     mode: SubmissionMode
     state: str
     status_url: str
+    warnings: NotRequired[list[RequestWarning]]
 
 
 class BatchItemAnswer(TypedDict):
@@ -231,6 +238,22 @@ class JudgeLimits(TypedDict):
     runtime: JudgeRuntimeLimits
 
 
+class SourceSubmissionBody(TypedDict):
+    contest_name: NotRequired[str | None]
+    external_id: NotRequired[str | None]
+    lane: NotRequired[str | None]
+    language: str
+    mode: NotRequired[SubmissionMode | None]
+    options: NotRequired[dict[str, Any] | None]
+    problem_id: str
+    problem_name: NotRequired[str | None]
+    scope: NotRequired[Scope | None]
+    source: str
+    submitted_at: NotRequired[str | None]
+    user_id: str
+    user_name: NotRequired[str | None]
+
+
 class SubmissionAnswer(SubmissionSummary):
     attempts_used: int
     can_be_rejudged: bool
@@ -238,10 +261,12 @@ class SubmissionAnswer(SubmissionSummary):
     compile_message: NotRequired[str | None]
     imported_at: NotRequired[str | None]
     mode: SubmissionMode
+    problem_version: NotRequired[int]
     report_truncated: bool
     timeline: list[TimelineEvent]
     verdict_order: NotRequired[list[str] | None]
     version: str
+    warnings: NotRequired[list[RequestWarning]]
     where: Whereabouts
 
 
@@ -277,6 +302,10 @@ class JudgeRequest(TypedDict):
     test: JudgeTest
 
 
+class SourceBatchItemBody(SourceSubmissionBody):
+    idempotency_key: str
+
+
 class SubmissionBody(TypedDict):
     contest_name: NotRequired[str | None]
     external_id: NotRequired[str | None]
@@ -291,9 +320,22 @@ class SubmissionBody(TypedDict):
     user_name: NotRequired[str | None]
 
 
+AnySubmissionBody: TypeAlias = SubmissionBody | SourceSubmissionBody
+
+
 class BatchItemBody(SubmissionBody):
     idempotency_key: str
 
 
+AnyBatchItemBody: TypeAlias = BatchItemBody | SourceBatchItemBody
+
+
 class BatchBody(TypedDict):
     items: list[BatchItemBody]
+
+
+class MixedBatchBody(TypedDict):
+    items: list[AnyBatchItemBody]
+
+
+AnyBatchBody: TypeAlias = BatchBody | MixedBatchBody

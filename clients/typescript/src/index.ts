@@ -37,6 +37,11 @@ export class RelayError extends Error {
     super(`judge-relay answered ${status}: ${JSON.stringify(body ?? "").slice(0, 2000)}`);
     if (body instanceof Object) this.problem = body as Schemas["ProblemDetails"];
   }
+
+  /** Whether the fault is in this request's content, so that other requests can still succeed. */
+  get isRefusal(): boolean {
+    return [409, 413, 422].includes(this.status);
+  }
 }
 
 /** One tenant's access. */
@@ -54,7 +59,7 @@ export class Relay {
   }
 
   /** Submits once per `key`, however often it is called. Derive the key from a row that you have committed. */
-  submit(key: string, body: Schemas["SubmissionBody"]) {
+  submit(key: string, body: Schemas["SourceSubmissionBody"] | Schemas["SubmissionBody"]) {
     const params = { header: { "Idempotency-Key": key } };
     return this.send((signal) => this.api.POST("/v1/submissions", { params, body, signal }));
   }

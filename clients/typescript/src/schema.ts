@@ -150,7 +150,11 @@ export interface components {
             mode: components["schemas"]["SubmissionMode"];
             state: string;
             status_url: string;
+            warnings?: components["schemas"]["RequestWarning"][];
         };
+        AnyBatchBody: components["schemas"]["BatchBody"] | components["schemas"]["MixedBatchBody"];
+        AnyBatchItemBody: components["schemas"]["BatchItemBody"] | components["schemas"]["SourceBatchItemBody"];
+        AnySubmissionBody: components["schemas"]["SubmissionBody"] | components["schemas"]["SourceSubmissionBody"];
         BatchAnswer: {
             items: components["schemas"]["BatchItemAnswer"][];
         };
@@ -287,6 +291,9 @@ export interface components {
             expires_at: string;
             url: string;
         };
+        MixedBatchBody: {
+            items: components["schemas"]["AnyBatchItemBody"][];
+        };
         OwnEventBody: {
             aggregate_id: string;
             aggregate_type: string;
@@ -314,12 +321,38 @@ export interface components {
             kind?: string | null;
             /** Format: double */
             memory?: number | null;
+            name?: string;
             /** Format: double */
             time?: number | null;
+        };
+        RequestWarning: {
+            message: string;
+            path: string;
         };
         Scope: {
             contest?: string | null;
             course?: string | null;
+        };
+        SourceBatchItemBody: components["schemas"]["SourceSubmissionBody"] & {
+            idempotency_key: string;
+        };
+        SourceSubmissionBody: {
+            contest_name?: string | null;
+            external_id?: string | null;
+            lane?: string | null;
+            language: string;
+            mode?: components["schemas"]["SubmissionMode"] | null;
+            options?: {
+                [key: string]: unknown;
+            } | null;
+            problem_id: string;
+            problem_name?: string | null;
+            scope?: components["schemas"]["Scope"] | null;
+            source: string;
+            /** Format: date-time */
+            submitted_at?: string | null;
+            user_id: string;
+            user_name?: string | null;
         };
         /** @enum {string} */
         Stage: "waiting_in_outbox" | "waiting_for_retry" | "being_published" | "quarantined" | "in_stream" | "being_sent" | "at_controller" | "answer_ambiguous" | "unheld" | "parked" | "judged" | "cancelled";
@@ -332,10 +365,13 @@ export interface components {
             /** Format: date-time */
             imported_at?: string | null;
             mode: components["schemas"]["SubmissionMode"];
+            /** Format: int32 */
+            problem_version?: number;
             report_truncated: boolean;
             timeline: components["schemas"]["TimelineEvent"][];
             verdict_order?: string[] | null;
             version: string;
+            warnings?: components["schemas"]["RequestWarning"][];
             where: components["schemas"]["Whereabouts"];
         };
         SubmissionBody: {
@@ -604,6 +640,7 @@ export interface operations {
                 q?: string;
                 search?: string;
                 language?: string;
+                outdated?: boolean;
                 tenant?: string;
                 limit?: number;
                 after?: string;
@@ -669,7 +706,7 @@ export interface operations {
         };
         requestBody: {
             content: {
-                "application/json": components["schemas"]["SubmissionBody"];
+                "application/json": components["schemas"]["AnySubmissionBody"];
             };
         };
         responses: {
@@ -1008,7 +1045,7 @@ export interface operations {
         };
         requestBody: {
             content: {
-                "application/json": components["schemas"]["BatchBody"];
+                "application/json": components["schemas"]["AnyBatchBody"];
             };
         };
         responses: {
@@ -1103,6 +1140,7 @@ export interface operations {
                 q?: string;
                 search?: string;
                 language?: string;
+                outdated?: boolean;
                 tenant?: string;
             };
             header?: never;
