@@ -1,5 +1,5 @@
 # The image of `judge-relay serve`: the binary, its licences and the system's certificate authorities.
-# `serve` writes no file outside the optional archive, so it runs with a read-only root file system. `judger` needs a writable --work-dir.
+# It runs with a read-only root file system. Uploads of problems need a writable /tmp, and `judger` a writable --work-dir.
 
 FROM rust:1.95-slim-bookworm AS build
 WORKDIR /build

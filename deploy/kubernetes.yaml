@@ -87,6 +87,8 @@ spec:
           envFrom: *environment
           securityContext: *locked_down
           resources: *resources
+          volumeMounts:
+            - { name: uploads, mountPath: /tmp }
           ports:
             - { name: http, containerPort: 8080 }
           lifecycle:
@@ -113,6 +115,9 @@ spec:
             periodSeconds: 10
             timeoutSeconds: 5
             failureThreshold: 3
+      volumes:
+        # Temporary files of uploaded problems. Not in memory, where they would count against the limit.
+        - { name: uploads, emptyDir: {} }
 ---
 apiVersion: v1
 kind: Service

@@ -190,6 +190,20 @@ end
 $function$;
 REVOKE ALL ON FUNCTION append_event_log(integer,boolean) FROM PUBLIC;
 
+CREATE OR REPLACE FUNCTION public.check_batch_format()
+ RETURNS trigger
+ LANGUAGE plpgsql
+AS $function$
+begin
+    if (tg_op = 'INSERT' or old.state = 'waiting' or new.state = 'failed')
+        and exists (select from rejudge_batches where id = new.batch_id and format_version > 1) then
+        raise exception using errcode = 'object_not_in_prerequisite_state',
+            message = format('batch %s waits for a replica of a newer version; finish the upgrade, or cancel the batch', new.batch_id);
+    end if;
+    return new;
+end
+$function$;
+
 CREATE OR REPLACE FUNCTION public.count_exclusion()
  RETURNS trigger
  LANGUAGE plpgsql
@@ -749,6 +763,15 @@ begin
 end
 $function$;
 
+CREATE OR REPLACE FUNCTION public.enqueue_options_text(options jsonb)
+ RETURNS text
+ LANGUAGE sql
+ IMMUTABLE
+AS $function$
+    select '{' || string_agg(to_json(key)::text || ':' || regexp_replace(value::text, '[.]0+$', ''), ',' order by key collate "C") || '}'
+    from jsonb_each(options)
+$function$;
+
 CREATE OR REPLACE FUNCTION public.enqueue_path_step(name text)
  RETURNS text
  LANGUAGE sql
@@ -756,6 +779,30 @@ CREATE OR REPLACE FUNCTION public.enqueue_path_step(name text)
 AS $function$
     select case when name ~ '^[A-Za-z_][A-Za-z0-9_]*$' then '.' || name
                 else '[' || public.enqueue_unmask(to_json(name)::text) || ']' end
+$function$;
+
+CREATE OR REPLACE FUNCTION public.enqueue_program_problems(language text, source text, options jsonb)
+ RETURNS jsonb
+ LANGUAGE plpgsql
+ STABLE
+AS $function$
+begin
+    return (
+        select jsonb_agg(jsonb_build_object('argument', argument, 'path', '$.' || argument, 'rule', rule)) from (values
+            ('language', case when language is null then 'must be given'
+                              when language !~ '^[ -~]{1,64}$' or language ~ '["\\]'
+                              then 'must be 1 to 64 ASCII characters without quotes or backslashes, such as cpp' end),
+            ('source', case when source is null then 'must be given' end),
+            ('options', case when jsonb_typeof(options) <> 'object' then 'must be an object'
+                             when exists (select from jsonb_each(options) where key !~ '^[A-Za-z][A-Za-z0-9_]*$' or not (
+                                 jsonb_typeof(value) in ('string', 'boolean') or value::text ~ '^-?[0-9]{1,15}([.]0+)?$'))
+                             then 'must map names of letters and digits to texts, booleans or whole numbers of up to 15 digits'
+                             when octet_length(public.enqueue_options_text(options)) > 512
+                             then 'must have at most 512 bytes as compact JSON' end)
+        ) as problem (argument, rule)
+        where rule is not null
+    );
+end
 $function$;
 
 CREATE OR REPLACE FUNCTION public.enqueue_read_request(request text, OUT canonical text, OUT problems jsonb)
@@ -803,6 +850,88 @@ begin
 end
 $function$;
 
+CREATE OR REPLACE FUNCTION public.enqueue_source(problem_id text, user_id text, language text, source text, idempotency_key text, tenant text DEFAULT 'default'::text, external_id text DEFAULT NULL::text, contest_id text DEFAULT NULL::text, course_id text DEFAULT NULL::text, lane text DEFAULT NULL::text, submitted_at timestamp with time zone DEFAULT NULL::timestamp with time zone, mode text DEFAULT NULL::text, user_name text DEFAULT NULL::text, problem_name text DEFAULT NULL::text, contest_name text DEFAULT NULL::text, options jsonb DEFAULT NULL::jsonb)
+ RETURNS uuid
+ LANGUAGE plpgsql
+ SECURITY DEFINER
+ SET search_path TO 'pg_catalog', 'pg_temp'
+AS $function$
+declare
+    new public.submissions;
+    known public.submissions;
+    content constant text := to_json(source);
+    source_bytes constant integer := octet_length(content) - 2;
+    problems jsonb;
+    request text;
+    version record;
+    outcome record;
+begin
+    perform public.enqueue_authorise(tenant);
+    new.id := public.new_id();
+    new.tenant := tenant;
+    new.idempotency_key := idempotency_key;
+    new.user_id := user_id;
+    new.problem_id := problem_id;
+    new.external_id := external_id;
+    new.contest_id := contest_id;
+    new.course_id := course_id;
+    new.lane := coalesce(lane, case when contest_id is null then 'default' else 'contest' end);
+    options := nullif(options, 'null');
+    contest_name := public.repaired_name(contest_name);
+
+    problems := coalesce(public.enqueue_program_problems(language, source, options), '[]')
+        || coalesce(public.enqueue_argument_problems(new), '[]')
+        || coalesce(public.enqueue_option_problems(new, jsonb_strip_nulls(jsonb_build_object(
+               'submitted_at', submitted_at, 'mode', mode, 'contest_name', contest_name))), '[]');
+    if problems = '[]' then
+        select * into version from public.version_to_submit(tenant, problem_id, idempotency_key, source_bytes);
+        if not found then
+            problems := jsonb_build_array(jsonb_build_object('argument', 'problem_id', 'path', '$.problem_id', 'rule',
+                'must name an uploaded problem of this tenant; upload it with `judge-relay problems upload`'));
+        elsif version.exceeded_room is not null then
+            problems := jsonb_build_array(jsonb_build_object('argument', 'source', 'path', '$.source', 'rule', format(
+                'must have at most %s bytes as JSON text, the room that this problem leaves in a request (it has %s)',
+                version.exceeded_room, source_bytes)));
+        end if;
+    end if;
+    if problems <> '[]' then
+        raise exception using errcode = 'invalid_parameter_value',
+            message = (select string_agg(argument || ' ' || rule, '; ') from jsonb_to_recordset(problems) as problem (argument text, rule text)),
+            detail = (select jsonb_agg(problem - 'argument') from jsonb_array_elements(problems) as problem);
+    end if;
+
+    -- The hashes cover only what the caller sent: the text with the nil version.
+    request := format(
+        '{"problem":{"version":"00000000-0000-0000-0000-000000000000"},'
+        '"judge":{"user":{"environment":{"language":%s%s},"source":{"type":"direct","content":%s}}}}',
+        to_json(language), ',"options":' || public.enqueue_options_text(options), content);
+    new.body_hash := public.enqueue_hash(new, request);
+    new.content_hash := new.body_hash;
+    outcome := public.enqueue_accept(new, overlay(request placing version.id::text from 24), public.new_id(), submitted_at, mode,
+                                       public.repaired_name(user_name), public.repaired_name(problem_name), contest_name);
+    if outcome.is_new then
+        return new.id;
+    elsif outcome.mode = 'cancelled' then
+        raise exception using errcode = 'object_not_in_prerequisite_state',
+            message = format('idempotency_key %s was cancelled', new.idempotency_key),
+            hint = 'Whoever cancelled it has the submission judged elsewhere. To have it judged here, use a new key.';
+    elsif outcome.mode = 'shadow' then
+        new.tenant := '~shadow:' || new.tenant;
+    end if;
+
+    select * into known from public.submissions s where s.tenant = new.tenant and s.idempotency_key = new.idempotency_key;
+    if not found then
+        raise exception using errcode = 'serialization_failure', message = 'the submission with this key has just gone: repeat the transaction';
+    elsif known.content_hash = new.content_hash then
+        return known.id;
+    end if;
+    raise exception using errcode = 'unique_violation',
+        message = format('idempotency_key %s belongs to submission %s, which has another content', new.idempotency_key, known.id),
+        hint = 'Use a key of its own for each submission, and the same one only to send the same again.';
+end
+$function$;
+REVOKE ALL ON FUNCTION enqueue_source(text,text,text,text,text,text,text,text,text,text,timestamp with time zone,text,text,text,text,jsonb) FROM PUBLIC;
+
 CREATE OR REPLACE FUNCTION public.enqueue_unmask(document text)
  RETURNS text
  LANGUAGE plpgsql
@@ -827,8 +956,8 @@ declare
     id uuid;
 begin
     perform set_config('judge_relay.enqueue_options', jsonb_strip_nulls(jsonb_build_object(
-        'submitted_at', submitted_at, 'mode', mode, 'user_name', nullif(btrim(user_name), ''),
-        'problem_name', nullif(btrim(problem_name), ''), 'contest_name', nullif(btrim(contest_name), '')))::text, true);
+        'submitted_at', submitted_at, 'mode', mode, 'user_name', public.repaired_name(user_name),
+        'problem_name', public.repaired_name(problem_name), 'contest_name', public.repaired_name(contest_name)))::text, true);
     id := public.enqueue(request, user_id, problem_id, idempotency_key, tenant, external_id, contest_id, course_id, lane);
     perform set_config('judge_relay.enqueue_options', '', true);
     return id;
@@ -985,6 +1114,21 @@ select not exists (
     select from (select tenant from submitted union all select tenant from api_tokens where revoked_at is null) known
     where tenant <> candidate and not starts_with(tenant, '~shadow:')
 )
+$function$;
+
+CREATE OR REPLACE FUNCTION public.link_problem_version()
+ RETURNS trigger
+ LANGUAGE plpgsql
+ SET search_path TO 'pg_catalog', 'pg_temp'
+AS $function$
+begin
+    new.problem_version := substr(new.body, 24, 36);
+    if new.case_count is null then
+        select case_count, cpu_time_ms, compile_time_ms into new.case_count, new.cpu_time_ms, new.compile_time_ms
+        from public.problem_versions where id = new.problem_version;
+    end if;
+    return new;
+end
 $function$;
 
 CREATE OR REPLACE FUNCTION public.new_id()
@@ -1298,6 +1442,15 @@ begin
 end
 $function$;
 
+CREATE OR REPLACE FUNCTION public.repaired_name(name text)
+ RETURNS text
+ LANGUAGE sql
+ IMMUTABLE
+AS $function$
+    select nullif(rtrim(left(normalize(ltrim(regexp_replace(
+        name, '[\u0001-\u0020\u007f-\u00a0\u1680\u2000-\u200a\u2028\u2029\u202f\u205f\u3000]+', ' ', 'g'))), 200)), '')
+$function$;
+
 CREATE OR REPLACE FUNCTION public.replay_own_events(replay uuid, batch integer)
  RETURNS boolean
  LANGUAGE plpgsql
@@ -1382,6 +1535,18 @@ CREATE OR REPLACE FUNCTION public.submission_mode(id uuid)
  SET search_path TO 'pg_catalog', 'pg_temp'
 AS $function$
     select case when starts_with(s.tenant, '~shadow:') then 'shadow' else 'live' end from public.submissions s where s.id = $1
+$function$;
+
+CREATE OR REPLACE FUNCTION public.version_to_submit(tenant text, problem_id text, key text, source_bytes integer)
+ RETURNS TABLE(id uuid, case_count integer, cpu_time_ms integer, compile_time_ms integer, exceeded_room integer)
+ LANGUAGE sql
+ STABLE
+AS $function$
+    select v.id, v.case_count, v.cpu_time_ms, v.compile_time_ms,
+           case when $4 <= v.source_room then null
+                when not exists (select from public.submissions s where s.tenant in ($1, '~shadow:'::text || $1) and s.idempotency_key = $3)
+                then v.source_room end
+    from public.problem_versions v where v.tenant = $1 and v.problem_id = $2 order by v.number desc limit 1
 $function$;
 
 CREATE OR REPLACE FUNCTION public.wait_for_last_run()

@@ -335,6 +335,7 @@ CREATE TABLE instances (
     heartbeat_at timestamp with time zone NOT NULL DEFAULT clock_timestamp(),
     troubles jsonb NOT NULL DEFAULT '[]'::jsonb,
     awaits_decision boolean NOT NULL DEFAULT false,
+    supports_problems boolean NOT NULL DEFAULT false,
     CONSTRAINT instances_pkey PRIMARY KEY (instance_id)
 ) WITH (fillfactor=50);
 
@@ -405,10 +406,13 @@ CREATE TABLE judge_requests (
     cpu_time_ms integer,
     compile_time_ms integer,
     decided_at jsonb,
+    problem_version uuid,
     CONSTRAINT judge_requests_pkey PRIMARY KEY (submission_id, generation),
+    CONSTRAINT judge_requests_problem_version_fkey FOREIGN KEY (problem_version) REFERENCES problem_versions(id),
     CONSTRAINT judge_requests_submission_id_fkey FOREIGN KEY (submission_id) REFERENCES submissions(id) ON DELETE CASCADE,
     CONSTRAINT judge_requests_case_count_check CHECK (case_count >= 0)
 );
+CREATE INDEX judge_requests_by_version ON judge_requests USING btree (problem_version) WHERE problem_version IS NOT NULL;
 
 CREATE TABLE judging_event_subscriptions (
     tenant text COLLATE "C" NOT NULL,
@@ -589,6 +593,24 @@ CREATE UNIQUE INDEX own_events_idempotency ON own_events USING btree (tenant, id
 CREATE INDEX own_events_pending ON own_events USING btree (serial) WHERE state = 'pending'::text;
 CREATE INDEX own_events_quarantined ON own_events USING btree (event_id) WHERE state = 'quarantined'::text;
 
+CREATE TABLE problem_file_chunks (
+    file_id uuid NOT NULL,
+    number integer NOT NULL,
+    content bytea NOT NULL,
+    CONSTRAINT problem_file_chunks_pkey PRIMARY KEY (file_id, number),
+    CONSTRAINT problem_file_chunks_file_id_fkey FOREIGN KEY (file_id) REFERENCES problem_files(id)
+);
+
+CREATE TABLE problem_files (
+    id uuid NOT NULL,
+    tenant text COLLATE "C" NOT NULL,
+    sha256 text COLLATE "C",
+    bytes bigint NOT NULL,
+    used_at timestamp with time zone NOT NULL DEFAULT clock_timestamp(),
+    CONSTRAINT problem_files_pkey PRIMARY KEY (id),
+    CONSTRAINT problem_files_tenant_sha256_key UNIQUE (tenant, sha256)
+);
+
 CREATE TABLE problem_stats (
     tenant text COLLATE "C" NOT NULL,
     problem_id text COLLATE "C" NOT NULL,
@@ -596,6 +618,32 @@ CREATE TABLE problem_stats (
     accepts bigint NOT NULL DEFAULT 0,
     CONSTRAINT problem_stats_pkey PRIMARY KEY (tenant, problem_id)
 ) WITH (fillfactor=50);
+
+CREATE TABLE problem_version_files (
+    version_id uuid NOT NULL,
+    file_id uuid NOT NULL,
+    CONSTRAINT problem_version_files_pkey PRIMARY KEY (version_id, file_id),
+    CONSTRAINT problem_version_files_file_id_fkey FOREIGN KEY (file_id) REFERENCES problem_files(id),
+    CONSTRAINT problem_version_files_version_id_fkey FOREIGN KEY (version_id) REFERENCES problem_versions(id) ON DELETE CASCADE
+);
+CREATE INDEX problem_version_files_by_file ON problem_version_files USING btree (file_id);
+
+CREATE TABLE problem_versions (
+    id uuid NOT NULL,
+    tenant text COLLATE "C" NOT NULL,
+    problem_id text COLLATE "C" NOT NULL,
+    number integer NOT NULL,
+    definition jsonb NOT NULL,
+    case_count integer NOT NULL,
+    cpu_time_ms integer NOT NULL,
+    compile_time_ms integer NOT NULL,
+    source_room integer NOT NULL,
+    created_by text COLLATE "C" NOT NULL,
+    created_at timestamp with time zone NOT NULL DEFAULT clock_timestamp(),
+    CONSTRAINT problem_versions_pkey PRIMARY KEY (id),
+    CONSTRAINT problem_versions_tenant_problem_id_number_key UNIQUE (tenant, problem_id, number),
+    CONSTRAINT problem_versions_number_check CHECK (number > 0)
+);
 
 CREATE TABLE processed_events (
     consumer_name text COLLATE "C" NOT NULL,
@@ -626,6 +674,7 @@ CREATE TABLE rejudge_batches (
     is_shadow boolean NOT NULL DEFAULT false,
     repeat integer NOT NULL DEFAULT 1,
     patch_parts text[] COLLATE "C",
+    format_version integer NOT NULL DEFAULT 1,
     CONSTRAINT rejudge_batches_pkey PRIMARY KEY (id),
     CONSTRAINT rejudge_batches_idempotency UNIQUE (tenant, idempotency_key),
     CONSTRAINT rejudge_batches_lane_fkey FOREIGN KEY (lane) REFERENCES lanes(name),

@@ -31,6 +31,11 @@ CREATE TRIGGER judge_requests_archived
     FOR EACH STATEMENT
     EXECUTE FUNCTION queue_for_archive();
 
+CREATE TRIGGER judge_requests_linked
+    BEFORE INSERT ON judge_requests
+    FOR EACH ROW WHEN (starts_with(new.body, '{"problem":{"version":"'::text))
+    EXECUTE FUNCTION link_problem_version();
+
 CREATE TRIGGER lanes_have_clocks
     AFTER INSERT ON lanes
     FOR EACH ROW
@@ -65,6 +70,11 @@ CREATE TRIGGER own_events_archived
     AFTER DELETE ON own_events REFERENCING OLD TABLE AS deleted
     FOR EACH STATEMENT
     EXECUTE FUNCTION queue_for_archive();
+
+CREATE TRIGGER rejudge_items_format
+    BEFORE INSERT OR UPDATE OF state ON rejudge_items
+    FOR EACH ROW WHEN (current_setting('judge_relay.batch_format'::text, true) IS DISTINCT FROM '2'::text)
+    EXECUTE FUNCTION check_batch_format();
 
 CREATE TRIGGER rejudge_items_repeated
     BEFORE UPDATE OF state ON rejudge_items

@@ -81,11 +81,16 @@ fn parse(bytes: &[u8]) -> Result<Box<RawValue>, ApiError> {
 }
 
 /// Compressed bodies are refused, because their real size differs from the transmitted one.
-fn check_headers(request: &HttpRequest) -> Result<(), ApiError> {
+pub(super) fn check_encoding(request: &HttpRequest) -> Result<(), ApiError> {
     let mut encodings = request.headers().get_all(CONTENT_ENCODING);
     if encodings.any(|name| !name.is_empty() && !name.as_bytes().eq_ignore_ascii_case(b"identity")) {
         return Err(ApiError::Compressed);
     }
+    Ok(())
+}
+
+fn check_headers(request: &HttpRequest) -> Result<(), ApiError> {
+    check_encoding(request)?;
     let is_json = matches!(request.mime_type(), Ok(Some(mime)) if mime.essence_str() == "application/json");
     if is_json { Ok(()) } else { Err(ApiError::NotJson) }
 }

@@ -56,9 +56,9 @@ pub enum ApiError {
     NotNow(String),
     /// 409: a live token has this name already.
     TokenNameTaken,
-    /// 404: the signature of a live status URL is wrong, or its submission is gone.
+    /// 404: the ticket of a signed URL is wrong, or its submission or file is gone.
     UrlInvalid,
-    /// 410: a live status URL has expired.
+    /// 410: a signed URL has expired.
     UrlExpired,
     /// 410: retention has deleted events after the feed's cursor; this is the oldest valid one.
     CursorExpired(Cursor),
@@ -74,6 +74,10 @@ pub enum ApiError {
     StoreUnavailable,
     /// 503: the budget for request bodies is used up.
     Busy,
+    /// 503: this replica, or the tenant's part of it, has no room for another upload.
+    TooManyUploads,
+    /// 413: the zip of a problem is larger than this.
+    UploadTooLarge(u64),
     /// 503: this limit on open waits is reached.
     TooManyWaits(usize, &'static str),
     /// 503: the replica shuts down before it could answer a wait.
@@ -129,12 +133,13 @@ impl ApiError {
             | ApiError::KeyCancelled
             | ApiError::NotNow(_)
             | ApiError::TokenNameTaken => StatusCode::CONFLICT,
-            ApiError::BodyTooLarge(_) => StatusCode::PAYLOAD_TOO_LARGE,
+            ApiError::BodyTooLarge(_) | ApiError::UploadTooLarge(_) => StatusCode::PAYLOAD_TOO_LARGE,
             ApiError::NotJson | ApiError::Compressed => StatusCode::UNSUPPORTED_MEDIA_TYPE,
             ApiError::Invalid(_) => StatusCode::UNPROCESSABLE_ENTITY,
             ApiError::StoreUnavailable
             | ApiError::StreamsUnavailable
             | ApiError::Busy
+            | ApiError::TooManyUploads
             | ApiError::TooManyWaits(..)
             | ApiError::ShuttingDown => StatusCode::SERVICE_UNAVAILABLE,
             ApiError::Internal => StatusCode::INTERNAL_SERVER_ERROR,
@@ -148,7 +153,7 @@ impl ApiError {
             ApiError::Unauthenticated => ("unauthenticated", "A valid bearer token is needed"),
             ApiError::Forbidden(_) => ("forbidden", "The token's role does not allow this"),
             ApiError::NeedsSharedControls => ("forbidden", "The token lacks the right shared_controls"),
-            ApiError::Busy => ("busy", "Too many request bodies are in progress"),
+            ApiError::Busy | ApiError::TooManyUploads => ("busy", "Too many request bodies are in progress"),
             ApiError::NotFromOurPages => ("not-from-our-pages", "The request does not come from the dashboard"),
             ApiError::NoSuchRoute => ("no-such-route", "There is nothing at this address"),
             ApiError::NotFound(_) | ApiError::NoSuchName(..) => ("not-found", "It does not exist"),
@@ -165,7 +170,7 @@ impl ApiError {
             ApiError::KeyCancelled => ("key-cancelled", "The idempotency key was cancelled"),
             ApiError::NotNow(_) => ("not-now", "Its state does not allow this"),
             ApiError::TokenNameTaken => ("token-name-taken", "A token of this name exists"),
-            ApiError::BodyTooLarge(_) => ("body-too-large", "The body is too large"),
+            ApiError::BodyTooLarge(_) | ApiError::UploadTooLarge(_) => ("body-too-large", "The body is too large"),
             ApiError::Compressed => ("compressed-body", "Compressed bodies are not accepted"),
             ApiError::NotJson => ("not-json", "The body must be declared as JSON"),
             ApiError::Invalid(_) => ("invalid-request", "The request breaks rules"),
@@ -178,7 +183,7 @@ impl ApiError {
     fn detail(&self) -> String {
         match self {
             ApiError::UrlInvalid | ApiError::UrlExpired => {
-                "Get a new URL from GET /v1/submissions/{id}/live-url, and use it unchanged.".to_owned()
+                "Use a new URL, unchanged. For a live status, get it from GET /v1/submissions/{id}/live-url.".to_owned()
             }
             ApiError::CursorExpired(oldest) => format!(
                 "Retention has deleted events after this cursor. Read the verdicts that you lack from GET /v1/submissions, then \
@@ -228,6 +233,10 @@ impl ApiError {
                 "The limit is {limit} bytes. Give large sources and data as files of type \"url\", or send fewer items \
                  at once."
             ),
+            ApiError::TooManyUploads => "Nothing was changed. Upload again when another upload has ended.".to_owned(),
+            ApiError::UploadTooLarge(limit) => format!(
+                "The limit is {limit} bytes. Leave out files that judging does not need, or raise JUDGE_RELAY_UPLOAD_BYTES."
+            ),
             ApiError::Compressed => "Send the body uncompressed, without the header Content-Encoding.".to_owned(),
             ApiError::NotJson => "Send the header Content-Type: application/json.".to_owned(),
             ApiError::Invalid(problems) => match problems.len() {
@@ -255,6 +264,7 @@ impl ApiError {
             ApiError::StoreUnavailable
             | ApiError::StreamsUnavailable
             | ApiError::Busy
+            | ApiError::TooManyUploads
             | ApiError::TooManyWaits(..)
             | ApiError::ShuttingDown => retry_after = Some(RETRY_AFTER_SECONDS),
             _ => {}
@@ -282,6 +292,7 @@ impl ApiError {
             ApiError::StoreUnavailable
             | ApiError::StreamsUnavailable
             | ApiError::Busy
+            | ApiError::TooManyUploads
             | ApiError::TooManyWaits(..)
             | ApiError::ShuttingDown => {
                 response.insert_header((RETRY_AFTER, RETRY_AFTER_SECONDS));

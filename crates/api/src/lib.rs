@@ -22,11 +22,13 @@ mod openapi_clients;
 mod openapi_events;
 mod own_events;
 pub mod paging;
+mod problem_files;
 pub mod query;
 pub mod reads;
 mod refusals;
 pub mod report;
 pub mod routes;
+mod spooled_body;
 mod submissions;
 mod tokens;
 mod waits;
@@ -117,6 +119,7 @@ pub struct Api {
     pub secure_cookies: bool,
     pub access: AccessConfig,
     bodies: Arc<limits::bodies::Budget>,
+    uploads: limits::uploads::Slots,
     pub live_pages: limits::live::Places,
     tokens: auth::TokenCache,
     lanes: Mutex<Option<KnownLanes>>,
@@ -154,6 +157,7 @@ impl Api {
             store_limit: options.store_limit,
             secure_cookies: options.secure_cookies,
             bodies: Arc::new(limits::bodies::Budget::new(options.access.body_bytes)),
+            uploads: limits::uploads::Slots::default(),
             live_pages: limits::live::Places::new(options.access.live_pages_per_token),
             access: options.access,
             tokens: auth::TokenCache::default(),

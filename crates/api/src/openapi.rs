@@ -40,7 +40,7 @@ pub fn document() -> serde_json::Value {
         (name = "tokens", description = "Bearer tokens and their roles"),
         (name = "webhooks", description = "Endpoints that receive events, and their deliveries"),
         (name = "operation", description = "For probes, metrics and people on call"),
-        (name = "callbacks", description = "Called by heng-controller only; authenticated by the signature in the URL"),
+        (name = "callbacks", description = "Called by the judge only; authenticated by the signature in the URL"),
     )
 )]
 struct Document;

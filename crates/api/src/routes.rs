@@ -12,7 +12,9 @@ use actix_web::{HttpRequest, HttpResponse, ResponseError, Route, web};
 use utoipa::openapi::HttpMethod;
 
 use super::error::ApiError;
-use super::{Api, admin, cutover, feed, listing, live_status, monitoring, own_events, reads, submissions, tokens};
+use super::{
+    Api, admin, cutover, feed, listing, live_status, monitoring, own_events, problem_files, reads, submissions, tokens,
+};
 
 /// Makes [`endpoints`] and [`Documented`] from a list of `module => handler`.
 macro_rules! routes {
@@ -50,6 +52,9 @@ routes! {
     admin::cutover => read,
     admin::cutover => update,
     admin::cutover => differences,
+    admin::problems => list,
+    admin::problems => upload,
+    admin::problems => read,
     admin::readers => list,
     admin::readers => forget,
     admin::bulk => redrive,
@@ -117,6 +122,7 @@ routes! {
     tokens => rotate,
     tokens => set_token,
     tokens => revoke,
+    problem_files => download_problem_file,
     monitoring => status,
     monitoring => healthz,
     monitoring => readyz,

@@ -13,6 +13,8 @@ pub struct AccessConfig {
     pub body_bytes: usize,
     /// The longest wait for such a body.
     pub body_timeout: Duration,
+    /// The largest zip of an uploaded problem.
+    pub upload_bytes: u64,
     /// Connections that have not authenticated within their first second.
     pub anonymous_connections: usize,
     /// The longest wait for the headers of a new connection, and for the body of a request without a token.
@@ -43,6 +45,7 @@ pub(super) fn read(reader: &mut Reader<'_>) -> AccessConfig {
         // The largest batch must fit into one tenant's half.
         body_bytes: reader.number("JUDGE_RELAY_BODY_BYTES", 16 << 20, 4 << 30),
         body_timeout: reader.duration("JUDGE_RELAY_BODY_TIMEOUT_MS", 100, 600_000),
+        upload_bytes: reader.number("JUDGE_RELAY_UPLOAD_BYTES", 1 << 20, 2 << 30),
         anonymous_connections: reader.number("JUDGE_RELAY_ANONYMOUS_CONNECTIONS", 1, 10_000),
         anonymous_timeout: reader.duration("JUDGE_RELAY_ANONYMOUS_TIMEOUT_MS", 1_000, 600_000),
         live_pages_per_token: reader.number("JUDGE_RELAY_LIVE_PAGES_PER_TOKEN", 0, 1_000),

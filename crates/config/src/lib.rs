@@ -262,6 +262,11 @@ pub const VARIABLES: &[Variable] = &[
     ),
     optional("JUDGE_RELAY_BODY_TIMEOUT_MS", "30000", "longest wait for the body of an API request"),
     optional(
+        "JUDGE_RELAY_UPLOAD_BYTES",
+        "268435456",
+        "largest zip of an uploaded problem; unpacked it may have four times as much",
+    ),
+    optional(
         "JUDGE_RELAY_ANONYMOUS_CONNECTIONS",
         "256",
         "connections that have not authenticated after one second; beyond it the oldest is closed",

@@ -18,6 +18,7 @@ const CATALOGUES: &[&str] = &[
     include_str!("translations/cutover.tsv"),
     include_str!("translations/history.tsv"),
     include_str!("translations/messages.tsv"),
+    include_str!("translations/problems.tsv"),
 ];
 /// How deep messages may quote each other.
 const DEPTH_MAX: usize = 4;

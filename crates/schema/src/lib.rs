@@ -166,6 +166,7 @@ diesel::table! {
         heartbeat_at -> Timestamptz,
         troubles -> Jsonb,
         awaits_decision -> Bool,
+        supports_problems -> Bool,
     }
 }
 
@@ -198,6 +199,7 @@ diesel::table! {
         cpu_time_ms -> Nullable<Int4>,
         compile_time_ms -> Nullable<Int4>,
         decided_at -> Nullable<Jsonb>,
+        problem_version -> Nullable<Uuid>,
     }
 }
 
@@ -339,6 +341,7 @@ diesel::table! {
         is_shadow -> Bool,
         repeat -> Int4,
         patch_parts -> Nullable<Array<Text>>,
+        format_version -> Int4,
     }
 }
 
@@ -534,7 +537,11 @@ pub const TABLES: &[&str] = &[
     "outbox_repairs",
     "own_aggregates",
     "own_events",
+    "problem_file_chunks",
+    "problem_files",
     "problem_stats",
+    "problem_version_files",
+    "problem_versions",
     "processed_events",
     "rejudge_batches",
     "rejudge_items",

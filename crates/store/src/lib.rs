@@ -24,6 +24,8 @@ pub mod lanes;
 
 pub mod submissions;
 
+pub mod problems;
+
 pub mod transitions;
 
 pub mod outbox;

@@ -9,6 +9,7 @@ mod on_call;
 mod overview;
 mod pages;
 mod polling;
+mod problems;
 mod proxy;
 mod reader;
 mod safety;

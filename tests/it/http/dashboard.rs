@@ -126,6 +126,7 @@ async fn pages(scene: &Scene) -> Vec<String> {
         "dead-letters",
         "dead-letters?state=all",
         "quarantine",
+        "problems",
         "rejudges",
         "replays",
         "lanes",
@@ -138,6 +139,8 @@ async fn pages(scene: &Scene) -> Vec<String> {
     ]
     .map(str::to_owned)
     .to_vec();
+    let problem = crate::harness::problems::upload_pairs(&scene.pool, "judge", "uploaded", &[("1", "1")]).await;
+    pages.push(format!("problems/{}", problem.current.id));
     pages.push(format!("submissions/{id}"));
     pages.push(format!("submissions/{id}/request"));
     pages.push(format!("relay/outbox/{}", scene.one("select event_id::text from outbox_events limit 1").await));

@@ -127,6 +127,8 @@ impl Caller {
             "control" => None,
             // A loss concerns all tenants; each sees its own part.
             _ if route.path.contains("data-losses") => None,
+            // Each tenant uploads its own problem of that id.
+            _ if route.method == "PUT" => None,
             _ => (self.tenant != "judge" && route.path.contains('{')).then_some(404),
         }
     }
@@ -155,7 +157,12 @@ impl Caller {
         let (cookie, key) = (session_of(self.token), Uuid::new_v4().to_string());
         let headers = [("Cookie", &*cookie), ("X-Judge-Relay-Form", &form), ("Idempotency-Key", &key)];
         let bearer = if path.starts_with("/dashboard") { "" } else { self.token };
-        scene.send(method, path, bearer, &headers, if body.is_null() { String::new() } else { body.to_string() }).await
+        let body = match body {
+            _ if method == "PUT" => crate::harness::problems::zip_of_pairs(&[("1", "1")]),
+            Value::Null => Vec::new(),
+            json => json.to_string().into_bytes(),
+        };
+        scene.send(method, path, bearer, &headers, body).await
     }
 }
 
@@ -183,6 +190,7 @@ impl Route {
         let mut path = path
             .replace("{name}", &format!("{DATA}-{id}"))
             .replace("{id}", &id.to_string())
+            .replace("{problem_id}", &id.to_string())
             .replace("{generation}", "1");
         if path.ends_with("outbox/rows") || path.ends_with("relay/outbox") {
             path.push_str(&format!("?submission_id={id}"));
@@ -274,7 +282,7 @@ async fn every_read_shows_each_caller_only_what_the_manual_allows() {
     }
     let expected = [
         ("our-client", DATA, "/v1/submissions /v1/submissions/{id} /v1/events"),
-        ("our-viewer", DATA, "/v1/admin/readers /v1/status"),
+        ("our-viewer", DATA, "/v1/admin/readers /v1/status /v1/admin/problems /dashboard/problems/{id}"),
         ("our-operator", SOURCE, "/v1/admin/submissions/{id}/request /v1/admin/dead-letters/{id}"),
         ("our-operator", TENANT_ERROR, "/v1/submissions/{id} /v1/admin/dead-letters /v1/admin/quarantine"),
         (
@@ -353,6 +361,8 @@ async fn callbacks_and_sessions_follow_the_manual_whatever_token_is_sent() {
     {
         let (method, token, path) = (route.method, caller.token, route.path.to_owned());
         let cases = match (route.needs, route.path) {
+            // tests/it/problem_judging.rs has valid tickets.
+            ("ticket", "/heng/file/{version}/{sha256}") => vec![(format!("/heng/file/{id}/{}", "0".repeat(64)), 404)],
             ("ticket", _) => vec![(live.clone(), 200), (path.replace("{id}", &id), 404)],
             ("nothing", "/v1/submissions/{id}/live") => vec![(live.clone(), 204)],
             ("signature", path) => {

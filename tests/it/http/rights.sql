@@ -35,9 +35,15 @@ insert into data_losses (id, after_number, is_confirmed) select '$id', count(*),
 insert into missing_submissions values ('$id', '$id', 'events', 'judge', 'private-data'),
                                        (gen_random_uuid(), '$id', 'events', null, 'service-error');
 
+insert into problem_versions (id, tenant, problem_id, number, created_by, case_count, cpu_time_ms, compile_time_ms, source_room, definition)
+values ('$id', 'judge', '$id', 1, 'private-data', 1, 1000, 1000, 1000, jsonb_build_object('data', repeat('0', 64)) || '{
+    "limits": {"time_ms": 1000, "memory_mib": 64, "output_mib": 8}, "time_percent": {}, "policy": "all", "cases": ["private-data"],
+    "judging": "heng_comparison", "solutions": [], "skipped_solutions": []
+}');
+
 delete from instances;
-insert into instances (instance_id, hostname, version, troubles)
-values ('$id', 'pod', 'test', '[{"cause": "postgres_error", "detail": "service-error"}]');
+insert into instances (instance_id, hostname, version, supports_problems, troubles)
+values ('$id', 'pod', 'test', true, '[{"cause": "postgres_error", "detail": "service-error"}]');
 insert into instance_actors (instance_id, drills, actors) values ('$id', true, '[{
     "name": "OutboxPoller", "state": "failing", "waits_for": "work", "hindrance": "service-error", "restarts": 1, "consecutive_errors": 9,
     "last_failure": {"kind": "panic", "text": "service-error", "at": "2020-01-01T00:00:00Z"},

@@ -11,6 +11,7 @@ pub mod dead_letter_reads;
 pub(super) mod exclusions;
 pub mod lanes;
 pub mod outbox;
+pub mod problems;
 pub mod quarantine;
 pub mod readers;
 pub mod replays;

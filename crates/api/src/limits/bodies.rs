@@ -89,6 +89,12 @@ impl Drop for Reservation {
     }
 }
 
+/// Reads the rest of a refused body. Many clients read the answer only after they have sent everything, and would see a reset.
+pub async fn discard(body: &mut Payload) {
+    let rest = async { while let Ok(Some(Ok(_))) = timeout(WAIT, body.next()).await {} };
+    timeout(DISCARD_FOR, rest).await.ok();
+}
+
 /// Reserves `bytes` for the authenticated caller, then reads the body within the time limit.
 ///
 /// The bytes that arrived stay reserved until the request is answered, because the handler holds copies of the body.
@@ -102,9 +108,7 @@ pub async fn within_budget(
     let Tenant(tenant) = request.extensions_mut().remove().ok_or(ApiError::Unauthenticated)?;
     let Ok(mut reservation) = timeout(WAIT, Arc::clone(&api.bodies).take(tenant, bytes)).await else {
         count_hit("body_bytes");
-        // Many clients read the answer only after they have sent everything, and would see a reset instead of the 503.
-        let discard = async { while let Ok(Some(Ok(_))) = timeout(WAIT, body.next()).await {} };
-        timeout(DISCARD_FOR, discard).await.ok();
+        discard(&mut body).await;
         return Err(ApiError::Busy);
     };
     let body = timeout(api.access.body_timeout, read(body)).await.unwrap_or_else(|_| {

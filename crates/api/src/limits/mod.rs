@@ -4,6 +4,7 @@ pub(super) mod bodies;
 pub mod connections;
 pub mod live;
 pub(super) mod lookups;
+pub(super) mod uploads;
 
 use std::sync::{Mutex, MutexGuard, PoisonError};
 
@@ -14,6 +15,6 @@ fn lock<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
     mutex.lock().unwrap_or_else(PoisonError::into_inner)
 }
 
-fn count_hit(limit: &str) {
+pub(super) fn count_hit(limit: &str) {
     METRICS.http_limited_total.with_label_values(&[limit]).inc();
 }

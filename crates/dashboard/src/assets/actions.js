@@ -80,11 +80,13 @@ async function act(form, button) {
   if (form.dataset.withChosen !== undefined && !main.querySelector("[data-chosen]:checked")) return toast(words.choose);
   const title = form.dataset.confirm ? await confirmAction(form, button, body) : button.textContent;
   if (!title) return;
+  if (form.dataset.uploading) toast(form.dataset.uploading);
   const { done, refused } = await execute(form, body);
   typedReasons.delete(form);
   if (form.dataset.reveal) await revealSecret(String(done[form.dataset.reveal]));
   /** @type {string[]} */
   const warnings = done.warnings ?? [];
+  if (done.changed === false && form.dataset.unchanged) warnings.unshift(form.dataset.unchanged);
   const paragraphs = warnings.map((text) => make("p", {}, apiText(text)));
   if (warnings.length) await ask(`${title}: ${words.done}`, paragraphs);
   if (form.dataset.then) {

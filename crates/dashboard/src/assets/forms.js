@@ -59,6 +59,18 @@ class ApiError extends Error {
 }
 
 /**
+ * The upload of a problem: its file is the body, its id ends the path, and its other fields are the query.
+ * @param {HTMLFormElement} form
+ */
+function uploadOf(form) {
+  const url = new URL(form.dataset.url ?? "", location.href);
+  const { zip, problem_id, ...options } = Object.fromEntries(new FormData(form));
+  url.pathname += encodeURIComponent(String(problem_id));
+  for (const [name, value] of Object.entries(options)) if (value) url.searchParams.set(name, String(value).trim());
+  return { url, zip };
+}
+
+/**
  * @param {HTMLFormElement} form
  * @param {RequestBody} body
  * @returns {Promise<ApiObject>}
@@ -66,10 +78,11 @@ class ApiError extends Error {
 async function callApi(form, body) {
   const key = crypto.getRandomValues(new Uint32Array(4)).join("-");
   const headers = new Headers({ "X-Judge-Relay-Form": document.body.dataset.form ?? "", "Idempotency-Key": key });
-  const hasBody = Object.keys(body).length > 0;
-  if (hasBody) headers.set("Content-Type", "application/json");
-  const request = { method: form.dataset.method ?? "POST", headers, body: hasBody ? serialize(body) : undefined };
-  const response = await fetch(form.dataset.url ?? "", request).catch(() => {
+  const upload = form.dataset.uploading ? uploadOf(form) : undefined;
+  const hasJson = !upload && Object.keys(body).length > 0;
+  if (hasJson) headers.set("Content-Type", "application/json");
+  const request = { method: form.dataset.method ?? "POST", headers, body: hasJson ? serialize(body) : upload?.zip };
+  const response = await fetch(upload?.url ?? form.dataset.url ?? "", request).catch(() => {
     markOutdated(words.lost);
     throw new ApiError({ title: words.unreachable });
   });

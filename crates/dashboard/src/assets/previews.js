@@ -54,7 +54,8 @@ function valuesOf(form) {
   const facts = fields.map((field) => {
     const name = field.name.split(".").pop() ?? "";
     const label = field.labels?.[0]?.firstChild?.cloneNode(true) ?? apiText(name);
-    const text = field instanceof HTMLSelectElement ? field.selectedOptions[0].text : field.value || "–";
+    const text =
+      field instanceof HTMLSelectElement ? field.selectedOptions[0].text : field.files?.[0]?.name || field.value || "–";
     return make(
       "div",
       {},

@@ -10,6 +10,8 @@ mod json;
 mod lanes;
 mod outbox;
 mod overview;
+mod problem_form;
+mod problems;
 mod quarantine;
 mod rejudge_form;
 mod rejudges;
@@ -39,6 +41,8 @@ pub(super) async fn page(context: &PageContext) -> Result<Page, ApiError> {
         ["submissions", id] => submission::page(context, id).await,
         ["submissions", id, "request"] => json::request(context, id).await,
         ["submissions", id, "report"] => json::report(context, id).await,
+        ["problems"] => problems::page(context).await,
+        ["problems", id] => problems::version(context, id).await,
         ["dead-letters"] => dead_letters::page(context).await,
         ["dead-letters", id] => dead_letters::dead_letter(context, id).await,
         ["quarantine"] => quarantine::page(context).await,

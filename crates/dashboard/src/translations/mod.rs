@@ -14,5 +14,6 @@ mod common;
 mod cutover;
 mod layout;
 mod overview;
+mod problems;
 pub(crate) mod status;
 mod submissions;

@@ -35,6 +35,8 @@ pub(crate) const fn chinese(text: StatusText) -> &'static str {
         StatusText::NumbersAdvice => "PostgreSQL 或 Redis 没有响应采集器。未知数据显示为短横线。",
         StatusText::JudgeFails => "评测机已连续失败 {}；{} 个提交在等待",
         StatusText::JudgeFailsAdvice => "请检查评测机。没有丢失，也不计入尝试次数；下一个结果出现后会自动继续。",
+        StatusText::OlderReplicaRuns => "{} 上的副本版本过旧，无法评测已上传的题目",
+        StatusText::OlderReplicaAdvice => "它会搁置这些题目的提交。请升级或停止该副本，然后重新投递。",
         StatusText::NobodyRuns => "没有正在运行的服务进程",
         StatusText::NobodyRunsAdvice => "提交被拒绝，回调无人应答，控制器会重新发送。请启动服务。如果服务已在运行，则它无法写入此数据库，原因见其 /v1/status。",
         StatusText::CauseOutdatedServer => "唯一可写的 PostgreSQL 服务器比之前使用的更旧",

@@ -18,6 +18,7 @@ use judge_relay_store::controller::status::{self, ControllerStatus};
 use judge_relay_store::dead_letters::{self, DeadLetterFilter, Group, TenantScope};
 use judge_relay_store::instances::actors::{self, ActorSnapshot, InstanceActors};
 use judge_relay_store::lanes::{self, LaneReport};
+use judge_relay_store::problems::upload::older_replicas_beside_problems;
 use judge_relay_store::webhooks::endpoints::{self, WebhookEndpoint};
 use judge_relay_store::{Pool, StoreResult, clock, cutover, quarantine};
 use serde::Serialize;
@@ -50,6 +51,9 @@ pub struct Facts {
     webhooks: Vec<WebhookEndpoint>,
     #[serde(skip)]
     live_from: Option<DateTime<Utc>>,
+    /// The hosts of replicas that cannot judge the uploaded problems.
+    #[serde(skip)]
+    older_replicas: Vec<String>,
     /// The controller, and the judgers behind it.
     pub controller: ControllerStatus,
     /// Every live process, with its actors.
@@ -76,6 +80,7 @@ impl Facts {
             now: clock::now(pool).await?,
             webhooks: endpoints::list(pool, Some(whose.tenant)).await?,
             live_from: cutover::rule(pool, whose.tenant).await?.live_from,
+            older_replicas: older_replicas_beside_problems(pool).await?,
             lanes: lanes::report(pool).await?,
             dead_letters: dead_letters::groups(pool, whose, &open).await?,
             quarantined: i64::try_from(quarantined).unwrap_or(i64::MAX),
@@ -119,6 +124,10 @@ impl Facts {
         let controller = &self.controller;
         if self.processes.is_empty() && !self.stores.explains_missing_heartbeats() {
             found.push(Problem::urgent("no_replica", T::NobodyRuns, [], T::NobodyRunsAdvice).on("actors"));
+        }
+        if !self.older_replicas.is_empty() {
+            let hosts = [Argument::Verbatim(self.older_replicas.join(", "))];
+            found.push(Problem::urgent("older_replica", T::OlderReplicaRuns, hosts, T::OlderReplicaAdvice).on("relay"));
         }
         let lasts = Argument::span(self.now - controller.since.unwrap_or(self.now));
         let cause = Argument::message(controller.cause.as_deref().unwrap_or_default());

@@ -114,6 +114,9 @@ const KINDS: &[Kind] = &[
     Kind { table: "rejudge_batches", days: |keep| keep.actions, sql: include_str!("expire_rejudge_batches.sql") },
     Kind { table: "event_replay_items", days: |keep| keep.actions, sql: include_str!("expire_event_replay_items.sql") },
     Kind { table: "event_replays", days: |keep| keep.actions, sql: include_str!("expire_event_replays.sql") },
+    Kind { table: "problem_versions", days: |_| 1, sql: include_str!("expire_problem_versions.sql") },
+    Kind { table: "problem_files", days: |_| 1, sql: include_str!("expire_problem_files.sql") },
+    Kind { table: "problem_file_chunks", days: |_| 1, sql: include_str!("expire_problem_file_chunks.sql") },
 ];
 
 /// Deletes up to `limit` expired rows of each table, and the expired data of up to `limit` submissions. A table that

@@ -1,0 +1,119 @@
+//! `problems list` and `problems show`, and the texts that an upload shares with them.
+
+use judge_relay_base::visible;
+use judge_relay_operations::problems::report::{self, ProblemVersion};
+use judge_relay_operations::{Outcome, Session};
+use judge_relay_store::selection::Count;
+
+use crate::operation::{CommandOutput, table, time};
+
+/// Problems that are read at once.
+const PAGE: i64 = 200;
+/// Names of cases in the text; the JSON has all.
+const CASES_SHOWN: usize = 20;
+
+pub(super) async fn list(session: Session<'_>) -> Outcome<CommandOutput> {
+    let mut page = report::list(session, None, PAGE).await?;
+    let mut all = page.items;
+    while let Some(after) = page.next {
+        page = report::list(session, Some(&after), PAGE).await?;
+        all.extend(page.items);
+    }
+    let text = match all.is_empty() {
+        true => "No problems. Add one with `judge-relay problems upload ID FOLDER_OR_ZIP`.".to_owned(),
+        false => versions_table(&all),
+    };
+    Ok(CommandOutput::of(&all, text, true))
+}
+
+pub(super) async fn show(session: Session<'_>, id: &str, number: Option<i32>) -> Outcome<CommandOutput> {
+    let missing = match number {
+        Some(number) => format!("problem {id} has no version {number}; it may have expired"),
+        None => format!("there is no problem {id}; `judge-relay problems list` shows the problems"),
+    };
+    let report = report::show(session, id, number).await.map_err(|error| error.if_missing(missing))?;
+    let mut names = report.cases.iter().take(CASES_SHOWN).map(String::as_str).collect::<Vec<_>>().join(", ");
+    if report.cases.len() > CASES_SHOWN {
+        names.push_str(", …");
+    }
+    let mut lines = vec![
+        format!("Problem {}, version {}", visible::line(id), report.shown.version),
+        describe(&report.shown),
+        format!("case names:   {}\n", visible::line(&names)),
+        versions_table(&report.versions),
+    ];
+    lines.extend(offer_comparison(session.tenant, id, report.outdated_verdicts));
+    Ok(CommandOutput::of(&report, lines.join("\n"), true))
+}
+
+fn judging(version: &ProblemVersion) -> String {
+    format!("{} ({}) {}", version.judging, version.convention, version.arguments.join(" ")).trim_end().to_owned()
+}
+
+fn versions_table(versions: &[ProblemVersion]) -> String {
+    let row = |version: &ProblemVersion| {
+        vec![
+            version.problem_id.clone(),
+            version.version.to_string(),
+            version.case_count.to_string(),
+            format!("{} ms", version.time_limit_ms),
+            format!("{} MiB", version.memory_limit_mib),
+            judging(version),
+            time(version.created_at),
+            version.created_by.clone(),
+        ]
+    };
+    let head = ["problem", "version", "cases", "time", "memory", "judged by", "uploaded", "by"];
+    table(&head, &versions.iter().map(row).collect::<Vec<_>>())
+}
+
+/// The rules of a version, one on each line.
+pub(super) fn describe(version: &ProblemVersion) -> String {
+    let ProblemVersion { case_count, policy, time_limit_ms, memory_limit_mib, output_limit_mib, .. } = version;
+    let mut lines = vec![
+        format!("cases:        {case_count}, policy {policy}"),
+        format!("limits:       {time_limit_ms} ms, {memory_limit_mib} MiB of memory, {output_limit_mib} MiB of output"),
+        format!("judged by:    {}", judging(version)),
+    ];
+    if !version.time_factors.is_empty() {
+        lines.push(format!("time factors: {}", version.time_factors_text()));
+    }
+    if version.solution_count > 0 {
+        lines.push(format!("solutions:    {}, for `judge-relay problems verify`", version.solution_count));
+    }
+    lines.join("\n")
+}
+
+/// How many verdicts are outdated, and the command that compares them.
+pub(super) fn offer_comparison(tenant: &str, problem_id: &str, outdated: Count) -> Option<String> {
+    let (more, problem) = (if outdated.is_exact { "" } else { "+" }, option("problem", problem_id));
+    let tenant = if tenant == "default" { String::new() } else { format!(" {}", option("tenant", tenant)) };
+    (outdated.count > 0).then(|| {
+        format!(
+            "Verdicts from older versions: {}{more}. To see which would change, run:\n  \
+             judge-relay rejudge batch{tenant} {problem} --outdated --shadow",
+            outdated.count
+        )
+    })
+}
+
+/// An option whose value a shell and the parser take as it is.
+fn option(name: &str, value: &str) -> String {
+    let is_plain = |character: char| character.is_ascii_alphanumeric() || "-_.".contains(character);
+    match value.chars().all(is_plain) && !value.starts_with('-') {
+        true => format!("--{name} {value}"),
+        false => format!("--{name}='{}'", value.replace('\'', r"'\''")),
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn an_offered_command_keeps_any_id_as_text() {
+        assert_eq!(option("problem", "a-1"), "--problem a-1");
+        assert_eq!(option("problem", "-1"), "--problem='-1'");
+        assert_eq!(option("problem", "it's $HOME"), r"--problem='it'\''s $HOME'");
+    }
+}

@@ -1,0 +1,113 @@
+//! `problems upload`.
+
+use std::path::PathBuf;
+
+use clap::Args;
+use clap::builder::{PossibleValuesParser, TypedValueParser};
+use judge_relay_base::visible;
+use judge_relay_operations::problems::upload::{Input, Upload, UploadedProblem, WHOLE_UPLOAD};
+use judge_relay_operations::{OperationError, Outcome, Session};
+use judge_relay_protocol::problem::{Convention, Policy, UploadOptions};
+
+use super::report::{describe, offer_comparison};
+use crate::operation::{CommandOutput, refused};
+
+#[derive(Args)]
+pub(super) struct Arguments {
+    /// The problem's id, which submissions name.
+    id: String,
+    /// Its files.
+    #[arg(value_name = "FOLDER_OR_ZIP")]
+    path: PathBuf,
+    /// Processor time for one case, from 200 to 60000. Default: the package's, else 2000.
+    #[arg(long, value_name = "MS")]
+    time_limit_ms: Option<u32>,
+    /// From 4 to 2048. Default: the package's, else 2048 for an ICPC package and 256 for pairs.
+    #[arg(long, value_name = "MIB")]
+    memory_limit_mib: Option<u32>,
+    /// From 4 to 128. Default: the package's, else 8 for an ICPC package and 64 for pairs, or twice the largest answer.
+    #[arg(long, value_name = "MIB")]
+    output_limit_mib: Option<u32>,
+    /// Factors of the time limit by language, such as java=2,python=3.5.
+    #[arg(long, value_name = "FACTORS")]
+    time_factors: Option<String>,
+    /// Run all cases, or with fuse those up to the first that fails. Default: fuse for an ICPC package, all for pairs.
+    #[arg(long, value_parser = policy())]
+    policy: Option<Policy>,
+    /// Compare the output by these rules. Default: the package's way, and heng for pairs.
+    #[arg(long, value_parser = convention())]
+    comparison: Option<Convention>,
+    /// A checker's source: a path among the uploaded files, or a file of this machine.
+    #[arg(long, value_name = "FILE")]
+    checker: Option<String>,
+    /// An interactor's source, likewise.
+    #[arg(long, value_name = "FILE")]
+    interactor: Option<String>,
+    /// How that checker or interactor is called. Default: heng, which testlib follows too.
+    #[arg(long, value_parser = convention())]
+    convention: Option<Convention>,
+    /// Arguments of the ICPC comparison or validator, such as 'float_tolerance 1e-6'.
+    #[arg(long, value_name = "WORDS", allow_hyphen_values = true)]
+    arguments: Option<String>,
+    /// Keep the test data byte for byte. Default: text files lose a byte order mark, and CRLF becomes LF.
+    #[arg(long)]
+    keep_bytes: bool,
+    /// The largest size of the test data as a zip; unpacked it may have four times as much.
+    #[arg(long, value_name = "BYTES", env = "JUDGE_RELAY_UPLOAD_BYTES", default_value_t = 256 << 20,
+          value_parser = clap::value_parser!(u64).range(1 << 20..=2 << 30))]
+    upload_bytes: u64,
+}
+
+fn policy() -> impl TypedValueParser<Value = Policy> {
+    PossibleValuesParser::new(Policy::ALL.map(Policy::as_str)).try_map(|name| name.parse::<Policy>().or(Err("unknown")))
+}
+
+fn convention() -> impl TypedValueParser<Value = Convention> {
+    let names = PossibleValuesParser::new(Convention::ALL.map(Convention::as_str));
+    names.try_map(|name| name.parse::<Convention>().or(Err("unknown")))
+}
+
+impl Arguments {
+    fn options(&self) -> UploadOptions {
+        UploadOptions {
+            time_limit_ms: self.time_limit_ms,
+            memory_limit_mib: self.memory_limit_mib,
+            output_limit_mib: self.output_limit_mib,
+            time_factors: self.time_factors.clone(),
+            policy: self.policy,
+            comparison: self.comparison,
+            checker: self.checker.clone(),
+            interactor: self.interactor.clone(),
+            convention: self.convention,
+            arguments: self.arguments.clone(),
+            keep_bytes: self.keep_bytes.then_some(true),
+        }
+    }
+}
+
+pub(super) async fn upload(session: Session<'_>, arguments: &Arguments) -> Outcome<CommandOutput> {
+    let uploaded = async {
+        let upload = Upload::begin(session, &arguments.id, arguments.options()).await?;
+        upload.finish(session, Input::Local(arguments.path.clone()), arguments.upload_bytes, ()).await
+    };
+    match uploaded.await {
+        Ok(uploaded) => Ok(CommandOutput::of(&uploaded, text(session.tenant, &uploaded), true)),
+        Err(OperationError::Invalid(problems)) if problems.iter().all(|problem| problem.path == WHOLE_UPLOAD) => {
+            Ok(refused(problems.into_iter().map(|problem| problem.rule).collect::<Vec<_>>().join("; ")))
+        }
+        Err(error) => Err(error),
+    }
+}
+
+fn text(tenant: &str, uploaded: &UploadedProblem) -> String {
+    let UploadedProblem { current, changed, warnings, outdated_verdicts } = uploaded;
+    let (id, number) = (visible::line(&current.problem_id), current.version);
+    let mut lines = vec![match changed {
+        true => format!("Problem {id} now has version {number}."),
+        false => format!("Nothing changed: version {number} of problem {id} has this content."),
+    }];
+    lines.push(describe(current));
+    lines.extend(warnings.iter().map(|warning| format!("warning: {}", visible::line(warning))));
+    lines.extend(outdated_verdicts.and_then(|count| offer_comparison(tenant, &current.problem_id, count)));
+    lines.join("\n")
+}

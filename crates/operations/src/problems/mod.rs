@@ -1,0 +1,5 @@
+//! Problems that are uploaded once, so that a submission needs only its source.
+
+pub mod report;
+pub mod upload;
+pub mod verify;

@@ -1,0 +1,154 @@
+//! Lists and shows problems. Reports name files and cases, but hold none of their content.
+
+use std::collections::BTreeMap;
+
+use chrono::{DateTime, Utc};
+use judge_relay_protocol::problem::{Convention, Judging, Policy};
+use judge_relay_store::problems::{self, Version};
+use judge_relay_store::rejudge::count_outdated;
+use judge_relay_store::selection::Count;
+use serde::Serialize;
+use utoipa::ToSchema;
+use uuid::Uuid;
+
+use crate::fields::id_problem;
+use crate::{OperationError, Outcome, Session};
+
+/// The versions that a report lists.
+const VERSIONS_MAX: i64 = 50;
+
+/// One version of a problem. It never changes.
+#[derive(Clone, Debug, PartialEq, Serialize, ToSchema)]
+pub struct ProblemVersion {
+    /// The id of this version.
+    pub id: Uuid,
+    /// What submissions name.
+    pub problem_id: String,
+    /// Its number, from 1. New submissions and rejudges use the highest.
+    pub version: i32,
+    /// When it was uploaded.
+    pub created_at: DateTime<Utc>,
+    /// The name of the token, or the user of the command line.
+    pub created_by: String,
+    /// The number of test cases.
+    pub case_count: usize,
+    /// Processor time for one case.
+    pub time_limit_ms: u32,
+    /// Factors of the time limit, by language.
+    pub time_factors: BTreeMap<String, f64>,
+    pub memory_limit_mib: u32,
+    pub output_limit_mib: u32,
+    pub policy: Policy,
+    /// What decides whether an output is right: `comparison`, `checker` or `interactor`.
+    #[schema(example = "comparison")]
+    pub judging: &'static str,
+    pub convention: Convention,
+    /// Of the ICPC comparison or validator.
+    pub arguments: Vec<String>,
+    /// The solutions that `judge-relay problems verify` judges.
+    pub solution_count: usize,
+    /// Of the stored test data. Versions with the same hash have the same data.
+    pub data_sha256: String,
+}
+
+impl From<&Version> for ProblemVersion {
+    fn from(stored: &Version) -> ProblemVersion {
+        let definition = &stored.definition;
+        let (judging, arguments) = match &definition.judging {
+            Judging::HengComparison => ("comparison", Vec::new()),
+            Judging::IcpcComparison { arguments } => ("comparison", arguments.clone()),
+            Judging::Checker(jury) => ("checker", jury.arguments.clone()),
+            Judging::Interactor(jury) => ("interactor", jury.arguments.clone()),
+        };
+        let factor = |(language, percent): (&String, &u32)| (language.clone(), f64::from(*percent) / 100.0);
+        ProblemVersion {
+            id: stored.id,
+            problem_id: stored.problem_id.clone(),
+            version: stored.number,
+            created_at: stored.created_at,
+            created_by: stored.created_by.clone(),
+            case_count: definition.cases.len(),
+            time_limit_ms: definition.limits.time_ms,
+            time_factors: definition.time_percent.iter().map(factor).collect(),
+            memory_limit_mib: definition.limits.memory_mib,
+            output_limit_mib: definition.limits.output_mib,
+            policy: definition.policy,
+            judging,
+            convention: definition.judging.convention(),
+            arguments,
+            solution_count: definition.solutions.len(),
+            data_sha256: definition.data.to_string(),
+        }
+    }
+}
+
+impl ProblemVersion {
+    /// The time factors as an upload takes them: `java=2,python=3.5`.
+    pub fn time_factors_text(&self) -> String {
+        let factors: Vec<String> =
+            self.time_factors.iter().map(|(language, factor)| format!("{language}={factor}")).collect();
+        factors.join(",")
+    }
+}
+
+/// A version with its cases, and the state of its problem.
+#[derive(Clone, Debug, Serialize, ToSchema)]
+pub struct ProblemReport {
+    #[serde(flatten)]
+    pub shown: ProblemVersion,
+    /// The names of its cases, in their order.
+    pub cases: Vec<String>,
+    /// The problem's newest 50 versions that have not expired. The first is the current one.
+    pub versions: Vec<ProblemVersion>,
+    /// The problem's submissions that have, or wait for, a verdict from an older version than the current one.
+    pub outdated_verdicts: Count,
+}
+
+/// A page of problems.
+#[derive(Clone, Debug, Serialize, ToSchema)]
+pub struct ProblemList {
+    /// The current version of each, by problem id.
+    pub items: Vec<ProblemVersion>,
+    /// The value of `after` for the next page; null on the last one.
+    pub next: Option<String>,
+}
+
+/// Up to `limit` problems whose id follows `after`.
+pub async fn list(session: Session<'_>, after: Option<&str>, limit: i64) -> Outcome<ProblemList> {
+    let read = problems::list(session.pool, session.tenant, after.unwrap_or_default(), limit + 1);
+    let mut items: Vec<ProblemVersion> = session.store(read).await?.iter().map(ProblemVersion::from).collect();
+    let has_next = items.len() > usize::try_from(limit).unwrap_or(usize::MAX);
+    if has_next {
+        items.pop();
+    }
+    let next = items.last().filter(|_| has_next).map(|last| last.problem_id.clone());
+    Ok(ProblemList { items, next })
+}
+
+/// The version with this number, or the current one.
+pub async fn show(session: Session<'_>, problem_id: &str, number: Option<i32>) -> Outcome<ProblemReport> {
+    let missing = OperationError::NotFound(if number.is_some() { "version of a problem" } else { "problem" });
+    if id_problem(problem_id).is_some() {
+        return Err(missing);
+    }
+    let read = async { problems::numbered(&mut *session.pool.get().await?, session.tenant, problem_id, number).await };
+    report(session, session.store(read).await?.ok_or(missing)?).await
+}
+
+/// The version with this id.
+pub async fn show_version(session: Session<'_>, id: Uuid) -> Outcome<ProblemReport> {
+    let found = session.store(async { problems::version(&mut *session.pool.get().await?, id).await }).await?;
+    let own = found.filter(|version| version.tenant == session.tenant);
+    report(session, own.ok_or(OperationError::NotFound("version of a problem"))?).await
+}
+
+async fn report(session: Session<'_>, version: Version) -> Outcome<ProblemReport> {
+    let problem_id = &version.problem_id;
+    let versions = session.store(problems::history(session.pool, session.tenant, problem_id, VERSIONS_MAX)).await?;
+    Ok(ProblemReport {
+        shown: ProblemVersion::from(&version),
+        versions: versions.iter().map(ProblemVersion::from).collect(),
+        outdated_verdicts: session.store(count_outdated(session.pool, session.tenant, problem_id)).await?,
+        cases: version.definition.cases,
+    })
+}

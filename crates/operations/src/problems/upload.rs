@@ -1,0 +1,199 @@
+//! Uploads a problem: reads its files, stores them in chunks, and makes them the next version.
+//!
+//! Nothing can use the files before the last step. Retention deletes those of an upload that did not get there.
+
+use std::io;
+use std::sync::Arc;
+use std::time::Duration;
+
+pub use judge_relay_package::Input;
+use judge_relay_package::{Bounds, Error as PackageError, Package, PackageFile};
+use judge_relay_protocol::problem::{Convention, Definition, UploadOptions, request};
+use judge_relay_store::problems::files::{self, CHUNK_BYTES, StoredFile};
+use judge_relay_store::problems::upload::{self, Addition, NewVersion};
+use judge_relay_store::rejudge::count_outdated;
+use judge_relay_store::selection::Count;
+use judge_relay_store::{StoreError, controller, problems, submissions};
+use serde::Serialize;
+use utoipa::ToSchema;
+
+use super::report::ProblemVersion;
+use crate::fields::id_problem;
+use crate::{InvalidField, OperationError, Outcome, Session};
+
+/// The path of a refusal that is about the files or the options. Its rule is a whole sentence.
+pub const WHOLE_UPLOAD: &str = "$";
+/// Unpacked, the files may be this many times as large as their zip may be.
+const UNPACKED_FACTOR: u64 = 4;
+/// A problem must leave at least this much of a request for the source.
+const SOURCE_ROOM_MIN: usize = 16 * 1024;
+/// A chunk is tried this often, so that one slow commit does not cost the whole transfer.
+const CHUNK_TRIES: u32 = 4;
+const CHUNK_PAUSE: Duration = Duration::from_millis(500);
+
+/// An upload that has passed the checks which need no files.
+#[derive(Clone, Debug)]
+pub struct Upload {
+    problem_id: String,
+    options: UploadOptions,
+}
+
+/// The result of an upload.
+#[derive(Clone, Debug, Serialize, ToSchema)]
+pub struct UploadedProblem {
+    #[serde(flatten)]
+    pub current: ProblemVersion,
+    /// False: the current version has this content already.
+    pub changed: bool,
+    /// What the uploader should check.
+    pub warnings: Vec<String>,
+    /// The problem's submissions that have, or wait for, a verdict from an older version; null if they could not be counted in time.
+    pub outdated_verdicts: Option<Count>,
+}
+
+impl Upload {
+    /// Refuses what can be refused before a long transfer.
+    pub async fn begin(session: Session<'_>, problem_id: &str, options: UploadOptions) -> Outcome<Upload> {
+        if let Some(rule) = id_problem(problem_id) {
+            return Err(vec![InvalidField::new("problem_id", rule)].into());
+        }
+        if let Some(rule) = submissions::tenant_problem(session.tenant) {
+            return Err(vec![InvalidField::new("tenant", rule)].into());
+        }
+        judge_relay_package::check_options(&options).map_err(unreadable)?;
+        let hosts = session.store(async { upload::older_replicas(&mut *session.pool.get().await?).await }).await?;
+        if !hosts.is_empty() {
+            return Err(older_replicas(&hosts));
+        }
+        Ok(Upload { problem_id: problem_id.to_owned(), options })
+    }
+
+    /// Reads and stores the files, whose zip may have `bytes_max`.
+    ///
+    /// The thread that reads them cannot be stopped. It keeps `slot` until it ends, even if the caller has left.
+    pub async fn finish(
+        self,
+        session: Session<'_>,
+        input: Input,
+        bytes_max: u64,
+        slot: impl Send + 'static,
+    ) -> Outcome<UploadedProblem> {
+        let Upload { problem_id, options } = self;
+        let bounds = Bounds { packed_bytes: bytes_max, unpacked_bytes: bytes_max.saturating_mul(UNPACKED_FACTOR) };
+        let (package, _slot) =
+            on_thread(move || Ok((judge_relay_package::read(input, &options, &bounds), slot))).await?;
+        let package = Arc::new(package.map_err(unreadable)?);
+        let definition = &package.definition;
+        let mut warnings = package.warnings.clone();
+        warnings.extend(check_judge(session, definition).await?);
+        warnings.extend(lost_jury_program(session, &problem_id, definition).await?);
+        for file in &package.files {
+            store_file(session, &package, file).await?;
+        }
+        let new = NewVersion { tenant: session.tenant, problem_id: &problem_id, definition, by: session.by };
+        let (version, changed) = match session.store(upload::add_version(session.pool, new)).await? {
+            Addition::Added(version) => (version, true),
+            Addition::Unchanged(version) => (version, false),
+            Addition::OlderReplicas(hosts) => return Err(older_replicas(&hosts)),
+        };
+        let outdated_verdicts = session.store(count_outdated(session.pool, session.tenant, &problem_id)).await.ok();
+        Ok(UploadedProblem { current: ProblemVersion::from(&version), changed, warnings, outdated_verdicts })
+    }
+}
+
+/// Refuses a problem that the judge cannot judge by its rules. Returns a warning if that is not known yet.
+async fn check_judge(session: Session<'_>, definition: &Definition) -> Outcome<Option<String>> {
+    let room = request::source_room(definition);
+    if room < SOURCE_ROOM_MIN {
+        return Err(invalid(format!(
+            "its {} cases leave only {room} bytes of a request for the source; merge or remove cases",
+            definition.cases.len()
+        )));
+    }
+    if definition.judging.convention() != Convention::Icpc {
+        return Ok(None);
+    }
+    match session.store(controller::knows_icpc_rules(session.pool)).await? {
+        Some(true) => Ok(None),
+        Some(false) => Err(invalid(
+            "the problem needs the ICPC rules, which heng-controller and older judgers would ignore; use a current \
+             `judge-relay judger`, or choose heng's stricter comparison with the option comparison=heng",
+        )),
+        None => Ok(Some(
+            "no replica has reached the judge yet; the ICPC rules of this problem need `judge-relay judger`".to_owned(),
+        )),
+    }
+}
+
+/// An upload inherits no option. A forgotten checker would turn right answers into wrong ones.
+async fn lost_jury_program(session: Session<'_>, problem_id: &str, new: &Definition) -> Outcome<Option<String>> {
+    let read = async { problems::numbered(&mut *session.pool.get().await?, session.tenant, problem_id, None).await };
+    let previous = session.store(read).await?.filter(|previous| previous.definition.judging.jury_program().is_some());
+    Ok(previous.filter(|_| new.judging.jury_program().is_none()).map(|previous| {
+        format!("version {} had a checker or an interactor, and this version has none", previous.number)
+    }))
+}
+
+async fn store_file(session: Session<'_>, package: &Arc<Package>, file: &PackageFile) -> Outcome<()> {
+    let (hash, bytes) = (file.hash.to_string(), i64::try_from(file.size).unwrap_or(i64::MAX));
+    let (stored, missing) = session.store(files::reserve(session.pool, session.tenant, &hash, bytes)).await?;
+    for number in missing {
+        let (package, file) = (Arc::clone(package), *file);
+        let content = on_thread(move || {
+            let offset = u64::from(number.unsigned_abs()) * CHUNK_BYTES as u64;
+            let mut content = vec![0; usize::try_from(file.size - offset).unwrap_or(CHUNK_BYTES).min(CHUNK_BYTES)];
+            package.read_at(&file, offset, &mut content).map(|()| content)
+        });
+        store_chunk(session, &stored, number, &content.await?).await?;
+    }
+    Ok(())
+}
+
+async fn store_chunk(session: Session<'_>, file: &StoredFile, number: i32, content: &[u8]) -> Outcome<()> {
+    let write = || session.store(files::write_chunk(session.pool, file, number, content));
+    for _ in 1..CHUNK_TRIES {
+        match write().await {
+            Err(OperationError::Store(StoreError::Unavailable(_) | StoreError::Temporary { .. })) => {
+                tokio::time::sleep(CHUNK_PAUSE).await;
+            }
+            ended => return ended,
+        }
+    }
+    write().await
+}
+
+/// Runs work on temporary files outside the caller's runtime.
+pub async fn on_thread<T: Send + 'static>(work: impl FnOnce() -> io::Result<T> + Send + 'static) -> Outcome<T> {
+    let ended = tokio::task::spawn_blocking(work).await.map_err(|error| {
+        log::error!("the files of an upload could not be read: {error}");
+        OperationError::NotNow("reading the files failed unexpectedly; the log has the cause".to_owned())
+    })?;
+    ended.map_err(|error| no_temporary_file(&error))
+}
+
+/// The answer may reach a tenant, so only the log gets the path in the error.
+fn no_temporary_file(error: &io::Error) -> OperationError {
+    log::warn!("an upload cannot use its temporary files: {error}");
+    OperationError::NotNow(format!(
+        "temporary files cannot be used ({}); TMPDIR must name a writable folder with room for the upload",
+        error.kind()
+    ))
+}
+
+fn unreadable(error: PackageError) -> OperationError {
+    match error {
+        PackageError::Refused(why) | PackageError::TooLarge(why) => invalid(why),
+        PackageError::Io(error) => no_temporary_file(&error),
+    }
+}
+
+fn invalid(why: impl Into<String>) -> OperationError {
+    vec![InvalidField::new(WHOLE_UPLOAD, why)].into()
+}
+
+fn older_replicas(hosts: &[String]) -> OperationError {
+    OperationError::NotNow(format!(
+        "a replica on {} has an older version, which cannot judge uploaded problems; upload again after the update",
+        hosts.join(", ")
+    ))
+}

@@ -1,0 +1,85 @@
+//! The files of problems, by tenant and SHA-256. Each call takes a connection for one statement, so a slow transfer holds none.
+//!
+//! The hash decides the content of every chunk. Two uploads of one file may therefore write at once, and an upload continues where
+//! a failed one stopped. Readers find a file only once a version names it.
+
+use diesel::OptionalExtension;
+use diesel::sql_types::{Array, BigInt, Binary, Integer, Text, Uuid as SqlUuid};
+use diesel_async::RunQueryDsl;
+use uuid::Uuid;
+
+use crate::statement::{command, statement};
+use crate::{Pool, StoreError, StoreResult};
+
+/// The size of every chunk but a file's last. Stored files depend on it.
+pub const CHUNK_BYTES: usize = 512 * 1024;
+
+/// A file's row.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, diesel::Queryable)]
+pub struct StoredFile {
+    pub id: Uuid,
+    pub bytes: i64,
+}
+
+impl StoredFile {
+    /// The number of its chunks; 0 for an empty file.
+    pub fn chunks(&self) -> i32 {
+        i32::try_from(self.bytes.unsigned_abs().div_ceil(CHUNK_BYTES as u64)).unwrap_or(i32::MAX)
+    }
+}
+
+/// The file with this hash in lower-case hex, if a version of the tenant names it.
+pub async fn find(pool: &Pool, tenant: &str, sha256: &str) -> StoreResult<Option<StoredFile>> {
+    let sql = "select id, bytes from problem_files f
+               where (tenant, sha256) = ($1, $2) and exists (select from problem_version_files where file_id = f.id)";
+    let found = statement::<(SqlUuid, BigInt)>(sql).bind::<Text, _>(tenant).bind::<Text, _>(sha256);
+    Ok(found.get_result(&mut pool.get().await?).await.optional()?)
+}
+
+/// A chunk, counted from 0; `None` after the last. Fails if the file has expired since it was found.
+pub async fn chunk(pool: &Pool, file: &StoredFile, number: i32) -> StoreResult<Option<Vec<u8>>> {
+    if number >= file.chunks() {
+        return Ok(None);
+    }
+    let sql = "select content from problem_file_chunks where (file_id, number) = ($1, $2)";
+    let found = statement::<Binary>(sql).bind::<SqlUuid, _>(file.id).bind::<Integer, _>(number);
+    let content: Option<Vec<u8>> = found.get_result(&mut pool.get().await?).await.optional()?;
+    content.map(Some).ok_or_else(|| StoreError::Refused(format!("chunk {number} of the file {} is gone", file.id)))
+}
+
+/// The whole content of a small file, such as a source.
+pub async fn read(pool: &Pool, tenant: &str, sha256: &str) -> StoreResult<Option<Vec<u8>>> {
+    let Some(file) = find(pool, tenant, sha256).await? else { return Ok(None) };
+    let mut content = Vec::new();
+    for number in 0..file.chunks() {
+        content.extend(chunk(pool, &file, number).await?.unwrap_or_default());
+    }
+    Ok(Some(content))
+}
+
+/// Adds a file's row unless it exists, and keeps retention away from it for a day. Also returns the chunks that are missing.
+pub async fn reserve(pool: &Pool, tenant: &str, sha256: &str, bytes: i64) -> StoreResult<(StoredFile, Vec<i32>)> {
+    let sql = "insert into problem_files as f (id, tenant, sha256, bytes) values ($1, $2, $3, $4)
+               on conflict (tenant, sha256) do update set used_at = clock_timestamp()
+               returning id, array(select number from problem_file_chunks where file_id = f.id order by number)";
+    let (id, stored): (Uuid, Vec<i32>) = statement::<(SqlUuid, Array<Integer>)>(sql)
+        .bind::<SqlUuid, _>(Uuid::now_v7())
+        .bind::<Text, _>(tenant)
+        .bind::<Text, _>(sha256)
+        .bind::<BigInt, _>(bytes)
+        .get_result(&mut pool.get().await?)
+        .await?;
+    let file = StoredFile { id, bytes };
+    Ok((file, (0..file.chunks()).filter(|number| stored.binary_search(number).is_err()).collect()))
+}
+
+/// Stores a chunk, unless another upload has.
+pub async fn write_chunk(pool: &Pool, file: &StoredFile, number: i32, content: &[u8]) -> StoreResult<()> {
+    command("insert into problem_file_chunks (file_id, number, content) values ($1, $2, $3) on conflict do nothing")
+        .bind::<SqlUuid, _>(file.id)
+        .bind::<Integer, _>(number)
+        .bind::<Binary, _>(content)
+        .execute(&mut pool.get().await?)
+        .await?;
+    Ok(())
+}

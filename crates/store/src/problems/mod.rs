@@ -1,0 +1,102 @@
+//! Uploaded problems: their immutable versions, and the [`files`] that those name.
+//!
+//! An [`upload`] stores its files first, one chunk per statement, and then adds the version in a short transaction. Retention
+//! deletes replaced versions that no request names, and then the files that no version names.
+
+pub mod downloads;
+pub mod files;
+pub mod trials;
+pub mod upload;
+
+use chrono::{DateTime, Utc};
+use diesel::OptionalExtension;
+use diesel::sql_types::{Array, BigInt, Integer, Nullable, Text, Uuid as SqlUuid};
+use diesel_async::{AsyncPgConnection, RunQueryDsl};
+use judge_relay_protocol::problem::Definition;
+use serde::Deserialize;
+use uuid::Uuid;
+
+use crate::reports::decoded;
+use crate::statement::statement;
+use crate::{Pool, StoreResult};
+
+/// One version of a problem. It never changes, so it may be cached.
+#[derive(Clone, Debug, PartialEq, Deserialize)]
+pub struct Version {
+    pub id: Uuid,
+    pub tenant: String,
+    pub problem_id: String,
+    /// From 1. The highest is the current version.
+    pub number: i32,
+    pub definition: Definition,
+    pub created_by: String,
+    pub created_at: DateTime<Utc>,
+}
+
+/// The version with this id, of whichever tenant.
+pub async fn version(connection: &mut AsyncPgConnection, id: Uuid) -> StoreResult<Option<Version>> {
+    let sql = "select row_to_json(v)::text from problem_versions v where id = $1";
+    let row: Option<String> = statement::<Text>(sql).bind::<SqlUuid, _>(id).get_result(connection).await.optional()?;
+    row.as_deref().map(decoded).transpose()
+}
+
+/// The current versions of those of these problems that exist.
+pub async fn current(connection: &mut AsyncPgConnection, tenant: &str, problems: &[&str]) -> StoreResult<Vec<Version>> {
+    let sql = "select row_to_json(v)::text
+               from (select distinct unnest($2::text[])) as wanted (id)
+               cross join lateral (
+                   select * from problem_versions where (tenant, problem_id) = ($1, wanted.id) order by number desc limit 1) v";
+    let rows: Vec<String> =
+        statement::<Text>(sql).bind::<Text, _>(tenant).bind::<Array<Text>, _>(problems).load(connection).await?;
+    rows.iter().map(|text| decoded(text)).collect()
+}
+
+/// The version with this number, or the current one.
+pub async fn numbered(
+    connection: &mut AsyncPgConnection,
+    tenant: &str,
+    problem_id: &str,
+    number: Option<i32>,
+) -> StoreResult<Option<Version>> {
+    let sql = "select row_to_json(v)::text
+               from (select * from problem_versions where (tenant, problem_id) = ($1, $2) and number = coalesce($3, number)
+                     order by number desc limit 1) v";
+    let row: Option<String> = statement::<Text>(sql)
+        .bind::<Text, _>(tenant)
+        .bind::<Text, _>(problem_id)
+        .bind::<Nullable<Integer>, _>(number)
+        .get_result(connection)
+        .await
+        .optional()?;
+    row.as_deref().map(decoded).transpose()
+}
+
+/// The current versions of up to `limit` problems whose id follows `after`, in the order of the ids.
+pub async fn list(pool: &Pool, tenant: &str, after: &str, limit: i64) -> StoreResult<Vec<Version>> {
+    let sql = "select row_to_json(v)::text
+               from (select problem_id, max(number) from problem_versions where tenant = $1 and problem_id > $2
+                     group by problem_id order by problem_id limit $3) as newest (problem_id, number)
+               join problem_versions v on (v.tenant, v.problem_id, v.number) = ($1, newest.problem_id, newest.number)
+               order by v.problem_id";
+    let rows: Vec<String> = statement::<Text>(sql)
+        .bind::<Text, _>(tenant)
+        .bind::<Text, _>(after)
+        .bind::<BigInt, _>(limit)
+        .load(&mut pool.get().await?)
+        .await?;
+    rows.iter().map(|text| decoded(text)).collect()
+}
+
+/// Up to `limit` versions of a problem, the newest first.
+pub async fn history(pool: &Pool, tenant: &str, problem_id: &str, limit: i64) -> StoreResult<Vec<Version>> {
+    let sql = "select row_to_json(v)::text
+               from (select * from problem_versions where (tenant, problem_id) = ($1, $2) order by number desc limit $3) v
+               order by number desc";
+    let rows: Vec<String> = statement::<Text>(sql)
+        .bind::<Text, _>(tenant)
+        .bind::<Text, _>(problem_id)
+        .bind::<BigInt, _>(limit)
+        .load(&mut pool.get().await?)
+        .await?;
+    rows.iter().map(|text| decoded(text)).collect()
+}

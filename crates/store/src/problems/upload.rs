@@ -1,0 +1,114 @@
+//! The end of an upload: adds a version whose files are stored.
+
+use diesel::sql_types::{Array, BigInt, Bool, Integer, Jsonb, Text, Uuid as SqlUuid};
+use diesel_async::{AsyncConnection, AsyncPgConnection, RunQueryDsl};
+use judge_relay_protocol::problem::{Definition, FileHash, request};
+use serde_json::json;
+use uuid::Uuid;
+
+use super::Version;
+use crate::instances::DEAD_AFTER_SECONDS;
+use crate::operator::audit::{self, Action, DONE};
+use crate::reports::decoded;
+use crate::statement::{command, statement};
+use crate::{Pool, StoreError, StoreResult};
+
+/// What an upload wants to make current.
+#[derive(Clone, Copy, Debug)]
+pub struct NewVersion<'a> {
+    pub tenant: &'a str,
+    pub problem_id: &'a str,
+    pub definition: &'a Definition,
+    /// The name for the audit log.
+    pub by: &'a str,
+}
+
+/// The result of [`add_version`].
+#[derive(Clone, Debug, PartialEq)]
+pub enum Addition {
+    Added(Version),
+    /// The current version has this definition.
+    Unchanged(Version),
+    /// Nothing was added, because replicas on these hosts could not judge the problem.
+    OlderReplicas(Vec<String>),
+}
+
+/// Adds the next version of a problem, unless the current one is the same. Fails if one of its files is incomplete.
+pub async fn add_version(pool: &Pool, new: NewVersion<'_>) -> StoreResult<Addition> {
+    let mut connection = pool.get().await?;
+    connection
+        .transaction(async |connection| {
+            let one_at_a_time = "select pg_advisory_xact_lock(hashtextextended('judge-relay problems ' || $1, 0))";
+            command(one_at_a_time).bind::<Text, _>(new.tenant).execute(connection).await?;
+            let hosts = older_replicas(connection).await?;
+            if !hosts.is_empty() {
+                return Ok(Addition::OlderReplicas(hosts));
+            }
+            let number = match super::numbered(connection, new.tenant, new.problem_id, None).await? {
+                Some(current) if current.definition == *new.definition => return Ok(Addition::Unchanged(current)),
+                Some(current) => current.number + 1,
+                None => 1,
+            };
+            let version = insert(connection, new, number).await?;
+            link_files(connection, &version).await?;
+            let details = json!({"tenant": new.tenant, "version": number, "cases": new.definition.cases.len()});
+            let action =
+                Action { actor: new.by, action: "problem.upload", target: new.problem_id, outcome: DONE, details };
+            audit::record(connection, &action).await?;
+            Ok(Addition::Added(version))
+        })
+        .await
+}
+
+async fn insert(connection: &mut AsyncPgConnection, new: NewVersion<'_>, number: i32) -> StoreResult<Version> {
+    let sql = "insert into problem_versions as v (id, tenant, problem_id, number, definition, created_by,
+                                                  case_count, cpu_time_ms, compile_time_ms, source_room)
+               values ($1, $2, $3, $4, $5, $6, $7, $8, $9, $10)
+               returning row_to_json(v)::text";
+    let facts = request::facts(new.definition);
+    let row: String = statement::<Text>(sql)
+        .bind::<SqlUuid, _>(Uuid::now_v7())
+        .bind::<Text, _>(new.tenant)
+        .bind::<Text, _>(new.problem_id)
+        .bind::<Integer, _>(number)
+        .bind::<Jsonb, _>(json!(new.definition))
+        .bind::<Text, _>(new.by)
+        .bind::<BigInt, _>(i64::from(facts.cases))
+        .bind::<BigInt, _>(i64::from(facts.cpu_time_ms))
+        .bind::<BigInt, _>(i64::from(facts.compile_time_ms))
+        .bind::<Integer, _>(i32::try_from(request::source_room(new.definition)).unwrap_or(i32::MAX))
+        .get_result(connection)
+        .await?;
+    decoded(&row)
+}
+
+async fn link_files(connection: &mut AsyncPgConnection, version: &Version) -> StoreResult<()> {
+    let hashes: Vec<String> = version.definition.files().iter().map(FileHash::to_string).collect();
+    let linked = command(include_str!("link_files.sql"))
+        .bind::<SqlUuid, _>(version.id)
+        .bind::<Text, _>(&version.tenant)
+        .bind::<Array<Text>, _>(&hashes)
+        .execute(connection)
+        .await?;
+    if linked < hashes.len() {
+        // After a failover that lost chunks, or an upload that took more than a day. The next upload stores them again.
+        return Err(StoreError::Unavailable("it has lost a part of the uploaded files; upload again".to_owned()));
+    }
+    Ok(())
+}
+
+/// The hosts of the live replicas whose version knows no uploaded problems.
+pub async fn older_replicas(connection: &mut AsyncPgConnection) -> StoreResult<Vec<String>> {
+    let sql = "select distinct hostname from instances
+               where not supports_problems and abs(extract(epoch from clock_timestamp() - heartbeat_at)) < $1
+               order by hostname";
+    Ok(statement::<Text>(sql).bind::<Integer, _>(DEAD_AFTER_SECONDS).load(connection).await?)
+}
+
+/// The same, but none while no tenant has a problem. Such a replica started after an upload.
+pub async fn older_replicas_beside_problems(pool: &Pool) -> StoreResult<Vec<String>> {
+    let mut connection = pool.get().await?;
+    let hosts = older_replicas(&mut connection).await?;
+    let any = statement::<Bool>("select exists (select from problem_versions)");
+    Ok(if !hosts.is_empty() && any.get_result::<bool>(&mut connection).await? { hosts } else { Vec::new() })
+}

@@ -1,0 +1,22 @@
+-- Deletes versions of problems that were replaced some time ago and that no request names. The delay is for transactions that have
+-- read the current version and not yet stored their request. The foreign key of judge_requests protects any later one.
+--
+-- $1: maximum number of rows
+-- $2: days since the next version was uploaded
+
+delete from problem_versions
+where id = any(array(
+    select v.id
+    from problem_versions v
+    where exists (
+            select
+            from problem_versions newer
+            where (newer.tenant, newer.problem_id) = (v.tenant, v.problem_id)
+                and newer.number > v.number
+                and newer.created_at < (select clock_timestamp() - $2 * interval '1 day')
+        )
+        and not exists (select from judge_requests where problem_version = v.id offset 0)
+    order by v.id
+    limit $1
+    for update of v skip locked
+))

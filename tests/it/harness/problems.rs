@@ -1,0 +1,51 @@
+//! Uploaded problems for tests.
+
+use std::io::Write;
+
+use judge_relay_operations::problems::upload::{Input, Upload, UploadedProblem};
+use judge_relay_operations::{Outcome, Session};
+use judge_relay_protocol::problem::UploadOptions;
+use judge_relay_store::Pool;
+
+use super::engine::PATIENCE;
+
+/// A zip of these names and contents, uncompressed.
+pub fn zip_of(files: &[(impl AsRef<str>, impl AsRef<[u8]>)]) -> Vec<u8> {
+    let mut bytes = Vec::new();
+    let mut zip = rawzip::ZipArchiveWriter::new(&mut bytes);
+    for (name, content) in files {
+        let (mut entry, config) = zip.new_file(name.as_ref()).start().unwrap();
+        let mut writer = config.wrap(&mut entry);
+        writer.write_all(content.as_ref()).unwrap();
+        let descriptor = writer.finish().unwrap().1;
+        entry.finish(descriptor).unwrap();
+    }
+    zip.finish().unwrap();
+    bytes
+}
+
+/// A zip of `1.in`, `1.out` and so on, with these inputs and answers.
+pub fn zip_of_pairs(cases: &[(&str, &str)]) -> Vec<u8> {
+    let files =
+        (1..).zip(cases).flat_map(|(n, (input, answer))| [(format!("{n}.in"), input), (format!("{n}.out"), answer)]);
+    zip_of(&files.collect::<Vec<_>>())
+}
+
+/// Uploads a zip, as the route does.
+pub async fn upload_zip(
+    pool: &Pool,
+    tenant: &str,
+    problem_id: &str,
+    zip: &[u8],
+    options: UploadOptions,
+) -> Outcome<UploadedProblem> {
+    let mut file = tempfile::tempfile().unwrap();
+    file.write_all(zip).unwrap();
+    let session = Session { pool, tenant, by: "the test", store_limit: PATIENCE };
+    Upload::begin(session, problem_id, options).await?.finish(session, Input::Uploaded(file), 256 << 20, ()).await
+}
+
+/// Uploads these inputs and answers with the default options. `current.id` and `current.version` name the version.
+pub async fn upload_pairs(pool: &Pool, tenant: &str, problem_id: &str, cases: &[(&str, &str)]) -> UploadedProblem {
+    upload_zip(pool, tenant, problem_id, &zip_of_pairs(cases), UploadOptions::default()).await.unwrap()
+}

@@ -1,0 +1,40 @@
+//! Storing problems: versions, expiry, and the front ends. What is read from a package is tested in `crates/package`.
+
+mod command_line;
+mod expiry;
+mod route;
+mod versions;
+
+use rand::rngs::StdRng;
+use rand::{Rng, SeedableRng};
+
+use crate::harness::database::TestDatabase;
+use crate::harness::problems::zip_of;
+use crate::harness::seed::TENANT;
+
+const MIB: usize = 1 << 20;
+
+/// The numbers of versions, files and chunks.
+const STORED: &str = "select (select count(*) from problem_versions), (select count(*) from problem_files),
+                             (select count(*) from problem_file_chunks)";
+
+/// A zip of one case whose input cannot be compressed.
+fn large_zip(bytes: usize) -> Vec<u8> {
+    let mut block = vec![0; MIB];
+    StdRng::seed_from_u64(35).fill_bytes(&mut block);
+    // Deflate looks back 32 KiB only, so it does not find the repetition.
+    zip_of(&[("1.in", block.repeat(bytes / MIB)), ("1.out", b"1\n".to_vec())])
+}
+
+/// The statement that submits to the problem `p` in the short form.
+fn submit(key: &str) -> String {
+    format!("select enqueue_source('p', 'u', 'cpp', 'int main() {{}}', '{key}', '{TENANT}')")
+}
+
+/// A live replica that has registered as earlier versions do.
+async fn start_older_replica(database: &TestDatabase) {
+    // A heartbeat a little in the future is fresh, too.
+    let sql = "insert into instances (instance_id, hostname, version, heartbeat_at)
+               values (gen_random_uuid(), 'old-pod', '0.1.0', clock_timestamp() + interval '5 seconds')";
+    database.execute(sql).await;
+}
