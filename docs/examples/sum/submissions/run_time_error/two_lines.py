@@ -1,0 +1,2 @@
+# Both numbers are on one line.
+print(int(input()) + int(input()))

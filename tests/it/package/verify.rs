@@ -1,0 +1,63 @@
+//! `problems verify` before a real judger.
+
+use judge_relay_lab::judger::PrivateJudger;
+use serde_json::{Value, json};
+
+use super::folder;
+use super::properties::files_of;
+use crate::faults::service::Service;
+use crate::harness::command::run_on;
+use crate::harness::database::{connect, rows};
+use crate::harness::seed::TENANT;
+
+const CASES: &str = "@1.in\n1\n@1.out\n1\n@2.in\n2\n@2.out\n2\n";
+const AGREEING: &str = "@submissions/accepted/echo.py\nprint(input())\n@submissions/accepted/echo.go\n\
+                        @submissions/wrong_answer/then_crash.py\nprint(0 // (int(input()) - 2))\n";
+const DIFFERING: &str = "@submissions/accepted/one.py\nprint(1)\n@submissions/accepted/unknown.rs\n";
+
+#[actix::test]
+async fn verify_compares_verdicts_with_folders_and_counts_nothing() {
+    let options = ["--sandbox", "local", "--only-languages", "python"];
+    let mut judger = PrivateJudger::start(env!("CARGO_BIN_EXE_judge-relay").into(), &options, None).unwrap();
+    judger.until_ready().await.unwrap();
+    let service = Service::start(&[("HENG_BASE_URL", &judger.base_url())], "info").await;
+    let (url, database) = (service.stores.database_url.clone(), connect(&service.stores.database_url).await);
+    let verify = async |solutions: &str| {
+        let (url, folder) = (url.clone(), folder(&files_of(format!("{CASES}{solutions}").as_bytes())));
+        let commands = move || {
+            let uploaded = run_on(&url, &["problems", "upload", "p", folder.path().to_str().unwrap()]);
+            assert!(uploaded.status.success(), "{uploaded:?}");
+            run_on(&url, &["problems", "verify", "p", "--json"])
+        };
+        let output = tokio::task::spawn_blocking(commands).await.unwrap();
+        let report: Value = serde_json::from_slice(&output.stdout).unwrap_or_else(|_| panic!("{output:?}"));
+        (report, output.status.code().unwrap())
+    };
+    let outcomes = |report: &Value| -> Value {
+        let solutions = report["solutions"].as_array().unwrap().iter();
+        solutions.map(|one| json!([one["verdict"], one["failing_case"], one["agrees"]])).collect()
+    };
+    assert_eq!(verify("").await.1, 1, "nothing was verified");
+
+    let (report, code) = verify(AGREEING).await;
+    assert_eq!((outcomes(&report), code), (json!([["accepted", null, true], ["wrong_answer", "1", true]]), 0));
+    assert_eq!(report["skipped"][0]["path"], "accepted/echo.go");
+    let slowest = &report["slowest_accepted"];
+    assert_eq!(json!([slowest["path"], slowest["time_limit_ms"]]), json!(["accepted/echo.py", 2000]));
+
+    let (report, code) = verify(DIFFERING).await;
+    assert_eq!((outcomes(&report), code), (json!([["wrong_answer", "2", false], [null, null, false]]), 1));
+    assert!(report["solutions"][1]["message"].as_str().unwrap().contains("rust"), "{report:#}");
+
+    for sql in [
+        &format!("select from submissions where tenant <> '~shadow:{TENANT}' or state not in ('judged', 'cancelled')"),
+        "select from problem_stats_now",
+        "select from user_stats_now",
+        "select from first_solves_now",
+        "select from outbox_events where destination = 'events' and superseded_at is null",
+        "select from event_log",
+        "select from dead_letters where resolved_at is null",
+    ] {
+        assert_eq!(rows(&database, &format!("select exists ({sql})")).await, ["f"], "{sql}");
+    }
+}
