@@ -37,6 +37,7 @@ const PARAMETERS: &[&str] = &[
     "q",
     "search",
     "language",
+    "outdated",
     "limit",
     "after",
     "tenant",
@@ -94,6 +95,8 @@ struct Conditions {
     search: Option<String>,
     /// With this `environment.language` of the submitted program.
     language: Option<String>,
+    /// True: judged or queued with an older version of an uploaded problem. False: with its current version.
+    outdated: Option<bool>,
     /// Another tenant; only for the environment's administrator token.
     tenant: Option<String>,
 }
@@ -224,7 +227,6 @@ impl Asked {
     pub fn of(query: &Query, lanes: &[String]) -> Result<Asked, Vec<InvalidField>> {
         let mut parameters = Parameters::of(query, PARAMETERS);
         let selection = Selection {
-            ids: None,
             user_id: parameters.id("user_id"),
             problem_id: parameters.id("problem_id"),
             contest_id: parameters.id("contest_id"),
@@ -236,6 +238,9 @@ impl Asked {
             from: parameters.time("from"),
             to: parameters.time("to"),
             stuck_seconds: parameters.seconds("stuck_seconds"),
+            outdated: parameters.parsed("outdated", "must be true or false", |text| text.parse().ok()),
+            // Lists find the language and the texts faster through the search index.
+            ..Selection::default()
         };
         let (text, before, limit) = (parameters.text("q"), parameters.after(), parameters.limit());
         let terms = Terms { text: parameters.text("search"), language: parameters.id("language") };

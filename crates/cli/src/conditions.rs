@@ -47,6 +47,15 @@ pub(super) struct Conditions {
     /// Submitted before this time.
     #[arg(long, value_name = "TIME", value_parser = values::time, help_heading = "Conditions")]
     to: Option<DateTime<Utc>>,
+    /// In this language.
+    #[arg(long, help_heading = "Conditions")]
+    language: Option<String>,
+    /// Judged or queued with an older version of an uploaded problem.
+    #[arg(long, help_heading = "Conditions")]
+    outdated: bool,
+    /// Any part of an external id, or of the id or name of a user, problem or contest. Case and spaces are ignored.
+    #[arg(long, value_name = "TEXT", help_heading = "Conditions")]
+    search: Option<String>,
 }
 
 impl Conditions {
@@ -63,6 +72,10 @@ impl Conditions {
             stuck_seconds: self.stuck,
             from: self.from.map(TimeBound),
             to: self.to.map(TimeBound),
+            language: self.language.clone(),
+            outdated: self.outdated.then_some(true),
+            q: None,
+            search: self.search.clone(),
         }
     }
 

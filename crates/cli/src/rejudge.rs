@@ -35,7 +35,7 @@ pub struct Arguments {
 
 #[derive(Subcommand)]
 enum Verb {
-    /// Rejudge one submission. Its current verdict stays until the new one arrives.
+    /// Rejudge one submission. Its current verdict stays until the new one arrives. An uploaded problem's current version is used.
     Submission {
         /// The submission, by id or external id.
         #[arg(value_parser = parse_id)]
@@ -92,7 +92,7 @@ enum Verb {
 
 #[derive(Args)]
 struct How {
-    /// A JSON file whose fields replace those of the request: data, dynamicFiles, test, limits.
+    /// A JSON file whose fields replace those of the request: data, dynamicFiles, test, spj, interactor, limits.
     #[arg(long, value_name = "FILE")]
     patch: Option<std::path::PathBuf>,
     /// The priority. It is never lowered for submissions that still wait for their first verdict.
@@ -141,7 +141,7 @@ struct BatchArguments {
     /// With --shadow: judge each submission N times, to find unstable verdicts. The last run's verdict is applied.
     #[arg(long, value_name = "N", requires = "shadow", value_parser = clap::value_parser!(i32).range(1..=i64::from(REPEAT_MAX)))]
     repeat: Option<i32>,
-    /// With --verdict: also rejudge unfinished submissions that match the other conditions. True by default with --patch.
+    /// With --verdict: also rejudge unfinished submissions that match the other conditions. True by default with --patch or --outdated.
     #[arg(long, value_name = "BOOL", num_args = 0..=1, default_missing_value = "true")]
     include_queued: Option<bool>,
     /// Only show which submissions would be rejudged, and validate the patch.

@@ -4,7 +4,7 @@ use judge_relay_protocol::heng::json::Problem;
 use judge_relay_protocol::heng::request::Patch;
 use judge_relay_protocol::{Generation, SubmissionId};
 use judge_relay_store::operator::Creation;
-use judge_relay_store::rejudge::{self as store, Priority, RejudgeItem};
+use judge_relay_store::rejudge::{self as store, NewRequest, Priority, RejudgeItem};
 use serde_json::value::RawValue;
 
 use crate::command::{FieldValue, Input, Validation, typed};
@@ -21,8 +21,9 @@ command! {
         pub priority: Option<Priority>,
         /// The lane to wait in, instead of a priority.
         pub lane: Option<String>,
-        /// Fields of the request to be replaced: `data`, `dynamicFiles`, `test` as wholes, and `limits` with the limits of `user`,
-        /// `spj` or `interactor`. The patched request is checked as at intake.
+        /// Fields of the request to be replaced: `data`, `dynamicFiles` and `test` as wholes, fields of `spj` or `interactor`, and single
+        /// `limits`. The patched request is checked as at intake, and its cases must have their files. A submission of an uploaded problem
+        /// takes no patch: it gets the problem's current version.
         #[schema(value_type = Option<RequestPatch>)]
         pub patch: Option<Box<RawValue>>,
     }
@@ -52,7 +53,8 @@ pub async fn rejudge(session: Session<'_>, id: SubmissionId, input: Input<Rejudg
     let found = session.store(store::request(pool, tenant, id)).await?;
     let (from, text) = found.ok_or(OperationError::NotFound("submission"))?;
     let text = text.ok_or_else(|| OperationError::NotNow(store::NO_REQUEST.to_owned()))?;
-    let request = patch.as_ref().map(|patch| patch.apply(&text)).transpose().map_err(below_patch)?;
+    let request =
+        patch.as_ref().map(|patch| patch.apply(&text).map(NewRequest::from)).transpose().map_err(below_patch)?;
     let (item, command) = (
         RejudgeItem { submission: id, from, request },
         store::RejudgeOrder { tenant, lane: &lane, by, patch: patch.as_ref() },

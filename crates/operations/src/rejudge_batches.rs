@@ -29,7 +29,8 @@ command! {
     pub struct CreateBatch {
         /// Which submissions: all given conditions must match; at least one is required.
         pub selection: SelectSubmissions,
-        /// Fields to replace in every request, as for a single rejudge. If the patch does not fit a request, only that item fails.
+        /// Fields to replace in every request, as for a single rejudge. If the patch does not fit a request, only that item fails. If it
+        /// fits none of the newest 200, the batch is refused.
         #[schema(value_type = Option<RequestPatch>)]
         pub patch: Option<Box<RawValue>>,
         /// The priority; `low` if neither this nor `lane` is given. It is never lowered for submissions that wait for their first verdict.
@@ -47,7 +48,7 @@ command! {
         #[schema(minimum = 1, maximum = 20)]
         pub repeat: Option<i32>,
         /// With a `verdict` filter: also rejudge unfinished submissions that match the other conditions, so that none is judged with the old
-        /// tests. True by default if there is a `patch`.
+        /// tests. True by default if there is a `patch`, or with the filter `outdated`.
         pub include_queued: Option<bool>,
         /// Only show which submissions would be rejudged.
         pub dry_run: Option<bool>,
@@ -80,7 +81,7 @@ struct ValidBatch {
     dry_run: bool,
 }
 
-/// Creates a batch. A dry run counts its submissions and tries the patch on some of them.
+/// Creates a batch. A dry run makes the same checks, and counts its submissions.
 pub async fn create(
     session: Session<'_>,
     input: Input<CreateBatch>,
@@ -89,8 +90,16 @@ pub async fn create(
     let (Session { pool, tenant, by, .. }, lanes) = (session, lanes::names(session).await?);
     let ValidBatch { new, patch, dry_run } =
         input.validated(|command, validation| validate(command, key, tenant, by, &lanes, validation))?;
+    let included = queued::are_included(new.include_queued, &new.selection, patch.is_some());
+    // A retry gets its batch, even if the checks would refuse a new one by now.
+    let is_retry = match new.idempotency_key.as_deref().filter(|_| !dry_run) {
+        Some(key) => session.store(store::is_key_used(pool, tenant, key)).await?,
+        None => false,
+    };
+    let patch = if is_retry { None } else { check(session, &new, included, patch).await? };
     if dry_run {
-        return Ok(Created::DryRun(preview(session, &new, patch).await?));
+        let (found, queued) = session.store(queued::preview_batch(pool, tenant, &new.selection, included)).await?;
+        return Ok(Created::DryRun(BatchPreview { found, queued, patch }));
     }
     let id = stored_id(session.store(store::create(pool, &new)).await?, new.id, "Batch")?;
     let (mut row, is_new) = (read(session, id).await?, id == new.id);
@@ -137,16 +146,21 @@ fn validate(
     ValidBatch { new, patch, dry_run: dry_run.unwrap_or(false) }
 }
 
-async fn preview(session: Session<'_>, batch: &NewBatch, patch: Option<Patch>) -> Outcome<BatchPreview> {
+/// Refuses a batch whose selection would be incomplete, or whose patch fits none of the newest matches.
+async fn check(
+    session: Session<'_>,
+    batch: &NewBatch,
+    include_queued: bool,
+    patch: Option<Patch>,
+) -> Outcome<Option<PatchCheck>> {
     let Session { pool, tenant, .. } = session;
-    let included = queued::are_included(batch.include_queued, patch.is_some());
-    let (found, queued) = session.store(queued::preview_batch(pool, tenant, &batch.selection, included)).await?;
-    let Some(patch) = patch else { return Ok(BatchPreview { found, queued, patch: None }) };
-    let check = session.store(patch_check::check(pool, tenant, &batch.selection, queued.as_ref(), patch)).await?;
+    selection::require_index(session, &batch.selection).await?;
+    let Some(patch) = patch else { return Ok(None) };
+    let check = session.store(patch_check::check(pool, tenant, &batch.selection, include_queued, patch)).await?;
     if check.fits_none() {
         return Err(below_patch(check.problems).into());
     }
-    Ok(BatchPreview { found, queued, patch: Some(check) })
+    Ok(Some(check))
 }
 
 /// A batch with its progress, changes and failures.

@@ -97,12 +97,8 @@ fn prepare(item: Next, patch: Option<&str>) -> Result<Option<RejudgeItem>, Strin
     let request = match (patch, item.body) {
         (Some(patch), Some(body)) => {
             let patch = Patch::parse(patch.as_bytes()).map_err(|problems| describe(&problems))?;
-            let mut parts = patch.parts();
-            parts.retain(|part| !item.newer_parts.iter().any(|newer| newer == part));
-            if parts.is_empty() {
-                return Ok(None);
-            }
-            Some(patch.apply_parts(&body, &parts).map_err(|problems| describe(&problems))?)
+            let Some(patch) = patch.without(&item.newer_parts) else { return Ok(None) };
+            Some(patch.apply(&body).map_err(|problems| describe(&problems))?.into())
         }
         _ => None,
     };

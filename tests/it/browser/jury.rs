@@ -108,7 +108,7 @@ fn a_problem_is_rejudged_compared_and_applied_but_for_one_in_seven_clicks() {
         dashboard.go("rejudges").await;
         browser.write("[name='selection.problem_id']", "800").await;
         browser.press("form.act summary").await;
-        browser.write("[name=patch]", r#"{"test": {"cases": [{"input": "a", "output": "b"}], "policy": "all"}"#).await;
+        browser.write("[name=patch]", r#"{"limits": {"user": {"runtime": {"cpuTime": 2000}}}"#).await;
         browser.until("document.querySelector('[name=patch]').validationMessage.startsWith('This is not JSON')").await;
         browser.write("[name=patch]", "}").await;
         browser.press("form.act button").await;

@@ -111,12 +111,12 @@ async fn the_order_of_fields_in_a_patch_makes_no_other_rejudge() {
                 path,
                 OPERATOR,
                 &[("Idempotency-Key", "k")],
-                format!(r#"{{"patch":{{"test":{test}}}{more}}}"#),
+                format!(r#"{{"patch":{{"data":{{"type":"url","url":"http://example.com/tests.zip"}},"test":{test}}}{more}}}"#),
             )
         };
-        send(r#"{"policy":"all","cases":[]}"#).await;
-        let again = send(r#"{"cases":[],"policy":"all"}"#).await;
+        send(r#"{"policy":"all","cases":[{"input":"a","output":"b"}]}"#).await;
+        let again = send(r#"{"cases":[{"input":"a","output":"b"}],"policy":"all"}"#).await;
         assert_eq!(again.header("idempotency-replayed"), Some("true"), "{again:?}");
-        send(r#"{"cases":[],"policy":"fuse"}"#).await.problem(409);
+        send(r#"{"cases":[{"input":"a","output":"b"}],"policy":"fuse"}"#).await.problem(409);
     }
 }

@@ -60,7 +60,7 @@ async fn a_batch_with_a_verdict_filter_shows_queued_submissions_and_patches_them
     let rejudged = accepted(&scene, "judged").await;
     scene.act(OPERATOR, &format!("/v1/admin/submissions/{rejudged}:rejudge"), &Value::Null).await;
     let queued = scene.made("queued").await;
-    let patch = json!({"test": {"cases": [], "policy": "all"}});
+    let patch = json!({"limits": {"user": {"runtime": {"cpuTime": 2_000}}}});
     let mut generation = 1;
     for (patch, requested, included) in
         [(None, None, false), (Some(&patch), Some(false), false), (Some(&patch), None, true), (None, Some(true), true)]

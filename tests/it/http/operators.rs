@@ -117,8 +117,7 @@ async fn a_rejudge_makes_a_generation_with_the_patched_request_or_lists_every_pr
     assert_eq!(refused.paths(), ["$.more", "$.lane", "$.patch"]);
     assert_eq!(scene.one("select max(generation)::text from judge_requests").await, "2", "nothing was changed");
 
-    let good =
-        json!({"lane": "contest", "patch": {"test": {"cases": [{"input": "a", "output": "b"}], "policy": "fuse"}}});
+    let good = json!({"lane": "contest", "patch": {"data": {"type": "url", "url": "http://example.com/tests.zip"}, "test": {"cases": [{"input": "a", "output": "b"}], "policy": "fuse"}}});
     assert_eq!(scene.act(OPERATOR, &path, &good).await.json()["generation"], 3);
     let text = "select generation || ' ' || (body::json #>> '{test,policy}') from judge_requests order by generation desc limit 1";
     assert_eq!(scene.one(text).await, "3 fuse");

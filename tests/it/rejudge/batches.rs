@@ -16,7 +16,7 @@ use crate::harness::engine::{Options, PATIENCE, Relay, on_relay, with_source};
 use crate::harness::seed::TENANT;
 use crate::harness::sweep::{cut_points, polled};
 
-const PATCH: &str = r#"{"test":{"cases":[{"input":"a","output":"b"}],"policy":"all"}}"#;
+const PATCH: &str = r#"{"data":{"type":"url","url":"http://example.com/tests.zip"},"test":{"cases":[{"input":"a","output":"b"}],"policy":"all"}}"#;
 
 fn for_problem(problem: &str) -> Selection {
     Selection { problem_id: Some(problem.to_owned()), ..Selection::default() }

@@ -49,7 +49,7 @@ async fn one_submission_is_rejudged_with_a_patch_from_a_file() {
     let database = TestDatabase::fresh().await;
     let submission = database.judged(new_submission("key"), "Accepted").await.submission.to_string();
     let file = tempfile::NamedTempFile::new().unwrap();
-    std::fs::write(&file, r#"{"test":{"cases":[{"input":"a","output":"b"}],"policy":"fuse"}}"#).unwrap();
+    std::fs::write(&file, r#"{"data":{"type":"url","url":"http://example.com/tests.zip"},"test":{"cases":[{"input":"a","output":"b"}],"policy":"fuse"}}"#).unwrap();
     let path = file.path().to_str().unwrap();
     let done = json_of(&database, &["rejudge", "--json", "submission", &submission, "--patch", path]);
     assert_eq!(done, (json!({"id": submission, "generation": 2}), 0));

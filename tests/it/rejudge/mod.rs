@@ -5,9 +5,12 @@ mod batches;
 mod cancel;
 mod command_line;
 mod exclusions;
+mod filters;
 mod first_solves;
 mod overlaps;
+mod patches;
 mod shadows;
+mod versions;
 
 use judge_relay_protocol::submission::Applied;
 use judge_relay_protocol::{Generation, SubmissionId, Verdict};
@@ -27,6 +30,11 @@ fn scoped(key: &str) -> NewSubmission {
     let mut item = new_submission(key);
     (item.contest_id, item.course_id) = (Some("contest".to_owned()), Some("course".to_owned()));
     item
+}
+
+/// The request with a zip, so that any cases have their files.
+fn with_data(request: &str) -> String {
+    request.replacen('{', r#"{"data":{"type":"url","url":"http://example.com/tests.zip"},"#, 1)
 }
 
 impl TestDatabase {
@@ -135,27 +143,29 @@ async fn a_rejudge_that_parks_leaves_the_previous_verdict() {
 #[tokio::test]
 async fn a_patched_text_is_pinned_to_its_generation_and_its_facts_are_used() {
     let database = TestDatabase::fresh().await;
-    let submission = database.judged(new_submission("key"), "Accepted").await.submission;
+    let [two, three] = [2, 3].map(|cases| with_data(&request_text(cases)));
+    let submission =
+        database.judged(NewSubmission { request: two.clone(), ..new_submission("key") }, "Accepted").await.submission;
     let (from, body) = rejudge::request(&database.pool, TENANT, submission).await.unwrap().unwrap();
     let patch =
         format!("{{\"test\":{}}}", request_text(3).split("\"test\":").nth(1).unwrap().strip_suffix('}').unwrap());
     let patch = judge_relay_protocol::heng::request::Patch::parse(patch.as_bytes()).unwrap();
     let request = patch.apply(&body.unwrap()).unwrap();
     let command = rejudge::RejudgeOrder { tenant: TENANT, lane: rejudge::LANE, by: "ann", patch: None };
-    let item = RejudgeItem { submission, from, request: Some(request) };
+    let item = RejudgeItem { submission, from, request: Some(request.into()) };
     assert_eq!(rejudge::rejudge(&database.pool, item, &command).await.unwrap(), Answered::Done(Generation(2)));
     let requests = "select generation, case_count, length(body) from judge_requests order by 1";
-    let [old, new] = [request_text(2).len(), request_text(3).len()];
+    let [old, new] = [two.len(), three.len()];
     assert_eq!(database.rows(requests).await, [format!("1 2 {old}"), format!("2 3 {new}")]);
 
     // Two accepted cases are not enough any more.
     let attempt = database.accepted(submission).await;
-    assert_eq!(attempt.body, request_text(3));
+    assert_eq!(attempt.body, three);
     assert!(matches!(database.apply(&[finish(&attempt, "Accepted")]).await[0], Applied::Retry(_)));
 
     // The next rejudge judges what was judged last.
     assert_eq!(database.rejudge(submission).await, Generation(3));
-    assert_eq!(database.accepted(submission).await.body, request_text(3));
+    assert_eq!(database.accepted(submission).await.body, three);
 }
 
 #[tokio::test]

@@ -23,7 +23,7 @@ fn case(name: &str) -> Value {
 }
 
 /// Runs a `rejudge` command, with the patch unless that is null. Returns the id of its batch or submission.
-fn rejudge(relay: &Relay, words: &str, patch: &Value) -> Uuid {
+pub(super) fn rejudge(relay: &Relay, words: &str, patch: &Value) -> Uuid {
     let path = tempfile::NamedTempFile::new().unwrap();
     std::fs::write(&path, patch.to_string()).unwrap();
     let option = if patch.is_null() { String::new() } else { format!("--patch {}", path.path().display()) };
@@ -34,12 +34,12 @@ fn rejudge(relay: &Relay, words: &str, patch: &Value) -> Uuid {
 }
 
 /// A batch for the problem that starts nothing until it is resumed.
-fn paused(relay: &Relay, options: &str, patch: &Value) -> Uuid {
+pub(super) fn paused(relay: &Relay, options: &str, patch: &Value) -> Uuid {
     let id = rejudge(relay, &format!("batch --problem p {options}"), patch);
     rejudge(relay, &format!("pause {id}"), &Value::Null)
 }
 
-fn resume(relay: &Relay, id: Uuid) {
+pub(super) fn resume(relay: &Relay, id: Uuid) {
     rejudge(relay, &format!("resume {id}"), &Value::Null);
 }
 
@@ -135,5 +135,20 @@ fn a_comparison_does_not_drop_what_an_older_batch_has_patched_beside_it() {
         apply(relay, newer, &[]).await;
         assert_eq!(run_until(relay, newer, "done").await.items.overtaken, 1);
         assert_eq!(relay.database.rows(TESTS).await, ["2 - old"]);
+    });
+}
+
+#[test]
+fn each_single_limit_is_a_decision_of_its_own() {
+    on_relay(Options::default(), async |relay| {
+        let id = judged(relay, "p", 1).await[0];
+        let runtime = |limits| json!({"limits": {"user": {"runtime": limits}}});
+        let older = paused(relay, "", &runtime(json!({"cpuTime": 2_000, "memory": 5_000_000})));
+        rejudge(relay, &format!("submission {id}"), &runtime(json!({"cpuTime": 3_000})));
+        resume(relay, older);
+        run_until(relay, older, "done").await;
+        let limits =
+            "select cpu_time_ms, body::json #> '{judge,user,limit,runtime}' from judge_requests where generation = 3";
+        assert_eq!(relay.database.row(limits).await, r#"3000 {"memory":5000000,"cpuTime":3000,"output":67108864}"#);
     });
 }

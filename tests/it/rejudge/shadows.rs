@@ -21,7 +21,7 @@ pub(super) async fn judged(relay: &Relay, problem: &str, number: usize) -> Vec<S
     let mut ids = Vec::new();
     for _ in 0..number {
         let mut item = with_source("// verdict: wa");
-        item.problem_id = problem.to_owned();
+        (item.problem_id, item.request) = (problem.to_owned(), super::with_data(&item.request));
         ids.push(relay.submit_item(item).await);
     }
     relay.run_until_settled().await;

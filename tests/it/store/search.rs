@@ -4,7 +4,7 @@ use std::time::Duration;
 
 use judge_relay_store::migrations;
 use judge_relay_store::search::{Search, Terms, fold, index};
-use judge_relay_store::selection::Selection;
+use judge_relay_store::selection::{self, Selection};
 
 use crate::harness::command::json_of;
 use crate::harness::database::{TestDatabase, connect, rows};
@@ -27,6 +27,10 @@ async fn found(database: &TestDatabase, terms: &Terms, selection: &Selection) ->
         if before.is_none() {
             let count = search.count(selection, None, Duration::MAX).await.unwrap().sum(|_| true);
             assert_eq!((usize::try_from(count.count), count.is_exact), (Ok(all.len()), true), "{terms:?}");
+            let of_command =
+                Selection { search: terms.text.clone(), language: terms.language.clone(), ..selection.clone() };
+            let selected = selection::count(&database.pool, TENANT, &of_command).await.unwrap();
+            assert!(!selected.is_exact || selected == count, "a command selects {selected:?} for {terms:?}");
             return all;
         }
     }

@@ -37,6 +37,33 @@ pub(super) fn compare_box(context: &PageContext) -> Markup {
     } }
 }
 
+/// The button that compares the submissions that have an older version of an uploaded problem.
+pub(super) fn compare_outdated(context: &PageContext, problem_id: &str) -> Markup {
+    let fields = html! {
+        input type="hidden" name="selection.problem_id" value=(problem_id);
+        input type="hidden" name="selection.outdated" value="true" data-kind="json";
+        div hidden { (compare_box(context)) }
+        div { button { (context.label(L::RejudgeAndCompare)) } }
+    };
+    batch_form(context, false, &fields)
+}
+
+/// What a value of the filter `outdated` means.
+pub(super) const fn version_label(outdated: bool) -> L {
+    if outdated { L::OlderProblemVersion } else { L::CurrentProblemVersion }
+}
+
+/// The field for the filter `outdated`.
+pub(super) fn version_choice(context: &PageContext, name: &str) -> Markup {
+    html! { label { span { (context.label(L::JudgedWith)) } select name=(name) data-kind="json" {
+        option value="" { "–" }
+        @for outdated in [true, false] {
+            @let value = outdated.to_string();
+            option value=(value) selected[context.given(name) == value] { (context.label(version_label(outdated))) }
+        }
+    } } }
+}
+
 /// The fields for the reason and the number of runs.
 pub(super) fn reason_and_runs(context: &PageContext) -> Markup {
     html! { div.rejudge-fields {
@@ -51,7 +78,7 @@ pub(super) fn options(context: &PageContext, lanes: &[String], more: &Markup) ->
         summary { (context.label(L::PatchRequest)) }
         div.stack {
             label {
-                span { (context.label(L::PatchFields)) " " code { "data, dynamicFiles, test, limits" } }
+                span { (context.label(L::PatchFields)) " " code { "data, dynamicFiles, test, spj, interactor, limits" } }
                 textarea name="patch" data-kind="json" spellcheck="false" translate="no" placeholder="{\"test\": …}" data-not-json=(context.label(L::PatchIsNotJson)) {}
             }
             div.rejudge-fields {
@@ -69,7 +96,7 @@ pub(super) fn options(context: &PageContext, lanes: &[String], more: &Markup) ->
 }
 
 /// The form with all conditions. Its id fields suggest the `recent` values by name.
-pub(super) fn new_batch(context: &PageContext, lanes: &[String], recent: &[Choice]) -> Markup {
+pub(super) fn new_batch(context: &PageContext, lanes: &[String], recent: &[Choice], languages: &[String]) -> Markup {
     let id_field = |name, label, kind: &str| {
         html! {
             label {
@@ -88,6 +115,11 @@ pub(super) fn new_batch(context: &PageContext, lanes: &[String], recent: &[Choic
             (id_field("selection.scope.contest", L::Contest, "contest"))
             (choice(context, "selection.verdict", L::Verdict, &Verdict::ALL.map(Verdict::as_str)))
             (choice(context, "selection.state", L::State, &State::ALL.map(State::as_str)))
+            label { span { (context.label(L::ProgramLanguage)) } select name="selection.language" translate="no" {
+                option value="" { "–" }
+                @for language in languages { option value=(language) { (language) } }
+            } }
+            (version_choice(context, "selection.outdated"))
             (time_field(context, "selection.from", L::SubmittedFrom))
             (time_field(context, "selection.to", L::SubmittedBefore))
         }

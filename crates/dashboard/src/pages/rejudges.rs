@@ -13,7 +13,7 @@ use maud::{Markup, html};
 use uuid::Uuid;
 
 use super::differences::{self, arrived, decision, shadow_state_label};
-use super::rejudge_form::new_batch;
+use super::rejudge_form::{new_batch, version_label};
 use crate::context::PageContext;
 use crate::labels::{Label as L, fill};
 use crate::layout::Page;
@@ -30,9 +30,10 @@ pub(super) async fn page(context: &PageContext) -> Result<Page, ApiError> {
     let batches: Vec<BatchAnswer> = rows.into_iter().map(BatchAnswer::from).collect();
     let names = names_in(context, &batches).await?;
     let recent = context.api.store(choices::recent(&context.api.pool, &context.caller.tenant)).await?;
+    let languages = context.api.store(choices::languages(&context.api.pool, &context.caller.tenant)).await?;
     let body = html! {
         div.lead { div { h1 { (context.label(L::Rejudges)) } p.quiet { (context.label(L::RejudgesHelp)) } } }
-        @if context.may_operate() { (new_batch(context, &lanes, &recent)) }
+        @if context.may_operate() { (new_batch(context, &lanes, &recent, &languages)) }
         section.sheet.bare {
             @if batches.is_empty() { (empty(context, L::NoRejudges)) } @else { (table(context, &batches, &names)) }
             (pager(context, next.as_deref()))
@@ -71,6 +72,9 @@ fn described(context: &PageContext, batch: &BatchAnswer, names: &Names) -> Strin
         (L::SelectedRows, selection.ids.as_ref().map(|ids| number(ids.len()))),
         (L::Course, selection.course_id.clone()),
         (L::ExternalId, selection.external_id.clone()),
+        (L::ProgramLanguage, selection.language.clone()),
+        (L::Search, selection.search.clone().or_else(|| selection.q.clone())),
+        (L::JudgedWith, selection.outdated.map(|outdated| context.label(version_label(outdated)).to_owned())),
         (L::Lane, selection.lane.clone()),
         (L::Verdict, selection.verdict.as_deref().map(|word| reader.word(word))),
         (L::State, selection.state.as_deref().map(|word| reader.word(word))),

@@ -108,6 +108,7 @@ async fn apply<T>(
     RequestedPage { selection, dry_run, after }: RequestedPage,
     change: impl AsyncFnOnce(&[SubmissionId], &str) -> StoreResult<Vec<Answered<T>>>,
 ) -> Outcome<Bulk<T>> {
+    selection::require_index(session, &selection).await?;
     if dry_run {
         return Ok(Bulk::DryRun(session.store(store::preview(session.pool, session.tenant, &selection)).await?));
     }

@@ -3,12 +3,13 @@
 use chrono::{DateTime, Utc};
 use judge_relay_protocol::{SubmissionId, Verdict};
 use judge_relay_store::live_status;
+use judge_relay_store::search::{Search, Terms};
 use judge_relay_store::selection::{self, Selection};
 use uuid::Uuid;
 
 use super::body::Scope;
 use crate::command::{FieldValue, Input, Validation, typed};
-use crate::fields::Fields;
+use crate::fields::{Fields, parse_search};
 use crate::{OperationError, Outcome, Session, command, lanes};
 
 const IDS_MAX: usize = 5_000;
@@ -46,6 +47,14 @@ command! {
         /// Submitted before this time.
         #[schema(value_type = Option<DateTime<Utc>>)]
         pub to: Option<TimeBound>,
+        /// With this `environment.language` of the submitted program.
+        pub language: Option<String>,
+        /// True: judged or queued with an older version of an uploaded problem. False: with its current version.
+        pub outdated: Option<bool>,
+        /// A complete external id, or the first six or more digits of a submission, attempt or event id.
+        pub q: Option<String>,
+        /// Instead of `q`: the same, or any part of an external id or of the id or name of a user, problem or contest.
+        pub search: Option<String>,
     }
 }
 
@@ -62,8 +71,21 @@ impl FieldValue for TimeBound {
 /// The filter of a list or a count, which needs no condition.
 pub async fn filter(session: Session<'_>, conditions: SelectSubmissions) -> Outcome<Selection> {
     let lanes = lanes::names(session).await?;
-    Ok(Input::from(conditions)
-        .validated(|conditions, validation| validate_conditions(conditions, &lanes, validation))?)
+    let selection = Input::from(conditions)
+        .validated(|conditions, validation| validate_conditions(conditions, &lanes, validation))?;
+    require_index(session, &selection).await?;
+    Ok(selection)
+}
+
+/// Updates the search index, if the selection needs it. Fails while the index has a backlog: a command would miss submissions.
+pub(crate) async fn require_index(session: Session<'_>, selection: &Selection) -> Outcome<()> {
+    const INDEXING: &str =
+        "the search index is catching up, so the search would miss submissions; try again, or use other conditions";
+    let terms = Terms { text: selection.search.clone(), language: None };
+    if session.store(Search::start(session.pool, session.tenant, &terms, session.store_limit / 2)).await?.is_indexing {
+        return Err(OperationError::NotNow(INDEXING.to_owned()));
+    }
+    Ok(())
 }
 
 /// Validates the field `selection` of a command, which needs at least one condition.
@@ -88,6 +110,10 @@ fn validate_conditions(conditions: SelectSubmissions, lanes: &[String], validati
         stuck_seconds,
         from,
         to,
+        language,
+        outdated,
+        q,
+        search,
     } = conditions;
     let Scope { contest: contest_id, course: course_id } = scope.unwrap_or_default();
     validation.count("$.selection.ids", ids.as_deref(), IDS_MAX);
@@ -96,6 +122,12 @@ fn validate_conditions(conditions: SelectSubmissions, lanes: &[String], validati
     validation.id("$.selection.scope.contest", contest_id.as_deref());
     validation.id("$.selection.scope.course", course_id.as_deref());
     validation.id("$.selection.external_id", external_id.as_deref());
+    validation.id("$.selection.language", language.as_deref());
+    if q.is_some() && search.is_some() {
+        validation.report("$.selection.q", "cannot be combined with search; give one of them");
+    }
+    let [q, search] = [("$.selection.q", q), ("$.selection.search", search)]
+        .map(|(path, text)| validation.parsed(path, parse_search(&text?)));
     let words = [
         ("$.selection.lane", &lane, lanes.iter().map(String::as_str).collect()),
         ("$.selection.verdict", &verdict, Verdict::ALL.map(Verdict::as_str).to_vec()),
@@ -123,6 +155,10 @@ fn validate_conditions(conditions: SelectSubmissions, lanes: &[String], validati
         stuck_seconds,
         from,
         to,
+        language,
+        outdated,
+        q,
+        search,
     }
 }
 

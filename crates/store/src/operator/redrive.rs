@@ -1,18 +1,19 @@
 //! Redrive: requeues parked submissions in the same generation with a fresh budget, and releases their quarantined
-//! outbox rows.
+//! outbox rows. A submission with an older version of its problem gets the current one.
 
 use std::collections::{HashMap, HashSet};
 
 use diesel::sql_types::{Array, BigInt, Integer, Nullable, Text, Uuid as SqlUuid};
 use diesel::{ExpressionMethods, JoinOnDsl, NullableExpressionMethods, QueryDsl};
 use diesel_async::{AsyncConnection, AsyncPgConnection, RunQueryDsl};
-use judge_relay_protocol::SubmissionId;
 use judge_relay_protocol::model::OutboxCause;
 use judge_relay_protocol::submission::operator;
+use judge_relay_protocol::{Generation, SubmissionId};
 use uuid::Uuid;
 
 use super::Answered;
 use super::audit::{self, Action, DONE};
+use super::rejudge::{self, RejudgeItem, RejudgeOrder};
 use crate::schema::{dead_letters, submissions};
 use crate::statement::statement;
 use crate::transitions::{self, BudgetChange, Requeue};
@@ -78,13 +79,39 @@ async fn redrive_locked(
         };
         answered.insert(*id, answer);
     }
-    let parked: Vec<Uuid> =
+    let mut parked: Vec<Uuid> =
         answered.iter().filter(|(_, one)| **one == Answered::Done(Redriven::Again)).map(|(id, _)| id.0).collect();
+    let moved = move_to_current_versions(connection, &parked, command).await?;
+    parked.retain(|id| !moved.contains(id));
     transitions::end_open_work(connection, &parked, "redriven", command.by).await?;
     transitions::requeue(connection, &Requeue::at_once(&parked, OutboxCause::Redrive, BudgetChange::Reset)).await?;
     let answers = ids.iter().map(|id| answered.get(id).cloned().unwrap_or(Answered::Missing)).collect::<Vec<_>>();
     record(connection, &answered, command).await?;
     Ok(answers)
+}
+
+/// Rejudges the outdated ones of these submissions in their lanes, and returns them. In the same generation, a late result of the
+/// older version would pass for one of the current version.
+async fn move_to_current_versions(
+    connection: &mut AsyncPgConnection,
+    parked: &[Uuid],
+    command: &RedriveOrder<'_>,
+) -> StoreResult<HashSet<Uuid>> {
+    let outdated: Vec<(Uuid, i32, String)> =
+        statement::<(SqlUuid, Integer, Text)>(include_str!("redrive_outdated.sql"))
+            .bind::<Array<SqlUuid>, _>(parked)
+            .load(connection)
+            .await?;
+    let mut by_lane: HashMap<&str, Vec<RejudgeItem>> = HashMap::new();
+    for (id, from, lane) in &outdated {
+        let item = RejudgeItem { submission: SubmissionId(*id), from: Generation(*from), request: None };
+        by_lane.entry(lane).or_default().push(item);
+    }
+    for (lane, items) in by_lane {
+        let order = RejudgeOrder { tenant: command.tenant, lane, by: command.by, patch: None };
+        rejudge::start_generations(connection, &items, &order, None).await?;
+    }
+    Ok(outdated.iter().map(|(id, ..)| *id).collect())
 }
 
 async fn release(

@@ -2,10 +2,10 @@
 
 use std::collections::HashMap;
 
-use diesel::sql_types::{Binary, Bool, Integer, Nullable, Text, Uuid as SqlUuid};
+use diesel::sql_types::{BigInt, Binary, Bool, Integer, Nullable, Text, Uuid as SqlUuid};
 use diesel::{BoolExpressionMethods, ExpressionMethods, JoinOnDsl, NullableExpressionMethods, QueryDsl};
 use diesel_async::{AsyncConnection, AsyncPgConnection, RunQueryDsl};
-use judge_relay_protocol::heng::request::{JudgeRequest, Patch};
+use judge_relay_protocol::heng::request::{JudgeRequest, Patch, RequestFacts};
 use judge_relay_protocol::submission::{State, operator};
 use judge_relay_protocol::{Generation, SubmissionId};
 use uuid::Uuid;
@@ -13,6 +13,7 @@ use uuid::Uuid;
 use super::audit::{self, Action, DONE};
 use super::{Answered, Creation, hash_of};
 use crate::schema::{judge_requests, rejudge_keys, submissions};
+use crate::selection::{COUNTED_MAX, Count};
 use crate::statement::statement;
 use crate::{Pool, StoreError, StoreResult, cutover, transitions};
 
@@ -58,8 +59,29 @@ pub struct RejudgeItem {
     pub submission: SubmissionId,
     /// The generation that the caller read. Nothing happens if the submission has left it.
     pub from: Generation,
-    /// The new request; `None` reuses that of generation `from`.
-    pub request: Option<JudgeRequest>,
+    /// The new request; `None` reuses that of generation `from`, with the current version of an uploaded problem.
+    pub request: Option<NewRequest>,
+}
+
+impl RejudgeItem {
+    /// A figure of the new request, for its column in `judge_requests`.
+    pub(crate) fn fact(&self, pick: fn(RequestFacts) -> u32) -> Option<i32> {
+        Some(i32::try_from(pick(self.request.as_ref()?.facts?)).unwrap_or(i32::MAX))
+    }
+}
+
+/// A request that is stored as it is.
+#[derive(Clone, Debug)]
+pub struct NewRequest {
+    pub text: String,
+    /// `None` for the short form, whose version has them.
+    pub facts: Option<RequestFacts>,
+}
+
+impl From<JudgeRequest> for NewRequest {
+    fn from(request: JudgeRequest) -> NewRequest {
+        NewRequest { text: request.text, facts: Some(request.facts) }
+    }
 }
 
 /// The tenant, lane, operator and patch of a rejudge.
@@ -182,4 +204,16 @@ pub async fn request(pool: &Pool, tenant: &str, id: SubmissionId) -> StoreResult
         .load(&mut pool.get().await?)
         .await?;
     Ok(rows.into_iter().next().map(|(generation, body)| (Generation(generation), body)))
+}
+
+/// Counts the submissions that have a verdict from an older version of the problem, or wait for one. A batch with the filter
+/// `outdated` rejudges them.
+pub async fn count_outdated(pool: &Pool, tenant: &str, problem_id: &str) -> StoreResult<Count> {
+    let count: i64 = statement::<BigInt>(include_str!("count_outdated.sql"))
+        .bind::<Text, _>(tenant)
+        .bind::<Text, _>(problem_id)
+        .bind::<BigInt, _>(COUNTED_MAX + 1)
+        .get_result(&mut pool.get().await?)
+        .await?;
+    Ok(Count { count, is_exact: count <= COUNTED_MAX })
 }

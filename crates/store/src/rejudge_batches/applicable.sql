@@ -17,6 +17,10 @@ where s.id = i.submission_id
             where latest.submission_id = s.id
                 and latest.generation = s.generation
                 and (latest.decided_at ->> 'rejudge')::timestamptz < b.created_at
+                -- An older batch takes the current version of an uploaded problem, which may be newer than the shadow's.
+                and latest.problem_version is not distinct from (
+                    select problem_version from judge_requests where submission_id = i.shadow_id limit 1
+                )
                 and not exists (
                     select from jsonb_each(latest.decided_at)
                     where key <> all(b.patch_parts || 'rejudge'::text) and value is distinct from compared.decided_at -> key

@@ -10,7 +10,8 @@ use crate::selection::{self, Selection};
 use crate::{Pool, StoreResult};
 
 /// Submissions that match a comparison's conditions, but arrived between its creation and the end of its application. They keep
-/// the tests that they were submitted with. Conditions on verdict and state are not applied, because those change.
+/// the tests that they were submitted with. Conditions on verdict and state are not applied, because those change. Submissions
+/// with the current version of an uploaded problem are left out.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 #[schema(as = RejudgeArrivals)]
 pub struct Arrivals {
@@ -36,7 +37,12 @@ pub(super) async fn since(pool: &Pool, tenant: &str, batch: &BatchRow) -> StoreR
         stuck_seconds: None,
         ..given
     };
-    let found = selection::preview(pool, tenant, &later).await?;
+    let mut found = selection::preview(pool, tenant, &later).await?;
+    if found.total.count > 0 && later.outdated != Some(true) {
+        let current = selection::preview(pool, tenant, &Selection { outdated: Some(false), ..later }).await?;
+        found.total.count = (found.total.count - current.total.count).max(0);
+        found.examples.retain(|row| current.examples.iter().all(|other| other.id != row.id));
+    }
     let examples = found.examples.iter().map(|row| row.id).collect();
     Ok(Some(Arrivals { count: found.total.count, is_exact: found.total.is_exact, examples }))
 }

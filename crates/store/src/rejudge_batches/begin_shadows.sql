@@ -5,8 +5,8 @@
 -- $2: tenant of the shadows
 -- $3: submission ids
 -- $4: their generations
--- $5: new requests; null keeps the current one
--- $6: their numbers of cases
+-- $5: new requests; null keeps the current one, with the current version of an uploaded problem
+-- $6: their numbers of cases; null: `judge_requests_linked` takes the three figures from the version
 -- $7: their CPU limits in ms
 -- $8: their compile limits in ms
 -- $9: ids for the shadows
@@ -16,14 +16,20 @@
 with item as (
     select
         s.id, s.generation, s.user_id, s.problem_id, s.external_id, s.verdict, shadow_id, event_id,
-        coalesce(given.body, old.body) as body,
-        case when given.body is null then old.case_count else given.case_count end as case_count,
-        case when given.body is null then old.cpu_time_ms else given.cpu_time_ms end as cpu_time_ms,
-        case when given.body is null then old.compile_time_ms else given.compile_time_ms end as compile_time_ms
+        coalesce(changed.body, old.body) as body,
+        case when changed.body is null then old.case_count else given.case_count end as case_count,
+        case when changed.body is null then old.cpu_time_ms else given.cpu_time_ms end as cpu_time_ms,
+        case when changed.body is null then old.compile_time_ms else given.compile_time_ms end as compile_time_ms
     from unnest($3, $4, $5, $6, $7, $8, $9, $10) with ordinality
         as given (id, generation, body, case_count, cpu_time_ms, compile_time_ms, shadow_id, event_id, place)
     join submissions s on s.id = given.id and s.generation = given.generation
     join judge_requests old on old.submission_id = s.id and old.generation = s.generation
+    cross join lateral (
+        select coalesce(given.body, (
+            {with_current_version}
+        )) as body
+        offset 0
+    ) changed
     order by place
 ),
 

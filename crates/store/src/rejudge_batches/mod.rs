@@ -12,7 +12,7 @@ pub mod shadows;
 pub mod work;
 
 use chrono::{DateTime, Utc};
-use diesel::sql_types::{BigInt, Text, Uuid as SqlUuid};
+use diesel::sql_types::{BigInt, Bool, Text, Uuid as SqlUuid};
 use diesel::{ExpressionMethods, OptionalExtension, QueryDsl};
 use diesel_async::{AsyncConnection, AsyncPgConnection, RunQueryDsl};
 use judge_relay_protocol::heng::request::Patch;
@@ -29,6 +29,9 @@ use super::sql::clock_timestamp;
 use super::statement::statement;
 use super::{Pool, StoreResult};
 use crate::OrUnknown;
+
+/// The newest format of batches. A replica that does not state it cannot work on a batch that has it.
+pub(crate) const BATCH_FORMAT: i32 = 2;
 
 /// A batch to create.
 #[derive(Clone, Debug)]
@@ -51,7 +54,7 @@ pub struct NewBatch {
     pub is_shadow: bool,
     /// How often each shadow is judged.
     pub repeat: i32,
-    /// Also rejudge the queued submissions that a verdict filter misses; none: if there is a patch.
+    /// Also rejudge the queued submissions that a verdict filter misses; none: if that changes their request.
     pub include_queued: Option<bool>,
     /// The caller's idempotency key.
     pub idempotency_key: Option<String>,
@@ -76,12 +79,13 @@ async fn create_in(connection: &mut AsyncPgConnection, batch: &NewBatch) -> Stor
     if batch.repeat > 1 {
         content["repeat"] = batch.repeat.into();
     }
-    let include_queued = queued::are_included(batch.include_queued, batch.patch.is_some());
-    if include_queued != queued::are_included(None, batch.patch.is_some()) {
+    let include_queued = queued::are_included(batch.include_queued, &batch.selection, batch.patch.is_some());
+    if include_queued != queued::are_included(None, &batch.selection, batch.patch.is_some()) {
         content["include_queued"] = include_queued.into();
     }
     let hash = hash_of(&content);
-    let parts = batch.patch.as_ref().and_then(|text| Patch::parse(text.as_bytes()).ok()).map(|patch| patch.parts());
+    let patch = batch.patch.as_ref().and_then(|text| Patch::parse(text.as_bytes()).ok());
+    let format_version = oldest_format(connection, batch, patch.as_ref()).await?;
     let inserted = diesel::insert_into(rejudge_batches::table)
         .values((
             rejudge_batches::id.eq(batch.id),
@@ -90,7 +94,8 @@ async fn create_in(connection: &mut AsyncPgConnection, batch: &NewBatch) -> Stor
             rejudge_batches::created_by.eq(&batch.created_by),
             rejudge_batches::selection.eq(&selection),
             rejudge_batches::patch.eq(&batch.patch),
-            rejudge_batches::patch_parts.eq(parts),
+            rejudge_batches::patch_parts.eq(patch.as_ref().map(Patch::parts)),
+            rejudge_batches::format_version.eq(format_version),
             rejudge_batches::lane.eq(&batch.lane),
             rejudge_batches::open_max.eq(batch.open_max),
             rejudge_batches::idempotency_key.eq(&batch.idempotency_key),
@@ -131,6 +136,26 @@ async fn create_in(connection: &mut AsyncPgConnection, batch: &NewBatch) -> Stor
         Action { actor: &batch.created_by, action: "rejudge_batch.create", target: &target, outcome: DONE, details };
     audit::record(connection, &action).await?;
     Ok(Creation::New)
+}
+
+/// Format 1 has no filters with lookups, patches only of test data, and no uploaded problems.
+async fn oldest_format(
+    connection: &mut AsyncPgConnection,
+    batch: &NewBatch,
+    patch: Option<&Patch>,
+) -> StoreResult<i32> {
+    let sql = "select exists (select from problem_versions where tenant = $1)";
+    let has_problems: bool = statement::<Bool>(sql).bind::<Text, _>(&batch.tenant).get_result(connection).await?;
+    let is_new = has_problems || batch.selection.has_lookups() || patch.is_some_and(Patch::changes_programs);
+    Ok(if is_new { BATCH_FORMAT } else { 1 })
+}
+
+/// Whether the tenant has a batch with this idempotency key.
+pub async fn is_key_used(pool: &Pool, tenant: &str, key: &str) -> StoreResult<bool> {
+    let used = rejudge_batches::table
+        .filter(rejudge_batches::tenant.eq(tenant))
+        .filter(rejudge_batches::idempotency_key.eq(key));
+    Ok(diesel::select(diesel::dsl::exists(used)).get_result(&mut pool.get().await?).await?)
 }
 
 /// An operator command for an existing batch.

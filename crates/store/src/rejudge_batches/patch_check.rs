@@ -1,4 +1,4 @@
-//! The part of a preview that tries a batch's patch on the stored requests.
+//! Tries a batch's patch on the stored requests, for a preview and before the batch is created.
 
 use std::time::Duration;
 
@@ -7,8 +7,7 @@ use judge_relay_protocol::heng::request::Patch;
 use uuid::Uuid;
 
 use crate::search::{Search, Terms};
-use crate::selection::Selection;
-use crate::selection::queued::Queued;
+use crate::selection::{Selection, queued};
 use crate::{Pool, StoreError, StoreResult, programs};
 
 /// The patch is tried on this many of the newest matches.
@@ -53,15 +52,16 @@ pub async fn check(
     pool: &Pool,
     tenant: &str,
     selection: &Selection,
-    queued: Option<&Queued>,
+    include_queued: bool,
     patch: Patch,
 ) -> StoreResult<PatchCheck> {
     let terms = Terms::default();
-    let page =
-        Search::start(pool, tenant, &terms, PATIENCE).await?.page(selection, None, CHECKED_MAX, PATIENCE).await?;
-    let queued = queued.into_iter().filter(|queued| queued.included).flat_map(|queued| &queued.examples);
-    let ids: Vec<Uuid> =
-        page.rows.iter().chain(queued).filter(|row| selection.commands(&row.state)).map(|row| row.id).collect();
+    let search = Search::start(pool, tenant, &terms, PATIENCE).await?;
+    let mut rows = search.page(selection, None, CHECKED_MAX, PATIENCE).await?.rows;
+    if include_queued {
+        rows.extend(queued::examples(pool, tenant, selection).await?);
+    }
+    let ids: Vec<Uuid> = rows.iter().filter(|row| selection.commands(&row.state)).map(|row| row.id).collect();
     let requests = programs::requests(pool, &ids).await?;
     // The requests can have many megabytes together.
     let checked = tokio::task::spawn_blocking(move || PatchCheck::of(&patch, &requests)).await;

@@ -13,8 +13,9 @@ use chrono::{DateTime, Utc};
 use diesel::sql_types::{Array, Binary, Bool, Integer, Nullable, Text, Uuid as SqlUuid};
 use diesel::{ExpressionMethods, QueryDsl, Queryable};
 use diesel_async::{AsyncConnection, AsyncPgConnection, RunQueryDsl};
-use judge_relay_protocol::heng::request::JudgeRequest;
+use judge_relay_protocol::heng::request::{JudgeRequest, RequestFacts};
 use judge_relay_protocol::heng::result::parse_finish;
+use judge_relay_protocol::problem::stored::StoredRequest;
 use judge_relay_protocol::states::BatchState;
 use judge_relay_protocol::submission::Applied;
 use judge_relay_protocol::{Generation, JudgeId, SubmissionId};
@@ -23,12 +24,12 @@ use uuid::Uuid;
 
 use crate::operator::Answered;
 use crate::operator::audit::{self, Action, DONE};
-use crate::rejudge::{self, RejudgeItem, RejudgeOrder};
+use crate::rejudge::{self, NewRequest, RejudgeItem, RejudgeOrder};
 use crate::results::{self, Incoming, ResultRules, Via};
 use crate::schema::{rejudge_batches, submissions};
 use crate::sql::{clock_timestamp, template};
 use crate::statement::{command, statement};
-use crate::{OrUnknown, Pool, StoreError, StoreResult, cancel, cutover};
+use crate::{OrUnknown, Pool, StoreError, StoreResult, cancel, cutover, transitions};
 
 /// The hidden tenant of a tenant's shadows. The statements that write events check for the same prefix.
 pub fn tenant_of_shadows(tenant: &str) -> String {
@@ -42,12 +43,9 @@ pub(super) async fn begin(
     items: &[RejudgeItem],
     command_of: &RejudgeOrder<'_>,
 ) -> StoreResult<usize> {
-    let fact = |pick: fn(&JudgeRequest) -> u32| {
-        let number = |item: &RejudgeItem| item.request.as_ref().map(|r| i32::try_from(pick(r)).unwrap_or(i32::MAX));
-        items.iter().map(number).collect::<Vec<_>>()
-    };
+    let fact = |pick: fn(RequestFacts) -> u32| items.iter().map(|item| item.fact(pick)).collect::<Vec<_>>();
     let fresh = || items.iter().map(|_| Uuid::now_v7()).collect::<Vec<_>>();
-    let begun = command(include_str!("begin_shadows.sql"))
+    let begun = command(template!("begin_shadows.sql", with_current_version = transitions::WITH_CURRENT_VERSION))
         .bind::<SqlUuid, _>(batch)
         .bind::<Text, _>(tenant_of_shadows(command_of.tenant))
         .bind::<Array<SqlUuid>, _>(items.iter().map(|item| item.submission.0).collect::<Vec<_>>())
@@ -55,9 +53,9 @@ pub(super) async fn begin(
         .bind::<Array<Nullable<Text>>, _>(
             items.iter().map(|item| item.request.as_ref().map(|request| &*request.text)).collect::<Vec<_>>(),
         )
-        .bind::<Array<Nullable<Integer>>, _>(fact(|request| request.facts.cases))
-        .bind::<Array<Nullable<Integer>>, _>(fact(|request| request.facts.cpu_time_ms))
-        .bind::<Array<Nullable<Integer>>, _>(fact(|request| request.facts.compile_time_ms))
+        .bind::<Array<Nullable<Integer>>, _>(fact(|facts| facts.cases))
+        .bind::<Array<Nullable<Integer>>, _>(fact(|facts| facts.cpu_time_ms))
+        .bind::<Array<Nullable<Integer>>, _>(fact(|facts| facts.compile_time_ms))
         .bind::<Array<SqlUuid>, _>(fresh())
         .bind::<Array<SqlUuid>, _>(fresh())
         .bind::<Text, _>(command_of.lane)
@@ -195,8 +193,12 @@ async fn apply_these(
 ) -> StoreResult<()> {
     let generations = applicable(connection, batch, rows).await?;
     let to_item = |(row, from): (&Judged, i32)| {
-        let request = JudgeRequest::parse(row.request.as_bytes())
-            .map_err(|_| StoreError::Refused(format!("the request of {}'s shadow cannot be read", row.submission)))?;
+        let unreadable = |_| StoreError::Refused(format!("the request of {}'s shadow cannot be read", row.submission));
+        // The submission gets the version that its shadow was judged with, even if that is no longer the current one.
+        let request = match StoredRequest::version_of(&row.request) {
+            Some(_) => NewRequest { text: row.request.clone(), facts: None },
+            None => JudgeRequest::parse(row.request.as_bytes()).map_err(unreadable)?.into(),
+        };
         Ok(RejudgeItem { submission: SubmissionId(row.submission), from: Generation(from), request: Some(request) })
     };
     let kept = rows.iter().filter_map(|row| Some((row, (*generations.get(&row.submission)?)?)));

@@ -50,33 +50,31 @@ pub async fn select(pool: &Pool, batch: Uuid, limit: i32) -> StoreResult<Option<
     let mut connection = pool.get().await?;
     connection
         .transaction(async |connection| {
-            let found: Vec<(String, serde_json::Value)> = rejudge_batches::table
+            let found: Vec<(String, serde_json::Value, Option<Uuid>)> = rejudge_batches::table
                 .find(batch)
                 .filter(rejudge_batches::state.eq(BatchState::Running.as_str()))
                 .filter(rejudge_batches::selected_at.is_null())
-                .select((rejudge_batches::tenant, rejudge_batches::selection))
+                .select((rejudge_batches::tenant, rejudge_batches::selection, rejudge_batches::selected_until))
                 .for_update()
                 .skip_locked()
                 .load(connection)
                 .await?;
-            let Some((tenant, selection)) = found.into_iter().next() else { return Ok(None) };
+            let Some((tenant, selection, cursor)) = found.into_iter().next() else { return Ok(None) };
             let selection: Selection = serde_json::from_value(selection).map_err(|error| {
                 StoreError::Refused(format!("the selection of batch {batch} cannot be read: {error}"))
             })?;
-            let found = selection::add_batch_items(connection, batch, &tenant, &selection, limit).await?;
-            let is_complete = found.len() < usize::try_from(limit).unwrap_or(usize::MAX);
+            let (added, cursor) = selection::add_batch_items(connection, batch, &tenant, &selection, cursor, limit).await?;
             let moved = "update rejudge_batches
                          set selected_until = coalesce($2, selected_until), item_count = item_count + $3,
-                             selected_at = case when $4 then clock_timestamp() end, updated_at = clock_timestamp()
+                             selected_at = case when $2 is null then clock_timestamp() end, updated_at = clock_timestamp()
                          where id = $1";
             command(moved)
                 .bind::<SqlUuid, _>(batch)
-                .bind::<Nullable<SqlUuid>, _>(found.last().copied())
-                .bind::<Integer, _>(i32::try_from(found.len()).unwrap_or(i32::MAX))
-                .bind::<Bool, _>(is_complete)
+                .bind::<Nullable<SqlUuid>, _>(cursor)
+                .bind::<Integer, _>(i32::try_from(added).unwrap_or(i32::MAX))
                 .execute(connection)
                 .await?;
-            Ok(Some(found.len()))
+            Ok(Some(added))
         })
         .await
 }

@@ -17,6 +17,7 @@ use uuid::Uuid;
 
 pub use self::counts::Counts;
 pub use self::text::fold;
+pub(crate) use self::text::fold_typed;
 use super::selection::windows::{self, Range};
 use super::selection::{self, Found, Page, Selection};
 use super::sql::template;
@@ -66,9 +67,7 @@ impl<'a> Search<'a> {
         terms: &'a Terms,
         patience: Duration,
     ) -> StoreResult<Search<'a>> {
-        let typed = terms.text.as_deref().unwrap_or_default();
-        // A text of which nothing is left must not match everything.
-        let folded = Some(fold(typed)).filter(|folded| !folded.is_empty()).unwrap_or_else(|| typed.to_owned());
+        let folded = fold_typed(terms.text.as_deref().unwrap_or_default());
         let mut search = Search { pool, tenant, terms, folded, probed: None, is_indexing: false };
         if terms.is_empty() {
             return Ok(search);

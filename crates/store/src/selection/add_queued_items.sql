@@ -1,12 +1,12 @@
 -- Adds all matches as the first items of a new rejudge batch.
 --
--- matching.sql describes $1 to $15.
+-- matching.sql describes $1 to $21.
 --
--- $16: batch id
+-- $22: batch id
 
 with added as (
     insert into rejudge_items (batch_id, submission_id, verdict_before)
-    select $16, s.id, s.verdict
+    select $22, s.id, s.verdict
     from (
         {matching}
     ) s
@@ -15,4 +15,4 @@ with added as (
 
 update rejudge_batches
 set item_count = (select count(*) from added)
-where id = $16
+where id = $22

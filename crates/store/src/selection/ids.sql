@@ -1,8 +1,8 @@
 -- Returns the ids of matching submissions, newest first.
 --
--- matching.sql describes $1 to $15.
+-- matching.sql describes $1 to $21.
 --
--- $16: maximum number of rows to scan
+-- $22: maximum number of rows to scan
 
 select array(
     select s.id

@@ -1,9 +1,9 @@
 -- Lists matching submissions as JSON for `SubmissionRow`, newest first.
 --
--- matching.sql describes $1 to $15.
+-- matching.sql describes $1 to $21.
 --
--- $16: maximum number of rows to scan
--- $17: page size
+-- $22: maximum number of rows to scan
+-- $23: page size
 
 select row_to_json(l)::text
 from (
@@ -18,5 +18,5 @@ from (
         {matching}
     ) s
     order by s.id desc
-    limit $17
+    limit $23
 ) l

@@ -1,7 +1,7 @@
 -- Subquery of all statements over a `Selection`: the submissions that match it. A filter that is null matches all.
 --
 -- Placeholder `index_condition` repeats the filter whose index the plan should use. `scan_limit` bounds the index scan
--- before the other filters apply, or is empty.
+-- before the other filters apply, or is empty. `named_users` and its like are the ids whose id or name contains $19.
 --
 -- $1: tenant
 -- $2: submission ids; if given, they are the `index_condition`
@@ -18,6 +18,12 @@
 -- $13: seconds for which an open submission has not changed
 -- $14: lower bound of the ids (exclusive)
 -- $15: upper bound of the ids (exclusive)
+-- $16: language
+-- $17: whether the request names an older version of its problem; one in the long form matches neither value
+-- $18: text of `q` or `search`
+-- $19: the text folded, if it is that of `search`
+-- $20: lowest id that begins with the text, or null
+-- $21: highest such id
 
 select s.*
 from (
@@ -46,4 +52,32 @@ where ($3::text is null or s.user_id = $3)
     and (
         $13::int is null
         or s.state in ('pending', 'judging') and s.updated_at < clock_timestamp() - $13 * interval '1 second'
+    )
+    and ($16::text is null or $16 = coalesce(
+        (select language from submission_search where tenant = $1 and submission_id = s.id),
+        -- The index may have a backlog.
+        (select request_language(body) from judge_requests where submission_id = s.id order by generation limit 1)
+    ))
+    and ($17::bool is null or $17 = (
+        select r.problem_version <> (
+            select id from problem_versions where tenant = $1 and problem_id = s.problem_id order by number desc limit 1
+        )
+        from judge_requests r
+        where r.submission_id = s.id and r.generation = s.generation
+    ))
+    -- The matches that lists find through search_scan.sql and search/scan.sql.
+    and (
+        $18::text is null
+        or s.external_id = $18
+        or $20::uuid is not null and (
+            s.id between $20 and $21::uuid
+            or (select bool_or(judge_id between $20 and $21) from judge_attempts where submission_id = s.id)
+            or (select bool_or(event_id between $20 and $21) from outbox_events where aggregate_id = s.id)
+        )
+        or $19::text is not null and (
+            s.user_id in ({named_users})
+            or s.problem_id in ({named_problems})
+            or s.contest_id in ({named_contests})
+            or (select strpos(search_text, $19) > 0 from submission_search where tenant = $1 and submission_id = s.id)
+        )
     )

@@ -10,7 +10,7 @@ mod search;
 pub(super) mod windows;
 
 use chrono::{DateTime, TimeDelta, Utc};
-use diesel::sql_types::{Integer, Uuid as SqlUuid};
+use diesel::sql_types::{Integer, Text, Uuid as SqlUuid};
 use diesel_async::{AsyncPgConnection, RunQueryDsl};
 use judge_relay_protocol::submission::State;
 pub use pages::{Page, page};
@@ -26,6 +26,8 @@ use crate::sql::template;
 
 /// The maximum number of rows that one request scans.
 pub const SCANNED_MAX: i64 = 50_000;
+/// The same if each row needs lookups in other tables.
+const SCANNED_WITH_LOOKUPS_MAX: i64 = 20_000;
 
 /// The state filter that matches all unfinished submissions.
 const OPEN: &str = "open";
@@ -80,6 +82,18 @@ pub struct Selection {
     /// Submitted before this time.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub to: Option<DateTime<Utc>>,
+    /// In this language.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub language: Option<String>,
+    /// True: with an older version of an uploaded problem. False: with its current version.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub outdated: Option<bool>,
+    /// What [`look_up`] finds for this text. Ignored beside `search`.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub q: Option<String>,
+    /// What the [search](crate::search) finds for this text. It needs an index without a backlog.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub search: Option<String>,
 }
 
 impl Selection {
@@ -96,6 +110,16 @@ impl Selection {
     pub(super) fn to_json(&self) -> serde_json::Value {
         // Serialising strings and timestamps cannot fail.
         serde_json::to_value(self).unwrap_or_default()
+    }
+
+    /// Whether a condition reads other tables for each submission. That is slow, and the planner cannot estimate it.
+    pub(super) const fn has_lookups(&self) -> bool {
+        self.language.is_some() || self.outdated.is_some() || self.q.is_some() || self.search.is_some()
+    }
+
+    /// The maximum number of rows that one request scans for it.
+    const fn scanned_max(&self) -> i64 {
+        if self.has_lookups() { SCANNED_WITH_LOOKUPS_MAX } else { SCANNED_MAX }
     }
 
     /// Picks the variant with the most selective index. A generic plan cannot know which parameters are null.
@@ -145,18 +169,33 @@ macro_rules! for_each_index {
 }
 use for_each_index;
 
-/// Ends the index scan of `matching.sql` after the newest `$16` rows.
-const SCAN_NEWEST: &str = "order by id desc limit $16";
+/// Ends the index scan of `matching.sql` after the newest `$22` rows.
+const SCAN_NEWEST: &str = "order by id desc limit $22";
 const SCAN_ALL: &str = "";
 
 fn matching(index_condition: &str, scan_limit: &str) -> String {
-    format!(include_str!("matching.sql"), index_condition = index_condition, scan_limit = scan_limit)
+    // The array hides its size from the planner, which therefore always hashes it.
+    let named = |kind| {
+        format!(
+            "select unnest(array(select id from names where tenant = $1 and kind = '{kind}' and strpos(search_text, $19) > 0))"
+        )
+    };
+    format!(
+        include_str!("matching.sql"),
+        index_condition = index_condition,
+        scan_limit = scan_limit,
+        named_users = named("user"),
+        named_problems = named("problem"),
+        named_contests = named("contest"),
+    )
 }
 
 /// Binds the parameters of `matching.sql`. It is a macro because each bind changes the statement's type.
 macro_rules! bind_selection {
     ($statement:expr, $tenant:expr, $selection:expr, $range:expr) => {{
-        use diesel::sql_types::{Array, Integer, Nullable, Text, Timestamptz, Uuid as SqlUuid};
+        use diesel::sql_types::{Array, Bool, Integer, Nullable, Text, Timestamptz, Uuid as SqlUuid};
+        let text = $selection.search.as_deref().or($selection.q.as_deref());
+        let (first, last) = text.and_then($crate::selection::search::ids_beginning_with).unzip();
         $statement
             .bind::<Text, _>($tenant)
             .bind::<Nullable<Array<SqlUuid>>, _>($selection.ids.as_deref())
@@ -173,25 +212,42 @@ macro_rules! bind_selection {
             .bind::<Nullable<Integer>, _>($selection.stuck_seconds)
             .bind::<SqlUuid, _>($range.0)
             .bind::<SqlUuid, _>($range.1)
+            .bind::<Nullable<Text>, _>($selection.language.as_deref())
+            .bind::<Nullable<Bool>, _>($selection.outdated)
+            .bind::<Nullable<Text>, _>(text)
+            .bind::<Nullable<Text>, _>($selection.search.as_deref().map($crate::search::fold_typed))
+            .bind::<Nullable<SqlUuid>, _>(first)
+            .bind::<Nullable<SqlUuid>, _>(last)
     }};
 }
 use bind_selection;
 
-/// Adds the next matches after the batch's cursor as items, and returns their ids. Fewer than `limit` means that the
+/// Adds up to `limit` matches after the batch's cursor as items. Returns their number and the next cursor, which is `None` once the
 /// selection is complete.
 pub(super) async fn add_batch_items(
     connection: &mut AsyncPgConnection,
     batch: Uuid,
     tenant: &str,
     selection: &Selection,
+    cursor: Option<Uuid>,
     limit: i32,
-) -> StoreResult<Vec<Uuid>> {
+) -> StoreResult<(usize, Option<Uuid>)> {
+    // With lookups, a scan for a few matches among millions of rows would never end within the time limit of a statement.
+    const WINDOW_END: &str =
+        "select id from submissions where tenant = $1 and id > $2 and id < $3 order by id offset 10000 limit 1";
+    let (after, before) = windows::range(selection, cursor, None);
+    let mut window_end: Option<Uuid> = None;
+    if selection.has_lookups() && selection.ids.is_none() {
+        let end = statement::<SqlUuid>(WINDOW_END).bind::<Text, _>(tenant);
+        window_end = end.bind::<SqlUuid, _>(after).bind::<SqlUuid, _>(before).load::<Uuid>(connection).await?.pop();
+    }
+    let range = (after, window_end.map_or(before, |end| Uuid::from_u128(end.as_u128() + 1)));
     let sql = selection.narrowest(for_each_index!("add_batch_items.sql", SCAN_ALL));
-    let mut found: Vec<Uuid> = bind_selection!(statement::<SqlUuid>(sql), tenant, selection, selection.id_range())
+    let found: Vec<Uuid> = bind_selection!(statement::<SqlUuid>(sql), tenant, selection, range)
         .bind::<SqlUuid, _>(batch)
         .bind::<Integer, _>(limit)
         .load(connection)
         .await?;
-    found.sort_unstable();
-    Ok(found)
+    let is_full = i32::try_from(found.len()) == Ok(limit);
+    Ok((found.len(), if is_full { found.into_iter().max() } else { window_end }))
 }

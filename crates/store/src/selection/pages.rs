@@ -4,7 +4,7 @@ use diesel::sql_types::{BigInt, Text, Uuid as SqlUuid};
 use diesel_async::{AsyncPgConnection, RunQueryDsl};
 use uuid::Uuid;
 
-use super::{SCAN_NEWEST, SCANNED_MAX, Selection, bind_selection, for_each_index};
+use super::{SCAN_NEWEST, Selection, bind_selection, for_each_index};
 use crate::reports::{SubmissionRow, decoded};
 use crate::sql::template;
 use crate::statement::statement;
@@ -19,7 +19,7 @@ pub struct Page {
     /// The submissions, the newest first.
     pub rows: Vec<SubmissionRow>,
     /// The value of `before` for the next page; `None` on the last page. A page can be short or empty and still have a
-    /// successor, because the scan stops after [`SCANNED_MAX`] rows.
+    /// successor, because the scan stops after at most [`SCANNED_MAX`](super::SCANNED_MAX) rows.
     pub next: Option<Uuid>,
 }
 
@@ -37,7 +37,7 @@ pub async fn page(
     let range = (first, before.map_or(last, |before| before.min(last)));
     let sql = selection.narrowest(for_each_index!("list.sql", SCAN_NEWEST));
     let texts: Vec<String> = bind_selection!(statement::<Text>(sql), tenant, selection, range)
-        .bind::<BigInt, _>(SCANNED_MAX)
+        .bind::<BigInt, _>(selection.scanned_max())
         .bind::<BigInt, _>(limit.saturating_add(1))
         .load(&mut connection)
         .await?;
@@ -85,7 +85,7 @@ pub(super) async fn scan_end(
         .bind::<Text, _>(value)
         .bind::<SqlUuid, _>(range.0)
         .bind::<SqlUuid, _>(range.1)
-        .bind::<BigInt, _>(SCANNED_MAX)
+        .bind::<BigInt, _>(selection.scanned_max())
         .load(connection)
         .await?;
     Ok(found.into_iter().next())

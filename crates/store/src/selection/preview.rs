@@ -8,7 +8,7 @@ use serde::Serialize;
 use utoipa::ToSchema;
 
 use super::pages::{page, scan_end, with_open_ids};
-use super::{SCAN_ALL, SCAN_NEWEST, SCANNED_MAX, Selection, bind_selection, for_each_index};
+use super::{SCAN_ALL, SCAN_NEWEST, Selection, bind_selection, for_each_index};
 use crate::reports::SubmissionRow;
 use crate::sql::template;
 use crate::statement::statement;
@@ -24,7 +24,7 @@ const EXAMPLES: i64 = 5;
 pub struct Count {
     /// How many submissions.
     pub count: i64,
-    /// False if there are too many to count, so that `count` is an estimate from the database's statistics.
+    /// False if there are too many to count, so that `count` is an estimate or a lower bound.
     pub is_exact: bool,
 }
 
@@ -80,7 +80,7 @@ pub(super) async fn count_groups(
     type Types = (Text, Nullable<Text>, BigInt);
     let sql = selection.narrowest(for_each_index!("count.sql", SCAN_NEWEST));
     let by: Vec<Group> = bind_selection!(statement::<Types>(sql), tenant, selection, range)
-        .bind::<BigInt, _>(SCANNED_MAX)
+        .bind::<BigInt, _>(selection.scanned_max())
         .bind::<Bool, _>(with_cancelled)
         .bind::<BigInt, _>(COUNTED_MAX + 1)
         .load(connection)
@@ -88,6 +88,9 @@ pub(super) async fn count_groups(
     let count: i64 = by.iter().map(|group| group.count).sum();
     if count <= COUNTED_MAX && scan_end(connection, tenant, &selection, range).await?.is_none() {
         return Ok((Count { count, is_exact: true }, by));
+    }
+    if selection.has_lookups() {
+        return Ok((Count { count, is_exact: false }, by));
     }
     let sql = selection.narrowest(for_each_index!("estimate.sql", SCAN_ALL));
     let plan: Vec<String> = bind_selection!(statement::<Text>(sql), tenant, selection, range)
@@ -103,7 +106,7 @@ pub(super) async fn count_without_request(pool: &Pool, tenant: &str, selection: 
     let selection = with_open_ids(&mut connection, selection).await?;
     let sql = selection.narrowest(for_each_index!("without_request.sql", SCAN_NEWEST));
     Ok(bind_selection!(statement::<BigInt>(sql), tenant, selection, selection.id_range())
-        .bind::<BigInt, _>(SCANNED_MAX)
+        .bind::<BigInt, _>(selection.scanned_max())
         .bind::<BigInt, _>(COUNTED_MAX)
         .get_result(&mut connection)
         .await?)

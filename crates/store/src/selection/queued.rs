@@ -27,9 +27,9 @@ pub struct Queued {
     pub included: bool,
 }
 
-/// Does a batch include them? By default only if it has a patch: without one their request would not change.
-pub fn are_included(requested: Option<bool>, has_patch: bool) -> bool {
-    requested.unwrap_or(has_patch)
+/// Does a batch include them? By default only if that changes their request: with a patch, or from an older version.
+pub fn are_included(requested: Option<bool>, selection: &Selection, has_patch: bool) -> bool {
+    requested.unwrap_or(has_patch || selection.outdated == Some(true))
 }
 
 /// The same conditions for unfinished submissions. None without a verdict filter, or if another state is named.
@@ -55,14 +55,21 @@ pub async fn preview_batch(
         .into_iter()
         .partition(|group| group.verdict.as_ref().map(OrUnknown::as_str) == selection.verdict.as_deref());
     total.count -= matched.iter().map(|group| group.count).sum::<i64>();
-    let mut examples = page(pool, tenant, &unfinished, None, LISTED_MAX).await?.rows;
-    examples.retain(|row| row.verdict.as_ref().map(OrUnknown::as_str) != selection.verdict.as_deref());
+    let examples = examples(pool, tenant, selection).await?;
     if included {
         all.total = Count { count: all.total.count + total.count, is_exact: all.total.is_exact && total.is_exact };
         all.by.extend(missed);
         all.by.sort_by_key(|group| -group.count);
     }
     Ok((all, Some(Queued { total, examples, included })))
+}
+
+/// The newest queued submissions that the filter misses.
+pub(crate) async fn examples(pool: &Pool, tenant: &str, selection: &Selection) -> StoreResult<Vec<SubmissionRow>> {
+    let Some(unfinished) = unfinished(selection) else { return Ok(Vec::new()) };
+    let mut rows = page(pool, tenant, &unfinished, None, LISTED_MAX).await?.rows;
+    rows.retain(|row| row.verdict.as_ref().map(OrUnknown::as_str) != selection.verdict.as_deref());
+    Ok(rows)
 }
 
 /// Adds the queued submissions as items, in the transaction that creates the batch. Later they might have a verdict

@@ -106,7 +106,7 @@ impl Search<'_> {
 }
 
 /// The lowest and the highest id with this prefix, or `None` if the text is not a prefix of an id.
-fn ids_beginning_with(text: &str) -> Option<(Uuid, Uuid)> {
+pub(super) fn ids_beginning_with(text: &str) -> Option<(Uuid, Uuid)> {
     let digits: String = text.trim().chars().filter(|character| *character != '-').collect();
     if !(DIGITS_MIN..=32).contains(&digits.len()) || !digits.chars().all(|digit| digit.is_ascii_hexdigit()) {
         return None;

@@ -1,11 +1,11 @@
-//! Reads the matches among the newest [`SCANNED_MAX`] rows of an id range, for callers that continue with the rest.
+//! Reads the matches among the newest [`SCANNED_MAX`](super::SCANNED_MAX) rows of an id range, for callers that continue with the rest.
 
 use diesel::sql_types::{BigInt, Bool};
 use diesel_async::RunQueryDsl;
 use uuid::Uuid;
 
 use super::pages::{scan_end, with_open_ids};
-use super::{Found, Group, SCAN_NEWEST, SCANNED_MAX, Selection, bind_selection, for_each_index};
+use super::{Found, Group, SCAN_NEWEST, Selection, bind_selection, for_each_index};
 use crate::sql::template;
 use crate::statement::statement;
 use crate::{Pool, StoreResult};
@@ -33,7 +33,7 @@ pub async fn ids(pool: &Pool, tenant: &str, selection: &Selection, range: Range)
     let selection = with_open_ids(&mut connection, selection).await?;
     let sql = selection.narrowest(for_each_index!("ids.sql", SCAN_NEWEST));
     let ids = bind_selection!(statement::<Array<SqlUuid>>(sql), tenant, selection, range)
-        .bind::<BigInt, _>(SCANNED_MAX)
+        .bind::<BigInt, _>(selection.scanned_max())
         .get_result(&mut connection)
         .await?;
     Ok(Found { ids, next: scan_end(&mut connection, tenant, &selection, range).await? })
@@ -50,9 +50,9 @@ pub async fn groups(
     let selection = with_open_ids(&mut connection, selection).await?;
     let sql = selection.narrowest(for_each_index!("count.sql", SCAN_NEWEST));
     let groups = bind_selection!(statement::<(Text, Nullable<Text>, BigInt)>(sql), tenant, selection, range)
-        .bind::<BigInt, _>(SCANNED_MAX)
+        .bind::<BigInt, _>(selection.scanned_max())
         .bind::<Bool, _>(true)
-        .bind::<BigInt, _>(SCANNED_MAX)
+        .bind::<BigInt, _>(selection.scanned_max())
         .load(&mut connection)
         .await?;
     Ok((groups, scan_end(&mut connection, tenant, &selection, range).await?))

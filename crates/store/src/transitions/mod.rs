@@ -23,7 +23,7 @@ pub(super) use self::exclude::set_excluded;
 pub(super) use self::judge::{Judge, end_overtaken_work, judge};
 pub(super) use self::park::park_with;
 pub use self::park::{Park, park};
-pub(super) use self::rejudge::rejudge;
+pub(super) use self::rejudge::{WITH_CURRENT_VERSION, rejudge};
 pub(super) use self::requeue::{BudgetChange, Requeue, requeue};
 pub(super) use self::submit::submit;
 use super::StoreResult;

@@ -4,7 +4,7 @@ use std::collections::HashMap;
 
 use diesel::sql_types::{Array, Integer, Nullable, Text, Uuid as SqlUuid};
 use diesel_async::{AsyncPgConnection, RunQueryDsl};
-use judge_relay_protocol::heng::request::{JudgeRequest, Patch};
+use judge_relay_protocol::heng::request::{Patch, RequestFacts};
 use judge_relay_protocol::model::OutboxCause;
 use judge_relay_protocol::{Generation, SubmissionId};
 use uuid::Uuid;
@@ -12,7 +12,11 @@ use uuid::Uuid;
 use super::{BudgetChange, Requeue};
 use crate::StoreResult;
 use crate::rejudge::{RejudgeItem, RejudgeOrder};
+use crate::sql::template;
 use crate::statement::statement;
+
+/// The subquery that moves a request to the current version of its problem.
+pub const WITH_CURRENT_VERSION: &str = include_str!("with_current_version.sql");
 
 /// Starts the planned generations, ends the open work of the previous ones and requeues. Returns the generations that were started.
 pub async fn rejudge(
@@ -24,21 +28,17 @@ pub async fn rejudge(
     if planned.is_empty() {
         return Ok(HashMap::new());
     }
-    let fact = |pick: fn(&JudgeRequest) -> u32| {
-        let number = |item: &(&RejudgeItem, Generation)| {
-            item.0.request.as_ref().map(|request| i32::try_from(pick(request)).unwrap_or(i32::MAX))
-        };
-        planned.iter().map(number).collect::<Vec<_>>()
-    };
+    let fact = |pick: fn(RequestFacts) -> u32| planned.iter().map(|item| item.0.fact(pick)).collect::<Vec<_>>();
     let text = |item: &(&RejudgeItem, Generation)| item.0.request.as_ref().map(|request| request.text.clone());
-    let started: Vec<(Uuid, i32)> = statement::<(SqlUuid, Integer)>(include_str!("rejudge.sql"))
+    let sql = template!("rejudge.sql", with_current_version = WITH_CURRENT_VERSION);
+    let started: Vec<(Uuid, i32)> = statement::<(SqlUuid, Integer)>(sql)
         .bind::<Array<SqlUuid>, _>(planned.iter().map(|item| item.0.submission.0).collect::<Vec<_>>())
         .bind::<Array<Integer>, _>(planned.iter().map(|item| item.0.from.0).collect::<Vec<_>>())
         .bind::<Array<Integer>, _>(planned.iter().map(|item| item.1.0).collect::<Vec<_>>())
         .bind::<Array<Nullable<Text>>, _>(planned.iter().map(text).collect::<Vec<_>>())
-        .bind::<Array<Nullable<Integer>>, _>(fact(|request| request.facts.cases))
-        .bind::<Array<Nullable<Integer>>, _>(fact(|request| request.facts.cpu_time_ms))
-        .bind::<Array<Nullable<Integer>>, _>(fact(|request| request.facts.compile_time_ms))
+        .bind::<Array<Nullable<Integer>>, _>(fact(|facts| facts.cases))
+        .bind::<Array<Nullable<Integer>>, _>(fact(|facts| facts.cpu_time_ms))
+        .bind::<Array<Nullable<Integer>>, _>(fact(|facts| facts.compile_time_ms))
         .bind::<Text, _>(command.lane)
         .bind::<Nullable<SqlUuid>, _>(batch)
         .bind::<Array<Text>, _>(command.patch.map(Patch::parts).unwrap_or_default())

@@ -6,8 +6,8 @@
 -- $1: submission ids
 -- $2: previous generations
 -- $3: new generations
--- $4: new requests; null keeps the previous one
--- $5: their numbers of cases
+-- $4: new requests; null keeps the previous one, with the current version of an uploaded problem
+-- $5: their numbers of cases; null: `judge_requests_linked` takes the three figures from the version
 -- $6: their CPU limits in ms
 -- $7: their compile limits in ms
 -- $8: lane
@@ -48,16 +48,23 @@ tagged as (
 request as (
     insert into judge_requests (submission_id, generation, body, case_count, cpu_time_ms, compile_time_ms, decided_at)
     select
-        t.id, t.generation, coalesce(t.body, old.body),
-        case when t.body is null then old.case_count else t.case_count end,
-        case when t.body is null then old.cpu_time_ms else t.cpu_time_ms end,
-        case when t.body is null then old.compile_time_ms else t.compile_time_ms end,
-        coalesce(old.decided_at, '{}') || (
+        t.id, t.generation, coalesce(changed.body, old.body),
+        case when changed.body is null then old.case_count else t.case_count end,
+        case when changed.body is null then old.cpu_time_ms else t.cpu_time_ms end,
+        case when changed.body is null then old.compile_time_ms else t.compile_time_ms end,
+        coalesce(old.decided_at, '{{}}') || (
             select jsonb_object_agg(part, greatest((old.decided_at ->> part)::timestamptz, at))
             from decision, unnest(parts || 'rejudge'::text) as part
         )
     from tagged t
     join judge_requests old on old.submission_id = t.id and old.generation = t.from_generation
+    join submissions s on s.id = t.id
+    cross join lateral (
+        select coalesce(t.body, (
+            {with_current_version}
+        )) as body
+        offset 0
+    ) changed
     returning submission_id
 )
 

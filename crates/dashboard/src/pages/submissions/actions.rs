@@ -7,7 +7,7 @@ use crate::labels::Label as L;
 use crate::pages::rejudge_form;
 
 /// The names of this list's filters in a command's selection. If one were missing, a command would affect more than the page shows.
-const CONDITIONS: [(&str, &str); 11] = [
+const CONDITIONS: [(&str, &str); 13] = [
     ("problem_id", "selection.problem_id"),
     ("user_id", "selection.user_id"),
     ("contest_id", "selection.scope.contest"),
@@ -19,19 +19,22 @@ const CONDITIONS: [(&str, &str); 11] = [
     ("from", "selection.from"),
     ("to", "selection.to"),
     ("stuck_seconds", "selection.stuck_seconds"),
+    ("language", "selection.language"),
+    ("outdated", "selection.outdated"),
 ];
 
 /// The commands. Those for selected rows appear once a row is selected.
-pub(super) fn bulk(context: &PageContext, lanes: &[String], has_terms: bool) -> Markup {
+pub(super) fn bulk(context: &PageContext, lanes: &[String], search: Option<&str>) -> Markup {
     let given: Vec<(&str, &str)> = CONDITIONS
         .iter()
         .map(|(name, field)| (*field, context.given(name)))
+        .chain(search.map(|text| ("selection.search", text)))
         .filter(|(_, value)| !value.is_empty())
         .collect();
     html! {
         section.sheet.bulk.for-selected { h2 { (context.label(L::SelectedRows)) } (commands(context, lanes, None)) }
-        // Commands take no search terms, and without a condition they would affect everything.
-        @if has_terms { p.quiet { (context.label(L::BulkNeedsExactFilters)) } } @else if !given.is_empty() {
+        // Without a condition, they would affect everything.
+        @if !given.is_empty() {
             section.sheet.bulk { h2 { (context.label(L::AllMatchingRows)) } (commands(context, lanes, Some(&given))) }
         }
     }
@@ -71,9 +74,14 @@ fn commands(context: &PageContext, lanes: &[String], given: Given<'_>) -> Markup
 type Given<'a> = Option<&'a [(&'a str, &'a str)]>;
 
 fn sent(given: Given<'_>) -> Markup {
+    let kind = |name: &str| match name {
+        "selection.stuck_seconds" => Some("number"),
+        "selection.outdated" => Some("json"),
+        _ => None,
+    };
     html! {
         @for (name, value) in given.unwrap_or_default() {
-            input type="hidden" name=(name) value=(value) data-kind=[name.ends_with("_seconds").then_some("number")];
+            input type="hidden" name=(name) value=(value) data-kind=[kind(name)];
         }
     }
 }

@@ -7,15 +7,16 @@ use judge_relay_protocol::submission::State;
 use judge_relay_store::names::{self, NameKind};
 use judge_relay_store::search::{Search, choices};
 use judge_relay_store::selection::{Count, EXCLUDED, Group, Selection};
-use maud::{Markup, html};
+use maud::{Markup, Render, html};
 
 use crate::context::PageContext;
 use crate::labels::Label as L;
+use crate::pages::rejudge_form::{version_choice, version_label};
 use crate::pages::submission_parts::{active_filter, facet, name_and_id};
 use crate::parts::{choice, condition, number, tenant_field, time_input};
 
 /// The filters that are folded away, with what can have a name.
-const EXACT: [(&str, L, Option<NameKind>); 7] = [
+const EXACT: [(&str, L, Option<NameKind>); 8] = [
     ("user_id", L::User, Some(NameKind::User)),
     ("problem_id", L::Problem, Some(NameKind::Problem)),
     ("contest_id", L::Contest, Some(NameKind::Contest)),
@@ -23,6 +24,7 @@ const EXACT: [(&str, L, Option<NameKind>); 7] = [
     ("external_id", L::ExternalId, None),
     ("lane", L::Lane, None),
     ("stuck_seconds", L::StuckFor, None),
+    ("outdated", L::JudgedWith, None),
 ];
 
 /// The search form. For a search text, it offers the closest users, problems and contests as exact filters.
@@ -54,7 +56,11 @@ pub(super) async fn form(context: &PageContext, lanes: &[String], text: Option<&
             details {
                 summary { (context.label(L::ExactFilters)) }
                 div.grid { @for (filter, label, _) in EXACT {
-                    @if filter == "lane" { (choice(context, filter, label, &lanes)) } @else { (condition(context, filter, label)) }
+                    @match filter {
+                        "lane" => (choice(context, filter, label, &lanes)),
+                        "outdated" => (version_choice(context, filter)),
+                        _ => (condition(context, filter, label)),
+                    }
                 } }
             }
             @for filter in ["state", "verdict"] { input type="hidden" name=(filter) value=(context.given(filter)); }
@@ -62,7 +68,11 @@ pub(super) async fn form(context: &PageContext, lanes: &[String], text: Option<&
             @if !active.is_empty() {
                 div.facets { span { (context.label(L::FiltersInEffect)) } @for (filter, label, kind) in &active {
                     @let id = context.given(filter);
-                    (active_filter(context, filter, *label, &name_and_id(id, kind.and_then(|kind| names.get(kind, id)))))
+                    @if *filter == "outdated" {
+                        (active_filter(context, filter, *label, &context.label(version_label(id == "true")).render()))
+                    } @else {
+                        (active_filter(context, filter, *label, &name_and_id(id, kind.and_then(|kind| names.get(kind, id)))))
+                    }
                 } }
             }
             @if !closest.is_empty() {

@@ -64,7 +64,7 @@ pub(super) async fn page(context: &PageContext) -> Result<Page, ApiError> {
             @if is_cut_short { (empty(context, L::SearchContinues)) } @else if rows.is_empty() { (empty(context, L::NothingFound)) }
             (pager(context, next.as_deref()))
         }
-        @if context.may_operate() && !rows.is_empty() { (actions::bulk(context, &lanes, !asked.terms.is_empty())) }
+        @if context.may_operate() && !rows.is_empty() { (actions::bulk(context, &lanes, asked.terms.text.as_deref())) }
         @if context.may_operate() { (actions::submit(context, &lanes)) }
     };
     Ok(Page::still(title, body))

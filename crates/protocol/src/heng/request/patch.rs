@@ -1,16 +1,26 @@
-//! What a rejudge may change of a stored request: test data and limits, never the program that is judged.
+//! What a rejudge may change of a stored request: test data, checker, interactor and limits, never the program that is judged.
 //!
-//! Not a general patch language: each field that is given replaces the request's own as a whole.
+//! Not a general patch language: a patch is a list of *parts*, each of which replaces one value of the request.
+
+use std::collections::HashSet;
 
 use super::super::json::{Object, Problem, Text, Value, canonical, parse, stringify};
 use super::intake::JudgeRequest;
+use crate::problem::stored::StoredRequest;
 
-/// Fields that replace the request's field of the same name.
-const WHOLE: [&str; 3] = ["data", "dynamicFiles", "test"];
-/// The field whose own fields replace the limits of the judge's programs.
-const LIMITS: &str = "limits";
-/// The programs that have limits.
-const PROGRAMS: [&str; 3] = ["user", "spj", "interactor"];
+/// The fields with the tests. Each replaces the request's field of the same name.
+const TESTS: [&str; 3] = ["data", "dynamicFiles", "test"];
+/// The programs that rule on the output, each with the `judge.type` that uses it.
+const JURIES: [(&str, &str); 2] = [("spj", "special"), ("interactor", "interactive")];
+/// The fields of a program.
+const PROGRAM_FIELDS: [&str; 3] = ["source", "environment", "limit"];
+/// The steps of a program, and the limits of each.
+const STEPS: [(&str, &[&str]); 2] =
+    [("runtime", &["memory", "cpuTime", "output"]), ("compiler", &["memory", "cpuTime", "output", "message"])];
+/// At most this many unknown fields of an object, or missing files, are reported.
+const REPORTED_MAX: usize = 20;
+
+const FOR_UPLOADED: &str = "cannot change a submission of an uploaded problem; upload the problem with the change, and rejudge without a patch";
 
 /// A patch that is well-formed; whether it fits a request is seen when it is applied.
 #[derive(Clone, Debug, PartialEq)]
@@ -18,31 +28,24 @@ pub struct Patch {
     /// Its canonical text: what is stored.
     pub text: String,
     value: Value,
+    parts: Vec<Part>,
+}
+
+#[derive(Clone, Debug, PartialEq)]
+struct Part {
+    /// Its place in the request, such as `judge.user.limit.runtime.cpuTime`. It is stored, as the name of the part.
+    name: String,
+    value: Value,
 }
 
 impl Patch {
     /// Reads a patch; lists everything that is wrong with its form.
     pub fn parse(bytes: &[u8]) -> Result<Patch, Vec<Problem>> {
         let (value, text) = canonical(bytes)?;
-        let mut problems = Vec::new();
-        match value.as_object() {
-            None => problems.push(Problem::new("$", "must be an object")),
-            Some(fields) if fields.is_empty() => {
-                problems.push(Problem::new("$", "must change something: data, dynamicFiles, test or limits"));
-            }
-            Some(fields) => {
-                let known = [&WHOLE[..], &[LIMITS]].concat();
-                problems.extend(unknown_fields(fields, "$", &known));
-            }
-        }
-        match value.get(LIMITS) {
-            None => {}
-            Some(Value::Object(programs)) if !programs.is_empty() => {
-                problems.extend(unknown_fields(programs, "$.limits", &PROGRAMS));
-            }
-            Some(_) => problems.push(Problem::new("$.limits", "must be an object with user, spj or interactor")),
-        }
-        if problems.is_empty() { Ok(Patch { text, value }) } else { Err(problems) }
+        let mut reader = Reader::default();
+        reader.patch(&value);
+        let Reader { parts, problems } = reader;
+        if problems.is_empty() { Ok(Patch { text, value, parts }) } else { Err(problems) }
     }
 
     /// Its text with sorted fields: equal for all ways of writing one patch.
@@ -52,83 +55,186 @@ impl Patch {
         stringify(&value)
     }
 
-    /// The parts of a request that it replaces: fields such as `test`, and programs such as `user` for their limits.
-    pub fn parts(&self) -> Vec<&'static str> {
-        let fields = WHOLE.into_iter().filter(|name| self.value.get(name).is_some());
-        let has_limit = |program: &&str| self.value.get(LIMITS).is_some_and(|limits| limits.get(program).is_some());
-        fields.chain(PROGRAMS.into_iter().filter(has_limit)).collect()
+    /// The names of the parts that it replaces.
+    pub fn parts(&self) -> Vec<&str> {
+        self.parts.iter().map(|part| part.name.as_str()).collect()
+    }
+
+    /// Whether it changes more than the tests: a limit, a checker or an interactor.
+    pub fn changes_programs(&self) -> bool {
+        self.parts.iter().any(|part| !TESTS.contains(&part.name.as_str()))
+    }
+
+    /// The patch without these parts, or `None` if nothing is left. A program's name stands for all of its limits.
+    pub fn without(mut self, parts: &[String]) -> Option<Patch> {
+        let covers =
+            |name: &String, part: &Part| part.name == *name || part.name.starts_with(&format!("judge.{name}.limit."));
+        self.parts.retain(|part| !parts.iter().any(|name| covers(name, part)));
+        (!self.parts.is_empty()).then_some(self)
     }
 
     /// The request of `text` with what the patch changes, checked as at intake. Paths of problems are the patch's own where it is
     /// the patch that breaks a rule.
     pub fn apply(&self, text: &str) -> Result<JudgeRequest, Vec<Problem>> {
-        self.apply_parts(text, &self.parts())
+        if StoredRequest::version_of(text).is_some() {
+            return Err(vec![Problem::new("$", FOR_UPLOADED)]);
+        }
+        let stored = parse(text.as_bytes()).ok().filter(|value| value.as_object().is_some());
+        let stored = stored.ok_or_else(|| vec![Problem::new("$", "the stored request is no JSON object")])?;
+        refuse(self.unfit_programs(stored.get("judge").unwrap_or(&Value::Null)))?;
+        let patched = self.parts.iter().fold(stored, |request, part| with_value(&request, &part.name, &part.value));
+        let in_the_patch =
+            |problems: Vec<Problem>| problems.into_iter().map(|one| self.located(one)).collect::<Vec<_>>();
+        let request = JudgeRequest::parse(stringify(&patched).as_bytes()).map_err(in_the_patch)?;
+        if self.parts.iter().any(|part| TESTS.contains(&part.name.as_str())) {
+            refuse(missing_files(&patched))?;
+        }
+        Ok(request)
     }
 
-    /// The same with only some of its [`parts`](Self::parts).
-    pub fn apply_parts(&self, text: &str, parts: &[&str]) -> Result<JudgeRequest, Vec<Problem>> {
-        let request = parse(text.as_bytes()).ok().and_then(|value| value.as_object().cloned());
-        let mut request = request.ok_or_else(|| vec![Problem::new("$", "the stored request is no JSON object")])?;
-        for name in WHOLE {
-            if let Some(value) = self.value.get(name).filter(|_| parts.contains(&name)) {
-                request = with_field(&request, name, value.clone());
+    /// The programs that the patch names and the request cannot have.
+    fn unfit_programs(&self, judge: &Value) -> Vec<Problem> {
+        let kind = judge.get("type").and_then(Value::as_str);
+        let problem = |&(program, its_kind): &(&str, &str)| match self.value.get(program) {
+            _ if kind == Some(its_kind) => None,
+            None => {
+                self.value.get("limits")?.get(program)?;
+                Some(Problem::new(format!("$.limits.{program}"), format!("the request has no judge.{program}")))
             }
-        }
-        if let Some(limits) = self.value.get(LIMITS).and_then(Value::as_object) {
-            let judge = patched_judge(request.get("judge").and_then(Value::as_object), limits, parts)?;
-            request = with_field(&request, "judge", Value::Object(judge));
-        }
-        let problems = |problems: Vec<Problem>| problems.into_iter().map(in_the_patch).collect();
-        JudgeRequest::parse(stringify(&Value::Object(request)).as_bytes()).map_err(problems)
+            Some(_) if kind != Some("normal") => {
+                Some(Problem::new(format!("$.{program}"), "cannot turn a checker into an interactor, or the reverse"))
+            }
+            Some(given) if PROGRAM_FIELDS.iter().any(|field| given.get(field).is_none()) => {
+                let rule =
+                    format!("must have source, environment and limit, because the request has no judge.{program}");
+                Some(Problem::new(format!("$.{program}"), rule))
+            }
+            Some(_) => None,
+        };
+        JURIES.iter().filter_map(problem).collect()
+    }
+
+    /// Where in the patch a problem of the patched request lies, if it lies there.
+    fn located(&self, problem: Problem) -> Problem {
+        let path = problem.path.strip_prefix("$.judge.").and_then(|inner| {
+            let (program, rest) = inner.split_once('.')?;
+            let in_limits = rest.strip_prefix("limit.").filter(|limit| {
+                let given = self.value.get("limits").and_then(|limits| limits.get(program));
+                given.and_then(|given| limit.split('.').try_fold(given, Value::get)).is_some()
+            });
+            in_limits
+                .map(|limit| format!("$.limits.{program}.{limit}"))
+                .or_else(|| self.value.get(program).map(|_| format!("$.{inner}")))
+        });
+        Problem { path: path.unwrap_or(problem.path), rule: problem.rule }
     }
 }
 
-fn unknown_fields(fields: &Object, path: &str, known: &[&str]) -> Vec<Problem> {
-    let is_known = |name: &Text| name.as_str().is_some_and(|name| known.contains(&name));
-    let unknown = fields.iter().map(|(name, _)| name).filter(|name| !is_known(name));
-    let rule = format!("takes {} only", known.join(", "));
-    let problem = |name: &Text| {
-        let shown: String = name.to_lossy().chars().take(64).collect();
-        Problem::new(path, format!("{rule}; {shown:?} cannot be changed"))
+/// Checks the form of a patch and collects its parts.
+#[derive(Default)]
+struct Reader {
+    parts: Vec<Part>,
+    problems: Vec<Problem>,
+}
+
+impl Reader {
+    fn patch(&mut self, patch: &Value) {
+        self.object(patch, "$", &["data", "dynamicFiles", "test", "spj", "interactor", "limits"]);
+        for name in TESTS {
+            self.add(name.to_owned(), patch.get(name));
+        }
+        if JURIES.iter().all(|(program, _)| patch.get(program).is_some()) {
+            self.problems.push(Problem::new("$.interactor", "cannot be combined with spj; give one of them"));
+        }
+        for (program, kind) in JURIES {
+            let Some(given) = patch.get(program) else { continue };
+            self.object(given, &format!("$.{program}"), &PROGRAM_FIELDS);
+            self.add("judge.type".to_owned(), Some(&Value::from(kind)));
+            for field in ["source", "environment"] {
+                self.add(format!("judge.{program}.{field}"), given.get(field));
+            }
+            self.limits(program, given.get("limit"), &format!("$.{program}.limit"));
+        }
+        if let Some(limits) = patch.get("limits") {
+            let programs = ["user", "spj", "interactor"];
+            self.object(limits, "$.limits", &programs);
+            for program in programs {
+                self.limits(program, limits.get(program), &format!("$.limits.{program}"));
+            }
+        }
+    }
+
+    /// Each limit is a part of its own.
+    fn limits(&mut self, program: &str, limits: Option<&Value>, path: &str) {
+        let Some(limits) = limits else { return };
+        self.object(limits, path, &STEPS.map(|(step, _)| step));
+        for (step, names) in STEPS {
+            let Some(given) = limits.get(step) else { continue };
+            self.object(given, &format!("{path}.{step}"), names);
+            for name in names {
+                self.add(format!("judge.{program}.limit.{step}.{name}"), given.get(name));
+            }
+        }
+    }
+
+    fn add(&mut self, name: String, value: Option<&Value>) {
+        self.parts.extend(value.map(|value| Part { name, value: value.clone() }));
+    }
+
+    /// Requires an object with some of the `known` fields, and no others.
+    fn object(&mut self, value: &Value, path: &str, known: &[&str]) {
+        let listed = known.join(", ");
+        let Some(fields) = value.as_object().filter(|fields| !fields.is_empty()) else {
+            self.problems.push(Problem::new(path, format!("must be an object with at least one of: {listed}")));
+            return;
+        };
+        let unknown = fields.iter().map(|(name, _)| name.to_lossy()).filter(|name| !known.contains(&&**name));
+        self.problems.extend(unknown.take(REPORTED_MAX).map(|name| {
+            let shown: String = name.chars().take(64).collect();
+            Problem::new(path, format!("takes {listed} only; {shown:?} cannot be changed"))
+        }));
+    }
+}
+
+fn refuse(problems: Vec<Problem>) -> Result<(), Vec<Problem>> {
+    if problems.is_empty() { Ok(()) } else { Err(problems) }
+}
+
+/// The object with `value` at a dotted path. A new field goes to the end, and missing objects are created.
+fn with_value(object: &Value, path: &str, value: &Value) -> Value {
+    let (name, value) = match path.split_once('.') {
+        Some((name, rest)) => (name, with_value(object.get(name).unwrap_or(&Value::Null), rest, value)),
+        None => (path, value.clone()),
     };
-    // One is enough to say what it takes.
-    unknown.take(20).map(problem).collect()
+    let old = object.as_object().into_iter().flat_map(Object::iter).map(|(key, old)| (key.clone(), old.clone()));
+    // A repeated key keeps its first position and its last value.
+    Value::Object(Object::from_fields(old.chain([(Text::from(name), value)]).collect()))
 }
 
-fn patched_judge(judge: Option<&Object>, limits: &Object, parts: &[&str]) -> Result<Object, Vec<Problem>> {
-    let mut patched = judge.cloned().unwrap_or_default();
-    let mut problems = Vec::new();
-    for program in PROGRAMS {
-        let Some(limit) = limits.get(program).filter(|_| parts.contains(&program)) else { continue };
-        match patched.get(program).and_then(Value::as_object) {
-            Some(executable) => {
-                let executable = with_field(executable, "limit", limit.clone());
-                patched = with_field(&patched, program, Value::Object(executable));
-            }
-            None => problems
-                .push(Problem::new(format!("$.limits.{program}"), format!("the request has no judge.{program}"))),
-        }
+/// The files that the cases of a valid request lack. What a zip holds is unknown here.
+fn missing_files(request: &Value) -> Vec<Problem> {
+    let cases = request.get("test").and_then(|test| test.get("cases")).and_then(Value::as_array).unwrap_or_default();
+    if cases.is_empty() {
+        return vec![Problem::new("$.test.cases", "must have at least one case")];
     }
-    if problems.is_empty() { Ok(patched) } else { Err(problems) }
-}
-
-/// The object with this value in the field's place, or at the end.
-fn with_field(object: &Object, name: &str, value: Value) -> Object {
-    let mut fields: Vec<(Text, Value)> = object.iter().map(|(key, value)| (key.clone(), value.clone())).collect();
-    match fields.iter_mut().find(|(key, _)| key.as_str() == Some(name)) {
-        Some((_, old)) => *old = value,
-        None => fields.push((Text::from(name), value)),
+    if request.get("data").is_some_and(|data| *data != Value::Null) {
+        return Vec::new();
     }
-    Object::from_fields(fields)
-}
-
-/// Where in the patch a problem of the patched request lies, if it lies there.
-fn in_the_patch(problem: Problem) -> Problem {
-    let path = PROGRAMS.iter().find_map(|program| {
-        let inner = problem.path.strip_prefix(&format!("$.judge.{program}.limit"))?;
-        Some(format!("$.{LIMITS}.{program}{inner}"))
+    let files = request.get("dynamicFiles").and_then(Value::as_array).unwrap_or_default();
+    let mut known: HashSet<&str> = files.iter().filter_map(|file| file.get("name")?.as_str()).collect();
+    let named = cases
+        .iter()
+        .enumerate()
+        .flat_map(|(index, case)| ["input", "output"].map(|field| (index, field, case.get(field))));
+    let missing = named.filter_map(|(index, field, name)| {
+        // Inserting reports each name once.
+        let name = name?.as_str().filter(|name| known.insert(*name))?;
+        let shown: String = name.chars().take(64).collect();
+        let rule =
+            format!("names the file {shown:?}, which the patched request lacks; give it in dynamicFiles, or give data");
+        Some(Problem::new(format!("$.test.cases[{index}].{field}"), rule))
     });
-    Problem { path: path.unwrap_or(problem.path), rule: problem.rule }
+    missing.take(REPORTED_MAX).collect()
 }
 
 #[cfg(test)]
@@ -140,6 +246,7 @@ mod tests {
         r#""environment":{"language":"cpp","system":"Linux","arch":"x64","options":{}},"#,
         r#""limit":{"runtime":{"memory":134217728,"cpuTime":1000,"output":67108864},"#,
         r#""compiler":{"memory":536870912,"cpuTime":10000,"output":67108864,"message":102400}}}},"#,
+        r#""data":{"type":"url","url":"http://example.com/a.zip"},"#,
         r#""test":{"cases":[{"input":"in","output":"out"}],"policy":"all"}}"#
     );
     const LIMIT: &str = concat!(
@@ -173,6 +280,56 @@ mod tests {
     }
 
     #[test]
+    fn one_limit_changes_alone() {
+        let patched = patch(r#"{"limits":{"user":{"runtime":{"cpuTime":7000}}}}"#).apply(REQUEST).expect("it fits");
+        assert_eq!(patched.text, REQUEST.replace("\"cpuTime\":1000,", "\"cpuTime\":7000,"));
+    }
+
+    fn program(source: &str) -> String {
+        let environment = r#"{"language":"cpp","system":"Linux","arch":"x64"}"#;
+        format!(r#"{{"source":{{"type":"direct","content":"{source}"}},"environment":{environment},"limit":{LIMIT}}}"#)
+    }
+
+    #[test]
+    fn a_checker_or_interactor_is_added_whole_and_replaced_in_parts() {
+        for ((name, kind), other) in JURIES.into_iter().zip(["interactor", "spj"]) {
+            let added = patch(&format!(r#"{{"{name}":{}}}"#, program("old"))).apply(REQUEST).expect("it fits").text;
+            let expected = format!(r#","{name}":{}}},"data""#, program("old"));
+            assert_eq!(added, REQUEST.replace("normal", kind).replace(r#"},"data""#, &expected));
+            let source = patch(&format!(r#"{{"{name}":{{"source":{{"type":"direct","content":"new"}}}}}}"#));
+            assert_eq!(source.apply(&added).expect("it fits").text, added.replace("old", "new"));
+            assert_eq!(paths(source.apply(REQUEST).expect_err("not whole")), [format!("$.{name}")]);
+            let switch = patch(&format!(r#"{{"{other}":{}}}"#, program("new")));
+            assert_eq!(paths(switch.apply(&added).expect_err("another kind")), [format!("$.{other}")]);
+            let bad = patch(&format!(
+                r#"{{"{name}":{{"source":{{"type":"direct"}},"limit":{{"runtime":{{"memory":1}}}}}}}}"#
+            ));
+            let expected = ["source.content", "limit.runtime.memory"].map(|path| format!("$.{name}.{path}"));
+            assert_eq!(paths(bad.apply(&added).expect_err("refused")), expected);
+        }
+    }
+
+    #[test]
+    fn cases_must_keep_their_files() {
+        let refused = |text: &str| paths(patch(text).apply(REQUEST).expect_err("refused"));
+        assert_eq!(refused(r#"{"data":null}"#), ["$.test.cases[0].input", "$.test.cases[0].output"]);
+        assert_eq!(refused(r#"{"test":{"cases":[],"policy":"all"}}"#), ["$.test.cases"]);
+        let file = |name| format!(r#"{{"type":"remote","name":"{name}","file":{{"type":"direct","content":""}}}}"#);
+        assert_eq!(refused(&format!(r#"{{"data":null,"dynamicFiles":[{}]}}"#, file("in"))), ["$.test.cases[0].output"]);
+        let moved = patch(&format!(r#"{{"data":null,"dynamicFiles":[{},{}]}}"#, file("in"), file("out")));
+        let moved = moved.apply(REQUEST).expect("it fits").text;
+        assert_eq!(patch(r#"{"dynamicFiles":null}"#).apply(&moved).expect_err("refused").len(), 2);
+    }
+
+    #[test]
+    fn parts_that_were_decided_later_are_left_out() {
+        let both = patch(r#"{"limits":{"user":{"runtime":{"memory":5000000,"cpuTime":7000}}}}"#);
+        let rest = both.clone().without(&["judge.user.limit.runtime.cpuTime".to_owned()]).expect("a part is left");
+        assert_eq!(rest.apply(REQUEST).expect("it fits").text, REQUEST.replace("134217728", "5000000"));
+        assert_eq!(both.without(&["user".to_owned()]), None);
+    }
+
+    #[test]
     fn a_missing_field_is_added() {
         let files = r#"[{"type":"remote","name":"in","file":{"type":"direct","content":"1"}}]"#;
         let patched = patch(&format!(r#"{{"dynamicFiles":{files}}}"#)).apply(REQUEST).expect("it fits");
@@ -194,8 +351,19 @@ mod tests {
 
     #[test]
     fn the_program_that_is_judged_cannot_be_patched() {
-        for text in [r#"{"judge":{}}"#, r#"{"limits":{"source":1}}"#, r#"{"limits":{}}"#, "{}", "[]", "{\"data\":1.5}"]
-        {
+        for text in [
+            r#"{"judge":{}}"#,
+            r#"{"user":{"source":1}}"#,
+            r#"{"limits":{"source":1}}"#,
+            r#"{"limits":{}}"#,
+            r#"{"limits":{"user":{"cpuTime":1000}}}"#,
+            r#"{"limits":{"user":{"runtime":{"message":1000}}}}"#,
+            r#"{"spj":null}"#,
+            r#"{"spj":{"source":1},"interactor":{"source":1}}"#,
+            "{}",
+            "[]",
+            "{\"data\":1.5}",
+        ] {
             assert!(Patch::parse(text.as_bytes()).is_err(), "{text}");
         }
     }

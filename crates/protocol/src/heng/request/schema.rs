@@ -13,12 +13,24 @@ type Schemas = BTreeMap<&'static str, Value>;
 pub fn schemas() -> Schemas {
     let mut schemas = Schemas::new();
     let request = object(&REQUEST[..REQUEST.len() - 1], &mut schemas);
-    let (fields, limits) = (&request["properties"], reference("JudgeLimits"));
-    let patch = json!({"type": "object", "additionalProperties": false, "properties": {
-        "data": fields["data"], "dynamicFiles": fields["dynamicFiles"], "test": fields["test"],
-        "limits": {"type": "object", "additionalProperties": false, "properties": {"user": limits, "spj": limits, "interactor": limits}},
-    }});
-    schemas.extend([("JudgeRequest", request), ("RequestPatch", patch)]);
+    let fields = &request["properties"];
+    let any_of = |fields: Value| json!({"type": "object", "additionalProperties": false, "properties": fields});
+    let step = |name: &str| any_of(schemas[name]["properties"].clone());
+    let some_limits = any_of(json!({"runtime": step("JudgeRuntimeLimits"), "compiler": step("JudgeCompilerLimits")}));
+    let (limits, program) = (reference("PatchLimits"), reference("PatchProgram"));
+    let patch = any_of(json!({
+        "data": fields["data"], "dynamicFiles": fields["dynamicFiles"], "test": fields["test"], "spj": program, "interactor": program,
+        "limits": any_of(json!({"user": limits, "spj": limits, "interactor": limits})),
+    }));
+    let program = any_of(
+        json!({"source": reference("JudgeFile"), "environment": reference("JudgeEnvironment"), "limit": limits}),
+    );
+    schemas.extend([
+        ("JudgeRequest", request),
+        ("RequestPatch", patch),
+        ("PatchLimits", some_limits),
+        ("PatchProgram", program),
+    ]);
     schemas
 }
 

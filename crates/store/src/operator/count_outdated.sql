@@ -1,0 +1,15 @@
+-- Counts the submissions of a problem whose current request names an older version. Cancelled ones are left out.
+--
+-- $1: tenant
+-- $2: problem id
+-- $3: maximum number of submissions to count
+
+select count(*)
+from (
+    select
+    from (select id from problem_versions where tenant = $1 and problem_id = $2 order by number desc offset 1) older
+    cross join lateral (select submission_id, generation from judge_requests where problem_version = older.id offset 0) r
+    cross join lateral (select tenant, generation, state from submissions where id = r.submission_id offset 0) s
+    where s.tenant = $1 and s.generation = r.generation and s.state <> 'cancelled'
+    limit $3
+) counted
