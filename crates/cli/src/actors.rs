@@ -1,9 +1,11 @@
 //! `actors`: lists the actors of every running process, restarts them, or injects a failure.
 
+use std::io::{IsTerminal, stderr, stdin};
 use std::process::ExitCode;
 use std::time::{Duration, Instant};
 
 use clap::{Args, Subcommand};
+use judge_relay_base::visible;
 use judge_relay_operations::actors::{self, CrashActor, InjectedFailure, IssuedCommands, RestartActor};
 use judge_relay_store::instances::actors::{self as store, ActorSnapshot, InstanceActors, IssuedCommand};
 use judge_relay_store::{Pool, StoreResult};
@@ -34,9 +36,9 @@ enum Verb {
     Restart {
         /// The actor's name.
         name: String,
-        /// Only in this process [default: all running processes].
-        #[arg(long, value_name = "ID")]
-        instance: Option<Uuid>,
+        /// Only in the process with this id or host name, which in Kubernetes is the pod's name [default: all running processes].
+        #[arg(long, value_name = "NAME_OR_ID")]
+        instance: Option<String>,
     },
     /// Make an actor fail in processes that have JUDGE_RELAY_DRILLS=true. This counts as a real failure.
     Crash {
@@ -45,9 +47,12 @@ enum Verb {
         /// The kind of failure.
         #[arg(long, value_enum)]
         how: InjectedFailure,
-        /// Only in this process [default: all running processes].
-        #[arg(long, value_name = "ID")]
-        instance: Option<Uuid>,
+        /// In all running processes, without the warning and, in a terminal, the question.
+        #[arg(long, conflicts_with = "instance")]
+        all: bool,
+        /// Only in the process with this id or host name, which in Kubernetes is the pod's name [default: all running processes].
+        #[arg(long, value_name = "NAME_OR_ID")]
+        instance: Option<String>,
     },
 }
 
@@ -59,15 +64,41 @@ pub(super) fn actors(arguments: &Arguments) -> ExitCode {
                 let processes = store::list(session.pool).await?;
                 return Ok(CommandOutput::of(&processes, actor_table(&processes), true));
             }
-            Verb::Restart { ref name, instance } => {
-                actors::restart(session, name, RestartActor { instance }.into()).await?
+            Verb::Restart { ref name, ref instance } => {
+                actors::restart(session, name, RestartActor { instance: instance.clone() }.into()).await?
             }
-            Verb::Crash { ref name, how, instance } => {
-                actors::crash(session, name, CrashActor { how, instance }.into()).await?
+            Verb::Crash { ref name, how, all, ref instance } => {
+                if instance.is_none() && !all && !may_crash_everywhere(name, &store::list(session.pool).await?) {
+                    return Ok(operation::refused("no actor was crashed".to_owned()));
+                }
+                actors::crash(session, name, CrashActor { how, instance: instance.clone() }.into()).await?
             }
         };
         Ok(acknowledgements(session.pool, issued).await?)
     })
+}
+
+/// Warns, and asks if a person is there. It is silent where the command will be refused anyway.
+fn may_crash_everywhere(actor: &str, processes: &[InstanceActors]) -> bool {
+    let is_known = processes.iter().flat_map(|process| &process.actors).any(|known| known.name == actor);
+    if !is_known || processes.iter().any(|process| !process.drills) {
+        return true;
+    }
+    let hosts: Vec<&str> = processes.iter().map(|process| &*process.hostname).collect();
+    err!(
+        "judge-relay: warning: this crashes {actor} in every replica ({}). Six failures of an essential actor within a minute end \
+         its process, so all replicas could end at once. Choose one with --instance, or confirm with --all.",
+        visible::line(&hosts.join(", "))
+    );
+    if !(stdin().is_terminal() && stderr().is_terminal()) {
+        return true;
+    }
+    err!("Continue? [y/N]");
+    stdin()
+        .lines()
+        .next()
+        .and_then(Result::ok)
+        .is_some_and(|answer| ["y", "yes"].contains(&&*answer.trim().to_lowercase()))
 }
 
 /// The outcome of a command in one process.

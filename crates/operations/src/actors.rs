@@ -4,7 +4,6 @@ use clap::ValueEnum;
 use judge_relay_store::instances::actors::{self as store, ActorAction, CommandRequest, IssueOutcome, IssuedCommand};
 use serde::Serialize;
 use utoipa::ToSchema;
-use uuid::Uuid;
 
 use crate::command::{FieldValue, Input};
 use crate::fields::Fields;
@@ -14,8 +13,8 @@ command! {
     /// The processes to restart the actor in. The body is optional.
     #[schema(as = RestartBody)]
     pub struct RestartActor {
-        /// Only in this process; by default in all live ones.
-        pub instance: Option<Uuid>,
+        /// Only in the process with this id or host name, which in Kubernetes is the pod's name; by default in all live ones.
+        pub instance: Option<String>,
     }
 }
 
@@ -26,8 +25,8 @@ command! {
         /// panic, stop or hang.
         #[schema(value_type = String, example = "panic")]
         pub how: InjectedFailure,
-        /// Only in this process; by default in all live ones.
-        pub instance: Option<Uuid>,
+        /// Only in the process with this id or host name, which in Kubernetes is the pod's name; by default in all live ones.
+        pub instance: Option<String>,
     }
 }
 
@@ -79,9 +78,10 @@ pub async fn crash(session: Session<'_>, actor: &str, input: Input<CrashActor>) 
 async fn issue(
     session: Session<'_>,
     actor: &str,
-    instance: Option<Uuid>,
+    instance: Option<String>,
     action: ActorAction,
 ) -> Outcome<IssuedCommands> {
+    let instance = instance.as_deref();
     match session.store(store::issue(session.pool, &CommandRequest { actor, instance, action, by: session.by })).await?
     {
         IssueOutcome::Issued(orders) => Ok(IssuedCommands { actor: actor.to_owned(), what: action, orders }),
@@ -106,13 +106,12 @@ mod tests {
 
     #[test]
     fn a_crash_says_how_and_a_restart_only_where() {
-        let id = Uuid::from_u128(7);
-        assert_eq!(read::<RestartActor>(&format!(r#"{{"instance":"{id}"}}"#)).expect("valid").instance, Some(id));
+        assert_eq!(read::<RestartActor>(r#"{"instance":"pod-1"}"#).expect("valid").instance.as_deref(), Some("pod-1"));
         let CrashActor { how, instance } = read(r#"{"how":"hang","instance":null}"#).expect("valid");
         assert_eq!((how, instance), (InjectedFailure::Hang, None));
         for bad in [r#"{"how":"restart"}"#, r#"{"how":"explode"}"#, r#"{"how":1}"#, "{}"] {
             assert_eq!(read::<CrashActor>(bad).expect_err(bad), ["$.how"]);
         }
-        assert_eq!(read::<CrashActor>(r#"{"how":"stop","instance":"x"}"#).expect_err("x"), ["$.instance"]);
+        assert_eq!(read::<CrashActor>(r#"{"how":"stop","instance":1}"#).expect_err("a number"), ["$.instance"]);
     }
 }

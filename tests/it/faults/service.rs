@@ -22,6 +22,8 @@ pub struct Service {
     pub controller: FakeThread,
     pub stores: TestStores,
     pub base: String,
+    /// Its environment.
+    pub variables: Vec<(String, String)>,
     process: Child,
     log: PathBuf,
 }
@@ -57,9 +59,15 @@ impl Service {
         let log = std::env::temp_dir().join(format!("judge-relay-test-{}.log", Uuid::new_v4()));
         let mut command = Command::new(env!("CARGO_BIN_EXE_judge-relay"));
         let (out, error) = (File::create(&log).unwrap(), File::options().append(true).open(&log).unwrap());
-        command.arg("serve").envs(all).env("RUST_LOG", log_filter).stdin(Stdio::null()).stdout(out).stderr(error);
+        command
+            .arg("serve")
+            .envs(all.clone())
+            .env("RUST_LOG", log_filter)
+            .stdin(Stdio::null())
+            .stdout(out)
+            .stderr(error);
         let process = command.spawn().unwrap();
-        Service { controller, stores, base: format!("http://127.0.0.1:{port}"), process, log }
+        Service { controller, stores, base: format!("http://127.0.0.1:{port}"), variables: all, process, log }
     }
 
     /// `None`: nobody listens any more.
@@ -88,6 +96,13 @@ impl Service {
         assert_eq!(answer.status, 202, "{answer:?}");
         let answer: Value = serde_json::from_str(&answer.text).unwrap();
         answer["id"].as_str().unwrap().to_owned()
+    }
+
+    /// Another command of the program, with only the service's environment.
+    pub fn command(&self, arguments: &[&str]) -> Command {
+        let mut command = Command::new(env!("CARGO_BIN_EXE_judge-relay"));
+        command.args(arguments).env_clear().envs(self.variables.clone()).stdin(Stdio::null());
+        command
     }
 
     /// The most resident memory that it has had.

@@ -42,10 +42,7 @@ async fn an_order_names_an_actor_and_a_process_that_are_there() {
     assert_eq!(unknown["detail"], "There is no such actor; there are: OutboxPoller.");
     let elsewhere = scene.act(OPERATOR, RESTART, &json!({"instance": Uuid::new_v4()})).await.problem(409);
     assert!(elsewhere["detail"].as_str().expect("text").contains(&instance.to_string()), "{elsewhere}");
-    assert_eq!(
-        scene.act(OPERATOR, RESTART, &json!({"instance": "x", "how": 1})).await.paths(),
-        ["$.how", "$.instance"]
-    );
+    assert_eq!(scene.act(OPERATOR, RESTART, &json!({"instance": 1, "how": 1})).await.paths(), ["$.how", "$.instance"]);
     let answer = scene.act(OPERATOR, RESTART, &json!({"instance": instance})).await;
     assert_eq!((answer.status, &answer.json()["orders"][0]["hostname"]), (202, &json!("pod-1")), "{answer:?}");
     let crash = scene.act(OPERATOR, "/v1/admin/actors/OutboxPoller:crash", &json!({"how": "hang"})).await.problem(409);

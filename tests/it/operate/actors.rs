@@ -5,11 +5,13 @@ use judge_relay_fake_controller::Config as FakeConfig;
 use judge_relay_lab::ports::free_port;
 use judge_relay_lab::stores::StoreOptions;
 use judge_relay_lab::variables::{ADMIN_TOKEN, variables_for};
+use judge_relay_store::instances;
 use judge_relay_supervision::{ActorState, FailureKind, Registry};
 use serde_json::{Value, json};
 
+use crate::faults::service::Service;
 use crate::harness::command::run_on;
-use crate::harness::database::{connect, rows, until};
+use crate::harness::database::{connect, pool, rows, until};
 use crate::harness::engine::PATIENCE;
 
 const ACTORS: &str = "/v1/admin/actors";
@@ -101,4 +103,27 @@ fn two_services_report_their_actors_and_execute_a_command_and_fail_on_purpose_on
         let expected = ["actor.restart OutboxPoller 2", "actor.restart Steward 2", "actor.crash PelReaper 0"];
         assert_eq!(rows(&client, record).await, expected);
     });
+}
+
+#[actix::test]
+async fn a_replica_is_named_by_its_host_and_a_crash_of_all_warns() {
+    let service = Service::start(&[("JUDGE_RELAY_DRILLS", "true"), ("HOSTNAME", "relay-0")], "warn").await;
+    let client = connect(&service.stores.database_url).await;
+    until(&client, "select count(*) from instance_actors where jsonb_array_length(actors) > 0", "1").await;
+    let crash = |options: &[&str]| {
+        let output =
+            service.command(&["actors", "crash", "PelReaper", "--how", "stop"]).args(options).output().unwrap();
+        (output.status.code().unwrap(), String::from_utf8(output.stderr).unwrap())
+    };
+    assert_eq!(crash(&["--instance", "relay-0"]), (0, String::new()));
+    assert_eq!(crash(&["--all"]), (0, String::new()));
+    let (code, warning) = crash(&[]);
+    assert!(code == 0 && warning.contains("warning: this crashes PelReaper in every replica (relay-0)"), "{warning}");
+    let (code, refusal) = crash(&["--instance", "relay-1"]);
+    assert!(code == 1 && refusal.contains("the running ones are: relay-0 ("), "{refusal}");
+
+    instances::heartbeat(&pool(&service.stores.database_url, 1), uuid::Uuid::new_v4(), "relay-0").await.unwrap();
+    let (code, refusal) = crash(&["--instance", "relay-0"]);
+    assert!(code == 1 && refusal.contains("several replicas have that host name"), "{refusal}");
+    assert_eq!(rows(&client, "select count(*) from actor_orders").await, ["3"]);
 }

@@ -42,7 +42,7 @@ pub async fn list(api: web::Data<Api>, request: HttpRequest) -> Result<HttpRespo
     responses(
         (status = 202, description = "The command was issued", body = IssuedCommands),
         (status = 404, description = "No such actor; the response lists the valid names", body = ProblemDetails, content_type = "application/problem+json"),
-        (status = 409, description = "No such live process", body = ProblemDetails, content_type = "application/problem+json"),
+        (status = 409, description = "No such live process, or several with that host name", body = ProblemDetails, content_type = "application/problem+json"),
         (status = 422, description = "The body is invalid; all problems are listed", body = ProblemDetails, content_type = "application/problem+json"),
         ForSharedControls, WithBody,
     )
@@ -66,7 +66,7 @@ pub async fn restart(
     responses(
         (status = 202, description = "The command was issued", body = IssuedCommands),
         (status = 404, description = "No such actor; the response lists the valid names", body = ProblemDetails, content_type = "application/problem+json"),
-        (status = 409, description = "Drills are not enabled, or there is no such live process", body = ProblemDetails, content_type = "application/problem+json"),
+        (status = 409, description = "Drills are not enabled, or `instance` does not name exactly one live process", body = ProblemDetails, content_type = "application/problem+json"),
         (status = 422, description = "The body is invalid; all problems are listed", body = ProblemDetails, content_type = "application/problem+json"),
         ForSharedControls, WithBody,
     )

@@ -175,7 +175,8 @@ impl<'a> Saboteur<'a> {
     async fn recovery(&self, replica: usize, instance: Uuid, actor: &str, action: ActorAction) -> anyhow::Result<f64> {
         let address = self.environment.addresses.get(replica).context("no such replica")?;
         let before = look(*address, actor).await?.restarts;
-        let command = CommandRequest { actor, instance: Some(instance), action, by: "drill" };
+        let instance = instance.to_string();
+        let command = CommandRequest { actor, instance: Some(&instance), action, by: "drill" };
         match store::issue(self.pool, &command).await? {
             IssueOutcome::Issued(_) => {}
             other => bail!("it was not ordered: {other:?}"),

@@ -150,8 +150,8 @@ impl ActorAction {
 #[derive(Clone, Copy, Debug)]
 pub struct CommandRequest<'a> {
     pub actor: &'a str,
-    /// The target replica; `None` for all live ones.
-    pub instance: Option<Uuid>,
+    /// The id or the host name of the target replica; `None` for all live ones.
+    pub instance: Option<&'a str>,
     pub action: ActorAction,
     /// The operator, for the audit log.
     pub by: &'a str,
@@ -206,7 +206,7 @@ async fn issue_in(connection: &mut AsyncPgConnection, request: &CommandRequest<'
 }
 
 fn is_target(process: &InstanceActors, request: &CommandRequest<'_>) -> bool {
-    request.instance.is_none_or(|instance| instance == process.instance_id)
+    request.instance.is_none_or(|name| name == process.hostname || name.parse() == Ok(process.instance_id))
 }
 
 /// The reason to refuse the request, if any.
@@ -218,16 +218,19 @@ fn refusal(replicas: &[InstanceActors], request: &CommandRequest<'_>) -> Option<
     if !names.contains(request.actor) {
         return Some(IssueOutcome::NoSuchActor(names.into_iter().map(str::to_owned).collect()));
     }
-    let mut targets = replicas.iter().filter(|process| is_target(process, request)).peekable();
-    if targets.peek().is_none() {
-        let replicas: Vec<String> = replicas.iter().map(|process| process.instance_id.to_string()).collect();
-        return Some(IssueOutcome::Refused(format!(
-            "no such replica is running; the running ones are: {}",
-            replicas.join(", ")
-        )));
+    let targets: Vec<&InstanceActors> = replicas.iter().filter(|process| is_target(process, request)).collect();
+    if request.instance.is_some() && targets.len() != 1 {
+        let why = if targets.is_empty() {
+            "no such replica is running"
+        } else {
+            "several replicas have that host name, so give an id"
+        };
+        let replicas: Vec<String> =
+            replicas.iter().map(|process| format!("{} ({})", process.hostname, process.instance_id)).collect();
+        return Some(IssueOutcome::Refused(format!("{why}; the running ones are: {}", replicas.join(", "))));
     }
     let without_drills: Vec<&str> =
-        targets.filter(|process| !process.drills).map(|process| &*process.hostname).collect();
+        targets.iter().filter(|process| !process.drills).map(|process| &*process.hostname).collect();
     (request.action != ActorAction::Restart && !without_drills.is_empty()).then(|| {
         let hosts = without_drills.join(", ");
         IssueOutcome::Refused(format!(
