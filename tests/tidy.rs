@@ -54,13 +54,15 @@ const ONLY_IN: &[(&str, &[&str], &str)] = &[
         "Redis is spoken in the streams only",
     ),
     ("bb8_redis::", &["crates/stream/src/"], "Redis is spoken in the streams only"),
-    // The self-test, the demo, the bench and the drills are clients of this service.
+    // The self-test, the health check, the demo, the bench and the drills are clients of this service.
     (
         "awc::",
         &[
             "crates/controller/src/lib.rs",
             "crates/operations/src/self_test.rs",
+            "src/commands/health.rs",
             "src/demo/client.rs",
+            "src/installation_drill/client.rs",
             "crates/lab/src/bench/load.rs",
             "crates/lab/src/drill/client.rs",
         ],

@@ -12,6 +12,8 @@ use judge_relay_store::{StoreResult, instances};
 use crate::actors::Engine;
 
 const ASK_EVERY: Duration = Duration::from_secs(1);
+pub(super) const MAY_BE_COPY: &str = "jobs and webhooks wait: BASE_URL and all callback keys are new to this database, so it may be \
+     a copy. Run `judge-relay database original` or `judge-relay database copy`";
 
 /// Call it before the first pass of any actor.
 pub(super) async fn check(engine: &Engine, session: &mut ReadyConnection) -> StoreResult<()> {
@@ -19,10 +21,7 @@ pub(super) async fn check(engine: &Engine, session: &mut ReadyConnection) -> Sto
     let is_accepted = decision::admit(session, &callbacks.base_url, &callbacks.keys).await?;
     set_waiting(engine, !is_accepted);
     if !is_accepted {
-        log::error!(
-            "jobs and webhooks wait: BASE_URL and all callback keys are new to this database, so it may be a copy. Run \
-             `judge-relay database original` or `judge-relay database copy`"
-        );
+        log::error!("{MAY_BE_COPY}");
     }
     Ok(())
 }

@@ -1,10 +1,13 @@
 //! Wires up the pools, the supervised actors and the HTTP server, and orders their start-up and shutdown.
 
 pub mod callback_endpoint;
+pub mod check;
 mod copy_decision;
 pub mod pools;
 mod startup;
+mod store_warnings;
 
+use std::convert::Infallible;
 use std::net::{SocketAddr, TcpListener};
 use std::sync::Arc;
 use std::sync::atomic::Ordering;
@@ -14,6 +17,7 @@ use actix_web::dev::ServerHandle;
 use actix_web::{App as WebApp, HttpServer, web};
 use anyhow::Context as _;
 use judge_relay_api::{Api, ApiOptions};
+use judge_relay_base::environment::hostname;
 use judge_relay_config::Config;
 use judge_relay_store::{Pool, instances, lanes, outbox};
 use judge_relay_stream::{StreamError, StreamOptions, Streams};
@@ -84,6 +88,7 @@ impl App {
         tokio::select! {
             ended = &mut serving => return ended,
             Err(unsupported) = startup::run(&self.engine, &self.registry) => return Err(unsupported.into()),
+            never = self.log_readiness() => match never {},
             () = shutdown => {}
         }
         if self.registry.on_hold().is_some() {
@@ -95,6 +100,14 @@ impl App {
         // Keep polling the server: dropping it would refuse the callbacks of jobs in flight.
         let ((), ended) = tokio::join!(self.drain_and_leave(handle, &api), serving);
         ended
+    }
+
+    /// Logs one line when `/readyz` first answers 200.
+    async fn log_readiness(&self) -> Infallible {
+        self.registry.until(|registry| registry.ready().is_ok()).await;
+        let address = self.address().map_or_else(|_| self.config.listen.clone(), |address| address.to_string());
+        log::info!("ready: judge-relay {} serves on {address} as {}", crate::VERSION, hostname());
+        std::future::pending().await
     }
 
     async fn drain_and_leave(&self, server: ServerHandle, api: &Api) {
@@ -141,6 +154,7 @@ impl App {
     fn server(&self, api: web::Data<Api>) -> anyhow::Result<actix_web::dev::Server> {
         let endpoint = web::Data::new(CallbackEndpoint::new(Arc::clone(&self.config), self.verifier.clone()));
         let panels = web::Data::new(judge_relay_dashboard::Panels::default());
+        let for_connections = api.clone();
         let server = HttpServer::new(move || {
             let (api, endpoint, panels) = (api.clone(), endpoint.clone(), panels.clone());
             WebApp::new()
@@ -151,7 +165,10 @@ impl App {
         });
         let connections = judge_relay_api::Connections::new(&self.config.access);
         let server = server
-            .on_connect(move |stream, data| connections.admit(stream, data))
+            .on_connect(move |stream, data| {
+                connections.admit(stream, data);
+                for_connections.watch(stream, data);
+            })
             .workers(self.config.http_workers)
             // Longer than the controller's five seconds, so that this side never closes a connection that the
             // controller is reusing.

@@ -6,7 +6,7 @@
 use std::time::Duration;
 
 use judge_relay_base::retries::Retries;
-use judge_relay_config::{CONNECTIONS_MIN, Config};
+use judge_relay_config::Config;
 use judge_relay_operations::watermark_feed::{self, Feed, FeedWatch};
 use judge_relay_store::connect::{ConnectCause, ConnectError, ReadyConnection, ServerFacts};
 use judge_relay_store::copies::{schemas, sequences};
@@ -16,14 +16,16 @@ use judge_relay_supervision::Registry;
 use crate::actors::Engine;
 use crate::actors::operator::health_reporter;
 use crate::actors::recovery::{loss_detector, reconciler};
-use crate::app::copy_decision;
 use crate::app::pools::Shares;
+use crate::app::{copy_decision, store_warnings};
 
 /// A migration takes locks that the running replicas need, so one that failed is not repeated at once.
 const MIGRATE_AGAIN: Duration = Duration::from_secs(5);
 /// Redis knows which servers are outdated. Each try takes a second if it does not answer; then the start continues without it.
 const TIMELINE_TRIES: u32 = 5;
-const FOREIGN_REDIS: &str = "the Redis of REDIS_URL is in use with another database: it keeps receiving watermarks that were not \
+pub(super) const READ_ONLY: &str =
+    "DATABASE_URL leads to a standby or a read-only database; it must lead to the primary";
+pub(super) const FOREIGN_REDIS: &str = "the Redis of REDIS_URL is in use with another database: it keeps receiving watermarks that were not \
      written to the database of DATABASE_URL. Nothing in Redis was changed. Give a copy of the database a Redis or a \
      JUDGE_RELAY_REDIS_PREFIX of its own; to move the service, stop the replicas of the old database first";
 
@@ -132,8 +134,7 @@ async fn prepare_postgresql(
     }
     let facts = checked?;
     if facts.is_read_only {
-        let text = "DATABASE_URL leads to a standby or a read-only database; it must lead to the primary".to_owned();
-        return Err(ConnectError { cause: ConnectCause::ReadOnly, text }.into());
+        return Err(ConnectError::new(ConnectCause::ReadOnly, READ_ONLY).into());
     }
     let mut session = migrated(engine, registry).await?;
     NotYet::because("the database is being checked against Redis").hold(engine, registry);
@@ -192,21 +193,7 @@ fn report(facts: &ServerFacts, config: &Config) {
          for callbacks",
         facts.version
     );
-    if let Some((free, _)) = facts.connections.filter(|(free, _)| *free < most) {
-        log::warn!(
-            "only {free} connections are available; raise PostgreSQL's limit, or lower JUDGE_RELAY_DATABASE_CONNECTIONS \
-             (now {most}, at least {CONNECTIONS_MIN}) until all replicas fit"
-        );
-    }
-    if !facts.has_fsync && !config.accepts_fsync_off {
-        log::error!(
-            "PostgreSQL runs with fsync off: a crash loses what was acknowledged; turn it on, or set \
-             JUDGE_RELAY_ACCEPT_FSYNC_OFF=true if the provider makes commits durable in another way"
-        );
-    }
-    if !facts.has_synchronous_commit {
-        log::error!("PostgreSQL runs with synchronous_commit off: a crash loses what was acknowledged; turn it on");
-    }
+    store_warnings::log(store_warnings::of_postgresql(facts, config));
 }
 
 async fn check_redis(engine: &Engine) -> Result<(), Unsupported> {
@@ -218,15 +205,6 @@ async fn check_redis(engine: &Engine) -> Result<(), Unsupported> {
             Err(error) => retries.wait(error.to_string()).await,
         }
     }
-    if let Ok(Some(policy)) = engine.streams.eviction_policy().await
-        && policy != "noeviction"
-    {
-        log::error!("Redis evicts keys ({policy}): set maxmemory-policy noeviction");
-    }
-    if let Ok(None) = engine.streams.history().await {
-        log::warn!(
-            "Redis forbids INFO, so the newest events are not sent again if a restart or failover loses them; allow INFO"
-        );
-    }
+    store_warnings::log(store_warnings::of_redis(&engine.streams).await);
     Ok(())
 }

@@ -1,4 +1,4 @@
-//! `drill`: options and output. The drills are in `judge_relay_lab::drill`.
+//! `drill list` and `drill run`: options and output. The drills are in `judge_relay_lab::drill`.
 
 use std::path::PathBuf;
 use std::pin::pin;
@@ -13,12 +13,12 @@ use judge_relay_lab::drill::{self, DRILLS, Drill, DrillRunReport, DrillSettings}
 /// The conventional exit code after Ctrl-C.
 const INTERRUPTED: u8 = 130;
 
-/// The subcommands of `drill`.
+/// The subcommands of `drill` that need private stores.
 #[derive(Subcommand)]
 pub(super) enum DrillCommand {
     /// List the drills with their descriptions.
     List,
-    /// Run drills, one after another.
+    /// Run drills on this machine, one after another. Needs no configuration.
     Run(RunOptions),
     /// A sandbox that `real-programs` starts and kills.
     #[command(hide = true)]
@@ -61,7 +61,7 @@ pub(super) struct RunOptions {
 }
 
 /// The end of `--help`.
-pub(super) const HELP: &str = "Each drill starts a private PostgreSQL and Redis, several replicas and a fake heng-controller (`real-programs`: the judger, which needs bubblewrap). It submits continuously with idempotency keys, retrying after a 503 or a timeout, and injects faults into the real processes. When all work is finished, an oracle checks every guarantee against the tables, the streams and the controller's records. A drill needs no configuration and leaves nothing behind, even after Ctrl-C.
+pub(super) const HELP: &str = "Each drill of `drill run` starts a private PostgreSQL and Redis, several replicas and a fake heng-controller (`real-programs`: the judger, which needs bubblewrap). It submits continuously with idempotency keys, retrying after a 503 or a timeout, and injects faults into the real processes. When all work is finished, an oracle checks every guarantee against the tables, the streams and the controller's records. A drill needs no configuration and leaves nothing behind, even after Ctrl-C.
 
 The controller repeats failed callbacks after 2 to 3.5 s, not after 40 to 70 s as the real one does. Retry delays and deadlines are also shorter than in production, so recovery is faster here.
 

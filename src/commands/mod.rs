@@ -2,11 +2,14 @@
 
 #[cfg(feature = "lab")]
 mod bench;
+mod check;
 #[cfg(feature = "lab")]
 mod demo;
 #[cfg(feature = "lab")]
 mod drill;
 mod fake_controller;
+mod health;
+mod installation_drill;
 mod judger;
 mod serve;
 
@@ -29,6 +32,11 @@ enum Command {
     /// Run the service. Configured by environment variables only; see `serve --help` for all of them.
     #[command(after_long_help = serve::variables_help())]
     Serve,
+    /// Test the configuration of `serve` without serving: variables, both stores, rights, the controller and its keys.
+    #[command(after_help = check::HELP)]
+    Check(check::CheckOptions),
+    /// Exit with 0 if the service on this machine is ready, else with 1. For a container's health check.
+    Health(health::HealthOptions),
     /// Judge real programs in go-judge or a local sandbox, in place of heng-controller.
     #[command(after_long_help = judge_relay_judger::HELP)]
     Judger(Box<judge_relay_judger::Options>),
@@ -46,10 +54,10 @@ enum Command {
     #[cfg(feature = "lab")]
     #[command(after_long_help = demo::HELP)]
     Demo(demo::DemoOptions),
-    /// Run failure drills on this machine. Needs no configuration.
-    #[cfg(feature = "lab")]
-    #[command(subcommand, after_long_help = drill::HELP)]
-    Drill(drill::DrillCommand),
+    /// Run failure drills.
+    #[command(subcommand)]
+    #[cfg_attr(feature = "lab", command(after_long_help = drill::HELP))]
+    Drill(Drill),
     /// Run a fake heng-controller that simulates judging, for testing.
     #[command(after_long_help = fake_controller::HELP)]
     FakeController(fake_controller::FakeControllerOptions),
@@ -57,6 +65,16 @@ enum Command {
     #[cfg(feature = "lab")]
     #[command(after_long_help = bench::HELP)]
     Bench(bench::Arguments),
+}
+
+#[derive(Subcommand)]
+enum Drill {
+    /// Drill a running installation through its HTTP API: fail each actor under a small load, and check every verdict.
+    #[command(after_help = installation_drill::HELP)]
+    Installation(installation_drill::InstallationOptions),
+    #[cfg(feature = "lab")]
+    #[command(flatten)]
+    Private(drill::DrillCommand),
 }
 
 /// Every command with its options; the manual is checked against it.
@@ -68,14 +86,17 @@ pub fn definition() -> clap::Command {
 pub fn run() -> ExitCode {
     let code = match Cli::parse().command {
         Command::Serve => serve::serve(),
+        Command::Check(options) => check::check(&options),
+        Command::Health(options) => health::health(&options),
         Command::Judger(options) => judger::judger(&options),
         Command::Operator(command) => judge_relay_cli::execute(&command),
         Command::Openapi => print(&judge_relay_api::document()),
         Command::Completions { shell } => completions(shell),
         #[cfg(feature = "lab")]
         Command::Demo(options) => demo::demo(&options),
+        Command::Drill(Drill::Installation(options)) => installation_drill::drill(&options),
         #[cfg(feature = "lab")]
-        Command::Drill(command) => drill::drill(command),
+        Command::Drill(Drill::Private(command)) => drill::drill(command),
         Command::FakeController(options) => fake_controller::fake_controller(options),
         #[cfg(feature = "lab")]
         Command::Bench(arguments) => bench::bench(&arguments),

@@ -28,14 +28,15 @@ pub(super) fn variables_help() -> String {
     help
 }
 
+/// A warning for each variable of this process that looks like ours and is not.
+pub(super) fn unknown_variables() -> impl Iterator<Item = String> {
+    std::env::vars_os().filter_map(|(name, value)| unknown_variable(&name.to_string_lossy(), &value.to_string_lossy()))
+}
+
 /// Runs the service until SIGTERM or SIGINT.
 pub(super) fn serve() -> ExitCode {
     logging::start(logging::SERVICE);
-    for (name, value) in std::env::vars_os() {
-        if let Some(warning) = unknown_variable(&name.to_string_lossy(), &value.to_string_lossy()) {
-            log::warn!("{warning}");
-        }
-    }
+    unknown_variables().for_each(|warning| log::warn!("{warning}"));
     let config = match Config::read(&from_process) {
         Ok(config) => config,
         Err(problems) => return refuse(&problems),

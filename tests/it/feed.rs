@@ -303,6 +303,27 @@ async fn waits_are_limited_and_end_on_shutdown() {
 }
 
 #[actix::test]
+async fn a_wait_ends_when_its_client_leaves_and_other_requests_are_still_answered() {
+    let (service, database) = start(&[]).await;
+    rows(&database, PAUSE).await;
+    let id = service.submit("a", "").await;
+    let status = format!("/v1/submissions/{id}?wait=60");
+    let _stays = long_poll(&service, &status).await;
+    for path in [status.clone(), "/v1/events?wait=60".to_owned(), live_url(&service, &id).await] {
+        let mut socket = long_poll(&service, &path).await;
+        open_waits(&service, 2).await;
+        socket.finish().await;
+        assert_eq!(status_of(&woken(socket).await), 200, "{path}");
+        open_waits(&service, 1).await;
+    }
+    for path in [status, format!("/v1/submissions/{id}")] {
+        let mut socket = long_poll(&service, &path).await;
+        socket.finish().await;
+        assert_eq!(body(&woken(socket).await)["state"], "pending");
+    }
+}
+
+#[actix::test]
 async fn a_token_that_is_revoked_during_a_wait_gets_nothing() {
     let (service, database) = start(&[]).await;
     rows(&database, PAUSE).await;

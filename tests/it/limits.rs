@@ -64,10 +64,8 @@ async fn bodies_share_a_budget_of_which_a_tenant_gets_half() {
     until_metric(&service, "http_body_bytes", 0).await;
 }
 
-#[actix::test]
-async fn sixty_four_full_batches_at_once_stay_below_the_stated_memory() {
-    let service = Service::start(&[], "warn").await;
-    service.call("POST", "/v1/admin/lanes/default:pause", &[], "").await.unwrap();
+/// Sends 64 batches of 8 MiB at once, each for another tenant. Returns how many were taken.
+async fn full_batches(service: &Service) -> usize {
     let request = crate::journey::request(&"x".repeat(82_000));
     let item =
         |n: usize| json!({"idempotency_key": n.to_string(), "problem_id": "p", "user_id": "u", "request": request});
@@ -75,7 +73,7 @@ async fn sixty_four_full_batches_at_once_stay_below_the_stated_memory() {
     body.push_str(&" ".repeat(8 * MIB - body.len()));
     let mut sockets = Vec::new();
     for tenant in 0..64 {
-        sockets.push(batch(&service, ADMIN_TOKEN, &tenant.to_string(), body.len()).await);
+        sockets.push(batch(service, ADMIN_TOKEN, &tenant.to_string(), body.len()).await);
     }
     let statuses = join_all(sockets.iter_mut().map(async |socket| {
         socket.send(&body).await;
@@ -83,9 +81,59 @@ async fn sixty_four_full_batches_at_once_stay_below_the_stated_memory() {
     }));
     let statuses = statuses.await;
     assert!(statuses.iter().all(|status| [200, 503].contains(status)), "{statuses:?}");
+    statuses.iter().filter(|status| **status == 200).count()
+}
+
+#[actix::test]
+async fn sixty_four_full_batches_at_once_stay_below_the_stated_memory() {
+    let service = Service::start(&[], "warn").await;
+    service.call("POST", "/v1/admin/lanes/default:pause", &[], "").await.unwrap();
+    full_batches(&service).await;
     let peak = service.peak_memory_mib();
     assert!(peak < 400, "{peak} MiB");
     until_metric(&service, "http_body_bytes", 0).await;
+}
+
+#[actix::test]
+async fn waits_and_bodies_at_their_limits_stay_below_the_sum_of_the_formula() {
+    use rustix::process::{Resource, Rlimit, getrlimit, setrlimit};
+    let files = getrlimit(Resource::Nofile).maximum;
+    setrlimit(Resource::Nofile, Rlimit { current: files, maximum: files }).unwrap();
+    let service = Service::start(&[("JUDGE_RELAY_RESERVE_MIN", "16")], "warn").await;
+    let database = connect(&service.stores.database_url).await;
+    for key in 0..16 {
+        service.submit(&key.to_string(), "// verdict: never").await;
+    }
+    until(&database, "select count(*) from judge_attempts where state = 'accepted'", "16").await;
+    let urls: Vec<String> =
+        service.controller.with_journal(|journal| journal.jobs().map(|job| job.finish_url.clone()).collect());
+    rows(&database, "update lanes set paused = true").await;
+
+    let parked = "insert into submissions (id, tenant, idempotency_key, body_hash, user_id, problem_id, lane, state)
+                  select gen_random_uuid(), 'w' || n % 2, n, sha256(''), 'u', 'p', 'default', 'parked' from generate_series(1, 10000) n
+                  returning '/v1/submissions/' || id || '?wait=60&tenant=' || tenant";
+    let mut waits = Vec::new();
+    for paths in rows(&database, parked).await.chunks(250) {
+        for path in paths {
+            // The second request keeps the wait open on a machine that needs over a minute for all.
+            let head = format!("GET {path} HTTP/1.1\r\nHost: test\r\nAuthorization: Bearer {ADMIN_TOKEN}\r\n\r\n");
+            waits.push(Socket::open(&service.base, &head.repeat(2)).await);
+        }
+        until_metric(&service, "http_waits_open", waits.len()).await;
+    }
+    let with_waits = service.peak_memory_mib();
+
+    let extra = json!({"user": {"compileMessage": "x".repeat(10 * MIB - 200)}});
+    let result = json!({"result": {"cases": [{"kind": "WrongAnswer"}], "extra": extra}}).to_string();
+    let finishes = join_all(urls.iter().map(|url| service.call("POST", url, &[], &result)));
+    let (finishes, batches) = tokio::join!(finishes, full_batches(&service));
+    let finishes = finishes.iter().flatten().filter(|answer| answer.status == 200).count();
+    let peak = service.peak_memory_mib();
+    println!(
+        "{with_waits} MiB with the waits, {peak} MiB with all; {batches} batches and {finishes} finishes were stored"
+    );
+    let manual = include_str!("../../docs/performance.md").split_once("| sum | | ").unwrap().1;
+    assert!(peak < manual.split(' ').next().unwrap().replace(',', "").parse().unwrap(), "{peak} MiB");
 }
 
 #[actix::test]

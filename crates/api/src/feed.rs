@@ -104,8 +104,9 @@ pub async fn list_events(api: web::Data<Api>, http: HttpRequest) -> Result<HttpR
         }
         request.after = After::Cursor(cursor);
         if !page.has_more {
-            let place = Place::take(&api, &reader.tenant, None)?;
-            if let Outcome::Shutdown = place.wait(Seen::Log { tenant: reader.tenant, cursor }, deadline).await {
+            let place = Place::take(&api, &http, &reader.tenant, None)?;
+            let outcome = place.wait(Seen::Log { tenant: reader.tenant, cursor }, deadline).await;
+            if matches!(outcome, Outcome::ClientLeft | Outcome::Shutdown) {
                 return Ok(HttpResponse::Ok().json(page));
             }
             // The token may have been revoked meanwhile.

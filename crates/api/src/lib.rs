@@ -165,6 +165,11 @@ impl Api {
         }
     }
 
+    /// Lets the waits of an accepted connection end when its client leaves; for `HttpServer::on_connect`.
+    pub fn watch(&self, stream: &dyn std::any::Any, data: &mut actix_web::dev::Extensions) {
+        self.waits.departures.watch(stream, data);
+    }
+
     /// Returns when no request is being handled.
     pub async fn idle(&self) {
         self.in_flight.none().await;

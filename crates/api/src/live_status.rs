@@ -28,7 +28,7 @@ use super::waits::{Outcome, Place, Seen};
 
 /// How long a signed URL is valid, by the database's clock.
 const URL_LIFETIME: Duration = Duration::from_secs(600);
-/// A comment is sent this often, which keeps proxies from closing the stream and reveals a reader that has left.
+/// A comment is sent this often, which keeps proxies from closing the stream and reveals a reader that has lost its network.
 const KEEP_ALIVE: Duration = Duration::from_secs(15);
 
 async fn own_status(api: &Api, caller: &Caller, id: &str) -> Result<LiveStatus, ApiError> {
@@ -41,6 +41,7 @@ async fn own_status(api: &Api, caller: &Caller, id: &str) -> Result<LiveStatus, 
 /// Returns when the submission no longer has `version`. Without one: when it changes, or at once if it is final.
 pub(super) async fn wait_for_change(
     api: &web::Data<Api>,
+    request: &HttpRequest,
     caller: &Caller,
     id: &str,
     version: Option<&str>,
@@ -49,7 +50,7 @@ pub(super) async fn wait_for_change(
     let deadline = Instant::now() + Duration::from_secs(seconds.into());
     let status = api.waits.status_reads.run(api, own_status(api, caller, id)).await?;
     if version.map_or(!status.is_final(), |version| version == status.version()) {
-        Place::take(api, &caller.tenant, None)?.wait(Seen::Status(status), deadline).await;
+        Place::take(api, request, &caller.tenant, None)?.wait(Seen::Status(status), deadline).await;
     }
     Ok(())
 }
@@ -136,7 +137,7 @@ async fn open_stream(api: &web::Data<Api>, request: &HttpRequest, id: &str) -> R
     if status.is_final() && request.headers().get("last-event-id").is_some_and(|last| *last == status.version()) {
         return Ok(HttpResponse::NoContent().finish());
     }
-    let place = Place::take(api, &tenant, Some(id))?;
+    let place = Place::take(api, request, &tenant, Some(id))?;
     // From here the place limits the connection, which is therefore closed with the stream.
     connections::authenticated(request);
     let first = format!("retry: 1000\n{}", message(&status));
@@ -165,7 +166,7 @@ impl Follower {
         match self.place.wait(Seen::Status(self.status.clone()), deadline).await {
             Outcome::Status(Some(status)) => Some((message(&status), Follower { status, ..self })),
             Outcome::TimedOut | Outcome::Events => Some((":\n\n".to_owned(), self)),
-            Outcome::Status(None) | Outcome::Shutdown => None,
+            Outcome::Status(None) | Outcome::ClientLeft | Outcome::Shutdown => None,
         }
     }
 }

@@ -121,7 +121,7 @@ pub async fn read(api: web::Data<Api>, request: HttpRequest, id: web::Path<Strin
     let (wait, version) = (parameters.number("wait", 0, SECONDS_MAX), parameters.text("version"));
     parameters.checked(()).map_err(ApiError::Invalid)?;
     let Some(seconds @ 1..) = wait else { return respond(&api, &reader, &id, is_full).await };
-    wait_for_change(&api, &reader, &id, version.as_deref(), seconds).await?;
+    wait_for_change(&api, &request, &reader, &id, version.as_deref(), seconds).await?;
     // The token may have been revoked meanwhile.
     let reader = caller(&api, &request, Permission::Read).await?;
     api.waits.status_reads.run(&api, Box::pin(respond(&api, &reader, &id, is_full))).await

@@ -4,7 +4,7 @@ use std::collections::{BTreeSet, HashMap};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
-use actix_web::web;
+use actix_web::{HttpRequest, web};
 use judge_relay_base::telemetry::METRICS;
 use judge_relay_config::EventsConfig;
 use judge_relay_protocol::callback_url::CallbackKeys;
@@ -15,6 +15,7 @@ use tokio::task::JoinHandle;
 use tokio::time::{Instant, sleep, sleep_until, timeout};
 use uuid::Uuid;
 
+use super::limits::departures::{ConnectionId, Departures};
 use super::{Api, ApiError};
 
 /// The largest value of the parameter `wait`.
@@ -40,6 +41,7 @@ pub struct EventOptions {
 #[derive(Default)]
 pub(super) struct Waits {
     state: Mutex<State>,
+    pub(super) departures: Departures,
     pub(super) status_reads: ReadQueue,
     pub(super) feed_reads: ReadQueue,
 }
@@ -123,23 +125,32 @@ pub(super) enum Outcome {
     Status(Option<LiveStatus>),
     Events,
     TimedOut,
+    /// The client has closed the connection, or its sending side.
+    ClientLeft,
     Shutdown,
 }
 
 struct Waiter {
     seen: Seen,
+    connection: Option<ConnectionId>,
     reply: oneshot::Sender<Outcome>,
 }
 
 /// The right to wait, until it is dropped.
 pub(super) struct Place {
     api: web::Data<Api>,
+    connection: Option<ConnectionId>,
     quotas: Vec<Quota>,
 }
 
 impl Place {
     /// A place for a long poll, or for a stream of this submission.
-    pub(super) fn take(api: &web::Data<Api>, tenant: &str, stream: Option<Uuid>) -> Result<Place, ApiError> {
+    pub(super) fn take(
+        api: &web::Data<Api>,
+        request: &HttpRequest,
+        tenant: &str,
+        stream: Option<Uuid>,
+    ) -> Result<Place, ApiError> {
         let mut quotas = vec![Quota::Replica, Quota::Tenant(tenant.to_owned())];
         if let Some(submission) = stream {
             quotas.extend([Quota::TenantStreams(tenant.to_owned()), Quota::SubmissionStreams(submission)]);
@@ -156,7 +167,7 @@ impl Place {
             *state.places.entry(quota.clone()).or_default() += 1;
         }
         METRICS.http_waits_open.inc();
-        Ok(Place { api: api.clone(), quotas })
+        Ok(Place { api: api.clone(), connection: ConnectionId::of(request), quotas })
     }
 
     /// Waits until the database differs from what was seen.
@@ -164,7 +175,7 @@ impl Place {
         let (reply, changed) = oneshot::channel();
         {
             let mut state = self.api.waits.state();
-            state.waiters.push(Waiter { seen, reply });
+            state.waiters.push(Waiter { seen, connection: self.connection, reply });
             if state.poller.as_ref().is_none_or(JoinHandle::is_finished) {
                 #[expect(
                     clippy::disallowed_methods,
@@ -199,10 +210,14 @@ async fn poll_while_needed(api: web::Data<Api>) {
     let mut waiters: Vec<Waiter> = Vec::new();
     loop {
         timeout(POLL_EVERY, api.events.logged.notified()).await.unwrap_or_default();
+        let closed = api.waits.departures.closed();
         // Taken before the query, so that its result is never older than what a waiter has seen.
         {
             let mut state = api.waits.state();
             waiters.append(&mut state.waiters);
+            for waiter in waiters.extract_if(.., |waiter| waiter.connection.is_some_and(|id| closed.contains(&id))) {
+                waiter.reply.send(Outcome::ClientLeft).ok();
+            }
             waiters.retain(|waiter| !waiter.reply.is_closed());
             if waiters.is_empty() {
                 state.poller = None;

@@ -15,6 +15,7 @@ use std::time::Duration;
 
 pub use access::{AccessConfig, host_of};
 pub use events::EventsConfig;
+use judge_relay_base::telemetry::logging;
 use judge_relay_protocol::callback_url::CallbackKeys;
 use judge_relay_protocol::controller::limit::Bounds;
 use judge_relay_protocol::deadline::DeadlinePolicy;
@@ -390,6 +391,7 @@ pub const VARIABLES: &[Variable] = &[
         "432000000",
         "an endpoint that accepts nothing for this long is disabled",
     ),
+    optional(logging::FORMAT_VARIABLE, "text", "text, or json for one JSON object per line; for all commands"),
     optional("JUDGE_RELAY_DRAIN_MS", "25000", "longest time between SIGTERM and exit"),
     optional("JUDGE_RELAY_CLOCK_OFFSET_MS", "0", "shifts this process's clock, to test clock skew"),
     optional(
@@ -416,6 +418,9 @@ impl Config {
         let admin_tokens: Vec<&str> = admin_tokens.split(',').map(str::trim).filter(|one| !one.is_empty()).collect();
         if admin_tokens.iter().any(|token| token.len() < 32) {
             reader.problem("JUDGE_RELAY_ADMIN_TOKEN", "must be 32 characters or more (32 random bytes in hex)");
+        }
+        if let Err(problem) = logging::is_json(&reader.text(logging::FORMAT_VARIABLE)) {
+            reader.problem(logging::FORMAT_VARIABLE, &problem);
         }
         let config = Config {
             listen: reader.text("JUDGE_RELAY_LISTEN"),

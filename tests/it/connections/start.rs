@@ -33,17 +33,40 @@ async fn a_process_is_ready_from_the_first_writable_migrated_database_on() {
     postgres.reconfigure(&[("default_transaction_read_only", "on")]).unwrap();
     postgres.stop().unwrap();
     let service = Service::spawn(&[("DATABASE_URL", &postgres.url()), ("JUDGE_RELAY_MIGRATE", "false")], "info");
+    let is_healthy = || service.command(&["health"]).output().unwrap().status.success();
     readiness(&service, 503, "PostgreSQL cannot be reached").await;
     postgres.start_again().unwrap();
     readiness(&service, 503, "PostgreSQL is read-only").await;
     postgres.reconfigure(&[]).unwrap();
     readiness(&service, 503, "not migrated; run `judge-relay migrate`").await;
+    assert!(!is_healthy() && !service.log().contains("ready: "), "{}", service.log());
     assert!(run_on(&postgres.url(), &["migrate"]).status.success());
     readiness(&service, 200, r#""ready":true"#).await;
     judges_one(&service, &postgres.url()).await;
+    assert!(is_healthy());
+    assert_eq!(service.log().matches("ready: judge-relay ").count(), 1, "{}", service.log());
     postgres.kill().unwrap();
     assert_eq!(service.get("/v1/submissions").await.unwrap().status, 503);
     assert_eq!(service.get("/readyz").await.unwrap().status, 200);
+}
+
+#[actix::test]
+async fn every_line_of_the_log_can_be_json() {
+    let variables = [("JUDGE_RELAY_LOG_FORMAT", "json"), ("JUDGE_RELAY_DRILLS", "true"), ("HOSTNAME", "a\"b\\c")];
+    let service = Service::start(&variables, "info").await;
+    let crash = async || {
+        let (path, json) = ("/v1/admin/actors/PelReaper:crash", [("Content-Type", "application/json")]);
+        service.call("POST", path, &json, r#"{"how":"panic"}"#).await.unwrap().status.to_string()
+    };
+    eventually("202", crash).await;
+    let log = eventually("on purpose", async || service.log()).await;
+    let whole = &log[..log.rfind('\n').unwrap()];
+    let parse = |line| serde_json::from_str(line).unwrap_or_else(|error| panic!("{error}: {line}"));
+    let lines: Vec<serde_json::Value> = whole.lines().map(parse).collect();
+    let ready = lines.iter().find(|line| line["message"].as_str().unwrap().ends_with(" as a\"b\\c")).unwrap();
+    assert!(ready["level"] == "INFO" && ready["module"] == "judge_relay::app", "{ready}");
+    ready["time"].as_str().unwrap().parse::<chrono::DateTime<chrono::Utc>>().unwrap();
+    is_refused(&[("JUDGE_RELAY_LOG_FORMAT", "xml")], "JUDGE_RELAY_LOG_FORMAT must be text or json").await;
 }
 
 #[actix::test]

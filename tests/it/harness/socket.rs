@@ -22,6 +22,11 @@ impl Socket {
         self.0.write_all(text.as_bytes()).await.ok();
     }
 
+    /// Closes the sending side. To the server that looks like an orderly close, not like a reset.
+    pub async fn finish(&mut self) {
+        self.0.shutdown().await.unwrap();
+    }
+
     /// Reads until the text is complete or the server closes.
     pub async fn read_until(&mut self, is_complete: impl Fn(&str) -> bool) -> String {
         let mut bytes = Vec::with_capacity(1 << 16);

@@ -2,6 +2,7 @@
 
 pub(super) mod bodies;
 pub mod connections;
+pub(super) mod departures;
 pub mod live;
 pub(super) mod lookups;
 

@@ -1,24 +1,46 @@
-//! The log format: time with milliseconds and zone, level, module, message.
+//! The log format: time with milliseconds and zone, level, module, message; as text or as JSON.
 
 use std::io::Write;
 
+use crate::environment::{clean, from_process};
 use crate::visible;
+
+/// Chooses the format.
+pub const FORMAT_VARIABLE: &str = "JUDGE_RELAY_LOG_FORMAT";
+
+/// Whether a value of [`FORMAT_VARIABLE`] asks for JSON. The error follows the variable's name.
+pub fn is_json(format: &str) -> Result<bool, String> {
+    match format {
+        "" | "text" => Ok(false),
+        "json" => Ok(true),
+        other => Err(format!("must be text or json, not {other:?}")),
+    }
+}
 
 /// Starts logging to standard error. `RUST_LOG` replaces the default filter.
 pub fn start(default_filter: &str) {
-    let filter =
-        crate::environment::from_process("RUST_LOG").and_then(|filter| crate::environment::clean(&filter).ok());
+    let variable = |name| from_process(name).and_then(|value| clean(&value).ok()).filter(|value| !value.is_empty());
+    let format = is_json(&variable(FORMAT_VARIABLE).unwrap_or_default());
+    let as_json = format == Ok(true);
     let started = env_logger::Builder::new()
-        .parse_filters(&with_crates(filter.as_deref().filter(|filter| !filter.is_empty()).unwrap_or(default_filter)))
-        .format(|out, record| {
+        .parse_filters(&with_crates(variable("RUST_LOG").as_deref().unwrap_or(default_filter)))
+        .format(move |out, record| {
             let time = crate::clock::now().format("%Y-%m-%dT%H:%M:%S%.3fZ");
-            let message = visible::line(&record.args().to_string());
-            writeln!(out, "{time} {:5} {}: {message}", record.level(), record.target())
+            let (level, module, message) = (record.level(), record.target(), visible::line(&record.args().to_string()));
+            if as_json {
+                let [module, message] = [module, &message].map(serde_json::Value::from);
+                writeln!(out, r#"{{"time":"{time}","level":"{level}","module":{module},"message":{message}}}"#)
+            } else {
+                writeln!(out, "{time} {level:5} {module}: {message}")
+            }
         })
         .try_init();
     match started {
-        Ok(()) => escape_panics(),
+        Ok(()) => escape_panics(as_json),
         Err(_) => log::debug!("logging was started before"),
+    }
+    if let Err(problem) = format {
+        log::warn!("{FORMAT_VARIABLE} {problem}");
     }
 }
 
@@ -34,11 +56,11 @@ fn with_crates(filter: &str) -> String {
     all + pattern
 }
 
-/// A panic message can quote foreign text, which the default hook would print as it is.
-fn escape_panics() {
+/// A panic message can quote foreign text, which the default hook would print as it is. Nor does that hook write JSON.
+fn escape_panics(as_json: bool) {
     let default_hook = std::panic::take_hook();
     std::panic::set_hook(Box::new(move |panic| match panic.payload_as_str() {
-        Some(message) if visible::line(message) != message => log::error!("{panic}"),
+        Some(message) if as_json || visible::line(message) != message => log::error!("{panic}"),
         _ => default_hook(panic),
     }));
 }

@@ -38,6 +38,11 @@ pub fn write(root: &Path, at: DateTime<Utc>, lines: &[String]) -> anyhow::Result
     Ok(path)
 }
 
+/// Errors: [`write`] would fail, because `root` is missing or not writable. It leaves nothing behind.
+pub fn check_directory(root: &Path) -> std::io::Result<()> {
+    tempfile::tempfile_in(root).map(drop)
+}
+
 /// The lines of a file. Errors: also if they do not match the checksum in its name.
 pub fn read(path: &Path) -> anyhow::Result<String> {
     let file = File::open(path).with_context(|| format!("{} cannot be read", path.display()))?;

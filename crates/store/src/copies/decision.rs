@@ -2,7 +2,7 @@
 
 use chrono::{DateTime, Utc};
 use diesel::sql_types::{Array, Bool, Integer, Nullable, Text, Timestamptz, Uuid as SqlUuid};
-use diesel_async::{AsyncConnection, AsyncPgConnection, RunQueryDsl};
+use diesel_async::{AsyncConnection, AsyncPgConnection, RunQueryDsl, SimpleAsyncConnection};
 use judge_relay_protocol::SubmissionId;
 use judge_relay_protocol::callback_url::CallbackKeys;
 use sha2::{Digest, Sha256};
@@ -29,6 +29,14 @@ pub async fn admit(connection: &mut AsyncPgConnection, address: &str, keys: &Cal
     let marks: Vec<String> =
         keys.fingerprints().map(|key| format!("key {key}")).chain([format!("address {hash}")]).collect();
     Ok(statement::<Bool>(ADMIT).bind::<Array<Text>, _>(marks).get_result(connection).await?)
+}
+
+/// What [`admit`] would answer. Nothing is stored.
+pub async fn would_admit(connection: &mut AsyncPgConnection, address: &str, keys: &CallbackKeys) -> StoreResult<bool> {
+    connection.batch_execute("begin").await?;
+    let answer = admit(connection, address, keys).await;
+    connection.batch_execute("rollback").await?;
+    answer
 }
 
 /// Records for the status whether this replica waits for the decision.

@@ -11,7 +11,7 @@ use diesel_migrations::{EmbeddedMigrations, MigrationHarness, embed_migrations};
 
 use super::connect::ReadyConnection;
 use super::statement::statement;
-use super::{StoreError, StoreResult};
+use super::{StoreError, StoreResult, privileges};
 
 const MIGRATIONS: EmbeddedMigrations = embed_migrations!("../../migrations");
 
@@ -55,10 +55,11 @@ pub async fn run(url: &str) -> StoreResult<Vec<String>> {
 }
 
 /// Applies what is pending and returns the versions. Dropping the future closes the connection, which rolls the running migration back.
-pub async fn apply(session: ReadyConnection) -> StoreResult<Vec<String>> {
+pub async fn apply(mut session: ReadyConnection) -> StoreResult<Vec<String>> {
+    let advice = privileges::cannot_migrate(&mut session).await?.map(|why| format!("; {why}")).unwrap_or_default();
     let connection = session.connection;
     // The harness blocks its thread, which would stall a single-threaded actix runtime.
-    tokio::task::spawn_blocking(move || run_locked(Blocking::from(connection)))
+    tokio::task::spawn_blocking(move || run_locked(Blocking::from(connection), &advice))
         .await
         .map_err(|error| StoreError::Refused(format!("the migration task failed: {error}")))?
 }
@@ -81,12 +82,13 @@ fn run_pending(connection: &mut Blocking) -> diesel::migration::Result<Vec<Strin
     Ok(applied)
 }
 
-fn run_locked(mut connection: Blocking) -> StoreResult<Vec<String>> {
+/// `advice` follows the error of a failed migration.
+fn run_locked(mut connection: Blocking, advice: &str) -> StoreResult<Vec<String>> {
     for sql in [include_str!("settings.sql"), LOCK, LOCK_LIMIT] {
         connection.batch_execute(sql)?;
     }
     let applied = run_pending(&mut connection).map_err(|error| match connection.batch_execute(UNLOCK) {
-        Ok(()) => StoreError::Refused(format!("a migration failed: {error}")),
+        Ok(()) => StoreError::Refused(format!("a migration failed: {error}{advice}")),
         Err(_) => StoreError::Unavailable(format!("the connection was lost during a migration: {error}")),
     })?;
     if !applied.is_empty()

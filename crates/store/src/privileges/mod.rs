@@ -66,6 +66,24 @@ pub async fn wrong_rights(connection: &mut AsyncPgConnection, service: Option<&s
     Ok(unless_hidden(found)?.unwrap_or_default())
 }
 
+/// Why this connection's role cannot create our tables, and the commands that allow it. `None`: it can.
+pub async fn cannot_migrate(connection: &mut AsyncPgConnection) -> StoreResult<Option<String>> {
+    let found = statement::<(Text, Text, Nullable<Text>, Bool)>(include_str!("may_create.sql"))
+        .get_result::<(String, String, Option<String>, bool)>(connection)
+        .await;
+    let Some((role, database, schema, false)) = unless_hidden(found)? else { return Ok(None) };
+    let as_owner = format!("As the owner of the database {database}, run");
+    Ok(Some(match schema {
+        Some(schema) => format!(
+            "the role {role} may not create tables in the schema {schema}. {as_owner}: GRANT CREATE ON SCHEMA {schema} TO {role};"
+        ),
+        None => format!(
+            "the search path of the role {role} has no schema that it may use. {as_owner}: CREATE SCHEMA {role} AUTHORIZATION {role}; \
+             If the role has a search_path of its own, put that schema first"
+        ),
+    }))
+}
+
 /// A warning that ends with the commands to run, if ordinary roles may create objects in our schema. Such a role could add a
 /// function or an operator that our statements then run with our rights.
 pub async fn schema_warning(pool: &Pool) -> StoreResult<Option<String>> {

@@ -1,0 +1,61 @@
+//! `check`: options and output. The checks are in `app::check`.
+
+use std::process::ExitCode;
+
+use clap::Args;
+use judge_relay_base::environment::from_process;
+use judge_relay_base::telemetry::logging;
+use judge_relay_base::visible;
+use judge_relay_cli::out;
+use judge_relay_cli::output::{fail, print};
+use judge_relay_config::{Config, EXIT_CONFIGURATION};
+
+use super::serve::unknown_variables;
+use crate::app::check::{self, Finding, Findings, Outcome};
+
+pub(super) const HELP: &str =
+    "Reads the same environment variables as `serve`. It changes nothing in PostgreSQL and sends no job.
+
+Exit codes: 0 no check failed, even if there are warnings; 64 one failed.";
+
+#[derive(Args)]
+pub(super) struct CheckOptions {
+    /// Print the results as JSON.
+    #[arg(long)]
+    json: bool,
+}
+
+pub(super) fn check(options: &CheckOptions) -> ExitCode {
+    logging::start("error");
+    let mut findings = Findings::default();
+    findings.warn("variables", unknown_variables());
+    match Config::read(&from_process) {
+        Ok(config) => {
+            if let Err(error) = actix::System::new().block_on(check::run(config, &mut findings)) {
+                return fail(&format!("{error:#}"));
+            }
+        }
+        Err(problems) => {
+            for problem in problems {
+                findings.add("variables", Err(anyhow::anyhow!(problem)));
+            }
+        }
+    }
+    let is_ok = findings.0.iter().all(|finding| finding.outcome != Outcome::Failed);
+    if options.json {
+        print(&serde_json::json!({ "ok": is_ok, "checks": findings.0 }));
+    } else {
+        findings.0.iter().for_each(print_line);
+    }
+    if is_ok { ExitCode::SUCCESS } else { ExitCode::from(u8::try_from(EXIT_CONFIGURATION).unwrap_or(u8::MAX)) }
+}
+
+/// Not wrapped, so that the commands in a fix can be copied.
+fn print_line(Finding { check, outcome, message }: &Finding) {
+    let outcome = match outcome {
+        Outcome::Ok => "ok",
+        Outcome::Warning => "warning",
+        Outcome::Failed => "FAILED",
+    };
+    out!("{outcome:7}  {check:10}  {}", visible::line(message));
+}

@@ -1,0 +1,63 @@
+//! `health`: one request to `/readyz`, for an image that has no other HTTP client.
+
+use std::process::ExitCode;
+use std::time::Duration;
+
+use anyhow::{anyhow, ensure};
+use clap::Args;
+use judge_relay_base::environment::{clean, from_process};
+use judge_relay_base::visible;
+use judge_relay_cli::output::fail;
+use judge_relay_config::VARIABLES;
+
+const LIMIT: Duration = Duration::from_secs(3);
+const LISTEN: &str = "JUDGE_RELAY_LISTEN";
+
+#[derive(Args)]
+pub(super) struct HealthOptions {
+    /// An http:// URL that answers 2xx while all is well, such as the judger's /readyz [default: /readyz at JUDGE_RELAY_LISTEN].
+    #[arg(long)]
+    url: Option<String>,
+}
+
+pub(super) fn health(options: &HealthOptions) -> ExitCode {
+    let url = options.url.clone().unwrap_or_else(|| readyz_at(from_process(LISTEN)));
+    let asked = actix::System::new().block_on(async { tokio::time::timeout(LIMIT, ask(&url)).await });
+    match asked.unwrap_or_else(|_| Err(anyhow!("no answer within {LIMIT:?}"))) {
+        Ok(()) => ExitCode::SUCCESS,
+        Err(error) => fail(&visible::sanitised(&format!("{url}: {error}"))),
+    }
+}
+
+/// A server that listens on all addresses is asked on the loopback address.
+fn readyz_at(listen: Option<String>) -> String {
+    let listen = listen.and_then(|listen| clean(&listen).ok()).filter(|listen| !listen.is_empty());
+    let default = VARIABLES.iter().find(|variable| variable.name == LISTEN).and_then(|variable| variable.default);
+    let listen = listen.as_deref().or(default).unwrap_or_default();
+    match listen.rsplit_once(':') {
+        Some(("0.0.0.0", port)) => format!("http://127.0.0.1:{port}/readyz"),
+        Some(("[::]", port)) => format!("http://[::1]:{port}/readyz"),
+        _ => format!("http://{listen}/readyz"),
+    }
+}
+
+async fn ask(url: &str) -> anyhow::Result<()> {
+    let client = awc::Client::builder().disable_redirects().finish();
+    let mut response = client.get(url).send().await.map_err(|error| anyhow!("{error}"))?;
+    let body: serde_json::Value = response.json().await.unwrap_or_default();
+    let reasons = body.get("reasons").map(|reasons| format!(" {reasons}")).unwrap_or_default();
+    ensure!(response.status().is_success(), "{}{reasons}", response.status());
+    Ok(())
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn the_url_follows_the_address_that_the_service_listens_on() {
+        assert_eq!(readyz_at(None), "http://127.0.0.1:8080/readyz");
+        assert_eq!(readyz_at(Some("[::]:81\n".to_owned())), "http://[::1]:81/readyz");
+        assert_eq!(readyz_at(Some("10.0.0.0:82".to_owned())), "http://10.0.0.0:82/readyz");
+    }
+}
