@@ -207,7 +207,7 @@ async fn sandboxes(judger: &Controller) -> anyhow::Result<String> {
     let all = status.map_err(|why| anyhow!("{why}; a proxy must pass on all paths below HENG_BASE_URL"))?.sandboxes;
     let faults: Vec<String> =
         all.iter().filter_map(|sandbox| Some(format!("; {}: {}", sandbox.name, sandbox.fault.as_ref()?))).collect();
-    let summary = format!("{} of the judger's {} work{}", all.len() - faults.len(), all.len(), faults.concat());
-    ensure!(faults.len() < all.len(), "{summary}. Start one, or correct the judger's --sandbox");
+    let summary = format!("working: {} of {}{}", all.len() - faults.len(), all.len(), faults.concat());
+    ensure!(faults.len() < all.len(), "{summary}. Start a sandbox, or correct the judger's --sandbox");
     Ok(summary)
 }
