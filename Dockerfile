@@ -1,5 +1,5 @@
-# The image of `judge-relay serve`: the binary, its licences and the system's certificate authorities.
-# `serve` writes no file outside the optional archive, so it runs with a read-only root file system. `judger` needs a writable --work-dir.
+# The image of the service, the judger and the commands: the binary, its licences and the system's certificate authorities.
+# It runs with a read-only root file system. Only /tmp must be writable, for uploads and for the judger, and the optional archive.
 
 FROM rust:1.95-slim-bookworm AS build
 WORKDIR /build
@@ -12,7 +12,7 @@ COPY Cargo.toml Cargo.lock build.rs ./
 COPY migrations migrations
 COPY crates crates
 COPY src src
-# Without the demo, the drills and the benchmarks, which need servers that the image lacks.
+# Without the demo, the benchmarks and the drills on private stores, which need servers that the image lacks.
 RUN cargo build --profile dist --locked --no-default-features
 
 COPY scripts/licences scripts/
@@ -27,10 +27,25 @@ COPY --from=build /build/target/dist/judge-relay /usr/local/bin/judge-relay
 COPY LICENSE-APACHE LICENSE-MIT /usr/share/doc/judge-relay/
 COPY --from=build /build/THIRD-PARTY-NOTICES /usr/share/doc/judge-relay/
 
+# Docker gives a fresh volume the owner of the folder that it covers.
+RUN install -d -o 10001 -g 10001 /var/lib/judge-relay/archive
+
+# The commit and the repository's URL, if you pass them with --build-arg.
+ARG REVISION=""
+ARG SOURCE=""
+LABEL org.opencontainers.image.title="judge-relay" \
+      org.opencontainers.image.description="Gets the submissions of an online judge judged, and applies each verdict exactly once." \
+      org.opencontainers.image.licenses="MIT OR Apache-2.0" \
+      org.opencontainers.image.version="0.1.0" \
+      org.opencontainers.image.revision="$REVISION" \
+      org.opencontainers.image.source="$SOURCE"
+
 # A number, not a name: Kubernetes can then check runAsNonRoot.
 USER 10001:10001
 EXPOSE 8080
-# The first one begins the drain; see terminationGracePeriodSeconds in deploy/kubernetes.yaml.
+# Asks the service's /readyz. A container that runs the judger needs --url, as in compose.yaml.
+HEALTHCHECK --interval=10s --timeout=5s --start-period=60s CMD ["judge-relay", "health"]
+# It begins the drain, which takes up to JUDGE_RELAY_DRAIN_MS.
 STOPSIGNAL SIGTERM
 ENTRYPOINT ["judge-relay"]
 CMD ["serve"]

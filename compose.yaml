@@ -1,0 +1,89 @@
+# judge-relay on one machine, with its stores, the judger and a go-judge sandbox. docs/deployment.md has the steps.
+# The secrets come from the file .env. Use letters and digits only, because the passwords are put into URLs.
+name: judge-relay
+
+x-judge-relay: &judge-relay
+  image: judge-relay:0.1.0
+  pull_policy: never
+  restart: unless-stopped
+  read_only: true
+  cap_drop: [ALL]
+  security_opt: ["no-new-privileges:true"]
+  # Longer than the drain.
+  stop_grace_period: 35s
+
+services:
+  relay:
+    <<: *judge-relay
+    build: .
+    environment:
+      DATABASE_URL: postgres://judge_relay:${POSTGRES_PASSWORD:?set it in .env}@postgres/judge_relay
+      REDIS_URL: redis://redis/0
+      HENG_BASE_URL: http://judger:8180/c/v1
+      HENG_AK: judge-relay
+      HENG_SK: ${HENG_SK:?set it in .env}
+      # The host of callbacks needs a dot, hence the alias below.
+      BASE_URL: http://relay.internal:8080
+      JUDGE_RELAY_CALLBACK_KEYS: k1:${CALLBACK_KEY:?set it in .env}
+      JUDGE_RELAY_ADMIN_TOKEN: ${JUDGE_RELAY_ADMIN_TOKEN:?set it in .env}
+    # Plain HTTP, with /metrics open to all: put a proxy in front before you publish it further.
+    ports: ["127.0.0.1:8080:8080"]
+    networks:
+      default: { aliases: [relay.internal] }
+      stores: {}
+    volumes: ["uploads:/tmp"]
+    depends_on: [postgres, redis, judger]
+
+  judger:
+    <<: *judge-relay
+    command: [judger, --listen, "0.0.0.0:8180", --sandbox, "http://sandbox:5050", --slots, "${SLOTS:-2}"]
+    environment:
+      HENG_AK: judge-relay
+      HENG_SK: ${HENG_SK:?set it in .env}
+      JUDGER_SANDBOX_TOKEN: ${JUDGER_SANDBOX_TOKEN:?set it in .env}
+    healthcheck:
+      test: [CMD, judge-relay, health, --url, "http://127.0.0.1:8180/readyz"]
+    networks: [default, sandbox]
+    volumes: ["judger:/tmp"]
+    depends_on: [sandbox]
+
+  sandbox:
+    image: judge-relay-sandbox:0.1.0
+    pull_policy: never
+    build: deploy/go-judge
+    restart: unless-stopped
+    # It makes namespaces and cgroups for the programs.
+    privileged: true
+    shm_size: 1g
+    # Its log would show the token. Remove -silent only to find out why it does not start.
+    command: [-http-addr, ":5050", -parallelism, "${SLOTS:-2}", -file-timeout, 30m, -no-fallback, -silent]
+    environment:
+      ES_AUTH_TOKEN: ${JUDGER_SANDBOX_TOKEN:?set it in .env}
+    networks: [sandbox]
+
+  postgres:
+    image: postgres:17-bookworm
+    restart: unless-stopped
+    command: [postgres, -c, min_wal_size=1GB]
+    shm_size: 256m
+    environment:
+      POSTGRES_USER: judge_relay
+      POSTGRES_PASSWORD: ${POSTGRES_PASSWORD:?set it in .env}
+    networks: [stores]
+    volumes: ["postgres:/var/lib/postgresql/data"]
+
+  # Its data may be lost, so it keeps none.
+  redis:
+    image: redis:7.4-bookworm
+    restart: unless-stopped
+    command: [redis-server, --save, ""]
+    networks: [stores]
+
+networks:
+  stores: { internal: true }
+  sandbox: { internal: true }
+
+volumes:
+  postgres:
+  uploads:
+  judger:

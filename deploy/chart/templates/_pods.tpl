@@ -1,0 +1,93 @@
+{{/* What the chart's objects share. A definition with several arguments takes them as a dict, with the chart's context as "root". */}}
+
+{{/* The name of the service's objects. Those of the other parts have a suffix, for which this leaves room. */}}
+{{- define "judge-relay.name" -}}
+{{ ternary .Release.Name (print .Release.Name "-judge-relay") (contains "judge-relay" .Release.Name) | trunc 52 | trimSuffix "-" }}
+{{- end }}
+
+{{/* root, name. Selectors use only the first label. */}}
+{{- define "judge-relay.labels" -}}
+app.kubernetes.io/name: {{ .name }}
+app.kubernetes.io/instance: {{ .root.Release.Name | quote }}
+app.kubernetes.io/part-of: judge-relay
+{{- end }}
+
+{{/* root, name; optionally more labels. No object names its namespace, so that the plain manifest works in any. */}}
+{{- define "judge-relay.metadata" -}}
+metadata:
+  name: {{ .name }}
+  labels:
+    {{- include "judge-relay.labels" . | nindent 4 }}
+    {{- with .labels }}{{ toYaml . | nindent 4 }}{{ end }}
+{{- end }}
+
+{{/* root, user; placement is the part of the values with nodeSelector and tolerations. */}}
+{{- define "judge-relay.pod" -}}
+automountServiceAccountToken: false
+enableServiceLinks: false
+{{- if .user }}
+securityContext:
+  runAsNonRoot: true
+  runAsUser: {{ .user }}
+  runAsGroup: {{ .user }}
+  # Makes a fresh volume writable.
+  fsGroup: {{ .user }}
+  fsGroupChangePolicy: OnRootMismatch
+  seccompProfile: { type: RuntimeDefault }
+{{- end }}
+{{- with .root.Values.imagePullSecrets }}
+imagePullSecrets:
+  {{- range . }}
+  - name: {{ quote . }}
+  {{- end }}
+{{- end }}
+{{- range $field, $value := pick (.placement | default .root.Values) "nodeSelector" "tolerations" }}
+{{- if $value }}
+{{ $field }}: {{ toJson $value }}
+{{- end }}
+{{- end }}
+{{- end }}
+
+{{/* root; image, by default the service's. */}}
+{{- define "judge-relay.container" -}}
+image: {{ .image | default .root.Values.image | quote }}
+imagePullPolicy: {{ .root.Values.imagePullPolicy }}
+securityContext:
+  allowPrivilegeEscalation: false
+  readOnlyRootFilesystem: true
+  capabilities: { drop: [ALL] }
+{{- end }}
+
+{{/* For the small containers of the drill and the trial. */}}
+{{- define "judge-relay.smallResources" -}}
+resources:
+  requests: { cpu: 50m, memory: 64Mi }
+  limits: { memory: 1Gi }
+{{- end }}
+
+{{/* root, name, port, portName; optionally isHeadless. */}}
+{{- define "judge-relay.innerService" -}}
+apiVersion: v1
+kind: Service
+{{ include "judge-relay.metadata" . }}
+spec:
+  {{- if .isHeadless }}
+  clusterIP: None
+  {{- end }}
+  selector: { app.kubernetes.io/name: {{ .name }} }
+  ports:
+    - { name: {{ .portName }}, port: {{ .port }} }
+{{- end }}
+
+{{/* root, args: the spec of a pod that runs the drill. */}}
+{{- define "judge-relay.drill" -}}
+restartPolicy: Never
+{{ include "judge-relay.pod" (dict "root" .root "user" 10001) }}
+containers:
+  - name: drill
+    {{- include "judge-relay.container" . | nindent 4 }}
+    args: {{ concat (list "drill" "installation" "--url" (printf "http://%s:8080" (include "judge-relay.name" .root))) .args | toJson }}
+    env:
+      {{- include "judge-relay.secretEnv" (dict "root" .root "variables" (list "JUDGE_RELAY_ADMIN_TOKEN")) | trim | nindent 6 }}
+    {{- include "judge-relay.smallResources" . | nindent 4 }}
+{{- end }}

@@ -1,0 +1,74 @@
+{{/* How variables and secrets reach the containers. */}}
+
+{{/* Entries of `env` from a dict. toJson keeps a large number from becoming 1e+06. */}}
+{{- define "judge-relay.env" }}
+{{- range $variable, $value := . }}
+- { name: {{ $variable }}, value: {{ ternary $value (toJson $value) (kindIs "string" $value) | quote }} }
+{{- end }}
+{{- end }}
+
+{{/* root, variable: the Secret and the key that hold it, as JSON. */}}
+{{- define "judge-relay.secretKey" }}
+{{- $values := .root.Values }}
+{{- if hasKey $values.secretKeys .variable }}
+{{- get $values.secretKeys .variable | toJson }}
+{{- else if or (hasKey $values.secrets .variable) $values.trial.enabled }}
+{{- dict "name" (include "judge-relay.name" .root) "key" .variable | toJson }}
+{{- else if $values.existingSecret }}
+{{- dict "name" $values.existingSecret "key" .variable | toJson }}
+{{- else }}
+{{- fail (printf "%s is missing. Set secrets.%[1]s or secretKeys.%[1]s, or name a Secret that has it in existingSecret. For a trial, use values-trial.yaml." .variable) }}
+{{- end }}
+{{- end }}
+
+{{/* root, variables: entries of `env` for a container that must get only these secrets. */}}
+{{- define "judge-relay.secretEnv" }}
+{{- range .variables }}
+- name: {{ . }}
+  valueFrom: { secretKeyRef: {{ include "judge-relay.secretKey" (dict "root" $.root "variable" .) }} }
+{{- end }}
+{{- end }}
+
+{{/* root, variables: changes with their values. As a pod's annotation, it makes `helm upgrade` replace the pod. */}}
+{{- define "judge-relay.checksum" }}
+{{- $contents := list }}
+{{- range .variables }}
+{{- $source := include "judge-relay.secretKey" (dict "root" $.root "variable" .) | fromJson }}
+{{- $contents = append $contents (get $.root.Values.secrets .) }}
+{{- if ne $source.name (include "judge-relay.name" $.root) | or (not (include "judge-relay.hasSecret" $.root)) }}
+{{- $contents = append $contents (lookup "v1" "Secret" $.root.Release.Namespace $source.name | dig "data" $source.key "") }}
+{{- end }}
+{{- end }}
+{{- toJson $contents | sha256sum }}
+{{- end }}
+
+{{/* Not empty if the chart makes a Secret. */}}
+{{- define "judge-relay.hasSecret" }}
+{{- if or .Values.secrets .Values.trial.enabled }}yes{{ end }}
+{{- end }}
+
+{{/* The variables that the chart sets for the service, as YAML. A judge may need the dot in BASE_URL. */}}
+{{- define "judge-relay.ownVariables" }}
+{{- $name := include "judge-relay.name" . }}
+JUDGE_RELAY_LISTEN: 0.0.0.0:8080
+JUDGE_RELAY_DATABASE_CONNECTIONS: {{ int .Values.database.connectionsPerReplica }}
+{{- if or .Values.trial.enabled (not (hasKey (merge dict .Values.env .Values.secrets .Values.secretKeys) "BASE_URL")) }}
+BASE_URL: http://{{ $name }}.$(POD_NAMESPACE).svc:8080
+{{- end }}
+{{- if .Values.judger.enabled }}
+HENG_BASE_URL: http://{{ $name }}-judger:8180/c/v1
+{{- else if .Values.trial.enabled }}
+HENG_BASE_URL: http://{{ $name }}-controller:8080/c/v1
+{{- end }}
+{{- if .Values.trial.enabled }}
+DATABASE_URL: postgres://judge_relay:$(POSTGRES_PASSWORD)@{{ $name }}-postgres/judge_relay
+REDIS_URL: redis://:$(REDIS_PASSWORD)@{{ $name }}-redis/0
+{{- end }}
+{{- if .Values.archive.enabled }}
+JUDGE_RELAY_ARCHIVE_DIRECTORY: /var/lib/judge-relay/archive
+{{- end }}
+{{- $caVariables := dict "database" "JUDGE_RELAY_DATABASE_CA_FILE" "redis" "JUDGE_RELAY_REDIS_CA_FILE" "controller" "HENG_CA_FILE" "webhooks" "JUDGE_RELAY_WEBHOOK_CA_FILE" }}
+{{- range $peer, $_ := .Values.caFiles }}
+{{ get $caVariables $peer }}: /etc/judge-relay/ca/{{ $peer }}.pem
+{{- end }}
+{{- end }}

@@ -1,0 +1,33 @@
+{{- /* Rules between values, which values.schema.json cannot explain. This file makes no object. */}}
+{{- $values := .Values }}
+{{- $own := include "judge-relay.ownVariables" . | fromYaml }}
+{{- $given := merge dict $values.env $values.secrets $values.secretKeys }}
+
+{{- range $variable, $_ := $own }}
+{{- if hasKey $given $variable }}
+{{- fail (printf "%s must not be in env, secrets or secretKeys: the chart sets it, from the values database, archive, caFiles, judger or trial. Remove it." $variable) }}
+{{- end }}
+{{- end }}
+
+{{- if and $values.trial.enabled (or $values.existingSecret $values.secretKeys) }}
+{{- fail "A trial has its own stores and secrets. Remove existingSecret and secretKeys, or trial.enabled." }}
+{{- end }}
+{{- if and $values.secrets (eq $values.existingSecret (include "judge-relay.name" .)) }}
+{{- fail (printf "existingSecret is %s, the name of the Secret that the chart makes for `secrets`. Move those into it, or rename it." $values.existingSecret) }}
+{{- end }}
+
+{{- if not (or $values.existingSecret (hasKey $own "HENG_BASE_URL") (hasKey $given "HENG_BASE_URL")) }}
+{{- fail "There is no judge. Set judger.enabled=true, or env.HENG_BASE_URL for one that runs elsewhere. For a trial, use values-trial.yaml." }}
+{{- end }}
+{{- range list "DATABASE_URL" "REDIS_URL" "HENG_AK" "HENG_SK" "JUDGE_RELAY_CALLBACK_KEYS" }}
+{{- if not (hasKey $given .) }}
+{{- $_ := include "judge-relay.secretKey" (dict "root" $ "variable" .) }}
+{{- end }}
+{{- end }}
+
+{{- /* During a rollout, one pod starts while another still drains. */}}
+{{- $each := int $values.database.connectionsPerReplica }}
+{{- $needed := add $values.replicas 2 | mul $each | add 3 }}
+{{- if gt $needed (int64 $values.database.connectionBudget) }}
+{{- fail (printf "database.connectionBudget is %d, but PostgreSQL must allow %d connections: %d for each of %d replicas and of 2 more pods during a rollout, and 3 for a command. Lower replicas or database.connectionsPerReplica, or raise max_connections and the budget." (int $values.database.connectionBudget) $needed $each (int $values.replicas)) }}
+{{- end }}

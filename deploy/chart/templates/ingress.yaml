@@ -1,0 +1,33 @@
+{{- if .Values.ingress.enabled }}
+{{- $name := include "judge-relay.name" . }}
+{{- $ingress := .Values.ingress }}
+{{- $host := required "ingress.host is missing. Set it to the host name under which clients reach the service." $ingress.host }}
+{{- /* Some controllers refuse a dot in the path of another type. */}}
+{{- $paths := dict "/v1" "Prefix" "/dashboard" "Prefix" "/openapi.json" "ImplementationSpecific" }}
+{{- if $ingress.callbacks }}
+{{- $_ := set $paths "/heng" "Prefix" }}
+{{- end }}
+apiVersion: networking.k8s.io/v1
+kind: Ingress
+{{ include "judge-relay.metadata" (dict "root" . "name" $name) }}
+  {{- with $ingress.annotations }}
+  annotations: {{ toJson . }}
+  {{- end }}
+spec:
+  {{- with $ingress.className }}
+  ingressClassName: {{ quote . }}
+  {{- end }}
+  {{- with $ingress.tlsSecret }}
+  tls:
+    - { hosts: [{{ quote $host }}], secretName: {{ quote . }} }
+  {{- end }}
+  rules:
+    - host: {{ quote $host }}
+      http:
+        paths:
+          {{- range $path, $type := $paths }}
+          - path: {{ $path }}
+            pathType: {{ $type }}
+            backend: { service: { name: {{ $name }}, port: { name: http } } }
+          {{- end }}
+{{- end }}

@@ -1,0 +1,69 @@
+{{- if .Values.judger.enabled }}
+{{- $judger := .Values.judger }}
+{{- $name := print (include "judge-relay.name" .) "-judger" }}
+{{- $this := dict "root" . "name" $name }}
+{{- $secrets := dict "root" . "variables" (list "HENG_AK" "HENG_SK" "JUDGER_SANDBOX_TOKEN") }}
+{{- $own := dict "JUDGER_LISTEN" "0.0.0.0:8180" "JUDGER_SLOTS" .Values.sandbox.slots "JUDGER_SANDBOX" (printf "http://%s-sandbox:5050" (include "judge-relay.name" .)) }}
+{{- range $variable, $_ := $judger.files }}
+{{- $_ := set $own $variable (print "/etc/judger/" $variable) }}
+{{- end }}
+{{- range $variable, $_ := $own }}
+{{- if hasKey $judger.env $variable }}
+{{- fail (printf "judger.env.%s is set by the chart, from the values sandbox or judger.files. Remove it." $variable) }}
+{{- end }}
+{{- end }}
+apiVersion: apps/v1
+kind: Deployment
+{{ include "judge-relay.metadata" $this }}
+spec:
+  # Two judgers must not share a sandbox. After a restart, the service sends the lost jobs again.
+  replicas: 1
+  strategy: { type: Recreate }
+  selector:
+    matchLabels: { app.kubernetes.io/name: {{ $name }} }
+  template:
+    metadata:
+      labels:
+        {{- include "judge-relay.labels" $this | nindent 8 }}
+      annotations:
+        prometheus.io/scrape: "true"
+        prometheus.io/port: "8180"
+        checksum/secrets: {{ include "judge-relay.checksum" $secrets | quote }}
+        checksum/files: {{ toJson $judger.files | sha256sum | quote }}
+    spec:
+      {{- include "judge-relay.pod" (dict "root" . "user" 10001 "placement" $judger) | nindent 6 }}
+      terminationGracePeriodSeconds: {{ div ($judger.env.JUDGER_DRAIN_MS | default 25000) 1000 | add 10 }}
+      containers:
+        - name: judger
+          {{- include "judge-relay.container" (dict "root" . "image" $judger.image) | nindent 10 }}
+          args: [judger]
+          env:
+            {{- include "judge-relay.secretEnv" $secrets | trim | nindent 12 }}
+            {{- include "judge-relay.env" (merge $own $judger.env) | trim | nindent 12 }}
+          ports:
+            - { name: http, containerPort: 8180 }
+          resources:
+            {{- toYaml $judger.resources | nindent 12 }}
+          volumeMounts:
+            - { name: work, mountPath: /tmp }
+            - { name: files, mountPath: /etc/judger }
+          terminationMessagePolicy: FallbackToLogsOnError
+          # Not /readyz: while no sandbox works, the service must still reach the judger to report why.
+          readinessProbe:
+            httpGet: { path: /healthz, port: http }
+            periodSeconds: 3
+            timeoutSeconds: 2
+          livenessProbe:
+            httpGet: { path: /healthz, port: http }
+            timeoutSeconds: 5
+      volumes:
+        - { name: work, emptyDir: { sizeLimit: {{ $judger.workSize }} } }
+        - { name: files, configMap: { name: {{ $name }} } }
+---
+apiVersion: v1
+kind: ConfigMap
+{{ include "judge-relay.metadata" $this }}
+data: {{ toJson $judger.files }}
+---
+{{ include "judge-relay.innerService" (merge (dict "port" 8180 "portName" "http") $this) }}
+{{- end }}

@@ -1,0 +1,32 @@
+{{- if .Values.networkPolicy.enabled }}
+{{- $name := include "judge-relay.name" . }}
+{{- $policy := .Values.networkPolicy }}
+{{- /* For each part, by the suffix of its name: the parts that call it, and the peers. */}}
+{{- $callers := dict "" (list "" "-judger" "-controller" "-drill") }}
+{{- $peers := dict "" (concat $policy.clients $policy.monitoring) "-judger" $policy.monitoring }}
+{{- if .Values.judger.enabled }}
+{{- $callers = merge $callers (dict "-judger" (list "") "-sandbox" (list "-judger")) }}
+{{- else if .Values.trial.enabled }}
+{{- $callers = set $callers "-controller" (list "") }}
+{{- end }}
+{{- if .Values.trial.enabled }}
+{{- $callers = merge $callers (dict "-postgres" (list "") "-redis" (list "")) }}
+{{- end }}
+{{- range $part, $parts := $callers }}
+---
+apiVersion: networking.k8s.io/v1
+kind: NetworkPolicy
+{{ include "judge-relay.metadata" (dict "root" $ "name" (print $name $part)) }}
+spec:
+  podSelector:
+    matchLabels: { app.kubernetes.io/name: {{ $name }}{{ $part }} }
+  {{- /* A sandbox needs no connection of its own, so it gets none. */}}
+  policyTypes: [Ingress{{ if eq $part "-sandbox" }}, Egress{{ end }}]
+  ingress:
+    - from:
+        {{- range $parts }}
+        - podSelector: { matchLabels: { app.kubernetes.io/name: {{ $name }}{{ . }} } }
+        {{- end }}
+        {{- with get $peers $part }}{{ toYaml . | nindent 8 }}{{ end }}
+{{- end }}
+{{- end }}

@@ -1,0 +1,12 @@
+# A trial on an empty cluster: it needs no stores, judge, secrets or volumes, and `helm install` ends with the first verdict.
+trial:
+  enabled: true
+database:
+  connectionBudget: 197
+resources:
+  requests: { cpu: 100m, memory: 128Mi }
+# In case you add judger.enabled=true.
+sandbox:
+  replicas: 1
+  resources:
+    requests: { cpu: 250m, memory: 512Mi }

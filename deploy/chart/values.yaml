@@ -1,0 +1,135 @@
+# docs/kubernetes.md explains the installation, and docs/configuration.md the variables.
+
+# Built from the Dockerfile and pushed to your registry.
+image: judge-relay:0.1.0
+imagePullPolicy: IfNotPresent
+# Names of Secrets.
+imagePullSecrets: []
+
+replicas: 2
+
+# Variables of the service that are not secret, such as HENG_BASE_URL. BASE_URL is the chart's Service unless you set it here.
+env: {}
+
+# Secret variables have three sources. If several have a variable, the last one counts.
+# The name of a Secret whose keys are variables.
+existingSecret: ""
+# Variables for which the chart makes a Secret.
+secrets: {}
+# Single keys of other Secrets, such as DATABASE_URL: {name: postgres-app, key: uri}
+secretKeys: {}
+
+# Certificate authorities for database, redis, controller and webhooks, each from a secret or a configMap, such as
+# database: {secret: postgres-ca, key: ca.crt}
+caFiles: {}
+
+database:
+  connectionsPerReplica: 20
+  # The connections that PostgreSQL has for this installation; 97 with its defaults. The chart refuses replicas that do not fit.
+  connectionBudget: 97
+
+# A processor limit would only add latency when a contest begins.
+resources:
+  requests: { cpu: 250m, memory: 256Mi }
+  # The sum in docs/performance.md#memory.
+  limits: { memory: 1841Mi }
+
+# Each replica's temporary folder, which holds uploads while they are checked.
+uploads:
+  size: 4Gi
+
+archive:
+  enabled: false
+  # Without it the chart makes a claim, which stays after `helm uninstall`.
+  existingClaim: ""
+  size: 10Gi
+  storageClass: ""
+  # All replicas mount the volume, so ReadWriteOnce works only on a single node.
+  accessMode: ReadWriteMany
+
+# For client certificates, for example.
+extraVolumes: []
+extraVolumeMounts: []
+podAnnotations: {}
+nodeSelector: {}
+tolerations: []
+
+service:
+  type: ClusterIP
+  annotations: {}
+
+# Exposes the API and the dashboard, but not /metrics.
+ingress:
+  enabled: false
+  host: ""
+  className: ""
+  tlsSecret: ""
+  annotations: {}
+  # Also /heng, for a judge outside the cluster. Set env.BASE_URL too.
+  callbacks: false
+
+# Both need the Prometheus Operator. The labels are those by which your Prometheus selects them.
+serviceMonitor:
+  enabled: false
+  labels: {}
+prometheusRule:
+  enabled: false
+  labels: {}
+
+# Admits only the connections between the chart's pods, and those from these peers, such as
+# - namespaceSelector: {matchLabels: {kubernetes.io/metadata.name: ingress}}
+networkPolicy:
+  enabled: false
+  # To the service: your back end, the ingress controller, heng-controller.
+  clients: []
+  # To the service and the judger: Prometheus.
+  monitoring: []
+
+# `judge-relay judger` with go-judge sandboxes, in place of heng-controller.
+judger:
+  enabled: false
+  # By default `image`. With its own, an upgrade of the service does not restart the judger.
+  image: ""
+  # Its flags as variables, such as JUDGER_ONLY_LANGUAGES; see docs/judges.md.
+  env: {}
+  # The contents of the files that JUDGER_LANGUAGES, JUDGER_TESTLIB and JUDGER_CA_FILE name, by variable.
+  files: {}
+  # For the cache of downloads, and the files of running jobs beyond it.
+  workSize: 8Gi
+  # Each slot may hold a case's output and expected output.
+  resources:
+    requests: { cpu: 100m, memory: 256Mi }
+    limits: { memory: 2Gi }
+  nodeSelector: {}
+  tolerations: []
+
+# The judger's sandboxes. They are privileged and run your users' programs, so give them nodes of their own.
+sandbox:
+  # Built from deploy/go-judge.
+  image: judge-relay-sandbox:0.1.0
+  replicas: 2
+  # Jobs at once in each.
+  slots: 2
+  # go-judge's flags as variables. Its log would show its token; turn the log on only to find out why it does not start.
+  env: { ES_SILENT: true }
+  # go-judge's file cache, which counts as memory.
+  cacheSize: 1Gi
+  # A core for each slot keeps times comparable. Memory: the cache, and for each slot the largest limit of a request plus 256 MiB.
+  resources:
+    requests: { cpu: 2, memory: 4Gi }
+    limits: { memory: 4Gi }
+  nodeSelector: {}
+  tolerations: []
+
+# `helm test` runs `judge-relay drill installation` with these further arguments.
+drill:
+  args: []
+
+# Adds PostgreSQL, Redis and, without the judger, a controller that only imitates judging. Makes up the secrets.
+# The data ends with PostgreSQL's pod.
+trial:
+  enabled: false
+  postgresImage: postgres:17-bookworm
+  redisImage: redis:7.4-bookworm
+  # By default `image`.
+  controllerImage: ""
