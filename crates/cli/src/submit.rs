@@ -10,6 +10,7 @@ use judge_relay_operations::submissions::body::read_submission;
 use judge_relay_operations::submissions::current_status::current_status;
 use judge_relay_operations::submissions::submit::{self, Receipt};
 use judge_relay_operations::{InvalidField, OperationError, Outcome, Session, lanes};
+use judge_relay_protocol::problem::language_of_extension;
 use judge_relay_protocol::submission::State;
 use judge_relay_store::live_status;
 use judge_relay_store::reports::{self, Journey};
@@ -63,15 +64,7 @@ fn parse_option(text: &str) -> Result<(String, Value), &'static str> {
 
 fn language_of(file: &Path) -> Option<&'static str> {
     let extension = file.extension()?.to_str()?;
-    match &*extension.to_ascii_lowercase() {
-        "c" if extension == "c" => Some("c"),
-        "c" | "cc" | "cpp" | "cxx" | "c++" => Some("cpp"),
-        "java" => Some("java"),
-        "py" => Some("python"),
-        "rs" => Some("rust"),
-        "txt" => Some("plaintext"),
-        _ => None,
-    }
+    language_of_extension(extension).or(extension.eq_ignore_ascii_case("txt").then_some("plaintext"))
 }
 
 /// The name of the file, if the source declares a class of that name.

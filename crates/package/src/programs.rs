@@ -5,7 +5,7 @@ use std::fs::File;
 use std::io::Read;
 use std::path::Path;
 
-use judge_relay_protocol::problem::Program;
+use judge_relay_protocol::problem::{Program, language_of_extension};
 use serde_json::Value;
 
 use crate::spool::Spool;
@@ -22,17 +22,7 @@ pub type Options = BTreeMap<String, Value>;
 
 /// The language of a file, if the judger has it built in.
 pub fn language_of(path: &str) -> Option<&'static str> {
-    match split_extension(path).1 {
-        "C" => Some("cpp"),
-        extension => match extension.to_ascii_lowercase().as_str() {
-            "c" => Some("c"),
-            "cc" | "cpp" | "cxx" | "c++" => Some("cpp"),
-            "java" => Some("java"),
-            "py" | "py3" => Some("python"),
-            "rs" => Some("rust"),
-            _ => None,
-        },
-    }
+    language_of_extension(split_extension(path).1)
 }
 
 /// The options with which the source runs, or why it cannot. ICPC packages expect newer standards than heng's defaults.

@@ -76,6 +76,18 @@ pub fn canonical_language(name: &str) -> String {
     .to_owned()
 }
 
+/// The language of a source file, if the judger has it built in.
+pub fn language_of_extension(extension: &str) -> Option<&'static str> {
+    match extension.to_ascii_lowercase().as_str() {
+        "c" if extension == "c" => Some("c"),
+        "c" | "cc" | "cpp" | "cxx" | "c++" => Some("cpp"),
+        "java" => Some("java"),
+        "py" | "py3" => Some("python"),
+        "rs" => Some("rust"),
+        _ => None,
+    }
+}
+
 /// The limits of the user's program for one case.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
