@@ -96,7 +96,7 @@ spec:
             - { name: http, containerPort: 8080 }
           resources:
             limits:
-              memory: 1841Mi
+              memory: 2097Mi
             requests:
               cpu: 250m
               memory: 256Mi

@@ -32,7 +32,7 @@ database:
 resources:
   requests: { cpu: 250m, memory: 256Mi }
   # The sum in docs/performance.md#memory.
-  limits: { memory: 1841Mi }
+  limits: { memory: 2097Mi }
 
 # Each replica's temporary folder, which holds uploads while they are checked.
 uploads:
