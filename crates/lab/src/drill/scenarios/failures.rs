@@ -13,6 +13,8 @@ use crate::drill::oracle::whose;
 
 /// Normal submissions beside the failing ones.
 const NORMAL: usize = 12;
+/// The most that follow them, one each second.
+const KEEP_JUDGING_MAX: usize = 240;
 /// The default of `JUDGE_RELAY_ATTEMPTS_MAX`.
 const BUDGET: f64 = 5.0;
 /// One second more than the default of `JUDGE_RELAY_CONTROLLER_TIMEOUT_MS`.
@@ -63,8 +65,22 @@ async fn beside_normal(env: &Environment<'_>, failing: &[Value]) -> anyhow::Resu
         last_start = last_start.max(env.until_started(&id).await?);
     }
     env.figure("longest time from commit to start of a normal submission", seconds(committed, last_start), "s");
-    env.settle(NORMAL, count).await?;
+    let later = if failing.len() > 1 { keep_judging(env, count).await? } else { 0 };
+    env.settle(NORMAL + later, count).await?;
     Ok((ids, last_start))
+}
+
+/// Submits a normal submission each second until so many others are parked, and returns how many it took. Without any verdict, failures of
+/// several problems cannot be told from broken judgers.
+async fn keep_judging(env: &Environment<'_>, parked: usize) -> anyhow::Result<usize> {
+    for submitted in 0..KEEP_JUDGING_MAX {
+        if env.progress().await.is_some_and(|progress| progress.parked >= parked as i64) {
+            return Ok(submitted);
+        }
+        env.submit_single().await?;
+        tokio::time::sleep(Duration::from_secs(1)).await;
+    }
+    Ok(KEEP_JUDGING_MAX)
 }
 
 /// The controller answers some requests with 500 every time.
