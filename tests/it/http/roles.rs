@@ -42,6 +42,9 @@ const ADDRESSES: &[(&str, &str, Role, &str)] = &[
     ("POST", "/v1/admin/rejudge-batches/{id}:apply", Role::Operator, "rejudge apply"),
     ("GET", "/v1/admin/rejudge-batches/{id}/differences", Role::Viewer, "rejudge diff"),
     ("GET", "/v1/admin/rejudge-batches/{id}", Role::Viewer, "rejudge show"),
+    ("GET", "/v1/admin/problems", Role::Viewer, "problems list"),
+    ("GET", "/v1/admin/problems/{problem_id}", Role::Viewer, "problems show"),
+    ("PUT", "/v1/admin/problems/{problem_id}", Role::Operator, "problems upload"),
     ("POST", "/v1/admin/event-replays", Role::Operator, "events replay"),
     ("GET", "/v1/admin/event-replays", Role::Viewer, "events list"),
     ("POST", "/v1/admin/event-replays/{id}:cancel", Role::Operator, "events cancel"),
@@ -115,7 +118,8 @@ fn every_address_for_operators_has_its_command() {
 
 /// These names do not exist, so an authorised call changes nothing.
 fn filled(path: &str) -> String {
-    path.replace("{id}", "01890000-0000-7000-8000-000000000000").replace("{name}", "nobody")
+    let path = path.replace("{id}", "01890000-0000-7000-8000-000000000000");
+    path.replace("{name}", "nobody").replace("{problem_id}", "nobody")
 }
 
 #[actix::test]

@@ -328,6 +328,7 @@ pub fn unknown_lane(lanes: &[String]) -> String {
 fn request(fields: &mut Fields<'_>) -> Option<(String, String, [u32; 3])> {
     let short = short_form::FIELDS.into_iter().find(|name| fields.raw(name).is_some());
     match (fields.raw("request"), short) {
+        (None, None) if fields.is_null("request") => fields.report("request", "must be given"),
         (None, None) => fields.report("request", "must be given, or else language and source for an uploaded problem"),
         (Some(_), Some(name)) => fields.report(name, "must be left out beside request; send one form or the other"),
         // The store takes the figures from the problem's version.
