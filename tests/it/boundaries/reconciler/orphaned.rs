@@ -155,6 +155,8 @@ fn a_pass_that_is_cut_anywhere_or_runs_twice_at_once_makes_it_due_once() {
             delete_stream(relay, "judge:default").await;
             let passes = async { tokio::join!(pass(relay.engine()), pass(relay.engine())) };
             let done = polled(passes, polls).await;
+            // A pass skips what is locked, and a cut one keeps its locks until PostgreSQL has seen its connection close.
+            relay.database.execute(&format!("select from submissions where id = '{}' for update", id.0)).await;
             relay.reconcile().await;
             let intents = format!("{CAUSES} and aggregate_id = '{}' order by aggregate_sequence", id.0);
             assert_eq!(relay.database.rows(&intents).await, ["1 submit", "2 loss"], "{polls}");
