@@ -84,8 +84,9 @@ async function act(form, button) {
   const { done, refused } = await execute(form, body);
   typedReasons.delete(form);
   if (form.dataset.reveal) await revealSecret(String(done[form.dataset.reveal]));
+  // Those of a submission are objects, and its page lists them.
   /** @type {string[]} */
-  const warnings = done.warnings ?? [];
+  const warnings = (done.warnings ?? []).filter((/** @type {unknown} */ warning) => typeof warning === "string");
   if (done.changed === false && form.dataset.unchanged) warnings.unshift(form.dataset.unchanged);
   const paragraphs = warnings.map((text) => make("p", {}, apiText(text)));
   if (warnings.length) await ask(`${title}: ${words.done}`, paragraphs);
