@@ -8,23 +8,28 @@ use std::time::Duration;
 use serde::{Deserialize, Serialize};
 
 use super::limit::{AT_ONCE, News, Start};
-use super::{Time, elapsed, is_recent};
+use super::{Time, elapsed};
 
-/// The peak fades with this time constant, and a sign of preparation holds for this long.
+/// The peak fades with this time constant.
 const MEMORY: Duration = Duration::from_secs(60);
 /// Only more jobs than the peak can show that there are more places. If there are none, half as many jobs as places are queued.
 const HEADROOM: f64 = 1.5;
 /// Judgers may have left, and lost jobs raise the peak. So it is believed only up to this multiple of the jobs that run now.
 const BELIEVED: usize = 4;
+/// A start that looks prepared outweighs this many that do not.
+const SIGN: usize = 16;
+/// The evidence exceeds what is needed by at most this.
+const SURPLUS: usize = 16 * SIGN;
 
-/// The evidence for the number of places.
+/// What is known of the places.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default)]
 pub struct Places {
     peak: usize,
     peak_at: Option<Time>,
-    /// When a job was last seen to have held a place before its first update.
-    prepared_at: Option<Time>,
+    /// That jobs hold a place before their first update. A slow callback looks the same, and the more jobs run, the more callbacks are
+    /// slow: so it has to exceed the peak.
+    evidence: usize,
 }
 
 impl Places {
@@ -40,14 +45,15 @@ impl Places {
         // Without preparation, jobs call back in order: at once, or right after a finish.
         let was_prepared =
             |start: &Start| Some(now - start.waited) < started_until || start.waited.min(start.since_finish) > AT_ONCE;
-        if news.starts.iter().any(was_prepared) {
-            self.prepared_at = Some(now);
+        for start in &news.starts {
+            let evidence = if was_prepared(start) { self.evidence + SIGN } else { self.evidence.saturating_sub(1) };
+            self.evidence = evidence.min(self.peak + SURPLUS);
         }
     }
 
     /// How many jobs are needed to fill all places. Zero while judgers report each start at once: then the reserve is enough.
     pub(super) fn to_fill(&self, running: usize, now: Time) -> usize {
         let places = ((self.faded_peak(now) * HEADROOM) as usize).min(BELIEVED * (running + 1));
-        if is_recent(self.prepared_at, MEMORY, now) { places } else { 0 }
+        if self.evidence > self.peak { places } else { 0 }
     }
 }

@@ -23,8 +23,20 @@ struct Case<'a> {
     has_observer: bool,
     /// Ticks between two counts. A busy PostgreSQL is asked less often.
     count_every: u32,
+    /// One update in this many takes a fifth of a second to arrive.
+    slow_one_in: Option<u64>,
     seed: u64,
 }
+
+const PLAIN: Case<'static> = Case {
+    places: 64,
+    preparing: &[0.0],
+    judging: 1.0,
+    has_observer: false,
+    count_every: 25,
+    slow_one_in: None,
+    seed: 1,
+};
 
 /// What the judgers and the controller's queue did after the warm-up.
 #[derive(Debug, Default)]
@@ -60,7 +72,8 @@ fn simulate(case: Case<'_>) -> Figures {
             let preparing = case.preparing[random.below(case.preparing.len() as u64) as usize];
             let update_at = now + Duration::from_secs_f64(preparing * (0.9 + 0.2 * random.fraction()));
             let finish_at = update_at + Duration::from_secs_f64(case.judging * (0.5 + random.fraction()));
-            placed.push(Placed { job, update_at: Some(update_at), finish_at });
+            let is_slow = case.slow_one_in.is_some_and(|n| random.below(n) == 0);
+            placed.push(Placed { job, update_at: Some(update_at + TICK * 20 * u32::from(is_slow)), finish_at });
         }
         for Placed { job: Unstarted { judge_id, sent_at, .. }, update_at, .. } in &mut placed {
             if update_at.take_if(|at| *at <= now).is_some() {
@@ -99,7 +112,7 @@ fn simulate(case: Case<'_>) -> Figures {
 fn judgers_stay_busy_and_the_queue_short_also_if_the_first_update_is_late() {
     for places in [2, 8, 64] {
         for (preparing, judging) in [(0.0, 0.5), (0.0, 5.0), (0.2, 0.5), (0.5, 5.0), (1.5, 0.5), (1.5, 5.0)] {
-            let case = Case { places, preparing: &[preparing], judging, has_observer: false, count_every: 25, seed: 1 };
+            let case = Case { places, preparing: &[preparing], judging, ..PLAIN };
             let (found, is_late) = (simulate(case), preparing > 0.0);
             assert!(found.busy_share >= if is_late { 0.95 } else { 0.97 }, "{case:?}: {found:?}");
             assert!(found.longest_queue <= places + usize::from(is_late), "{case:?}: {found:?}");
@@ -112,10 +125,18 @@ fn judgers_stay_busy_and_the_queue_short_if_problems_differ_in_their_preparation
     for (places, has_observer) in [(2, false), (8, false), (8, true), (64, false), (64, true)] {
         for (preparing, judging) in [(&MIXED[..], 1.0), (&MIXED, 5.0), (&[0.0, 0.0, 0.0, 0.0, 6.0], 1.0)] {
             for (seed, count_every) in [(1, 25), (2, 120)] {
-                let case = Case { places, preparing, judging, has_observer, count_every, seed };
+                let case = Case { places, preparing, judging, has_observer, count_every, seed, ..PLAIN };
                 let found = simulate(case);
                 assert!(found.busy_share >= 0.95 && found.mean_queue <= places as f64, "{case:?}: {found:?}");
             }
         }
+    }
+}
+
+#[test]
+fn a_few_slow_callbacks_do_not_pass_for_preparation() {
+    for seed in 1..=3 {
+        let found = simulate(Case { slow_one_in: Some(200), seed, ..PLAIN });
+        assert!(found.busy_share >= 0.97 && found.longest_queue <= 16, "{seed}: {found:?}");
     }
 }
