@@ -110,7 +110,7 @@ impl Connection {
     async fn reply(&self, head: &Head, body: &[u8], is_cut: bool) -> Reply {
         let route = Route::of(head, &self.shared.config.prefix);
         if route == Route::Judges
-            && let Some(answer) = create::in_front(&self.shared).await
+            && let Some(answer) = create::in_front(&self.shared, body).await
         {
             return Reply::Answer(answer);
         }

@@ -13,7 +13,7 @@ use super::config::KeyRole;
 use super::head::Head;
 use super::journal::{CreateAnswer, JobRecord, RequestRefusal};
 use super::judge::{Kind, Task};
-use super::switches::{LoseAnswer, OrphanAnswer, StatusAnswer};
+use super::switches::{LoseAnswer, OrphanAnswer, StatusAnswer, When};
 use super::world::{Job, JobFaults, Shared, World};
 use super::{auth, directive, runs};
 
@@ -38,10 +38,11 @@ enum Fate {
 }
 
 /// What a switch does in front of the controller; none when the request gets through.
-pub(super) async fn in_front(shared: &Shared) -> Option<Answer> {
+pub(super) async fn in_front(shared: &Shared, body: &[u8]) -> Option<Answer> {
     let (status, delay) = shared.with(|world| {
         let World { switches, random, .. } = world;
-        (switches.create_status.take(random), switches.create_delay.take(random))
+        let is_spared = body == b"{}" && matches!(switches.create_status.when, When::Next(_));
+        (if is_spared { None } else { switches.create_status.take(random) }, switches.create_delay.take(random))
     });
     if let Some(delay) = delay {
         tokio::time::sleep(seconds(delay)).await;

@@ -178,7 +178,7 @@ pub enum OddBody {
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 #[serde(default, deny_unknown_fields)]
 pub struct Switches {
-    /// Answer this status before anything is looked at; nothing is created.
+    /// Answer this status before anything is looked at; nothing is created. `Next` passes over check requests, which may come at any time.
     #[serde(rename = "create.status")]
     pub create_status: Switch<StatusAnswer>,
     /// A proxy replaces each error answer with a page of its own, which has this status.

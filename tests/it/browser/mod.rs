@@ -115,13 +115,7 @@ impl Dashboard {
     /// Two submissions that the controller refuses: they are parked, each with a dead letter.
     async fn refuse_two(&self) -> [String; 2] {
         let mut ids = ["refused-1", "refused-2"].map(str::to_owned);
-        let checked = self
-            .stack
-            .controller
-            .wait_until(crate::harness::engine::PATIENCE, |journal| journal.counters.answers.contains_key(&400));
-        checked.await.expect("the check request at start is over");
         for id in &mut ids {
-            // One by one: the check request that follows each must pass.
             let refusal = StatusAnswer { status: 400, ..StatusAnswer::default() };
             self.stack.controller.set(|switches| switches.create_status = When::Next(1).with(refusal));
             *id = self.submit(id, ACCEPTED).await;

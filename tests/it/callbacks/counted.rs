@@ -46,6 +46,11 @@ async fn every_outcome(relay: &mut Relay) {
     let (_, buffered) = at_controller(relay).await;
     let (_, lost) = at_controller(relay).await;
     let (refused, dead_lettered) = at_controller(relay).await;
+    let check = "alter table results add constraint no check (submission_id <> ";
+    relay.database.execute(&format!("{check}'{}')", refused.0)).await;
+    assert_eq!(counts(&dead_lettered, 200).await, once("finish buried"));
+    assert_eq!(counts(&dead_lettered, 200).await, once("finish buried"), "the same again");
+    // The outages come last: for a while after them, a callback may still meet a broken connection.
     relay.postgresql.cut();
     assert_eq!(counts(&buffered, 200).await, once("finish spilled"));
     relay.redis.cut();
@@ -56,10 +61,6 @@ async fn every_outcome(relay: &mut Relay) {
     relay.postgresql.restore();
     relay.redis.restore();
     while post(&lost, accepted()).await.0 != 200 {}
-    let check = "alter table results add constraint no check (submission_id <> ";
-    relay.database.execute(&format!("{check}'{}')", refused.0)).await;
-    assert_eq!(counts(&dead_lettered, 200).await, once("finish buried"));
-    assert_eq!(counts(&dead_lettered, 200).await, once("finish buried"), "the same again");
     let dispositions = METRICS.render();
     assert!(dispositions.contains(r#"results_total{disposition="buried"} 2"#), "{dispositions}");
     assert!(dispositions.contains(r#"results_total{disposition="unknown"} 0"#), "PostgreSQL has lost nothing");

@@ -290,8 +290,16 @@ async fn submissions_that_come_while_others_are_written_are_committed_together()
     let scene = Scene::set().await;
     let owner = scene.submit("known", &submission()).await.json()["id"].clone();
     let mut lock = scene.pool.get().await.expect("a connection");
-    command("begin").execute(&mut lock).await.expect("a transaction");
-    command("lock table submissions in exclusive mode").execute(&mut lock).await.expect("the lock");
+    // A lock on the table would do, but a submission waits for that only briefly.
+    for sql in [
+        "create function gate() returns trigger language plpgsql set lock_timeout = 0
+         as 'begin perform pg_advisory_xact_lock_shared(-1); return null; end'",
+        "create trigger gate before insert on submissions execute function gate()",
+        "begin",
+        "select pg_advisory_xact_lock(-1)",
+    ] {
+        command(sql).execute(&mut lock).await.expect("the gate");
+    }
     let one = async |number: usize| match number {
         // An old submission, a key that is taken, and another tenant's submission under a key of ours.
         0 => scene.submit("known", &submission()).await,
