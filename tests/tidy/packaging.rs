@@ -12,6 +12,24 @@ fn only_one_package_has_a_binary() {
     assert!(sources("fuzz/src").iter().all(|(path, _)| !path.ends_with("/main.rs") && !path.contains("/bin/")));
 }
 
+#[test]
+fn the_image_the_chart_and_the_clients_have_the_version_of_the_binary() {
+    for (file, before) in [
+        ("Dockerfile", "image.version=\""),
+        ("compose.yaml", "judge-relay:"),
+        ("compose.yaml", "judge-relay-sandbox:"),
+        ("deploy/chart/Chart.yaml", "\nversion: "),
+        ("deploy/chart/Chart.yaml", "\nappVersion: "),
+        ("deploy/chart/values.yaml", "judge-relay:"),
+        ("deploy/chart/values.yaml", "judge-relay-sandbox:"),
+        ("clients/python/pyproject.toml", "\nversion = \""),
+        ("clients/typescript/package.json", "\"version\": \""),
+    ] {
+        let expected = format!("{before}{}", env!("CARGO_PKG_VERSION"));
+        assert!(text_of(file).contains(&expected), "{file} lacks {expected:?}");
+    }
+}
+
 /// Of two types with one name, utoipa silently keeps one.
 #[test]
 fn every_schema_has_a_name_of_its_own() {
