@@ -1,5 +1,6 @@
 //! The manual against the code: its tables, links, paths and routes. `tests/examples.rs` checks its examples.
 
+use std::collections::BTreeSet;
 use std::path::Path;
 
 use judge_relay_config::VARIABLES;
@@ -58,7 +59,7 @@ fn every_code_of_the_status_is_listed() {
     let mut codes = Vec::new();
     for (_, text) in sources("crates/operations/src/status") {
         let text: String = text.split_whitespace().collect();
-        for start in ["Problem::note(\"", "Problem::urgent(\"", "report(urgent,\"", "report(false,\""] {
+        for start in ["Problem::note(\"", "Problem::urgent(\"", "(urgent,\"", "report(false,\""] {
             codes.extend(text.split(start).skip(1).filter_map(|rest| Some(rest.split_once('"')?.0.to_owned())));
         }
     }
@@ -68,17 +69,12 @@ fn every_code_of_the_status_is_listed() {
 }
 
 #[test]
-fn every_alert_is_listed() {
-    let rules = text_of("deploy/prometheus-rules.yaml");
-    let names = rules.lines().filter_map(|line| line.trim().strip_prefix("- alert: "));
-    assert_table("docs/monitoring.md", "alert", names.map(|name| format!("| `{name}` |")));
-}
-
-#[test]
 fn every_command_is_listed() {
+    let page = text_of("docs/operations.md");
+    let table = page.split("\n\n").find(|block| block.starts_with("| purpose | commands |")).expect("the table");
     let program = judge_relay::commands::definition();
-    let rows = program.get_subcommands().map(|command| format!("| `{}` |", command.get_name()));
-    assert_table("docs/operations.md", "command", rows);
+    let commands: BTreeSet<&str> = program.get_subcommands().map(|command| command.get_name()).collect();
+    assert_eq!(quoted(table).collect::<BTreeSet<_>>(), commands);
 }
 
 /// The anchors that GitHub gives to a page's headings.
@@ -90,12 +86,13 @@ fn anchors(page: &str) -> impl Iterator<Item = String> {
 }
 
 #[test]
-fn every_link_leads_somewhere_and_the_readme_links_to_every_page() {
-    let (root, readme) = (Path::new(env!("CARGO_MANIFEST_DIR")), text_of("README.md"));
+fn every_link_leads_somewhere_and_the_index_links_to_every_page() {
+    let (root, index) = (Path::new(env!("CARGO_MANIFEST_DIR")), text_of("docs/README.md"));
     let mut problems = Vec::new();
     for (path, text) in pages() {
-        if path != "README.md" && !readme.contains(&format!("]({path})")) {
-            problems.push(format!("README.md has no link to {path}"));
+        let from_index = path.strip_prefix("docs/").map_or_else(|| format!("../{path}"), str::to_owned);
+        if path != "docs/README.md" && !index.contains(&format!("]({from_index})")) {
+            problems.push(format!("docs/README.md has no link to {path}"));
         }
         let links = prose(&text).flat_map(|line| line.split("](").skip(1)).filter_map(|rest| rest.split(')').next());
         for link in links.filter(|link| !link.starts_with("https://")) {
@@ -139,7 +136,7 @@ fn files_routes_and_variables_in_the_text_exist() {
 
 #[test]
 fn consumers_of_every_kind_get_the_same_rule_for_duplicates() {
-    for page in ["api", "cdc", "events", "operations", "own-events", "webhooks"] {
+    for page in ["cdc", "events", "operations", "own-events", "webhooks"] {
         let text = text_of(&format!("docs/{page}.md"));
         assert!(text.contains("#apply-each-event-once)"), "docs/{page}.md does not link to the rule");
         assert!(

@@ -7,7 +7,7 @@ use std::path::Path;
 pub fn pages() -> Vec<(String, String)> {
     let root = Path::new(env!("CARGO_MANIFEST_DIR"));
     let docs = fs::read_dir(root.join("docs")).expect("the directory").flatten();
-    let mut paths = ["README.md", "CONTRIBUTING.md", "actors.md"].map(str::to_owned).to_vec();
+    let mut paths = ["README.md", "CONTRIBUTING.md", "SECURITY.md", "actors.md"].map(str::to_owned).to_vec();
     paths.extend(docs.map(|file| format!("docs/{}", file.file_name().display())).filter(|path| path.ends_with(".md")));
     paths.sort();
     paths.iter().map(|path| (path.clone(), fs::read_to_string(root.join(path)).expect("a readable page"))).collect()
