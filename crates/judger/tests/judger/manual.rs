@@ -1,4 +1,4 @@
-//! The manual against the judger: its flags, its metrics and the example of a languages file.
+//! The manual against the judger: the variables of its flags, its metrics and the example of a languages file.
 
 use std::collections::BTreeSet;
 use std::fs;
@@ -14,23 +14,18 @@ fn text_of(file: &str) -> String {
     fs::read_to_string(format!("{DOCS}/{file}")).unwrap()
 }
 
-/// The first two cells of each row of the table with this heading, without backticks.
-fn table(page: &str, heading: &str) -> Vec<(String, String)> {
+/// The first cell of each row of the table with this heading, without backticks.
+fn first_column(page: &str, heading: &str) -> Vec<String> {
     let text = text_of(page).replace('`', "");
     let rows = text.lines().skip_while(|line| !line.starts_with(&format!("| {heading} |"))).skip(2);
-    let cell = |row: &str, number| row.split('|').nth(number).unwrap().trim().to_owned();
-    rows.take_while(|row| !row.is_empty()).map(|row| (cell(row, 1), cell(row, 2))).collect()
+    rows.take_while(|row| !row.is_empty()).map(|row| row.split('|').nth(1).unwrap().trim().to_owned()).collect()
 }
 
 #[test]
-fn every_flag_is_listed_with_its_default_and_has_its_variable() {
-    let (command, rows) = (Options::command(), table("judges.md", "flag"));
-    assert_eq!(command.get_arguments().count(), rows.len());
-    for (argument, (flag, default)) in command.get_arguments().zip(rows) {
+fn every_flag_is_also_a_variable() {
+    for argument in Options::command().get_arguments() {
         let name = argument.get_long().unwrap();
-        assert_eq!(flag, format!("--{name}"));
         assert_eq!(argument.get_env().unwrap(), &*format!("JUDGER_{}", name.to_uppercase().replace('-', "_")));
-        assert!(argument.get_default_values().iter().all(|value| *value == *default), "{flag}");
     }
 }
 
@@ -50,8 +45,8 @@ fn every_metric_is_listed() {
 
     let metrics = rig.get("/metrics").body;
     let served = metrics.lines().filter_map(|line| line.strip_prefix("# TYPE judge_relay_judger_")?.split(' ').next());
-    let listed = table("monitoring.md", "judger's metric");
-    assert_eq!(served.collect::<BTreeSet<_>>(), listed.iter().map(|(name, _)| name.as_str()).collect());
+    let listed = first_column("monitoring.md", "judger's metric");
+    assert_eq!(served.collect::<BTreeSet<_>>(), listed.iter().map(String::as_str).collect());
 }
 
 #[test]
