@@ -8,6 +8,7 @@ use judge_relay_operations::fields::parse_id;
 use judge_relay_operations::submissions::SubmissionSummary;
 use judge_relay_operations::submissions::current_status::{CurrentStatus, current_status};
 use judge_relay_operations::submissions::history::{TimelineEvent, timeline};
+use judge_relay_operations::submissions::judgings::{self, Judging};
 use judge_relay_operations::submissions::selection::{filter, resolve, resolve_all};
 use judge_relay_operations::{OperationError, Outcome, Session};
 use judge_relay_protocol::SubmissionId;
@@ -70,7 +71,7 @@ enum Verb {
         #[arg(long)]
         dry_run: bool,
     },
-    /// Show a submission: its verdict, current status, next step and history.
+    /// Show a submission: its verdict, current status, next step, judgings and history.
     Show {
         /// The submission, by id or external id.
         #[arg(value_parser = parse_id)]
@@ -104,9 +105,7 @@ pub(super) fn submissions(arguments: &Arguments) -> ExitCode {
         Verb::Import(import) => Ok(super::import::import(pool, tenant, import).await?),
         Verb::Imports => Ok(super::import::runs(pool, tenant).await?),
         Verb::UndoImport { run, dry_run } => super::import::undo(session, *run, *dry_run).await,
-        Verb::Show { id, request, report } => {
-            show(pool, tenant, resolve(session, id).await?.0, (*request, *report)).await
-        }
+        Verb::Show { id, request, report } => show(session, resolve(session, id).await?.0, (*request, *report)).await,
     })
 }
 
@@ -154,14 +153,17 @@ struct Story {
     #[serde(rename = "where")]
     place: CurrentStatus,
     timeline: Vec<TimelineEvent>,
+    judgings: Vec<Judging>,
 }
 
-async fn show(pool: &Pool, tenant: &str, id: Uuid, (request, report): (bool, bool)) -> Outcome<CommandOutput> {
+async fn show(session: Session<'_>, id: Uuid, (request, report): (bool, bool)) -> Outcome<CommandOutput> {
+    let Session { pool, tenant, .. } = session;
     let journey = reports::journey(pool, tenant, id).await?.ok_or(OperationError::NotFound("submission"))?;
     let (place, timeline) = (current_status(&journey), timeline(&journey));
     let attempts_used = journey.submission.attempts_used;
     let (problem_version, warnings) = (journey.problem.map(|version| version.number), journey.warnings);
-    let story = Story { summary: journey.submission.into(), attempts_used, problem_version, warnings, place, timeline };
+    let (summary, judgings) = (journey.submission.into(), judgings::list(session, id).await?);
+    let story = Story { summary, attempts_used, problem_version, warnings, place, timeline, judgings };
     let mut said = CommandOutput::of(&story, story.text(), true);
     said.json["imported_at"] = json!(journey.imported_at);
     said.json["can_be_rejudged"] = json!(journey.has_request);
@@ -194,7 +196,7 @@ impl Story {
             ("submission", conditions::named(&summary.id.to_string(), external_id.as_deref())),
             ("of", format!("user {user}, problem {problem}{version}, lane {}", summary.lane)),
             ("state", format!("{}, generation {}, verdict {verdict}", summary.state, summary.generation)),
-            ("held by", place.holder.clone()),
+            ("held by", place.holder.to_string()),
             ("next", format!("{}{next_at}", place.next)),
         ];
         let warnings = self.warnings.iter().map(|warning| ("warning", format!("{} {}", warning.path, warning.message)));
@@ -202,9 +204,30 @@ impl Story {
             facts.into_iter().chain(warnings).map(|(name, value)| vec![name.to_owned(), value]).collect();
         let line = |event: &TimelineEvent| {
             let word = serde_json::to_value(event.event).unwrap_or_default();
-            vec![time(event.at), word.as_str().unwrap_or_default().to_owned(), event.detail.clone()]
+            vec![time(event.at), word.as_str().unwrap_or_default().to_owned(), event.detail.to_string()]
         };
         let events: Vec<Vec<String>> = timeline.iter().map(line).collect();
-        format!("{}\n\n{}", table(&["", ""], &facts).trim_start(), table(&["at", "what happened", ""], &events))
+        let mut tables = vec![table(&["", ""], &facts).trim_start().to_owned()];
+        if self.judgings.iter().any(|judging| judging.generation > 1) {
+            let heads = ["generation", "verdict", "passed", "judged with", "by", "reason", "batch"];
+            tables.push(table(&heads, &self.judgings.iter().map(judging_row).collect::<Vec<_>>()));
+        }
+        tables.push(table(&["at", "what happened", ""], &events));
+        tables.join("\n\n")
     }
+}
+
+fn judging_row(judging: &Judging) -> Vec<String> {
+    let passed = judging.cases.iter().filter(|result| *result == "accepted").count();
+    let patch = judging.is_patched.then(|| format!("patch {}", judging.patch_parts.join(", ")));
+    let cells = [
+        Some(judging.generation.to_string()),
+        judging.verdict.clone().or_else(|| judging.state.clone()),
+        (!judging.cases.is_empty()).then(|| format!("{passed}/{}", judging.cases.len())),
+        judging.problem_version.map(|number| format!("version {number}")).or(patch),
+        judging.ordered_by.clone(),
+        judging.reason.clone(),
+        judging.batch_id.map(|id| id.to_string()),
+    ];
+    cells.map(Option::unwrap_or_default).into()
 }

@@ -1,4 +1,4 @@
-//! Source code, diff, history and counts on the pages of submissions, and the preview of a patch.
+//! Source code, diff, judgings, history and counts on the pages of submissions, and the preview of a patch.
 
 use serde_json::{Value, json};
 
@@ -38,7 +38,7 @@ impl Tracked {
             format!("{}; judge-relay-zone=Asia/Shanghai", session_of(ADMIN)),
         );
         let page = self.scene.send("GET", &path, "", &[("Cookie", &cookie), ("Accept-Language", "zh")], "").await.text;
-        for section in ["data-key=\"status\"", "data-key=\"history\""] {
+        for section in ["data-key=\"status\"", "data-key=\"history\"", "data-key=\"steps\""] {
             let text = text_between(&page, section, "</section>", &["bdi", "code"]);
             let names = ["PostgreSQL", "Redis", "UTC+8", " ms", "BASE_URL"];
             let rest = foreign.iter().chain(&names).fold(text, |text, known| text.replace(known, ""));
@@ -120,13 +120,18 @@ async fn cases_and_compiler_message_precede_a_history_with_folded_attempts() {
     assert!(
         ["source", "cases", "compiler", "history"].map(|id| text.find(&format!("id=\"{id}\"")).unwrap()).is_sorted()
     );
-    assert!(text_between(&text, "id=\"cases\"", "</section>", &[]).contains("2Wrong answer7 ms2 KiB"));
+    let cases = text_between(&text, "id=\"cases\"", "</section>", &[]);
+    assert!(cases.contains("Time limit 1\u{202f}000 ms") && cases.contains("2Wrong answer7 ms0.1 MiB"), "{cases}");
+    let history = text_between(&text, "id=\"history\"", "</section>", &[]);
+    assert!(history.contains("Judging 1 gave its verdict. Wrong answer") && !history.contains("stream"), "{history}");
+    assert!(text_between(&text, "data-key=\"steps\"", "</section>", &[]).contains("entry 17-0 of the stream"));
+    assert!(!text.contains("id=\"judgings\""));
     let folded = text_between(&text, "class=\"repeated\"", "</details>", &[]);
     assert!(
-        folded.starts_with("Attempts that were repeated: 5") && folded.contains("Controller not available × 2"),
+        folded.starts_with("Attempts that were repeated: 5") && folded.contains("the judge was not available × 2"),
         "{folded}"
     );
-    assert_eq!(folded.matches("dispatched").count(), 5);
+    assert_eq!(folded.matches("Sent to the judge.").count(), 5);
     tracked.assert_translated(&[]).await;
 
     submit(scene, &program("python", "pass")).await;
@@ -155,6 +160,52 @@ async fn cases_and_compiler_message_precede_a_history_with_folded_attempts() {
             expected
         );
     }
+}
+
+#[actix::test]
+async fn every_judging_is_listed_with_its_outcome_its_changes_and_who_ordered_it() {
+    let tracked = Tracked::begin().await;
+    let (scene, path) = (&tracked.scene, format!("/v1/admin/submissions/{}", tracked.id));
+    let result = json!({"result": {"cases": [{"kind": "TimeLimitExceeded", "time": 1_001, "memory": 1}]}});
+    tracked.finish(tracked.dispatched().await, &result).await;
+    token_row(&scene.pool, "judy", "judge", "operator").await.unwrap();
+    let rejudge = async |key: &str, body: Value| scene.post(&format!("{path}:rejudge"), "judy", key, &body).await;
+    assert_eq!(rejudge("long", json!({"reason": "x".repeat(129)})).await.paths(), ["$.reason"]);
+    let patch = json!({"limits": {"user": {"runtime": {"cpuTime": 2_500}}}});
+    assert_eq!(rejudge("first", json!({"patch": patch, "reason": "<b>slow judger"})).await.status, 202);
+    assert_eq!(rejudge("second", json!({})).await.status, 202);
+    let listed = async |fields: &[&str]| -> Value {
+        let answer = scene.get(&format!("{path}/judgings"), ADMIN).await.json();
+        let row = |item: &Value| fields.iter().map(|field| item[field].clone()).collect::<Value>();
+        answer["items"].as_array().unwrap().iter().map(row).collect()
+    };
+    assert_eq!(
+        listed(&["generation", "state", "verdict", "is_current", "cases"]).await,
+        json!([
+            [1, "judged", "time_limit_exceeded", true, ["time_limit_exceeded"]],
+            [2, "overtaken", null, false, []],
+            [3, "pending", null, false, []],
+        ])
+    );
+    assert_eq!(
+        listed(&["time_limit_ms", "patch_parts", "ordered_by", "reason"]).await,
+        json!([
+            [1_000, [], null, null],
+            [2_500, ["judge.user.limit.runtime.cpuTime"], "operator of judge", "<b>slow judger"],
+            [2_500, [], "operator of judge", null],
+        ])
+    );
+    let text = page(scene, &format!("submissions/{}", tracked.id)).await;
+    assert!(text.contains("Changed: limits") && text.contains("&lt;b&gt;slow judger"), "{text}");
+
+    scene.post(&format!("{path}:cancel"), ADMIN, "cancel", &json!({})).await;
+    assert_eq!(listed(&["state"]).await, json!([["judged"], ["overtaken"], ["cancelled"]]));
+
+    // A verdict without an event, such as an imported one, is still known after it was replaced.
+    tracked.run("delete from outbox_events where generation = 1").await;
+    tracked.run("update submissions set generation = 3, verdict_generation = 3, verdict = 'accepted', counted_verdict = 'accepted'").await;
+    assert_eq!(listed(&["verdict"]).await, json!([["time_limit_exceeded"], [null], ["accepted"]]));
+    scene.get(&format!("/v1/admin/submissions/{}/judgings", uuid::Uuid::nil()), ADMIN).await.problem(404);
 }
 
 #[actix::test]

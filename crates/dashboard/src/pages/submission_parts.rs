@@ -1,7 +1,6 @@
 //! Components that the pages of submissions and rejudges share.
 
-use judge_relay_protocol::Verdict;
-use judge_relay_protocol::heng::result::case_verdict;
+use judge_relay_operations::submissions::judgings::case_result;
 use maud::{Markup, html};
 use url::form_urlencoded::byte_serialize;
 use uuid::Uuid;
@@ -63,14 +62,14 @@ pub(super) fn active_filter(context: &PageContext, filter: &str, label: L, value
     }
 }
 
-/// The result of a case, as a word for `badge`.
-pub(super) fn case_result(kind: &str) -> &'static str {
-    case_verdict(kind).map_or(if kind == "Unjudged" { "not_run" } else { "system_error" }, Verdict::as_str)
+/// The strip of cases with these words of the judger.
+pub(super) fn case_strip(context: &PageContext, kinds: &[String]) -> Markup {
+    result_strip(context, &kinds.iter().map(|kind| case_result(kind)).collect::<Vec<_>>())
 }
 
 /// The results of the cases as a row of cells. A cell for several cases shows the first that did not pass.
-pub(super) fn case_strip(context: &PageContext, kinds: &[String]) -> Markup {
-    let results: Vec<&str> = kinds.iter().map(|kind| case_result(kind)).collect();
+pub(super) fn result_strip(context: &PageContext, results: &[impl AsRef<str>]) -> Markup {
+    let results: Vec<&str> = results.iter().map(AsRef::as_ref).collect();
     let passed = results.iter().filter(|result| **result == "accepted").count();
     let size = results.len().div_ceil(CELLS_MAX).max(1);
     let summary = fill(context.label(L::CasesPassed), &[&passed.to_string(), &results.len().to_string()]);

@@ -5,6 +5,7 @@ pub mod bulk;
 pub mod current_status;
 pub(crate) mod display_name;
 pub mod history;
+pub mod judgings;
 pub mod selection;
 pub mod short_form;
 pub mod single;

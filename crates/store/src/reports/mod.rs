@@ -1,5 +1,7 @@
 //! Reads a submission with its whole history, for the API, the CLI and the dashboard. The callers interpret the rows.
 
+pub mod judgings;
+
 use chrono::{DateTime, Utc};
 use diesel::sql_types::{Text, Uuid as SqlUuid};
 use diesel_async::RunQueryDsl;

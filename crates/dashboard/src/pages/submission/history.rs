@@ -1,115 +1,76 @@
-//! The history of a submission, and the API's sentences about it in the reader's language and time zone.
+//! The history of a submission: in short for the jury, and with every step for whoever is on call.
 
 use std::collections::BTreeMap;
 
-use chrono::{DateTime, SecondsFormat, Utc};
-use judge_relay_operations::submissions::history::{Happened, TimelineEvent};
+use judge_relay_operations::phrase::{Argument, Phrase};
+use judge_relay_operations::submissions::history::{Happened, TimelineEvent, close_reason};
+use judge_relay_operations::submissions::judgings::Judging;
 use maud::{Markup, html};
 
 use crate::context::PageContext;
-use crate::labels::{Label as L, happened};
-use crate::parts::verbatim;
+use crate::labels::Label as L;
+use crate::parts::badge;
+use crate::phrases::clock;
 
-/// The lengths of a time and of an attempt's name inside a sentence.
-const TIME_BYTES: usize = "2030-01-31T12:00:00.000Z".len();
-const ATTEMPT_BYTES: usize = 32;
-
-/// Translates a sentence of the API with `translations/history.tsv`, which puts names between “ and ”.
-pub(super) fn sentence(context: &PageContext, english: &str) -> Markup {
-    let text = context.message(english);
-    let (mut rest, mut parts, mut plain) = (&*text, Vec::new(), String::new());
-    while let Some(character) = rest.chars().next() {
-        let is_inside_word = plain.ends_with(|before: char| before.is_ascii_alphanumeric());
-        if let Some((length, value)) = if is_inside_word { None } else { leading_value(context, rest) } {
-            parts.push((std::mem::take(&mut plain), value));
-            rest = &rest[length..];
-        } else {
-            plain.push(character);
-            rest = &rest[character.len_utf8()..];
-        }
-    }
-    html! { @for (before, value) in parts { (before) (value) } (plain) }
-}
-
-/// The time, attempt or quoted name that a text begins with: its length, and how it is shown.
-fn leading_value(context: &PageContext, text: &str) -> Option<(usize, Markup)> {
-    if text.starts_with('“') {
-        let length = text.find('”')?;
-        return Some((length, verbatim(&text[..length])));
-    }
-    if text.bytes().take_while(u8::is_ascii_hexdigit).count() == ATTEMPT_BYTES {
-        return Some((
-            ATTEMPT_BYTES,
-            html! { code title=(text[..ATTEMPT_BYTES]) { "…" (text[ATTEMPT_BYTES - 8..ATTEMPT_BYTES]) } },
-        ));
-    }
-    let at = DateTime::parse_from_rfc3339(text.get(..TIME_BYTES)?).ok()?;
-    Some((TIME_BYTES, clock(context, at.to_utc(), "%H:%M:%S")))
-}
-
-/// A time of day, with the date unless it is today.
-fn clock(context: &PageContext, at: DateTime<Utc>, format: &str) -> Markup {
-    let day = |at| context.preferences.local(at).date_naive();
-    html! { time datetime=(at.to_rfc3339_opts(SecondsFormat::Millis, true)) {
-        @if day(at) != day(context.now) { (day(at)) " " }
-        (context.preferences.time_as(at, format))
-    } }
+/// Whether it is a step between the service, its stores and the judge.
+const fn is_technical(event: Happened) -> bool {
+    use Happened::{Answered, Callback, Claimed, EventPublished, Progress, Published, Superseded};
+    matches!(event, Answered | Callback | Claimed | EventPublished | Progress | Published | Superseded)
 }
 
 /// Why an attempt ended, if all that followed was a retry. `events` reach from its dispatch to the next one.
-fn retry_reason(events: &[TimelineEvent]) -> Option<&str> {
-    use Happened::{Answered, AttemptClosed, Callback, Claimed, Dispatched, DueAgain, Progress, Published};
-    let is_routine = |event: &TimelineEvent| {
-        matches!(
-            event.event,
-            Answered | AttemptClosed | Callback | Claimed | Dispatched | DueAgain | Progress | Published
-        )
-    };
-    let (_, reason) = events.iter().find(|event| event.event == AttemptClosed)?.detail.split_once(": ")?;
-    (events.iter().all(is_routine) && reason != "rejudged").then_some(reason)
+fn retry_reason<'a>(events: &[&'a TimelineEvent]) -> Option<&'a Phrase> {
+    use Happened::{AttemptClosed, Dispatched, DueAgain};
+    let closed: &'a TimelineEvent = events.iter().find(|event| event.event == AttemptClosed)?;
+    let [_, Argument::Phrase(reason)] = &closed.detail.values[..] else { return None };
+    let is_routine = events.iter().all(|event| matches!(event.event, AttemptClosed | Dispatched | DueAgain));
+    (is_routine && *reason != close_reason("rejudged")).then_some(reason)
 }
 
-/// The events, oldest first. Consecutive failed attempts are folded into one line; the latest attempt never is.
-pub(super) fn list(context: &PageContext, events: &[TimelineEvent]) -> Markup {
-    let mut attempts: Vec<&[TimelineEvent]> = events.chunk_by(|_, next| next.event != Happened::Dispatched).collect();
+/// The jury's events, oldest first. Consecutive failed attempts are folded into one line; the latest attempt never is.
+pub(super) fn in_short(context: &PageContext, events: &[TimelineEvent], judgings: &[Judging]) -> Markup {
+    let events: Vec<&TimelineEvent> = events.iter().filter(|event| !is_technical(event.event)).collect();
+    let mut attempts: Vec<_> = events.chunk_by(|_, next| next.event != Happened::Dispatched).collect();
     let latest = attempts.pop().unwrap_or_default();
+    let lines = |events: &[&TimelineEvent]| {
+        html! { @for event in events { (line(context, event, verdict_of(event, judgings), "%H:%M:%S")) } }
+    };
     html! { ol.history {
         @for group in attempts.chunk_by(|one, next| retry_reason(one).is_some() && retry_reason(next).is_some()) {
-            @if retry_reason(group[0]).is_some() { (folded(context, group)) } @else { (lines(context, group[0])) }
+            @if retry_reason(group[0]).is_some() {
+                li.repeated { details { (reasons(context, group)) ol.history { (lines(&group.concat())) } } }
+            } @else { (lines(group[0])) }
         }
-        (lines(context, latest))
+        (lines(latest))
     } }
 }
 
-fn folded(context: &PageContext, attempts: &[&[TimelineEvent]]) -> Markup {
-    let mut reasons: BTreeMap<&str, usize> = BTreeMap::new();
+/// All events, oldest first.
+pub(super) fn in_full(context: &PageContext, events: &[TimelineEvent]) -> Markup {
+    html! { ol.history { @for event in events { (line(context, event, None, "%H:%M:%S%.3f")) } } }
+}
+
+/// The verdict that this event has applied.
+fn verdict_of<'a>(event: &TimelineEvent, judgings: &'a [Judging]) -> Option<&'a str> {
+    let (Happened::Applied, [_, generation]) = (event.event, &event.detail.values[..]) else { return None };
+    judgings.iter().find(|judging| Argument::verbatim(judging.generation) == *generation)?.verdict.as_deref()
+}
+
+fn reasons(context: &PageContext, attempts: &[&[&TimelineEvent]]) -> Markup {
+    let mut reasons: BTreeMap<String, usize> = BTreeMap::new();
     for reason in attempts.iter().filter_map(|events| retry_reason(events)) {
-        *reasons.entry(reason).or_default() += 1;
+        *reasons.entry(context.preferences.phrase(reason)).or_default() += 1;
     }
-    html! { li.repeated { details {
-        summary {
-            (context.named(L::FailedAttempts, &attempts.len().to_string()))
-            @for (reason, count) in reasons { " " span.badge.warn { (close_reason(context, reason)) " × " (count) } }
-        }
-        ol.history { @for events in attempts { (lines(context, events)) } }
-    } } }
+    html! { summary {
+        (context.named(L::FailedAttempts, &attempts.len().to_string()))
+        @for (reason, count) in reasons { " " span.badge.warn { (reason) " × " (count) } }
+    } }
 }
 
-fn close_reason(context: &PageContext, reason: &str) -> String {
-    match reason {
-        "door" => context.label(L::AttemptNotTaken).to_owned(),
-        "deadline" | "probe" => context.label(L::AttemptHadNoResult).to_owned(),
-        _ => context.preferences.word(reason),
-    }
-}
-
-fn lines(context: &PageContext, events: &[TimelineEvent]) -> Markup {
-    html! { @for event in events {
-        @let is_bad = matches!(event.event, Happened::Parked | Happened::Quarantined | Happened::AttemptClosed);
-        li.event.bad[is_bad].good[event.event == Happened::Applied] {
-            b { (happened(event.event, context.preferences.language)) }
-            span { (sentence(context, &event.detail)) }
-            (clock(context, event.at, "%H:%M:%S%.3f"))
-        }
+fn line(context: &PageContext, event: &TimelineEvent, verdict: Option<&str>, time_format: &str) -> Markup {
+    let is_bad = matches!(event.event, Happened::Parked | Happened::Quarantined | Happened::AttemptClosed);
+    html! { li.event.bad[is_bad].good[event.event == Happened::Applied] {
+        span { (context.phrase(&event.detail)) @if let Some(verdict) = verdict { " " (badge(context, verdict)) } }
+        (clock(context, event.at, time_format))
     } }
 }

@@ -1,25 +1,29 @@
-//! One submission: its status, source code, cases, compiler message and history.
+//! One submission: its status, judgings, source code, cases, compiler message and history.
 
+mod cases;
 mod highlight;
 mod history;
+mod judgings;
 mod records;
 mod source;
 
 use judge_relay_api::error::ApiError;
 use judge_relay_api::reads::{self, SubmissionAnswer};
 use judge_relay_api::report;
+use judge_relay_operations::submissions::judgings::list as list_judgings;
 use judge_relay_protocol::submission::State;
 use judge_relay_store::programs::{self, Outline};
 use judge_relay_store::reports::ProblemVersion;
 use maud::{Markup, html};
 use serde_json::Value;
 
+use self::cases::{mebibytes, milliseconds};
 use super::rejudge_form;
-use super::submission_parts::{case_result, case_strip, list_of, name_and_id};
+use super::submission_parts::{list_of, name_and_id};
 use crate::context::PageContext;
 use crate::labels::Label as L;
 use crate::layout::Page;
-use crate::parts::{Button, badge, copy, copyable, maybe_time, number, time, verbatim};
+use crate::parts::{Button, badge, copy, copyable, maybe_time, time, verbatim};
 
 /// Renders the page. Its sections have keys, because they come and go during live updates.
 pub(super) async fn page(context: &PageContext, id: &str) -> Result<Page, ApiError> {
@@ -29,6 +33,7 @@ pub(super) async fn page(context: &PageContext, id: &str) -> Result<Page, ApiErr
     let summary = &answer.summary;
     let outline =
         api.store(programs::outlines(&api.pool, &[summary.id])).await?.remove(&summary.id).unwrap_or_default();
+    let judgings = list_judgings(api.session(&context.caller), summary.id).await?;
     let source = source::section(context, &journey).await?;
     let lanes = api.lane_names().await?;
     let name = summary.external_id.clone().unwrap_or_else(|| summary.id.to_string());
@@ -49,17 +54,27 @@ pub(super) async fn page(context: &PageContext, id: &str) -> Result<Page, ApiErr
             @if may_act { (buttons(context, &answer, &name, outline.has_request)) }
         }
         @if !answer.warnings.is_empty() { (warnings(context, &answer)) }
-        @if summary.state != State::Judged { (current_status(context, &answer)) }
+        @if summary.state != State::Judged {
+            section.sheet.where data-key="status" {
+                h2 { (context.label(L::WhereIsIt)) " " (badge(context, place(&answer))) }
+                (current_status(context, &answer))
+            }
+        }
         section.sheet data-key="facts" { (facts(context, &answer, &outline, journey.problem.as_ref())) }
+        (judgings::section(context, &judgings))
         (source)
         @if answer.report_truncated { (super::json::truncation_notice(context, &whole_report(context, &answer))) }
-        @if !answer.cases.is_empty() { (cases(context, &answer, &outline)) }
+        @if !answer.cases.is_empty() { (cases::section(context, &answer.cases, judgings.iter().find(|judging| Some(judging.generation) == summary.verdict_generation))) }
         @if let Some(message) = answer.compile_message.as_ref().filter(|message| !message.is_empty()) {
             section.sheet #compiler data-key="compiler" { h2 { (context.label(L::Compiler)) } div.scroll.capped { pre.code { (message) } } }
         }
-        section.sheet #history data-key="history" { h2 { (context.label(L::SubmissionHistory)) } (history::list(context, &answer.timeline)) }
-        @if summary.state == State::Judged { (current_status(context, &answer)) }
-        (records::tables(context, &journey))
+        section.sheet #history data-key="history" { h2 { (context.label(L::SubmissionHistory)) } (history::in_short(context, &answer.timeline, &judgings)) }
+        details.sheet.records data-key="records" {
+            summary { (context.label(L::SubmissionRecords)) }
+            @if summary.state == State::Judged { section data-key="status" { h3 { (context.label(L::WhereIsIt)) } (current_status(context, &answer)) } }
+            section data-key="steps" { h3 { (context.label(L::EveryStep)) } (history::in_full(context, &answer.timeline)) }
+            (records::tables(context, &journey))
+        }
         @if may_act && outline.has_request { section.sheet data-key="rejudge" { (with_changes(context, &answer, &lanes)) } }
     };
     Ok(Page::live(name, body))
@@ -70,12 +85,12 @@ fn buttons(context: &PageContext, answer: &SubmissionAnswer, name: &str, has_req
     let call = |verb| format!("admin/submissions/{}:{verb}", answer.summary.id);
     let is_stuck = state == "parked" || place(answer) == "quarantined";
     let button = |verb, labels, looks| Button { looks, ..Button::plain(context, call(verb), labels, name) }.of(context);
-    let compare = html! { (as_selection(answer)) div hidden { (rejudge_form::compare_box(context)) } button { (context.label(L::RejudgeAndCompare)) } };
+    let compare = html! { (as_selection(answer)) div hidden { (rejudge_form::compare_box(context)) } button.with-reason { (context.label(L::RejudgeAndCompare)) } };
     html! {
         div.bar {
             @if is_stuck { (button("redrive", [L::Redrive, L::RedriveOne, L::RedriveAsks], "")) }
             @if has_request && state == "judged" { (rejudge_form::batch_form(context, false, &compare)) }
-            @if has_request { (button("rejudge", [L::RejudgeAtOnce, L::RejudgeOne, L::RejudgeOneAsks], "plain")) }
+            @if has_request { (button("rejudge", [L::RejudgeAtOnce, L::RejudgeOne, L::RejudgeOneAsks], "plain with-reason")) }
             @match state {
                 "cancelled" => {},
                 "judged" if answer.summary.excluded_at.is_some() => (button("include", [L::Include, L::IncludeOne, L::IncludeAsks], "plain")),
@@ -104,11 +119,12 @@ fn with_changes(context: &PageContext, answer: &SubmissionAnswer, lanes: &[Strin
             @if answer.summary.state != State::Cancelled { (rejudge_form::compare_box(context)) }
         }
     };
-    rejudge_form::batch_form(
-        context,
-        false,
-        &html! { (as_selection(answer)) (rejudge_form::options(context, lanes, &more)) },
-    )
+    // A submission of an uploaded problem takes no patch.
+    let options = match answer.problem_version {
+        Some(_) => html! { details { summary { (context.label(L::RejudgeSeveralTimes)) } div.stack { (more) } } },
+        None => rejudge_form::options(context, lanes, &more),
+    };
+    rejudge_form::batch_form(context, false, &html! { (as_selection(answer)) (options) })
 }
 
 /// The stage as the API writes it.
@@ -122,13 +138,10 @@ fn place(answer: &SubmissionAnswer) -> String {
 fn current_status(context: &PageContext, answer: &SubmissionAnswer) -> Markup {
     let place = &answer.place;
     html! {
-        section.sheet.where data-key="status" {
-            h2 { (context.label(L::WhereIsIt)) " " (badge(context, self::place(answer))) }
-            dl.facts {
-                div { dt { (context.label(L::WhoHoldsIt)) } dd { (history::sentence(context, &place.holder)) } }
-                div { dt { (context.label(L::WhatNext)) } dd { (history::sentence(context, &place.next)) } }
-                @if let Some(at) = place.next_at { div { dt { (context.label(L::When)) } dd { (time(context, at)) } } }
-            }
+        dl.facts {
+            div { dt { (context.label(L::WhoHoldsIt)) } dd { (context.phrase(&place.holder)) } }
+            div { dt { (context.label(L::WhatNext)) } dd { (context.phrase(&place.next)) } }
+            @if let Some(at) = place.next_at { div { dt { (context.label(L::When)) } dd { (time(context, at)) } } }
         }
     }
 }
@@ -137,17 +150,9 @@ fn warnings(context: &PageContext, answer: &SubmissionAnswer) -> Markup {
     html! {
         section.sheet #warnings data-key="warnings" {
             h2 { (context.label(L::RequestWarnings)) " " span.badge.warn { (answer.warnings.len()) } }
-            ul { @for warning in &answer.warnings { li { code { (warning.path) } " " (context.preferences.message(warning.message)) } } }
+            ul { @for warning in &answer.warnings { li { code { (warning.path) } " " (context.message(warning.message)) } } }
         }
     }
-}
-
-fn milliseconds(value: Option<i64>) -> String {
-    value.map_or_else(|| "–".to_owned(), |value| format!("{} ms", number(value)))
-}
-
-fn kibibytes(bytes: Option<i64>) -> String {
-    bytes.map_or_else(|| "–".to_owned(), |bytes| format!("{} KiB", number(bytes / 1024)))
 }
 
 fn facts(
@@ -175,10 +180,9 @@ fn facts(
                 div { dt { (context.label(L::VersionOfProblem)) } dd { a href=(context.to(&format!("problems/{}", version.id))) { (version.number) } } }
             }
             div { dt { (context.label(L::LongestCase)) } dd { (milliseconds(summary.time_max_ms)) } }
-            div { dt { (context.label(L::Memory)) } dd { (kibibytes(summary.memory_max_bytes)) } }
+            div { dt { (context.label(L::Memory)) } dd { (mebibytes(summary.memory_max_bytes)) } }
             div { dt { (context.label(L::Submitted)) } dd { (time(context, summary.created_at)) } }
             div { dt { (context.label(L::JudgedAt)) } dd { (maybe_time(context, summary.judged_at)) } }
-            div { dt { (context.label(L::Generation)) } dd { (summary.generation) } }
             div { dt { (context.label(L::AttemptsUsed)) } dd { (answer.attempts_used) } }
             @if let Some(at) = summary.excluded_at {
                 div { dt { (context.label(L::Excluded)) } dd { (time(context, at)) " " (verbatim(summary.exclusion_reason.as_deref().unwrap_or_default())) } }
@@ -189,31 +193,6 @@ fn facts(
                     @if !answer.cases.is_empty() || answer.compile_message.is_some() { a href=(to("report")) { (context.label(L::Report)) } }
                 } }
             }
-        }
-    }
-}
-
-fn cases(context: &PageContext, answer: &SubmissionAnswer, outline: &Outline) -> Markup {
-    // Rounded up, like the submission's own figures.
-    let whole = |value: &Option<serde_json::Number>| Some(value.as_ref()?.as_f64()?.ceil() as i64);
-    let has_messages = answer.cases.iter().any(|case| case.extra_message.as_ref().is_some_and(|text| !text.is_empty()));
-    html! {
-        section.sheet.bare #cases data-key="cases" {
-            div.section-head { h2 { (context.label(L::Cases)) } (case_strip(context, &outline.cases)) }
-            div.scroll.capped { table {
-                thead { tr {
-                    th { "#" } th { (context.label(L::Verdict)) }
-                    th.number { (context.label(L::CaseTime)) } th.number { (context.label(L::Memory)) }
-                    @if has_messages { th { (context.label(L::Message)) } }
-                } }
-                tbody { @for (at, case) in answer.cases.iter().enumerate() { tr {
-                    @let result = case_result(case.kind.as_deref().unwrap_or_default());
-                    td { (at + 1) @if let Some(name) = &case.name { " " small { (verbatim(name)) } } }
-                    td { (badge(context, result)) @if result == "system_error" { " " code { (case.kind.as_deref().unwrap_or_default()) } } }
-                    td.number { (milliseconds(whole(&case.time))) } td.number { (kibibytes(whole(&case.memory))) }
-                    @if has_messages { td.code { (case.extra_message.as_deref().unwrap_or_default()) } }
-                } } }
-            } }
         }
     }
 }

@@ -1,24 +1,18 @@
 //! The rows behind the history of a submission: attempts, callbacks and outbox rows.
 
-use judge_relay_operations::submissions::history::attempt_name;
+use judge_relay_operations::submissions::history::{attempt_name, close_reason};
 use judge_relay_protocol::submission::AttemptState;
 use judge_relay_store::reports::{AttemptRow, IntentRow, Journey, ResultRow};
 use maud::{Markup, html};
 
+use super::cases::milliseconds;
 use crate::context::PageContext;
 use crate::labels::Label as L;
-use crate::parts::{badge, copyable, maybe_time, number, time, verbatim};
+use crate::parts::{badge, copyable, maybe_time, time, verbatim};
 
-/// The three tables, folded.
+/// The three tables.
 pub(super) fn tables(context: &PageContext, journey: &Journey) -> Markup {
-    html! { @if !journey.intents.is_empty() || !journey.results.is_empty() {
-        details.sheet.records data-key="records" {
-            summary { (context.label(L::SubmissionRecords)) }
-            (attempts(context, &journey.attempts))
-            (callbacks(context, &journey.results))
-            (deliveries(context, &journey.intents))
-        }
-    } }
+    html! { (attempts(context, &journey.attempts)) (callbacks(context, &journey.results)) (deliveries(context, &journey.intents)) }
 }
 
 fn section(title: &str, heads: &[&str], rows: &[Markup]) -> Markup {
@@ -35,16 +29,17 @@ fn section(title: &str, heads: &[&str], rows: &[Markup]) -> Markup {
 fn attempts(context: &PageContext, attempts: &[AttemptRow]) -> Markup {
     let heads = [L::Attempt, L::Generation, L::State, L::Status, L::Took, L::SentBy, L::Begun, L::Deadline, L::Answer];
     let row = |attempt: &AttemptRow| {
-        let took = attempt.answer_ms.map_or_else(|| "–".to_owned(), |ms| format!("{} ms", number(ms)));
-        let said = [attempt.close_reason.as_deref(), attempt.answer.as_deref()];
         html! { tr data-key=(attempt.judge_id) {
             td { (copyable(context, &attempt_name(attempt.judge_id))) @if attempt.is_rescue { " " span.badge { (context.label(L::Rescue)) } } }
             td { (attempt.generation) }
             td { (badge(context, state_of(attempt))) @if attempt.purpose != "live" { " " code { (attempt.purpose) } } }
             td { (attempt.http_status.map_or_else(|| "–".to_owned(), |status| status.to_string())) }
-            td.short { (took) } td { (verbatim(attempt.host.as_deref().unwrap_or("–"))) }
+            td.short { (milliseconds(attempt.answer_ms.map(i64::from))) } td { (verbatim(attempt.host.as_deref().unwrap_or("–"))) }
             td { (time(context, attempt.started_at)) } td { (time(context, attempt.deadline_at)) }
-            td.wide { (said.into_iter().flatten().map(|text| context.message(text)).collect::<Vec<_>>().join(": ")) }
+            td.wide {
+                @if let Some(reason) = &attempt.close_reason { div { (context.phrase(&close_reason(reason))) } }
+                @if let Some(answer) = &attempt.answer { div { (context.message(answer)) } }
+            }
         } }
     };
     section(

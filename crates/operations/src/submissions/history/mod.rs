@@ -2,14 +2,19 @@
 //!
 //! A pure function. A row remembers only its last lease and its newest progress, so the timeline has no more than those.
 
-use chrono::{DateTime, SecondsFormat, Utc};
+mod texts;
+
+use chrono::{DateTime, Utc};
 use judge_relay_protocol::JudgeId;
 use judge_relay_store::reports::{AttemptRow, DeadLetterRow, IntentRow, Journey, ResultRow};
 use serde::Serialize;
 use utoipa::ToSchema;
 use uuid::Uuid;
 
-use super::current_status::cause_text;
+pub use self::texts::HistoryText;
+use self::texts::HistoryText as T;
+use super::current_status::{cause, host};
+use crate::phrase::{Argument as A, Phrase};
 
 /// One thing that happened.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, ToSchema)]
@@ -19,7 +24,8 @@ pub struct TimelineEvent {
     /// The kind of event; a stable value for programs.
     pub event: Happened,
     /// A readable description.
-    pub detail: String,
+    #[schema(value_type = String)]
+    pub detail: Phrase,
 }
 
 /// The kinds of things that happen to a submission.
@@ -70,11 +76,14 @@ pub enum Happened {
 pub fn timeline(journey: &Journey) -> Vec<TimelineEvent> {
     let submission = &journey.submission;
     let mut events = Events(Vec::new());
-    let origin = journey.imported_at.map_or_else(|| first_lane(journey), |_| ", imported".to_owned());
-    events.add(submission.created_at, Happened::Submitted, format!("generation 1{origin}"));
+    let origin = match (journey.imported_at, first_lane(journey)) {
+        (Some(_), _) => Phrase::new(T::Imported, []),
+        (None, Some(lane)) => Phrase::new(T::SubmittedToLane, [A::verbatim(lane)]),
+        (None, None) => Phrase::new(T::Submitted, []),
+    };
+    events.add(submission.created_at, Happened::Submitted, origin);
     if let Some(at) = submission.swept_at {
-        let detail = "its history up to here was removed after the retention period; the current verdict was kept";
-        events.add(at, Happened::Swept, detail.to_owned());
+        events.add(at, Happened::Swept, Phrase::new(T::Swept, []));
     }
     journey.intents.iter().for_each(|intent| events.of_intent(intent));
     journey.attempts.iter().for_each(|attempt| events.of_attempt(attempt));
@@ -87,17 +96,16 @@ pub fn timeline(journey: &Journey) -> Vec<TimelineEvent> {
 
 /// A rejudge moves a submission to another lane, so only its first intent shows the original one. Without that row the
 /// lane is unknown.
-fn first_lane(journey: &Journey) -> String {
+fn first_lane(journey: &Journey) -> Option<&str> {
     let first = journey.intents.iter().find(|intent| intent.cause == "submit");
     let lane = first.and_then(|intent| intent.destination.strip_prefix("judge:"));
-    let now = journey.submission.swept_at.is_none().then_some(&*journey.submission.lane);
-    lane.or(now).map(|lane| format!(", lane {lane}")).unwrap_or_default()
+    lane.or(journey.submission.swept_at.is_none().then_some(&*journey.submission.lane))
 }
 
 struct Events(Vec<TimelineEvent>);
 
 impl Events {
-    fn add(&mut self, at: DateTime<Utc>, event: Happened, detail: String) {
+    fn add(&mut self, at: DateTime<Utc>, event: Happened, detail: Phrase) {
         self.0.push(TimelineEvent { at, event, detail });
     }
 
@@ -106,109 +114,118 @@ impl Events {
         if intent.destination == "events" {
             if intent.event_type == "SubmissionCancelled" {
                 let (event, detail) = match intent.change.as_deref() {
-                    Some("excluded") => (Happened::Excluded, "its verdict stays and is not counted".to_owned()),
-                    Some("included") => (Happened::Included, "its verdict is counted again".to_owned()),
-                    _ => (Happened::Cancelled, format!("generation {}", intent.generation)),
+                    Some("excluded") => (Happened::Excluded, Phrase::new(T::Excluded, [])),
+                    Some("included") => (Happened::Included, Phrase::new(T::Included, [])),
+                    _ => (Happened::Cancelled, Phrase::new(T::Cancelled, [A::verbatim(intent.generation)])),
                 };
                 self.add(intent.occurred_at, event, detail);
             }
             if let Some(at) = intent.published_at {
-                self.add(at, Happened::EventPublished, format!("{} as entry {entry} of events", intent.event_type));
+                let values = [A::verbatim(&intent.event_type), A::verbatim(entry)];
+                self.add(at, Happened::EventPublished, Phrase::new(T::EventPublished, values));
             }
         } else {
             self.of_judge_intent(intent, entry);
         }
         if let Some(at) = intent.quarantined_at {
-            let error = intent.last_error.as_deref().unwrap_or("no reason was recorded");
-            self.add(at, Happened::Quarantined, format!("{}: {error}", intent.event_type));
+            let error = intent.last_error.as_deref().map_or_else(|| A::text(T::NoReason), A::message);
+            self.add(at, Happened::Quarantined, Phrase::new(T::Quarantined, [A::verbatim(&intent.event_type), error]));
         }
     }
 
     fn of_judge_intent(&mut self, intent: &IntentRow, entry: &str) {
         if intent.cause != "submit" {
-            let due = at_text(intent.available_at);
-            let detail = format!("generation {}, due at {due}: {}", intent.generation, cause_text(&intent.cause));
-            self.add(intent.occurred_at, Happened::DueAgain, detail);
+            let values = [A::verbatim(intent.generation), A::ExactTime(intent.available_at), cause(&intent.cause)];
+            self.add(intent.occurred_at, Happened::DueAgain, Phrase::new(T::DueAgain, values));
         }
         if let Some(at) = intent.claimed_at {
-            let nth = intent.attempt_count;
             // The row does not record the holder of a lease that has ended.
-            let holder = match intent.claimed_by {
-                Some(_) => format!(" by {}", host_text(intent.claimed_host.as_deref())),
-                None => String::new(),
-            };
-            self.add(at, Happened::Claimed, format!("leased{holder}, for the {} time", ordinal(nth)));
+            let holder = A::optional(T::ByProcess, intent.claimed_by.map(|_| host(intent.claimed_host.as_deref())));
+            let values = [holder, A::verbatim(intent.attempt_count), A::verbatim(ordinal_ending(intent.attempt_count))];
+            self.add(at, Happened::Claimed, Phrase::new(T::Claimed, values));
         }
         if let Some(at) = intent.published_at {
-            self.add(at, Happened::Published, format!("entry {entry} of {}", intent.destination));
+            let values = [A::verbatim(entry), A::verbatim(&intent.destination)];
+            self.add(at, Happened::Published, Phrase::new(T::Published, values));
         }
         if let Some(at) = intent.superseded_at {
-            let detail = format!("its intent of generation {} was not needed any more", intent.generation);
-            self.add(at, Happened::Superseded, detail);
+            self.add(at, Happened::Superseded, Phrase::new(T::Superseded, [A::verbatim(intent.generation)]));
         }
     }
 
     fn of_attempt(&mut self, attempt: &AttemptRow) {
-        let name = attempt_name(attempt.judge_id);
-        let kind = if attempt.is_rescue { "rescue of an attempt whose sender died, attempt" } else { "attempt" };
-        let host = host_text(attempt.host.as_deref());
-        let dispatched = format!("{kind} {name} of generation {} by {host}", attempt.generation);
-        self.add(attempt.started_at, Happened::Dispatched, dispatched);
+        let name = || A::Attempt(attempt.judge_id);
+        let kind = if attempt.is_rescue { T::Rescued } else { T::Dispatched };
+        let values = [name(), A::verbatim(attempt.generation), host(attempt.host.as_deref())];
+        self.add(attempt.started_at, Happened::Dispatched, Phrase::new(kind, values));
         if let Some(at) = attempt.answered_at {
-            self.add(at, Happened::Answered, answer_text(attempt, &name));
+            let status = A::optional(T::WithStatus, attempt.http_status.map(A::verbatim));
+            let took = A::optional(T::AfterMilliseconds, attempt.answer_ms.map(A::verbatim));
+            // The row's state is the newest one: an answer that once was ambiguous shows as what it turned out to be.
+            let values = [name(), status, took, A::word(&attempt.state), quoted(attempt.answer.as_deref())];
+            self.add(at, Happened::Answered, Phrase::new(T::Answered, values));
         }
         if let (Some(at), Some(progress)) = (attempt.progress_at, &attempt.progress) {
-            self.add(at, Happened::Progress, format!("attempt {name}: {progress}"));
+            self.add(at, Happened::Progress, Phrase::new(T::Progress, [name(), A::word(progress)]));
         }
         if let (Some(at), Some(reason)) = (attempt.finished_at, &attempt.close_reason) {
-            self.add(at, Happened::AttemptClosed, format!("attempt {name}: {reason}"));
+            let values = [name(), A::Phrase(close_reason(reason))];
+            self.add(at, Happened::AttemptClosed, Phrase::new(T::AttemptClosed, values));
         }
         if attempt.duplicate_count > 0 || attempt.conflict_count > 0 {
-            let (same, other) = (attempt.duplicate_count, attempt.conflict_count);
+            let values = [name(), A::verbatim(attempt.duplicate_count), A::verbatim(attempt.conflict_count)];
             let at = attempt.finished_at.unwrap_or(attempt.started_at);
-            let detail = format!("attempt {name}: its result came again, {same} times the same, {other} times another");
-            self.add(at, Happened::Callback, detail);
+            self.add(at, Happened::Callback, Phrase::new(T::CameAgain, values));
         }
     }
 
     fn of_result(&mut self, result: &ResultRow) {
-        let name = attempt_name(result.judge_id);
         let via = match result.via.as_str() {
-            "stream" => "by callback, buffered in Redis while PostgreSQL was unavailable",
-            "shadow" => "from its shadow rejudge, applied by an operator",
-            _ => "by callback",
+            "stream" => T::ResultFromRedis,
+            "shadow" => T::ResultOfShadow,
+            _ => T::ResultByCallback,
         };
-        let reason = result.reason.as_deref().map(|reason| format!(": {reason}")).unwrap_or_default();
-        let received = format!("result of attempt {name} {via}, {}{reason}", result.disposition);
-        self.add(result.received_at, Happened::Callback, received);
+        let values = [A::Attempt(result.judge_id), A::word(&result.disposition), quoted(result.reason.as_deref())];
+        self.add(result.received_at, Happened::Callback, Phrase::new(via, values));
         if result.disposition == "applied" {
-            let detail = format!("the result of attempt {name} is the verdict of generation {}", result.generation);
-            self.add(result.applied_at, Happened::Applied, detail);
+            let values = [A::Attempt(result.judge_id), A::verbatim(result.generation)];
+            self.add(result.applied_at, Happened::Applied, Phrase::new(T::Applied, values));
         }
     }
 
     fn of_dead_letter(&mut self, dead_letter: &DeadLetterRow) {
-        let detail = format!("by {}: {}: {}", dead_letter.boundary, dead_letter.cause_class, dead_letter.message);
-        self.add(dead_letter.created_at, Happened::Parked, detail);
+        let DeadLetterRow { boundary, cause_class, message, .. } = dead_letter;
+        let values = [A::verbatim(boundary), A::word(cause_class), A::message(message)];
+        self.add(dead_letter.created_at, Happened::Parked, Phrase::new(T::Parked, values));
         if let (Some(at), Some(who), Some(how)) =
             (dead_letter.resolved_at, &dead_letter.resolved_by, &dead_letter.resolution)
         {
-            self.add(at, Happened::Resolved, format!("by {who}: {how}"));
+            let dismissed =
+                how.strip_prefix("dismissed: ").map(|reason| A::phrase(T::Dismissed, [A::verbatim(reason)]));
+            let values = [A::verbatim(who), dismissed.unwrap_or_else(|| A::word(how))];
+            self.add(at, Happened::Resolved, Phrase::new(T::Resolved, values));
         }
     }
 }
 
-fn answer_text(attempt: &AttemptRow, name: &str) -> String {
-    let status = attempt.http_status.map(|status| format!(" with status {status}")).unwrap_or_default();
-    let took = attempt.answer_ms.map(|ms| format!(" after {ms} ms")).unwrap_or_default();
-    let answer = attempt.answer.as_deref().map(|answer| format!(": {answer}")).unwrap_or_default();
-    // The row's state is the newest one: an answer that once was ambiguous shows as what it turned out to be.
-    format!("attempt {name}{status}{took}, now {}{answer}", attempt.state)
+fn quoted(message: Option<&str>) -> A {
+    A::optional(T::Quoted, message.map(A::message))
 }
 
-/// A time as it is written inside sentences.
-pub(super) fn at_text(at: DateTime<Utc>) -> String {
-    at.to_rfc3339_opts(SecondsFormat::Millis, true)
+/// Why an attempt was closed, from the stored code.
+pub fn close_reason(code: &str) -> Phrase {
+    let text = match code {
+        "door" => T::ClosedUnavailable,
+        "refused" => T::ClosedRefused,
+        "sender_died" => T::ClosedSenderDied,
+        "system_error" => T::ClosedSystemError,
+        "deadline" => T::ClosedDeadline,
+        "probe" => T::ClosedProbe,
+        "rejudged" => T::ClosedRejudged,
+        "overtaken" => T::ClosedOvertaken,
+        _ => return Phrase::new(T::ClosedOtherwise, [A::word(code)]),
+    };
+    Phrase::new(text, [])
 }
 
 /// An attempt's name as it is in its callback URLs.
@@ -216,20 +233,14 @@ pub fn attempt_name(judge_id: Uuid) -> String {
     JudgeId(judge_id).to_string()
 }
 
-/// A process by its host.
-pub(super) fn host_text(host: Option<&str>) -> String {
-    host.map_or_else(|| "a process that has ended".to_owned(), |host| format!("the process on {host}"))
-}
-
-fn ordinal(number: i32) -> String {
-    let ending = match (number % 10, number % 100) {
+const fn ordinal_ending(number: i32) -> &'static str {
+    match (number % 10, number % 100) {
         (_, 11..=13) => "th",
         (1, _) => "st",
         (2, _) => "nd",
         (3, _) => "rd",
         _ => "th",
-    };
-    format!("{number}{ending}")
+    }
 }
 
 #[cfg(test)]

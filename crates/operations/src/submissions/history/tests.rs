@@ -119,6 +119,10 @@ fn words(journey: &Journey) -> Vec<Happened> {
     timeline(journey).into_iter().map(|event| event.event).collect()
 }
 
+fn details(journey: &Journey) -> Vec<String> {
+    timeline(journey).iter().map(|event| event.detail.to_string()).collect()
+}
+
 #[test]
 fn a_full_history_is_listed_in_order() {
     let mut journey = journey("judged");
@@ -146,9 +150,10 @@ fn a_full_history_is_listed_in_order() {
     use Happened::*;
     let expected = [Submitted, Claimed, Published, Dispatched, Answered, Progress, Callback, Applied, EventPublished];
     assert_eq!(words(&journey), expected);
-    let events = timeline(&journey);
-    assert_eq!(events[4].detail, "attempt 00000000000000000000000000000007 with status 201 after 12 ms, now finished");
-    assert!(events[6].detail.contains("buffered in Redis"));
+    let events = details(&journey);
+    assert_eq!(events[1], "leased, for the 1st time");
+    assert_eq!(events[4], "attempt 00000000000000000000000000000007 with status 201 after 12 ms, now finished");
+    assert!(events[6].contains("buffered in Redis"));
 }
 
 #[test]
@@ -157,7 +162,7 @@ fn every_further_intent_says_why_it_was_written() {
     journey.intents.push(IntentRow { superseded_at: Some(later(-1)), ..intent("judge:default") });
     journey.intents.push(IntentRow { cause: "loss".to_owned(), occurred_at: later(-2), ..intent("judge:default") });
     assert_eq!(words(&journey), [Happened::Submitted, Happened::DueAgain, Happened::Superseded]);
-    assert!(timeline(&journey)[1].detail.contains("its stream entry was lost"));
+    assert!(details(&journey)[1].contains("its stream entry was lost"));
 }
 
 #[test]
@@ -167,8 +172,7 @@ fn a_cancelled_rejudge_is_listed_and_the_original_lane_is_kept() {
     journey.intents.push(intent("judge:contest"));
     let event_type = "SubmissionCancelled".to_owned();
     journey.intents.push(IntentRow { event_type, cause: "cancelled".to_owned(), generation: 2, ..intent("events") });
-    let listed: Vec<_> = timeline(&journey).into_iter().map(|event| event.detail).collect();
-    assert_eq!(listed, ["generation 1, lane contest", "generation 2"]);
+    assert_eq!(details(&journey), ["generation 1, lane contest", "generation 2"]);
 }
 
 #[test]
@@ -188,12 +192,13 @@ fn parking_and_resolution_are_listed_with_cause_and_operator() {
     });
     use Happened::*;
     assert_eq!(words(&journey), [Submitted, Dispatched, AttemptClosed, Callback, Parked, Resolved]);
-    assert_eq!(timeline(&journey)[5].detail, "by operator: redriven");
+    assert_eq!(details(&journey)[2], "attempt 00000000000000000000000000000007: refused");
+    assert_eq!(details(&journey)[5], "by operator: redriven");
 }
 
 #[test]
 fn ordinals_are_english() {
-    let words: Vec<String> = [1, 2, 3, 4, 11, 12, 13, 21, 112].into_iter().map(ordinal).collect();
+    let words = [1, 2, 3, 4, 11, 12, 13, 21, 112].map(|number| format!("{number}{}", ordinal_ending(number)));
     assert_eq!(words, ["1st", "2nd", "3rd", "4th", "11th", "12th", "13th", "21st", "112th"]);
 }
 
@@ -202,8 +207,8 @@ fn deleted_history_is_marked_and_its_lane_is_not_guessed() {
     let mut journey = journey("judged");
     journey.submission.lane = "rejudge".to_owned();
     journey.submission.swept_at = Some(later(-3));
-    let listed = timeline(&journey);
+    let listed = details(&journey);
     assert_eq!(words(&journey), [Happened::Submitted, Happened::Swept]);
-    assert_eq!(listed[0].detail, "generation 1");
-    assert!(listed[1].detail.contains("removed"), "{listed:?}");
+    assert_eq!(listed[0], "generation 1");
+    assert!(listed[1].contains("removed"), "{listed:?}");
 }

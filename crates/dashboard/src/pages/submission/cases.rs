@@ -1,0 +1,73 @@
+//! The table of the cases behind the current verdict, with their limits.
+
+use judge_relay_api::report::ReportedCase;
+use judge_relay_operations::submissions::judgings::{Judging, case_result};
+use maud::{Markup, html};
+
+use crate::context::PageContext;
+use crate::labels::Label as L;
+use crate::pages::submission_parts::result_strip;
+use crate::parts::{badge, number, verbatim};
+
+const MEBIBYTE: u64 = 1 << 20;
+
+pub(super) fn milliseconds(value: Option<i64>) -> String {
+    value.map_or_else(|| "–".to_owned(), |value| format!("{} ms", number(value)))
+}
+
+/// Rounded up to a tenth, so that a use above a limit never looks equal to it.
+pub(super) fn mebibytes(bytes: Option<i64>) -> String {
+    let Some(bytes) = bytes.and_then(|bytes| u64::try_from(bytes).ok()) else { return "–".to_owned() };
+    if bytes.is_multiple_of(MEBIBYTE) {
+        return format!("{} MiB", number(bytes / MEBIBYTE));
+    }
+    let tenths = bytes.saturating_mul(10).div_ceil(MEBIBYTE);
+    format!("{}.{} MiB", number(tenths / 10), tenths % 10)
+}
+
+/// `judging` is the one that gave the verdict.
+pub(super) fn section(context: &PageContext, cases: &[ReportedCase], judging: Option<&Judging>) -> Markup {
+    // Rounded up, like the submission's own figures.
+    let whole = |value: &Option<serde_json::Number>| Some(value.as_ref()?.as_f64()?.ceil() as i64);
+    let has_messages = cases.iter().any(|case| case.extra_message.as_ref().is_some_and(|text| !text.is_empty()));
+    let head = |label, limit: Option<i64>, unit: fn(Option<i64>) -> String| {
+        html! { th.number { (context.label(label)) @if limit.is_some() { " " small.below { (context.named(L::LimitOfCase, &unit(limit))) } } } }
+    };
+    html! {
+        section.sheet.bare #cases data-key="cases" {
+            div.section-head {
+                h2 { (context.label(L::Cases)) }
+                @if let Some(judging) = judging { (result_strip(context, &judging.cases)) }
+            }
+            div.scroll.capped { table {
+                thead { tr {
+                    th { "#" } th { (context.label(L::Verdict)) }
+                    (head(L::CaseTime, judging.and_then(|judging| judging.time_limit_ms), milliseconds))
+                    (head(L::Memory, judging.and_then(|judging| judging.memory_limit_bytes), mebibytes))
+                    @if has_messages { th { (context.label(L::Message)) } }
+                } }
+                tbody { @for (at, case) in cases.iter().enumerate() {
+                    @let result = case_result(case.kind.as_deref().unwrap_or_default());
+                    tr.failed[!matches!(result, "accepted" | "not_run")] data-result=(result) {
+                        td { (at + 1) @if let Some(name) = &case.name { " " small { (verbatim(name)) } } }
+                        td { (badge(context, result)) @if result == "system_error" { " " code { (case.kind.as_deref().unwrap_or_default()) } } }
+                        td.number.exceeded[result == "time_limit_exceeded"] { (milliseconds(whole(&case.time).filter(|_| result != "not_run"))) }
+                        td.number.exceeded[result == "memory_limit_exceeded"] { (mebibytes(whole(&case.memory).filter(|_| result != "not_run"))) }
+                        @if has_messages { td.code { (case.extra_message.as_deref().unwrap_or_default()) } }
+                    }
+                } }
+            } }
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn memory_above_a_limit_never_looks_equal_to_it() {
+        let shown = [2_048, 256 << 20, (256 << 20) + 1, -1].map(|bytes| mebibytes(Some(bytes)));
+        assert_eq!(shown, ["0.1 MiB", "256 MiB", "256.1 MiB", "–"]);
+    }
+}

@@ -1,0 +1,48 @@
+//! The history of a submission in a jury member's words. A generation is a judging.
+
+use judge_relay_operations::submissions::history::HistoryText;
+
+wording! {
+    HistoryText:
+    Submitted "Submitted." "已提交。"
+    SubmittedToLane "Submitted to lane {}." "已提交到通道 {}。"
+    Imported "Submitted to another system, and imported from there." "在其他系统中提交，之后导入。"
+    Swept "The history up to here was removed after the retention period. The verdict was kept." "此前的历史已过保留期并被清理，评测结果仍然保留。"
+    Excluded "Excluded: its verdict stays, but does not count." "已排除：结果保留，但不再计入统计。"
+    Included "Included again: its verdict counts." "已重新计入：结果再次计入统计。"
+    Cancelled "Judging {} was cancelled." "第 {} 次评测已撤回。"
+    EventPublished "The event {} was published as stream entry {}." "事件 {} 已写入事件流，条目 {}。"
+    Quarantined "A message about it cannot be published, and went into quarantine: {2}" "有关它的一条消息无法发布，已被隔离：{2}"
+    NoReason "没有记录原因"
+    DueAgain "Judging {1} was queued: {3}." "第 {1} 次评测已排队：{3}。"
+    Claimed "Lease {2} of its outbox row was taken{1}." "它的发件箱记录{1}第 {2} 次领取。"
+    ByProcess "由{}"
+    Published "It became entry {} of the stream {}." "已写入流 {2}，条目 {1}。"
+    Superseded "The outbox row of judging {} was no longer needed." "第 {} 次评测的发件箱记录已不再需要。"
+    Dispatched "Sent to the judge." "已发送给评测系统。"
+    Rescued "Sent to the judge again, because the process that was sending it had ended." "上一个发送进程已退出，已重新发送给评测系统。"
+    Answered "The request for attempt {1} ended{2}{3}{5}." "尝试 {1} 的请求已结束{2}{3}{5}。"
+    WithStatus "，状态码 {}"
+    AfterMilliseconds "，用时 {} ms"
+    Quoted "：{}"
+    Progress "The judge reported on attempt {}: {}." "评测系统报告尝试 {} 的进度：{}。"
+    AttemptClosed "No verdict from this attempt: {2}." "这次尝试没有得到结果：{2}。"
+    CameAgain "The result of attempt {} came again. Equal copies: {}. Different ones: {}." "尝试 {} 的结果重复送达，{} 次相同，{} 次不同。"
+    ResultByCallback "The result of attempt {} arrived ({}){}." "尝试 {} 的结果已送达（{}）{}。"
+    ResultFromRedis "The result of attempt {} arrived, and waited in Redis while PostgreSQL was unavailable ({}){}." "尝试 {} 的结果已送达，在 PostgreSQL 不可用期间暂存于 Redis（{}）{}。"
+    ResultOfShadow "An operator applied the result of a comparison, as attempt {1}." "操作员应用了比较得到的结果，记为尝试 {1}。"
+    Applied "Judging {2} gave its verdict." "第 {2} 次评测得出结果。"
+    Parked "Parked until an operator acts. {2}: {3}" "已搁置，等待操作员处理。{2}：{3}"
+    Resolved "The parking was ended by {} ({})." "{} 结束了搁置（{}）。"
+    Dismissed "已关闭：{}"
+
+    ClosedUnavailable "the judge was not available" "评测系统不可用"
+    ClosedRefused "the judge refused the request" "评测系统拒绝了请求"
+    ClosedSenderDied "the process that was sending it ended" "发送进程已退出"
+    ClosedSystemError "the judge failed" "评测系统出错"
+    ClosedDeadline "no result came in time" "未按时收到结果"
+    ClosedProbe "the judge was silent" "评测系统没有回应"
+    ClosedRejudged "a rejudge replaced it" "已被重判取代"
+    ClosedOvertaken "the verdict of another attempt came first" "另一次尝试的结果先到达"
+    ClosedOtherwise "{}"
+}

@@ -1,0 +1,25 @@
+//! Labels of the judgings and cases of a submission.
+
+labels! {
+    Judgings "Judgings" "历次评测"
+    CurrentJudging "current" "当前"
+    JudgingSetup "Judged with" "评测依据"
+    JudgingOrigin "Who and why" "操作者与原因"
+    FirstJudging "First judging" "首次评测"
+    ReplacedByRejudge "Replaced by a rejudge" "已被重判取代"
+    RejudgedBy "Rejudged by" "重判者："
+    ComparedBy "Compared by" "比较者："
+    ComparisonAppliedBy ", applied by" "，应用者："
+    RejudgedBySomebody "Judged again" "重新评测"
+    NoReasonGiven "No reason was given." "没有填写原因。"
+    OpenItsBatch "Open the batch" "查看批次"
+    RequestWasPatched "Changed:" "已修改："
+    PatchedRequest "the request" "评测请求"
+    PatchedTests "tests" "测试数据"
+    PatchedLimits "limits" "限制"
+    PatchedChecker "checker" "检查器"
+    PatchedInteractor "interactor" "交互器"
+    RejudgeSeveralTimes "Rejudge several times" "多次重判"
+    LimitOfCase "limit {}" "限制 {}"
+    EveryStep "Every step" "全部步骤"
+}

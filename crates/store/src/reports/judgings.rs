@@ -1,0 +1,52 @@
+//! Reads the generations of a submission, each with its result and the rejudge that started it.
+
+use chrono::{DateTime, Utc};
+use diesel::sql_types::{Text, Uuid as SqlUuid};
+use diesel_async::RunQueryDsl;
+use serde::Deserialize;
+use uuid::Uuid;
+
+use super::decoded;
+use crate::statement::statement;
+use crate::{Pool, StoreResult};
+
+/// One generation. `judge_relay_operations::submissions::judgings::Judging` describes the fields that it shares.
+#[derive(Clone, Debug, Deserialize)]
+pub struct JudgingRow {
+    pub generation: i32,
+    pub state: Option<String>,
+    pub verdict: Option<String>,
+    pub is_current: bool,
+    pub started_at: Option<DateTime<Utc>>,
+    pub judged_at: Option<DateTime<Utc>>,
+    /// The judger's word for the result of each case.
+    pub cases: Vec<String>,
+    /// The stored request, which holds the program.
+    pub request: Option<String>,
+    pub version: Option<VersionRow>,
+    pub is_patched: bool,
+    pub patch_parts: Vec<String>,
+    pub ordered_by: Option<String>,
+    pub reason: Option<String>,
+    pub batch_id: Option<Uuid>,
+    pub applied_by: Option<String>,
+}
+
+/// The version of an uploaded problem.
+#[derive(Clone, Debug, Deserialize)]
+pub struct VersionRow {
+    pub id: Uuid,
+    pub number: i32,
+    /// Still JSON, because a later version of the service may have written it.
+    pub definition: serde_json::Value,
+}
+
+/// The newest 100 generations, oldest first; none when the tenant has no such submission.
+pub async fn list(pool: &Pool, tenant: &str, id: Uuid) -> StoreResult<Vec<JudgingRow>> {
+    let rows: Vec<String> = statement::<Text>(include_str!("judgings.sql"))
+        .bind::<SqlUuid, _>(id)
+        .bind::<Text, _>(tenant)
+        .load(&mut pool.get().await?)
+        .await?;
+    rows.iter().map(|text| decoded(text)).collect()
+}

@@ -1,0 +1,1 @@
+drop index rejudge_items_by_submission;
