@@ -57,7 +57,7 @@ fn a_changed_verdict_is_explained_from_a_users_name_in_three_clicks() {
         );
         let why = format!("|Compared by {admin}, applied by {admin} tests <b>too</b> weak Open the batch");
         assert!(listed[0].ends_with(&why), "{listed:?}");
-        assert_eq!(listed[1..], ["1|Accepted|1/1|Problem version 1 1 000 ms · 256 MiB|First judging"]);
+        assert_eq!(listed[1..], ["1|Accepted|1/1|Problem version 1 2 000 ms · 256 MiB|First judging"]);
         browser.press("#judgings a[href*=rejudges]").await;
         browser.until(&format!("location.pathname.endsWith('{batch}')")).await;
 
