@@ -2,14 +2,11 @@
 
 use actix_web::http::header::{ACCEPT_LANGUAGE, COOKIE, LOCATION, SET_COOKIE};
 use actix_web::{HttpRequest, HttpResponse};
-use chrono::SecondsFormat;
 use chrono_tz::Tz;
 use judge_relay_api::error::ApiError;
 use judge_relay_api::query::{Query, problem};
-use judge_relay_operations::status::{Argument, Phrase, StatusText};
 
 use super::labels::{Label, Language};
-use super::translations::status;
 
 const LANGUAGE: &str = "judge-relay-language";
 const COLOURS: &str = "judge-relay-colours";
@@ -45,27 +42,6 @@ impl Preferences {
     /// A label in the language.
     pub(super) const fn label(self, label: Label) -> &'static str {
         label.text(self.language)
-    }
-
-    /// A text of the status in the language.
-    pub(super) const fn text(self, text: StatusText) -> &'static str {
-        match self.language {
-            Language::English => text.english(),
-            Language::Chinese => status::chinese(text),
-        }
-    }
-
-    /// A phrase of the status in the language, with times in the zone.
-    pub(super) fn phrase(self, phrase: &Phrase) -> String {
-        let value = |value: &Argument| match value {
-            Argument::Verbatim(text) => text.clone(),
-            Argument::Message(text) => self.message(text),
-            Argument::Time(at) => self.time(*at),
-            Argument::ExactTime(at) if self.zone == Tz::UTC => at.to_rfc3339_opts(SecondsFormat::Millis, true),
-            Argument::ExactTime(at) => self.time_as(*at, "%Y-%m-%d %H:%M:%S%.3f"),
-            Argument::Phrase(phrase) => self.phrase(phrase),
-        };
-        phrase.render(|text| self.text(text), value)
     }
 }
 

@@ -179,6 +179,7 @@ diesel::table! {
         passed -> Int8,
         failed -> Int8,
         histogram -> Array<Int8>,
+        rejudged -> Int8,
     }
 }
 

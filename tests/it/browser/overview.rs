@@ -4,8 +4,8 @@ use judge_relay_store::instances;
 use serde_json::{Value, json};
 use uuid::Uuid;
 
-use super::{ACCEPTED, ADMIN_TOKEN, Dashboard, FakeConfig, Stack, on_dashboard, stack_with};
-use crate::harness::database::{connect, pool, rows};
+use super::{ACCEPTED, ADMIN_TOKEN, Dashboard, FakeConfig, Stack, StackOptions, StoreOptions, on_dashboard};
+use crate::harness::database::{connect, pool, rows, until};
 
 /// The 50 minutes that ended 6 minutes ago: a rising contest, whose verdicts took longer under load.
 pub(super) const HISTORY: &str = "
@@ -18,21 +18,25 @@ pub(super) const HISTORY: &str = "
          (values ('submit', 0), ('post', 12), ('judge', 42), ('apply', 8), ('verdict', 43)) as stages (stage, base),
          lateral (select 40 + 2 * n + (n + base) * 7 % 23) as totals (total)";
 
-/// 60 submissions and 30 verdicts of about 3 s in each minute around now, and slow rejudges.
+/// 60 submissions and 20 verdicts of about 3 s in each minute around now, and a comparison with slow verdicts.
 const STEADY: &str = "
-    insert into journey_statistics (span_seconds, from_at, lane, stage, passed, failed, histogram)
+    insert into journey_statistics (span_seconds, from_at, lane, stage, passed, failed, rejudged, histogram)
     select 60, date_trunc('minute', clock_timestamp()) + n * interval '1 minute', lane, stage, total, 0,
+           case lane when 'rejudge' then total else 0 end,
            array(select case when bin = place then total else 0 end from generate_series(0, 111) as bin order by bin)
     from generate_series(-10, 10) as n,
-         (values ('contest', 'submit', 60, 0), ('contest', 'verdict', 20, 47), ('rejudge', 'verdict', 10, 80))
+         (values ('contest', 'submit', 60, 0), ('contest', 'verdict', 20, 47),
+                 ('rejudge', 'submit', 40, 0), ('rejudge', 'verdict', 10, 80))
              as cells (lane, stage, total, place)";
 
-/// A service that can list the judgers.
+/// A service that can list its eight judgers.
 pub(super) fn observed() -> Stack {
-    stack_with(&[
-        ("HENG_OBSERVER_AK", FakeConfig::OBSERVER_ACCESS_KEY),
-        ("HENG_OBSERVER_SK", FakeConfig::OBSERVER_SECRET_KEY),
-    ])
+    let mut controller = FakeConfig::default();
+    controller.switches.judge_parallel = 8;
+    let key =
+        [("HENG_OBSERVER_AK", FakeConfig::OBSERVER_ACCESS_KEY), ("HENG_OBSERVER_SK", FakeConfig::OBSERVER_SECRET_KEY)];
+    let variables = key.map(|(name, value)| (name.to_owned(), value.to_owned())).into_iter().collect();
+    Stack::start(StackOptions { stores: StoreOptions::disposable(), controller, variables }).unwrap()
 }
 
 async fn until_tile(dashboard: &Dashboard, key: &str, condition: &str) {
@@ -47,14 +51,13 @@ fn the_overview_and_the_wall_screen_show_whether_the_contest_runs_well() {
     actix::System::new().block_on(async {
         let dashboard = Dashboard::open(stack, ADMIN_TOKEN).await;
         let (browser, database) = (&dashboard.browser, connect(&dashboard.stack.postgres.url()).await);
-        dashboard.stack.controller.set(|switches| switches.judge_parallel = 3);
         database.batch_execute(STEADY).await.unwrap();
         dashboard.go("").await;
         // The running minute is already full here, which adds up to a quarter.
         until_tile(&dashboard, "submissions", "value >= 60 && value <= 75").await;
-        until_tile(&dashboard, "verdicts", "value >= 30 && value <= 38").await;
+        until_tile(&dashboard, "verdicts", r"value >= 20 && value <= 25 && /\+ 1[0-3] of rejudges/.test(tile.innerText)").await;
         until_tile(&dashboard, "latency", "value === '3.2 s' && tile.innerText.includes('contest')").await;
-        until_tile(&dashboard, "judgers", "value >= 1 && tile.innerText.includes('0 of 3 slots busy')").await;
+        until_tile(&dashboard, "judgers", "value === '8' && tile.innerText.includes('0 of 8 slots busy')").await;
         until_tile(&dashboard, "oldest", "value === '0 s'").await;
         browser.until_it_says("Nothing needs attention.").await;
         assert_eq!(browser.run("return document.body.innerText.includes('OutboxPoller')").await, false);
@@ -75,12 +78,57 @@ fn the_overview_and_the_wall_screen_show_whether_the_contest_runs_well() {
             until_tile(&dashboard, "oldest", &format!("{is_shown} && tile.querySelector('a').href.endsWith('{id}')")).await;
         }
 
-        browser.until_it_says("Problems: 1").await;
+        browser.until_it_says("Notices: 1").await;
         let fits = "return [document.querySelectorAll('button, form, nav').length, document.documentElement.scrollHeight <= innerHeight]";
         dashboard.check("wall-1920").await;
         assert_eq!(browser.run(fits).await, json!([0, true]));
         dashboard.call("/v1/admin/lanes/default:resume", &Value::Null).await;
         browser.until_it_says("Verdicts are late.").await;
+    });
+}
+
+#[test]
+fn on_the_wall_a_paused_contest_lane_is_the_first_of_five_notices() {
+    let stack = observed();
+    actix::System::new().block_on(async {
+        let dashboard = Dashboard::open(stack, ADMIN_TOKEN).await;
+        let (browser, database) = (&dashboard.browser, connect(&dashboard.stack.postgres.url()).await);
+        dashboard.refuse_two().await;
+        let judged = dashboard.submit("judged", ACCEPTED).await;
+        crate::journey::read_until(&dashboard.client, &dashboard.stack.base_url(), &judged, "judged").await;
+        // In a lane of live work, where only its origin tells that it is a rejudge.
+        let comparison = json!({ "selection": { "ids": [judged] }, "shadow": true, "lane": "default", "reason": "<b>new tests" });
+        let batch = dashboard.call("/v1/admin/rejudge-batches", &comparison).await;
+        let counted = "select sum(passed - rejudged), sum(rejudged) from journey_statistics where span_seconds = 60 and stage";
+        until(&database, &format!("{counted} = 'verdict'"), "1 1").await;
+        until(&database, &format!("{counted} = 'submit'"), "3 1").await;
+        browser.size(1920, 1080).await;
+        dashboard.go("wall").await;
+        until_tile(&dashboard, "judgers", "value === '8'").await;
+
+        dashboard.stack.controller.set(|switches| switches.judge_parallel = 3);
+        for lane in ["rejudge", "contest"] {
+            dashboard.call(&format!("/v1/admin/lanes/{lane}:pause"), &Value::Null).await;
+        }
+        let notices = "[...document.querySelectorAll('.notices li')]";
+        let order = "lane_paused bad,judgers_lost bad,dead_letters bad,comparison_waiting ,lane_paused ";
+        browser.until(&format!("{notices}.map((one) => `${{one.dataset.code}} ${{one.className}}`).join() === '{order}'")).await;
+        browser.until(&format!("{notices}[0].innerText.startsWith('Lane contest is paused')")).await;
+        browser.until_it_says("5 of 8 judgers were lost").await;
+        until_tile(&dashboard, "judgers", "value === '3 / 8' && tile.matches('.bad')").await;
+        let fits = "return [document.querySelector('.notices'), document.documentElement].map((box) => box.scrollHeight <= box.clientHeight)";
+        dashboard.check("task-wall").await;
+        assert_eq!(browser.run(fits).await, json!([true, true]));
+
+        dashboard.go("").await;
+        browser.until_it_says("The comparison “<b>new tests” has waited").await;
+        let link = browser.run("return document.querySelector('[data-code=comparison_waiting] a').href").await;
+        assert!(link.as_str().unwrap().ends_with(batch["id"].as_str().unwrap()), "{link}");
+        dashboard.check_in_all_views(&[("notices", String::new()), ("notices-wall", "wall".to_owned())]).await;
+
+        dashboard.stack.controller.set(|switches| switches.judge_parallel = 8);
+        dashboard.call(&format!("/v1/admin/rejudge-batches/{}:cancel", batch["id"].as_str().unwrap()), &Value::Null).await;
+        browser.until(&format!("{notices}.map((one) => one.dataset.code).join() === 'lane_paused,dead_letters,lane_paused'")).await;
     });
 }
 

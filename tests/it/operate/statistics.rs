@@ -157,3 +157,21 @@ async fn what_has_not_committed_yet_is_waited_for() {
         tokio::time::sleep(Duration::from_millis(20)).await;
     }
 }
+
+#[actix::test]
+async fn a_verdict_that_replaces_another_counts_as_rejudged_in_any_lane() {
+    let database = TestDatabase::fresh().await;
+    let ids = database.submit(2).await;
+    database.apply(&[finish(&database.accepted(ids[0]).await, "Accepted")]).await;
+    database.park(ids[1]).await;
+    for id in ids {
+        database.rejudge(id).await;
+        database.apply(&[finish(&database.accepted(id).await, "Accepted")]).await;
+    }
+    database.execute("update submissions set lane = 'contest'").await;
+    time_passes(&database).await;
+    while count(&database.pool).await.unwrap() {}
+    let statistics = read(&database.pool, Span::Hour, None).await.unwrap();
+    let figures = [Stage::Submit, Stage::Verdict].map(|of| &stage(&statistics, of).figures);
+    assert_eq!(figures.map(|figures| (figures.live(), figures.rejudged)), [(2, 0), (2, 1)]);
+}

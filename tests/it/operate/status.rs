@@ -22,8 +22,12 @@ fn first_problem(status: &Value) -> &str {
     status["problems"][0]["text"].as_str().unwrap_or("none")
 }
 
+fn codes(status: &Value) -> Vec<&str> {
+    status["problems"].as_array().unwrap().iter().map(|problem| problem["code"].as_str().unwrap()).collect()
+}
+
 #[tokio::test]
-async fn what_needs_an_operator_comes_first_and_the_counts_reconcile_at_the_end() {
+async fn what_harms_contestants_comes_first_and_the_counts_reconcile_at_the_end() {
     let database = TestDatabase::fresh().await;
     let (status, code) = json_of(&database, &["status", "--json"]);
     assert_eq!((first_problem(&status), code), ("No process of the service runs", 1), "{status}");
@@ -40,8 +44,40 @@ async fn what_needs_an_operator_comes_first_and_the_counts_reconcile_at_the_end(
     assert_eq!((first_problem(&noted), code), ("Lane contest is paused; waiting in it: 0", 0), "{noted}");
     database.parked(new_submission("parked")).await;
     let (urgent, code) = json_of(&database, &["status", "--json"]);
-    assert_eq!((first_problem(&urgent), code), ("1 dead letters need an operator", 1), "{urgent}");
-    assert_eq!(urgent["problems"].as_array().unwrap().len(), 2, "{urgent}");
+    assert_eq!((codes(&urgent), code), (vec!["lane_paused", "dead_letters"], 1), "{urgent}");
+    assert_eq!(urgent["problems"][1]["text"], "1 dead letters need an operator");
+    // No contestant waits for the lane of rejudges.
+    database.execute("update lanes set paused = (name = 'rejudge')").await;
+    assert_eq!(codes(&json_of(&database, &["status", "--json"]).0), ["dead_letters", "lane_paused"]);
+}
+
+#[tokio::test]
+async fn a_comparison_waits_for_a_decision_when_it_is_finished_or_its_rest_hangs() {
+    let database = TestDatabase::fresh().await;
+    database.submit(2).await;
+    let batch = format!(
+        "insert into rejudge_batches (id, tenant, reason, created_by, selection, lane, open_max, is_shadow, selected_at)
+         values (gen_random_uuid(), '{TENANT}', 'new tests', 'Ann', '{{}}', 'rejudge', 9, true, now());
+         insert into rejudge_items (batch_id, submission_id, state, generation, shadow_id)
+         select b.id, s.id, (array['judged', 'begun'])[row_number() over ()], 1, s.id from rejudge_batches b, submissions s"
+    );
+    for (change, expected) in [
+        (&*batch, None),
+        (
+            "update rejudge_items set updated_at = now() - interval '6 min'",
+            Some("for its last submissions; unfinished: 1"),
+        ),
+        (
+            "update rejudge_items set state = 'judged'; update rejudge_batches set state = 'compared'",
+            Some("for a decision"),
+        ),
+        ("update rejudge_batches set tenant = 'other'", None),
+    ] {
+        database.execute(change).await;
+        let problems = json_of(&database, &["status", "--json"]).0["problems"].to_string();
+        assert_eq!(problems.contains("comparison “new tests”"), expected.is_some(), "{change}: {problems}");
+        assert!(problems.contains(expected.unwrap_or_default()), "{change}: {problems}");
+    }
 }
 
 #[tokio::test]

@@ -28,6 +28,21 @@ const RANGES: [(&str, L, TimeDelta); 6] = [
 /// A longer range would have more points than a chart has room for.
 const RANGE_MAX: TimeDelta = TimeDelta::days(31);
 
+/// What a chart counts: its name, its stage, its colour, and which of the stage's figures.
+type Count = (L, Stage, &'static str, fn(&Figures) -> i64);
+
+const THROUGHPUT: [Count; 3] = [
+    (L::Submissions, Stage::Submit, "volume", Figures::live),
+    (L::Verdicts, Stage::Verdict, "good", Figures::live),
+    (L::RejudgeVerdicts, Stage::Verdict, "other", |figures| figures.rejudged),
+];
+const FAILURES: [Count; 4] = [
+    (L::FailedToSend, Stage::Post, "warn", |figures| figures.failed),
+    (L::FailedToJudge, Stage::Judge, "other", |figures| figures.failed),
+    (L::FailedToApply, Stage::Apply, "main", |figures| figures.failed),
+    (L::Parked, Stage::Verdict, "bad", |figures| figures.failed),
+];
+
 /// Renders the page.
 pub(super) async fn page(context: &PageContext) -> Result<Page, ApiError> {
     let api = &context.api;
@@ -62,7 +77,7 @@ pub(super) async fn page(context: &PageContext) -> Result<Page, ApiError> {
         div.pair {
             section.sheet #throughput-chart {
                 h2 { (context.label(L::Throughput)) }
-                (totals(context, &statistics, &[(L::Submissions, Stage::Submit), (L::Verdicts, Stage::Verdict)], |figures| figures.passed))
+                (totals(context, &statistics, &THROUGHPUT))
                 (throughput(context, &timeline))
             }
             (latency(context, &timeline, L::Altogether, Stage::Verdict))
@@ -103,20 +118,16 @@ fn values(statistics: &Statistics, stage: Stage, value: impl Fn(&Point) -> Optio
     statistics.stage(stage).into_iter().flat_map(|stage| &stage.points).map(value).collect()
 }
 
-fn rates(statistics: &Statistics, stage: Stage, count: fn(&Figures) -> i64) -> Vec<Option<f64>> {
-    values(statistics, stage, |point| statistics.per_minute(point.from, 1, count(&point.figures)))
+fn series(context: &PageContext, statistics: &Statistics, &(name, stage, colour, count): &Count) -> Series {
+    let values = values(statistics, stage, |point| statistics.per_minute(point.from, 1, count(&point.figures)));
+    Series { name: context.label(name).to_owned(), colour, has_bars: stage == Stage::Submit, values }
 }
 
-/// Submissions and verdicts per minute.
+/// Live submissions and verdicts per minute, and the verdicts of rejudges if there are any.
 pub(super) fn throughput(context: &PageContext, timeline: &Timeline<'_>) -> Markup {
-    let series = [(L::Submissions, Stage::Submit, "volume"), (L::Verdicts, Stage::Verdict, "good")].map(
-        |(name, stage, colour)| Series {
-            name: context.label(name).to_owned(),
-            colour,
-            has_bars: stage == Stage::Submit,
-            values: rates(timeline.statistics, stage, |figures| figures.passed),
-        },
-    );
+    let has_rejudges = timeline.statistics.stage(Stage::Verdict).is_some_and(|stage| stage.figures.rejudged > 0);
+    let shown = THROUGHPUT.iter().filter(|(name, ..)| has_rejudges || *name != L::RejudgeVerdicts);
+    let series: Vec<Series> = shown.map(|count| series(context, timeline.statistics, count)).collect();
     timeline.chart(context, context.label(L::Throughput), Unit::PerMinute, &series)
 }
 
@@ -139,27 +150,16 @@ fn latency(context: &PageContext, timeline: &Timeline<'_>, title: L, stage: Stag
 }
 
 fn failures(context: &PageContext, timeline: &Timeline<'_>) -> Markup {
-    let kinds = [
-        (L::FailedToSend, Stage::Post, "warn"),
-        (L::FailedToJudge, Stage::Judge, "other"),
-        (L::FailedToApply, Stage::Apply, "main"),
-        (L::Parked, Stage::Verdict, "bad"),
-    ];
-    let series = kinds.map(|(name, stage, colour)| Series {
-        name: context.label(name).to_owned(),
-        colour,
-        has_bars: false,
-        values: rates(timeline.statistics, stage, |figures| figures.failed),
-    });
+    let series = FAILURES.map(|count| series(context, timeline.statistics, &count));
     html! { section.sheet {
         h2 { (context.label(L::FailureRate)) }
-        (totals(context, timeline.statistics, &kinds.map(|(name, stage, _)| (name, stage)), |figures| figures.failed))
+        (totals(context, timeline.statistics, &FAILURES))
         (timeline.chart(context, context.label(L::FailureRate), Unit::PerMinute, &series))
     } }
 }
 
-fn totals(context: &PageContext, statistics: &Statistics, stages: &[(L, Stage)], count: fn(&Figures) -> i64) -> Markup {
-    html! { dl.facts { @for (name, stage) in stages {
+fn totals(context: &PageContext, statistics: &Statistics, counts: &[Count]) -> Markup {
+    html! { dl.facts { @for (name, stage, _, count) in counts {
         div { dt { (context.label(*name)) } dd { (number(statistics.stage(*stage).map_or(0, |stage| count(&stage.figures)))) } }
     } } }
 }

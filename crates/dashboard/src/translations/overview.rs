@@ -3,7 +3,9 @@
 labels! {
     // Key figures.
     WallScreen "Wall screen" "大屏"
-    ProblemCount "Problems: {}" "{} 个问题"
+    Notices "Notices" "提醒"
+    NoticeCount "Notices: {}" "{} 条提醒"
+    NoticesUnknown "The state of the service cannot be checked right now." "暂时无法检查服务的状态。"
     VerdictsAreLate "Verdicts are late." "出结果较慢。"
     SubmissionsPerMinute "Submissions / min" "每分钟提交数"
     VerdictsPerMinute "Verdicts / min" "每分钟结果数"
@@ -14,6 +16,7 @@ labels! {
     SandboxHasFault "out of order" "故障"
     FailedLanguages "Not working:" "不可用："
     LastFiveMinutes "last 5 minutes" "最近 5 分钟"
+    BesidesRejudges "+ {} of rejudges" "另有重判 {}"
     InLane "{}, last 5 minutes" "{}，最近 5 分钟"
     NoneIsWaiting "none is waiting" "没有等待中的提交"
     WaitsSince "since {}" "提交于 {}"
@@ -35,6 +38,7 @@ labels! {
     RangeTo "Before" "结束时间"
     Throughput "Submissions and verdicts" "提交与结果"
     Verdicts "Verdicts" "结果"
+    RejudgeVerdicts "Verdicts of rejudges" "重判的结果"
     Altogether "From submission to verdict" "从提交到结果"
     UntilSent "Waiting to be sent" "等待发送"
     UntilJudged "At the controller" "在控制器"

@@ -1,150 +1,142 @@
-//! The texts of the status in Chinese.
+//! The wording of the notices.
 
 use judge_relay_operations::status::StatusText;
 
-#[rustfmt::skip]
-pub(crate) const fn chinese(text: StatusText) -> &'static str {
-    match text {
-        StatusText::Seconds => "{} 秒",
-        StatusText::Minutes => "{} 分钟",
-        StatusText::Hours => "{} 小时",
-        StatusText::Days => "{} 天",
-        StatusText::DeadLettersWait => "{} 封死信等待人工处理",
-        StatusText::DeadLettersAdvice => "查看起因，排除后重新投递整组。",
-        StatusText::QuarantineWaits => "隔离区中有 {} 行",
-        StatusText::QuarantineAdvice => "它们无法按原样发布，相关提交或聚合的后续事件在等待。请修复、跳过或直接发送。",
-        StatusText::SlotIsInactive => "复制槽 {} 没有读取方，保留了 {} MiB 日志",
-        StatusText::SlotIsBehind => "复制槽 {} 保留了 {} MiB 日志，每小时增长 {} MiB",
-        StatusText::SlotAdvice => "请启动或修复该槽的读取方。若不再需要，请用 pg_drop_replication_slot() 删除。设置 max_slot_wal_keep_size 可保护磁盘。",
-        StatusText::SlotLosesWal => "复制槽 {} 落后过多，其 wal_status 为 {}",
-        StatusText::LostSlotAdvice => "若为 unreserved，请立即让读取方追上进度或调大 max_slot_wal_keep_size。若为 lost，请删除该槽并重新配置读取方（docs/cdc.md）。",
-        StatusText::TableHasDeadRows => "表 {} 有 {} 个死元组",
-        StatusText::DeadRowsAdvice => "请查找阻碍 vacuum 的长事务或复制槽，并确认 autovacuum 正在运行。",
-        StatusText::DiskFills => "PostgreSQL 的磁盘将在约 {} 后写满",
-        StatusText::DiskIsNearlyFull => "PostgreSQL 已使用约 {} MiB，磁盘共 {} MiB",
-        StatusText::DiskAdvice => "请扩容磁盘、删除不用的复制槽或缩短保留期。指标 table_bytes 和 slot_retained_bytes 显示空间的去向。",
-        StatusText::ArchiveIsStalled => "过期的行已等待归档 {}",
-        StatusText::ArchiveAdvice => "请确认有副本设置了 JUDGE_RELAY_ARCHIVE_DIRECTORY 且可写入。要关闭归档，请运行 judge-relay archive stop。",
-        StatusText::LaneIsPaused => "通道 {} 已暂停；等待中：{}",
-        StatusText::LaneIsPausedAdvice => "恢复之前，其中的提交不会被评测。",
-        StatusText::BacklogIsOld => "最早的提交已等待发送 {}",
-        StatusText::BacklogAdvice => "评测能力不足。请查看在途数量、上限和权重，或增加评测机。",
-        StatusText::ActorFails => "{}（{}）无法正常工作：{}",
-        StatusText::ActorAdvice => "它会自动重试。错误信息说明了它在等待什么。",
-        StatusText::NumbersAreMissing => "部分数据无法读取",
-        StatusText::NumbersAdvice => "PostgreSQL 或 Redis 没有响应采集器。未知数据显示为短横线。",
-        StatusText::JudgeFails => "评测机已连续失败 {}；{} 个提交在等待",
-        StatusText::JudgeFailsAdvice => "请检查评测机。没有丢失，也不计入尝试次数；下一个结果出现后会自动继续。",
-        StatusText::OlderReplicaRuns => "{} 上的副本版本过旧，无法评测已上传的题目",
-        StatusText::OlderReplicaAdvice => "它会搁置这些题目的提交。请升级或停止该副本，然后重新投递。",
-        StatusText::NobodyRuns => "没有正在运行的服务进程",
-        StatusText::NobodyRunsAdvice => "提交被拒绝，回调无人应答，控制器会重新发送。请启动服务。如果服务已在运行，则它无法写入此数据库，原因见其 /v1/status。",
-        StatusText::CauseOutdatedServer => "唯一可写的 PostgreSQL 服务器比之前使用的更旧",
-        StatusText::OutdatedServerAdvice => "请停止它并恢复较新的服务器。如果后者已无法恢复，请运行 `judge-relay data-loss accept-server`；仅存于较新服务器的数据将会丢失。",
-        StatusText::CausePostgresReadOnly => "PostgreSQL 处于只读状态",
-        StatusText::PostgresReadOnlyAdvice => "请提升备库，或将 DATABASE_URL 指向主库。托管服务器在磁盘写满时也会变为只读。",
-        StatusText::CausePostgresNoStandby => "事务提交在等待 PostgreSQL 的同步备库",
-        StatusText::PostgresNoStandbyAdvice => "请启动备库，或修改 synchronous_standby_names。",
-        StatusText::CausePostgresDiskFull => "PostgreSQL 的磁盘已满",
-        StatusText::PostgresDiskFullAdvice => "请扩容磁盘，并检查是否有未使用的复制槽。",
-        StatusText::CausePostgresConnections => "PostgreSQL 不允许更多连接",
-        StatusText::PostgresConnectionsAdvice => "请关闭其他客户端的连接，或提高 max_connections 或该角色的连接上限。",
-        StatusText::CausePostgresDenied => "PostgreSQL 拒绝访问",
-        StatusText::PostgresDeniedAdvice => "请检查 DATABASE_URL 中的用户名、密码和 TLS 设置，以及该角色的权限。",
-        StatusText::CausePostgresUnreachable => "无法连接 PostgreSQL",
-        StatusText::PostgresUnreachableAdvice => "请检查服务器、网络和 DATABASE_URL。评测结果暂存于 Redis。",
-        StatusText::CausePostgresSlow => "PostgreSQL 未能及时响应",
-        StatusText::PostgresSlowAdvice => "请检查服务器是否挂起或过载，并在 pg_stat_activity 中查看锁。",
-        StatusText::CausePostgresError => "PostgreSQL 报告了错误",
-        StatusText::PostgresErrorAdvice => "`judge-relay status` 和日志会显示该错误。请检查迁移，以及表上新增的触发器或约束。",
-        StatusText::CauseOverloaded => "服务已达到自身的限额",
-        StatusText::OverloadedAdvice => "请减少并发请求的数量或大小，或增加副本。",
-        StatusText::CauseRedisFull => "Redis 内存已满",
-        StatusText::RedisFullAdvice => "请提高 maxmemory，或降低 JUDGE_RELAY_EVENTS_AGE_MS。提交仍会被接收，并在 PostgreSQL 中等待。",
-        StatusText::CauseRedisReadOnly => "Redis 不接受写入",
-        StatusText::RedisReadOnlyAdvice => "请确认它是主节点、副本数量足够且磁盘可写。提交仍会被接收，并在 PostgreSQL 中等待。",
-        StatusText::CauseRedisUnreachable => "无法连接 Redis",
-        StatusText::RedisUnreachableAdvice => "请检查服务器、网络和 REDIS_URL。提交仍会被接收，并在 PostgreSQL 中等待。",
-        StatusText::CauseInternal => "服务出现内部错误",
-        StatusText::InternalAdvice => "该副本的日志中有错误信息。",
-        StatusText::OnHosts => "{}（{}）",
-        StatusText::SubmissionsAreRefused => "提交被拒绝：{}",
-        StatusText::DispatchWaits => "评测和事件在等待：{}",
-        StatusText::DataWasLost => "PostgreSQL 丢失了从 {} 到 {} 写入的数据；{}",
-        StatusText::SomeAreMissing => "至少缺少 {} 个提交",
-        StatusText::MissingAreUnknown => "尚不清楚缺少哪些提交",
-        StatusText::UnknownTime => "未知时间",
-        StatusText::DataLossAdvice => "客户端必须使用相同的幂等键重发该时段的请求。`judge-relay data-loss show` 会列出缺少的提交，但列表可能不完整。之后请使用该记录的编号运行 `judge-relay data-loss acknowledge`。",
-        StatusText::SeveralPrimaries => "有多台 PostgreSQL 服务器接受写入：{}",
-        StatusText::PrimariesAdvice => "请停止不应作为主库的那一台，或将其从 DATABASE_URL 中移除。只要有一个副本连不上正在使用的服务器，服务就会切换到已提升的备库，仅存于原服务器的数据将会丢失。",
-        StatusText::MayBeCopy => "{} 上的评测任务和 Webhook 正在等待：此数据库未见过 BASE_URL 和任何回调密钥，它可能是一份拷贝",
-        StatusText::MayBeCopyAdvice => "若这是正式数据库，请运行 `judge-relay database original`。若是拷贝，请运行 `judge-relay database copy`，它会停用其 Webhook 端点并取消未完成的提交。",
-        StatusText::RightsAreWide => "数据库角色 {} 可以提交、修改本服务的表或读取其密钥",
-        StatusText::WideRightsAdvice => "原因是恢复时未带授权，或设置了默认权限。请先将 enqueue() 和 publish() 授权给需要的角色，再以表的所有者身份运行这些命令。",
-        StatusText::RightsAreMissing => "本服务的数据库角色 {} 缺少对其表的权限",
-        StatusText::MissingRightsAdvice => "请用 pg_restore --no-owner --role 恢复数据库，或以表的所有者身份运行这些命令。",
-        StatusText::GroupLags => "Redis 消费者组 {} 已落后 {}。",
-        StatusText::GroupLagAdvice => "请检查其消费者是否在运行并确认条目。事件在 JUDGE_RELAY_EVENTS_AGE_MS 之后即使未读也会被删除。不再使用的组请用 XGROUP DESTROY 删除。",
-        StatusText::ReaderLags => "事件读取方 {} 已落后 {}。",
-        StatusText::ReaderLagAdvice => "请检查它是否在运行并保存游标。事件在 JUDGE_RELAY_KEEP_EVENTS_DAYS 之后即使未读也会被删除。不再使用的读取方请用 `judge-relay readers forget` 删除。",
-        StatusText::EndpointLags => "Webhook 端点 {} 已落后 {}。",
-        StatusText::EndpointLagAdvice => "请查看其投递的最近错误。事件在 JUDGE_RELAY_KEEP_EVENTS_DAYS 之后即使未投递也会被删除。",
-        StatusText::ControllerIsUnreachable => "控制器已有 {} 无法连接：{}",
-        StatusText::ControllerRejects => "控制器已有 {} 拒绝所有请求：{}",
-        StatusText::OutageAdvice => "提交会等待，且不计入尝试次数；原因排除后会自动继续。",
-        StatusText::ReplicaIsBlocked => "控制器拒绝来自 {} 的请求：{}",
-        StatusText::ReplicaAdvice => "请将此副本的配置和网络与其他副本对比。",
-        StatusText::ObserverFails => "无法读取控制器的状态：{}",
-        StatusText::ObserverAdvice => "评测仍会继续，但丢失的任务会更晚被发现。若使用 heng-controller，请检查 HENG_OBSERVER_AK 和 HENG_OBSERVER_SK。",
-        StatusText::NoJudger => "没有已连接的评测机",
-        StatusText::NoJudgerAdvice => "请启动评测机。如果控制器的 Redis 曾被清空，请重启评测机。",
-        StatusText::NoSandbox => "没有可用的沙箱",
-        StatusText::NoSandboxAdvice => "请启动或修复沙箱，并检查评测机的 --sandbox。任务会等待，直到有沙箱可用。",
-        StatusText::SandboxFails => "沙箱 {} 不接收任务：{}",
-        StatusText::SandboxAdvice => "请启动或修复它。恢复后评测机会自动再次使用它，期间任务由其他沙箱承担。",
-        StatusText::LanguageFails => "沙箱 {} 无法评测 {}：{}",
-        StatusText::LanguageAdvice => "请在其主机上安装编译器，并挂载编译器所需的目录。",
-        StatusText::JudgersDiffer => "各副本连接到了不同的评测机",
-        StatusText::JudgersDifferAdvice => "请只运行一个评测机，并为所有副本设置相同的 HENG_BASE_URL。如需更多容量，请增加沙箱。",
-        StatusText::NothingStarts => "没有已连接的评测机，或回调无法到达：任务 30 秒后仍未开始",
-        StatusText::JudgerIsBroken => "一分钟内多道题目出现系统错误：有评测机发生故障",
-        StatusText::BrokenJudgerAdvice => "请通过评测机日志找到并停止它。这些错误不计入尝试次数。",
-        StatusText::SystemErrors => "最近的提交都以系统错误结束",
-        StatusText::CheckerFails => "题目 {} 的校验器或交互器在 {} 前出错",
-        StatusText::CheckerAdvice => "该题提交的历史中有评测机的消息。请修复后重测这些提交，否则它们会在最后一次尝试后被搁置。",
-        StatusText::SystemErrorsAdvice => "提交的历史中有评测机的消息。请先检查题目的校验器和测试数据，再检查评测机。",
-        StatusText::ResultsPileUp => "控制器中有 {} 个任务的结果尚未送达",
-        StatusText::PileAdvice => "请检查控制器能否访问 BASE_URL 及其他客户端的回调地址。它丢失的任务也计入此数。",
-        StatusText::UpdatesAreMissing => "只收到结果而没有进度更新，紧急提交会在控制器的队列中等待",
-        StatusText::UpdatesAdvice => "请放行 /heng/update，或将 JUDGE_RELAY_IN_FLIGHT_CAP 设为略高于评测机的总容量。",
-        StatusText::ControllerIsSilent => "控制器已沉默 {}：结果已超时，且没有任何回调",
-        StatusText::SilentAdvice => "请检查评测机是否运行，以及回调能否到达 BASE_URL。",
-        StatusText::WouldNotArrive => "控制器的回调无法到达这里：{}",
-        StatusText::WouldNotArriveAdvice => "如果结果仍能到达，则只是本进程的这条路径不通。",
-        StatusText::CapAdvice => "有通道已达到在途上限。如需加快，请提高或移除该上限。",
-        StatusText::CatchUpAdvice => "通道在两分钟内刚被恢复或修改。请观察积压是否减少。",
-        StatusText::WebhookFails => "Webhook 端点 {} 持续失败；等待中的事件：{}",
-        StatusText::WebhookFailsAdvice => "用 `judge-relay webhooks show NAME` 查看错误。接收方恢复后会自动继续发送。",
-        StatusText::WebhookIsDisabled => "Webhook 端点 {} 已停用；等待中的事件：{}",
-        StatusText::WebhookIsDisabledAdvice => "接收方恢复后，请运行 `judge-relay webhooks enable NAME`。如不再需要，请删除该端点。",
-        StatusText::WebhookIsPaused => "Webhook 端点 {} 通过 Retry-After 要求暂停至 {}；等待中的事件：{}",
-        StatusText::WebhookIsPausedAdvice => "届时会自动继续发送。如需立即继续，请运行 `judge-relay webhooks enable NAME`。",
-        StatusText::WebhookHasParked => "Webhook 端点 {} 拒收了部分事件；已搁置的投递：{}",
-        StatusText::WebhookHasParkedAdvice => "修复接收方后，请运行 `judge-relay webhooks repeat NAME --state parked`。",
-        StatusText::WatermarkIsFuture => "在 {} 之前，新提交都只做影子评测。",
-        StatusText::WatermarkAdvice => "如果不符合计划，请检查切换规则中的时间和时区。",
-    }
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn every_text_is_translated_and_keeps_its_values() {
-        for text in StatusText::ALL {
-            assert!(!chinese(*text).is_ascii(), "{text:?}");
-            assert_eq!(chinese(*text).matches("{}").count(), text.english().matches("{}").count(), "{text:?}");
-        }
-    }
+wording! {
+    StatusText:
+    Seconds "{} 秒"
+    Minutes "{} 分钟"
+    Hours "{} 小时"
+    Days "{} 天"
+    DeadLettersWait "Parked items that need an operator: {}" "{} 个搁置项等待人工处理"
+    DeadLettersAdvice "查看起因，排除后重新投递整组。"
+    QuarantineWaits "Rows in quarantine: {}" "隔离区中有 {} 行"
+    QuarantineAdvice "它们无法按原样发布，相关提交或聚合的后续事件在等待。请修复、跳过或直接发送。"
+    ComparisonWaits "比较“{}”已等待决定 {}"
+    ComparisonAdvice "请查看差异，然后应用或放弃。在此之前仍以旧结果为准。"
+    ComparisonIsUnfinished "比较“{}”已等待最后的提交 {}；未完成：{}"
+    UnfinishedAdvice "请查看未完成的提交。已完成的部分可以先行应用。"
+    SlotIsInactive "复制槽 {} 没有读取方，保留了 {} MiB 日志"
+    SlotIsBehind "复制槽 {} 保留了 {} MiB 日志，每小时增长 {} MiB"
+    SlotAdvice "Start or repair the slot's reader. If nobody needs the slot, remove it with `pg_drop_replication_slot()`. Set `max_slot_wal_keep_size` to protect the disk." "请启动或修复该槽的读取方。若不再需要，请用 `pg_drop_replication_slot()` 删除。设置 `max_slot_wal_keep_size` 可保护磁盘。"
+    SlotLosesWal "Replication slot {} is too far behind; its `wal_status` is {}" "复制槽 {} 落后过多，其 `wal_status` 为 {}"
+    LostSlotAdvice "If it is unreserved, let its reader catch up now or raise `max_slot_wal_keep_size`. If it is lost, drop it and set its reader up again (docs/cdc.md)." "若为 unreserved，请立即让读取方追上进度或调大 `max_slot_wal_keep_size`。若为 lost，请删除该槽并重新配置读取方（docs/cdc.md）。"
+    TableHasDeadRows "表 {} 有 {} 个死元组"
+    DeadRowsAdvice "请查找阻碍 vacuum 的长事务或复制槽，并确认 autovacuum 正在运行。"
+    DiskFills "PostgreSQL 的磁盘将在约 {} 后写满"
+    DiskIsNearlyFull "PostgreSQL 已使用约 {} MiB，磁盘共 {} MiB"
+    DiskAdvice "Enlarge the disk, drop unused replication slots, or shorten the retention. The metrics `table_bytes` and `slot_retained_bytes` show what takes the space." "请扩容磁盘、删除不用的复制槽或缩短保留期。指标 `table_bytes` 和 `slot_retained_bytes` 显示空间的去向。"
+    ArchiveIsStalled "过期的行已等待归档 {}"
+    ArchiveAdvice "Check that a replica has `JUDGE_RELAY_ARCHIVE_DIRECTORY` and can write there. To turn the archive off, run `judge-relay archive stop`." "请确认有副本设置了 `JUDGE_RELAY_ARCHIVE_DIRECTORY` 且可写入。要关闭归档，请运行 `judge-relay archive stop`。"
+    LaneIsPaused "通道 {} 已暂停；等待中：{}"
+    LaneIsPausedAdvice "恢复之前，其中的提交不会被评测。"
+    BacklogIsOld "最早的提交已等待发送 {}"
+    BacklogAdvice "评测能力不足。请查看在途数量、上限和权重，或增加评测机。"
+    ActorFails "The actor {} on {} is blocked by: {}" "执行者 {}（{}）无法正常工作：{}"
+    ActorAdvice "它会自动重试。错误信息说明了它在等待什么。"
+    NumbersAreMissing "部分数据无法读取"
+    NumbersAdvice "PostgreSQL 或 Redis 没有响应采集器。未知数据显示为短横线。"
+    JudgeFails "评测机已连续失败 {}；{} 个提交在等待"
+    JudgeFailsAdvice "请检查评测机。没有丢失，也不计入尝试次数；下一个结果出现后会自动继续。"
+    OlderReplicaRuns "{} 上的副本版本过旧，无法评测已上传的题目"
+    OlderReplicaAdvice "它会搁置这些题目的提交。请升级或停止该副本，然后重新投递。"
+    NobodyRuns "没有正在运行的服务进程"
+    NobodyRunsAdvice "提交被拒绝，回调无人应答，控制器会重新发送。请启动服务。如果服务已在运行，则它无法写入此数据库，原因见其 /v1/status。"
+    CauseOutdatedServer "唯一可写的 PostgreSQL 服务器比之前使用的更旧"
+    OutdatedServerAdvice "请停止它并恢复较新的服务器。如果后者已无法恢复，请运行 `judge-relay data-loss accept-server`；仅存于较新服务器的数据将会丢失。"
+    CausePostgresReadOnly "PostgreSQL 处于只读状态"
+    PostgresReadOnlyAdvice "Promote a standby, or point `DATABASE_URL` at the primary. Managed servers also become read-only when their disk is full." "请提升备库，或将 `DATABASE_URL` 指向主库。托管服务器在磁盘写满时也会变为只读。"
+    CausePostgresNoStandby "事务提交在等待 PostgreSQL 的同步备库"
+    PostgresNoStandbyAdvice "Start a standby, or change `synchronous_standby_names`." "请启动备库，或修改 `synchronous_standby_names`。"
+    CausePostgresDiskFull "PostgreSQL 的磁盘已满"
+    PostgresDiskFullAdvice "请扩容磁盘，并检查是否有未使用的复制槽。"
+    CausePostgresConnections "PostgreSQL 不允许更多连接"
+    PostgresConnectionsAdvice "Close connections of other clients, or raise `max_connections` or the connection limit of the role." "请关闭其他客户端的连接，或提高 `max_connections` 或该角色的连接上限。"
+    CausePostgresDenied "PostgreSQL 拒绝访问"
+    PostgresDeniedAdvice "Check the user, password and TLS settings in `DATABASE_URL`, and the privileges of that role." "请检查 `DATABASE_URL` 中的用户名、密码和 TLS 设置，以及该角色的权限。"
+    CausePostgresUnreachable "无法连接 PostgreSQL"
+    PostgresUnreachableAdvice "Check the server, the network and `DATABASE_URL`. Results are kept in Redis meanwhile." "请检查服务器、网络和 `DATABASE_URL`。评测结果暂存于 Redis。"
+    CausePostgresSlow "PostgreSQL 未能及时响应"
+    PostgresSlowAdvice "Check whether the server hangs or is overloaded, and look for locks in `pg_stat_activity`." "请检查服务器是否挂起或过载，并在 `pg_stat_activity` 中查看锁。"
+    CausePostgresError "PostgreSQL 报告了错误"
+    PostgresErrorAdvice "`judge-relay status` 和日志会显示该错误。请检查迁移，以及表上新增的触发器或约束。"
+    CauseOverloaded "服务已达到自身的限额"
+    OverloadedAdvice "请减少并发请求的数量或大小，或增加副本。"
+    CauseRedisFull "Redis 内存已满"
+    RedisFullAdvice "Raise maxmemory, or lower `JUDGE_RELAY_EVENTS_AGE_MS`. Submissions are received and wait in PostgreSQL." "请提高 maxmemory，或降低 `JUDGE_RELAY_EVENTS_AGE_MS`。提交仍会被接收，并在 PostgreSQL 中等待。"
+    CauseRedisReadOnly "Redis 不接受写入"
+    RedisReadOnlyAdvice "Check that it is the master, has enough replicas, and can write to its disk. Submissions are received and wait in PostgreSQL." "请确认它是主节点、副本数量足够且磁盘可写。提交仍会被接收，并在 PostgreSQL 中等待。"
+    CauseRedisUnreachable "无法连接 Redis"
+    RedisUnreachableAdvice "Check the server, the network and `REDIS_URL`. Submissions are received and wait in PostgreSQL." "请检查服务器、网络和 `REDIS_URL`。提交仍会被接收，并在 PostgreSQL 中等待。"
+    CauseInternal "服务出现内部错误"
+    InternalAdvice "该副本的日志中有错误信息。"
+    OnHosts "{}（{}）"
+    SubmissionsAreRefused "提交被拒绝：{}"
+    DispatchWaits "评测和事件在等待：{}"
+    DataWasLost "PostgreSQL 丢失了从 {} 到 {} 写入的数据；{}"
+    SomeAreMissing "至少缺少 {} 个提交"
+    MissingAreUnknown "尚不清楚缺少哪些提交"
+    UnknownTime "未知时间"
+    DataLossAdvice "客户端必须使用相同的幂等键重发该时段的请求。`judge-relay data-loss show` 会列出缺少的提交，但列表可能不完整。之后请使用该记录的编号运行 `judge-relay data-loss acknowledge`。"
+    SeveralPrimaries "有多台 PostgreSQL 服务器接受写入：{}"
+    PrimariesAdvice "Stop the one that should not be the primary, or remove it from `DATABASE_URL`. The service moves to a promoted standby as soon as one replica cannot reach the server in use; what only that server has is then lost." "请停止不应作为主库的那一台，或将其从 `DATABASE_URL` 中移除。只要有一个副本连不上正在使用的服务器，服务就会切换到已提升的备库，仅存于原服务器的数据将会丢失。"
+    MayBeCopy "Jobs and webhooks wait on {}: `BASE_URL` and all callback keys are new to this database, so it may be a copy" "{} 上的评测任务和 Webhook 正在等待：此数据库未见过 `BASE_URL` 和任何回调密钥，它可能是一份拷贝"
+    MayBeCopyAdvice "若这是正式数据库，请运行 `judge-relay database original`。若是拷贝，请运行 `judge-relay database copy`，它会停用其 Webhook 端点并取消未完成的提交。"
+    RightsAreWide "数据库角色 {} 可以提交、修改本服务的表或读取其密钥"
+    WideRightsAdvice "A restore without grants or default privileges cause this. Grant `enqueue()` and `publish()` to the roles that need them, then run these commands as the owner of the tables." "原因是恢复时未带授权，或设置了默认权限。请先将 `enqueue()` 和 `publish()` 授权给需要的角色，再以表的所有者身份运行这些命令。"
+    RightsAreMissing "本服务的数据库角色 {} 缺少对其表的权限"
+    MissingRightsAdvice "Restore the database with `pg_restore --no-owner --role`, or run these commands as the owner of the tables." "请用 `pg_restore --no-owner --role` 恢复数据库，或以表的所有者身份运行这些命令。"
+    GroupLags "Redis 消费者组 {} 已落后 {}。"
+    GroupLagAdvice "Check that its consumers run and acknowledge their entries. Events are deleted after `JUDGE_RELAY_EVENTS_AGE_MS`, even if unread. Remove an unused group with `XGROUP DESTROY`." "请检查其消费者是否在运行并确认条目。事件在 `JUDGE_RELAY_EVENTS_AGE_MS` 之后即使未读也会被删除。不再使用的组请用 `XGROUP DESTROY` 删除。"
+    ReaderLags "事件读取方 {} 已落后 {}。"
+    ReaderLagAdvice "Check that it runs and stores its cursor. Events are deleted after `JUDGE_RELAY_KEEP_EVENTS_DAYS`, even if unread. Remove an unused reader with `judge-relay readers forget`." "请检查它是否在运行并保存游标。事件在 `JUDGE_RELAY_KEEP_EVENTS_DAYS` 之后即使未读也会被删除。不再使用的读取方请用 `judge-relay readers forget` 删除。"
+    EndpointLags "Webhook 端点 {} 已落后 {}。"
+    EndpointLagAdvice "Check the last error of its deliveries. Events are deleted after `JUDGE_RELAY_KEEP_EVENTS_DAYS`, even if undelivered." "请查看其投递的最近错误。事件在 `JUDGE_RELAY_KEEP_EVENTS_DAYS` 之后即使未投递也会被删除。"
+    ControllerIsUnreachable "控制器已有 {} 无法连接：{}"
+    ControllerRejects "控制器已有 {} 拒绝所有请求：{}"
+    OutageAdvice "提交会等待，且不计入尝试次数；原因排除后会自动继续。"
+    ReplicaIsBlocked "The controller takes no jobs from {}: {}" "控制器拒绝来自 {} 的请求：{}"
+    ReplicaAdvice "请将此副本的配置和网络与其他副本对比。"
+    ObserverFails "无法读取控制器的状态：{}"
+    ObserverAdvice "Judging continues without it, but lost jobs are found later. With heng-controller, check `HENG_OBSERVER_AK` and `HENG_OBSERVER_SK`." "评测仍会继续，但丢失的任务会更晚被发现。若使用 heng-controller，请检查 `HENG_OBSERVER_AK` 和 `HENG_OBSERVER_SK`。"
+    NoJudger "没有已连接的评测机"
+    NoJudgerAdvice "请启动评测机。如果控制器的 Redis 曾被清空，请重启评测机。"
+    JudgersAreLost "{2} 台评测机中有 {1} 台已掉线，最近一次在 {3}前"
+    SandboxesAreLost "{2} 个沙箱中有 {1} 个已掉线，最近一次在 {3}前"
+    LostJudgersAdvice "出结果会变慢。请启动或修复它们。如果是有意移除的，此提醒会在最后一次掉线的一小时后消失。"
+    NoSandbox "没有可用的沙箱"
+    NoSandboxAdvice "请启动或修复沙箱，并检查评测机的 --sandbox。任务会等待，直到有沙箱可用。"
+    SandboxFails "沙箱 {} 不接收任务：{}"
+    SandboxAdvice "请启动或修复它。恢复后评测机会自动再次使用它，期间任务由其他沙箱承担。"
+    LanguageFails "沙箱 {} 无法评测 {}：{}"
+    LanguageAdvice "请在其主机上安装编译器，并挂载编译器所需的目录。"
+    JudgersDiffer "各副本连接到了不同的评测机"
+    JudgersDifferAdvice "Run exactly one judger, and give all replicas the same `HENG_BASE_URL`. For more capacity, add sandboxes." "请只运行一个评测机，并为所有副本设置相同的 `HENG_BASE_URL`。如需更多容量，请增加沙箱。"
+    NothingStarts "没有已连接的评测机，或回调无法到达：任务 30 秒后仍未开始"
+    JudgerIsBroken "Submissions to several problems ended in system errors within a minute: a judger is broken" "一分钟内多道题目出现系统错误：有评测机发生故障"
+    BrokenJudgerAdvice "请通过评测机日志找到并停止它。这些错误不计入尝试次数。"
+    CheckerFails "题目 {} 的校验器或交互器在 {} 前出错"
+    CheckerAdvice "该题提交的历史中有评测机的消息。请修复后重测这些提交，否则它们会在最后一次尝试后被搁置。"
+    SystemErrors "最近的提交都以系统错误结束"
+    SystemErrorsAdvice "提交的历史中有评测机的消息。请先检查题目的校验器和测试数据，再检查评测机。"
+    ResultsPileUp "控制器中有 {} 个任务的结果尚未送达"
+    PileAdvice "Check that the controller reaches `BASE_URL`, and the callback addresses of its other clients. Jobs that it has lost stay in this number." "请检查控制器能否访问 `BASE_URL` 及其他客户端的回调地址。它丢失的任务也计入此数。"
+    UpdatesAreMissing "只收到结果而没有进度更新，紧急提交会在控制器的队列中等待"
+    UpdatesAdvice "Let /heng/update through, or set `JUDGE_RELAY_IN_FLIGHT_CAP` just above the judgers' capacity." "请放行 /heng/update，或将 `JUDGE_RELAY_IN_FLIGHT_CAP` 设为略高于评测机的总容量。"
+    ControllerIsSilent "控制器已沉默 {}：结果已超时，且没有任何回调"
+    SilentAdvice "Check that the judgers are running and that callbacks reach `BASE_URL`." "请检查评测机是否运行，以及回调能否到达 `BASE_URL`。"
+    WouldNotArrive "控制器的回调无法到达这里：{}"
+    WouldNotArriveAdvice "If verdicts still arrive, only this process cannot reach `BASE_URL`." "如果结果仍能到达，则只是本进程的这条路径不通。"
+    CapAdvice "有通道已达到在途上限。如需加快，请提高或移除该上限。"
+    CatchUpAdvice "通道在两分钟内刚被恢复或修改。请观察积压是否减少。"
+    WebhookFails "Webhook 端点 {} 持续失败；等待中的事件：{}"
+    WebhookFailsAdvice "The page Webhooks has the error. Sending continues by itself once the receiver works." "错误见 Webhook 页面。接收方恢复后会自动继续发送。"
+    WebhookIsDisabled "Webhook 端点 {} 已停用；等待中的事件：{}"
+    WebhookIsDisabledAdvice "Once the receiver works, enable the endpoint on the page Webhooks. Delete it if it is not needed." "接收方恢复后，请在 Webhook 页面启用该端点。如不再需要，请将其删除。"
+    WebhookIsPaused "Webhook 端点 {} 通过 Retry-After 要求暂停至 {}；等待中的事件：{}"
+    WebhookIsPausedAdvice "Sending continues by itself then. To continue now, enable the endpoint on the page Webhooks." "届时会自动继续发送。如需立即继续，请在 Webhook 页面启用该端点。"
+    WebhookHasParked "Webhook 端点 {} 拒收了部分事件；已搁置的投递：{}"
+    WebhookHasParkedAdvice "Repair the receiver, then repeat the parked deliveries on the page Webhooks." "修复接收方后，请在 Webhook 页面重发已搁置的投递。"
+    WatermarkIsFuture "在 {} 之前，新提交都只做影子评测。"
+    WatermarkAdvice "如果不符合计划，请检查切换规则中的时间和时区。"
 }

@@ -3,7 +3,7 @@
 //! The overview, `GET /v1/status` and `judge-relay status` agree, on any replica or with none running, because they
 //! derive the problems from the tables. Only the callback self-test is specific to a process.
 
-mod phrase;
+mod harm;
 mod problem;
 mod sandboxes;
 mod storage;
@@ -19,15 +19,17 @@ use judge_relay_store::dead_letters::{self, DeadLetterFilter, Group, TenantScope
 use judge_relay_store::instances::actors::{self, ActorSnapshot, InstanceActors};
 use judge_relay_store::lanes::{self, LaneReport};
 use judge_relay_store::problems::upload::older_replicas_beside_problems;
+use judge_relay_store::rejudge_batches::undecided::{self, Undecided};
 use judge_relay_store::webhooks::endpoints::{self, WebhookEndpoint};
 use judge_relay_store::{Pool, StoreResult, clock, cutover, quarantine};
 use serde::Serialize;
 
-pub use self::phrase::{Argument, Phrase, fill, number};
+pub use self::harm::Harm;
 pub use self::problem::Problem;
 pub use self::stores::StoreFacts;
 pub use self::texts::StatusText;
 use self::texts::StatusText as T;
+use crate::phrase::Argument;
 use crate::redaction::{Clearance, Redact};
 use crate::self_test;
 
@@ -49,6 +51,8 @@ pub struct Facts {
     pub quarantined: i64,
     #[serde(skip)]
     webhooks: Vec<WebhookEndpoint>,
+    #[serde(skip)]
+    comparisons: Vec<Undecided>,
     #[serde(skip)]
     live_from: Option<DateTime<Utc>>,
     /// The hosts of replicas that cannot judge the uploaded problems.
@@ -79,6 +83,7 @@ impl Facts {
         Ok(Facts {
             now: clock::now(pool).await?,
             webhooks: endpoints::list(pool, Some(whose.tenant)).await?,
+            comparisons: undecided::list(pool, whose.tenant).await?,
             live_from: cutover::rule(pool, whose.tenant).await?.live_from,
             older_replicas: older_replicas_beside_problems(pool).await?,
             lanes: lanes::report(pool).await?,
@@ -100,7 +105,7 @@ impl Facts {
         })
     }
 
-    /// Everything that is wrong, urgent problems first.
+    /// Everything that is wrong. What harms contestants most comes first.
     pub fn problems(&self) -> Vec<Problem> {
         let mut found = self.stores.problems();
         let has_store_problem = found.iter().any(|problem| problem.urgent);
@@ -116,8 +121,7 @@ impl Facts {
                     .on("cutover"),
             );
         }
-        found.sort_by_key(|problem| !problem.urgent);
-        found
+        harm::ranked(found)
     }
 
     fn processes_and_controller(&self, found: &mut Vec<Problem>) {
@@ -182,6 +186,13 @@ impl Facts {
             (true, None) => found.push(Problem::urgent("nothing_starts", T::NothingStarts, [], T::SilentAdvice)),
             (false, _) => {}
         }
+        if let Some(lost) = controller.lost_judgers.filter(|_| !controller.no_judger) {
+            let text = if controller.sandboxes.is_some() { T::SandboxesAreLost } else { T::JudgersAreLost };
+            let values =
+                [Argument::count(lost.count()), Argument::count(lost.before), Argument::span(self.now - lost.at)];
+            let problem = Problem::note("judgers_lost", text, values, T::LostJudgersAdvice);
+            found.push(if lost.are_many() { Problem { harm: Harm::Many, ..problem } } else { problem });
+        }
         if controller.different_judgers {
             found.push(Problem::urgent("different_judgers", T::JudgersDiffer, [], T::JudgersDifferAdvice));
         }
@@ -225,13 +236,22 @@ impl Facts {
             let values = [Argument::Verbatim(format!("{}{more}", self.quarantined))];
             found.push(Problem::urgent("quarantine", T::QuarantineWaits, values, T::QuarantineAdvice).on("quarantine"));
         }
+        for batch in &self.comparisons {
+            let (text, advice) = match batch.unfinished {
+                0 => (T::ComparisonWaits, T::ComparisonAdvice),
+                _ => (T::ComparisonIsUnfinished, T::UnfinishedAdvice),
+            };
+            let name = Argument::Verbatim(batch.reason.clone().unwrap_or_else(|| batch.id.to_string()));
+            let values = [name, Argument::span(self.now - batch.since), Argument::count(batch.unfinished)];
+            found.push(Problem::note("comparison_waiting", text, values, advice).on(&format!("rejudges/{}", batch.id)));
+        }
     }
 
     fn webhooks(&self, found: &mut Vec<Problem>) {
         for endpoint in &self.webhooks {
             let mut report = |urgent, code, text, count: i64, advice| {
                 let values = [Argument::verbatim(&endpoint.name), Argument::count(count)];
-                found.push(Problem { urgent, ..Problem::note(code, text, values, advice).on("webhooks") });
+                found.push(Problem::new(urgent, code, text, values, advice).on("webhooks"));
             };
             let (urgent, pending) = (!endpoint.is_disabled_by_hand(), endpoint.pending);
             match endpoint.state.known() {
@@ -257,7 +277,9 @@ impl Facts {
     fn backlog(&self, found: &mut Vec<Problem>, has_store_problem: bool) {
         for lane in self.lanes.iter().filter(|lane| lane.paused) {
             let values = [Argument::verbatim(&lane.name), Argument::count(lane.waiting)];
-            found.push(Problem::note("lane_paused", T::LaneIsPaused, values, T::LaneIsPausedAdvice).on("lanes"));
+            // An operator has chosen the pause, so it is not urgent and does not change the exit code of `status`.
+            let paused = Problem::note("lane_paused", T::LaneIsPaused, values, T::LaneIsPausedAdvice).on("lanes");
+            found.push(if lane.name == "rejudge" { Problem { harm: Harm::Nobody, ..paused } } else { paused });
         }
         // More judgers help only if nothing else explains the wait.
         let controller = &self.controller;
@@ -302,10 +324,7 @@ impl Facts {
                     Argument::message(last_error(actor)),
                 ];
                 let urgent = actor.state.is_any_of(&[ActorState::Failing, ActorState::Stopped]);
-                found.push(Problem {
-                    urgent,
-                    ..Problem::note("actor_failing", T::ActorFails, values, T::ActorAdvice).on("actors")
-                });
+                found.push(Problem::new(urgent, "actor_failing", T::ActorFails, values, T::ActorAdvice).on("actors"));
             }
         }
     }

@@ -3,7 +3,8 @@
 use serde::Serialize;
 use utoipa::ToSchema;
 
-use super::{Argument, Phrase, StatusText};
+use super::{Harm, StatusText};
+use crate::phrase::{Argument, Phrase};
 
 /// A problem that an operator should know about.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, ToSchema)]
@@ -27,12 +28,15 @@ pub struct Problem {
     pub advice_key: StatusText,
     /// The page with details, below `/dashboard/`.
     #[serde(skip)]
-    pub page: Option<&'static str>,
+    pub page: Option<String>,
+    /// Decides its place in the list.
+    #[serde(skip)]
+    pub harm: Harm,
 }
 
 impl Problem {
-    /// A problem that is not urgent.
-    pub(super) fn note(
+    pub(super) fn new(
+        urgent: bool,
         code: &str,
         text: StatusText,
         values: impl IntoIterator<Item = Argument>,
@@ -40,15 +44,26 @@ impl Problem {
     ) -> Problem {
         let phrase = Phrase::new(text, values);
         Problem {
-            urgent: false,
-            text: phrase.english(),
+            urgent,
+            text: phrase.to_string(),
             advice: advice.english(),
             code: code.to_owned(),
             detail: None,
             phrase,
             advice_key: advice,
             page: None,
+            harm: Harm::of(text, urgent),
         }
+    }
+
+    /// A problem that is not urgent.
+    pub(super) fn note(
+        code: &str,
+        text: StatusText,
+        values: impl IntoIterator<Item = Argument>,
+        advice: StatusText,
+    ) -> Problem {
+        Problem::new(false, code, text, values, advice)
     }
 
     pub(super) fn urgent(
@@ -57,10 +72,10 @@ impl Problem {
         values: impl IntoIterator<Item = Argument>,
         advice: StatusText,
     ) -> Problem {
-        Problem { urgent: true, ..Problem::note(code, text, values, advice) }
+        Problem::new(true, code, text, values, advice)
     }
 
-    pub(super) fn on(self, page: &'static str) -> Problem {
-        Problem { page: Some(page), ..self }
+    pub(super) fn on(self, page: &str) -> Problem {
+        Problem { page: Some(page.to_owned()), ..self }
     }
 }

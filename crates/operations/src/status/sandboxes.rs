@@ -2,7 +2,8 @@
 
 use judge_relay_protocol::judger_status::SandboxStatus;
 
-use super::{Argument, Problem, StatusText as T};
+use super::{Problem, StatusText as T};
+use crate::phrase::Argument;
 
 /// Sandboxes that get no jobs, or none in some language.
 pub(super) fn problems(sandboxes: &[SandboxStatus]) -> Vec<Problem> {

@@ -2,7 +2,8 @@
 
 use judge_relay_store::storage::Storage;
 
-use super::{Argument, Problem, StatusText as T};
+use super::{Problem, StatusText as T};
+use crate::phrase::Argument;
 
 const MIB: f64 = 1_048_576.0;
 const RETAINED_BYTES_MAX: f64 = 1024.0 * MIB;

@@ -15,8 +15,10 @@ use judge_relay_store::storage::{self, Storage};
 use judge_relay_store::{Pool, StoreError, StoreResult};
 use judge_relay_stream::Streams;
 
-use super::{Argument, Phrase, Problem, StatusText as T};
+use super::harm::ranked;
+use super::{Problem, StatusText as T};
 use crate::health::{self, Health};
+use crate::phrase::Argument;
 
 /// The status does not wait longer for Redis.
 const REDIS_LIMIT: Duration = Duration::from_millis(500);
@@ -117,7 +119,7 @@ impl StoreFacts {
         });
         let behind = self.consumers.iter().filter(|lag| lag.seconds > LAG_SECONDS_MAX).map(lagging);
         let storage = super::storage::problems(&self.storage);
-        troubles.chain(self.copies()).chain(behind).chain(self.losses.iter().map(lost)).chain(storage).collect()
+        ranked(troubles.chain(self.copies()).chain(behind).chain(self.losses.iter().map(lost)).chain(storage).collect())
     }
 
     /// What copies, restores and moves of the database leave to an operator.
@@ -157,7 +159,7 @@ fn lost(loss: &DataLoss) -> Problem {
     let from = loss.lost_from.map_or(Argument::text(T::UnknownTime), Argument::ExactTime);
     let missing = match loss.missing {
         0 => Argument::text(T::MissingAreUnknown),
-        count => Argument::Phrase(Phrase::new(T::SomeAreMissing, [Argument::verbatim(count)])),
+        count => Argument::phrase(T::SomeAreMissing, [Argument::verbatim(count)]),
     };
     let values = [from, Argument::ExactTime(loss.lost_until), missing];
     Problem::urgent("data_loss", T::DataWasLost, values, T::DataLossAdvice)

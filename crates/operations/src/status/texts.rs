@@ -1,27 +1,7 @@
-//! The texts of the status in English. `{}` stands for a value. The dashboard has the other languages, by the same keys.
+//! The texts of the status in English.
 
-/// Defines [`StatusText`] from lines of key and text.
-macro_rules! texts {
-    ($($key:ident $english:literal)+) => {
-        /// The key of a text.
-        #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-        pub enum StatusText {
-            $($key,)+
-        }
-
-        impl StatusText {
-            pub const ALL: &[StatusText] = &[$(StatusText::$key),+];
-
-            pub const fn english(self) -> &'static str {
-                match self {
-                    $(StatusText::$key => $english,)+
-                }
-            }
-        }
-    };
-}
-
-texts! {
+crate::phrase::texts! {
+    StatusText:
     Seconds "{} s"
     Minutes "{} min"
     Hours "{} h"
@@ -30,6 +10,10 @@ texts! {
     DeadLettersAdvice "Look at the causes. Remove the cause, then redrive the group."
     QuarantineWaits "{} rows are in quarantine"
     QuarantineAdvice "They cannot be published as they are, and later events of their submissions or aggregates wait. Repair, skip or send them."
+    ComparisonWaits "The comparison “{}” has waited {} for a decision"
+    ComparisonAdvice "Review its differences, then apply or discard them. The old verdicts count until then."
+    ComparisonIsUnfinished "The comparison “{}” has waited {} for its last submissions; unfinished: {}"
+    UnfinishedAdvice "Look at the unfinished submissions. The finished ones can be applied without them."
     SlotIsInactive "Replication slot {} has no reader and retains {} MiB"
     SlotIsBehind "Replication slot {} retains {} MiB and grows by {} MiB per hour"
     SlotAdvice "Start or repair the slot's reader. If nobody needs the slot, remove it with pg_drop_replication_slot(). Set max_slot_wal_keep_size to protect the disk."
@@ -115,6 +99,9 @@ texts! {
     ObserverAdvice "Judging continues without it, but lost jobs are found later. With heng-controller, check HENG_OBSERVER_AK and HENG_OBSERVER_SK."
     NoJudger "No judger connected"
     NoJudgerAdvice "Start the judgers. Restart them if the controller's Redis was emptied."
+    JudgersAreLost "{} of {} judgers were lost, the last one {} ago"
+    SandboxesAreLost "{} of {} sandboxes were lost, the last one {} ago"
+    LostJudgersAdvice "Verdicts take longer. Start or repair them. If they were removed on purpose, this ends an hour after the last one."
     NoSandbox "No sandbox takes jobs"
     NoSandboxAdvice "Start or repair the sandboxes, and check the judger's --sandbox. Jobs wait until one works."
     SandboxFails "Sandbox {} gets no jobs: {}"

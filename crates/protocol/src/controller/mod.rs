@@ -6,6 +6,7 @@ pub mod answer;
 pub mod failures;
 pub mod limit;
 pub mod lost;
+pub mod lost_judgers;
 pub mod places;
 pub mod report;
 #[cfg(test)]

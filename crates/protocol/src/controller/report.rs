@@ -6,6 +6,7 @@ use serde::{Deserialize, Serialize};
 use serde_json::Value;
 use utoipa::ToSchema;
 
+use super::lost_judgers::{LostJudgers, REMEMBERED};
 use super::starts::Starts;
 use super::{Time, elapsed, is_recent};
 use crate::judger_status::{JudgerStatus, KIND, SandboxStatus};
@@ -42,6 +43,8 @@ pub struct SystemStatus {
     pub undelivered: usize,
     /// The judgers, by name.
     pub judgers: Vec<Judger>,
+    /// Judgers that worked recently and no longer do.
+    pub lost_judgers: Option<LostJudgers>,
     /// When the controller last held no job at all.
     pub empty_at: Option<Time>,
     pile_since: Option<Time>,
@@ -65,6 +68,7 @@ impl SystemStatus {
             queued,
             callbacks_queued: count(&task["cbQueue"])?,
             undelivered,
+            lost_judgers: before.lost_with(&judgers, at),
             judgers,
             empty_at: if known == 0 { Some(at) } else { before.empty_at },
             pile_since: before.pile_with(undelivered, at),
@@ -83,17 +87,24 @@ impl SystemStatus {
             capacity: if sandbox.fault.is_none() { sandbox.slots } else { 0 },
             load: sandbox.load,
         };
+        let judgers: Vec<Judger> = status.sandboxes.iter().map(judger).collect();
         SystemStatus {
             at,
             queued: status.queued,
             callbacks_queued: status.undelivered,
             undelivered: status.undelivered,
-            judgers: status.sandboxes.iter().map(judger).collect(),
+            lost_judgers: self.lost_with(&judgers, at),
+            judgers,
             empty_at: if is_empty { Some(at) } else { self.empty_at },
             pile_since: self.pile_with(status.undelivered, at),
             sandboxes: Some(status.sandboxes),
             starts,
         }
+    }
+
+    fn lost_with(&self, judgers: &[Judger], at: Time) -> Option<LostJudgers> {
+        let previous = if is_recent(Some(self.at), REMEMBERED, at) { working(&self.judgers) } else { 0 };
+        LostJudgers::after(self.lost_judgers, previous, working(judgers), at)
     }
 
     fn pile_with(&self, undelivered: usize, at: Time) -> Option<Time> {
@@ -113,13 +124,18 @@ impl SystemStatus {
 
     /// Does any judger take jobs?
     pub fn has_judger(&self) -> bool {
-        self.judgers.iter().any(|judger| judger.capacity > 0)
+        working(&self.judgers) > 0
     }
 
     /// Have undelivered results piled up?
     pub fn has_pile(&self) -> bool {
         self.pile_since.is_some_and(|since| elapsed(since, self.at) >= PILE_FOR)
     }
+}
+
+/// How many of them take jobs.
+pub fn working(judgers: &[Judger]) -> usize {
+    judgers.iter().filter(|judger| judger.capacity > 0).count()
 }
 
 /// Reads the status of `judge-relay judger`; none if it is something else. Its texts quote compilers and sandboxes, and lose

@@ -6,6 +6,7 @@ use chrono::{DateTime, Utc};
 use diesel::sql_types::{BigInt, Nullable, Text};
 use diesel_async::RunQueryDsl;
 use judge_relay_protocol::controller::failures::FailedChecker;
+use judge_relay_protocol::controller::lost_judgers::LostJudgers;
 use judge_relay_protocol::controller::report::Judger;
 use judge_relay_protocol::controller::{Availability, elapsed};
 use judge_relay_protocol::judger_status::SandboxStatus;
@@ -56,6 +57,9 @@ pub struct ControllerStatus {
     /// The connected judgers, or the sandboxes. Null without a current status, like the next two fields; heng-controller gives it only to
     /// the observer key.
     pub judgers: Option<Vec<Judger>>,
+    /// Callers see it as a problem of the status.
+    #[serde(skip)]
+    pub lost_judgers: Option<LostJudgers>,
     /// Jobs in the controller's queue, of all its clients.
     pub queued: Option<usize>,
     /// Jobs that neither wait nor run: undelivered results and lost jobs.
@@ -103,6 +107,7 @@ pub async fn read(pool: &Pool) -> StoreResult<ControllerStatus> {
         },
         updates_missing: !model.reserve.has_updates(),
         unstarted: jobs.unstarted.len(),
+        lost_judgers: report.as_ref().and_then(|report| report.lost_judgers),
         queued: report.as_ref().map(|report| report.queued),
         undelivered: report.as_ref().map(|report| report.undelivered),
         undelivered_pile_up: report.as_ref().is_some_and(|report| report.has_pile()),

@@ -12,13 +12,15 @@ with noted as (
 ),
 
 observation as (
-    select 'submit' as stage, lane, created_at as at, null::interval as took, true as has_passed
-    from submissions
+    select
+        'submit' as stage, lane, created_at as at, null::interval as took, true as has_passed,
+        {is_copy} as is_rejudge
+    from submissions s
     -- Imported submissions have no outbox row.
     where created_at >= $1 and created_at < $2 and last_sequence > 0
     union all
     -- Submissions from before the range whose transaction was still open when their range was counted.
-    select 'submit', lane, created_at, null, true
+    select 'submit', lane, created_at, null, true, false
     from noted
     where created_at < least($1, (select noted_until from journey_statistics_mark))
     union all
@@ -29,7 +31,7 @@ observation as (
             when o.cause in ('system_error', 'deadline', 'streak') then greatest(o.occurred_at, o.available_at)
             else coalesce(o.occurred_at, a.started_at)
         end,
-        true
+        true, false
     from judge_attempts a
     join submissions s on s.id = a.submission_id
     left join outbox_events o on o.event_id = a.event_id
@@ -38,14 +40,28 @@ observation as (
     select
         -- Failed attempts. `door` is the stored reason for an unavailable controller.
         case when a.close_reason in ('door', 'refused', 'sender_died') then 'post' else 'judge' end,
-        s.lane, a.finished_at, null, false
+        s.lane, a.finished_at, null, false, false
     from judge_attempts a
     join submissions s on s.id = a.submission_id
     where a.finished_at >= $1
         and a.finished_at < $2
         and a.close_reason in ('door', 'refused', 'sender_died', 'system_error', 'deadline', 'probe')
     union all
-    select stage, s.lane, r.applied_at, took, has_passed
+    select
+        stage, s.lane, r.applied_at, took, has_passed,
+        -- A first verdict is live work in any generation. An imported verdict has no result, so there the lane tells.
+        stage = 'verdict' and (
+            {is_copy}
+            or r.generation > 1 and (
+                s.lane = 'rejudge'
+                or exists (
+                    select from results earlier
+                    where earlier.submission_id = s.id
+                        and earlier.generation < r.generation
+                        and earlier.disposition = 'applied'
+                )
+            )
+        )
     from results r
     join submissions s on s.id = r.submission_id
     cross join lateral (
@@ -79,7 +95,7 @@ observation as (
         and r.disposition in ('applied', 'system_error', 'conflicting', 'future')
         and r.via <> 'shadow'
     union all
-    select 'verdict', s.lane, d.created_at, null, false
+    select 'verdict', s.lane, d.created_at, null, false, false
     from dead_letters d
     join submissions s on s.id = d.submission_id
     where d.created_at >= $1 and d.created_at < $2
@@ -94,7 +110,8 @@ minute as materialized (
             when has_passed then width_bucket(date_part('epoch', coalesce(took, '0')) * 1000, $3::float8[])
         end as bin,
         count(*) filter (where has_passed) as passed,
-        count(*) filter (where not has_passed) as failed
+        count(*) filter (where not has_passed) as failed,
+        count(*) filter (where is_rejudge) as rejudged
     from observation
     group by 1, 2, 3, 4
 ),
@@ -105,7 +122,8 @@ counted as materialized (
         date_bin(span * interval '1 second', from_at, '2000-01-01 00:00:00+00') as from_at,
         lane, stage, bin,
         sum(passed)::bigint as passed,
-        sum(failed)::bigint as failed
+        sum(failed)::bigint as failed,
+        sum(rejudged)::bigint as rejudged
     from minute
     cross join unnest($4::int[]) as span
     group by 1, 2, 3, 4, 5
@@ -120,8 +138,8 @@ histograms as (
     group by 1, 2, 3, 4
 )
 
-insert into journey_statistics as s (span_seconds, from_at, lane, stage, passed, failed, histogram)
-select span, from_at, lane, stage, sum(c.passed), sum(c.failed), p.histogram
+insert into journey_statistics as s (span_seconds, from_at, lane, stage, passed, failed, rejudged, histogram)
+select span, from_at, lane, stage, sum(c.passed), sum(c.failed), sum(c.rejudged), p.histogram
 from counted c
 join histograms p using (span, from_at, lane, stage)
 group by span, from_at, lane, stage, p.histogram
@@ -129,6 +147,7 @@ on conflict (span_seconds, from_at, lane, stage) do update
 set
     passed = s.passed + excluded.passed,
     failed = s.failed + excluded.failed,
+    rejudged = s.rejudged + excluded.rejudged,
     histogram = (
         select array_agg(old + new order by place)
         from unnest(s.histogram, excluded.histogram) with ordinality as pair (old, new, place)

@@ -70,6 +70,10 @@ const RANGE_MINUTES_MAX: i32 = 10;
 const OPEN_TRANSACTIONS: &str = "
     select xact_start from pg_stat_activity
     where datname = current_database() and pid <> pg_backend_pid() and backend_type = 'client backend'";
+/// Whether submission `s` is a copy that a comparison judges. The shadows of a cutover have the same tenant, but are live work.
+/// `offset 0` forces a lookup per shadow instead of a scan of the outbox.
+const IS_COPY: &str = "(starts_with(s.tenant, '~shadow:') and exists (
+    select from outbox_events o where o.aggregate_id = s.id and o.generation = 1 and o.cause = 'rejudge' offset 0))";
 
 /// Counts the next time range, unless another replica is doing so. Returns whether a further range is ready.
 pub async fn count(pool: &Pool) -> StoreResult<bool> {
@@ -96,7 +100,7 @@ async fn count_in(connection: &mut AsyncPgConnection, next_range: &'static str) 
             .bind::<Integer, _>(RANGE_MINUTES_MAX)
             .get_result(connection)
             .await?;
-    command(include_str!("count.sql"))
+    command(template!("count.sql", is_copy = IS_COPY))
         .bind::<Timestamptz, _>(since)
         .bind::<Timestamptz, _>(until)
         .bind::<Array<Double>, _>(histogram::limits())
@@ -131,6 +135,7 @@ pub async fn read_range(
         stage: String,
         passed: i64,
         failed: i64,
+        rejudged: i64,
         histogram: Vec<i64>,
     }
     let step = span.points().0;
@@ -141,14 +146,22 @@ pub async fn read_range(
     let mut connection = pool.get().await?;
     let counted_until = mark::table.select(mark::counted_until).get_result(&mut connection).await?;
     let rows: Vec<Row> = cells::table
-        .select((cells::from_at, cells::lane, cells::stage, cells::passed, cells::failed, cells::histogram))
+        .select((
+            cells::from_at,
+            cells::lane,
+            cells::stage,
+            cells::passed,
+            cells::failed,
+            cells::rejudged,
+            cells::histogram,
+        ))
         .filter(cells::span_seconds.eq(step))
         .filter(cells::from_at.ge(DateTime::from_timestamp(first, 0).unwrap_or(range.start)))
         .filter(cells::from_at.lt(range.end))
         .load(&mut connection)
         .await?;
-    let cell = |Row { from_at, lane, stage, passed, failed, histogram }| {
-        Some(Cell { from_at, lane, stage: Stage::of(&stage)?, passed, failed, histogram })
+    let cell = |Row { from_at, lane, stage, passed, failed, rejudged, histogram }| {
+        Some(Cell { from_at, lane, stage: Stage::of(&stage)?, passed, failed, rejudged, histogram })
     };
     let cells: Vec<Cell> = rows.into_iter().filter_map(cell).collect();
     Ok(series::arrange(span, lane, &begins, counted_until, &cells))

@@ -55,6 +55,7 @@ pub(super) struct Cell {
     pub(super) stage: Stage,
     pub(super) passed: i64,
     pub(super) failed: i64,
+    pub(super) rejudged: i64,
     pub(super) histogram: Vec<i64>,
 }
 
@@ -65,12 +66,22 @@ pub struct Figures {
     pub passed: i64,
     /// How many failed; some of them pass later.
     pub failed: i64,
+    /// How many of those that passed belong to rejudges: in `submit` the copies that comparisons judge, in `verdict` their verdicts and
+    /// those that replace an earlier one. 0 in the other stages.
+    pub rejudged: i64,
     /// The median duration of those that passed.
     pub p50: Option<Percentile>,
     /// The 95th percentile of the duration.
     pub p95: Option<Percentile>,
     /// The 99th percentile of the duration.
     pub p99: Option<Percentile>,
+}
+
+impl Figures {
+    /// How many passed, without rejudges.
+    pub const fn live(&self) -> i64 {
+        self.passed - self.rejudged
+    }
 }
 
 /// The figures of one span of time.
@@ -155,6 +166,7 @@ impl Statistics {
 struct Sum {
     passed: i64,
     failed: i64,
+    rejudged: i64,
     histogram: Vec<i64>,
 }
 
@@ -162,6 +174,7 @@ impl Sum {
     fn add(&mut self, cell: &Cell) {
         self.passed += cell.passed;
         self.failed += cell.failed;
+        self.rejudged += cell.rejudged;
         histogram::add(&mut self.histogram, &cell.histogram);
     }
 
@@ -170,7 +183,7 @@ impl Sum {
         let percentile =
             |share| (stage != Stage::Submit).then(|| histogram::percentile(&self.histogram, share)).flatten();
         let (p50, p95, p99) = (percentile(0.5), percentile(0.95), percentile(0.99));
-        Figures { passed: self.passed, failed: self.failed, p50, p95, p99 }
+        Figures { passed: self.passed, failed: self.failed, rejudged: self.rejudged, p50, p95, p99 }
     }
 
     fn bins(&self, stage: Stage) -> Vec<Bin> {

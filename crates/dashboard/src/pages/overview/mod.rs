@@ -1,13 +1,13 @@
-//! The overview: key figures and problems first, then lanes, judgers and the stages. The wall screen is its read-only
-//! part. An actor appears only as a problem.
+//! The overview: key figures and notices first, then lanes, judgers and the stages. The wall screen is its read-only
+//! part. An actor appears only in a notice.
 
 mod journey;
-mod problems;
+mod notices;
 mod tiles;
 
 use chrono::TimeDelta;
 use judge_relay_api::admin::dead_letter_reads::whose;
-use judge_relay_operations::status::{Facts, Problem, StatusText, oldest_seconds};
+use judge_relay_operations::status::{Facts, Problem as Notice, StatusText, oldest_seconds};
 use judge_relay_protocol::controller::Availability;
 use judge_relay_protocol::judger_status::SandboxStatus;
 use judge_relay_store::controller::status::{self, ControllerStatus};
@@ -51,12 +51,12 @@ pub(super) async fn page(context: &PageContext, is_wall: bool) -> Page {
         }),
     );
     let facts = context.caller.view(facts);
-    let problems = problems::of_panel(context, &facts);
+    let notices = notices::of_panel(context, &facts);
     let (status, oldest_attempt) = controller.current().map(|(status, oldest)| (status, *oldest)).unzip();
     let title = context.label(if is_wall { L::WallScreen } else { L::Overview });
     let tiles = Tiles::of(context, statistics.current().map(|(_, recent, _)| recent), oldest.current(), status);
     let body = html! {
-        @if is_wall { h1 { span.skip { (title) " " } (summary(context, &problems, &tiles, facts.current().is_some())) } } @else {
+        @if is_wall { h1 { span.skip { (title) " " } (summary(context, &notices, &tiles, facts.current().is_some())) } } @else {
             div.lead {
                 h1 { (title) }
                 a.button.plain href=(context.to("wall")) data-command=(context.label(L::GroupContest)) { (icon("wall")) (context.label(L::WallScreen)) }
@@ -64,7 +64,7 @@ pub(super) async fn page(context: &PageContext, is_wall: bool) -> Page {
         }
         (tiles.row(context))
         div.panels {
-            section.sheet #problems { (problems::list(context, &facts, &problems)) }
+            section.sheet #notices { (notices::list(context, &facts, &notices, is_wall)) }
             section.sheet #throughput { (statistics.show(context, L::Throughput, |(statistics, _, markers)| {
                 charts::throughput(context, &Timeline { statistics, markers })
             })) }
@@ -82,13 +82,14 @@ pub(super) async fn page(context: &PageContext, is_wall: bool) -> Page {
 }
 
 /// The state in a few words, to be read from across a room.
-fn summary(context: &PageContext, problems: &[Problem], tiles: &Tiles, is_current: bool) -> Markup {
-    let (colour, text) = match problems.first() {
-        None if tiles.has_alarm() => ("warn", context.label(L::VerdictsAreLate).to_owned()),
-        None if is_current => ("good", context.label(L::AllIsWell).to_owned()),
-        None => ("warn", context.label(L::ProblemsUnknown).to_owned()),
-        Some(worst) => {
-            (if worst.urgent { "bad" } else { "warn" }, context.named(L::ProblemCount, &number(problems.len())))
+fn summary(context: &PageContext, notices: &[Notice], tiles: &Tiles, is_current: bool) -> Markup {
+    let (colour, text) = match notices {
+        [] if tiles.has_alarm() => ("warn", context.label(L::VerdictsAreLate).to_owned()),
+        [] if is_current => ("good", context.label(L::AllIsWell).to_owned()),
+        [] => ("warn", context.label(L::NoticesUnknown).to_owned()),
+        _ => {
+            let colour = if notices.iter().any(notices::is_alarm) { "bad" } else { "warn" };
+            (colour, context.named(L::NoticeCount, &number(notices.len())))
         }
     };
     html! { span.badge.(colour) { (text) } }
@@ -133,7 +134,7 @@ fn judgers_label(controller: &ControllerStatus) -> L {
     if controller.sandboxes.is_some() { L::Sandboxes } else { L::Judgers }
 }
 
-/// Without error texts: this panel is the same for every reader. The problems have them.
+/// Without error texts: this panel is the same for every reader. The notices have them.
 fn sandbox_state(context: &PageContext, sandbox: &SandboxStatus) -> Markup {
     let failed: Vec<&str> = sandbox.failed_languages.iter().map(|failed| &*failed.language).collect();
     html! {

@@ -1,6 +1,7 @@
 //! The key figures of the overview. One that is not current shows as a dash, so that it cannot look healthy.
 
 use chrono::TimeDelta;
+use judge_relay_protocol::controller::report::working;
 use judge_relay_store::controller::status::ControllerStatus;
 use judge_relay_store::lanes::OldestWaiting;
 use judge_relay_store::statistics::{Stage, Statistics};
@@ -78,11 +79,15 @@ fn colour_of(wait: TimeDelta) -> &'static str {
     ["", "warn", "bad"][SLOW.iter().filter(|limit| wait > **limit).count()]
 }
 
+/// The rate of live work. The verdicts of rejudges are in the note, and the copies that comparisons submit are left out.
 fn per_minute(context: &PageContext, recent: &Statistics, stage: Stage) -> Option<Tile> {
-    let stage = recent.stage(stage)?;
-    let value = rate(recent.per_minute(stage.points.first()?.from, stage.points.len(), stage.figures.passed)?);
-    let note = context.label(L::LastFiveMinutes).to_owned();
-    Some(Tile { value, note, colour: "", page: Some("charts".to_owned()) })
+    let counted = recent.stage(stage)?;
+    let rate_of = |count| recent.per_minute(counted.points.first()?.from, counted.points.len(), count).map(rate);
+    let note = match counted.figures.rejudged {
+        rejudged @ 1.. if stage == Stage::Verdict => context.named(L::BesidesRejudges, &rate_of(rejudged)?),
+        _ => context.label(L::LastFiveMinutes).to_owned(),
+    };
+    Some(Tile { value: rate_of(counted.figures.live())?, note, colour: "", page: Some("charts".to_owned()) })
 }
 
 /// The slowest lane, except the one for rejudges, which are meant to wait.
@@ -115,7 +120,12 @@ fn waiting(context: &PageContext, oldest: Option<&OldestWaiting>) -> Tile {
 
 fn judgers(context: &PageContext, controller: &ControllerStatus) -> Tile {
     let state = controller_state(controller);
-    let colour = if state == L::Available && !controller.judgers_at_fault { "" } else { "bad" };
+    let colour = match controller.lost_judgers {
+        _ if state != L::Available || controller.judgers_at_fault => "bad",
+        Some(lost) if lost.are_many() => "bad",
+        Some(_) => "warn",
+        None => "",
+    };
     let Some(judgers) = &controller.judgers else {
         let note = context.label(if state == L::Available { L::NeedsObserverKey } else { state }).to_owned();
         return Tile { value: "–".to_owned(), note, colour, page: None };
@@ -125,5 +135,6 @@ fn judgers(context: &PageContext, controller: &ControllerStatus) -> Tile {
         L::Available => fill(context.label(L::SlotsBusy), &[&number(load), &number(capacity)]),
         _ => context.label(state).to_owned(),
     };
-    Tile { value: number(judgers.len()), note, colour, page: None }
+    let before = controller.lost_judgers.map(|lost| format!(" / {}", number(lost.before))).unwrap_or_default();
+    Tile { value: number(working(judgers)) + &before, note, colour, page: None }
 }

@@ -4,6 +4,7 @@
 
 #[cfg(test)]
 mod tests;
+mod texts;
 
 use chrono::{DateTime, Duration, Utc};
 use judge_relay_protocol::submission::{AttemptState, State};
@@ -11,7 +12,10 @@ use judge_relay_store::reports::{AttemptRow, IntentRow, Journey};
 use serde::Serialize;
 use utoipa::ToSchema;
 
-use crate::submissions::history::{at_text, attempt_name, host_text};
+pub use self::texts::StageText;
+use self::texts::StageText as T;
+use crate::phrase::Argument::{self, Attempt, ExactTime};
+use crate::phrase::Phrase;
 
 /// A lease that ends further ahead than this predates a clock jump, and counts as expired.
 const LEASE_HOURS_MAX: i64 = 1;
@@ -26,9 +30,11 @@ pub struct CurrentStatus {
     /// The processing stage; a stable value for programs.
     pub stage: Stage,
     /// The component that holds it, and since when.
-    pub holder: String,
+    #[schema(value_type = String)]
+    pub holder: Phrase,
     /// What happens next, and what an operator can do if nothing happens by itself.
-    pub next: String,
+    #[schema(value_type = String)]
+    pub next: Phrase,
     /// When that happens at the latest, if that is known; by the database's clock.
     pub next_at: Option<DateTime<Utc>>,
 }
@@ -63,8 +69,6 @@ pub enum Stage {
     Cancelled,
 }
 
-const NO_REQUEST: &str = "Nothing. It cannot be rejudged: it was imported without a request.";
-
 /// Derives the current status from one snapshot of the submission's rows.
 pub fn current_status(journey: &Journey) -> CurrentStatus {
     match journey.submission.state.known() {
@@ -72,9 +76,8 @@ pub fn current_status(journey: &Journey) -> CurrentStatus {
         Some(State::Parked) => parked(journey),
         Some(State::Cancelled) => CurrentStatus {
             stage: Stage::Cancelled,
-            holder: format!("nobody: it was cancelled at {}", at_text(journey.submission.updated_at)),
-            next: if journey.has_request { "Nothing. An operator can still rejudge it." } else { NO_REQUEST }
-                .to_owned(),
+            holder: Phrase::new(T::Cancelled, [ExactTime(journey.submission.updated_at)]),
+            next: Phrase::new(if journey.has_request { T::NextCancelled } else { T::NextNoRequest }, []),
             next_at: None,
         },
         _ => match live_attempt(journey) {
@@ -92,93 +95,60 @@ fn live_attempt(journey: &Journey) -> Option<&AttemptRow> {
 
 fn judged(journey: &Journey) -> CurrentStatus {
     let submission = &journey.submission;
-    let verdict = submission.verdict.as_ref().map_or("unknown", |verdict| verdict.as_str());
-    let since = submission.judged_at.map(|at| format!(" since {}", at_text(at))).unwrap_or_default();
+    let verdict = Argument::word(submission.verdict.as_ref().map_or("unknown", |verdict| verdict.as_str()));
+    let since = Argument::optional(T::Since, submission.judged_at.map(ExactTime));
     let waiting = journey.intents.iter().find(|intent| intent.destination == "events" && is_open(intent));
     let next = match waiting {
-        Some(event) if event.quarantined_at.is_some() => {
-            "The event for the judge's consumers cannot be published as it is; an operator must look at the outbox row."
-        }
-        Some(_) => "The event for the judge's consumers is published to the stream.",
-        None if !journey.has_request => NO_REQUEST,
-        None => "Nothing. Only a rejudge changes the verdict.",
+        Some(event) if event.quarantined_at.is_some() => T::NextEventQuarantined,
+        Some(_) => T::NextEvent,
+        None if !journey.has_request => T::NextNoRequest,
+        None => T::NextJudged,
     };
-    let generation = submission.generation;
     CurrentStatus {
         stage: Stage::Judged,
-        holder: format!("PostgreSQL: {verdict} is the verdict of generation {generation}{since}"),
-        next: next.to_owned(),
+        holder: Phrase::new(T::Judged, [verdict, Argument::verbatim(submission.generation), since]),
+        next: Phrase::new(next, []),
         next_at: None,
     }
 }
 
 fn parked(journey: &Journey) -> CurrentStatus {
-    let dead_letter = journey.dead_letters.iter().rfind(|dead_letter| dead_letter.resolved_at.is_none());
-    let holder = match dead_letter {
-        Some(dead_letter) => format!(
-            "a dead letter of {} since {}: {}: {}",
-            dead_letter.boundary,
-            at_text(dead_letter.created_at),
-            dead_letter.cause_class,
-            dead_letter.message
-        ),
-        None => format!("nobody since {}; its dead letter was resolved", at_text(journey.submission.updated_at)),
+    let holder = match journey.dead_letters.iter().rfind(|dead_letter| dead_letter.resolved_at.is_none()) {
+        Some(open) => {
+            let (cause, message) = (Argument::word(&open.cause_class), Argument::message(&open.message));
+            Phrase::new(T::Parked, [Argument::verbatim(&open.boundary), ExactTime(open.created_at), cause, message])
+        }
+        None => Phrase::new(T::Resolved, [ExactTime(journey.submission.updated_at)]),
     };
-    CurrentStatus {
-        stage: Stage::Parked,
-        holder,
-        next: "Nothing by itself, except that a late verdict of this generation still counts. After the cause is removed, \
-               an operator can redrive it (same generation, fresh budget) or rejudge it (new generation)."
-            .to_owned(),
-        next_at: None,
-    }
+    CurrentStatus { stage: Stage::Parked, holder, next: Phrase::new(T::NextParked, []), next_at: None }
 }
 
 fn at_attempt(journey: &Journey, attempt: &AttemptRow) -> CurrentStatus {
-    let name = attempt_name(attempt.judge_id);
-    let since = at_text(attempt.answered_at.unwrap_or(attempt.started_at));
-    let deadline = at_text(attempt.deadline_at);
+    let (name, since) = (Attempt(attempt.judge_id), ExactTime(attempt.answered_at.unwrap_or(attempt.started_at)));
+    let until_deadline = |stage, holder, next: T| {
+        let next = match attempt.deadline_at > journey.now {
+            true => Phrase::new(next, [ExactTime(attempt.deadline_at)]),
+            false => Phrase::new(T::NextOverdue, []),
+        };
+        CurrentStatus { stage, holder, next, next_at: Some(attempt.deadline_at) }
+    };
     match attempt.state.known() {
         Some(AttemptState::Sending) => CurrentStatus {
             stage: Stage::BeingSent,
-            holder: format!("{}, which is sending it as attempt {name} since {since}", host_text(attempt.host.as_deref())),
-            next: "The controller answers. If the sending process dies first, another one closes this attempt and sends a \
-                   new one."
-                .to_owned(),
+            holder: Phrase::new(T::Sending, [host(attempt.host.as_deref()), name, since]),
+            next: Phrase::new(T::NextSending, []),
             next_at: None,
         },
         Some(AttemptState::Ambiguous) => {
-            let answer = attempt.answer.as_deref().unwrap_or("no answer");
-            CurrentStatus {
-                stage: Stage::AnswerAmbiguous,
-                holder: format!("perhaps the controller, as attempt {name} since {since}; its answer was: {answer}"),
-                next: overdue_or(journey, attempt, format!(
-                    "The controller calls back if it has it; without a callback until {deadline} it is sent again."
-                )),
-                next_at: Some(attempt.deadline_at),
-            }
+            let answer = attempt.answer.as_deref().map_or(Argument::text(T::NoAnswer), Argument::message);
+            until_deadline(Stage::AnswerAmbiguous, Phrase::new(T::Ambiguous, [name, since, answer]), T::NextAmbiguous)
         }
         _ => {
-            let progress = attempt.progress.as_deref().map(|word| format!(", last heard: {word}")).unwrap_or_default();
-            CurrentStatus {
-                stage: Stage::AtController,
-                holder: format!("the controller, as attempt {name} since {since}{progress}"),
-                next: overdue_or(journey, attempt, format!(
-                    "The controller calls back with the result; without a callback until {deadline} it is sent again."
-                )),
-                next_at: Some(attempt.deadline_at),
-            }
+            let progress = Argument::optional(T::LastHeard, attempt.progress.as_deref().map(Argument::word));
+            let holder = Phrase::new(T::AtController, [name, since, progress]);
+            until_deadline(Stage::AtController, holder, T::NextAtController)
         }
     }
-}
-
-fn overdue_or(journey: &Journey, attempt: &AttemptRow, next: String) -> String {
-    if attempt.deadline_at > journey.now {
-        return next;
-    }
-    "Its deadline has passed: the reconciler sends it again, unless the whole controller is silent; then look whether the \
-     judgers are up and whether callbacks reach BASE_URL."
-        .to_owned()
 }
 
 /// Neither published nor superseded.
@@ -209,91 +179,60 @@ fn pending(journey: &Journey) -> CurrentStatus {
     if let Some(end) = lease {
         return CurrentStatus {
             stage: Stage::BeingPublished,
-            holder: format!(
-                "{}, which leased its intent until {}",
-                host_text(intent.claimed_host.as_deref()),
-                at_text(end)
-            ),
-            next:
-                "It is published to its lane's stream; if that has not happened when the lease ends, another process \
-                   does it."
-                    .to_owned(),
+            holder: Phrase::new(T::Leased, [host(intent.claimed_host.as_deref()), ExactTime(end)]),
+            next: Phrase::new(T::NextLeased, []),
             next_at: Some(end),
         };
     }
     if intent.available_at > now && intent.available_at <= now + Duration::days(DUE_DAYS_MAX) {
+        let because = Argument::phrase(T::Because, [cause(&intent.cause)]);
+        let next = if intent.cause == "streak" { T::NextHeld } else { T::NextRetry };
         return CurrentStatus {
             stage: Stage::WaitingForRetry,
-            holder: format!(
-                "the outbox in PostgreSQL since {} ({})",
-                at_text(intent.occurred_at),
-                cause_text(&intent.cause)
-            ),
-            next: stopped_or(journey, retry_text(intent)),
+            holder: Phrase::new(T::InOutbox, [ExactTime(intent.occurred_at), because, Argument::Nothing]),
+            next: stopped_or(journey, Phrase::new(next, [])),
             next_at: Some(intent.available_at),
         };
     }
     waiting(journey, intent)
 }
 
-fn retry_text(intent: &IntentRow) -> String {
-    let text = match intent.cause.as_str() {
-        "streak" => {
-            "The judgers were at fault: look at them. It waits for its back-off, and for the next verdict if every job fails. \
-             It costs no attempt."
-        }
-        _ => "It is due again after its back-off.",
-    };
-    text.to_owned()
-}
-
 fn waiting(journey: &Journey, intent: &IntentRow) -> CurrentStatus {
-    let cause = if intent.cause == "submit" { String::new() } else { format!(" ({})", cause_text(&intent.cause)) };
-    let error = intent.last_error.as_deref().map(|error| format!("; the last try failed: {error}")).unwrap_or_default();
-    let lane = &journey.submission.lane;
+    let because = Argument::optional(T::Because, (intent.cause != "submit").then(|| cause(&intent.cause)));
+    let error = Argument::optional(T::LastTryFailed, intent.last_error.as_deref().map(Argument::message));
     CurrentStatus {
         stage: Stage::WaitingInOutbox,
-        holder: format!("the outbox in PostgreSQL since {}{cause}{error}", at_text(intent.occurred_at)),
-        next: stopped_or(
-            journey,
-            format!("It is published when lane {lane} has room in its window and its turn comes; users take turns."),
-        ),
+        holder: Phrase::new(T::InOutbox, [ExactTime(intent.occurred_at), because, error]),
+        next: stopped_or(journey, Phrase::new(T::NextInOutbox, [Argument::verbatim(&journey.submission.lane)])),
         next_at: None,
     }
 }
 
 /// Describes what blocks the lane or the controller, or else returns the next step.
-fn stopped_or(journey: &Journey, next: String) -> String {
-    let lane = &journey.submission.lane;
+fn stopped_or(journey: &Journey, next: Phrase) -> Phrase {
     match &journey.blocked_by {
-        _ if journey.lane_paused => format!("Lane {lane} is paused: nothing, until an operator resumes it."),
-        Some(why) => format!(
-            "The controller accepts no jobs now ({why}). The service keeps probing it and resumes automatically."
-        ),
+        _ if journey.lane_paused => Phrase::new(T::NextLanePaused, [Argument::verbatim(&journey.submission.lane)]),
+        Some(why) => Phrase::new(T::NextBlocked, [Argument::message(why)]),
         None => next,
     }
 }
 
 fn in_stream(journey: &Journey, intent: &IntentRow, published: DateTime<Utc>, entry: &str) -> CurrentStatus {
+    let values = [Argument::verbatim(entry), Argument::verbatim(&intent.destination), ExactTime(published)];
     CurrentStatus {
         stage: Stage::InStream,
-        holder: format!("entry {entry} of the Redis stream {} since {}", intent.destination, at_text(published)),
-        next: stopped_or(
-            journey,
-            "A dispatcher reads it when the controller has room for it. If the entry is lost, the reconciler makes it due \
-             again."
-                .to_owned(),
-        ),
+        holder: Phrase::new(T::InStream, values),
+        next: stopped_or(journey, Phrase::new(T::NextInStream, [])),
         next_at: None,
     }
 }
 
 fn quarantine(intent: &IntentRow, since: DateTime<Utc>) -> CurrentStatus {
-    let error = intent.last_error.as_deref().unwrap_or("no reason was recorded");
+    let error = intent.last_error.as_deref().map_or(Argument::text(T::NoReason), Argument::message);
     CurrentStatus {
         stage: Stage::Quarantined,
-        holder: format!("the outbox in PostgreSQL, quarantined since {}: {error}", at_text(since)),
-        next: "Nothing by itself. After the cause is removed, an operator can redrive it.".to_owned(),
+        holder: Phrase::new(T::Quarantined, [ExactTime(since), error]),
+        next: Phrase::new(T::NextQuarantined, []),
         next_at: None,
     }
 }
@@ -301,23 +240,28 @@ fn quarantine(intent: &IntentRow, since: DateTime<Utc>) -> CurrentStatus {
 fn unheld(journey: &Journey) -> CurrentStatus {
     CurrentStatus {
         stage: Stage::Unheld,
-        holder: format!("nobody since {}", at_text(journey.submission.updated_at)),
-        next: stopped_or(journey, "The reconciler finds it and makes it due again.".to_owned()),
+        holder: Phrase::new(T::Orphaned, [ExactTime(journey.submission.updated_at)]),
+        next: stopped_or(journey, Phrase::new(T::NextOrphaned, [])),
         next_at: None,
     }
 }
 
-/// Describes why an intent was written.
-pub(super) fn cause_text(cause: &str) -> &str {
-    match cause {
-        "submit" => "submitted",
-        "deadline" => "no result of the attempt before it arrived",
-        "system_error" => "the judge failed on the attempt before it",
-        "streak" => "a judger failed on the attempt before it, which does not count",
-        "door" => "the controller did not accept the attempt before it",
-        "redrive" => "an operator redrove it",
-        "rejudge" => "an operator had it rejudged",
-        "loss" => "its stream entry was lost",
-        other => other,
-    }
+/// A process by its host.
+pub(super) fn host(host: Option<&str>) -> Argument {
+    host.map_or(Argument::text(T::EndedProcess), |host| Argument::phrase(T::Process, [Argument::verbatim(host)]))
+}
+
+/// Why an intent was written.
+pub(super) fn cause(cause: &str) -> Argument {
+    Argument::text(match cause {
+        "submit" => T::CauseSubmit,
+        "deadline" => T::CauseDeadline,
+        "system_error" => T::CauseSystemError,
+        "streak" => T::CauseJudgerFault,
+        "door" => T::CauseNotTaken,
+        "redrive" => T::CauseRedrive,
+        "rejudge" => T::CauseRejudge,
+        "loss" => T::CauseLoss,
+        other => return Argument::word(other),
+    })
 }

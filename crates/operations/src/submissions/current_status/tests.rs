@@ -13,11 +13,11 @@ fn a_fresh_submission_waits_in_the_outbox() {
     journey.intents.push(intent("judge:default"));
     let place = current_status(&journey);
     assert_eq!((place.stage, place.next_at), (Stage::WaitingInOutbox, None));
-    assert!(place.next.contains("lane default"), "{}", place.next);
+    assert!(place.next.to_string().contains("lane default"), "{}", place.next);
     journey.lane_paused = true;
-    assert!(current_status(&journey).next.contains("paused"));
+    assert!(current_status(&journey).next.to_string().contains("paused"));
     (journey.lane_paused, journey.blocked_by) = (false, Some("503 Service Unavailable".to_owned()));
-    assert!(current_status(&journey).next.contains("accepts no jobs now (503 Service Unavailable)"));
+    assert!(current_status(&journey).next.to_string().contains("accepts no jobs now (503 Service Unavailable)"));
 }
 
 #[test]
@@ -28,7 +28,7 @@ fn a_leased_intent_names_the_process_and_the_end_of_the_lease() {
     journey.intents.push(leased);
     let place = current_status(&journey);
     assert_eq!((place.stage, place.next_at), (Stage::BeingPublished, Some(later(30))));
-    assert!(place.holder.contains("pod-7"), "{}", place.holder);
+    assert!(place.holder.to_string().contains("pod-7"), "{}", place.holder);
     journey.intents[0].claim_until = Some(later(-1));
     assert_eq!(stage(&journey), Stage::WaitingInOutbox, "the lease is over");
     journey.intents[0].claim_until = Some(later(7_200));
@@ -43,8 +43,8 @@ fn a_submission_held_after_judger_failures_says_what_it_waits_for() {
     journey.intents.push(held);
     let place = current_status(&journey);
     assert_eq!((place.stage, place.next_at), (Stage::WaitingForRetry, Some(later(3_600))));
-    assert!(place.holder.contains("which does not count"), "{}", place.holder);
-    assert!(place.next.contains("the next verdict"), "{}", place.next);
+    assert!(place.holder.to_string().contains("which does not count"), "{}", place.holder);
+    assert!(place.next.to_string().contains("the next verdict"), "{}", place.next);
 }
 
 #[test]
@@ -55,7 +55,7 @@ fn a_retry_says_when_it_is_due_and_why() {
     journey.intents.push(retry);
     let place = current_status(&journey);
     assert_eq!((place.stage, place.next_at), (Stage::WaitingForRetry, Some(later(60))));
-    assert!(place.holder.contains("the judge failed"), "{}", place.holder);
+    assert!(place.holder.to_string().contains("the judge failed"), "{}", place.holder);
     journey.intents[0].available_at = later(2 * 86_400);
     assert_eq!(stage(&journey), Stage::WaitingInOutbox, "no back-off is that long");
 }
@@ -68,7 +68,11 @@ fn a_published_intent_is_found_by_its_entry() {
     journey.intents.push(published);
     let place = current_status(&journey);
     assert_eq!(place.stage, Stage::InStream);
-    assert!(place.holder.contains("17-0") && place.holder.contains("judge:default"), "{}", place.holder);
+    assert!(
+        place.holder.to_string().contains("17-0") && place.holder.to_string().contains("judge:default"),
+        "{}",
+        place.holder
+    );
 }
 
 #[test]
@@ -89,7 +93,7 @@ fn a_quarantined_intent_waits_for_an_operator() {
     journey.intents.push(poison);
     let place = current_status(&journey);
     assert_eq!(place.stage, Stage::Quarantined);
-    assert!(place.holder.contains("too large"));
+    assert!(place.holder.to_string().contains("too large"));
 }
 
 #[test]
@@ -101,20 +105,20 @@ fn a_live_attempt_says_what_is_known_of_it() {
     journey.attempts[0].answer = Some("connection reset".to_owned());
     let place = current_status(&journey);
     assert_eq!((place.stage, place.next_at), (Stage::AnswerAmbiguous, Some(later(100))));
-    assert!(place.holder.contains("connection reset"), "{}", place.holder);
+    assert!(place.holder.to_string().contains("connection reset"), "{}", place.holder);
     journey.attempts[0] = attempt("accepted");
     journey.attempts[0].progress = Some("preparing".to_owned());
     let place = current_status(&journey);
     assert_eq!((place.stage, place.next_at), (Stage::AtController, Some(later(100))));
-    assert!(place.holder.contains(&attempt_name(journey.attempts[0].judge_id)), "{}", place.holder);
-    assert!(place.holder.contains("preparing"), "{}", place.holder);
+    assert!(place.holder.to_string().contains(&journey.attempts[0].judge_id.simple().to_string()), "{}", place.holder);
+    assert!(place.holder.to_string().contains("preparing"), "{}", place.holder);
 }
 
 #[test]
 fn a_passed_deadline_says_what_to_look_at() {
     let mut journey = journey("judging");
     journey.attempts.push(AttemptRow { deadline_at: later(-1), ..attempt("accepted") });
-    assert!(current_status(&journey).next.contains("BASE_URL"));
+    assert!(current_status(&journey).next.to_string().contains("BASE_URL"));
 }
 
 #[test]
@@ -133,19 +137,19 @@ fn a_parked_submission_says_why_and_what_an_operator_can_do() {
     journey.dead_letters.push(dead_letter());
     let place = current_status(&journey);
     assert_eq!(place.stage, Stage::Parked);
-    assert!(place.holder.contains("refused_400: test.cases should not be empty"), "{}", place.holder);
-    assert!(place.next.contains("redrive"), "{}", place.next);
+    assert!(place.holder.to_string().contains("refused_400: test.cases should not be empty"), "{}", place.holder);
+    assert!(place.next.to_string().contains("redrive"), "{}", place.next);
 }
 
 #[test]
 fn a_judged_submission_shows_whether_its_event_has_left() {
     let mut journey = journey("judged");
     journey.intents.push(intent("events"));
-    assert!(current_status(&journey).next.contains("is published"));
+    assert!(current_status(&journey).next.to_string().contains("is published"));
     (journey.intents[0].published_at, journey.intents[0].stream_id) = (Some(later(0)), Some("1-0".to_owned()));
     let place = current_status(&journey);
-    assert!(place.holder.contains("accepted is the verdict"), "{}", place.holder);
-    assert!(place.next.starts_with("Nothing"));
+    assert!(place.holder.to_string().contains("accepted is the verdict"), "{}", place.holder);
+    assert!(place.next.to_string().starts_with("Nothing"));
 }
 
 #[test]

@@ -1,0 +1,51 @@
+//! The panel with the notices. They are the `problems` of the status; in pages, a problem is a task.
+
+use judge_relay_operations::phrase::Phrase;
+use judge_relay_operations::status::{Facts, Harm, Problem as Notice};
+use maud::{Markup, html};
+
+use crate::context::PageContext;
+use crate::labels::Label as L;
+use crate::panels::Panel;
+
+/// The notices of the last facts, and those that this process knows without PostgreSQL.
+pub(super) fn of_panel(context: &PageContext, facts: &Panel<Facts>) -> Vec<Notice> {
+    let mut stores = facts.last().map(|facts| facts.stores.clone()).unwrap_or_default();
+    stores.add_own(&context.api.health, context.caller.is_environment_admin);
+    match facts.last() {
+        Some(facts) => {
+            let mut facts = facts.clone();
+            facts.stores = stores;
+            facts.problems()
+        }
+        None => stores.problems(),
+    }
+}
+
+/// Whether it is shown in red.
+pub(super) fn is_alarm(notice: &Notice) -> bool {
+    notice.urgent || notice.harm <= Harm::Many
+}
+
+/// The panel. Its height is fixed, so that a new notice moves nothing; the heading says how many there are. Nobody scrolls the
+/// wall screen, so there a notice has one line, without advice.
+pub(super) fn list(context: &PageContext, facts: &Panel<Facts>, notices: &[Notice], is_wall: bool) -> Markup {
+    let count = if notices.is_empty() { String::new() } else { format!(" ({})", notices.len()) };
+    html! {
+        (facts.heading(context, &format!("{}{count}", context.label(L::Notices))))
+        ul.notices tabindex="0" aria-label=(context.label(L::Notices)) {
+            @if notices.is_empty() && facts.current().is_none() { li { b { (context.label(L::NoticesUnknown)) } p { (context.label(L::PanelIsSlow)) } } }
+            @else if notices.is_empty() { li.good { b { (context.label(L::AllIsWell)) } p { (context.label(L::AllIsWellMore)) } } }
+            @for notice in notices {
+                @let text = context.phrase(&notice.phrase);
+                li.bad[is_alarm(notice)] data-code=(notice.code) {
+                    b { @if let Some(page) = &notice.page { a href=(context.to(page)) { (text) } } @else { (text) } }
+                    @if !is_wall {
+                        @if let Some(detail) = &notice.detail { p { (context.message(detail)) } }
+                        p { (context.phrase(&Phrase::new(notice.advice_key, []))) }
+                    }
+                }
+            }
+        }
+    }
+}

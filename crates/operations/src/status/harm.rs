@@ -1,0 +1,62 @@
+//! How much a problem harms contestants, which decides its place in the list.
+
+use super::{Problem, StatusText as T};
+
+/// Whose verdicts are missing or late, worst first.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub enum Harm {
+    /// Nothing is judged, or submissions are refused or lost.
+    Everyone,
+    /// Nothing is judged in a lane of live submissions.
+    Lane,
+    /// New submissions keep being affected.
+    Many,
+    /// Some submissions wait for an operator, or a little capacity is missing.
+    Few,
+    /// No contestant notices it yet.
+    Nobody,
+}
+
+impl Harm {
+    /// The usual harm of a problem with this text.
+    pub(super) const fn of(text: T, is_urgent: bool) -> Harm {
+        match text {
+            T::SubmissionsAreRefused
+            | T::DispatchWaits
+            | T::OnHosts
+            | T::DataWasLost
+            | T::SeveralPrimaries
+            | T::MayBeCopy
+            | T::NobodyRuns
+            | T::ControllerIsUnreachable
+            | T::ControllerRejects
+            | T::ControllerIsSilent
+            | T::JudgeFails
+            | T::NoJudger
+            | T::NoSandbox
+            | T::NothingStarts => Harm::Everyone,
+            T::LaneIsPaused => Harm::Lane,
+            T::BacklogIsOld => Harm::Many,
+            T::DeadLettersWait
+            | T::QuarantineWaits
+            | T::WebhookHasParked
+            | T::WebhookIsPaused
+            | T::JudgersAreLost
+            | T::SandboxesAreLost
+            | T::SandboxFails
+            | T::LanguageFails
+            | T::SystemErrors
+            | T::UpdatesAreMissing
+            | T::ComparisonWaits
+            | T::ComparisonIsUnfinished => Harm::Few,
+            _ if is_urgent => Harm::Many,
+            _ => Harm::Nobody,
+        }
+    }
+}
+
+/// Sorts problems by their harm. With equal harm, urgent ones come first.
+pub(super) fn ranked(mut problems: Vec<Problem>) -> Vec<Problem> {
+    problems.sort_by_key(|problem| (problem.harm, !problem.urgent));
+    problems
+}

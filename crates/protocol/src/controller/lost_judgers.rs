@@ -1,0 +1,76 @@
+//! Judgers or sandboxes that took jobs a short while ago, and no longer do.
+//!
+//! Nothing says how many there should be, and their names are not unique, so only their number is compared.
+
+use std::time::Duration;
+
+use serde::{Deserialize, Serialize};
+
+use super::{Time, is_recent};
+
+/// This long after the last loss, the smaller number counts as intended.
+pub(super) const REMEMBERED: Duration = Duration::from_secs(3_600);
+
+/// Fewer judgers work than before.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct LostJudgers {
+    /// How many worked before the first loss.
+    pub before: usize,
+    /// How many work now.
+    pub working: usize,
+    /// When the last one was lost.
+    pub at: Time,
+}
+
+impl LostJudgers {
+    /// What follows `lost` when the number of working judgers goes from `previous` to `working`.
+    pub(super) fn after(lost: Option<LostJudgers>, previous: usize, working: usize, now: Time) -> Option<LostJudgers> {
+        let lost = lost.filter(|lost| is_recent(Some(lost.at), REMEMBERED, now));
+        let before = lost.map_or(previous, |lost| lost.before);
+        let at = lost.filter(|_| working >= previous).map_or(now, |lost| lost.at);
+        (working < before).then_some(LostJudgers { before, working, at })
+    }
+
+    /// How many are missing.
+    pub const fn count(self) -> usize {
+        self.before.saturating_sub(self.working)
+    }
+
+    /// Is a third or more of them missing?
+    pub const fn are_many(self) -> bool {
+        self.count() * 3 >= self.before
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use chrono::TimeDelta;
+
+    use super::*;
+    use crate::controller::report::SystemStatus;
+    use crate::judger_status::{JudgerStatus, SandboxStatus};
+
+    #[test]
+    fn a_loss_is_reported_until_all_are_back_or_an_hour_after_the_last_one() {
+        let (mut lost, mut previous) = (None, 0);
+        let steps = [(0, 8, 0), (1, 7, 1), (50, 3, 5), (70, 5, 3), (109, 5, 3), (110, 5, 0), (111, 4, 1), (112, 5, 0)];
+        for (minute, working, missing) in steps {
+            lost = LostJudgers::after(lost, previous, working, Time::UNIX_EPOCH + TimeDelta::minutes(minute));
+            assert_eq!(lost.map_or(0, LostJudgers::count), missing, "minute {minute}");
+            previous = working;
+        }
+    }
+
+    #[test]
+    fn a_sandbox_is_lost_if_it_fails_or_is_no_longer_listed() {
+        let works = SandboxStatus { slots: 2, ..SandboxStatus::default() };
+        let fails = SandboxStatus { fault: Some("no answer".to_owned()), ..works.clone() };
+        let poll = |before: &SystemStatus, sandboxes, minute| {
+            let at = Time::UNIX_EPOCH + TimeDelta::minutes(minute);
+            before.with_judger(JudgerStatus { sandboxes, ..JudgerStatus::default() }, at, at)
+        };
+        let all = poll(&SystemStatus::default(), vec![works.clone(); 3], 0);
+        let lost = |minute| poll(&all, vec![works.clone(), fails.clone()], minute).lost_judgers.map(LostJudgers::count);
+        assert_eq!((lost(1), lost(60)), (Some(2), None), "an old report is not compared");
+    }
+}

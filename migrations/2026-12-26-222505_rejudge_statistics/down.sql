@@ -1,0 +1,1 @@
+alter table journey_statistics drop column rejudged;
