@@ -39,7 +39,7 @@ fn notices_move_no_button_and_panels_fail_one_by_one() {
         let database = connect(&dashboard.stack.postgres.url()).await;
 
         database.batch_execute("begin; lock table dead_letters").await.unwrap();
-        browser.until(&stale("problems")).await;
+        browser.until(&stale("notices")).await;
         browser.until("!document.body.innerText.includes('Nothing needs attention')").await;
         database.batch_execute("rollback").await.unwrap();
         dashboard.refuse_two().await;
