@@ -347,6 +347,7 @@ CREATE TABLE journey_statistics (
     passed bigint NOT NULL,
     failed bigint NOT NULL,
     histogram bigint[] NOT NULL,
+    rejudged bigint NOT NULL DEFAULT 0,
     CONSTRAINT journey_statistics_pkey PRIMARY KEY (span_seconds, from_at, lane, stage),
     CONSTRAINT journey_statistics_span_seconds_check CHECK (span_seconds = ANY (ARRAY[60, 600, 14400])),
     CONSTRAINT journey_statistics_stage_check CHECK (stage = ANY (ARRAY['submit'::text, 'post'::text, 'judge'::text, 'apply'::text, 'verdict'::text]))
@@ -706,6 +707,7 @@ CREATE TABLE rejudge_items (
     CONSTRAINT rejudge_items_state_check CHECK (state = ANY (ARRAY['waiting'::text, 'begun'::text, 'judged'::text, 'parked'::text, 'cancelled'::text, 'overtaken'::text, 'failed'::text, 'applied'::text, 'excluded'::text]))
 ) WITH (fillfactor=80);
 CREATE INDEX rejudge_items_begun ON rejudge_items USING btree (batch_id, submission_id) WHERE state = 'begun'::text;
+CREATE INDEX rejudge_items_by_submission ON rejudge_items USING btree (submission_id);
 CREATE INDEX rejudge_items_judged_shadows ON rejudge_items USING btree (batch_id, submission_id) WHERE state = 'judged'::text AND shadow_id IS NOT NULL;
 CREATE INDEX rejudge_items_parked_shadows ON rejudge_items USING btree (batch_id) WHERE state = 'parked'::text AND shadow_id IS NOT NULL;
 CREATE INDEX rejudge_items_unjudged ON rejudge_items USING btree (batch_id, submission_id) WHERE state = 'waiting'::text AND verdict_before IS NULL;
