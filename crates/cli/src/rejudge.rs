@@ -2,17 +2,19 @@
 
 use std::process::ExitCode;
 
+use clap::builder::PossibleValuesParser;
 use clap::{Args, Subcommand};
 use judge_relay_operations::creation::Created;
 use judge_relay_operations::fields::parse_id;
 use judge_relay_operations::rejudge::{Rejudge, Rejudged, below_patch};
 use judge_relay_operations::rejudge_batches::{
-    self as batches, ApplyBatch, BatchPreview, CreateBatch, OPEN_DEFAULT, OPEN_MAX,
+    self as batches, ApplyBatch, BatchPreview, CancelItems, CreateBatch, OPEN_DEFAULT, OPEN_MAX,
 };
 use judge_relay_operations::submissions::selection::{SelectSubmissions, resolve, resolve_all};
 use judge_relay_operations::{InvalidField, Outcome, Session};
 use judge_relay_store::rejudge::Priority;
-use judge_relay_store::rejudge_batches::differences::{CHANGES, Difference, DifferenceFilter};
+use judge_relay_store::rejudge_batches::differences::{CHANGES, DifferenceFilter};
+use judge_relay_store::rejudge_batches::items::{self, Item, ItemFilter};
 use judge_relay_store::rejudge_batches::repeats::REPEAT_MAX;
 use judge_relay_store::rejudge_batches::{self as store, BatchRow, Control};
 use judge_relay_store::selection::Count;
@@ -77,7 +79,25 @@ enum Verb {
         #[command(flatten)]
         filter: DifferenceConditions,
     },
-    /// Apply the verdicts of a compared shadow batch, each as a new generation.
+    /// List the submissions of a batch, also those that are unfinished or keep their verdict.
+    Items {
+        /// The batch.
+        id: Uuid,
+        /// Only those in this state; unfinished stands for waiting and begun.
+        #[arg(long, default_value = items::ALL, value_parser = PossibleValuesParser::new(items::state_filters()))]
+        state: String,
+        #[command(flatten)]
+        filter: DifferenceConditions,
+    },
+    /// Give up unfinished submissions of a shadow batch. They keep their verdict, and the batch goes on without them.
+    CancelItems {
+        /// The batch.
+        id: Uuid,
+        /// The submissions, by id or external id.
+        #[arg(required = true, value_name = "SUBMISSION", value_parser = parse_id)]
+        submissions: Vec<String>,
+    },
+    /// Apply the verdicts of a shadow batch, each as a new generation.
     Apply {
         /// The batch.
         id: Uuid,
@@ -87,6 +107,9 @@ enum Verb {
         /// Apply this submission and no others; may be given several times.
         #[arg(long, value_name = "ID", value_parser = parse_id, conflicts_with = "except")]
         only: Vec<String>,
+        /// Do not wait until the batch is compared. Submissions that it has not judged yet keep their verdict.
+        #[arg(long)]
+        leave_out_unfinished: bool,
     },
 }
 
@@ -101,6 +124,9 @@ struct How {
     /// The lane to wait in, instead of a priority.
     #[arg(long, conflicts_with = "priority")]
     lane: Option<String>,
+    /// The reason, as free text.
+    #[arg(long)]
+    reason: Option<String>,
 }
 
 impl How {
@@ -113,7 +139,12 @@ impl How {
         };
         let patch =
             self.patch.as_ref().map(read).transpose().map_err(|rule| vec![InvalidField::new("--patch", rule)])?;
-        Ok(Rejudge { priority: self.lane.is_none().then_some(self.priority), lane: self.lane.clone(), patch })
+        Ok(Rejudge {
+            priority: self.lane.is_none().then_some(self.priority),
+            lane: self.lane.clone(),
+            patch,
+            reason: self.reason.clone(),
+        })
     }
 }
 
@@ -126,9 +157,6 @@ struct BatchArguments {
     ids: Vec<String>,
     #[command(flatten)]
     conditions: Conditions,
-    /// The reason, as free text.
-    #[arg(long)]
-    reason: Option<String>,
     /// The same key with the same conditions returns the same batch [default: a new key].
     #[arg(long, value_name = "KEY")]
     idempotency_key: Option<String>,
@@ -184,11 +212,17 @@ pub(super) fn rejudge(arguments: &Arguments) -> ExitCode {
         Verb::Pause { id } => batches::control(session, *id, Control::Pause).await.map(show),
         Verb::Resume { id } => batches::control(session, *id, Control::Resume).await.map(show),
         Verb::Cancel { id } => batches::control(session, *id, Control::Cancel).await.map(show),
-        Verb::Diff { id, filter } => diff(session, *id, filter.clone()).await,
-        Verb::Apply { id, except, only } => {
+        Verb::Diff { id, filter } => list_items(session, *id, None, filter.clone()).await,
+        Verb::Items { id, state, filter } => list_items(session, *id, Some(state.clone()), filter.clone()).await,
+        Verb::CancelItems { id, submissions } => {
+            let ids = resolve_all(session, submissions).await?;
+            batches::cancel_items(session, *id, CancelItems { ids }.into()).await.map(show)
+        }
+        Verb::Apply { id, except, only, leave_out_unfinished } => {
             let except = Some(resolve_all(session, except).await?).filter(|ids| !ids.is_empty());
             let only = Some(resolve_all(session, only).await?).filter(|ids| !ids.is_empty());
-            batches::apply(session, *id, ApplyBatch { except, only }.into()).await.map(show)
+            let command = ApplyBatch { except, only, leave_out_unfinished: Some(*leave_out_unfinished) };
+            batches::apply(session, *id, command.into()).await.map(show)
         }
     })
 }
@@ -203,14 +237,14 @@ async fn one(session: Session<'_>, id: &str, how: &How, key: Option<&str>) -> Ou
 }
 
 async fn create(session: Session<'_>, batch: &BatchArguments) -> Outcome<CommandOutput> {
-    let Rejudge { priority, lane, patch } = batch.how.command()?;
+    let Rejudge { priority, lane, patch, reason } = batch.how.command()?;
     let ids = Some(resolve_all(session, &batch.ids).await?).filter(|ids| !ids.is_empty());
     let command = CreateBatch {
         selection: SelectSubmissions { ids, ..batch.conditions.selection() },
         patch,
         priority,
         lane,
-        reason: batch.reason.clone(),
+        reason,
         open_max: Some(batch.open_max),
         shadow: Some(batch.shadow),
         repeat: batch.repeat,
@@ -258,26 +292,34 @@ fn preview(BatchPreview { found, queued, patch }: BatchPreview) -> CommandOutput
     said
 }
 
-/// Lists all differences, page by page.
-async fn diff(session: Session<'_>, id: Uuid, conditions: DifferenceConditions) -> Outcome<CommandOutput> {
+/// Lists all matching items, page by page. Without a state, those are the differences.
+async fn list_items(
+    session: Session<'_>,
+    id: Uuid,
+    state: Option<String>,
+    conditions: DifferenceConditions,
+) -> Outcome<CommandOutput> {
     const PAGE: i64 = 1_000;
     let DifferenceConditions { change, old_verdict, new_verdict, user_id, problem_id, language } = conditions;
-    let filter = DifferenceFilter { change, old_verdict, new_verdict, user_id, problem_id, language };
-    let mut found: Vec<Difference> = Vec::new();
+    let filter = ItemFilter {
+        state,
+        conditions: DifferenceFilter { change, old_verdict, new_verdict, user_id, problem_id, language },
+    };
+    let mut found: Vec<Item> = Vec::new();
     loop {
         let after = found.last().map(|row| row.submission_id);
-        let page = batches::differences(session, id, &filter, after, PAGE).await?;
+        let page = batches::items(session, id, &filter, after, PAGE).await?;
         let is_last = page.len() < usize::try_from(PAGE).unwrap_or(usize::MAX);
         found.extend(page);
         if is_last {
             break;
         }
     }
-    let row = |row: &Difference| {
+    let row = |row: &Item| {
         vec![
             row.submission_id.to_string(),
             row.before.as_ref().map(ToString::to_string).unwrap_or_default(),
-            row.after.to_string(),
+            row.after.as_ref().map(ToString::to_string).unwrap_or_default(),
             row.state.to_string(),
             row.external_id.clone().unwrap_or_default(),
             conditions::named(row.user_id.as_deref().unwrap_or_default(), row.user_name.as_deref()),
@@ -299,6 +341,19 @@ fn show(row: BatchRow) -> CommandOutput {
     let mut text = batch_table(std::slice::from_ref(&row));
     if row.repeat > 1 {
         text += &format!("\n\nUnstable verdicts in {} runs: {}", row.repeat, row.unstable.unwrap_or(0));
+    }
+    if let Some(replaces) = &row.replaces {
+        let parts = replaces.parts.iter().map(|part| match part.limit {
+            Some(limit) => format!("\n  {} = {limit}", part.name),
+            None => format!("\n  {}", part.name),
+        });
+        let versions = replaces.versions.iter().map(|step| {
+            format!("\n  problem {}: version {} by {}", step.problem_id, step.before.version, step.after.version)
+        });
+        let lines: String = parts.chain(versions).collect();
+        if !lines.is_empty() {
+            text += &format!("\n\nIt replaces:{lines}");
+        }
     }
     if !row.changes.is_empty() {
         let changes = row.changes.iter().map(|change| {

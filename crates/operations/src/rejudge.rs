@@ -26,6 +26,8 @@ command! {
         /// takes no patch: it gets the problem's current version.
         #[schema(value_type = Option<RequestPatch>)]
         pub patch: Option<Box<RawValue>>,
+        /// Why, in at most 128 characters. The list of the submission's judgings shows it.
+        pub reason: Option<String>,
     }
 }
 
@@ -48,8 +50,9 @@ pub struct Rejudged {
 /// Starts a new generation of a submission.
 pub async fn rejudge(session: Session<'_>, id: SubmissionId, input: Input<Rejudge>, key: Key) -> Outcome<Rejudged> {
     let (Session { pool, tenant, by, .. }, lanes) = (session, lanes::names(session).await?);
-    let (key, (lane, patch)) = input
-        .validated(|command, validation| (validate_key(key, validation), validate(command, &lanes, validation)))?;
+    let (key, reason, (lane, patch)) = input.validated(|command, validation| {
+        (validate_key(key, validation), command.reason.clone(), validate(command, &lanes, validation))
+    })?;
     let found = session.store(store::request(pool, tenant, id)).await?;
     let (from, text) = found.ok_or(OperationError::NotFound("submission"))?;
     let text = text.ok_or_else(|| OperationError::NotNow(store::NO_REQUEST.to_owned()))?;
@@ -57,7 +60,7 @@ pub async fn rejudge(session: Session<'_>, id: SubmissionId, input: Input<Rejudg
         patch.as_ref().map(|patch| patch.apply(&text).map(NewRequest::from)).transpose().map_err(below_patch)?;
     let (item, command) = (
         RejudgeItem { submission: id, from, request },
-        store::RejudgeOrder { tenant, lane: &lane, by, patch: patch.as_ref() },
+        store::RejudgeOrder { tenant, lane: &lane, by, patch: patch.as_ref(), reason: reason.as_deref() },
     );
     let (creation, answered) = match &key {
         Some(key) => session.store(store::rejudge_once(pool, item, &command, key)).await?,
@@ -77,6 +80,7 @@ pub(crate) fn validate(command: Rejudge, lanes: &[String], validation: &mut Vali
     if !lanes.contains(&lane) {
         validation.report("$.lane", unknown_lane(lanes));
     }
+    validation.id("$.reason", command.reason.as_deref());
     let patch = command.patch.map(|raw| Patch::parse(raw.get().as_bytes())).transpose();
     (lane, patch.map_err(|problems| validation.report_all(below_patch(problems))).ok().flatten())
 }

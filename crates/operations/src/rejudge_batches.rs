@@ -1,11 +1,13 @@
 //! Creates, reads and controls rejudge batches. RejudgeRunner executes them.
 
 use judge_relay_protocol::heng::request::Patch;
+use judge_relay_store::cancel::TOGETHER_MAX;
 use judge_relay_store::rejudge::Priority;
 use judge_relay_store::rejudge_batches::differences::{Difference, DifferenceFilter};
+use judge_relay_store::rejudge_batches::items::{Item, ItemFilter};
 use judge_relay_store::rejudge_batches::patch_check::{self, PatchCheck};
 use judge_relay_store::rejudge_batches::repeats::REPEAT_MAX;
-use judge_relay_store::rejudge_batches::shadows::Choice;
+use judge_relay_store::rejudge_batches::shadows::{Choice, Unfinished};
 use judge_relay_store::rejudge_batches::{self as store, BatchRow, Control, NewBatch};
 use judge_relay_store::selection::Preview;
 use judge_relay_store::selection::queued::{self, Queued};
@@ -63,6 +65,19 @@ command! {
         pub except: Option<Vec<Uuid>>,
         /// Instead of `except`: apply these submissions and no others.
         pub only: Option<Vec<Uuid>>,
+        /// Apply a batch that is still running or paused. Submissions that it has not judged yet keep their verdict, and their
+        /// shadows are cancelled.
+        pub leave_out_unfinished: Option<bool>,
+    }
+}
+
+command! {
+    /// Unfinished submissions that a shadow batch is to give up.
+    #[schema(as = CancelItemsBody)]
+    pub struct CancelItems {
+        /// The submissions.
+        #[schema(min_items = 1, max_items = 500)]
+        pub ids: Vec<Uuid>,
     }
 }
 
@@ -121,8 +136,7 @@ fn validate(
 ) -> ValidBatch {
     let CreateBatch { selection, patch, priority, lane, reason, open_max, shadow, repeat, include_queued, dry_run } =
         command;
-    let (lane, patch) = rejudge::validate(Rejudge { priority, lane, patch }, lanes, validation);
-    validation.id("$.reason", reason.as_deref());
+    let (lane, patch) = rejudge::validate(Rejudge { priority, lane, patch, reason: reason.clone() }, lanes, validation);
     validation.range("$.open_max", open_max, 1, OPEN_MAX);
     validation.range("$.repeat", repeat, 1, REPEAT_MAX);
     let (is_shadow, repeat) = (shadow.unwrap_or(false), repeat.unwrap_or(1));
@@ -174,17 +188,46 @@ pub async fn control(session: Session<'_>, id: Uuid, control: Control) -> Outcom
     read(session, id).await
 }
 
-/// Starts to apply the verdicts of a compared shadow batch. Returns it as it is now.
+/// Starts to apply the verdicts of a shadow batch. Returns it as it is now.
 pub async fn apply(session: Session<'_>, id: Uuid, input: Input<ApplyBatch>) -> Outcome<BatchRow> {
-    let ApplyBatch { except, only } = input.validated(|command, validation| {
+    let ApplyBatch { except, only, leave_out_unfinished } = input.validated(|command, validation| {
         if command.except.is_some() && command.only.is_some() {
             validation.report("$.only", "cannot be combined with except; give one of them");
         }
         command
     })?;
     let choice = only.as_deref().map_or(Choice::Except(except.as_deref().unwrap_or_default()), Choice::Only);
-    done(session.store(store::shadows::apply(session.pool, session.tenant, id, choice, session.by)).await?, "batch")?;
+    let unfinished = if leave_out_unfinished == Some(true) { Unfinished::LeaveOut } else { Unfinished::Refuse };
+    let Session { pool, tenant, by, .. } = session;
+    done(session.store(store::shadows::apply(pool, tenant, id, choice, unfinished, by)).await?, "batch")?;
     read(session, id).await
+}
+
+/// Cancels unfinished items of a shadow batch, which goes on without them. Returns it as it is now.
+pub async fn cancel_items(session: Session<'_>, id: Uuid, input: Input<CancelItems>) -> Outcome<BatchRow> {
+    let ids = input.validated(|command, validation| {
+        validation.count("$.ids", Some(command.ids.as_slice()), TOGETHER_MAX);
+        command.ids
+    })?;
+    let Session { pool, tenant, by, .. } = session;
+    done(session.store(store::unfinished::cancel_items(pool, tenant, id, &ids, by)).await?, "batch")?;
+    read(session, id).await
+}
+
+/// A page of a batch's submissions.
+pub async fn items(
+    session: Session<'_>,
+    id: Uuid,
+    filter: &ItemFilter,
+    after: Option<Uuid>,
+    limit: i64,
+) -> Outcome<Vec<Item>> {
+    let rows = session.store(store::items::list(session.pool, session.tenant, id, filter, after, limit)).await?;
+    if rows.is_empty() {
+        // Tells an unknown batch from one without matches.
+        read(session, id).await?;
+    }
+    Ok(rows)
 }
 
 /// A page of the submissions whose verdict a batch changed, would change, or found to be unstable.

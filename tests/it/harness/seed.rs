@@ -191,7 +191,8 @@ impl TestDatabase {
     /// Starts a new generation, as an operator's rejudge does.
     pub async fn rejudge(&self, submission: SubmissionId) -> Generation {
         let from = rejudge::request(&self.pool, TENANT, submission).await.unwrap().expect("it is there").0;
-        let command = rejudge::RejudgeOrder { tenant: TENANT, lane: rejudge::LANE, by: "the test", patch: None };
+        let command =
+            rejudge::RejudgeOrder { tenant: TENANT, lane: rejudge::LANE, by: "the test", patch: None, reason: None };
         let item = rejudge::RejudgeItem { submission, from, request: None };
         match rejudge::rejudge(&self.pool, item, &command).await.unwrap() {
             Answered::Done(generation) => generation,

@@ -268,7 +268,8 @@ async fn operate(pool: &Pool, command: u64, id: SubmissionId) -> StoreResult<()>
         }
         2 => {
             let Some((from, _)) = rejudge::request(pool, TENANT, id).await? else { return Ok(()) };
-            let command = rejudge::RejudgeOrder { tenant: TENANT, lane: rejudge::LANE, by: "ann", patch: None };
+            let command =
+                rejudge::RejudgeOrder { tenant: TENANT, lane: rejudge::LANE, by: "ann", patch: None, reason: None };
             drop(rejudge::rejudge(pool, rejudge::RejudgeItem { submission: id, from, request: None }, &command).await?);
         }
         3 => {

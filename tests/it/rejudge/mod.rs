@@ -10,6 +10,7 @@ mod first_solves;
 mod overlaps;
 mod patches;
 mod shadows;
+mod unfinished;
 mod versions;
 
 use judge_relay_protocol::submission::Applied;
@@ -151,7 +152,7 @@ async fn a_patched_text_is_pinned_to_its_generation_and_its_facts_are_used() {
         format!("{{\"test\":{}}}", request_text(3).split("\"test\":").nth(1).unwrap().strip_suffix('}').unwrap());
     let patch = judge_relay_protocol::heng::request::Patch::parse(patch.as_bytes()).unwrap();
     let request = patch.apply(&body.unwrap()).unwrap();
-    let command = rejudge::RejudgeOrder { tenant: TENANT, lane: rejudge::LANE, by: "ann", patch: None };
+    let command = rejudge::RejudgeOrder { tenant: TENANT, lane: rejudge::LANE, by: "ann", patch: None, reason: None };
     let item = RejudgeItem { submission, from, request: Some(request.into()) };
     assert_eq!(rejudge::rejudge(&database.pool, item, &command).await.unwrap(), Answered::Done(Generation(2)));
     let requests = "select generation, case_count, length(body) from judge_requests order by 1";
@@ -173,7 +174,7 @@ async fn a_generation_that_moved_on_is_not_rejudged_from_an_old_look() {
     let database = TestDatabase::fresh().await;
     let submission = database.submit(1).await[0];
     database.rejudge(submission).await;
-    let command = rejudge::RejudgeOrder { tenant: TENANT, lane: rejudge::LANE, by: "ann", patch: None };
+    let command = rejudge::RejudgeOrder { tenant: TENANT, lane: rejudge::LANE, by: "ann", patch: None, reason: None };
     let item = RejudgeItem { submission, from: Generation(1), request: None };
     let answer = rejudge::rejudge(&database.pool, item, &command).await.unwrap();
     assert!(matches!(answer, Answered::Refused(_)), "{answer:?}");
@@ -216,6 +217,23 @@ fn a_rejudged_submission_goes_the_whole_way_through_the_relay() {
             "select generation, event_type from outbox_events where destination = 'events' order by aggregate_sequence";
         assert_eq!(relay.database.rows(reported).await, ["1 SubmissionJudged", "2 SubmissionJudged"]);
     });
+}
+
+#[tokio::test]
+async fn a_parked_or_cancelled_submission_without_a_verdict_keeps_its_lane() {
+    let database = TestDatabase::fresh().await;
+    let in_contest = |key| NewSubmission { lane: "contest".to_owned(), ..new_submission(key) };
+    let parked = database.parked(in_contest("parked")).await.submission;
+    let cancelled = database.submit_all(&[in_contest("cancelled")]).await[0];
+    database.cancel(cancelled).await;
+    for id in [parked, cancelled] {
+        database.rejudge(id).await;
+    }
+    assert_eq!(database.rows("select state, lane from submissions").await, ["pending contest"; 2]);
+    assert_eq!(
+        database.rows("select destination from outbox_events where cause = 'rejudge'").await,
+        ["judge:contest"; 2]
+    );
 }
 
 #[tokio::test]

@@ -6,7 +6,7 @@ use judge_relay::actors::operator::rejudge_runner::pass;
 use judge_relay_protocol::SubmissionId;
 use judge_relay_store::operator::Answered;
 use judge_relay_store::rejudge_batches as batches;
-use judge_relay_store::rejudge_batches::shadows::Choice;
+use judge_relay_store::rejudge_batches::shadows::{Choice, Unfinished};
 use judge_relay_store::rejudge_batches::{BatchRow, Control, NewBatch, differences, shadows};
 use judge_relay_store::selection::Selection;
 use judge_relay_supervision::Progress;
@@ -62,7 +62,8 @@ pub(super) async fn read(relay: &Relay, id: Uuid) -> BatchRow {
 }
 
 pub(super) async fn apply(relay: &Relay, id: Uuid, but: &[Uuid]) {
-    let answered = shadows::apply(&relay.engine().pool, TENANT, id, Choice::Except(but), "ann").await.unwrap();
+    let answered =
+        shadows::apply(&relay.engine().pool, TENANT, id, Choice::Except(but), Unfinished::Refuse, "ann").await.unwrap();
     assert_eq!(answered, Answered::Done(()));
 }
 
@@ -126,7 +127,9 @@ fn nothing_that_stands_is_touched_until_an_operator_applies_the_differences() {
         assert_eq!(relay.database.rows(VERDICTS).await, ["1 wrong_answer 1", "2 accepted 2", "2 wrong_answer 2"]);
         let solved = format!("select submits, accepts from problem_stats_now where tenant = '{TENANT}'");
         assert_eq!(relay.database.row(&solved).await, "5 2");
-        let again = shadows::apply(&relay.engine().pool, TENANT, id, Choice::Except(&[]), "ann").await.unwrap();
+        let again = shadows::apply(&relay.engine().pool, TENANT, id, Choice::Except(&[]), Unfinished::LeaveOut, "ann")
+            .await
+            .unwrap();
         assert!(matches!(again, Answered::Refused(_)), "{again:?}");
     });
 }

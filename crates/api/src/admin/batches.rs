@@ -6,6 +6,7 @@ use judge_relay_operations::creation::Created;
 use judge_relay_operations::rejudge_batches::{self as batches, CreateBatch};
 use judge_relay_protocol::states::BatchState;
 use judge_relay_store::rejudge_batches::arrivals::Arrivals;
+use judge_relay_store::rejudge_batches::replacements::Replacements;
 use judge_relay_store::rejudge_batches::{BatchRow, Control};
 use judge_relay_store::{OrUnknown, rejudge_batches as store};
 use serde::Serialize;
@@ -66,11 +67,15 @@ pub struct BatchAnswer {
     pub finished_at: Option<DateTime<Utc>>,
     /// The verdicts that it changed; not included in lists.
     pub changes: Vec<ChangeAnswer>,
+    /// The verdicts that stayed the same; not included in lists.
+    pub unchanged: Vec<ChangeAnswer>,
+    /// What it replaces in the requests; null in lists.
+    pub replaces: Option<Replacements>,
     /// The first 100 items that could not be started; not included in lists.
     pub failures: Vec<FailureAnswer>,
     /// The first 100 submissions that it skipped as `overtaken`; not included in lists.
     pub overtaken: Vec<Uuid>,
-    /// Of a shadow batch that is compared or applied: the submissions that arrived meanwhile. Null in lists.
+    /// Of a shadow batch that can be applied, or was: the submissions that arrived meanwhile. Null in lists.
     pub arrived: Option<Arrivals>,
 }
 
@@ -153,6 +158,8 @@ impl From<BatchRow> for BatchAnswer {
             updated_at: row.updated_at,
             finished_at: row.finished_at,
             changes: row.changes.into_iter().map(change).collect(),
+            unchanged: row.unchanged.into_iter().map(change).collect(),
+            replaces: row.replaces,
             failures: row.failures.into_iter().map(failure).collect(),
             overtaken: row.overtaken,
             arrived: row.arrived,

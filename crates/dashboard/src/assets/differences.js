@@ -26,42 +26,63 @@ function storeTicks(ids, isTicked, ticks = storedTicks()) {
 let ticking = Promise.resolve();
 
 /**
- * The differences of all pages that can be applied.
- * @param {HTMLFormElement} form
+ * The rows of all pages of a list.
+ * @param {string} address
  * @param {[string, string][]} filters
  */
-async function allDifferences(form, filters) {
-  const url = new URL(form.dataset.differences ?? "", location.href);
+async function allRows(address, filters) {
+  const url = new URL(address, location.href);
   for (const [name, value] of [...filters, ["limit", "200"]]) url.searchParams.set(name, value);
   /** @type {ApiObject[]} */
   const rows = [];
   for (;;) {
     const page = await callApi(make("form", { "data-method": "GET", "data-url": url.href }), {});
     rows.push(...page.items);
-    if (!page.next) return rows.filter((row) => row.state === "judged" && row.before !== row.after);
+    if (!page.next) return rows;
     url.searchParams.set("after", page.next);
   }
 }
 
 /**
- * What the confirmation lists. The same rows go into `body`, so nothing else is applied.
+ * The differences that can be applied.
+ * @param {HTMLFormElement} form
+ * @param {[string, string][]} filters
+ */
+async function allDifferences(form, filters) {
+  const rows = await allRows(form.dataset.differences ?? "", filters);
+  return rows.filter((row) => row.state === "judged" && row.before !== row.after);
+}
+
+/**
+ * What the confirmation lists. The same rows go into `body`, so nothing else is applied: a submission that finishes
+ * while the dialog is open stays left out.
  * @param {HTMLFormElement} form
  * @param {RequestBody} body
  */
 async function chosenDifferences(form, body) {
   await ticking;
-  const [rows, ticks] = [await allDifferences(form, []), storedTicks()];
+  const { items, loseAndGain = "", leftOut = "" } = form.dataset;
+  const unfinished = items ? await allRows(items, [["state", "unfinished"]]) : [];
+  const unfinishedIds = new Set(unfinished.map((row) => row.submission_id));
+  const rows = (await allDifferences(form, [])).filter((row) => !unfinishedIds.has(row.submission_id));
+  const ticks = storedTicks();
   const isTicked = (/** @type {ApiObject} */ row) => ticks.rows[row.submission_id] ?? ticks.others;
-  const exceptions = rows.filter((row) => isTicked(row) !== ticks.others);
+  const exceptions = [...rows.filter((row) => isTicked(row) !== ticks.others), ...(ticks.others ? unfinished : [])];
   body[ticks.others ? "except" : "only"] = exceptions.map((row) => JSON.stringify(row.submission_id));
-  const changes = rows.filter(isTicked).map((row) => ({
-    submission: row.external_id ?? row.submission_id,
-    user: row.user_name ?? row.user_id,
-    problem: row.problem_name ?? row.problem_id,
-    verdict_before: row.before,
-    verdict_after: row.after,
-  }));
-  return { changes, unchanged: ticks.others ? Number(form.dataset.unchanged) : 0 };
+  if (items) body.leave_out_unfinished = "true";
+
+  const changes = rows.filter(isTicked);
+  const unchanged = ticks.others ? Number(form.dataset.unchanged) : 0;
+  const accepted = (/** @type {string} */ side) => changes.filter((row) => row[side] === "accepted").length;
+  const listed = changes.map((row) => ({ ...namesOf(row), verdict_before: row.before, verdict_after: row.after }));
+  const content = [
+    make("p", {}, make("b", {}, fill(fill(loseAndGain, accepted("before")), accepted("after")))),
+    tableOf(listed, listed.length),
+    unchanged ? make("p", {}, fill(words.unchanged, unchanged)) : "",
+    unfinished.length ? make("p", { class: "alarm" }, fill(leftOut, unfinished.length)) : "",
+    tableOf(unfinished.map(namesOf)),
+  ];
+  return { changed: changes.length, unchanged, content };
 }
 
 {

@@ -13,27 +13,46 @@ function shownValue(name, value) {
   return isOwn && value ? apiText(value) : make("bdi", { translate: "no" }, value);
 }
 
+/**
+ * A row about a submission, with a link and names in place of its ids. The link opens another tab, so the dialog stays.
+ * @param {ApiObject} row
+ * @returns {ApiObject}
+ */
+function withNames(row) {
+  const { submission_id, external_id, user_id, user_name, problem_id, problem_name, dead_letter_id: _, ...rest } = row;
+  if (!submission_id) return row;
+  const tenant = new URLSearchParams(location.search).get("tenant");
+  const href = `${root}submissions/${submission_id}${tenant ? `?${new URLSearchParams({ tenant })}` : ""}`;
+  const submission = make("a", { href, target: "_blank" }, shownValue("", external_id ?? submission_id));
+  return { submission, user: user_name ?? user_id, problem: problem_name ?? problem_id, ...rest };
+}
+
 /** @param {ApiObject[] | undefined} items */
 function tableOf(items, shown = ITEMS_SHOWN) {
   if (!items?.length) return "";
-  const columns = [...new Set(items.flatMap(Object.keys))].filter((name) => items.some((item) => item[name] != null));
+  const named = items.slice(0, shown).map(withNames);
+  const columns = [...new Set(named.flatMap(Object.keys))].filter((name) => named.some((item) => item[name] != null));
   const heads = columns.map((name) => make("th", { scope: "col" }, apiText(name)));
-  const rows = items.slice(0, shown).map((item) => {
-    return make("tr", {}, ...columns.map((name) => make("td", {}, shownValue(name, String(item[name] ?? "")))));
+  const rows = named.map((item) => {
+    const cell = (/** @type {string} */ name) =>
+      item[name] instanceof Node ? item[name] : shownValue(name, String(item[name] ?? ""));
+    return make("tr", {}, ...columns.map((name) => make("td", {}, cell(name))));
   });
   const table = make("table", {}, make("thead", {}, make("tr", {}, ...heads)), make("tbody", {}, ...rows));
   return make("div", { class: "scroll", tabindex: "0" }, table);
 }
 
+/**
+ * The fields that name a submission.
+ * @param {ApiObject} row
+ */
+function namesOf({ id, submission_id = id, external_id, user_id, user_name, problem_id, problem_name }) {
+  return { submission_id, external_id, user_id, user_name, problem_id, problem_name };
+}
+
 /** @param {ApiObject} submission */
 function inShort(submission) {
-  return {
-    submission: submission.external_id ?? submission.id,
-    state: submission.state,
-    verdict: submission.verdict,
-    problem: submission.problem_name ?? submission.problem_id,
-    user: submission.user_name ?? submission.user_id,
-  };
+  return { ...namesOf(submission), state: submission.state, verdict: submission.verdict };
 }
 
 /**
@@ -49,13 +68,19 @@ function counted({ count, is_exact }) {
  * @param {HTMLFormElement} form
  */
 function valuesOf(form) {
-  const inputs = all(form, "input", ":not([type=checkbox], [type=radio], [data-kind=item])");
+  const inputs = all(
+    form,
+    "input",
+    ":not([type=checkbox], [type=radio], [data-kind=item], [type=hidden][data-default])",
+  );
   const fields = [...inputs, ...all(form, "select")].filter((field) => textOf(field) !== undefined);
   const facts = fields.map((field) => {
     const name = field.name.split(".").pop() ?? "";
     const label = field.labels?.[0]?.firstChild?.cloneNode(true) ?? apiText(name);
     const text =
-      field instanceof HTMLSelectElement ? field.selectedOptions[0].text : field.files?.[0]?.name || field.value || "–";
+      field instanceof HTMLSelectElement
+        ? field.selectedOptions[0].text
+        : field.files?.[0]?.name || field.value || defaultOf(field) || "–";
     return make(
       "div",
       {},

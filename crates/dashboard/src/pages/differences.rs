@@ -1,42 +1,85 @@
-//! The verdicts that a rejudge batch changes. For a shadow batch, also the decision and its outcome.
+//! The submissions of a rejudge batch: by default those whose verdict changes. For a shadow batch, also the decision and its outcome.
 
 use judge_relay_api::admin::batches::{BatchAnswer, ChangeAnswer};
-use judge_relay_api::admin::shadows::requested_differences;
+use judge_relay_api::admin::id_in;
+use judge_relay_api::admin::shadows::requested_items;
 use judge_relay_api::error::ApiError;
 use judge_relay_api::paging::next_cursor;
+use judge_relay_operations::rejudge_batches;
 use judge_relay_protocol::states::{BatchState, ItemState};
-use judge_relay_store::rejudge_batches::differences as store;
-use judge_relay_store::rejudge_batches::differences::Difference;
+use judge_relay_store::rejudge_batches::differences::NO_VERDICT;
+use judge_relay_store::rejudge_batches::items::{ALL, Item};
 use maud::{Markup, html};
+use url::form_urlencoded::Serializer;
+use uuid::Uuid;
 
 use super::submission_parts::{active_filter, external_link, facet, name_and_id, name_link};
 use crate::context::PageContext;
+use crate::csv::{self, Sheet, maybe};
 use crate::labels::{Label as L, fill};
-use crate::parts::{badge, empty, number, pager_with_labels, verdict};
+use crate::parts::{Button, badge, empty, number, pager_with_labels, time, verdict};
 
-/// The page of differences that the URL names. Until the batch is applied or discarded, operators can untick rows.
+/// The address of the batch's submissions that match these filters. Empty ones are dropped.
+pub(super) fn rows_link(context: &PageContext, batch: &BatchAnswer, filters: &[(&str, &str)]) -> String {
+    let given = filters.iter().filter(|(_, value)| !value.is_empty());
+    let query = Serializer::new(String::new()).extend_pairs(given).finish();
+    context.to(&format!("rejudges/{}?{query}", batch.id)) + "#differences"
+}
+
+/// The page of rows that the URL names, and the cursor of the next one.
+async fn requested(context: &PageContext, batch: Uuid) -> Result<(Vec<Item>, Option<String>), ApiError> {
+    let (filter, after, limit) = requested_items(&context.query)?;
+    let rows = rejudge_batches::items(context.api.session(&context.caller), batch, &filter, after, limit + 1).await?;
+    let mut rows = context.caller.view(rows);
+    let next = next_cursor(&mut rows, limit, |row| row.submission_id);
+    Ok((rows, next))
+}
+
+/// The same rows for their download.
+pub(super) async fn sheet(context: &PageContext, id: &str) -> Result<Sheet, ApiError> {
+    let (rows, next) = requested(context, id_in(id, "batch")?).await?;
+    let columns =
+        "submission_id external_id user_id user_name problem_id problem_name language before after runs state message";
+    let cells = |row: Item| {
+        let names = [row.external_id, row.user_id, row.user_name, row.problem_id, row.problem_name, row.language];
+        let runs: Vec<&str> = row.runs.iter().map(|run| run.as_str()).collect();
+        let outcome = [maybe(row.before), maybe(row.after), runs.join(" "), row.state.to_string(), maybe(row.message)];
+        [row.submission_id.to_string()].into_iter().chain(names.map(maybe)).chain(outcome).collect::<Vec<_>>()
+    };
+    Ok(Sheet {
+        name: "rejudge",
+        columns: columns.split(' ').collect(),
+        rows: rows.into_iter().map(cells).collect(),
+        next,
+    })
+}
+
+/// The differences, or the submissions in the state that the URL names. While the batch can be applied, operators can untick differences.
 pub(super) async fn section(context: &PageContext, batch: &BatchAnswer) -> Result<Markup, ApiError> {
-    let (filter, after, limit) = requested_differences(&context.query)?;
-    if batch.changes.is_empty() && batch.repeat == 1 {
+    let (rows, next) = requested(context, batch.id).await?;
+    let is_by_state = !context.given("state").is_empty();
+    if !is_by_state && batch.changes.is_empty() && batch.repeat == 1 {
         return Ok(html! {});
     }
-    let rows = store::list(&context.api.pool, &context.caller.tenant, batch.id, &filter, after, limit + 1);
-    let mut rows = context.api.store(rows).await?;
-    let next = next_cursor(&mut rows, limit, |row| row.submission_id);
-    let has_boxes = batch.state == BatchState::Compared && context.may_operate();
+    let has_boxes = !is_by_state && can_be_applied(batch) && context.may_operate();
+    let has_outcome = batch.shadow || is_by_state;
     Ok(html! {
-        section.sheet.bare #differences {
-            h2 { (context.label(L::WhichChanged)) }
+        section.sheet.bare #differences data-key="differences" {
+            div.section-head { h2 { (context.label(L::WhichChanged)) } @if !rows.is_empty() { (csv::link(context)) } }
             (filters(context, batch, rows.first()))
             @if has_boxes { p.table-notice { (context.label(L::UntickToKeep)) } }
-            @if rows.is_empty() { (empty(context, L::NoMatchingDifference)) } @else {
+            @if rows.is_empty() { (empty(context, if is_by_state { L::NoMatchingItem } else { L::NoMatchingDifference })) } @else {
                 div.scroll { table.cards.difference-rows {
                     thead { tr {
                         @if has_boxes { th.tick { label { input type="checkbox" checked data-all data-all-pages; span.skip { (context.label(L::ChooseAllPages)) } } } }
                         @for head in [L::Submission, L::User, L::Problem, L::ProgramLanguage, L::Before, L::After] { th { (context.label(head)) } }
-                        @if batch.shadow { th { (context.label(L::Outcome)) } }
+                        @if has_outcome { th { (context.label(L::Outcome)) } }
                     } }
-                    tbody { @for row in &rows { (line(context, batch, row, has_boxes)) } }
+                    tbody { @for row in &rows { tr data-key=(row.submission_id) {
+                        @if has_boxes { (tick(context, row)) }
+                        (cells(context, row))
+                        @if has_outcome { td { (outcome(context, batch, row)) } }
+                    } } }
                 } }
             }
             (pager_with_labels(context, next.as_deref(), L::FirstPage, L::NextPage))
@@ -45,14 +88,20 @@ pub(super) async fn section(context: &PageContext, batch: &BatchAnswer) -> Resul
 }
 
 /// The kinds of change with their numbers in the whole batch, and the other filters in effect. Any row has their names.
-fn filters(context: &PageContext, batch: &BatchAnswer, row: Option<&Difference>) -> Markup {
+fn filters(context: &PageContext, batch: &BatchAnswer, row: Option<&Item>) -> Markup {
     let sum =
         |wanted: fn(&&ChangeAnswer) -> bool| Some(batch.changes.iter().filter(wanted).map(|change| change.count).sum());
     let kind =
         |value, label, count: Option<i64>| facet(context, "change", value, context.label(label), count.map(number));
     let named = |filter, label, name| (filter, label, name_and_id(context.given(filter), name));
-    let word = |filter, label| (filter, label, html! { (context.preferences.word(context.given(filter))) });
+    let word = |filter, label| match context.given(filter) {
+        NO_VERDICT => (filter, label, html! { (context.label(L::HadNoVerdict)) }),
+        word => (filter, label, html! { (context.preferences.word(word)) }),
+    };
+    let state = context.given("state");
+    let group = if state == ALL { L::EveryRow } else { L::Unfinished };
     let others = [
+        ("state", L::State, html! { (context.label(state.parse().map_or(group, |state| state_label(batch, state)))) }),
         named("user_id", L::User, row.and_then(|row| row.user_name.as_deref())),
         named("problem_id", L::Problem, row.and_then(|row| row.problem_name.as_deref())),
         named("language", L::ProgramLanguage, None),
@@ -60,16 +109,33 @@ fn filters(context: &PageContext, batch: &BatchAnswer, row: Option<&Difference>)
         word("new_verdict", L::After),
     ];
     html! { div.facets.verdict-changes {
-        (kind("", L::EveryRow, None))
-        (kind("loses_accepted", L::LosesAccepted, sum(|change| change.before.as_deref() == Some("accepted"))))
-        (kind("gains_accepted", L::GainsAccepted, sum(|change| change.after == "accepted")))
-        @if batch.repeat > 1 { (kind("unstable", L::UnstableVerdict, batch.unstable)) }
+        @if state.is_empty() {
+            (kind("", L::EveryRow, None))
+            (kind("loses_accepted", L::LosesAccepted, sum(|change| change.before.as_deref() == Some("accepted"))))
+            (kind("gains_accepted", L::GainsAccepted, sum(|change| change.after == "accepted")))
+            @if batch.repeat > 1 { (kind("unstable", L::UnstableVerdict, batch.unstable)) }
+        }
         @for (filter, label, value) in others { @if !context.given(filter).is_empty() { (active_filter(context, filter, label, &value)) } }
     } }
 }
 
-fn line(context: &PageContext, batch: &BatchAnswer, row: &Difference, has_boxes: bool) -> Markup {
-    let name = row.external_id.clone().unwrap_or_else(|| row.submission_id.to_string());
+fn name_of(row: &Item) -> String {
+    row.external_id.clone().unwrap_or_else(|| row.submission_id.to_string())
+}
+
+/// The page with the status and the cases of the row's judging.
+fn judging_of(context: &PageContext, row: &Item) -> String {
+    context.to(&format!("submissions/{}", row.shadow_id.unwrap_or(row.submission_id)))
+}
+
+fn tick(context: &PageContext, row: &Item) -> Markup {
+    // An unstable submission whose last run has the old verdict does not change.
+    html! { td.tick { @if row.before != row.after && row.state == ItemState::Judged {
+        input type="checkbox" checked data-applies value=(row.submission_id) aria-label={ (context.label(L::Apply)) " " (name_of(row)) } translate="no";
+    } } }
+}
+
+fn cells(context: &PageContext, row: &Item) -> Markup {
     let linked = [
         ("user_id", &row.user_id, &row.user_name),
         ("problem_id", &row.problem_id, &row.problem_name),
@@ -77,36 +143,81 @@ fn line(context: &PageContext, batch: &BatchAnswer, row: &Difference, has_boxes:
     ];
     let mut runs: Vec<&str> = row.runs.iter().map(|run| run.as_str()).collect();
     runs.sort();
-    html! { tr data-key=(row.submission_id) {
-        // An unstable submission whose last run has the old verdict does not change.
-        @if has_boxes { td.tick { @if row.before.as_ref() != Some(&row.after) && row.state == ItemState::Judged {
-            input type="checkbox" checked data-applies value=(row.submission_id) aria-label={ (context.label(L::Apply)) " " (name) } translate="no";
-        } } }
+    html! {
         td { (external_link(context, row.submission_id, row.external_id.as_deref())) }
         @for (filter, id, name) in linked { td { @if let Some(id) = id { (name_link(context, filter, id, name.as_deref())) } @else { "–" } } }
         td { (verdict(context, row.before.as_ref())) }
         td {
-            a.new-verdict href=(context.to(&format!("submissions/{}", row.shadow_id.unwrap_or(row.submission_id)))) { (badge(context, &row.after)) }
+            @if let Some(after) = &row.after { a.new-verdict href=(judging_of(context, row)) { (badge(context, after)) } } @else { "–" }
             @if row.unstable {
                 " " span.badge.warn { (context.label(L::UnstableVerdict)) }
                 @for same in runs.chunk_by(PartialEq::eq) { small.below { (same.len()) " × " (context.preferences.word(same[0])) } }
             }
         }
-        @if batch.shadow { td { (context.label(outcome(batch.state.known(), row.state.known()))) } }
-    } }
+    }
 }
 
-/// The outcome for a shadow's verdict.
-fn outcome(batch: Option<BatchState>, item: Option<ItemState>) -> L {
-    match (item, batch) {
-        (Some(ItemState::Applied), _) => L::Applied,
-        (Some(ItemState::Excluded), _) => L::LeftOutByOperator,
-        (Some(ItemState::Overtaken), _) => L::MovedOnMeanwhile,
-        (Some(ItemState::Failed), _) => L::Failed,
-        (_, Some(BatchState::Applying)) => L::Waiting,
-        (_, Some(BatchState::Cancelled)) => L::Discarded,
-        _ => L::NotApplied,
+/// What a state of an item means in this batch.
+pub(super) fn state_label(batch: &BatchAnswer, state: ItemState) -> L {
+    match state {
+        ItemState::Waiting if batch.state == BatchState::Cancelled => L::NeverStarted,
+        ItemState::Waiting => L::Waiting,
+        ItemState::Begun => L::Judging,
+        ItemState::Judged => L::Judged,
+        ItemState::Parked => L::Parked,
+        ItemState::Cancelled => L::Cancelled,
+        ItemState::Overtaken => L::MovedOnMeanwhile,
+        ItemState::Failed => L::Failed,
+        ItemState::Applied => L::Applied,
+        ItemState::Excluded => L::LeftOutByOperator,
     }
+}
+
+/// What has become of an item. An unfinished one links to its status, and can be cancelled.
+fn outcome(context: &PageContext, batch: &BatchAnswer, row: &Item) -> Markup {
+    let Some(state) = row.state.known() else { return badge(context, &row.state) };
+    let label = context.label(match (state, batch.state.known()) {
+        (ItemState::Judged, Some(BatchState::Applying)) => L::Waiting,
+        (ItemState::Judged, Some(BatchState::Cancelled)) if batch.shadow => L::Discarded,
+        (ItemState::Judged, _) if batch.shadow => L::NotApplied,
+        _ => state_label(batch, state),
+    });
+    html! {
+        @if matches!(state, ItemState::Begun | ItemState::Parked) {
+            div.bar { div { a href=(judging_of(context, row)) { (label) } small.below { (time(context, row.updated_at)) } } (cancel(context, batch, row)) }
+        } @else if state == ItemState::Waiting {
+            div.bar { (label) (cancel(context, batch, row)) }
+        } @else { (label) }
+        @if let Some(message) = &row.message { small.below { (context.message(message)) } }
+    }
+}
+
+/// The button that gives up one unfinished item.
+fn cancel(context: &PageContext, batch: &BatchAnswer, row: &Item) -> Markup {
+    let (id, name) = (row.submission_id, name_of(row));
+    let is_unfinished = row.state.is_any_of(&[ItemState::Waiting, ItemState::Begun]);
+    html! {
+        @if batch.shadow && is_open(batch) && is_unfinished && context.may_operate() {
+            form.act data-url=(context.api(&format!("admin/rejudge-batches/{}/items:cancel", batch.id)))
+                data-confirm=(context.named(L::CancelItem, &name)) data-ask=(context.label(L::CancelItemAsks)) {
+                input type="hidden" name="ids" data-kind="item" value=(id);
+                button.danger { (context.label(L::CancelIt)) }
+            }
+        // Without a verdict to return to, this would cancel the submission itself.
+        } @else if !batch.shadow && row.state == ItemState::Begun && row.before.is_some() {
+            @let labels = [L::CancelIt, L::CancelRejudge, L::CancelRejudgeAsks];
+            (Button { looks: "danger", ..Button::plain(context, format!("admin/submissions/{id}:cancel"), labels, &name) }.of(context))
+        }
+    }
+}
+
+/// Whether the batch is running or paused.
+pub(super) fn is_open(batch: &BatchAnswer) -> bool {
+    batch.state.is_any_of(&[BatchState::Running, BatchState::Paused])
+}
+
+fn can_be_applied(batch: &BatchAnswer) -> bool {
+    batch.shadow && batch.items.judged > 0 && (batch.state == BatchState::Compared || is_open(batch) && batch.selected)
 }
 
 /// A sentence that describes the state of a shadow batch.
@@ -129,20 +240,21 @@ pub(super) fn arrived(context: &PageContext, batch: &BatchAnswer) -> Option<Stri
 
 /// The apply and discard buttons. The script lists the ticked rows in the confirmation, and sends them along.
 pub(super) fn decision(context: &PageContext, batch: &BatchAnswer, name: &str) -> Markup {
-    let call = |verb: &str| context.api(&format!("admin/rejudge-batches/{}:{verb}", batch.id));
+    let call = |rest: &str| context.api(&format!("admin/rejudge-batches/{}{rest}", batch.id));
     let changed: i64 = batch.changes.iter().map(|change| change.count).sum();
     let gives_up = fill(context.label(L::DiscardAsks), &[&number(changed)]);
     html! {
         @if context.may_operate() {
-            @if batch.state == BatchState::Compared {
-                form.act data-url=(call("apply")) data-differences=(context.api(&format!("admin/rejudge-batches/{}/differences", batch.id)))
+            @if can_be_applied(batch) {
+                form.act data-key="apply" data-url=(call(":apply")) data-differences=(call("/differences")) data-items=[is_open(batch).then(|| call("/items"))]
+                    data-lose-and-gain=(context.label(L::LoseAndGain)) data-left-out=(context.label(L::UnfinishedAreLeftOut))
                     data-unchanged=(batch.items.judged - changed) data-confirm=(context.named(L::ApplyBatch, name))
                     data-ask={ (context.label(L::ApplyAsks)) @if let Some(unstable @ 1..) = batch.unstable { " " (context.named(L::UnstableAreApplied, &number(unstable))) }
                         @if let Some(text) = arrived(context, batch) { " " (text) } }
-                    { button { (context.label(L::Apply)) } }
+                    { button { (context.label(if is_open(batch) { L::ApplyFinished } else { L::Apply })) } }
             }
-            @if batch.state.is_any_of(&[BatchState::Running, BatchState::Paused, BatchState::Compared]) {
-                form.act data-url=(call("cancel")) data-confirm=(context.named(L::DiscardBatch, name))
+            @if is_open(batch) || batch.state == BatchState::Compared {
+                form.act data-key="discard" data-url=(call(":cancel")) data-confirm=(context.named(L::DiscardBatch, name))
                     data-ask=(gives_up) { button.danger { (context.label(L::Discard)) } }
             }
         }

@@ -2,11 +2,13 @@
 
 use judge_relay_protocol::Verdict;
 use judge_relay_protocol::submission::State;
+use judge_relay_store::names::NameKind;
 use judge_relay_store::rejudge::Priority;
 use judge_relay_store::rejudge_batches::repeats::REPEAT_MAX;
-use judge_relay_store::search::choices::Choice;
 use maud::{Markup, html};
 
+use super::patch_form;
+use crate::chooser;
 use crate::context::PageContext;
 use crate::labels::Label as L;
 use crate::parts::{choice, time_field};
@@ -77,10 +79,7 @@ pub(super) fn options(context: &PageContext, lanes: &[String], more: &Markup) ->
     html! { details {
         summary { (context.label(L::PatchRequest)) }
         div.stack {
-            label {
-                span { (context.label(L::PatchFields)) " " code { "data, dynamicFiles, test, spj, interactor, limits" } }
-                textarea name="patch" data-kind="json" spellcheck="false" translate="no" placeholder="{\"test\": …}" data-not-json=(context.label(L::PatchIsNotJson)) {}
-            }
+            (patch_form::fields(context))
             div.rejudge-fields {
                 label { span { (context.label(L::Priority)) } select name="lane" {
                     @for (lane, label) in PRIORITIES { option value=(lane) { (context.label(label)) } }
@@ -95,24 +94,13 @@ pub(super) fn options(context: &PageContext, lanes: &[String], more: &Markup) ->
     } }
 }
 
-/// The form with all conditions. Its id fields suggest the `recent` values by name.
-pub(super) fn new_batch(context: &PageContext, lanes: &[String], recent: &[Choice], languages: &[String]) -> Markup {
-    let id_field = |name, label, kind: &str| {
-        html! {
-            label {
-                span { (context.label(label)) }
-                input name=(name) list={ "recent-" (kind) } maxlength="200" autocomplete="off" placeholder=(context.label(L::IdOrName));
-            }
-            datalist id={ "recent-" (kind) } translate="no" {
-                @for one in recent.iter().filter(|one| one.kind == kind) { option value=(one.id) label=[&one.name] {} }
-            }
-        }
-    };
+/// The form with all conditions.
+pub(super) fn new_batch(context: &PageContext, lanes: &[String], languages: &[String]) -> Markup {
     let fields = html! {
         div.rejudge-fields {
-            (id_field("selection.problem_id", L::Problem, "problem"))
-            (id_field("selection.user_id", L::User, "user"))
-            (id_field("selection.scope.contest", L::Contest, "contest"))
+            (chooser::field(context, "selection.problem_id", NameKind::Problem))
+            (chooser::field(context, "selection.user_id", NameKind::User))
+            (chooser::field(context, "selection.scope.contest", NameKind::Contest))
             (choice(context, "selection.verdict", L::Verdict, &Verdict::ALL.map(Verdict::as_str)))
             (choice(context, "selection.state", L::State, &State::ALL.map(State::as_str)))
             label { span { (context.label(L::ProgramLanguage)) } select name="selection.language" translate="no" {

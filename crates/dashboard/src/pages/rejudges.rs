@@ -4,22 +4,22 @@ use judge_relay_api::admin::batches::BatchAnswer;
 use judge_relay_api::admin::id_in;
 use judge_relay_api::error::ApiError;
 use judge_relay_api::paging::{next_cursor, place_of};
-use judge_relay_protocol::states::BatchState;
+use judge_relay_protocol::states::{BatchState, ItemState};
 use judge_relay_store::names::{self, NameKind, Names};
 use judge_relay_store::rejudge_batches as store;
+use judge_relay_store::rejudge_batches::items::ALL;
 use judge_relay_store::search::choices;
 use judge_relay_store::selection::Selection;
 use maud::{Markup, html};
-use uuid::Uuid;
 
-use super::differences::{self, arrived, decision, shadow_state_label};
+use super::differences::{self, arrived, decision, is_open, rows_link, shadow_state_label, state_label};
 use super::rejudge_form::{new_batch, version_label};
+use super::submission_names::SubmissionNames;
+use super::{replacements, verdict_matrix};
 use crate::context::PageContext;
 use crate::labels::{Label as L, fill};
 use crate::layout::Page;
-use crate::parts::{
-    Button, badge, copyable, empty, maybe_time, number, pager, submission_link, time, verbatim, verdict,
-};
+use crate::parts::{Button, badge, copyable, empty, maybe_time, number, pager, time, verbatim};
 
 /// Renders the page.
 pub(super) async fn page(context: &PageContext) -> Result<Page, ApiError> {
@@ -29,11 +29,10 @@ pub(super) async fn page(context: &PageContext) -> Result<Page, ApiError> {
     let lanes = context.api.lane_names().await?;
     let batches: Vec<BatchAnswer> = rows.into_iter().map(BatchAnswer::from).collect();
     let names = names_in(context, &batches).await?;
-    let recent = context.api.store(choices::recent(&context.api.pool, &context.caller.tenant)).await?;
     let languages = context.api.store(choices::languages(&context.api.pool, &context.caller.tenant)).await?;
     let body = html! {
         div.lead { div { h1 { (context.label(L::Rejudges)) } p.quiet { (context.label(L::RejudgesHelp)) } } }
-        @if context.may_operate() { (new_batch(context, &lanes, &recent, &languages)) }
+        @if context.may_operate() { (new_batch(context, &lanes, &languages)) }
         section.sheet.bare {
             @if batches.is_empty() { (empty(context, L::NoRejudges)) } @else { (table(context, &batches, &names)) }
             (pager(context, next.as_deref()))
@@ -113,16 +112,21 @@ fn table(context: &PageContext, batches: &[BatchAnswer], names: &Names) -> Marku
 }
 
 fn mark(context: &PageContext, batch: &BatchAnswer) -> Markup {
-    html! { @if batch.shadow && batch.state.is_any_of(&[BatchState::Running, BatchState::Paused]) { " " span.badge { (context.label(L::OnlyCompares)) } } }
+    html! { @if batch.shadow && is_open(batch) { " " span.badge { (context.label(L::OnlyCompares)) } } }
 }
 
 fn progress(context: &PageContext, batch: &BatchAnswer) -> Markup {
     let to_apply = if batch.state == BatchState::Applying { batch.items.judged } else { 0 };
-    let open = batch.items.waiting + batch.items.begun + to_apply;
-    let over = i64::from(batch.count) - open;
+    let unfinished = batch.items.waiting + batch.items.begun;
+    let over = i64::from(batch.count) - unfinished - to_apply;
     html! {
         progress max=(batch.count.max(1)) value=(over.max(0)) aria-label=(context.label(L::Progress)) {}
-        small { (number(over)) " / " (number(batch.count)) }
+        small.progress-counts {
+            a href=(rows_link(context, batch, &[("state", ALL)])) { (number(over)) " / " (number(batch.count)) }
+            @if unfinished > 0 {
+                " · " a href=(rows_link(context, batch, &[("state", "unfinished")])) { (context.named(L::UnfinishedCount, &number(unfinished))) }
+            }
+        }
     }
 }
 
@@ -135,42 +139,42 @@ pub(super) async fn batch(context: &PageContext, id: &str) -> Result<Page, ApiEr
     let differences = differences::section(context, &batch).await?;
     let selection = described(context, &batch, &names_in(context, std::slice::from_ref(&batch)).await?);
     let items = batch.items;
-    let mut numbers = vec![
-        (L::Waiting, items.waiting),
-        (L::Judging, items.begun),
-        (L::Judged, items.judged),
-        (L::Parked, items.parked),
-        (L::Cancelled, items.cancelled),
-        (L::Overtaken, items.overtaken),
-        (L::Failed, items.failed),
+    let counts = [
+        (ItemState::Waiting, items.waiting),
+        (ItemState::Begun, items.begun),
+        (ItemState::Judged, items.judged),
+        (ItemState::Parked, items.parked),
+        (ItemState::Cancelled, items.cancelled),
+        (ItemState::Overtaken, items.overtaken),
+        (ItemState::Failed, items.failed),
+        (ItemState::Applied, items.applied),
+        (ItemState::Excluded, items.excluded),
     ];
-    if batch.shadow {
-        numbers.extend([(L::Applied, items.applied), (L::LeftOutByOperator, items.excluded)]);
-    }
-    numbers.retain(|(_, count)| *count > 0);
-    if batch.repeat > 1 {
-        numbers.push((L::RunsOfItem, batch.repeat.into()));
-    }
+    let not_covered = not_covered(context, &batch).await?;
     let title = batch.reason.clone().unwrap_or_else(|| context.label(L::Rejudge).to_owned());
     let body = html! {
         div.lead { div { h1 { (verbatim(&title)) " " (badge(context, &batch.state)) (mark(context, &batch)) }
             p.quiet { (verbatim(&selection)) @if batch.patched { " · " (context.label(L::WithPatch)) } }
             @if batch.shadow { p { (context.label(shadow_state_label(&batch))) } } }
             (controls(context, &batch, batch.reason.as_ref().unwrap_or(&selection))) }
-        section.sheet.stack {
+        section.sheet.stack #counts data-key="counts" {
             (progress(context, &batch))
             dl.facts {
-                @for (label, count) in numbers { div { dt { (context.label(label)) } dd { (number(count)) } } }
+                @for (state, count) in counts { @if count > 0 { div data-key=(state) {
+                    dt { (context.label(state_label(&batch, state))) }
+                    dd { a href=(rows_link(context, &batch, &[("state", state.as_str())])) { (number(count)) } }
+                } } }
+                @if batch.repeat > 1 { div { dt { (context.label(L::RunsOfItem)) } dd { (batch.repeat) } } }
                 div { dt { (context.label(L::MadeBy)) } dd { (verbatim(&batch.created_by)) } }
                 div { dt { (context.label(L::Begun)) } dd { (time(context, batch.created_at)) } }
                 div { dt { (context.label(L::Finished)) } dd { (maybe_time(context, batch.finished_at)) } }
                 div { dt { (context.label(L::BatchId)) } dd { (copyable(context, &batch.id.to_string())) } }
             }
         }
-        (not_covered(context, &batch))
-        (changes(context, &batch))
+        @if let Some(replaces) = &batch.replaces { (replacements::section(context, replaces)) }
+        (not_covered)
+        (verdict_matrix::section(context, &batch))
         (differences)
-        (failures(context, &batch))
     };
     Ok(Page::live(title, body))
 }
@@ -185,57 +189,26 @@ fn controls(context: &PageContext, batch: &BatchAnswer, name: &str) -> Markup {
         }
         .of(context)
     };
+    // Pausing and cancelling do not affect what has started.
+    let starts_more = !batch.selected || batch.items.waiting > 0 || batch.repeat > 1;
     html! {
         div.bar {
-            @if batch.state == BatchState::Running { (button("pause", [L::Pause, L::PauseBatch, L::PauseBatchAsks], "plain")) }
+            @if batch.state == BatchState::Running && starts_more { (button("pause", [L::Pause, L::PauseBatch, L::PauseBatchAsks], "plain")) }
             @if batch.state == BatchState::Paused { (button("resume", [L::Resume, L::ResumeBatch, L::ResumeBatchAsks], "")) }
-            @if batch.shadow { (decision(context, batch, name)) } @else if batch.state.is_any_of(&[BatchState::Running, BatchState::Paused]) {
+            @if batch.shadow { (decision(context, batch, name)) } @else if is_open(batch) && starts_more {
                 (button("cancel", [L::Stop, L::CancelBatch, L::CancelBatchAsks], "danger"))
             }
         }
     }
 }
 
-fn changes(context: &PageContext, batch: &BatchAnswer) -> Markup {
-    let (title, none) =
-        if batch.shadow { (L::Differences, L::NoDifferences) } else { (L::ChangedVerdicts, L::NoChanges) };
-    html! {
-        section.sheet.bare {
-            h2 { (context.label(title)) }
-            @if batch.changes.is_empty() { (empty(context, none)) } @else {
-                div.facets.verdict-changes { @for change in &batch.changes {
-                    @let old = change.before.as_deref().unwrap_or_default();
-                    a.facet href=(context.with(&[("old_verdict", old), ("new_verdict", &change.after), ("change", ""), ("after", "")])) {
-                        (verdict(context, change.before.as_deref())) " → " (badge(context, &change.after)) " " b { (number(change.count)) }
-                    }
-                } }
-            }
-        }
-    }
-}
-
 /// The submissions that keep other tests than the batch's.
-fn not_covered(context: &PageContext, batch: &BatchAnswer) -> Markup {
-    let links = |ids: &[Uuid]| html! { p { @for id in ids { (submission_link(context, *id)) " " } } };
-    html! {
-        @if let (Some(text), Some(found)) = (arrived(context, batch), &batch.arrived) {
-            section.sheet.stack #arrived { p.alarm { (text) } p { (context.label(L::RejudgeArrived)) } (links(&found.examples)) }
-        }
-        @if batch.items.overtaken > 0 {
-            section.sheet.stack #overtaken { p { (context.named(L::SkippedForNewer, &number(batch.items.overtaken))) } (links(&batch.overtaken)) }
-        }
-    }
-}
-
-fn failures(context: &PageContext, batch: &BatchAnswer) -> Markup {
-    html! {
-        @if !batch.failures.is_empty() {
-            section.sheet.bare {
-                h2 { (context.label(L::Failed)) }
-                div.scroll { table { tbody { @for one in &batch.failures { tr {
-                    td { (submission_link(context, one.submission_id)) } td.wide { (context.message(&one.message)) }
-                } } } } }
-            }
-        }
-    }
+async fn not_covered(context: &PageContext, batch: &BatchAnswer) -> Result<Markup, ApiError> {
+    let (Some(text), Some(found)) = (arrived(context, batch), &batch.arrived) else { return Ok(html! {}) };
+    let names = SubmissionNames::of(context, found.examples.iter().copied()).await?;
+    Ok(html! { section.sheet.stack #arrived data-key="arrived" {
+        p.alarm { (text) }
+        p { (context.label(L::RejudgeArrived)) }
+        div.facts { @for id in &found.examples { (names.show(context, *id)) } }
+    } })
 }

@@ -3,7 +3,7 @@
 
 use std::collections::{HashMap, HashSet};
 
-use diesel::sql_types::{Array, BigInt, Integer, Nullable, Text, Uuid as SqlUuid};
+use diesel::sql_types::{Array, Integer, Text, Uuid as SqlUuid};
 use diesel::{ExpressionMethods, JoinOnDsl, NullableExpressionMethods, QueryDsl};
 use diesel_async::{AsyncConnection, AsyncPgConnection, RunQueryDsl};
 use judge_relay_protocol::model::OutboxCause;
@@ -108,7 +108,7 @@ async fn move_to_current_versions(
         by_lane.entry(lane).or_default().push(item);
     }
     for (lane, items) in by_lane {
-        let order = RejudgeOrder { tenant: command.tenant, lane, by: command.by, patch: None };
+        let order = RejudgeOrder { tenant: command.tenant, lane, by: command.by, patch: None, reason: None };
         rejudge::start_generations(connection, &items, &order, None).await?;
     }
     Ok(outdated.iter().map(|(id, ..)| *id).collect())
@@ -165,41 +165,15 @@ fn from_row((id, submission, cause_class, resolved_by): (Uuid, Uuid, String, Opt
     DeadLetterRef { id, submission: SubmissionId(submission), cause_class, resolved_by }
 }
 
-type DeadLetterTypes = (SqlUuid, SqlUuid, Text, Nullable<Text>);
-
-/// Reads those of the dead letters whose submission belongs to the tenant.
+/// Reads those of the dead letters whose submission belongs to the tenant, oldest first.
 pub async fn dead_letters_by_id(pool: &Pool, tenant: &str, ids: &[Uuid]) -> StoreResult<Vec<DeadLetterRef>> {
     let rows = dead_letters::table
         .inner_join(submissions::table.on(dead_letters::submission_id.eq(submissions::id.nullable())))
         .filter(dead_letters::id.eq_any(ids))
         .filter(submissions::tenant.eq(tenant))
         .select((dead_letters::id, submissions::id, dead_letters::cause_class, dead_letters::resolved_by))
+        .order(dead_letters::id)
         .load(&mut pool.get().await?)
         .await?;
     Ok(rows.into_iter().map(from_row).collect())
-}
-
-/// Returns the oldest `limit` open dead letters of a cause whose submission is parked, and their total number.
-pub async fn dead_letters_by_cause(
-    pool: &Pool,
-    tenant: &str,
-    cause: &str,
-    limit: i32,
-) -> StoreResult<(Vec<DeadLetterRef>, i64)> {
-    let page = "select d.id, d.submission_id, d.cause_class, d.resolved_by
-                from dead_letters d join submissions s on s.id = d.submission_id
-                where d.cause_class = $1 and d.resolved_at is null and s.tenant = $2 and s.state = 'parked'
-                order by d.created_at, d.id limit $3";
-    let number = "select count(*) from dead_letters d join submissions s on s.id = d.submission_id
-                  where d.cause_class = $1 and d.resolved_at is null and s.tenant = $2 and s.state = 'parked'";
-    let mut connection = pool.get().await?;
-    let rows = statement::<DeadLetterTypes>(page)
-        .bind::<Text, _>(cause)
-        .bind::<Text, _>(tenant)
-        .bind::<Integer, _>(limit)
-        .load(&mut connection)
-        .await?;
-    let number: i64 =
-        statement::<BigInt>(number).bind::<Text, _>(cause).bind::<Text, _>(tenant).get_result(&mut connection).await?;
-    Ok((rows.into_iter().map(from_row).collect(), number))
 }

@@ -84,7 +84,7 @@ impl From<JudgeRequest> for NewRequest {
     }
 }
 
-/// The tenant, lane, operator and patch of a rejudge.
+/// The tenant, lane, operator, patch and reason of a rejudge.
 #[derive(Clone, Copy, Debug)]
 pub struct RejudgeOrder<'a> {
     pub tenant: &'a str,
@@ -94,6 +94,8 @@ pub struct RejudgeOrder<'a> {
     pub by: &'a str,
     /// The patch of a single rejudge; that of a batch is in its row. Older batches leave its parts alone.
     pub patch: Option<&'a Patch>,
+    /// The reason of a single rejudge, for the audit log; that of a batch is in its row.
+    pub reason: Option<&'a str>,
 }
 
 /// Starts new generations in the caller's transaction and returns them. It skips submissions that belong to another
@@ -182,10 +184,16 @@ async fn rejudge_in(
         let reason = "it changed while its request was read, or has no request text; try again".to_owned();
         return Ok(Answered::Refused(reason));
     };
-    let details = serde_json::json!({
+    // No event has the verdict of an imported submission, so `reports::judgings` finds it here once it is replaced.
+    let verdict: Option<String> =
+        submissions::table.find(id.0).select(submissions::verdict).get_result(connection).await?;
+    let mut details = serde_json::json!({
         "tenant": command.tenant, "count": 1, "from_generation": from, "generation": generation,
-        "lane": command.lane, "patched": is_patched,
+        "lane": command.lane, "patched": is_patched, "verdict_before": verdict,
     });
+    if let Some(reason) = command.reason {
+        details["reason"] = reason.into();
+    }
     let action =
         Action { actor: command.by, action: "submission.rejudge", target: &id.to_string(), outcome: DONE, details };
     audit::record(connection, &action).await?;

@@ -25,9 +25,10 @@ pub struct Arrivals {
 
 /// `None` unless the batch is a shadow batch that can be applied, or was.
 pub(super) async fn since(pool: &Pool, tenant: &str, batch: &BatchRow) -> StoreResult<Option<Arrivals>> {
-    let is_decided = batch.state.is_any_of(&[BatchState::Compared, BatchState::Applying, BatchState::Done]);
+    let is_relevant = batch.state.is_any_of(&[BatchState::Compared, BatchState::Applying, BatchState::Done])
+        || batch.state != BatchState::Cancelled && batch.items.judged > 0;
     let given = serde_json::from_value::<Selection>(batch.selection.clone()).ok();
-    let Some(given) = given.filter(|_| batch.is_shadow && is_decided) else { return Ok(None) };
+    let Some(given) = given.filter(|_| batch.is_shadow && is_relevant) else { return Ok(None) };
     let applied_at = batch.finished_at.filter(|_| batch.state == BatchState::Done);
     let later = Selection {
         from: given.from.max(Some(batch.created_at)),

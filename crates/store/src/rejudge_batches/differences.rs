@@ -1,20 +1,18 @@
 //! The submissions whose verdict a batch changed, would change, or found to be unstable.
 
-use diesel::sql_types::{BigInt, Nullable, Text, Uuid as SqlUuid};
-use diesel_async::RunQueryDsl;
 use judge_relay_protocol::Verdict;
 use judge_relay_protocol::states::ItemState;
 use serde::{Deserialize, Serialize};
 use utoipa::{IntoParams, ToSchema};
 use uuid::Uuid;
 
-use crate::reports::decoded;
-use crate::sql::template;
-use crate::statement::statement;
+use super::items::{self, ItemFilter};
 use crate::{OrUnknown, Pool, StoreResult};
 
 /// The values of [`DifferenceFilter::change`].
 pub const CHANGES: [&str; 3] = ["loses_accepted", "gains_accepted", "unstable"];
+/// The value of [`DifferenceFilter::old_verdict`] for submissions that had no verdict.
+pub const NO_VERDICT: &str = "none";
 
 /// A submission whose verdict a batch changed, would change, or found to be unstable.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
@@ -58,7 +56,7 @@ pub struct Difference {
 pub struct DifferenceFilter {
     /// The kind of change: loses_accepted, gains_accepted, or unstable (the runs have different verdicts).
     pub change: Option<String>,
-    /// With this verdict before the rejudge.
+    /// With this verdict before the rejudge; `none` for submissions that had none.
     pub old_verdict: Option<String>,
     /// With this verdict after it.
     pub new_verdict: Option<String>,
@@ -79,19 +77,5 @@ pub async fn list(
     after: Option<Uuid>,
     limit: i64,
 ) -> StoreResult<Vec<Difference>> {
-    let rows: Vec<String> =
-        statement::<Text>(template!("differences.sql", applicable = include_str!("applicable.sql")))
-            .bind::<SqlUuid, _>(batch)
-            .bind::<Text, _>(tenant)
-            .bind::<SqlUuid, _>(after.unwrap_or_default())
-            .bind::<BigInt, _>(limit)
-            .bind::<Nullable<Text>, _>(&filter.change)
-            .bind::<Nullable<Text>, _>(&filter.old_verdict)
-            .bind::<Nullable<Text>, _>(&filter.new_verdict)
-            .bind::<Nullable<Text>, _>(&filter.user_id)
-            .bind::<Nullable<Text>, _>(&filter.problem_id)
-            .bind::<Nullable<Text>, _>(&filter.language)
-            .load(&mut pool.get().await?)
-            .await?;
-    rows.iter().map(|text| decoded(text)).collect()
+    items::rows(pool, tenant, batch, &ItemFilter { state: None, conditions: filter.clone() }, after, limit).await
 }

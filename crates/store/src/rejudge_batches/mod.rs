@@ -6,9 +6,13 @@
 
 pub mod arrivals;
 pub mod differences;
+pub mod items;
 pub mod patch_check;
 pub mod repeats;
+pub mod replacements;
 pub mod shadows;
+pub mod undecided;
+pub mod unfinished;
 pub mod work;
 
 use chrono::{DateTime, Utc};
@@ -290,6 +294,11 @@ pub struct BatchRow {
     pub items: ItemCounts,
     /// The changed verdicts, most frequent first. Empty in lists.
     pub changes: Vec<VerdictChange>,
+    /// The verdicts that stayed the same. Empty in lists.
+    #[serde(default)]
+    pub unchanged: Vec<VerdictChange>,
+    /// What it replaces in the requests. Not in lists.
+    pub replaces: Option<replacements::Replacements>,
     /// How many submissions got different verdicts in their runs. Not in lists.
     pub unstable: Option<i64>,
     /// The first failed items. Empty in lists.
@@ -320,5 +329,6 @@ pub async fn read(pool: &Pool, tenant: &str, id: Uuid) -> StoreResult<Option<Bat
         statement::<Text>(sql).bind::<Text, _>(tenant).bind::<SqlUuid, _>(id).load(&mut pool.get().await?).await?;
     let Some(text) = rows.into_iter().next() else { return Ok(None) };
     let batch: BatchRow = decoded(&text)?;
-    Ok(Some(BatchRow { arrived: arrivals::since(pool, tenant, &batch).await?, ..batch }))
+    let replaces = Some(replacements::of(pool, id).await?);
+    Ok(Some(BatchRow { arrived: arrivals::since(pool, tenant, &batch).await?, replaces, ..batch }))
 }

@@ -40,6 +40,16 @@ select json_build_object(
             order by 3 desc, 1, 2
         ) c
     ),
+    'unchanged', (
+        select coalesce(json_agg(c), '[]')
+        from (
+            select verdict_before as before, verdict_after as after, count(*) as count
+            from rejudge_items i
+            where i.batch_id = b.id and i.verdict_before = i.verdict_after
+            group by 1, 2
+            order by 3 desc, 1
+        ) c
+    ),
     'unstable', (
         select count(*)
         from rejudge_items i

@@ -40,7 +40,13 @@ pub async fn start_next_runs(pool: &Pool, batch: Uuid, limit: i32) -> StoreResul
             let item = |(id, from)| RejudgeItem { submission: SubmissionId(id), from: Generation(from), request: None };
             let items: Vec<RejudgeItem> = judged.into_iter().map(item).collect();
             if !items.is_empty() {
-                let command = RejudgeOrder { tenant: &tenant_of_shadows(&tenant), lane: &lane, by: &by, patch: None };
+                let command = RejudgeOrder {
+                    tenant: &tenant_of_shadows(&tenant),
+                    lane: &lane,
+                    by: &by,
+                    patch: None,
+                    reason: None,
+                };
                 rejudge::start_generations(connection, &items, &command, None).await?;
             }
             Ok(items.len())

@@ -16,7 +16,7 @@ use diesel_async::{AsyncConnection, AsyncPgConnection, RunQueryDsl};
 use judge_relay_protocol::heng::request::{JudgeRequest, RequestFacts};
 use judge_relay_protocol::heng::result::parse_finish;
 use judge_relay_protocol::problem::stored::StoredRequest;
-use judge_relay_protocol::states::BatchState;
+use judge_relay_protocol::states::{BatchState, ItemState};
 use judge_relay_protocol::submission::Applied;
 use judge_relay_protocol::{Generation, JudgeId, SubmissionId};
 use sha2::{Digest, Sha256};
@@ -89,26 +89,76 @@ pub enum Choice<'a> {
     Only(&'a [Uuid]),
 }
 
-/// Starts applying a compared batch, and writes the audit log.
-pub async fn apply(pool: &Pool, tenant: &str, id: Uuid, choice: Choice<'_>, by: &str) -> StoreResult<Answered<()>> {
+/// What applying does if some items are not judged yet.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Unfinished {
+    Refuse,
+    /// They keep their verdict, and their shadows are cancelled.
+    LeaveOut,
+}
+
+/// A batch under its lock.
+#[derive(Queryable)]
+pub(super) struct LockedBatch {
+    state: OrUnknown<BatchState>,
+    pub(super) is_shadow: bool,
+    is_selected: bool,
+}
+
+/// Waits for the step that a replica may be taking, and locks a batch of the tenant.
+pub(super) async fn lock(
+    connection: &mut AsyncPgConnection,
+    tenant: &str,
+    id: Uuid,
+) -> StoreResult<Option<LockedBatch>> {
+    let found: Vec<LockedBatch> = rejudge_batches::table
+        .find(id)
+        .filter(rejudge_batches::tenant.eq(tenant))
+        .select((rejudge_batches::state, rejudge_batches::is_shadow, rejudge_batches::selected_at.is_not_null()))
+        .for_update()
+        .load(connection)
+        .await?;
+    Ok(found.into_iter().next())
+}
+
+impl LockedBatch {
+    /// Why it cannot be applied.
+    fn refusal(&self, unfinished: Unfinished) -> Option<String> {
+        let state = &self.state;
+        Some(match state.known() {
+            _ if !self.is_shadow => "it is not a shadow batch, so its verdicts take effect as they arrive".to_owned(),
+            Some(BatchState::Compared) => return None,
+            Some(BatchState::Running | BatchState::Paused) => match unfinished {
+                Unfinished::LeaveOut if self.is_selected => return None,
+                Unfinished::LeaveOut => {
+                    "it has not selected all of its submissions yet; let it run, and try again".to_owned()
+                }
+                Unfinished::Refuse => {
+                    format!("it is {state}; wait until it is compared, or leave out what is unfinished")
+                }
+            },
+            _ => format!("it is {state}; only a batch that is compared can be applied"),
+        })
+    }
+}
+
+/// Starts applying the judged items of a shadow batch, and writes the audit log.
+pub async fn apply(
+    pool: &Pool,
+    tenant: &str,
+    id: Uuid,
+    choice: Choice<'_>,
+    unfinished: Unfinished,
+    by: &str,
+) -> StoreResult<Answered<()>> {
     let mut connection = pool.get().await?;
     connection
         .transaction(async |connection| {
-            let batch = rejudge_batches::table.find(id);
-            let found: Vec<(OrUnknown<BatchState>, bool)> = batch
-                .filter(rejudge_batches::tenant.eq(tenant))
-                .select((rejudge_batches::state, rejudge_batches::is_shadow))
-                .for_update()
-                .load(connection)
-                .await?;
-            let Some((state, is_shadow)) = found.into_iter().next() else { return Ok(Answered::Missing) };
-            let refusal = match (is_shadow, state.known()) {
-                (true, Some(BatchState::Compared)) => None,
-                (false, _) => Some("it is not a shadow batch, so its verdicts take effect as they arrive".to_owned()),
-                (true, _) => Some(format!("it is {state}; only a batch that is compared can be applied")),
-            };
-            let mut excluded = 0;
+            let Some(batch) = lock(connection, tenant, id).await? else { return Ok(Answered::Missing) };
+            let refusal = batch.refusal(unfinished);
+            let (mut excluded, mut left_out) = (0, 0);
             if refusal.is_none() {
+                left_out = super::unfinished::end(connection, tenant, id, None, ItemState::Excluded, by).await?.len();
                 let sql = "update rejudge_items set state = 'excluded', updated_at = clock_timestamp()
                            where batch_id = $1 and state = 'judged' and (submission_id in (select unnest($2))) = $3";
                 let (Choice::Except(named) | Choice::Only(named)) = choice;
@@ -118,7 +168,7 @@ pub async fn apply(pool: &Pool, tenant: &str, id: Uuid, choice: Choice<'_>, by: 
                     .bind::<Bool, _>(matches!(choice, Choice::Except(_)))
                     .execute(connection)
                     .await?;
-                diesel::update(batch)
+                diesel::update(rejudge_batches::table.find(id))
                     .set((
                         rejudge_batches::state.eq(BatchState::Applying.as_str()),
                         rejudge_batches::finished_at.eq(None::<DateTime<Utc>>),
@@ -127,7 +177,9 @@ pub async fn apply(pool: &Pool, tenant: &str, id: Uuid, choice: Choice<'_>, by: 
                     .execute(connection)
                     .await?;
             }
-            let details = serde_json::json!({ "tenant": tenant, "state_before": state, "excluded": excluded });
+            let details = serde_json::json!({
+                "tenant": tenant, "state_before": batch.state, "excluded": excluded, "unfinished": left_out,
+            });
             let (outcome, target) = (refusal.as_deref().unwrap_or(DONE), id.to_string());
             let action = Action { actor: by, action: "rejudge_batch.apply", target: &target, outcome, details };
             audit::record(connection, &action).await?;
@@ -169,7 +221,7 @@ pub async fn apply_next(pool: &Pool, batch: Uuid, rules: &ResultRules, limit: i3
                 .bind::<Integer, _>(limit)
                 .load(connection)
                 .await?;
-            let command = RejudgeOrder { tenant: &tenant, lane: &lane, by: &by, patch: None };
+            let command = RejudgeOrder { tenant: &tenant, lane: &lane, by: &by, patch: None, reason: None };
             apply_these(connection, batch, &rows, &command, rules).await?;
             Ok(Some(rows.len()))
         })

@@ -138,7 +138,7 @@ pub async fn begin(pool: &Pool, batch: Uuid, items: &[RejudgeItem]) -> StoreResu
                 .await?;
             let Some((tenant, lane, by, open_max, is_shadow)) = found.into_iter().next() else { return Ok(None) };
             let items = still_waiting(connection, batch, items, open_max).await?;
-            let command = RejudgeOrder { tenant: &tenant, lane: &lane, by: &by, patch: None };
+            let command = RejudgeOrder { tenant: &tenant, lane: &lane, by: &by, patch: None, reason: None };
             if is_shadow {
                 return shadows::begin(connection, batch, &items, &command).await.map(Some);
             }

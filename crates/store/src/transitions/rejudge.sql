@@ -1,7 +1,8 @@
 -- Starts a new generation with its request. A submission without a request of the previous generation is left out. The
--- submission moves to the lane and gets a fair tag there, like a new one. One that still waits for its first verdict
--- keeps lane and tag, unless the named lane goes before its own. A batch takes time to reach a submission, so there it
--- is enough to have waited when the batch was created. A batch also leaves the place that a newer rejudge has given.
+-- submission moves to the lane and gets a fair tag there, like a new one. One that has no verdict yet keeps lane and
+-- tag, unless the named lane goes before its own. A batch takes time to reach a submission, so there it is enough to have
+-- waited when the batch was created. A batch also leaves the place that a newer rejudge has given. It does move cancelled
+-- submissions: nobody waits for them, and many at once would delay those who do.
 --
 -- $1: submission ids
 -- $2: previous generations
@@ -25,7 +26,7 @@ item as (
         item.*, s.tenant, s.user_id,
         row_number() over (partition by s.user_id order by item.place) as nth,
         (
-            s.verdict is null and s.state in ('pending', 'judging')
+            s.verdict is null and (s.state <> 'cancelled' or $9 is null)
             or s.verdict_generation = 1 and s.judged_at > (select at from decision)
             or s.state in ('pending', 'judging') and (
                 select (decided_at ->> 'rejudge')::timestamptz from judge_requests where submission_id = s.id and generation = s.generation

@@ -60,6 +60,11 @@ impl Patch {
         self.parts.iter().map(|part| part.name.as_str()).collect()
     }
 
+    /// The name of each part, with its value if that is a number. Other values may hold test data.
+    pub fn numbers(&self) -> impl Iterator<Item = (&str, Option<f64>)> {
+        self.parts.iter().map(|part| (part.name.as_str(), part.value.as_number().map(|number| number.as_f64())))
+    }
+
     /// Whether it changes more than the tests: a limit, a checker or an interactor.
     pub fn changes_programs(&self) -> bool {
         self.parts.iter().any(|part| !TESTS.contains(&part.name.as_str()))

@@ -1,20 +1,21 @@
--- Lists the changed and the unstable verdicts of a batch as JSON for `Difference`, in id order. A null filter matches all.
+-- Lists the items of a batch as JSON for `Item` and `Difference`, in id order. A null filter matches all.
 --
 -- $1: batch id
 -- $2: tenant
 -- $3: only submissions with a higher id
 -- $4: page size
 -- $5: kind of change
--- $6: old verdict
+-- $6: old verdict, or `none`
 -- $7: new verdict
 -- $8: user id
 -- $9: problem id
 -- $10: language
+-- $11: state, `unfinished` or `all`; null lists only the changed and the unstable verdicts
 
 select row_to_json(d)::text
 from (
     select
-        i.submission_id, i.verdict_before as before, i.verdict_after as after, i.shadow_id,
+        i.submission_id, i.verdict_before as before, i.verdict_after as after, i.shadow_id, i.message, i.updated_at,
         case
             -- Applying the batch will skip it.
             when i.state = 'judged'
@@ -25,8 +26,8 @@ from (
                 then 'overtaken'
             else i.state
         end as state,
-        i.earlier_verdicts || i.verdict_after as runs,
-        i.verdict_after <> any(i.earlier_verdicts) as unstable,
+        array_remove(i.earlier_verdicts || i.verdict_after, null) as runs,
+        (i.verdict_after <> any(i.earlier_verdicts)) is true as unstable,
         s.external_id, s.user_id, s.problem_id, r.language,
         (select name from display_names n where (n.tenant, n.kind, n.id) = ($2, 'user', s.user_id)) as user_name,
         (select name from display_names n where (n.tenant, n.kind, n.id) = ($2, 'problem', s.problem_id)) as problem_name
@@ -35,14 +36,19 @@ from (
         from rejudge_items
         where batch_id = (select id from rejudge_batches where id = $1 and tenant = $2)
             and submission_id > $3
-            and verdict_after is not null
+            and case coalesce($11::text, 'differences')
+                when 'differences' then verdict_after is not null
+                    and (verdict_before is distinct from verdict_after or verdict_after <> any(earlier_verdicts))
+                when 'unfinished' then state in ('waiting', 'begun')
+                else $11 in (state, 'all')
+            end
             and case $5::text
                 when 'loses_accepted' then verdict_before = 'accepted' and verdict_after <> 'accepted'
                 when 'gains_accepted' then verdict_before is distinct from 'accepted' and verdict_after = 'accepted'
                 when 'unstable' then verdict_after <> any(earlier_verdicts)
-                else verdict_before is distinct from verdict_after or verdict_after <> any(earlier_verdicts)
+                else true
             end
-            and ($6::text is null or verdict_before = $6)
+            and ($6::text is null or coalesce(verdict_before, 'none') = $6)
             and ($7::text is null or verdict_after = $7)
         order by submission_id
     ) i

@@ -1,0 +1,31 @@
+//! Labels of a rejudge batch's page, and of the fields of a patch.
+
+labels! {
+    // The patch.
+    PatchHelp "Empty fields change nothing. An uploaded problem is not changed here: upload a new version of it." "留空的字段保持不变。已上传的题目不在这里修改，请上传新版本。"
+    JuryProgramHelp "With new source code, empty fields take the values in grey. A limit can also be changed alone." "填写新的源代码时，留空的字段取灰色显示的值。也可以只修改限制。"
+    TestData "Test data" "测试数据"
+    TestDataUrl "Address of the zip with the test data" "测试数据 zip 的地址"
+    TestDataHash "SHA-256 of the zip" "该 zip 的 SHA-256"
+    ListOfCases "List of cases" "测试点列表"
+    TestFiles "Single files" "单独的文件"
+    AsJson "{}, as JSON:" "{}（JSON）："
+    WhatBatchChanges "What this batch changes" "此批次的改动"
+    SubmittedProgram "Submitted program" "提交的程序"
+    MessageLimit "Length of the message (bytes)" "信息长度（字节）"
+    IsReplaced "replaced" "已替换"
+
+    // Counts and rows.
+    MatrixCorner "Before ↓ After →" "之前 ↓ 之后 →"
+    HadNoVerdict "No verdict" "尚无结果"
+    NeverStarted "Never started" "未开始"
+    UnfinishedCount "{} unfinished" "{} 个未完成"
+    NoMatchingItem "No submission of this batch matches." "此批次中没有匹配的提交。"
+
+    // Deciding.
+    ApplyFinished "Apply what is finished" "应用已完成的部分"
+    LoseAndGain "Lose Accepted: {}. Gain Accepted: {}." "不再通过：{} 个。变为通过：{} 个。"
+    UnfinishedAreLeftOut "Unfinished submissions, which are left out and keep their verdict: {}." "有 {} 个提交尚未完成，将被排除并保持原结果。"
+    CancelItem "Cancel the comparison of submission {}" "撤回提交 {} 的比较"
+    CancelItemAsks "It keeps its verdict, and the batch goes on without it." "该提交保持原结果，批次不再等待它。"
+}

@@ -1,0 +1,111 @@
+//! The submissions of a batch, whatever has become of them.
+
+use chrono::{DateTime, Utc};
+use diesel::sql_types::{BigInt, Nullable, Text, Uuid as SqlUuid};
+use diesel_async::RunQueryDsl;
+use judge_relay_protocol::Verdict;
+use judge_relay_protocol::states::ItemState;
+use serde::de::DeserializeOwned;
+use serde::{Deserialize, Serialize};
+use utoipa::ToSchema;
+use uuid::Uuid;
+
+use super::differences::DifferenceFilter;
+use crate::reports::decoded;
+use crate::sql::template;
+use crate::statement::statement;
+use crate::{OrUnknown, Pool, StoreResult};
+
+/// The state filter that matches every item.
+pub const ALL: &str = "all";
+
+/// The values of the state filter. `unfinished` stands for `waiting` and `begun`.
+pub fn state_filters() -> Vec<&'static str> {
+    [ALL, "unfinished"].into_iter().chain(ItemState::ALL.map(ItemState::as_str)).collect()
+}
+
+/// A submission in a rejudge batch.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+#[schema(as = RejudgeItem)]
+pub struct Item {
+    /// The submission.
+    pub submission_id: Uuid,
+    /// One of the states that the batch's `items` counts. A `judged` item that applying will skip is shown as `overtaken`.
+    #[schema(value_type = String, example = "begun")]
+    pub state: OrUnknown<ItemState>,
+    /// When the item last changed.
+    pub updated_at: DateTime<Utc>,
+    /// Why it failed.
+    pub message: Option<String>,
+    /// The verdict when the item started.
+    #[schema(value_type = Option<String>)]
+    pub before: Option<OrUnknown<Verdict>>,
+    /// The new verdict, once its last run has one.
+    #[schema(value_type = Option<String>)]
+    pub after: Option<OrUnknown<Verdict>>,
+    /// In a shadow batch, the copy that is judged. Read it like a submission to see its status and cases.
+    pub shadow_id: Option<Uuid>,
+    /// The verdict of each finished run, in order.
+    #[schema(value_type = Vec<String>)]
+    pub runs: Vec<OrUnknown<Verdict>>,
+    /// Whether the runs have different verdicts.
+    pub unstable: bool,
+    /// The id assigned by the online judge. This and the following fields are null once the submission is deleted.
+    pub external_id: Option<String>,
+    /// The user.
+    pub user_id: Option<String>,
+    /// The user's display name.
+    pub user_name: Option<String>,
+    /// The problem.
+    pub problem_id: Option<String>,
+    /// The problem's display name.
+    pub problem_name: Option<String>,
+    /// The language of the program.
+    pub language: Option<String>,
+}
+
+/// Which items are listed.
+#[derive(Clone, Debug, Default)]
+pub struct ItemFilter {
+    /// One of [`state_filters`]. Without it, only the differences are listed.
+    pub state: Option<String>,
+    pub conditions: DifferenceFilter,
+}
+
+/// Lists the items of a batch in id order, starting after `after`.
+pub async fn list(
+    pool: &Pool,
+    tenant: &str,
+    batch: Uuid,
+    filter: &ItemFilter,
+    after: Option<Uuid>,
+    limit: i64,
+) -> StoreResult<Vec<Item>> {
+    rows(pool, tenant, batch, filter, after, limit).await
+}
+
+/// The same as any type that has some of the fields of [`Item`].
+pub(super) async fn rows<Row: DeserializeOwned>(
+    pool: &Pool,
+    tenant: &str,
+    batch: Uuid,
+    ItemFilter { state, conditions }: &ItemFilter,
+    after: Option<Uuid>,
+    limit: i64,
+) -> StoreResult<Vec<Row>> {
+    let rows: Vec<String> = statement::<Text>(template!("items.sql", applicable = include_str!("applicable.sql")))
+        .bind::<SqlUuid, _>(batch)
+        .bind::<Text, _>(tenant)
+        .bind::<SqlUuid, _>(after.unwrap_or_default())
+        .bind::<BigInt, _>(limit)
+        .bind::<Nullable<Text>, _>(&conditions.change)
+        .bind::<Nullable<Text>, _>(&conditions.old_verdict)
+        .bind::<Nullable<Text>, _>(&conditions.new_verdict)
+        .bind::<Nullable<Text>, _>(&conditions.user_id)
+        .bind::<Nullable<Text>, _>(&conditions.problem_id)
+        .bind::<Nullable<Text>, _>(&conditions.language)
+        .bind::<Nullable<Text>, _>(state)
+        .load(&mut pool.get().await?)
+        .await?;
+    rows.iter().map(|text| decoded(text)).collect()
+}
