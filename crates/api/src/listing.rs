@@ -91,7 +91,8 @@ struct Conditions {
     stuck_seconds: Option<i32>,
     /// A complete external id, or the first six or more digits of a submission, attempt or event id.
     q: Option<String>,
-    /// The same, or any part of an external id or of the id or name of a user, problem or contest. Case and spaces are ignored.
+    /// The same, or words that are each part of the external id or of the id or name of the user, problem or contest. Order, case and
+    /// accents are ignored; double quotes keep words together.
     search: Option<String>,
     /// With this `environment.language` of the submitted program.
     language: Option<String>,

@@ -27,7 +27,7 @@ pub struct Arguments {
     /// On this target: a submission id, a lane or an actor.
     #[arg(long, value_parser = parse_id)]
     target: Option<String>,
-    /// Words that are all part of the actor, action, target, outcome or reason: `pause contest`.
+    /// Words that are all part of the actor, action, target, outcome or reason, or of a submission that the action affected: `pause contest`.
     #[arg(long, value_name = "WORDS", value_parser = parse_search)]
     search: Option<String>,
     /// At this time or later: 2030-01-31 or 2030-01-31T12:00:00Z.

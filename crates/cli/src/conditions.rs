@@ -53,7 +53,8 @@ pub(super) struct Conditions {
     /// Judged or queued with an older version of an uploaded problem.
     #[arg(long, help_heading = "Conditions")]
     outdated: bool,
-    /// Any part of an external id, or of the id or name of a user, problem or contest. Case and spaces are ignored.
+    /// Words that are each part of the external id, or of the id or name of the user, problem or contest. Order, case and accents
+    /// are ignored; double quotes keep words together.
     #[arg(long, value_name = "TEXT", help_heading = "Conditions")]
     search: Option<String>,
 }

@@ -5,7 +5,7 @@ use std::process::ExitCode;
 use chrono::{DateTime, Utc};
 use clap::{Args, Subcommand};
 use judge_relay_operations::dead_letters::{DismissDeadLetters, STATES, dismiss, is_open};
-use judge_relay_operations::fields::parse_id;
+use judge_relay_operations::fields::{parse_id, parse_search};
 use judge_relay_operations::{OperationError, Outcome};
 use judge_relay_store::Pool;
 use judge_relay_store::dead_letters::{self, DeadLetter, DeadLetterFilter, Group, TOGETHER_MAX, TenantScope};
@@ -56,6 +56,9 @@ enum Verb {
         /// All open dead letters of this cause, except those of parked submissions.
         #[arg(long)]
         cause_class: Option<String>,
+        /// With --cause-class: only dead letters that this actor wrote.
+        #[arg(long, requires = "cause_class", conflicts_with = "ids")]
+        boundary: Option<String>,
         /// The reason, as free text.
         #[arg(long)]
         reason: String,
@@ -79,6 +82,9 @@ struct Conditions {
     /// Of submissions for this problem.
     #[arg(long, value_parser = parse_id)]
     problem: Option<String>,
+    /// Of submissions that have these words in their id, external id, user, problem or contest.
+    #[arg(long, value_name = "TEXT", value_parser = parse_search)]
+    search: Option<String>,
     /// Written at this time or later: 2030-01-31 or 2030-01-31T12:00:00Z.
     #[arg(long, value_name = "TIME", value_parser = values::time)]
     since: Option<DateTime<Utc>>,
@@ -91,6 +97,7 @@ impl Conditions {
             cause_class: self.cause_class.clone(),
             boundary: self.boundary.clone(),
             problem_id: self.problem.clone(),
+            search: self.search.clone(),
             since: self.since,
             before: None,
         }
@@ -119,14 +126,14 @@ pub(super) fn dead_letters(arguments: &Arguments) -> ExitCode {
             Ok(CommandOutput::of(&rows, text, true))
         }
         Verb::Show { id } => show(session.pool, scope, *id).await,
-        Verb::Dismiss { ids, cause_class, reason, dry_run } => {
+        Verb::Dismiss { ids, cause_class, boundary, reason, dry_run } => {
             // There are either ids or a cause.
             let pages =
                 ids.chunks(TOGETHER_MAX).map(|ids| Some(ids.to_vec())).chain(cause_class.as_ref().map(|_| None));
             let mut answers = Vec::new();
             for ids in pages {
-                let (cause_class, reason) = (cause_class.clone(), reason.clone());
-                let command = DismissDeadLetters { ids, cause_class, reason, dry_run: Some(*dry_run) };
+                let (cause_class, boundary, reason) = (cause_class.clone(), boundary.clone(), reason.clone());
+                let command = DismissDeadLetters { ids, cause_class, boundary, reason, dry_run: Some(*dry_run) };
                 answers.extend(all_dead_letters(async || dismiss(session, scope, command.clone().into()).await).await?);
             }
             Ok(output("letter", answers.into_iter().map(|answer| Line::of_dead_letter(answer.dead_letter_id, answer))))

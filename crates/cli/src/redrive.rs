@@ -27,6 +27,9 @@ pub struct Arguments {
     /// All parked submissions with an open dead letter of this cause.
     #[arg(long)]
     cause_class: Option<String>,
+    /// With --cause-class: only dead letters that this actor wrote.
+    #[arg(long, requires = "cause_class", conflicts_with = "ids")]
+    boundary: Option<String>,
     #[command(flatten)]
     conditions: Conditions,
     /// Only show which submissions would be affected.
@@ -57,8 +60,12 @@ async fn of_cause(session: Session<'_>, arguments: &Arguments) -> Outcome<Comman
     if !arguments.conditions.is_empty() {
         return Ok(refused("give either --cause-class or conditions, not both".to_owned()));
     }
-    let command =
-        RedriveDeadLetters { ids: None, cause_class: arguments.cause_class.clone(), dry_run: Some(arguments.dry_run) };
+    let command = RedriveDeadLetters {
+        ids: None,
+        cause_class: arguments.cause_class.clone(),
+        boundary: arguments.boundary.clone(),
+        dry_run: Some(arguments.dry_run),
+    };
     let answers = all_dead_letters(async || dead_letters::redrive(session, command.clone().into()).await).await?;
     // A submission can have several dead letters.
     let mut listed = HashSet::new();

@@ -4,6 +4,7 @@ use std::collections::{HashMap, HashSet};
 
 use judge_relay_protocol::SubmissionId;
 use judge_relay_store::dead_letters::{self as store, Dismissal, Handled, TOGETHER_MAX, TenantScope};
+use judge_relay_store::names::{self, NamedSubmission};
 use judge_relay_store::operator::Answered;
 use judge_relay_store::redrive::{self, DeadLetterRef, Redriven};
 use serde::Serialize;
@@ -30,6 +31,8 @@ command! {
         pub ids: Option<Vec<Uuid>>,
         /// The open dead letters of this cause whose submission is parked; at most 500 at a time, oldest first.
         pub cause_class: Option<String>,
+        /// With `cause_class`: only those that this actor wrote.
+        pub boundary: Option<String>,
         /// Only show which submissions would be affected.
         pub dry_run: Option<bool>,
     }
@@ -44,6 +47,8 @@ command! {
         pub ids: Option<Vec<Uuid>>,
         /// The open dead letters of this cause, except those of parked submissions; at most 500 at a time, oldest first.
         pub cause_class: Option<String>,
+        /// With `cause_class`: only those that this actor wrote.
+        pub boundary: Option<String>,
         /// The reason, as free text.
         pub reason: String,
         /// Only show the outcome for each, without changing anything.
@@ -69,13 +74,23 @@ impl DeadLetterPage {
 }
 
 /// The outcome for one dead letter.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, ToSchema)]
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, ToSchema)]
 #[schema(as = LetterAnswer)]
 pub struct DeadLetterAnswer {
     /// The dead letter.
     pub dead_letter_id: Uuid,
     /// Its submission.
     pub submission_id: Option<Uuid>,
+    /// The submission's external id.
+    pub external_id: Option<String>,
+    /// The submission's user.
+    pub user_id: Option<String>,
+    /// The user's display name.
+    pub user_name: Option<String>,
+    /// The submission's problem.
+    pub problem_id: Option<String>,
+    /// The problem's display name.
+    pub problem_name: Option<String>,
     /// Why it was written.
     pub cause_class: Option<String>,
     /// `redriven`, `released` or `dismissed`, `refused`, `not_found`; in a dry run `found` instead of the first three.
@@ -85,27 +100,69 @@ pub struct DeadLetterAnswer {
     pub reason: Option<String>,
 }
 
+impl DeadLetterAnswer {
+    fn named(self, names: &[NamedSubmission]) -> DeadLetterAnswer {
+        let Some(one) = names.iter().find(|one| Some(one.id) == self.submission_id) else { return self };
+        let NamedSubmission { external_id, user_id, user_name, problem_id, problem_name, .. } = one.clone();
+        DeadLetterAnswer {
+            external_id,
+            user_id: Some(user_id),
+            user_name,
+            problem_id: Some(problem_id),
+            problem_name,
+            ..self
+        }
+    }
+}
+
 enum Which {
     Ids(Vec<Uuid>),
-    Cause(String),
+    /// With the actor, if one is given.
+    Cause(String, Option<String>),
 }
 
 impl Which {
-    fn validate(ids: Option<Vec<Uuid>>, cause: Option<String>, validation: &mut Validation) -> Which {
+    fn validate(
+        ids: Option<Vec<Uuid>>,
+        cause: Option<String>,
+        boundary: Option<String>,
+        validation: &mut Validation,
+    ) -> Which {
         let is_unreadable = validation.is_reported("$.ids") || validation.is_reported("$.cause_class");
         validation.count("$.ids", ids.as_deref(), TOGETHER_MAX);
         validation.id("$.cause_class", cause.as_deref());
+        validation.id("$.boundary", boundary.as_deref());
+        if boundary.is_some() && ids.is_some() {
+            validation.report_all(vec![InvalidField::new("$.boundary", "must be left out when ids are given")]);
+        }
         if ids.is_some() == cause.is_some() && !is_unreadable {
             validation.report_all(vec![InvalidField::new("$.ids", "must be given, or cause_class, and not both")]);
         }
-        cause.map_or_else(|| Which::Ids(ids.unwrap_or_default()), Which::Cause)
+        cause.map_or_else(|| Which::Ids(ids.unwrap_or_default()), |cause| Which::Cause(cause, boundary))
     }
 
     /// For the audit log.
     fn target(&self) -> String {
         match self {
             Which::Ids(ids) => format!("{} dead letters", ids.len()),
-            Which::Cause(cause) => format!("cause {cause}"),
+            Which::Cause(cause, None) => format!("cause {cause}"),
+            Which::Cause(cause, Some(boundary)) => format!("cause {cause} in {boundary}"),
+        }
+    }
+
+    /// The dead letters for one call, and how many there are in all.
+    async fn page(
+        &self,
+        session: Session<'_>,
+        scope: TenantScope<'_>,
+        is_waited_for: bool,
+    ) -> Outcome<(Vec<Uuid>, i64)> {
+        match self {
+            Which::Ids(ids) => Ok((ids.clone(), i64::try_from(ids.len()).unwrap_or(i64::MAX))),
+            Which::Cause(cause, boundary) => {
+                let group = (cause.as_str(), boundary.as_deref());
+                session.store(store::oldest_open(session.pool, scope, group, is_waited_for, TOGETHER_MAX)).await
+            }
         }
     }
 }
@@ -113,27 +170,23 @@ impl Which {
 /// Redrives the parked submissions of dead letters.
 pub async fn redrive(session: Session<'_>, input: Input<RedriveDeadLetters>) -> Outcome<DeadLetterPage> {
     let Session { pool, tenant, by, .. } = session;
-    let (which, dry_run) = input.validated(|RedriveDeadLetters { ids, cause_class, dry_run }, validation| {
-        (Which::validate(ids, cause_class, validation), dry_run.unwrap_or(false))
-    })?;
-    let (named, (found, matched)) = match &which {
-        Which::Ids(ids) => {
-            (&ids[..], (session.store(redrive::dead_letters_by_id(pool, tenant, ids)).await?, count(ids)))
-        }
-        Which::Cause(cause) => {
-            let limit = i32::try_from(redrive::TOGETHER_MAX).unwrap_or(i32::MAX);
-            (&[][..], session.store(redrive::dead_letters_by_cause(pool, tenant, cause, limit)).await?)
-        }
-    };
+    let (which, dry_run) =
+        input.validated(|RedriveDeadLetters { ids, cause_class, boundary, dry_run }, validation| {
+            (Which::validate(ids, cause_class, boundary, validation), dry_run.unwrap_or(false))
+        })?;
+    let (named, matched) = which.page(session, TenantScope { tenant, include_unowned: false }, true).await?;
+    let found = session.store(redrive::dead_letters_by_id(pool, tenant, &named)).await?;
     let open = found.iter().filter(|dead_letter| dead_letter.resolved_by.is_none());
     let ids = Vec::from_iter(open.map(|dead_letter| dead_letter.submission).collect::<HashSet<_>>());
+    let names = names_of(session, found.iter().map(|dead_letter| dead_letter.submission.0)).await?;
     let mut answers = HashMap::new();
     if !dry_run && !ids.is_empty() {
         let command = redrive::RedriveOrder { tenant, by, action: "dead_letters.redrive", target: &which.target() };
         answers.extend(ids.iter().copied().zip(session.store(redrive::redrive(pool, &ids, &command)).await?));
     }
     let missing = named.iter().copied().filter(|id| found.iter().all(|dead_letter| dead_letter.id != *id));
-    let items = found.iter().map(|dead_letter| redriven(dead_letter, &answers)).chain(missing.map(not_found)).collect();
+    let items = found.iter().map(|dead_letter| redriven(dead_letter, &answers)).chain(missing.map(not_found));
+    let items = items.map(|item| item.named(&names)).collect();
     let done = answers.values().filter(|answer| matches!(answer, Answered::Done(_))).count();
     Ok(DeadLetterPage { dry_run, matched, done, items })
 }
@@ -149,11 +202,18 @@ fn redriven(dead_letter: &DeadLetterRef, answers: &HashMap<SubmissionId, Answere
         (None, None) => ("found", None),
     };
     let (submission_id, cause_class) = (Some(dead_letter.submission.0), Some(dead_letter.cause_class.clone()));
-    DeadLetterAnswer { dead_letter_id: dead_letter.id, submission_id, cause_class, outcome, reason }
+    DeadLetterAnswer {
+        dead_letter_id: dead_letter.id,
+        submission_id,
+        cause_class,
+        outcome,
+        reason,
+        ..Default::default()
+    }
 }
 
 fn not_found(id: Uuid) -> DeadLetterAnswer {
-    DeadLetterAnswer { dead_letter_id: id, submission_id: None, cause_class: None, outcome: "not_found", reason: None }
+    DeadLetterAnswer { dead_letter_id: id, outcome: "not_found", ..Default::default() }
 }
 
 /// Closes those dead letters in `scope` that block no submission.
@@ -163,22 +223,20 @@ pub async fn dismiss(
     input: Input<DismissDeadLetters>,
 ) -> Outcome<DeadLetterPage> {
     let (which, reason, dry_run) =
-        input.validated(|DismissDeadLetters { ids, cause_class, reason, dry_run }, validation| {
+        input.validated(|DismissDeadLetters { ids, cause_class, boundary, reason, dry_run }, validation| {
             validation.id("$.reason", Some(&reason));
-            (Which::validate(ids, cause_class, validation), reason, dry_run.unwrap_or(false))
+            (Which::validate(ids, cause_class, boundary, validation), reason, dry_run.unwrap_or(false))
         })?;
-    let (ids, matched) = match &which {
-        Which::Ids(ids) => (ids.clone(), count(ids)),
-        Which::Cause(cause) => session.store(store::dismissable(session.pool, scope, cause, TOGETHER_MAX)).await?,
-    };
+    let (ids, matched) = which.page(session, scope, false).await?;
     let dismissal = Dismissal { scope, by: session.by, reason: &reason, target: &which.target(), dry_run };
     let handled = session.store(store::dismiss(session.pool, &ids, &dismissal)).await?;
+    let names = names_of(session, handled.iter().filter_map(|one| one.submission_id)).await?;
     let done = handled.iter().filter(|one| one.answer == Answered::Done(())).count();
     Ok(DeadLetterPage {
         dry_run,
         matched,
         done,
-        items: handled.into_iter().map(|one| dismissed(one, dry_run)).collect(),
+        items: handled.into_iter().map(|one| dismissed(one, dry_run).named(&names)).collect(),
     })
 }
 
@@ -189,9 +247,9 @@ fn dismissed(Handled { id, submission_id, cause_class, answer }: Handled, dry_ru
         Answered::Refused(reason) => ("refused", Some(reason)),
         Answered::Missing => ("not_found", None),
     };
-    DeadLetterAnswer { dead_letter_id: id, submission_id, cause_class, outcome, reason }
+    DeadLetterAnswer { dead_letter_id: id, submission_id, cause_class, outcome, reason, ..Default::default() }
 }
 
-fn count(ids: &[Uuid]) -> i64 {
-    i64::try_from(ids.len()).unwrap_or(i64::MAX)
+async fn names_of(session: Session<'_>, ids: impl Iterator<Item = Uuid>) -> Outcome<Vec<NamedSubmission>> {
+    session.store(names::of_submissions(session.pool, session.tenant, &Vec::from_iter(ids))).await
 }

@@ -2,8 +2,10 @@
 
 use std::collections::{BTreeSet, HashMap};
 
-use diesel::sql_types::{Array, Nullable, Text};
+use diesel::Queryable;
+use diesel::sql_types::{Array, Nullable, Text, Uuid as SqlUuid};
 use diesel_async::RunQueryDsl;
+use uuid::Uuid;
 
 use super::statement::statement;
 use super::{Pool, StoreResult};
@@ -20,6 +22,9 @@ pub enum NameKind {
 }
 
 impl NameKind {
+    /// All of them.
+    pub const ALL: [NameKind; 3] = [NameKind::User, NameKind::Problem, NameKind::Contest];
+
     /// Its value in the database.
     pub const fn as_str(self) -> &'static str {
         match self {
@@ -58,4 +63,30 @@ pub async fn look_up(pool: &Pool, tenant: &str, ids: impl IntoIterator<Item = (N
         .await?;
     let named = asked.into_iter().zip(found).filter_map(|((kind, id), name)| Some(((kind, id.to_owned()), name?)));
     Ok(Names(named.collect()))
+}
+
+/// A submission as people know it.
+#[derive(Clone, Debug, Queryable)]
+pub struct NamedSubmission {
+    pub id: Uuid,
+    /// The caller's own id.
+    pub external_id: Option<String>,
+    pub user_id: String,
+    pub user_name: Option<String>,
+    pub problem_id: String,
+    pub problem_name: Option<String>,
+}
+
+const OF_SUBMISSIONS: &str = "
+    select s.id, s.external_id,
+           s.user_id, (select name from display_names n where (n.tenant, n.kind, n.id) = ($1, 'user', s.user_id)),
+           s.problem_id, (select name from display_names n where (n.tenant, n.kind, n.id) = ($1, 'problem', s.problem_id))
+    from unnest($2::uuid[]) as asked (id), lateral (select * from submissions where id = asked.id offset 0) s
+    where s.tenant = $1";
+
+/// Those of these submissions that the tenant has.
+pub async fn of_submissions(pool: &Pool, tenant: &str, ids: &[Uuid]) -> StoreResult<Vec<NamedSubmission>> {
+    type Types = (SqlUuid, Nullable<Text>, Text, Nullable<Text>, Text, Nullable<Text>);
+    let query = statement::<Types>(OF_SUBMISSIONS).bind::<Text, _>(tenant).bind::<Array<SqlUuid>, _>(ids);
+    Ok(query.load(&mut pool.get().await?).await?)
 }

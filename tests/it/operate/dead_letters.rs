@@ -1,7 +1,7 @@
 //! Dead letters: a dismissal never leaves a submission waiting without one, and the command line does what the API does.
 
 use judge_relay_protocol::Generation;
-use judge_relay_store::dead_letters::{DeadEntry, Dismissal, TenantScope, dismiss, dismissable, keep};
+use judge_relay_store::dead_letters::{DeadEntry, Dismissal, TenantScope, dismiss, keep, oldest_open};
 use judge_relay_store::operator::Answered;
 use serde_json::json;
 use uuid::Uuid;
@@ -90,11 +90,11 @@ async fn a_cause_offers_only_what_can_be_dismissed() {
     for number in 0..3 {
         of_nobody(&database, number).await;
     }
-    assert_eq!(dismissable(&database.pool, WHOSE, "refused_400", 10).await.unwrap(), (Vec::new(), 0));
-    let (page, number) = dismissable(&database.pool, WHOSE, "undecodable_entry", 2).await.unwrap();
+    assert_eq!(oldest_open(&database.pool, WHOSE, ("refused_400", None), false, 10).await.unwrap(), (Vec::new(), 0));
+    let (page, number) = oldest_open(&database.pool, WHOSE, ("undecodable_entry", None), false, 2).await.unwrap();
     assert_eq!((page.len(), number), (2, 3));
     let own = TenantScope { include_unowned: false, ..WHOSE };
-    assert_eq!(dismissable(&database.pool, own, "undecodable_entry", 2).await.unwrap(), (Vec::new(), 0));
+    assert_eq!(oldest_open(&database.pool, own, ("undecodable_entry", None), false, 2).await.unwrap(), (Vec::new(), 0));
     let foreign = Dismissal { scope: own, ..DISMISSAL };
     let handled = dismiss(&database.pool, &page, &foreign).await.unwrap();
     assert!(handled.iter().all(|one| one.answer == Answered::Missing), "{handled:?}");

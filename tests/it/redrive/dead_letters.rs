@@ -1,6 +1,7 @@
 //! Dead letters: which of them lead to a submission that can be redriven.
 
-use judge_relay_store::redrive::{dead_letters_by_cause, dead_letters_by_id};
+use judge_relay_store::dead_letters::{TenantScope, oldest_open};
+use judge_relay_store::redrive::dead_letters_by_id;
 
 use crate::harness::database::TestDatabase;
 use crate::harness::seed::{TENANT, finish, new_submission};
@@ -12,12 +13,18 @@ async fn a_cause_shows_only_open_dead_letters_of_parked_submissions_of_the_tenan
     let second = database.parked(new_submission("second")).await;
     let resolved = database.parked(new_submission("resolved")).await;
     database.apply(&[finish(&resolved, "Accepted")]).await;
-    let (page, number) = dead_letters_by_cause(&database.pool, TENANT, "refused_400", 1).await.unwrap();
-    assert_eq!((page.len(), page[0].submission, number), (1, first.submission, 2));
-    let (page, number) = dead_letters_by_cause(&database.pool, TENANT, "refused_400", 10).await.unwrap();
-    assert_eq!((page[1].submission, page.len(), number), (second.submission, 2, 2));
-    for (tenant, cause) in [("other", "refused_400"), (TENANT, "refused_413")] {
-        assert_eq!(dead_letters_by_cause(&database.pool, tenant, cause, 10).await.unwrap(), (Vec::new(), 0));
+    let redrivable = async |tenant: &str, group: (&str, Option<&str>), limit: usize| {
+        let scope = TenantScope { tenant, include_unowned: false };
+        let (ids, number) = oldest_open(&database.pool, scope, group, true, limit).await.unwrap();
+        let found = dead_letters_by_id(&database.pool, tenant, &ids).await.unwrap();
+        (found.iter().map(|one| one.submission).collect::<Vec<_>>(), number)
+    };
+    assert_eq!(redrivable(TENANT, ("refused_400", None), 1).await, (vec![first.submission], 2));
+    assert_eq!(redrivable(TENANT, ("refused_400", None), 10).await, (vec![first.submission, second.submission], 2));
+    for (tenant, cause, actor) in
+        [("other", "refused_400", None), (TENANT, "refused_413", None), (TENANT, "refused_400", Some("PelReaper"))]
+    {
+        assert_eq!(redrivable(tenant, (cause, actor), 10).await, (Vec::new(), 0));
     }
 }
 

@@ -34,7 +34,7 @@ async fn no_list_reads_a_whole_table() {
     let database = TestDatabase::fresh().await;
     database.execute(FILLED).await;
     let (nil, max) = ("'00000000-0000-0000-0000-000000000000'", "'ffffffff-ffff-ffff-ffff-ffffffffffff'");
-    let record = |conditions: &str| format!("'tenant 1', {max}, {conditions}, null, null, 51, '{{}}', '{{}}'");
+    let record = |conditions: &str| format!("'tenant 1', {max}, {conditions}, null, null, 51, '{{}}', '{{}}', '{{}}'");
     for (sql, values, index) in [
         (outbox_reads::summary_sql(), String::new(), "outbox_events_due"),
         (outbox_reads::waiting_sql(), format!("'t', 'judge:default', {nil}, null, 51"), "outbox_events_due"),

@@ -79,6 +79,7 @@ async fn parts_of_ids_and_names_are_found_at_once_and_without_a_verdict() {
     let names = [
         ("user", "71", "欧阳\u{3000}娜娜"),
         ("user", "72", "Émile Straße"),
+        ("user", "Ivan Петров", "Łukasz Þór O’Đoğan-Sæ"),
         ("problem", "p2", "ΟΔΟΣ"),
         ("contest", "5", "Final"),
     ];
@@ -87,10 +88,13 @@ async fn parts_of_ids_and_names_are_found_at_once_and_without_a_verdict() {
     let id = database.row("select id from submissions where user_id = '71'").await;
     for (texts, expected) in [
         (&["%", "_", "0%_ä", "N1 00", "阳娜", "欧 阳", "71", &id][..], "Run 100%_Ä"),
-        (&["éMILESTRASSE", "emile", "ＦＩＮＡＬ", "-1"], "run-1000ya"),
-        (&["\\", "九", "nпетР"], "提交\\九"),
+        (
+            &["éMILESTRASSE", "emile", "ＦＩＮＡＬ", "-1", "strasse emile", "final ya οδος", "\"emile str\" run"],
+            "run-1000ya",
+        ),
+        (&["\\", "九", "nпетР", "lukasz thor", "o'dogan-sae", "ŁUKASZ", "sæ 九"], "提交\\九"),
         (&["οδος", "οδοσ", "RUN", "100"], "run-1000ya,Run 100%_Ä"),
-        (&["absent", "foreign", "r%1", "01", "cpp", "\u{200b}"], ""),
+        (&["absent", "foreign", "r%1", "01", "cpp", "\u{200b}", "emile 欧阳", "\"strasse emile\"", "\"", "petrov"], ""),
     ] {
         for text in texts {
             assert_eq!(found(&database, &terms(text, ""), &Selection::default()).await.join(","), expected, "{text}");
@@ -108,7 +112,10 @@ async fn parts_of_ids_and_names_are_found_at_once_and_without_a_verdict() {
     }
     database.execute("delete from submissions where user_id = '72'").await;
     index::step(&database.pool).await.unwrap();
-    assert_eq!(database.rows("select id from display_names where tenant = 'tenant' order by id").await, ["71", "p2"]);
+    assert_eq!(
+        database.rows("select id from display_names where tenant = 'tenant' order by id").await,
+        ["71", "Ivan Петров", "p2"]
+    );
     assert_eq!(database.row("select count(*) from submission_search").await, "2");
 }
 
@@ -184,6 +191,9 @@ async fn submissions_of_an_earlier_version_are_found_by_rare_and_by_frequent_ter
     let of_course = Selection { course_id: Some("1".to_owned()), ..Selection::default() };
     for (text, language, selection, condition) in [
         ("777", "", &all, "external_id like '%777%'"),
+        ("x 777", "", &all, "external_id like 'x%777%'"),
+        ("p u30 y", "", &all, "user_id = 'u30' and external_id like 'y%'"),
+        ("p x", "", &of_course, "external_id like 'x%' and course_id = '1'"),
         ("U30", "", &all, "user_id = 'u30'"),
         ("u2", "", &of_course, "user_id like 'u2%' and course_id = '1'"),
         ("u30", "go", &all, "user_id = 'u30' and course_id = '3'"),

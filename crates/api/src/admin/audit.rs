@@ -32,7 +32,7 @@ pub struct AuditList {
         ("actor" = Option<String>, Query, description = "By this token or person"),
         ("action" = Option<String>, Query, description = "Of this kind: lane.pause, or lane for all actions on lanes"),
         ("target" = Option<String>, Query, description = "On this target: a submission id, a lane or an actor"),
-        ("search" = Option<String>, Query, description = "Words that are all part of the actor, action, target, outcome or reason: pause contest"),
+        ("search" = Option<String>, Query, description = "Words that are all part of the actor, action, target, outcome or reason, or of a submission that the action affected: pause contest"),
         ("from" = Option<String>, Query, description = "At this time or later: 2030-01-31T12:00:00Z"),
         ("to" = Option<String>, Query, description = "Before this time"),
         ("limit" = Option<i64>, Query, description = "Page size, 1 to 200; default 50"),

@@ -78,14 +78,15 @@ pub fn whose(caller: &Caller) -> TenantScope<'_> {
 
 /// Reads the conditions; `after` and `limit` are for lists only.
 pub fn conditions(query: &Query, is_list: bool) -> Result<(DeadLetterFilter, i64), Vec<InvalidField>> {
-    let known = ["state", "cause_class", "boundary", "problem_id", "since", "tenant", "limit", "after"];
-    let mut parameters = Parameters::of(query, if is_list { &known } else { &known[..6] });
+    let known = ["state", "cause_class", "boundary", "problem_id", "search", "since", "tenant", "limit", "after"];
+    let mut parameters = Parameters::of(query, if is_list { &known } else { &known[..7] });
     let state = parameters.word("state", &STATES);
     let filter = DeadLetterFilter {
         is_open: is_open(state.as_deref().unwrap_or(STATES[0])),
         cause_class: parameters.id("cause_class"),
         boundary: parameters.id("boundary"),
         problem_id: parameters.id("problem_id"),
+        search: parameters.text("search"),
         since: parameters.time("since"),
         before: if is_list { parameters.after() } else { None },
     };
@@ -101,6 +102,7 @@ pub fn conditions(query: &Query, is_list: bool) -> Result<(DeadLetterFilter, i64
         ("cause_class" = Option<String>, Query, description = "Of this cause"),
         ("boundary" = Option<String>, Query, description = "Written by this actor"),
         ("problem_id" = Option<String>, Query, description = "Of submissions for this problem"),
+        ("search" = Option<String>, Query, description = "Of submissions that have these words in their id, external id, user, problem or contest"),
         ("since" = Option<String>, Query, description = "Written at this time or later"),
         ("limit" = Option<i64>, Query, description = "Page size, 1 to 200; default 50"),
         ("after" = Option<String>, Query, description = "`next` of the previous page"),
@@ -128,6 +130,7 @@ pub async fn list(api: web::Data<Api>, request: HttpRequest) -> Result<HttpRespo
         ("cause_class" = Option<String>, Query, description = "Of this cause"),
         ("boundary" = Option<String>, Query, description = "Written by this actor"),
         ("problem_id" = Option<String>, Query, description = "Of submissions for this problem"),
+        ("search" = Option<String>, Query, description = "Of submissions that have these words in their id, external id, user, problem or contest"),
         ("since" = Option<String>, Query, description = "Written at this time or later"),
         ("tenant" = Option<String>, Query, description = "Another tenant; only for the environment's administrator token"),
     ),

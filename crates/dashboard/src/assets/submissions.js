@@ -35,16 +35,6 @@
     true,
   );
 
-  // Replaces a typed name with its id, unless that would be a guess.
-  main.addEventListener("change", ({ target }) => {
-    if (!(target instanceof HTMLInputElement) || !target.list?.id.startsWith("recent-")) return;
-    const fold = (/** @type {string} */ text) => text.normalize("NFKC").toLowerCase().replace(/\s/g, "");
-    const [options, typed] = [[...target.list.options], fold(target.value)];
-    const named = options.filter((option) => fold(option.label) === typed);
-    const mayBeId = /^\d*$/.test(typed) || options.some((option) => option.value === target.value.trim());
-    if (named.length === 1 && !mayBeId) target.value = named[0].value;
-  });
-
   document.addEventListener("previewed", (event) => {
     const { form, response, content } = /** @type {CustomEvent} */ (event).detail;
     const { patchFits, patchFails, withoutRequest } = form.dataset;

@@ -1,45 +1,90 @@
-//! Dead letters by cause and individually, with their actions.
+//! Parked work, which the API calls dead letters: by cause and individually, with its actions.
 
 use judge_relay_api::admin::dead_letter_reads::{Payload, conditions, whole, whose};
 use judge_relay_api::error::ApiError;
 use judge_relay_api::paging::next_cursor;
 use judge_relay_store::dead_letters::{self, DeadLetter, Group};
+use judge_relay_store::names::NameKind;
 use maud::{Markup, html};
 
 use super::json;
+use super::submission_names::{SubmissionNames, search_field};
+use super::submission_parts::active_filter;
+use crate::chooser;
 use crate::context::PageContext;
+use crate::csv::{self, Sheet, maybe};
 use crate::labels::Label as L;
 use crate::layout::Page;
-use crate::parts::{
-    Button, badge, condition, copyable, empty, maybe_time, number, pager, submission_link, tenant_field, time, verbatim,
-};
+use crate::parts::{badge, copyable, empty, maybe_time, number, pager, tenant_field, time, verbatim};
+
+/// The page of the list that the URL names, with the names of its submissions and the cursor of the next page.
+async fn read(context: &PageContext) -> Result<(Vec<DeadLetter>, SubmissionNames, Option<String>), ApiError> {
+    let (filter, limit) = conditions(&context.query, true).map_err(ApiError::Invalid)?;
+    let (api, whose) = (&context.api, whose(&context.caller));
+    let mut rows = context.caller.view(api.store(dead_letters::list(&api.pool, whose, &filter, limit + 1)).await?);
+    let next = next_cursor(&mut rows, limit, |dead_letter| dead_letter.id);
+    let names = SubmissionNames::of(context, rows.iter().filter_map(|row| row.submission_id)).await?;
+    Ok((rows, names, next))
+}
 
 /// Renders the page.
 pub(super) async fn page(context: &PageContext) -> Result<Page, ApiError> {
-    let (filter, limit) = conditions(&context.query, true).map_err(ApiError::Invalid)?;
-    let (api, whose) = (&context.api, whose(&context.caller));
-    let all_pages = dead_letters::DeadLetterFilter { before: None, ..filter.clone() };
-    let groups = context.caller.view(api.store(dead_letters::groups(&api.pool, whose, &all_pages)).await?);
-    let mut rows = context.caller.view(api.store(dead_letters::list(&api.pool, whose, &filter, limit + 1)).await?);
-    let next = next_cursor(&mut rows, limit, |dead_letter| dead_letter.id);
+    let (rows, names, next) = read(context).await?;
+    let (filter, _) = conditions(&context.query, true).map_err(ApiError::Invalid)?;
+    let (api, all_pages) = (&context.api, dead_letters::DeadLetterFilter { before: None, ..filter });
+    let groups = api.store(dead_letters::groups(&api.pool, whose(&context.caller), &all_pages)).await?;
+    let groups = context.caller.view(groups);
+    let has_boxes = context.may_operate() && rows.iter().any(|row| row.resolved_at.is_none());
     let body = html! {
-        div.lead { div { h1 { (context.label(L::DeadLetters)) } p.quiet { (context.label(L::DeadLettersHelp)) } } }
-        form.sheet.bar method="get" role="search" {
-            (states(context))
-            (condition(context, "cause_class", L::Cause))
-            (condition(context, "boundary", L::Actor))
-            (condition(context, "problem_id", L::Problem))
-            (tenant_field(context))
-            button { (context.label(L::Search)) }
+        div.lead {
+            div { h1 { (context.label(L::DeadLetters)) } p.quiet { (context.label(L::DeadLettersHelp)) } }
+            @if !rows.is_empty() { (csv::link(context)) }
         }
+        (filters(context))
         @if rows.is_empty() { section.sheet.bare { (empty(context, L::NoDeadLetters)) (pager(context, None)) } } @else {
             section.sheet.bare { h2 { (context.label(L::ByCause)) } (by_cause(context, &groups))
-                @if context.may_operate() && shows_some(context) { p.quiet { (context.label(L::GroupsAreWhole)) } } }
-            section.sheet.bare { h2 { (context.label(L::OneByOne)) } (one_by_one(context, &rows)) (pager(context, next.as_deref())) }
-            (chosen(context))
+                @if has_boxes && shows_some(context) { p.table-notice { (context.label(L::GroupsNeedNoFilter)) } } }
+            section.sheet.bare { h2 { (context.label(L::OneByOne)) } (one_by_one(context, &rows, &names, has_boxes)) (pager(context, next.as_deref())) }
+            @if has_boxes { (chosen(context, &rows)) }
         }
     };
     Ok(Page::still(context.label(L::DeadLetters), body))
+}
+
+/// One page of the download.
+pub(super) async fn sheet(context: &PageContext) -> Result<Sheet, ApiError> {
+    let (rows, names, next) = read(context).await?;
+    let own = ["id", "created_at", "cause_class", "boundary", "message", "resolved_at", "resolved_by", "resolution"];
+    let cells = |row: DeadLetter| {
+        let mut cells =
+            vec![row.id.to_string(), csv::time(context, row.created_at), row.cause_class, row.boundary, row.message];
+        cells.extend([csv::time(context, row.resolved_at), maybe(row.resolved_by), maybe(row.resolution)]);
+        cells.extend(names.cells(row.submission_id));
+        cells
+    };
+    let columns = own.into_iter().chain(SubmissionNames::COLUMNS).collect();
+    Ok(Sheet { name: "parked", columns, rows: rows.into_iter().map(cells).collect(), next })
+}
+
+/// A click on a group sets the filters by cause and actor.
+fn filters(context: &PageContext) -> Markup {
+    let (cause, actor) = (context.given("cause_class"), context.given("boundary"));
+    html! { form.sheet.stack method="get" role="search" {
+        div.bar {
+            (search_field(context))
+            (chooser::field(context, "problem_id", NameKind::Problem))
+            (states(context))
+            (tenant_field(context))
+            button { (context.label(L::Search)) }
+        }
+        @if !cause.is_empty() || !actor.is_empty() { div.facets {
+            span { (context.label(L::FiltersInEffect)) }
+            input type="hidden" name="cause_class" value=(cause);
+            input type="hidden" name="boundary" value=(actor);
+            @if !cause.is_empty() { (active_filter(context, "cause_class", L::Cause, &html! { (context.preferences.word(cause)) })) }
+            @if !actor.is_empty() { (active_filter(context, "boundary", L::Actor, &verbatim(actor))) }
+        } }
+    } }
 }
 
 /// The default here is "open", so there is no "any" beside "all".
@@ -51,13 +96,13 @@ fn states(context: &PageContext) -> Markup {
     } } }
 }
 
-/// A group action affects all open dead letters of a cause. Beside a filtered list it would affect more than the page shows.
+/// A group action affects the open dead letters of a cause and an actor. Beside a filtered list it would affect more than the page shows.
 fn acts_on_groups(context: &PageContext) -> bool {
     context.may_operate() && context.given("state") != "resolved" && !shows_some(context)
 }
 
 fn shows_some(context: &PageContext) -> bool {
-    ["problem_id", "boundary", "since"].iter().any(|name| !context.given(name).is_empty())
+    ["problem_id", "search", "since"].iter().any(|name| !context.given(name).is_empty())
 }
 
 fn by_cause(context: &PageContext, groups: &[Group]) -> Markup {
@@ -74,88 +119,83 @@ fn by_cause(context: &PageContext, groups: &[Group]) -> Markup {
 }
 
 fn group_row(context: &PageContext, group: &Group) -> Markup {
-    let call = "admin/dead-letters:redrive".to_owned();
-    let sends = [("cause_class", group.cause_class.as_str())];
-    let redrive = Button {
-        preview: Some("matched"),
-        looks: "",
-        sends: &sends,
-        // The script fills in how many the preview has found.
-        ..Button::plain(context, call, [L::RedriveGroup, L::RedriveDeadLetters, L::RedriveAsks], "{}")
-    };
+    let sends = [("cause_class", group.cause_class.as_str()), ("boundary", group.boundary.as_str())];
     html! {
         tr data-key={ (group.cause_class) " " (group.boundary) } {
-            td { a href=(context.with(&[("cause_class", &group.cause_class), ("after", "")])) { (context.message(&group.cause_class)) } small.below { (verbatim(&group.boundary)) } }
+            td { a href=(context.with(&[sends[0], sends[1], ("after", "")])) { (context.preferences.word(&group.cause_class)) } small.below { (verbatim(&group.boundary)) } }
             td.number { (number(group.count)) }
             td { (time(context, group.first_seen)) }
             td { (time(context, group.last_seen)) }
             td.wide { a href=(context.to(&format!("dead-letters/{}", group.example.id))) { (context.message(&group.example.message)) } }
             @if acts_on_groups(context) { td { div.stack {
-                (redrive.of(context))
-                details { summary { (context.label(L::Dismiss)) } (dismissal(context, None, &sends)) }
+                @if group.redrivable > 0 { (redrive(context, &sends, &context.named(L::RedriveThese, &number(group.redrivable)))) }
+                @if group.dismissable > 0 { details {
+                    summary { (context.named(L::DismissThese, &number(group.dismissable))) }
+                    (dismissal(context, &sends, L::Dismiss))
+                } }
             } } }
         }
     }
 }
 
-/// A dismissal needs a reason.
-fn dismissal(context: &PageContext, id: Option<&str>, sends: &[(&str, &str)]) -> Markup {
+/// Redrives a group, or the selected rows if it `sends` nothing.
+fn redrive(context: &PageContext, sends: &[(&str, &str)], label: &str) -> Markup {
     html! {
-        form.act.bar id=[id] data-url=(context.api("admin/dead-letters:dismiss")) data-preview="matched"
-                    data-confirm=(context.label(L::DismissDeadLetters)) data-ask=(context.label(L::DismissAsks)) {
+        form.act data-with-chosen[sends.is_empty()] data-url=(context.api("admin/dead-letters:redrive")) data-preview="matched"
+            data-confirm=(context.label(L::RedriveDeadLetters)) data-ask=(context.label(L::RedriveAsks)) {
             @for (name, value) in sends { input type="hidden" name=(name) value=(value); }
-            label { span { (context.label(L::Reason)) } input name="reason" required maxlength="128"; }
-            button.plain { (context.label(L::Dismiss)) }
+            button { (label) }
         }
     }
 }
 
-fn one_by_one(context: &PageContext, rows: &[DeadLetter]) -> Markup {
+/// The same for a dismissal, which needs a reason.
+fn dismissal(context: &PageContext, sends: &[(&str, &str)], label: L) -> Markup {
+    html! {
+        form.act.bar data-with-chosen[sends.is_empty()] data-url=(context.api("admin/dead-letters:dismiss")) data-preview="matched"
+                    data-confirm=(context.label(L::DismissDeadLetters)) data-ask=(context.label(L::DismissAsks)) {
+            @for (name, value) in sends { input type="hidden" name=(name) value=(value); }
+            label { span { (context.label(L::Reason)) } input name="reason" required maxlength="128"; }
+            button.plain { (context.label(label)) }
+        }
+    }
+}
+
+fn one_by_one(context: &PageContext, rows: &[DeadLetter], names: &SubmissionNames, has_boxes: bool) -> Markup {
+    let has_resolved = rows.iter().any(|row| row.resolved_at.is_some());
     html! {
         div.scroll { table.cards {
             thead { tr {
-                @if context.may_operate() { th.tick { input type="checkbox" data-all aria-label=(context.label(L::ChooseAll)); } }
-                th { (context.label(L::Cause)) } th { (context.label(L::Message)) } th { (context.label(L::Submission)) }
-                th { (context.label(L::Problem)) } th { (context.label(L::Written)) } th { (context.label(L::Resolved)) }
+                @if has_boxes { th.tick { input type="checkbox" data-all aria-label=(context.label(L::ChooseAll)); } }
+                @for head in [L::Submission, L::Cause, L::Message, L::Written] { th { (context.label(head)) } }
+                @if has_resolved { th { (context.label(L::Resolved)) } }
             } }
-            tbody { @for dead_letter in rows { (dead_letter_row(context, dead_letter)) } }
+            tbody { @for row in rows { tr data-key=(row.id) {
+                @if has_boxes { td.tick { @if row.resolved_at.is_none() {
+                    input type="checkbox" name="ids" data-kind="item" data-chosen value=(row.id) aria-label=(name_of(context, row, names));
+                } } }
+                td { @if let Some(id) = row.submission_id { (names.show(context, id)) } @else { "–" } }
+                td { (context.preferences.word(&row.cause_class)) small.below { (verbatim(&row.boundary)) } }
+                td.wide { a href=(context.to(&format!("dead-letters/{}", row.id))) { (context.message(&row.message)) } }
+                td { (time(context, row.created_at)) }
+                @if has_resolved { td { (maybe_time(context, row.resolved_at)) @if let Some(how) = &row.resolution { " " small { (context.message(how)) } } } }
+            } } }
         } }
     }
 }
 
-fn dead_letter_row(context: &PageContext, dead_letter: &DeadLetter) -> Markup {
-    html! {
-        tr data-key=(dead_letter.id) {
-            @if context.may_operate() {
-                td.tick { input type="checkbox" name="ids" data-kind="item" data-chosen value=(dead_letter.id) aria-label=(context.message(&dead_letter.message)); }
-            }
-            td { (context.message(&dead_letter.cause_class)) small.below { (verbatim(&dead_letter.boundary)) } }
-            td.wide { a href=(context.to(&format!("dead-letters/{}", dead_letter.id))) { (context.message(&dead_letter.message)) } }
-            td { @if let Some(id) = dead_letter.submission_id { (submission_link(context, id)) } @else { "–" } }
-            td { span.clip { (verbatim(dead_letter.problem_id.as_deref().unwrap_or("–"))) } }
-            td { (time(context, dead_letter.created_at)) }
-            td { (maybe_time(context, dead_letter.resolved_at)) @if let Some(how) = &dead_letter.resolution { " " small { (context.message(how)) } } }
-        }
-    }
+/// The external id or id of its submission, or else its cause.
+fn name_of(context: &PageContext, dead_letter: &DeadLetter, names: &SubmissionNames) -> String {
+    let Some(id) = dead_letter.submission_id else { return context.preferences.word(&dead_letter.cause_class) };
+    names.get(id).and_then(|one| one.external_id.clone()).unwrap_or_else(|| id.to_string())
 }
 
-/// Redrive and dismiss buttons for the selected rows.
-fn chosen(context: &PageContext) -> Markup {
-    html! {
-        @if context.may_operate() {
-            section.sheet.bar {
-                form.act data-with-chosen data-url=(context.api("admin/dead-letters:redrive")) data-preview="matched"
-                    data-confirm=(context.label(L::RedriveDeadLetters)) data-ask=(context.label(L::RedriveAsks)) {
-                    button { (context.label(L::RedriveChosen)) }
-                }
-                form.act.bar data-with-chosen data-url=(context.api("admin/dead-letters:dismiss")) data-preview="matched"
-                    data-confirm=(context.label(L::DismissDeadLetters)) data-ask=(context.label(L::DismissAsks)) {
-                    label { span { (context.label(L::Reason)) } input name="reason" required maxlength="128"; }
-                    button.plain { (context.label(L::DismissChosen)) }
-                }
-            }
-        }
-    }
+/// The buttons for the selected rows, as far as a row of this page allows them.
+fn chosen(context: &PageContext, rows: &[DeadLetter]) -> Markup {
+    html! { section.sheet.bar {
+        @if rows.iter().any(|row| row.is_waited_for) { (redrive(context, &[], context.label(L::RedriveChosen))) }
+        @if rows.iter().any(|row| row.resolved_at.is_none() && !row.is_waited_for) { (dismissal(context, &[], L::DismissChosen)) }
+    } }
 }
 
 /// The page of one dead letter.
@@ -164,19 +204,20 @@ pub(super) async fn dead_letter(context: &PageContext, id: &str) -> Result<Page,
     let dead_letter = &found.dead_letter;
     let id = dead_letter.id.to_string();
     let ids = [("ids", id.as_str())];
+    let names = SubmissionNames::of(context, dead_letter.submission_id).await?;
+    let cause = context.preferences.word(&dead_letter.cause_class);
     let body = html! {
-        div.lead { div { h1 { (context.message(&dead_letter.cause_class)) " " @if dead_letter.resolved_at.is_none() { span.badge.bad { (context.label(L::Open)) } } }
+        div.lead { div { h1 { (cause) " " @if dead_letter.resolved_at.is_none() { span.badge.bad { (context.label(L::Open)) } } }
             p { (context.message(&dead_letter.message)) } }
-            @if context.may_operate() && dead_letter.resolved_at.is_none() { div.bar { (dead_letter_actions(context, dead_letter, &ids)) } } }
+            @if context.may_operate() && dead_letter.resolved_at.is_none() { div.bar { (dead_letter_actions(context, dead_letter, &names, &ids)) } } }
         section.sheet { dl.facts {
             div { dt { (context.label(L::BatchId)) } dd { (copyable(context, &id)) } }
             div { dt { (context.label(L::Actor)) } dd { (verbatim(&dead_letter.boundary)) } }
             div { dt { (context.label(L::Written)) } dd { (time(context, dead_letter.created_at)) } }
             @if let Some(id) = dead_letter.submission_id {
-                div { dt { (context.label(L::Submission)) } dd { (submission_link(context, id)) " "
-                    @if let Some(state) = &dead_letter.submission_state { (badge(context, state)) } } }
+                div { dt { (context.label(L::Submission)) } dd { (names.show(context, id)) } }
             }
-            @if let Some(problem) = &dead_letter.problem_id { div { dt { (context.label(L::Problem)) } dd { (verbatim(problem)) } } }
+            @if let Some(state) = &dead_letter.submission_state { div { dt { (context.label(L::State)) } dd { (badge(context, state)) } } }
             @if let Some(at) = dead_letter.resolved_at {
                 div { dt { (context.label(L::Resolved)) } dd { (time(context, at)) " " (verbatim(dead_letter.resolved_by.as_deref().unwrap_or_default())) ": "
                     (context.message(dead_letter.resolution.as_deref().unwrap_or_default())) } }
@@ -188,12 +229,17 @@ pub(super) async fn dead_letter(context: &PageContext, id: &str) -> Result<Page,
         }
         @if found.payload_redacted { p.quiet { (context.label(L::NotForViewers)) } }
     };
-    Ok(Page::still(context.message(&dead_letter.cause_class), body))
+    Ok(Page::still(cause, body))
 }
 
 /// A dead letter that blocks a submission can be redriven; others can only be dismissed.
-fn dead_letter_actions(context: &PageContext, dead_letter: &DeadLetter, ids: &[(&str, &str)]) -> Markup {
-    let submission = dead_letter.submission_id.unwrap_or_default().to_string();
+fn dead_letter_actions(
+    context: &PageContext,
+    dead_letter: &DeadLetter,
+    names: &SubmissionNames,
+    ids: &[(&str, &str)],
+) -> Markup {
+    let submission = name_of(context, dead_letter, names);
     let form = |verb: &str| context.api(&format!("admin/dead-letters:{verb}"));
     html! {
         @if dead_letter.is_waited_for {

@@ -1,11 +1,13 @@
 -- Groups dead letters by cause and actor, largest group first, as JSON for `Group`.
 --
--- matching.sql describes $1 to $8.
+-- matching.sql describes $1 to $9.
 
 select json_build_object(
     'cause_class', cause_class,
     'boundary', boundary,
     'count', count(*),
+    'redrivable', count(*) filter (where is_waited_for),
+    'dismissable', count(*) filter (where resolved_at is null and not is_waited_for),
     'first_seen', min(created_at),
     'last_seen', max(created_at),
     'example', (array_agg(row_to_json(l) order by l.id desc))[1]

@@ -1,7 +1,7 @@
 -- Subquery of the statements that read dead letters: those that match a `TenantScope` and a `Filter`, with the fields
 -- of `DeadLetter`.
 --
--- Placeholder `index_condition` repeats the filter whose index the plan should use.
+-- Placeholder `index_condition` repeats the filter whose index the plan should use. `has_words` is the condition on $9.
 --
 -- $1: tenant
 -- $2: whether to include dead letters without a known submission
@@ -11,6 +11,7 @@
 -- $6: problem id, or null
 -- $7: earliest creation time, or null
 -- $8: only dead letters with a lower id
+-- $9: folded words that the submission must have
 
 select
     d.id, d.boundary, d.cause_class, d.summary, d.message, d.created_at, d.submission_id, d.generation,
@@ -32,3 +33,4 @@ where (s.tenant = $1 or $2 and s.id is null)
     and ($6::text is null or s.problem_id = $6)
     and ($7::timestamptz is null or d.created_at >= $7)
     and d.id < $8
+    and {has_words}

@@ -17,6 +17,7 @@ use super::operator::audit::{self, Action, DONE};
 use super::operator::{self, Answered};
 use super::reports::decoded;
 use super::schema::dead_letters;
+use super::search::{submission_has_words, words_for_list};
 use super::sql::{clock_timestamp, template};
 use super::statement::statement;
 use super::transitions::{Park, park_with};
@@ -128,6 +129,8 @@ pub struct DeadLetterFilter {
     pub boundary: Option<String>,
     /// Of submissions for this problem.
     pub problem_id: Option<String>,
+    /// Of submissions that the [search](crate::search) finds for these words.
+    pub search: Option<String>,
     /// Written at this time or later.
     pub since: Option<DateTime<Utc>>,
     /// Only those older than this one.
@@ -183,6 +186,10 @@ pub struct Group {
     pub boundary: String,
     /// The count.
     pub count: i64,
+    /// How many of them have a parked submission. A redrive of the group affects these.
+    pub redrivable: i64,
+    /// How many of them are open without a parked submission. A dismissal of the group affects these.
+    pub dismissable: i64,
     /// When the first of them was written.
     pub first_seen: DateTime<Utc>,
     /// When the last of them was written.
@@ -195,12 +202,13 @@ pub struct Group {
 const OPEN: &str = "d.resolved_at is null";
 
 fn matching(index_condition: &str) -> String {
-    format!(include_str!("matching.sql"), index_condition = index_condition)
+    let has_words = submission_has_words("$1", "d.submission_id", "$9");
+    format!(include_str!("matching.sql"), index_condition = index_condition, has_words = has_words)
 }
 
 /// Binds the parameters of `matching.sql`. It is a macro because each bind changes the statement's type.
 macro_rules! bind_filter {
-    ($statement:expr, $scope:expr, $filter:expr) => {
+    ($statement:expr, $scope:expr, $filter:expr, $words:expr) => {
         $statement
             .bind::<Text, _>($scope.tenant)
             .bind::<Bool, _>($scope.include_unowned)
@@ -210,6 +218,7 @@ macro_rules! bind_filter {
             .bind::<Nullable<Text>, _>($filter.problem_id.as_deref())
             .bind::<Nullable<Timestamptz>, _>($filter.since)
             .bind::<SqlUuid, _>($filter.before.unwrap_or(Uuid::max()))
+            .bind::<Array<Text>, _>($words)
     };
 }
 
@@ -224,7 +233,8 @@ pub async fn list(
         Some(true) => template!("list.sql", matching = matching(OPEN)),
         _ => template!("list.sql", matching = matching("true")),
     };
-    let rows: Vec<String> = bind_filter!(statement::<Text>(sql), scope, filter)
+    let words = words_for_list(pool, filter.search.as_deref()).await;
+    let rows: Vec<String> = bind_filter!(statement::<Text>(sql), scope, filter, words)
         .bind::<BigInt, _>(limit)
         .load(&mut pool.get().await?)
         .await?;
@@ -237,38 +247,46 @@ pub async fn groups(pool: &Pool, scope: TenantScope<'_>, filter: &DeadLetterFilt
         Some(true) => template!("groups.sql", matching = matching(OPEN)),
         _ => template!("groups.sql", matching = matching("true")),
     };
-    let rows: Vec<String> = bind_filter!(statement::<Text>(sql), scope, filter).load(&mut pool.get().await?).await?;
+    let words = words_for_list(pool, filter.search.as_deref()).await;
+    let rows: Vec<String> =
+        bind_filter!(statement::<Text>(sql), scope, filter, words).load(&mut pool.get().await?).await?;
     rows.iter().map(|text| decoded(text)).collect()
 }
 
 /// Reads one dead letter and its payload.
 pub async fn read(pool: &Pool, scope: TenantScope<'_>, id: Uuid) -> StoreResult<Option<(DeadLetter, Option<Vec<u8>>)>> {
-    let sql = template!("read.sql", matching = matching("d.id = $9"));
-    let rows: Vec<(String, Option<Vec<u8>>)> =
-        bind_filter!(statement::<(Text, Nullable<Binary>)>(sql), scope, DeadLetterFilter::default())
-            .bind::<SqlUuid, _>(id)
-            .load(&mut pool.get().await?)
-            .await?;
+    let sql = template!("read.sql", matching = matching("d.id = $10"));
+    let rows: Vec<(String, Option<Vec<u8>>)> = bind_filter!(
+        statement::<(Text, Nullable<Binary>)>(sql),
+        scope,
+        DeadLetterFilter::default(),
+        Vec::<String>::new()
+    )
+    .bind::<SqlUuid, _>(id)
+    .load(&mut pool.get().await?)
+    .await?;
     rows.into_iter().next().map(|(text, payload)| Ok((decoded(&text)?, payload))).transpose()
 }
 
-/// Returns the ids of the oldest `limit` dismissable dead letters of a cause, and their total number.
-pub async fn dismissable(
+/// Returns the ids of the oldest `limit` open dead letters of a cause, and their total number. `boundary` restricts them to one
+/// actor. Those that are waited for can be redriven, and the others dismissed.
+pub async fn oldest_open(
     pool: &Pool,
     scope: TenantScope<'_>,
-    cause: &str,
+    (cause, boundary): (&str, Option<&str>),
+    is_waited_for: bool,
     limit: usize,
 ) -> StoreResult<(Vec<Uuid>, i64)> {
-    let filter =
-        DeadLetterFilter { is_open: Some(true), cause_class: Some(cause.to_owned()), ..DeadLetterFilter::default() };
-    let page = template!("list_dismissable.sql", matching = matching(OPEN));
-    let number = template!("count_dismissable.sql", matching = matching(OPEN));
-    let limit = i64::try_from(limit).unwrap_or(i64::MAX);
-    let mut connection = pool.get().await?;
-    let ids: Vec<Uuid> =
-        bind_filter!(statement::<SqlUuid>(page), scope, filter).bind::<BigInt, _>(limit).load(&mut connection).await?;
-    let number: i64 = bind_filter!(statement::<BigInt>(number), scope, filter).get_result(&mut connection).await?;
-    Ok((ids, number))
+    let (cause_class, boundary) = (Some(cause.to_owned()), boundary.map(str::to_owned));
+    let filter = DeadLetterFilter { is_open: Some(true), cause_class, boundary, ..DeadLetterFilter::default() };
+    let sql = template!("oldest.sql", matching = matching(OPEN));
+    let rows: Vec<(Uuid, i64)> = bind_filter!(statement::<(SqlUuid, BigInt)>(sql), scope, filter, Vec::<String>::new())
+        .bind::<Bool, _>(is_waited_for)
+        .bind::<BigInt, _>(i64::try_from(limit).unwrap_or(i64::MAX))
+        .load(&mut pool.get().await?)
+        .await?;
+    let (ids, mut totals): (Vec<Uuid>, Vec<i64>) = rows.into_iter().unzip();
+    Ok((ids, totals.pop().unwrap_or(0)))
 }
 
 /// A request to dismiss dead letters.

@@ -10,12 +10,16 @@ use uuid::Uuid;
 
 use crate::reports::decoded;
 use crate::schema::operator_actions;
+use crate::search::words::{submission_has_word, typed_words, words_for_list};
 use crate::sql::template;
 use crate::statement::statement;
 use crate::{Pool, StoreResult};
 
 /// The outcome of a successful action.
 pub const DONE: &str = "done";
+
+/// How many submissions of a bulk action are shown and searched.
+const SUBMISSIONS_MAX: usize = 10;
 
 /// An operator action to record.
 #[derive(Clone, Debug)]
@@ -71,6 +75,15 @@ pub struct RecordedAction {
     pub details: serde_json::Value,
 }
 
+impl RecordedAction {
+    /// The target if it is an id, which may be that of a submission. Otherwise the first submissions of a bulk action.
+    pub fn submissions(&self) -> Vec<Uuid> {
+        let listed = self.details["submissions"].as_array().into_iter().flatten().take(SUBMISSIONS_MAX);
+        let listed = listed.filter_map(|id| id.as_str()?.parse().ok());
+        self.target.parse().map_or_else(|_| listed.collect(), |id| vec![id])
+    }
+}
+
 /// A filter on the audit log. All given conditions must match.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct AuditFilter {
@@ -80,7 +93,8 @@ pub struct AuditFilter {
     pub action: Option<String>,
     /// With this target.
     pub target: Option<String>,
-    /// Each word of this text is part of the actor, action, target, outcome or reason. The case of ASCII letters is ignored.
+    /// Each word of this text is part of the actor, action, target, outcome or reason, whatever the case of ASCII letters. Or the
+    /// [search](crate::search) finds the word in one of [`RecordedAction::submissions`], the same for all words.
     pub search: Option<String>,
     /// Actions that match the search whatever their words, because their translation has its text.
     pub also_actions: Vec<String>,
@@ -95,20 +109,31 @@ pub struct AuditFilter {
 impl AuditFilter {
     /// The variant of the list statement that uses the best index for this filter. Public so that tests can check its plan.
     pub fn sql(&self) -> &'static str {
+        macro_rules! using {
+            ($index_condition:literal) => {
+                template!(
+                    "audit_list.sql",
+                    index_condition = $index_condition,
+                    has_word = submission_has_word("$1", "$11"),
+                    submissions_max = SUBMISSIONS_MAX,
+                )
+            };
+        }
         if self.target.is_some() {
-            template!("audit_list.sql", index_condition = "target = $3")
+            using!("target = $3")
         } else if self.actor.is_some() {
-            template!("audit_list.sql", index_condition = "actor = $4")
+            using!("actor = $4")
         } else if self.action.is_some() {
-            template!("audit_list.sql", index_condition = "split_part(action, '.', 1) = split_part($5, '.', 1)")
+            using!("split_part(action, '.', 1) = split_part($5, '.', 1)")
         } else {
-            template!("audit_list.sql", index_condition = "true")
+            using!("true")
         }
     }
 }
 
 /// Lists up to `limit` entries that concern this tenant or all tenants, newest first.
 pub async fn list(pool: &Pool, tenant: &str, filter: &AuditFilter, limit: i64) -> StoreResult<Vec<RecordedAction>> {
+    let words = words_for_list(pool, filter.search.as_deref()).await;
     let rows: Vec<String> = statement::<Text>(filter.sql())
         .bind::<Text, _>(tenant)
         .bind::<SqlUuid, _>(filter.before.unwrap_or(Uuid::max()))
@@ -118,8 +143,9 @@ pub async fn list(pool: &Pool, tenant: &str, filter: &AuditFilter, limit: i64) -
         .bind::<Nullable<Timestamptz>, _>(filter.from)
         .bind::<Nullable<Timestamptz>, _>(filter.to)
         .bind::<BigInt, _>(limit)
-        .bind::<Array<Text>, _>(filter.search.iter().flat_map(|text| text.split_whitespace()).collect::<Vec<_>>())
+        .bind::<Array<Text>, _>(filter.search.as_deref().map(typed_words).unwrap_or_default())
         .bind::<Array<Text>, _>(&filter.also_actions)
+        .bind::<Array<Text>, _>(words)
         .load(&mut pool.get().await?)
         .await?;
     rows.iter().map(|text| decoded(text)).collect()

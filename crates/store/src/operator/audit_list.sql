@@ -1,7 +1,8 @@
 -- Lists audit log entries as JSON, newest first. The tenant's entries and the shared ones are two scans of one index,
 -- so the entries of other tenants are never read.
 --
--- Placeholder `index_condition` repeats the filter whose index the plan should use.
+-- Placeholder `index_condition` repeats the filter whose index the plan should use. `has_word` says whether the submission
+-- `s` has the folded `word`, and `submissions_max` how many submissions of a bulk action count.
 --
 -- $1: tenant
 -- $2: only entries with a lower id
@@ -11,8 +12,9 @@
 -- $6: earliest time, or null
 -- $7: end of the time range (exclusive), or null
 -- $8: page size
--- $9: words that must all occur in an entry
+-- $9: words that must all occur in an entry or in one of its submissions
 -- $10: actions that match without these words
+-- $11: the same words, folded
 
 with matching as not materialized (
     select id, at, actor, action, target, outcome, tenant, details
@@ -26,13 +28,32 @@ with matching as not materialized (
         and ($7::timestamptz is null or at < $7)
         and (
             action = any($10::text[])
-            or not exists (
+            or cardinality($9::text[]) = 0
+            or exists (
                 select
-                from unnest($9::text[]) as word
-                where strpos(
-                    lower(concat_ws(' ', actor, action, target, outcome, details ->> 'reason') collate "C"),
-                    lower(word collate "C")
-                ) = 0
+                -- A target that is no submission stands for the entry alone.
+                from jsonb_array_elements_text(
+                    jsonb_build_array(target)
+                    || jsonb_path_query_array(details, '$.submissions[0 to {submissions_max} - 1]')
+                ) as affected (id)
+                left join lateral (
+                    select *
+                    from submission_search
+                    where tenant = $1
+                        and submission_id = case when affected.id ~ '^[0-9a-f]{{8}}(-[0-9a-f]{{4}}){{3}}-[0-9a-f]{{12}}$' then affected.id::uuid end
+                    offset 0
+                ) s on true
+                where not exists (
+                    select
+                    from (select unnest($9) as typed, unnest($11::text[]) as word) words
+                    where (
+                        strpos(
+                            lower(concat_ws(' ', actor, action, target, outcome, details ->> 'reason') collate "C"),
+                            lower(typed collate "C")
+                        ) > 0
+                        or s.submission_id is not null and ({has_word})
+                    ) is not true
+                )
             )
         )
 )

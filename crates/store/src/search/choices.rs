@@ -1,14 +1,18 @@
 //! Values that forms offer: languages, and users, problems and contests with their names.
 
-use diesel::sql_types::{Nullable, Text};
+use diesel::sql_types::{Array, BigInt, Nullable, Text};
 use diesel::{ExpressionMethods, QueryDsl, Queryable};
 use diesel_async::RunQueryDsl;
 
-use super::fold;
+use super::words::{named, words_for_list, words_of};
+use crate::names::NameKind;
 use crate::schema::names;
+use crate::sql::template;
 use crate::statement::statement;
 use crate::{Pool, StoreResult};
 
+/// Of each kind.
+const CLOSEST_MAX: i64 = 4;
 const LANGUAGES_MAX: i64 = 200;
 
 /// A value for an exact filter.
@@ -24,10 +28,39 @@ pub struct Choice {
 
 type Types = (Text, Text, Nullable<Text>);
 
-/// The few values that are closest to a search text.
+/// Up to `limit` users, problems or contests whose id or name has all words of a text. An equal id comes first, then the shortest.
+pub async fn matching(pool: &Pool, tenant: &str, kind: NameKind, text: &str, limit: i64) -> StoreResult<Vec<Choice>> {
+    let words = words_for_list(pool, Some(text)).await;
+    with_words(pool, tenant, kind, text, &words, limit).await
+}
+
+async fn with_words(
+    pool: &Pool,
+    tenant: &str,
+    kind: NameKind,
+    text: &str,
+    words: &[String],
+    limit: i64,
+) -> StoreResult<Vec<Choice>> {
+    let query = statement::<Types>(template!("choose.sql", named = named("$1", "$2", "$3")))
+        .bind::<Text, _>(tenant)
+        .bind::<Text, _>(kind.as_str())
+        .bind::<Array<Text>, _>(words)
+        .bind::<Text, _>(text)
+        .bind::<BigInt, _>(limit);
+    Ok(query.load(&mut pool.get().await?).await?)
+}
+
+/// The few values that are closest to a search text: the external id that equals it, and some of each kind.
 pub async fn closest(pool: &Pool, tenant: &str, text: &str) -> StoreResult<Vec<Choice>> {
-    let query = statement::<Types>(include_str!("suggest.sql")).bind::<Text, _>(tenant).bind::<Text, _>(fold(text));
-    Ok(query.bind::<Text, _>(text).load(&mut pool.get().await?).await?)
+    let sql = "select 'external', external_id, null from submissions where tenant = $1 and external_id = $2 limit 1";
+    let equal = statement::<Types>(sql).bind::<Text, _>(tenant).bind::<Text, _>(text);
+    let mut found: Vec<Choice> = equal.load(&mut pool.get().await?).await?;
+    let words = words_of(Some(text));
+    for kind in NameKind::ALL {
+        found.extend(with_words(pool, tenant, kind, text, &words, CLOSEST_MAX).await?);
+    }
+    Ok(found)
 }
 
 /// The values of the latest submissions.

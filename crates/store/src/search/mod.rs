@@ -7,7 +7,9 @@ pub mod choices;
 mod counts;
 pub mod index;
 mod text;
+pub(crate) mod words;
 
+use std::cmp::Reverse;
 use std::collections::HashSet;
 use std::time::{Duration, Instant};
 
@@ -17,7 +19,7 @@ use uuid::Uuid;
 
 pub use self::counts::Counts;
 pub use self::text::fold;
-pub(crate) use self::text::fold_typed;
+pub(crate) use self::words::{submission_has_words, words_for_list};
 use super::selection::windows::{self, Range};
 use super::selection::{self, Found, Page, Selection};
 use super::sql::template;
@@ -26,15 +28,18 @@ use super::{Pool, StoreResult};
 
 /// A term with more matches is frequent. A count stops once it exceeds this.
 const MATCHES_MAX: u16 = 20_000;
+/// How many words are tried, the longest first, to find a rare one.
+const PROBED_WORDS_MAX: usize = 3;
 /// Matches in the first window of a list, which usually fill the page.
 const FIRST_WINDOW: u16 = 500;
 /// Rows of the index that one statement scans.
-const SCANNED_MAX: i64 = 200_000;
+const SCANNED_MAX: i64 = 100_000;
 
 /// What to search for. All given terms must match.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Terms {
-    /// A part of an external id, or of the id or name of a user, problem or contest. Or what [`selection::look_up`] finds.
+    /// Words that are each part of the external id, or of the id or name of the user, problem or contest. Or what
+    /// [`selection::look_up`] finds.
     pub text: Option<String>,
     /// The language of the program.
     pub language: Option<String>,
@@ -52,8 +57,9 @@ pub struct Search<'a> {
     pool: &'a Pool,
     tenant: &'a str,
     terms: &'a Terms,
-    folded: String,
-    /// All matches, newest first, if the terms are rare.
+    /// Folded, the longest first.
+    words: Vec<String>,
+    /// All matches, newest first, if one of the terms is rare.
     probed: Option<Vec<Uuid>>,
     /// The index has a backlog, so matches may be missing.
     pub is_indexing: bool,
@@ -67,8 +73,9 @@ impl<'a> Search<'a> {
         terms: &'a Terms,
         patience: Duration,
     ) -> StoreResult<Search<'a>> {
-        let folded = fold_typed(terms.text.as_deref().unwrap_or_default());
-        let mut search = Search { pool, tenant, terms, folded, probed: None, is_indexing: false };
+        let mut words = words::words_of(terms.text.as_deref());
+        words.sort_by_key(|word| Reverse(word.len()));
+        let mut search = Search { pool, tenant, terms, words, probed: None, is_indexing: false };
         if terms.is_empty() {
             return Ok(search);
         }
@@ -79,14 +86,28 @@ impl<'a> Search<'a> {
                                or exists (select from names where tenant = $1 and search_text is null)";
         search.is_indexing = !is_current
             && statement::<Bool>(has_backlog).bind::<Text, _>(tenant).get_result::<bool>(&mut connection).await?;
-        search.probed = statement::<Nullable<Array<SqlUuid>>>(include_str!("probe.sql"))
-            .bind::<Text, _>(tenant)
-            .bind::<Text, _>(&search.folded)
-            .bind::<Nullable<Text>, _>(&terms.language)
-            .bind::<Array<Integer>, _>(text::required_tokens(tenant, &search.folded, terms.language.as_deref()))
-            .bind::<BigInt, _>(i64::from(MATCHES_MAX))
-            .get_result(&mut connection)
-            .await?;
+        let sql = template!(
+            "probe.sql",
+            name = words::in_ascii("search_text"),
+            word = words::in_ascii("$2::text"),
+            has_words = words::has_words("$1", "s.search_text", "$6"),
+        );
+        for at in 0..search.words.len().clamp(1, PROBED_WORDS_MAX) {
+            let word = search.words.get(at).map_or("", String::as_str);
+            let others: Vec<&str> = search.words.iter().map(String::as_str).filter(|other| *other != word).collect();
+            search.probed = statement::<Nullable<Array<SqlUuid>>>(sql)
+                .bind::<Text, _>(tenant)
+                .bind::<Text, _>(word)
+                .bind::<Nullable<Text>, _>(&terms.language)
+                .bind::<Array<Integer>, _>(text::required_tokens(tenant, word, terms.language.as_deref()))
+                .bind::<BigInt, _>(i64::from(MATCHES_MAX))
+                .bind::<Array<Text>, _>(others)
+                .get_result(&mut connection)
+                .await?;
+            if search.probed.is_some() {
+                break;
+            }
+        }
         Ok(search)
     }
 
@@ -125,14 +146,14 @@ impl<'a> Search<'a> {
             }
             None if windows::has_index(selection) => {
                 let candidates = windows::ids(self.pool, self.tenant, selection, range).await?;
-                self.scan(&self.folded, Some(&candidates), range, size).await?
+                self.scan(&self.words, Some(&candidates), range, size).await?
             }
-            None => self.scan(&self.folded, None, range, size).await?,
+            None => self.scan(&self.words, None, range, size).await?,
         };
         if let Some(text) = &self.terms.text {
             let mut by_id = selection::look_up(self.pool, self.tenant, text, Some(range.1)).await?;
             if self.terms.language.is_some() {
-                by_id = self.scan("", Some(&by_id), range, size).await?;
+                by_id = self.scan(&[], Some(&by_id), range, size).await?;
             }
             found.ids.extend(by_id.ids);
             found.next = found.next.max(by_id.next);
@@ -142,16 +163,18 @@ impl<'a> Search<'a> {
         Ok((Selection { ids: Some(found.ids), ..selection.clone() }, found.next))
     }
 
-    async fn scan(&self, folded: &str, among: Option<&Found>, range: Range, size: u16) -> StoreResult<Found> {
+    async fn scan(&self, words: &[String], among: Option<&Found>, range: Range, size: u16) -> StoreResult<Found> {
         const IN_RANGE: &str = "select * from submission_search
                                 where tenant = $1 and submission_id > $5 and submission_id < $6 order by submission_id desc";
         const BY_ID: &str = "select s.* from unnest($4::uuid[]) as id,
                              lateral (select * from submission_search where tenant = $1 and submission_id = id offset 0) s";
-        let sql =
-            if among.is_some() { template!("scan.sql", rows = BY_ID) } else { template!("scan.sql", rows = IN_RANGE) };
+        let sql = match among {
+            Some(_) => template!("scan.sql", rows = BY_ID, has_words = words::has_words("$1", "s.search_text", "$2")),
+            None => template!("scan.sql", rows = IN_RANGE, has_words = words::has_words("$1", "s.search_text", "$2")),
+        };
         let rows: Vec<(Uuid, bool, bool)> = statement::<(SqlUuid, Bool, Bool)>(sql)
             .bind::<Text, _>(self.tenant)
-            .bind::<Text, _>(folded)
+            .bind::<Array<Text>, _>(words)
             .bind::<Nullable<Text>, _>(&self.terms.language)
             .bind::<Nullable<Array<SqlUuid>>, _>(among.map(|found| &*found.ids))
             .bind::<SqlUuid, _>(range.0)

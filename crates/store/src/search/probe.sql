@@ -1,13 +1,16 @@
 -- Finds the matches of a search through indexes. Returns their ids, or null if there are too many candidates.
 --
+-- Placeholders `name` and `word` are the search text of a name and $2 in ASCII. `has_words` is the condition on $6.
+--
 -- $1: tenant
--- $2: folded text, or empty
+-- $2: the folded word that gives the candidates, or empty
 -- $3: language, or null
 -- $4: tokens of both
 -- $5: maximum number of candidates
+-- $6: the other words
 
 with named as materialized (
-    select kind, id from names where $2 <> '' and tenant = $1 and strpos(search_text, $2) > 0
+    select kind, id from names where $2 <> '' and tenant = $1 and strpos({name}, (select {word})) > 0
 ),
 
 -- `offset 0` keeps each lookup on its own index.
@@ -34,6 +37,10 @@ select case when (select count(*) from candidate) <= $5 then array(
     select distinct id
     from candidate
     where is_match
-        and ($3::text is null or $3 = (select language from submission_search where tenant = $1 and submission_id = id))
+        and ($3::text is null and cardinality($6::text[]) = 0 or (
+            select ($3 is null or language = $3) and {has_words}
+            from submission_search s
+            where tenant = $1 and submission_id = candidate.id
+        ))
     order by id desc
 ) end

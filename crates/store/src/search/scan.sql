@@ -1,10 +1,10 @@
 -- Scans the index for a search with many matches, newest first. Returns the matches, and the row at which the scan
 -- reached its limit: the id, whether it matches, and whether it is that row.
 --
--- Placeholder `rows` is the query of the rows to scan, with the newest first.
+-- Placeholder `rows` is the query of the rows to scan, with the newest first. `has_words` is the condition on $2.
 --
 -- $1: tenant
--- $2: folded text, or empty
+-- $2: folded words
 -- $3: language, or null
 -- $4: the only ids to look at, or null
 -- $5: lower bound of the ids (exclusive)
@@ -12,23 +12,13 @@
 -- $7: maximum number of rows to scan
 -- $8: maximum number of rows to return
 
-with named as materialized (
-    select kind, id from names where tenant = $1 and strpos(search_text, $2) > 0
-)
-
 select submission_id, is_match, place = $7
 from (
     select
         submission_id,
         row_number() over (rows unbounded preceding) as place,
-        -- The arrays hide their size from the planner, which therefore always hashes them.
-        (($3::text is null or language = $3) and (
-            strpos(search_text, $2) > 0
-            or user_id in (select unnest(array(select id from named where kind = 'user')))
-            or problem_id in (select unnest(array(select id from named where kind = 'problem')))
-            or contest_id in (select unnest(array(select id from named where kind = 'contest')))
-        )) is true as is_match
-    from ({rows} limit $7) scanned
-) s
+        (($3::text is null or language = $3) and {has_words}) is true as is_match
+    from ({rows} limit $7) s
+) scanned
 where is_match or place = $7
 limit $8

@@ -18,11 +18,6 @@ pub fn fold(text: &str) -> String {
     upper.filter(|character| !is_ignored(*character)).nfc().collect()
 }
 
-/// A search text, folded. A text of which nothing would be left stays as it is, so that it does not match everything.
-pub(crate) fn fold_typed(typed: &str) -> String {
-    Some(fold(typed)).filter(|folded| !folded.is_empty()).unwrap_or_else(|| typed.to_owned())
-}
-
 /// The tokens under which a submission is indexed.
 pub(super) fn stored_tokens(tenant: &str, folded: &str, language: Option<&str>) -> Vec<i32> {
     let mut tokens = [tokens(tenant, folded, 1, None), tokens(tenant, folded, 3, language)].concat();

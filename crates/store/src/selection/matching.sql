@@ -1,7 +1,7 @@
 -- Subquery of all statements over a `Selection`: the submissions that match it. A filter that is null matches all.
 --
 -- Placeholder `index_condition` repeats the filter whose index the plan should use. `scan_limit` bounds the index scan
--- before the other filters apply, or is empty. `named_users` and its like are the ids whose id or name contains $19.
+-- before the other filters apply, or is empty. `has_words` is the condition on $19.
 --
 -- $1: tenant
 -- $2: submission ids; if given, they are the `index_condition`
@@ -21,7 +21,7 @@
 -- $16: language
 -- $17: whether the request names an older version of its problem; one in the long form matches neither value
 -- $18: text of `q` or `search`
--- $19: the text folded, if it is that of `search`
+-- $19: the folded words of `search`, or none
 -- $20: lowest id that begins with the text, or null
 -- $21: highest such id
 
@@ -74,10 +74,5 @@ where ($3::text is null or s.user_id = $3)
             or (select bool_or(judge_id between $20 and $21) from judge_attempts where submission_id = s.id)
             or (select bool_or(event_id between $20 and $21) from outbox_events where aggregate_id = s.id)
         )
-        or $19::text is not null and (
-            s.user_id in ({named_users})
-            or s.problem_id in ({named_problems})
-            or s.contest_id in ({named_contests})
-            or (select strpos(search_text, $19) > 0 from submission_search where tenant = $1 and submission_id = s.id)
-        )
+        or cardinality($19::text[]) > 0 and {has_words}
     )

@@ -174,19 +174,12 @@ const SCAN_NEWEST: &str = "order by id desc limit $22";
 const SCAN_ALL: &str = "";
 
 fn matching(index_condition: &str, scan_limit: &str) -> String {
-    // The array hides its size from the planner, which therefore always hashes it.
-    let named = |kind| {
-        format!(
-            "select unnest(array(select id from names where tenant = $1 and kind = '{kind}' and strpos(search_text, $19) > 0))"
-        )
-    };
+    let external_id = "(select search_text from submission_search where tenant = $1 and submission_id = s.id)";
     format!(
         include_str!("matching.sql"),
         index_condition = index_condition,
         scan_limit = scan_limit,
-        named_users = named("user"),
-        named_problems = named("problem"),
-        named_contests = named("contest"),
+        has_words = crate::search::words::has_words("$1", external_id, "$19"),
     )
 }
 
@@ -215,7 +208,7 @@ macro_rules! bind_selection {
             .bind::<Nullable<Text>, _>($selection.language.as_deref())
             .bind::<Nullable<Bool>, _>($selection.outdated)
             .bind::<Nullable<Text>, _>(text)
-            .bind::<Nullable<Text>, _>($selection.search.as_deref().map($crate::search::fold_typed))
+            .bind::<Array<Text>, _>($crate::search::words::words_of($selection.search.as_deref()))
             .bind::<Nullable<SqlUuid>, _>(first)
             .bind::<Nullable<SqlUuid>, _>(last)
     }};

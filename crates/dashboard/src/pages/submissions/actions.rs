@@ -1,7 +1,11 @@
 //! The commands for the selected rows and for all matching submissions, and the form that creates a submission.
 
+use judge_relay_protocol::submission::State;
+use judge_relay_store::names::NameKind;
+use judge_relay_store::reports::SubmissionRow;
 use maud::{Markup, html};
 
+use crate::chooser;
 use crate::context::PageContext;
 use crate::labels::Label as L;
 use crate::pages::rejudge_form;
@@ -23,8 +27,14 @@ const CONDITIONS: [(&str, &str); 13] = [
     ("outdated", "selection.outdated"),
 ];
 
-/// The commands. Those for selected rows appear once a row is selected.
-pub(super) fn bulk(context: &PageContext, lanes: &[String], search: Option<&str>) -> Markup {
+/// The commands. Those for selected rows appear once a row is selected. `is_whole`: the list has no other page.
+pub(super) fn bulk(
+    context: &PageContext,
+    lanes: &[String],
+    search: Option<&str>,
+    rows: &[SubmissionRow],
+    is_whole: bool,
+) -> Markup {
     let given: Vec<(&str, &str)> = CONDITIONS
         .iter()
         .map(|(name, field)| (*field, context.given(name)))
@@ -32,16 +42,18 @@ pub(super) fn bulk(context: &PageContext, lanes: &[String], search: Option<&str>
         .filter(|(_, value)| !value.is_empty())
         .collect();
     html! {
-        section.sheet.bulk.for-selected { h2 { (context.label(L::SelectedRows)) } (commands(context, lanes, None)) }
+        section.sheet.bulk.for-selected { h2 { (context.label(L::SelectedRows)) } (commands(context, lanes, None, Some(rows))) }
         // Without a condition, they would affect everything.
         @if !given.is_empty() {
-            section.sheet.bulk { h2 { (context.label(L::AllMatchingRows)) } (commands(context, lanes, Some(&given))) }
+            section.sheet.bulk { h2 { (context.label(L::AllMatchingRows)) } (commands(context, lanes, Some(&given), is_whole.then_some(rows))) }
         }
     }
 }
 
-fn commands(context: &PageContext, lanes: &[String], given: Given<'_>) -> Markup {
+/// If all `rows` that a command could affect are known, it is offered only if it can change one of them.
+fn commands(context: &PageContext, lanes: &[String], given: Given<'_>, rows: Option<&[SubmissionRow]>) -> Markup {
     let state = context.given("state");
+    let has = |wanted: fn(&SubmissionRow) -> bool| rows.is_none_or(|rows| rows.iter().any(wanted));
     let label = |chosen, matching| if given.is_some() { matching } else { chosen };
     let one = |verb, [chosen, matching, confirm, asks]: [L; 4], looks| {
         command(context, verb, given, [label(chosen, matching), confirm, asks], looks)
@@ -54,16 +66,16 @@ fn commands(context: &PageContext, lanes: &[String], given: Given<'_>) -> Markup
     html! {
         (rejudge_form::batch_form(context, given.is_none(), &rejudge))
         div.bar {
-            @if matches!(state, "" | "open" | "parked") {
+            @if matches!(state, "" | "open" | "parked") && has(|row| row.state == State::Parked) {
                 (one("redrive", [L::RedriveChosen, L::RedriveMatching, L::RedriveMany, L::RedriveAsks], "plain"))
             }
-            @if !matches!(state, "judged" | "cancelled" | "excluded") {
+            @if !matches!(state, "judged" | "cancelled" | "excluded") && has(|row| !row.state.is_any_of(&[State::Judged, State::Cancelled])) {
                 (one("cancel", [L::CancelChosen, L::CancelMatching, L::CancelMany, L::CancelManyAsks], "danger"))
             }
-            @if matches!(state, "" | "judged") {
+            @if matches!(state, "" | "judged") && has(|row| row.state == State::Judged && row.excluded_at.is_none()) {
                 (one("exclude", [L::ExcludeChosen, L::ExcludeMatching, L::ExcludeMany, L::ExcludeAsks], "danger with-reason"))
             }
-            @if matches!(state, "" | "excluded") {
+            @if matches!(state, "" | "excluded") && has(|row| row.excluded_at.is_some()) {
                 (one("include", [L::IncludeChosen, L::IncludeMatching, L::IncludeMany, L::IncludeAsks], "plain"))
             }
         }
@@ -93,8 +105,8 @@ pub(super) fn submit(context: &PageContext, lanes: &[String]) -> Markup {
             summary { (context.label(L::SubmitOne)) }
             form.act.stack data-url=(context.api("submissions")) data-then=(context.to("submissions/")) {
                 div.grid {
-                    label { span { (context.label(L::Problem)) } input name="problem_id" required maxlength="128" autocomplete="off"; }
-                    label { span { (context.label(L::User)) } input name="user_id" required maxlength="128" autocomplete="off"; }
+                    (chooser::new_or_known(context, "problem_id", NameKind::Problem))
+                    (chooser::new_or_known(context, "user_id", NameKind::User))
                     label { span { (context.label(L::ExternalId)) } input name="external_id" maxlength="128" autocomplete="off"; }
                     label { span { (context.label(L::Lane)) } select name="lane" translate="no" {
                         option value="" { "–" }

@@ -9,6 +9,7 @@ use judge_relay_store::search::{Search, choices};
 use judge_relay_store::selection::{Count, EXCLUDED, Group, Selection};
 use maud::{Markup, Render, html};
 
+use crate::chooser;
 use crate::context::PageContext;
 use crate::labels::Label as L;
 use crate::pages::rejudge_form::{version_choice, version_label};
@@ -46,7 +47,7 @@ pub(super) async fn form(context: &PageContext, lanes: &[String], text: Option<&
             div.search-fields {
                 label {
                     span { (context.label(L::SearchSubmissions)) }
-                    input type="search" name="q" value=[text] maxlength="128" autocomplete="off" placeholder=(context.label(L::SearchHint));
+                    input type="search" name="q" value=[text] maxlength="128" autocomplete="off" placeholder=(context.label(L::SearchWordsHint));
                 }
                 (choice(context, "language", L::ProgramLanguage, &languages))
                 (time_input(context, "from", L::SubmittedFrom))
@@ -55,10 +56,11 @@ pub(super) async fn form(context: &PageContext, lanes: &[String], text: Option<&
             }
             details {
                 summary { (context.label(L::ExactFilters)) }
-                div.grid { @for (filter, label, _) in EXACT {
-                    @match filter {
-                        "lane" => (choice(context, filter, label, &lanes)),
-                        "outdated" => (version_choice(context, filter)),
+                div.grid { @for (filter, label, kind) in EXACT {
+                    @match (filter, kind) {
+                        (_, Some(kind)) => (chooser::field(context, filter, kind)),
+                        ("lane", _) => (choice(context, filter, label, &lanes)),
+                        ("outdated", _) => (version_choice(context, filter)),
                         _ => (condition(context, filter, label)),
                     }
                 } }

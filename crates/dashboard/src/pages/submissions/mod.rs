@@ -19,6 +19,7 @@ use uuid::{Builder, Uuid};
 
 use super::submission_parts::{case_strip, external_link, name_link};
 use crate::context::PageContext;
+use crate::csv::{self, Sheet, maybe};
 use crate::labels::Label as L;
 use crate::layout::Page;
 use crate::parts::{badge, empty, pager, span, time, verbatim};
@@ -30,14 +31,19 @@ const NEW_FOR: TimeDelta = TimeDelta::hours(1);
 /// An unfinished submission stands out once it has not changed for this long.
 const SLOW_AFTER: TimeDelta = TimeDelta::minutes(2);
 
+fn requested(context: &PageContext, lanes: &[String]) -> Result<Asked, ApiError> {
+    let query = Query::parse(&context.query_text).without(NEWER_THAN);
+    let mut asked = Asked::of(&query, lanes).map_err(ApiError::Invalid)?;
+    // Here `q` is the wide search, which the API calls `search`.
+    asked.terms.text = asked.text.take().or(asked.terms.text);
+    Ok(asked)
+}
+
 /// Renders the page.
 pub(super) async fn page(context: &PageContext) -> Result<Page, ApiError> {
     let (api, title) = (&context.api, context.label(L::Submissions));
     let lanes = api.lane_names().await?;
-    let mut asked =
-        Asked::of(&Query::parse(&context.query_text).without(NEWER_THAN), &lanes).map_err(ApiError::Invalid)?;
-    // Here `q` is the wide search, which the API calls `search`.
-    asked.terms.text = asked.text.or(asked.terms.text);
+    let asked = requested(context, &lanes)?;
     let mut parameters = Parameters::lenient(&context.query);
     let newer_than = parameters.uuid(NEWER_THAN);
     parameters.checked(()).map_err(ApiError::Invalid)?;
@@ -55,7 +61,7 @@ pub(super) async fn page(context: &PageContext) -> Result<Page, ApiError> {
     let form = filters::form(context, &lanes, asked.terms.text.as_deref()).await?;
     let counts = filters::counts(context, &search, &asked.selection).await?;
     let body = html! {
-        div.lead { h1 { (title) } @if asked.before.is_none() { (announcement(context, ids.first().copied())) } }
+        div.lead { h1 { (title) } @if asked.before.is_none() { (announcement(context, ids.first().copied())) } @if !rows.is_empty() { (csv::link(context)) } }
         (form)
         section.sheet.bare {
             (counts)
@@ -64,10 +70,52 @@ pub(super) async fn page(context: &PageContext) -> Result<Page, ApiError> {
             @if is_cut_short { (empty(context, L::SearchContinues)) } @else if rows.is_empty() { (empty(context, L::NothingFound)) }
             (pager(context, next.as_deref()))
         }
-        @if context.may_operate() && !rows.is_empty() { (actions::bulk(context, &lanes, asked.terms.text.as_deref())) }
+        @if context.may_operate() && !rows.is_empty() { (actions::bulk(context, &lanes, asked.terms.text.as_deref(), &rows, asked.before.is_none() && next.is_none())) }
         @if context.may_operate() { (actions::submit(context, &lanes)) }
     };
     Ok(Page::still(title, body))
+}
+
+/// One page of the download.
+pub(super) async fn sheet(context: &PageContext) -> Result<Sheet, ApiError> {
+    const INDEXING: &str =
+        "the search index is catching up, so the search would miss submissions; try again, or use other conditions";
+    let api = &context.api;
+    let asked = requested(context, &api.lane_names().await?)?;
+    let search = api.store(Search::start(&api.pool, &context.caller.tenant, &asked.terms, patience(api))).await?;
+    // A file cannot say that it is incomplete.
+    if search.is_indexing {
+        return Err(ApiError::NotNow(INDEXING.into()));
+    }
+    let page = api.store(search.page(&asked.selection, asked.before, asked.limit, patience(api))).await?;
+    let ids: Vec<Uuid> = page.rows.iter().map(|row| row.id).collect();
+    let outlines = api.store(programs::outlines(&api.pool, &ids)).await?;
+    let columns = "id external_id user_id user_name problem_id problem_name contest_id contest_name course_id language lane state \
+                   verdict time_max_ms memory_max_bytes created_at judged_at excluded_at";
+    let cells = |row: SubmissionRow| {
+        vec![
+            row.id.to_string(),
+            maybe(row.external_id),
+            row.user_id,
+            maybe(row.user_name),
+            row.problem_id,
+            maybe(row.problem_name),
+            maybe(row.contest_id),
+            maybe(row.contest_name),
+            maybe(row.course_id),
+            maybe(outlines.get(&row.id).and_then(|outline| outline.language.as_ref())),
+            row.lane,
+            row.state.to_string(),
+            maybe(row.verdict),
+            maybe(row.time_max_ms),
+            maybe(row.memory_max_bytes),
+            csv::time(context, row.created_at),
+            csv::time(context, row.judged_at),
+            csv::time(context, row.excluded_at),
+        ]
+    };
+    let (next, rows) = (page.next.map(cursor_of), page.rows.into_iter().map(cells).collect());
+    Ok(Sheet { name: "submissions", columns: columns.split(' ').collect(), rows, next })
 }
 
 /// The place where the script says "12 new".

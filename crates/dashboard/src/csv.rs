@@ -1,0 +1,121 @@
+//! Downloads a list as CSV: its page with `format=csv`. The rows are read and sent a page at a time, so any number fits.
+
+use actix_web::http::header::{CONTENT_DISPOSITION, CONTENT_TYPE};
+use actix_web::web::Bytes;
+use actix_web::{HttpRequest, HttpResponse, web};
+use chrono::{DateTime, SecondsFormat, Utc};
+use futures_util::{StreamExt, TryStreamExt, stream};
+use judge_relay_api::Api;
+use judge_relay_api::error::ApiError;
+use judge_relay_api::query::Query;
+use maud::{Markup, html};
+use url::form_urlencoded::{Serializer, parse};
+
+use crate::context::PageContext;
+use crate::labels::Label as L;
+use crate::pages;
+
+/// The largest page that lists allow.
+const PAGE_SIZE: &str = "200";
+/// Without it, Excel does not read the file as UTF-8.
+const BYTE_ORDER_MARK: &str = "\u{feff}";
+/// What starts a formula in a spreadsheet.
+const FORMULA_SIGNS: &str = "=+-@＝＋－＠";
+
+/// One page of a list: the one that the parameters `after` and `limit` name.
+pub(crate) struct Sheet {
+    /// The file's name without `.csv`.
+    pub(crate) name: &'static str,
+    /// The names of the fields in the API.
+    pub(crate) columns: Vec<&'static str>,
+    pub(crate) rows: Vec<Vec<String>>,
+    /// The value of `after` for the next page.
+    pub(crate) next: Option<String>,
+}
+
+/// The link that downloads all pages of this list, with its filters.
+pub(crate) fn link(context: &PageContext) -> Markup {
+    html! { a.csv href=(context.with(&[("format", "csv"), ("after", "")])) { (context.label(L::DownloadCsv)) } }
+}
+
+/// A cell that may be empty.
+pub(crate) fn maybe(value: Option<impl ToString>) -> String {
+    value.map(|value| value.to_string()).unwrap_or_default()
+}
+
+/// A cell with a time in the reader's zone.
+pub(crate) fn time(context: &PageContext, at: impl Into<Option<DateTime<Utc>>>) -> String {
+    maybe(at.into().map(|at| context.preferences.local(at).to_rfc3339_opts(SecondsFormat::Millis, true)))
+}
+
+/// Whether a request asks for the download.
+pub(crate) fn is_requested(request: &HttpRequest) -> bool {
+    matches!(Query::parse(request.query_string()).single("format"), Ok(Some("csv")))
+}
+
+/// Errors: those of the first page. A later one breaks the connection, so that no browser keeps a partial file.
+pub(crate) async fn download(
+    api: &web::Data<Api>,
+    request: &HttpRequest,
+    page: &str,
+) -> Result<HttpResponse, ApiError> {
+    let mut context = PageContext::open(api, request, page).await?;
+    let first = sheet_after(&mut context, None).await?;
+    let head = format!("{BYTE_ORDER_MARK}{}{}", line(&first.columns), lines(&first));
+    let rest = stream::try_unfold((context, first.next), |(mut context, next)| async move {
+        let Some(after) = next else { return Ok::<_, ApiError>(None) };
+        let sheet = sheet_after(&mut context, Some(&after)).await?;
+        Ok(Some((Bytes::from(lines(&sheet)), (context, sheet.next))))
+    });
+    let rest = rest.map_err(|error| std::io::Error::other(format!("a download was cut short: {error}")));
+    Ok(HttpResponse::Ok()
+        .insert_header((CONTENT_TYPE, "text/csv; charset=utf-8"))
+        .insert_header((CONTENT_DISPOSITION, format!("attachment; filename=\"{}.csv\"", first.name)))
+        .streaming(stream::iter([Ok(Bytes::from(head))]).chain(rest)))
+}
+
+async fn sheet_after(context: &mut PageContext, after: Option<&str>) -> Result<Sheet, ApiError> {
+    let is_filter = |name: &str| !matches!(name, "format" | "limit" | "after");
+    context.query_text = Serializer::new(String::new())
+        .extend_pairs(parse(context.query_text.as_bytes()).filter(|(name, _)| is_filter(name)))
+        .append_pair("limit", PAGE_SIZE)
+        .extend_pairs(after.map(|after| ("after", after)))
+        .finish();
+    context.query = Query::parse(&context.query_text);
+    pages::sheet(context).await
+}
+
+fn lines(sheet: &Sheet) -> String {
+    sheet.rows.iter().map(|row| line(row)).collect()
+}
+
+fn line(cells: &[impl AsRef<str>]) -> String {
+    cells.iter().map(|text| cell(text.as_ref())).collect::<Vec<_>>().join(",") + "\r\n"
+}
+
+/// Quotes a text, and puts an apostrophe before what a spreadsheet would run. That includes the text after a semicolon, a
+/// tab or a line break, where a spreadsheet with another separator begins a cell.
+fn cell(text: &str) -> String {
+    let mut safe = String::new();
+    for part in text.split_inclusive([';', '\t', '\r', '\n']) {
+        let start = part.trim_start_matches(|character: char| character.is_whitespace() || character == '"');
+        if start.starts_with(|character: char| FORMULA_SIGNS.contains(character)) {
+            safe.push('\'');
+        }
+        safe.push_str(part);
+    }
+    format!("\"{}\"", safe.replace('"', "\"\""))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn no_text_becomes_a_formula_or_another_cell() {
+        assert_eq!(line(&["a,\"b\"\n", "", "x-1"]), "\"a,\"\"b\"\"\n\",\"\",\"x-1\"\r\n");
+        for (text, safe) in [("=1", "'=1"), (" +1", "' +1"), ("\t@a", "\t'@a"), ("a;-1", "a;'-1"), ("＝1", "'＝1")] {
+            assert_eq!(cell(text), format!("\"{safe}\""));
+        }
+    }
+}

@@ -1,0 +1,19 @@
+//! Labels that the lists share, and those of parked submissions and the audit log.
+
+labels! {
+    DownloadCsv "Download as CSV" "下载 CSV"
+    SearchWordsHint "Parts of names or ids, in any order" "名称或编号的一部分，顺序不限"
+    IdOrPartOfName "Id or part of a name" "编号或名称的一部分"
+    WhichIsMeant "Which one does “{}” mean?" "“{}”指的是哪一个？"
+    UseAsId "Use my text as the id" "将输入的内容作为编号"
+
+    // Parked work.
+    RedriveThese "Redrive {}" "重新投递 {} 项"
+    DismissThese "Dismiss {}" "关闭 {} 项"
+    GroupsNeedNoFilter "To act on a whole cause, remove the search and the filters by problem and time. Or select rows below." "要处理整个起因，请去掉搜索词以及题目和时间条件，或在下方勾选。"
+
+    // The audit log.
+    SearchAuditWords "Person, action, reason, user, problem or id" "操作者、操作、原因、用户、题目或编号"
+    AffectedSubmissions "Submissions: {}" "提交：{} 个"
+    AffectedFirst "The first {} of {} submissions" "前 {} 个提交，共 {} 个"
+}

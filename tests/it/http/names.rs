@@ -1,0 +1,114 @@
+//! Submissions by the names that people know: in parked work, the audit log, the fields that choose, and CSV downloads.
+
+use serde_json::{Value, json};
+
+use super::operators::{OPERATOR, scene};
+use super::{CLIENT, Scene, token_row};
+use crate::harness::database::rows;
+use crate::harness::socket::session_of;
+
+/// Parks `run-1` of Łukasz Øre, `run-2` of a user whose name is a formula, and `run-3`, on which another actor gave up.
+async fn with_three_parked() -> (Scene, [String; 3]) {
+    let scene = scene().await;
+    let ids = [scene.parked("1").await, scene.parked("2").await, scene.parked("3").await];
+    let named = format!(
+        "update submissions set external_id = 'run-' || idempotency_key, user_id = 'u' || idempotency_key;
+         select note_names('{{judge,judge,judge}}', '{{user,user,problem}}', '{{u1,u2,p}}', array['Łukasz Øre', '=1+\"1\"', 'Two Sums']);
+         update dead_letters set boundary = 'PelReaper' where submission_id = '{}'",
+        ids[2]
+    );
+    rows(&scene.database().await, &named).await;
+    (scene, ids)
+}
+
+async fn each(scene: &Scene, path: &str, field: &str) -> Vec<Value> {
+    let answer = scene.get(path, OPERATOR).await;
+    assert_eq!(answer.status, 200, "{answer:?}");
+    answer.json()["items"].as_array().unwrap().iter().map(|item| item[field].clone()).collect()
+}
+
+/// The records of a download, with the header first.
+async fn download(scene: &Scene, token: &str, page: &str) -> Vec<csv::StringRecord> {
+    let answer = scene.page(&session_of(token), page).await;
+    assert_eq!((answer.status, answer.header("content-type")), (200, Some("text/csv; charset=utf-8")), "{answer:?}");
+    let text = answer.text.strip_prefix('\u{feff}').unwrap();
+    csv::ReaderBuilder::new().has_headers(false).from_reader(text.as_bytes()).records().map(Result::unwrap).collect()
+}
+
+#[actix::test]
+async fn parked_work_is_found_by_names_and_a_group_is_redriven_alone() {
+    let (scene, ids) = with_three_parked().await;
+    for (search, expected) in
+        [("sums+ore", &ids[..1]), ("RUN-2", &ids[1..2]), (&ids[2][24..], &ids[2..]), ("ore+run-2", &[])]
+    {
+        let found = each(&scene, &format!("/v1/admin/dead-letters?search={search}"), "submission_id").await;
+        assert_eq!(json!(found), json!(expected), "{search}");
+    }
+    assert_eq!(each(&scene, "/v1/admin/dead-letter-groups", "redrivable").await, [2, 1]);
+    assert_eq!(each(&scene, "/v1/admin/dead-letter-groups?search=lukasz", "dismissable").await, [0]);
+
+    let path = "/v1/admin/dead-letters:redrive";
+    let done = scene.act(OPERATOR, path, &json!({"cause_class": "refused_400", "boundary": "PelReaper"})).await.json();
+    let item = &done["items"][0];
+    assert_eq!(json!([done["matched"], item["external_id"], item["problem_name"]]), json!([1, "run-3", "Two Sums"]));
+    assert_eq!(scene.one("select count(*)::text from submissions where state = 'parked'").await, "2");
+    let both = json!({"ids": [item["dead_letter_id"]], "boundary": "PelReaper"});
+    assert_eq!(scene.act(OPERATOR, path, &both).await.paths(), ["$.boundary"]);
+}
+
+#[actix::test]
+async fn the_audit_log_is_searched_by_the_submissions_of_single_and_bulk_actions() {
+    let (scene, ids) = with_three_parked().await;
+    scene.act(OPERATOR, &format!("/v1/admin/submissions/{}:cancel", ids[2]), &Value::Null).await;
+    scene.act(OPERATOR, "/v1/admin/dead-letters:redrive", &json!({"cause_class": "refused_400"})).await;
+    for (search, expected) in [
+        ("run-3", "submission.cancel"),
+        ("lukasz+redrive", "dead_letters.redrive"),
+        ("sums", "dead_letters.redrive submission.cancel"),
+        ("lukasz+cancel", ""),
+        ("lukasz+run-2", ""),
+    ] {
+        let found = each(&scene, &format!("/v1/admin/audit?search={search}"), "action").await;
+        assert_eq!(found, expected.split_whitespace().collect::<Vec<_>>(), "{search}");
+    }
+    let records = download(&scene, OPERATOR, "audit?q=run-3&format=csv").await;
+    assert_eq!((records.len(), &records[0][8], &records[1][8]), (2, "external_id", "run-3"));
+}
+
+#[actix::test]
+async fn a_field_offers_the_tenants_ids_by_words_of_their_names() {
+    let (scene, _) = with_three_parked().await;
+    token_row(&scene.pool, "stranger", "other", "viewer").await.unwrap();
+    for (token, query, expected) in [
+        (OPERATOR, "kind=problem&q=sum+tw", json!([{"id": "p", "name": "Two Sums"}])),
+        (OPERATOR, "kind=problem&q=", json!([{"id": "p", "name": "Two Sums"}])),
+        (OPERATOR, "kind=user&q=u3", json!([{"id": "u3", "name": null}])),
+        (OPERATOR, "kind=user&q=sums", json!([])),
+        ("stranger", "kind=problem&q=sum", json!([])),
+    ] {
+        assert_eq!(scene.page(&session_of(token), &format!("choices?{query}")).await.json(), expected, "{query}");
+    }
+}
+
+#[actix::test]
+async fn a_download_has_every_matching_row_and_no_formula() {
+    let (scene, _) = with_three_parked().await;
+    let more = "insert into submissions (id, tenant, idempotency_key, body_hash, user_id, problem_id, lane)
+                select lpad(n::text, 32, '0')::uuid, 'judge', 'more' || n, sha256(''), 'u2', 'p', 'default' from generate_series(1, 450) n";
+    rows(&scene.database().await, more).await;
+    let records = download(&scene, OPERATOR, "submissions?user_id=u2&limit=5&format=csv").await;
+    let ids: std::collections::HashSet<&str> = records[1..].iter().map(|record| &record[0]).collect();
+    assert_eq!((records.len(), ids.len(), &records[0][3], &records[1][3]), (452, 451, "user_name", "'=1+\"1\""));
+
+    token_row(&scene.pool, "viewer", "judge", "viewer").await.unwrap();
+    let records = download(&scene, "viewer", "dead-letters?search=ore&format=csv").await;
+    assert_eq!(
+        (records.len(), &records[1][4], &records[1][11]),
+        (2, "the controller refused the request", "Łukasz Øre")
+    );
+    for (token, page, status) in
+        [(CLIENT, "audit?", 403), (OPERATOR, "lanes?", 404), (OPERATOR, "submissions?state=x&", 422)]
+    {
+        assert_eq!(scene.page(&session_of(token), &format!("{page}format=csv")).await.status, status, "{page}");
+    }
+}
