@@ -118,12 +118,16 @@ impl OutboxPoller {
         let rooms = self.rooms(&heads).await;
         let rows = self.claim(&mut heads, rooms.as_deref().unwrap_or_default()).await?;
         let has_more = rows.len() >= batch || heads.may_hide_due_rows();
+        let is_alone = rows.len() == 1 && heads.len() == 1;
         self.heads.set(heads);
         let has_rows = !rows.is_empty();
         let progress = if has_rows && self.publish(rows, claimed_at).await? == 0 {
             Progress::Little(FRUITLESS)
         } else if has_more {
             Progress::More
+        } else if is_alone {
+            // Nothing else waits, so a pause would only delay the next row.
+            Progress::Idle
         } else if has_rows {
             // A small batch costs the stores nearly as much as a large one.
             Progress::Little(claimed_at.elapsed().min(GATHER_MAX))

@@ -4,6 +4,7 @@ use judge_relay::actors::delivery::stream_publisher::publish;
 use judge_relay::actors::{Engine, PublishBatch, PublishReport};
 use judge_relay_protocol::outgoing::EVENTS;
 use judge_relay_store::outbox::{self};
+use judge_relay_supervision::Progress;
 use tokio::time::Instant;
 
 use crate::harness::engine::{Options, Relay, on_relay, on_relay_with_outages, with_source};
@@ -37,6 +38,19 @@ fn a_pass_leases_what_is_due_and_publishes_it_and_the_next_one_finds_nothing() {
         assert_eq!(relay.database.row(rows).await, "3 0 3 1");
         relay.publish().await;
         assert_eq!(lengths(relay).await, [1, 1, 1], "nothing is published twice");
+    });
+}
+
+#[test]
+fn the_poller_pauses_after_a_small_batch_but_not_after_a_lone_row() {
+    on_relay(Options::default(), async |relay| {
+        submit_to(relay, "default", "user").await;
+        assert_eq!(relay.process.poller.publish_due().await.unwrap(), Progress::Idle);
+        assert_eq!(lengths(relay).await, [0, 1, 0]);
+        for user in ["one", "another"] {
+            submit_to(relay, "default", user).await;
+        }
+        assert!(matches!(relay.process.poller.publish_due().await.unwrap(), Progress::Little(_)));
     });
 }
 

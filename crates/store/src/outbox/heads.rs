@@ -80,9 +80,14 @@ impl Heads {
         *self = other;
     }
 
+    /// The rows of all heads, except those of paused lanes.
+    pub fn len(&self) -> usize {
+        self.all.iter().filter(|head| head.weight > 0).map(|head| head.ids.len()).sum()
+    }
+
     /// Nothing is unpublished, except in paused lanes.
     pub fn is_empty(&self) -> bool {
-        self.all.iter().all(|head| head.weight == 0 || head.ids.is_empty())
+        self.len() == 0
     }
 
     /// The heads of the lanes that are not paused.
