@@ -42,7 +42,7 @@ Examples:
   judge-relay bench --all --json > before.json            everything; then, with another build:
   judge-relay bench --all --compare before.json
   judge-relay bench backlog --pending 20000 --finished 200000
-  judge-relay bench --all --curves --page docs/performance.md
+  judge-relay bench --all --curves --page measured.md
 
 For meaningful figures, use a release build on an otherwise idle machine.
 Exit codes: 0 measured, 1 something was lost, duplicated or stalled, or a file cannot be used.";
@@ -99,7 +99,8 @@ pub(super) struct Arguments {
     /// Print one JSON object instead of the table.
     #[arg(long)]
     json: bool,
-    /// Update the tables and charts between the markers of a page such as docs/performance.md.
+    /// Update the tables and charts of a Markdown page. Each goes between `<!-- measured: NAME -->` and `<!-- end: NAME -->`,
+    /// where NAME is `figures`, `capacity` or a curve.
     #[arg(long, value_name = "FILE")]
     page: Option<PathBuf>,
 }
