@@ -42,7 +42,7 @@ fn a_hanging_submission_is_found_from_a_users_name_in_three_clicks() {
         browser.write("main [name=q]", "EMILEzo\n").await;
         until_rows(dashboard, "3").await;
         browser.press("tr[data-key] a.code").await;
-        browser.until_it_says("The controller calls back with the result").await;
+        browser.until_it_says("The controller sends the result.").await;
         browser.until_it_says("Émile Zola").await;
         assert_eq!(browser.clicks(), 3);
         dashboard.check("task-hanging-submission").await;
@@ -86,6 +86,7 @@ fn a_problem_is_rejudged_compared_and_applied_but_for_one_in_seven_clicks() {
         browser.press("form.act button").await;
         browser.until_it_says("3 match. They are judged again for comparison.").await;
         browser.press("dialog button[value=yes]").await;
+        browser.until_it_says("An operator applies the new verdicts or discards them.").await;
         browser.press("tr:has(a[title^='Émile']) [data-applies]").await;
         let row =
             browser.run("return document.querySelector('tr[data-key]').innerText.trim().replace(/\\s+/g, ' ')").await;
@@ -108,9 +109,13 @@ fn a_problem_is_rejudged_compared_and_applied_but_for_one_in_seven_clicks() {
         dashboard.go("rejudges").await;
         browser.write("[name='selection.problem_id']", "800").await;
         browser.press("form.act summary").await;
-        browser.write("[name=patch]", r#"{"limits": {"user": {"runtime": {"cpuTime": 2000}}}"#).await;
-        browser.until("document.querySelector('[name=patch]').validationMessage.startsWith('This is not JSON')").await;
-        browser.write("[name=patch]", "}").await;
+        browser.press("[data-group=tests] summary").await;
+        browser.write("[name='patch.test']", "{").await;
+        let message = "document.querySelector(\"[name='patch.test']\").validationMessage";
+        browser.until(&format!("{message}.startsWith('This is not JSON')")).await;
+        // Backspace.
+        browser.write("[name='patch.test']", "\u{e003}").await;
+        browser.write("[name='patch.limits.user.runtime.cpuTime']", "2000").await;
         browser.press("form.act button").await;
         browser.until_it_says("The patch is valid for all 3 requests").await;
     });
@@ -131,7 +136,7 @@ fn the_box_in_the_header_covers_all_pages_and_the_confirmation_lists_what_is_app
         browser.write("[name='selection.problem_id']", "800").await;
         browser.press("form.act button").await;
         browser.press("dialog button[value=yes]").await;
-        browser.until("document.querySelector('[data-applies]')").await;
+        browser.until_it_says("An operator applies the new verdicts or discards them.").await;
         let batch = format!("rejudges/{}", rows(&database, "select id from rejudge_batches").await[0]);
         submit(dashboard, 6, 0, 0, ACCEPTED).await;
         let confirmation_lists = async |expected: &str| {
