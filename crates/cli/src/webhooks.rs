@@ -5,9 +5,10 @@ use std::time::{Duration, Instant};
 
 use chrono::{DateTime, Utc};
 use clap::{Args, Subcommand};
+use judge_relay_base::environment::from_process;
 use judge_relay_base::visible;
 use judge_relay_config as config;
-use judge_relay_operations::fields::parse_id;
+use judge_relay_operations::fields::{parse_id, parse_search};
 use judge_relay_operations::webhooks::{self, NewWebhook, WebhookRepeat, WebhookRotation};
 use judge_relay_operations::{OperationError, Outcome, Session};
 use judge_relay_protocol::webhook::parse_name;
@@ -61,7 +62,7 @@ enum Verb {
     },
     /// Have a running replica send a WebhookTest event, and print the result.
     Test(Name),
-    /// List deliveries, the newest first. With --json, each has its last ten requests.
+    /// List deliveries, the newest first. With --json, each has its last ten requests. --event and --position add the payload.
     Deliveries {
         #[command(flatten)]
         selection: Selection,
@@ -112,6 +113,12 @@ struct Settings {
 struct Selection {
     #[command(flatten)]
     endpoint: Name,
+    /// The one at this position.
+    #[arg(long)]
+    position: Option<i64>,
+    /// Of the submissions that have all these words in their external id, user, problem or contest.
+    #[arg(long, value_name = "WORDS", value_parser = parse_search)]
+    search: Option<String>,
     /// Of this event.
     #[arg(long, value_name = "ID")]
     event: Option<Uuid>,
@@ -140,8 +147,9 @@ impl Settings {
 
 impl Selection {
     fn filter(&self) -> DeliveryFilter {
-        let (aggregate_id, state) = (self.aggregate.clone(), self.state.clone());
-        DeliveryFilter { event_id: self.event, aggregate_id, state, from: self.from, to: self.to }
+        let (search, aggregate_id, state) = (self.search.clone(), self.aggregate.clone(), self.state.clone());
+        let Selection { position, event: event_id, from, to, .. } = *self;
+        DeliveryFilter { position, event_id, search, aggregate_id, state, from, to }
     }
 }
 
@@ -152,8 +160,7 @@ pub(super) fn webhooks(Arguments { operation, verb }: &Arguments) -> ExitCode {
 }
 
 async fn run(session: Session<'_>, verb: &Verb) -> Outcome<CommandOutput> {
-    let policy =
-        || config::webhook_addresses(&judge_relay_base::environment::from_process).map_err(OperationError::NotNow);
+    let policy = || config::webhook_addresses(&from_process).map_err(OperationError::NotNow);
     Ok(match verb {
         Verb::List => list(&endpoints::list(session.pool, Some(session.tenant)).await?),
         Verb::Show(Name { name }) => show(&webhooks::find(session, name).await?),
@@ -176,9 +183,11 @@ async fn run(session: Session<'_>, verb: &Verb) -> Outcome<CommandOutput> {
             show(&webhooks::rotate(session, &endpoint.name, rotation.into()).await?)
         }
         Verb::Test(Name { name }) => test(session, name).await?,
-        Verb::Deliveries { selection, before, limit } => list_deliveries(
-            &webhooks::deliveries(session, &selection.endpoint.name, &selection.filter(), *before, *limit).await?,
-        ),
+        Verb::Deliveries { selection, before, limit } => {
+            let events = config::events_config(&from_process).map_err(OperationError::NotNow)?;
+            let (name, filter) = (&selection.endpoint.name, selection.filter());
+            list_deliveries(&webhooks::deliveries(session, name, &filter, *before, *limit, events.details_bytes).await?)
+        }
         Verb::Repeat { selection, dry_run } => repeat(session, selection, *dry_run).await?,
     })
 }
@@ -206,11 +215,13 @@ async fn repeat(session: Session<'_>, selection: &Selection, dry_run: bool) -> O
         total = RepeatedDeliveries { count: total.count + batch.count, next: batch.next };
     }
     let text = format!("Deliveries that {} be sent again: {}", if dry_run { "would" } else { "will" }, total.count);
-    Ok(CommandOutput::of(&total, text, total.count > 0 || selection.event.is_none()))
+    Ok(CommandOutput::of(&total, text, total.count > 0 || (selection.event.is_none() && selection.position.is_none())))
 }
 
 fn describe(attempt: &WebhookAttempt) -> String {
-    format!("{} ({} ms, {})", attempt.summary(), attempt.duration_ms, time(attempt.at))
+    let answer =
+        attempt.answer.as_deref().map(|answer| format!(": {}", visible::line(answer.trim()))).unwrap_or_default();
+    format!("{} ({} ms, {}){answer}", attempt.summary(), attempt.duration_ms, time(attempt.at))
 }
 
 fn list(endpoints: &[WebhookEndpoint]) -> CommandOutput {
@@ -267,9 +278,9 @@ fn list_deliveries(deliveries: &[WebhookDelivery]) -> CommandOutput {
         ]
     };
     let rows: Vec<_> = deliveries.iter().map(row).collect();
-    CommandOutput::of(
-        &deliveries,
-        table(&["position", "event", "type", "state", "requests", "last request"], &rows),
-        true,
-    )
+    let mut text = table(&["position", "event", "type", "state", "requests", "last request"], &rows);
+    if let Some(payload) = deliveries.first().and_then(|one| one.payload.as_ref()) {
+        text = format!("{text}\nPayload: {}", visible::line(payload.0.get()));
+    }
+    CommandOutput::of(&deliveries, text, true)
 }

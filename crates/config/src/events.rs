@@ -1,6 +1,6 @@
 //! The settings of the event log and its readers.
 
-use super::read::Reader;
+use super::read::{Environment, Reader};
 
 /// How events are kept and delivered.
 #[derive(Clone, Copy, Debug)]
@@ -17,6 +17,13 @@ impl Default for EventsConfig {
     fn default() -> Self {
         read(&mut Reader::new(&|_: &str| None))
     }
+}
+
+/// These settings alone, for the command line.
+pub fn events_config(environment: &dyn Environment) -> Result<EventsConfig, String> {
+    let mut reader = Reader::new(environment);
+    let config = read(&mut reader);
+    reader.problems().pop().map_or(Ok(config), Err)
 }
 
 pub(super) fn read(reader: &mut Reader<'_>) -> EventsConfig {

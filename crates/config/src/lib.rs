@@ -14,7 +14,7 @@ use std::path::PathBuf;
 use std::time::Duration;
 
 pub use access::{AccessConfig, host_of};
-pub use events::EventsConfig;
+pub use events::{EventsConfig, events_config};
 use judge_relay_base::telemetry::logging;
 use judge_relay_protocol::callback_url::CallbackKeys;
 use judge_relay_protocol::controller::limit::Bounds;

@@ -3,6 +3,7 @@
 mod connector;
 
 use std::error::Error;
+use std::net::IpAddr;
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -11,6 +12,7 @@ pub use connector::{NoAddress, Resolver, resolve};
 use http_body_util::Full;
 use hyper_util::client::legacy;
 pub use hyper_util::client::legacy::Error as RequestError;
+use hyper_util::client::legacy::connect::HttpInfo;
 use hyper_util::rt::{TokioExecutor, TokioTimer};
 use judge_relay_protocol::webhook::address::AddressPolicy;
 
@@ -32,6 +34,11 @@ pub fn http_client(
         .pool_timer(TokioTimer::new())
         .pool_idle_timeout(KEEP_ALIVE)
         .build(connector::connector(policy, connect_limit, tls, resolver))
+}
+
+/// The address that an answer came from.
+pub fn peer_of<Body>(answer: &hyper::Response<Body>) -> Option<IpAddr> {
+    answer.extensions().get::<HttpInfo>().map(|info| info.remote_addr().ip())
 }
 
 /// The innermost error; the outer ones only name hyper's steps.

@@ -9,7 +9,11 @@ use judge_relay_store::instances::actors::{ActorSnapshot, InstanceActors};
 use judge_relay_store::outbox_reads::{OutboxPage, WholeOutboxRow};
 use judge_relay_store::quarantine::Quarantined;
 use judge_relay_store::rejudge_batches::BatchRow;
+use judge_relay_store::rejudge_batches::items::Item;
 use judge_relay_store::reports::Journey;
+use judge_relay_store::webhooks::WebhookAttempt;
+use judge_relay_store::webhooks::deliveries::WebhookDelivery;
+use judge_relay_store::webhooks::endpoints::WebhookEndpoint;
 use judge_relay_supervision::{ActorStatus, PassOutcome};
 
 use crate::self_test::Arrival;
@@ -120,6 +124,34 @@ impl Redact for WholeOutboxRow {
 impl Redact for BatchRow {
     fn redact(&mut self, clearance: Clearance) {
         self.failures.iter_mut().for_each(|failure| clearance.tenant_text(Some(&mut failure.message)));
+    }
+}
+
+/// A tenant chooses the URL, so the answers would let it read from the service's network.
+impl Redact for WebhookAttempt {
+    fn redact(&mut self, clearance: Clearance) {
+        if self.answer_is_private && clearance < Clearance::Everything {
+            self.answer = None;
+        }
+    }
+}
+
+impl Redact for WebhookEndpoint {
+    fn redact(&mut self, clearance: Clearance) {
+        self.last_attempt.redact(clearance);
+        self.test_result.redact(clearance);
+    }
+}
+
+impl Redact for WebhookDelivery {
+    fn redact(&mut self, clearance: Clearance) {
+        self.history.redact(clearance);
+    }
+}
+
+impl Redact for Item {
+    fn redact(&mut self, clearance: Clearance) {
+        clearance.tenant_text(self.message.as_mut());
     }
 }
 

@@ -3,13 +3,13 @@
 use judge_relay_protocol::webhook::address::AddressPolicy;
 use judge_relay_protocol::webhook::secrets::{OVERLAP_SECONDS, OVERLAP_SECONDS_MAX};
 use judge_relay_protocol::webhook::{event_types, parse_name};
-use judge_relay_store::event_log;
+use judge_relay_store::event_log::{self, Payload};
 use judge_relay_store::webhooks::deliveries::{self, DeliveryFilter, RepeatedDeliveries, STATES, WebhookDelivery};
 use judge_relay_store::webhooks::endpoints::{self, EndpointChange, Target, WebhookEndpoint, WebhookSettings};
 
 use crate::command::{Command, Field, Input, Nullable, Validation, typed};
-use crate::fields::Fields;
-use crate::{OperationError, Outcome, Session, command, done};
+use crate::fields::{Fields, parse_search};
+use crate::{OperationError, Outcome, Session, command, done, events};
 
 const ENDPOINT: &str = "webhook endpoint";
 
@@ -66,14 +66,16 @@ command! {
 
 /// Unlike other times, the bounds may lie before 1970.
 impl Command for DeliveryFilter {
-    const FIELDS: &[&str] = &["event_id", "aggregate_id", "state", "from", "to"];
+    const FIELDS: &[&str] = &["position", "event_id", "search", "aggregate_id", "state", "from", "to"];
 
     fn from_fields(fields: &mut Fields<'_>) -> Self {
+        let position = typed(fields, "position", "must be a whole number");
+        let search = fields.parsed("search", parse_search);
         let event_id = typed(fields, "event_id", "must be a UUID");
         let (aggregate_id, state) = (fields.text("aggregate_id"), fields.text("state"));
         let [from, to] =
             ["from", "to"].map(|name| typed(fields, name, "must be a time with its offset: 2030-01-31T12:00:00Z"));
-        DeliveryFilter { event_id, aggregate_id, state, from, to }
+        DeliveryFilter { position, event_id, search, aggregate_id, state, from, to }
     }
 }
 
@@ -173,16 +175,26 @@ pub async fn find(session: Session<'_>, name: &str) -> Outcome<WebhookEndpoint> 
     session.store(endpoints::read(session.pool, tenant, name)).await?.ok_or(OperationError::NotFound(ENDPOINT))
 }
 
-/// An endpoint's deliveries before a position, the newest first.
+/// An endpoint's deliveries before a position, the newest first. Those of one event come with their payloads.
 pub async fn deliveries(
     session: Session<'_>,
     name: &str,
     filter: &DeliveryFilter,
     before: Option<i64>,
     limit: i64,
+    details_bytes: usize,
 ) -> Outcome<Vec<WebhookDelivery>> {
     let list = deliveries::list(session.pool, target(session, name)?, filter, before, limit);
-    session.store(list).await?.ok_or(OperationError::NotFound(ENDPOINT))
+    let mut rows = session.store(list).await?.ok_or(OperationError::NotFound(ENDPOINT))?;
+    if filter.position.is_some() || filter.event_id.is_some() {
+        let details_bytes = find(session, name).await?.details.then_some(details_bytes);
+        for row in &mut rows {
+            let logged = session.store(event_log::at(session.pool, &[row.position])).await?;
+            let event = session.store(events::render(session.pool, logged, details_bytes)).await?.pop();
+            row.payload = event.and_then(|event| serde_json::value::to_raw_value(&event).ok()).map(Payload);
+        }
+    }
+    Ok(rows)
 }
 
 fn target<'a>(session: Session<'a>, name: &'a str) -> Outcome<Target<'a>> {

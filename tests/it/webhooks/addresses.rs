@@ -3,7 +3,7 @@
 use std::net::{IpAddr, Ipv4Addr};
 
 use chrono::DateTime;
-use judge_relay_protocol::webhook::address::{AddressPolicy, AddressRefused, parse_ranges};
+use judge_relay_protocol::webhook::address::{AddressPolicy, AddressRefused, is_public, parse_ranges};
 use judge_relay_protocol::webhook::delivery::retry_after;
 use judge_relay_protocol::webhook::parse_url;
 use proptest::prelude::*;
@@ -15,6 +15,17 @@ pub(super) fn policy(allow: &str, deny: &str) -> AddressPolicy {
 
 pub(super) fn addresses(list: &str) -> Vec<IpAddr> {
     list.split_whitespace().map(|address| address.parse().unwrap()).collect()
+}
+
+#[test]
+fn an_address_is_public_only_outside_all_special_ranges() {
+    let internal =
+        "10.0.0.1 100.64.0.1 127.0.0.1 169.254.1.1 168.63.129.16 198.18.0.1 ::1 fd12::1 fec0::1 ::ffff:10.0.0.1
+                    64:ff9b::10.0.0.1 2002:a00:1::";
+    for (list, expected) in [(internal, false), ("11.0.0.1 172.32.0.1 2600::1 ::ffff:11.0.0.1 64:ff9b::11.0.0.1", true)]
+    {
+        addresses(list).into_iter().for_each(|address| assert_eq!(is_public(address), expected, "{address}"));
+    }
 }
 
 #[test]

@@ -3,9 +3,12 @@
 use serde_json::{Value, json};
 
 use crate::harness::database::rows;
-use crate::http::{ADMIN, Answer, Scene};
+use crate::http::{ADMIN, Answer, Scene, token_row};
 
 const URL: &str = "https://judge.example/hook";
+const DELIVERED: &str = "
+    insert into webhook_deliveries (endpoint_id, position, event_id, aggregate_type, aggregate_id, state)
+    select e.id, l.position, l.id, aggregatetype, aggregateid, 'delivered' from webhook_endpoints e, event_log l";
 
 async fn post(scene: &Scene, path: &str, body: Value) -> Answer {
     scene.post(&format!("/v1/admin/webhooks{path}"), ADMIN, "", &body).await
@@ -80,6 +83,58 @@ async fn the_limit_of_an_endpoint_is_set_kept_and_removed() {
 }
 
 #[actix::test]
+async fn only_the_environments_administrator_reads_what_a_private_address_answered() {
+    let scene = Scene::set().await;
+    let database = scene.database().await;
+    post(&scene, "", json!({"name": "h", "url": URL})).await;
+    super::log_events(&database, "judge", "a1").await;
+    rows(&database, DELIVERED).await;
+    token_row(&scene.pool, "an admin's token", "judge", "admin").await.unwrap();
+    for is_private in [true, false] {
+        let attempt = json!({"at": "2030-01-01T00:00:00Z", "duration_ms": 1, "status": 500, "error": "HTTP 500",
+                             "answer": "no such table", "answer_is_private": is_private});
+        let record = format!(
+            "update webhook_endpoints set last_attempt = '{attempt}', test_result = '{attempt}';
+             update webhook_deliveries set history = '[{attempt}]'"
+        );
+        rows(&database, &record).await;
+        let reads = ["", "/h", "/h/deliveries"].map(|path| ("GET", path));
+        let actions = ["/h:disable", "/h:enable", "/h:rotate", "/h:test"].map(|path| ("POST", path));
+        for (method, path) in reads.into_iter().chain(actions).chain([("PATCH", "/h")]) {
+            for token in [ADMIN, "an admin's token"] {
+                let body = match (method, path) {
+                    ("PATCH", _) => r#"{"details": false}"#,
+                    (_, "/h:rotate") => r#"{"overlap_seconds": 0}"#,
+                    _ => "",
+                };
+                let answer = scene.send(method, &format!("/v1/admin/webhooks{path}"), token, &[], body).await;
+                assert!(answer.text.contains("HTTP 500"), "{path}: {answer:?}");
+                assert_eq!(answer.text.contains("no such table"), token == ADMIN || !is_private, "{path}: {answer:?}");
+            }
+        }
+    }
+}
+
+#[actix::test]
+async fn one_delivery_of_a_replayed_event_is_read_with_its_payload_and_repeated_alone() {
+    let scene = Scene::set().await;
+    let database = scene.database().await;
+    post(&scene, "", json!({"name": "h", "url": URL})).await;
+    super::log_events(&database, "judge", "a1 a1").await;
+    rows(&database, DELIVERED).await;
+    rows(&database, "update webhook_deliveries set event_id = (select id from event_log limit 1)").await;
+    let list = async |query: &str| scene.get(&format!("/v1/admin/webhooks/h/deliveries?{query}"), ADMIN).await;
+    let newest = list("").await.json()["items"][0].take();
+    assert_eq!(newest.get("payload"), None);
+    let one = list(&format!("position={}", newest["position"])).await;
+    assert!(one.text.contains("12345678901234567890.10") && one.json()["items"][1].is_null(), "{one:?}");
+    let selection = json!({"event_id": newest["event_id"], "position": newest["position"]});
+    assert_eq!(post(&scene, "/h:repeat", json!({"selection": selection})).await.json()["count"], 1);
+    assert_eq!(list("position=x").await.paths(), ["query position"]);
+    assert_eq!(list("search=a").await.json()["items"], json!([]));
+}
+
+#[actix::test]
 async fn a_time_range_is_listed_and_repeated_in_pages() {
     let scene = Scene::set().await;
     let database = scene.database().await;
@@ -87,9 +142,7 @@ async fn a_time_range_is_listed_and_repeated_in_pages() {
     for names in ["a1", &["b1"; 1_200].join(" "), "c1"] {
         super::log_events(&database, "judge", names).await;
     }
-    let delivered = "insert into webhook_deliveries (endpoint_id, position, event_id, aggregate_type, aggregate_id, state)
-                     select e.id, l.position, l.id, aggregatetype, aggregateid, 'delivered' from webhook_endpoints e, event_log l";
-    rows(&database, delivered).await;
+    rows(&database, DELIVERED).await;
     let times =
         rows(&database, "select to_json(min(logged_at)) #>> '{}' from event_log group by type order by type").await;
     let repeat = async |after: &Value, dry_run: bool| {

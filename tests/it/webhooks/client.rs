@@ -99,6 +99,20 @@ async fn interim_answers_are_skipped() {
     assert_eq!(outcome, DeliveryOutcome::Answered(429, Some(Duration::from_secs(7))));
 }
 
+#[actix::test]
+async fn the_beginning_of_a_failed_answer_is_kept_as_storable_text() {
+    let receiver = Receiver::start().await;
+    let (client, request) = (client("loopback", |_| addresses("127.0.0.1")), request(&receiver));
+    let (long, cut) = ("张".repeat(1_000), "张".repeat(85));
+    for (status, body, kept) in
+        [(200, "fine", None), (500, "", None), (500, "a\0\r\nb", Some("a\\u{0}\nb")), (400, &*long, Some(&*cut))]
+    {
+        let answer = async { receiver.next().await.answer_with(status, "", body).await };
+        let ((_, attempt), _) = tokio::join!(client.send(&request), answer);
+        assert_eq!((attempt.answer.as_deref(), attempt.answer_is_private), (kept, status != 200));
+    }
+}
+
 /// Answers one request over TLS with 204, and returns it. The directory gets `ca.crt`, which has signed `server.crt`, and the
 /// self-signed `own.crt`. Both are for ::1.
 fn tls_receiver(directory: &Path, name: &str) -> (SocketAddr, std::thread::JoinHandle<String>) {

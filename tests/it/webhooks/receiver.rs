@@ -60,8 +60,14 @@ impl Receiver {
 
 impl Received {
     /// Each of the `headers` ends with CRLF.
-    pub async fn answer(mut self, status: u16, headers: &str) -> Received {
-        let answer = format!("HTTP/1.1 {status} X\r\n{headers}Connection: close\r\nContent-Length: 0\r\n\r\n");
+    pub async fn answer(self, status: u16, headers: &str) -> Received {
+        self.answer_with(status, headers, "").await
+    }
+
+    pub async fn answer_with(mut self, status: u16, headers: &str, body: &str) -> Received {
+        let length = body.len();
+        let answer =
+            format!("HTTP/1.1 {status} X\r\n{headers}Connection: close\r\nContent-Length: {length}\r\n\r\n{body}");
         self.stream.write_all(answer.as_bytes()).await.unwrap();
         self
     }

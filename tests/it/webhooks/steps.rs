@@ -49,8 +49,7 @@ impl Endpoint {
                 0 => DeliveryOutcome::NotSent,
                 status => DeliveryOutcome::Answered(status, (status == 429).then_some(HOUR)),
             };
-            let attempt =
-                WebhookAttempt { at: DateTime::UNIX_EPOCH, duration_ms: 1, status: status.parse().ok(), error: None };
+            let attempt = WebhookAttempt { duration_ms: 1, status: status.parse().ok(), ..Default::default() };
             finished.push(Finished { lease, outcome, attempt });
         }
         let running: Vec<Uuid> = self.running.iter().map(|(_, lease)| *lease).collect();

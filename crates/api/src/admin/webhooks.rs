@@ -1,6 +1,7 @@
 //! `/v1/admin/webhooks`: a tenant's endpoints and their deliveries, for its administrators.
 
 use actix_web::{HttpRequest, HttpResponse, web};
+use judge_relay_operations::command::Command;
 use judge_relay_operations::webhooks::{self, NewWebhook, WebhookRepeat, WebhookRotation};
 use judge_relay_store::webhooks::deliveries::{DeliveryFilter, RepeatedDeliveries, STATES, WebhookDelivery};
 use judge_relay_store::webhooks::endpoints::{self, WebhookEndpoint, WebhookSettings};
@@ -73,7 +74,7 @@ pub async fn create(api: web::Data<Api>, request: HttpRequest, body: web::Payloa
     let input = read_command(&api, &request, body).await?;
     known_tenant(&api, &caller).await?;
     Ok(HttpResponse::Created()
-        .json(webhooks::create(api.session(&caller), &api.access.webhook_addresses, input).await?))
+        .json(caller.view(webhooks::create(api.session(&caller), &api.access.webhook_addresses, input).await?)))
 }
 
 /// Lists the tenant's endpoints.
@@ -87,8 +88,8 @@ pub async fn create(api: web::Data<Api>, request: HttpRequest, body: web::Payloa
 )]
 pub async fn list(api: web::Data<Api>, request: HttpRequest) -> Answer {
     let caller = caller(&api, &request, Permission::ManageTokens).await?;
-    Ok(HttpResponse::Ok()
-        .json(WebhookList { items: api.store(endpoints::list(&api.pool, Some(&caller.tenant))).await? }))
+    let items = caller.view(api.store(endpoints::list(&api.pool, Some(&caller.tenant))).await?);
+    Ok(HttpResponse::Ok().json(WebhookList { items }))
 }
 
 /// Reads an endpoint with its state and lag.
@@ -102,7 +103,7 @@ pub async fn list(api: web::Data<Api>, request: HttpRequest) -> Answer {
 )]
 pub async fn read(api: web::Data<Api>, request: HttpRequest, name: web::Path<String>) -> Answer {
     let caller = caller(&api, &request, Permission::ManageTokens).await?;
-    Ok(HttpResponse::Ok().json(webhooks::find(api.session(&caller), &name).await?))
+    Ok(HttpResponse::Ok().json(caller.view(webhooks::find(api.session(&caller), &name).await?)))
 }
 
 /// Changes an endpoint. New event types apply to new events; the other settings also apply to pending deliveries.
@@ -119,7 +120,7 @@ pub async fn update(api: web::Data<Api>, request: HttpRequest, name: web::Path<S
     let caller = caller(&api, &request, Permission::ManageTokens).await?;
     let input = read_command(&api, &request, body).await?;
     Ok(HttpResponse::Ok()
-        .json(webhooks::update(api.session(&caller), &api.access.webhook_addresses, &name, input).await?))
+        .json(caller.view(webhooks::update(api.session(&caller), &api.access.webhook_addresses, &name, input).await?)))
 }
 
 /// Deletes an endpoint with its deliveries.
@@ -148,7 +149,7 @@ pub async fn delete(api: web::Data<Api>, request: HttpRequest, name: web::Path<S
 )]
 pub async fn enable(api: web::Data<Api>, request: HttpRequest, name: web::Path<String>) -> Answer {
     let caller = caller(&api, &request, Permission::ManageTokens).await?;
-    Ok(HttpResponse::Ok().json(webhooks::enable(api.session(&caller), &name).await?))
+    Ok(HttpResponse::Ok().json(caller.view(webhooks::enable(api.session(&caller), &name).await?)))
 }
 
 /// Stops sending to an endpoint. Its events wait until retention deletes them.
@@ -162,7 +163,7 @@ pub async fn enable(api: web::Data<Api>, request: HttpRequest, name: web::Path<S
 )]
 pub async fn disable(api: web::Data<Api>, request: HttpRequest, name: web::Path<String>) -> Answer {
     let caller = caller(&api, &request, Permission::ManageTokens).await?;
-    Ok(HttpResponse::Ok().json(webhooks::disable(api.session(&caller), &name).await?))
+    Ok(HttpResponse::Ok().json(caller.view(webhooks::disable(api.session(&caller), &name).await?)))
 }
 
 /// Sends one `WebhookTest` event, also to a disabled endpoint. It is not retried.
@@ -176,7 +177,7 @@ pub async fn disable(api: web::Data<Api>, request: HttpRequest, name: web::Path<
 )]
 pub async fn send_test(api: web::Data<Api>, request: HttpRequest, name: web::Path<String>) -> Answer {
     let caller = caller(&api, &request, Permission::ManageTokens).await?;
-    Ok(HttpResponse::Accepted().json(webhooks::send_test(api.session(&caller), &name).await?))
+    Ok(HttpResponse::Accepted().json(caller.view(webhooks::send_test(api.session(&caller), &name).await?)))
 }
 
 /// Adds a secret. Until the older ones expire, each request has a signature for each secret.
@@ -193,7 +194,7 @@ pub async fn send_test(api: web::Data<Api>, request: HttpRequest, name: web::Pat
 pub async fn rotate(api: web::Data<Api>, request: HttpRequest, name: web::Path<String>, body: web::Payload) -> Answer {
     let caller = caller(&api, &request, Permission::ManageTokens).await?;
     let input = optional_command(&api, &request, body).await?;
-    Ok(HttpResponse::Ok().json(webhooks::rotate(api.session(&caller), &name, input).await?))
+    Ok(HttpResponse::Ok().json(caller.view(webhooks::rotate(api.session(&caller), &name, input).await?)))
 }
 
 /// Lists an endpoint's deliveries with their latest requests.
@@ -202,7 +203,9 @@ pub async fn rotate(api: web::Data<Api>, request: HttpRequest, name: web::Path<S
     params(
         ("name" = String, Path, description = "The endpoint's name"), Tenant,
         ("state" = Option<String>, Query, description = "pending, delivered or parked"),
-        ("event_id" = Option<Uuid>, Query, description = "Of this event"),
+        ("position" = Option<i64>, Query, description = "The one at this position, with its payload"),
+        ("event_id" = Option<Uuid>, Query, description = "Of this event, with its payload"),
+        ("search" = Option<String>, Query, description = "Of the submissions that have all these words in their external id, user, problem or contest"),
         ("aggregate_id" = Option<String>, Query, description = "Of this submission or other aggregate"),
         ("from" = Option<DateTime<Utc>>, Query, description = "Logged at this time or later"),
         ("to" = Option<DateTime<Utc>>, Query, description = "Logged before this time"),
@@ -244,9 +247,10 @@ pub async fn find_deliveries(
     name: &str,
     query: &Query,
 ) -> Result<(Vec<WebhookDelivery>, Option<String>), ApiError> {
-    let mut given =
-        Parameters::of(query, &["state", "event_id", "aggregate_id", "from", "to", "limit", "after", "tenant"]);
+    let mut given = Parameters::of(query, &[DeliveryFilter::FIELDS, &["limit", "after", "tenant"]].concat());
     let filter = DeliveryFilter {
+        position: given.parsed("position", "must be a whole number", |text| text.parse().ok()),
+        search: given.text("search"),
         event_id: given.uuid("event_id"),
         aggregate_id: given.id("aggregate_id"),
         state: given.word("state", &STATES),
@@ -256,7 +260,8 @@ pub async fn find_deliveries(
     // The cursors of all lists hold 128 bits; here they hold a position.
     let (before, limit) = (given.after().map(|cursor| cursor.as_u128() as i64), given.limit());
     given.checked(()).map_err(ApiError::Invalid)?;
-    let mut rows = webhooks::deliveries(api.session(caller), name, &filter, before, limit + 1).await?;
+    let details_bytes = api.events.config.details_bytes;
+    let mut rows = webhooks::deliveries(api.session(caller), name, &filter, before, limit + 1, details_bytes).await?;
     let next = next_cursor(&mut rows, limit, |row| Uuid::from_u128(row.position as u128));
-    Ok((rows, next))
+    Ok((caller.view(rows), next))
 }

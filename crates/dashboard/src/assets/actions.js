@@ -23,10 +23,10 @@ async function confirmAction(form, button, body) {
   /** @type {string | number} */
   let number = 1;
   if (form.dataset.differences) {
-    const { changes, unchanged } = await chosenDifferences(form, body);
-    number = changes.length + unchanged;
-    effect.prepend(make("b", {}, fill(words.changes, changes.length)), " ");
-    content.push(tableOf(changes, changes.length), unchanged ? make("p", {}, fill(words.unchanged, unchanged)) : "");
+    const chosen = await chosenDifferences(form, body);
+    number = chosen.changed + chosen.unchanged;
+    effect.prepend(make("b", {}, fill(words.changes, chosen.changed)), " ");
+    content.push(...chosen.content);
   }
   if (form.dataset.preview !== undefined) {
     const response = await callApi(form, { ...body, dry_run: "true" });
@@ -96,7 +96,7 @@ async function act(form, button) {
     return location.assign(`${place}${done.id}${query ? `?${query}` : ""}`);
   }
   if (refused.length) await ask(words.refused, [tableOf(refused)]);
-  else toast(`${title}: ${words.done}`);
+  else toast(form.dataset.started ?? `${title}: ${words.done}`);
   await refresh();
 }
 

@@ -10,25 +10,31 @@ mod json;
 mod lanes;
 mod outbox;
 mod overview;
+mod patch_form;
 mod problem_form;
 mod problems;
 mod quarantine;
 mod rejudge_form;
 mod rejudges;
 mod relay;
+mod replacements;
 mod replays;
 mod settings;
 mod sign_in;
 mod submission;
+mod submission_names;
 mod submission_parts;
 mod submissions;
 mod tokens;
+mod webhook_deliveries;
+mod verdict_matrix;
 mod webhooks;
 
 use judge_relay_api::error::ApiError;
 pub(super) use sign_in::{problem, sign_in};
 
 use super::context::PageContext;
+use super::csv::Sheet;
 use super::layout::Page;
 
 /// Renders the page at this path. Errors: those of the API, which the reader gets as an error page.
@@ -63,7 +69,20 @@ pub(super) async fn page(context: &PageContext) -> Result<Page, ApiError> {
         ["tokens"] => tokens::page(context).await,
         ["webhooks"] => webhooks::page(context).await,
         ["webhooks", name] => webhooks::endpoint(context, name).await,
-        ["webhooks", name, "deliveries"] => webhooks::deliveries(context, name).await,
+        ["webhooks", name, "deliveries"] => webhook_deliveries::page(context, name).await,
+        _ => Err(ApiError::NoSuchRoute),
+    }
+}
+
+/// One page of the list at this path, for its download.
+pub(super) async fn sheet(context: &PageContext) -> Result<Sheet, ApiError> {
+    let parts: Vec<&str> = context.page.split('/').collect();
+    match parts[..] {
+        ["submissions"] => submissions::sheet(context).await,
+        ["dead-letters"] => dead_letters::sheet(context).await,
+        ["rejudges", id] => differences::sheet(context, id).await,
+        ["audit"] => audit::sheet(context).await,
+        ["webhooks", name, "deliveries"] => webhook_deliveries::sheet(context, name).await,
         _ => Err(ApiError::NoSuchRoute),
     }
 }

@@ -1,21 +1,19 @@
-//! The tenant's webhook endpoints, and one endpoint with its deliveries.
+//! The tenant's webhook endpoints, and the state and settings of one.
 
 use chrono::TimeDelta;
-use judge_relay_api::admin::webhooks::find_deliveries;
 use judge_relay_api::auth::Permission;
 use judge_relay_api::error::ApiError;
 use judge_relay_operations::webhooks::find;
-use judge_relay_protocol::states::DeliveryState;
 use judge_relay_protocol::webhook::secrets::{OVERLAP_SECONDS, OVERLAP_SECONDS_MAX};
 use judge_relay_store::webhooks::WebhookAttempt;
-use judge_relay_store::webhooks::deliveries::{STATES, WebhookDelivery};
 use judge_relay_store::webhooks::endpoints::{self, WebhookEndpoint};
 use maud::{Markup, html};
 
+use super::webhook_deliveries::request;
 use crate::context::PageContext;
 use crate::labels::Label as L;
 use crate::layout::Page;
-use crate::parts::{badge, condition, copyable, empty, maybe_time, number, pager, span, time, time_input, verbatim};
+use crate::parts::{badge, empty, number, span, time, verbatim};
 
 /// The list of endpoints.
 pub(super) async fn page(context: &PageContext) -> Result<Page, ApiError> {
@@ -40,9 +38,9 @@ pub(super) async fn page(context: &PageContext) -> Result<Page, ApiError> {
                             @if let Some(at) = endpoint.paused_until { " " (context.label(L::EndpointPausedUntil)) " " (time(context, at)) }
                         }
                         td.code { (endpoint.url) }
-                        td { (number(endpoint.pending)) }
+                        td { (count(context, &endpoint.name, "pending", endpoint.pending)) }
                         td { (lag(context, endpoint)) }
-                        td { (number(endpoint.parked)) }
+                        td { (count(context, &endpoint.name, "parked", endpoint.parked)) }
                         td { (action(context, endpoint, "", [L::DeleteEndpoint, L::DeleteEndpointNamed, L::DeleteEndpointEffect])) }
                     }
                 } }
@@ -55,7 +53,7 @@ pub(super) async fn page(context: &PageContext) -> Result<Page, ApiError> {
 /// The state and settings of one endpoint.
 pub(super) async fn endpoint(context: &PageContext, name: &str) -> Result<Page, ApiError> {
     context.caller.must(Permission::ManageTokens)?;
-    let endpoint = find(context.api.session(&context.caller), name).await?;
+    let endpoint = context.caller.view(find(context.api.session(&context.caller), name).await?);
     let url = |verb: &str| context.api(&format!("admin/webhooks/{name}{verb}"));
     let fact = |label, value: Markup| html! { div { dt { (context.label(label)) } dd { (value) } } };
     let reason = endpoint.disabled_reason.as_deref().map(|reason| match reason {
@@ -68,15 +66,22 @@ pub(super) async fn endpoint(context: &PageContext, name: &str) -> Result<Page, 
             h1 { (verbatim(name)) " " (badge(context, &endpoint.state)) }
             div.bar {
                 a href=(context.to(&format!("webhooks/{name}/deliveries"))) { (context.label(L::WebhookDeliveries)) }
-                (action(context, &endpoint, ":test", [L::SendTestEvent, L::SendTestEventNamed, L::SendTestEventEffect]))
+                form.act data-url=(url(":test")) data-confirm=(context.named(L::SendTestEventNamed, name))
+                    data-ask=(context.label(L::SendTestEventEffect)) data-started=(context.label(L::TestEventStarted)) {
+                    button.plain { (context.label(L::SendTestEvent)) }
+                }
                 @if reason.is_some() {
                     (action(context, &endpoint, ":enable", [L::EnableEndpoint, L::EnableEndpointNamed, L::EnableEndpointEffect]))
                 } @else {
-                    (action(context, &endpoint, ":enable", [L::RetryDeliveriesNow, L::RetryDeliveriesNamed, L::EnableEndpointEffect]))
+                    @if endpoint.pending > 0 || endpoint.paused_until.is_some() {
+                        (action(context, &endpoint, ":enable", [L::RetryDeliveriesNow, L::RetryDeliveriesNamed, L::EnableEndpointEffect]))
+                    }
                     (action(context, &endpoint, ":disable", [L::DisableEndpoint, L::DisableEndpointNamed, L::DisableEndpointEffect]))
                 }
             }
         }
+        // Always there, so that a live update leaves the forms below alone.
+        div.stack { (results(context, &endpoint)) }
         form.act.sheet.bar data-method="PATCH" data-url=(url(""))
             data-confirm=(context.named(L::ChangeEndpointNamed, name)) data-ask=(context.label(L::ChangeEndpointEffect)) {
             (settings(context, &endpoint.url, &endpoint.event_types.join(", "), endpoint.details, endpoint.concurrency_max))
@@ -91,84 +96,31 @@ pub(super) async fn endpoint(context: &PageContext, name: &str) -> Result<Page, 
             button.plain { (context.label(L::RotateSecret)) }
         }
         section.sheet { dl.facts {
-            (fact(L::Waiting, html! { (number(endpoint.pending)) }))
+            (fact(L::Waiting, count(context, name, "pending", endpoint.pending)))
             (fact(L::Behind, html! { (lag(context, &endpoint)) }))
-            (fact(L::Parked, html! { (number(endpoint.parked)) }))
+            (fact(L::Parked, count(context, name, "parked", endpoint.parked)))
             (fact(L::ExpiredUnsent, html! { (number(endpoint.expired)) }))
             @if let Some(limit) = endpoint.concurrency { (fact(L::EndpointConcurrency, html! { (limit) })) }
             @if let Some(reason) = reason { (fact(L::Reason, html! { (context.label(reason)) })) }
             @if let Some(at) = endpoint.failing_since { (fact(L::EndpointFailingSince, time(context, at))) }
             @if let Some(at) = endpoint.paused_until { (fact(L::EndpointPausedUntil, time(context, at))) }
             @if let Some(at) = endpoint.old_secrets_expire_at.iter().max() { (fact(L::OldSecretsUntil, time(context, *at))) }
-            @if let Some(last) = &endpoint.last_attempt { (fact(L::LastWebhookRequest, attempt(context, last))) }
-            @if let Some(test) = &endpoint.test_result { (fact(L::LastTestEvent, attempt(context, test))) }
+            @if let Some(last) = endpoint.last_attempt.as_ref().filter(|last| last.error.is_none()) { (fact(L::LastWebhookRequest, request(context, last))) }
         } }
     };
     Ok(Page::live(name, body))
 }
 
-/// The deliveries of one endpoint. The filter is also the selection of a repeat.
-pub(super) async fn deliveries(context: &PageContext, name: &str) -> Result<Page, ApiError> {
-    context.caller.must(Permission::ManageTokens)?;
-    let (rows, next) = find_deliveries(&context.api, &context.caller, name, &context.query).await?;
-    let mut selection =
-        ["state", "event_id", "aggregate_id", "from", "to"].map(|field| (field, context.given(field))).to_vec();
-    selection.retain(|(_, value)| !value.is_empty());
-    let body = html! {
-        div.lead {
-            h1 { a href=(context.to(&format!("webhooks/{name}"))) { (verbatim(name)) } " · " (context.label(L::WebhookDeliveries)) }
-            @if !selection.is_empty() { (repeat(context, name, L::RepeatMatching, &selection)) }
-        }
-        form.sheet.bar {
-            // The shared label for `pending` speaks of judging.
-            label { span { (context.label(L::State)) } select name="state" {
-                option value="" { (context.label(L::Any)) }
-                @for (state, label) in STATES.into_iter().zip([L::Waiting, L::Delivered, L::Parked]) {
-                    option value=(state) selected[state == context.given("state")] { (context.label(label)) }
-                }
-            } }
-            (condition(context, "event_id", L::DeliveryEventId))
-            (condition(context, "aggregate_id", L::DeliveryAggregate))
-            (time_input(context, "from", L::PublishedFrom))
-            (time_input(context, "to", L::PublishedBefore))
-            input type="hidden" name="tenant" value=(context.caller.tenant);
-            button { (context.label(L::Search)) }
-        }
-        section.sheet.bare {
-            @if rows.is_empty() { (empty(context, L::NoDeliveries)) } @else {
-                div.scroll { table.cards {
-                    (heading(context, &[L::DeliveryEventId, L::DeliveryAggregate, L::State, L::LastWebhookRequest, L::NextWebhookRequest]))
-                    tbody { @for row in &rows { (delivery(context, name, row)) } }
-                } }
-            }
-            (pager(context, next.as_deref()))
-        }
+/// What fails now, and the result of the latest test event.
+fn results(context: &PageContext, endpoint: &WebhookEndpoint) -> Markup {
+    let result = |label, attempt: &WebhookAttempt| {
+        html! { div.tile.bad[attempt.error.is_some()] { b role="status" { (context.label(label)) } (request(context, attempt)) } }
     };
-    Ok(Page::still(context.label(L::WebhookDeliveries), body))
-}
-
-fn delivery(context: &PageContext, name: &str, row: &WebhookDelivery) -> Markup {
     html! {
-        tr data-key=(row.position) {
-            td { (copyable(context, &row.event_id.to_string())) br; (verbatim(&row.event_type)) " " (time(context, row.logged_at)) }
-            td { (copyable(context, &row.aggregate_id)) br; (verbatim(&row.aggregate_type)) }
-            td { @if row.state == DeliveryState::Pending { span.badge { (context.label(L::Waiting)) } } @else { (badge(context, &row.state)) } }
-            td { @if let Some(last) = row.history.first() {
-                details { summary { (context.message(&last.summary())) } @for one in &row.history { p { (attempt(context, one)) } } }
-            } @else { "–" } }
-            td { (maybe_time(context, row.due_at)) }
-            td { (repeat(context, name, L::RepeatDelivery, &[("event_id", &row.event_id.to_string())])) }
-        }
-    }
-}
-
-fn repeat(context: &PageContext, name: &str, label: L, selection: &[(&str, &str)]) -> Markup {
-    html! {
-        form.act data-url=(context.api(&format!("admin/webhooks/{name}:repeat"))) data-preview="count"
-            data-confirm=(context.label(L::SendAgain)) data-ask=(context.label(L::RepeatEffect)) {
-            @for (field, value) in selection { input type="hidden" name={ "selection." (field) } value=(value); }
-            button.plain { (context.label(label)) }
-        }
+        @if let Some(last) = endpoint.last_attempt.as_ref().filter(|last| last.error.is_some()) { (result(L::LastRequestFailed, last)) }
+        @if let Some(test) = &endpoint.test_result {
+            (result(if test.error.is_some() { L::TestEventFailed } else { L::TestEventDelivered }, test))
+        } @else if endpoint.test_id.is_some() { div.tile { b role="status" { (context.label(L::TestEventWaits)) } } }
     }
 }
 
@@ -207,14 +159,15 @@ fn action(context: &PageContext, endpoint: &WebhookEndpoint, verb: &str, [label,
     }
 }
 
-fn heading(context: &PageContext, labels: &[L]) -> Markup {
+pub(super) fn heading(context: &PageContext, labels: &[L]) -> Markup {
     html! { thead { tr { @for label in labels { th { (context.label(*label)) } } th { span.skip { (context.label(L::Actions)) } } } } }
+}
+
+/// A number of deliveries, with a link to them.
+fn count(context: &PageContext, name: &str, state: &str, count: i64) -> Markup {
+    html! { @if count == 0 { "0" } @else { a href=(context.to(&format!("webhooks/{name}/deliveries?state={state}"))) { (number(count)) } } }
 }
 
 fn lag(context: &PageContext, endpoint: &WebhookEndpoint) -> String {
     span(context.preferences, TimeDelta::seconds(endpoint.lag_seconds as i64))
-}
-
-fn attempt(context: &PageContext, attempt: &WebhookAttempt) -> Markup {
-    html! { (context.message(&attempt.summary())) " · " (attempt.duration_ms) " ms · " (time(context, attempt.at)) }
 }

@@ -10,10 +10,28 @@ macro_rules! labels {
     };
 }
 
+/// Words every key of a table of `judge_relay_operations::phrase`: key, English, Chinese. Without the English, pages show that
+/// of the API. A missing key does not compile.
+macro_rules! wording {
+    ($table:ident: $($key:ident $($text:literal)+)+) => {
+        pub(crate) const fn wording(key: $table) -> &'static [&'static str] {
+            match key {
+                $($table::$key => &[$($text),+],)+
+            }
+        }
+    };
+}
+
 mod common;
 mod cutover;
+pub(crate) mod history;
+mod judgings;
 mod layout;
+mod lists;
 mod overview;
 mod problems;
+mod rejudges;
+pub(crate) mod stage;
 pub(crate) mod status;
 mod submissions;
+mod webhooks;

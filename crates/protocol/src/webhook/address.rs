@@ -20,6 +20,18 @@ const GROUPS: [(&str, bool, &str); 5] = [
     ("reserved", false, "0.0.0.0/8 224.0.0.0/3 ::/96 ff00::/8"),
 ];
 
+/// Other ranges that the internet does not route: for protocols, benchmarks, documentation and local NAT64, and site-local ones.
+const UNROUTED: &str =
+    "192.0.0.0/24 198.18.0.0/15 192.0.2.0/24 198.51.100.0/24 203.0.113.0/24 2001:db8::/32 64:ff9b:1::/48 fec0::/10";
+
+/// Whether anybody could reach this address. What another one answers is internal to the service's network.
+pub fn is_public(address: IpAddr) -> bool {
+    let address = address.to_canonical();
+    let lists = GROUPS.iter().map(|(.., group)| *group).chain([UNROUTED]);
+    !lists.flat_map(|list| list.split(' ')).filter_map(range).any(|range| range.contains(&address))
+        && translated(address).is_none_or(|inner| is_public(inner.into()))
+}
+
 /// Parses group names, addresses and CIDR ranges, separated by commas.
 pub fn parse_ranges(list: &str) -> Result<Vec<IpNet>, String> {
     let mut ranges = Vec::new();

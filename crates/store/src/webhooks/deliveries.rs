@@ -1,9 +1,11 @@
 //! Inspecting and repeating deliveries, and their retention.
 
+use std::sync::LazyLock;
+
 use chrono::{DateTime, Utc};
 use diesel::dsl::{exists, not, sql};
 use diesel::pg::Pg;
-use diesel::sql_types::{Array, BigInt, Bool, Jsonb, Nullable, Timestamptz, Uuid as SqlUuid};
+use diesel::sql_types::{Array, BigInt, Bool, Jsonb, Nullable, Text, Timestamptz, Uuid as SqlUuid};
 use diesel::{ExpressionMethods, NullableExpressionMethods, OptionalExtension, QueryDsl};
 use diesel_async::{AsyncConnection, AsyncPgConnection, RunQueryDsl};
 use judge_relay_protocol::states::DeliveryState;
@@ -14,7 +16,9 @@ use uuid::Uuid;
 
 use super::endpoints::{Target, lock, record_action};
 use super::{WebhookAttempt, decode, set_heads_due};
+use crate::event_log::Payload;
 use crate::schema::{webhook_deliveries as deliveries, webhook_endpoints as endpoints};
+use crate::search::{submission_has_words, words_for_list};
 use crate::sql::clock_timestamp;
 use crate::statement::{command, statement};
 use crate::{OrUnknown, Pool, StoreResult};
@@ -25,6 +29,13 @@ pub const STATES: [&str; 3] = ["pending", "delivered", "parked"];
 const BATCH: i64 = 1_000;
 /// A dry run counts up to here.
 const COUNT_MAX: i64 = 100_000;
+
+/// The condition of a search, on the values `asked.tenant` and `asked.words`.
+static HAS_WORDS: LazyLock<String> = LazyLock::new(|| {
+    let id =
+        "(case webhook_deliveries.aggregate_type when 'submission' then webhook_deliveries.aggregate_id::uuid end)";
+    submission_has_words("asked.tenant", id, "asked.words")
+});
 
 /// One event for one endpoint.
 #[derive(Clone, Debug, Serialize, Deserialize, ToSchema)]
@@ -52,13 +63,28 @@ pub struct WebhookDelivery {
     pub attempts_used: u32,
     /// The last ten requests, the newest first.
     pub history: Vec<WebhookAttempt>,
+    /// The body of its request, by the endpoint's current settings. Only a list by `event_id` or `position` has it.
+    #[serde(skip_deserializing, skip_serializing_if = "Option::is_none")]
+    #[schema(value_type = Option<Object>, nullable = false)]
+    pub payload: Option<Payload>,
+}
+
+impl WebhookDelivery {
+    /// The submission that its event is about.
+    pub fn submission_id(&self) -> Option<Uuid> {
+        self.aggregate_id.parse().ok().filter(|_| self.aggregate_type == "submission")
+    }
 }
 
 /// Which deliveries. All given conditions must hold.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, ToSchema)]
 pub struct DeliveryFilter {
+    /// The one at this position. A replayed event has several deliveries.
+    pub position: Option<i64>,
     /// Of this event.
     pub event_id: Option<Uuid>,
+    /// Of the submissions that have all these words in their external id, user, problem or contest.
+    pub search: Option<String>,
     /// Of this submission or other aggregate.
     pub aggregate_id: Option<String>,
     /// `pending`, `delivered` or `parked`.
@@ -87,11 +113,12 @@ impl DeliveryFilter {
         self.from.zip(self.to).filter(|(from, to)| from >= to).map(|_| "must have `from` before `to`")
     }
 
-    /// Selects the positions of the matching deliveries whose events still exist.
+    /// Selects the positions of the matching deliveries whose events still exist. `words` are those of the search.
     async fn query(
         &self,
         connection: &mut AsyncPgConnection,
-        endpoint: Uuid,
+        (tenant, endpoint): (&str, Uuid),
+        words: Vec<String>,
     ) -> StoreResult<deliveries::BoxedQuery<'_, Pg, BigInt>> {
         let storable = |at: DateTime<Utc>| at.max(DateTime::UNIX_EPOCH);
         let bounds = "select greatest(position, case when $1 is not null then event_log_position_before($1) end),
@@ -106,6 +133,14 @@ impl DeliveryFilter {
             .filter(deliveries::endpoint_id.eq(endpoint))
             .filter(deliveries::position.between(after + 1, through.unwrap_or(i64::MAX)))
             .into_boxed();
+        if let Some(position) = self.position {
+            query = query.filter(deliveries::position.eq(position));
+        }
+        if !words.is_empty() {
+            let tenant = sql::<Bool>("exists (select from (values (").bind::<Text, _>(tenant.to_owned());
+            let asked = tenant.sql(", ").bind::<Array<Text>, _>(words);
+            query = query.filter(asked.sql(&format!(")) asked (tenant, words) where {})", *HAS_WORDS)));
+        }
         if let Some(id) = self.event_id {
             query = query.filter(deliveries::event_id.eq(id));
         }
@@ -129,13 +164,15 @@ pub async fn list(
     before: Option<i64>,
     limit: i64,
 ) -> StoreResult<Option<Vec<WebhookDelivery>>> {
+    let words = words_for_list(pool, filter.search.as_deref()).await;
     let mut connection = pool.get().await?;
     let list = connection.transaction(async |connection| {
         let named =
             endpoints::table.filter(endpoints::tenant.eq(target.tenant)).filter(endpoints::name.eq(target.name));
         let id = named.filter(endpoints::deleted_at.is_null()).select(endpoints::id).get_result::<Uuid>(connection);
         let Some(id) = id.await.optional()? else { return Ok(None) };
-        let page = filter.query(connection, id).await?.filter(deliveries::position.lt(before.unwrap_or(i64::MAX)));
+        let page = filter.query(connection, (target.tenant, id), words).await?;
+        let page = page.filter(deliveries::position.lt(before.unwrap_or(i64::MAX)));
         let positions: Vec<i64> = page.order(deliveries::position.desc()).limit(limit).load(connection).await?;
         let rows = statement::<Jsonb>(include_str!("deliveries.sql")).bind::<SqlUuid, _>(id);
         let rows: Vec<Value> = rows.bind::<Array<BigInt>, _>(positions).load(connection).await?;
@@ -152,10 +189,11 @@ pub async fn repeat(
     after: i64,
     dry_run: bool,
 ) -> StoreResult<Option<RepeatedDeliveries>> {
+    let words = words_for_list(pool, filter.search.as_deref()).await;
     let mut connection = pool.get().await?;
     let repeat = connection.transaction(async |connection| {
         let Some((id, _)) = lock(connection, target).await? else { return Ok(None) };
-        let rest = filter.query(connection, id).await?.filter(deliveries::position.gt(after));
+        let rest = filter.query(connection, (target.tenant, id), words).await?.filter(deliveries::position.gt(after));
         let limit = if dry_run { COUNT_MAX } else { BATCH };
         let positions: Vec<i64> = rest.order(deliveries::position).limit(limit).load(connection).await?;
         let count = positions.len();

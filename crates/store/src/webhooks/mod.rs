@@ -15,8 +15,8 @@ use uuid::Uuid;
 use super::statement::command;
 use super::{StoreError, StoreResult};
 
-/// One request to an endpoint. The body of the answer is not kept: it would let a tenant read from the private network.
-#[derive(Clone, Debug, Serialize, Deserialize, ToSchema)]
+/// One request to an endpoint.
+#[derive(Clone, Debug, Default, Serialize, Deserialize, ToSchema)]
 pub struct WebhookAttempt {
     /// When it began.
     pub at: DateTime<Utc>,
@@ -26,6 +26,11 @@ pub struct WebhookAttempt {
     pub status: Option<u16>,
     /// Why it failed; null after a 2xx.
     pub error: Option<String>,
+    /// The first 256 bytes of a failed answer's body, with control characters escaped. Null if there are none.
+    pub answer: Option<String>,
+    /// The failed answer came from an address that is not public. Only the environment's administrator then gets `answer`.
+    #[serde(default)]
+    pub answer_is_private: bool,
 }
 
 impl WebhookAttempt {

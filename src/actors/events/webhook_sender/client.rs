@@ -6,17 +6,23 @@ use std::time::Duration;
 use bytes::Bytes;
 use chrono::{DateTime, Utc};
 use http_body_util::{BodyExt, Full, Limited};
+use hyper::body::Incoming;
 use hyper::header::{CONTENT_TYPE, RETRY_AFTER, USER_AGENT};
-use judge_relay_http_client::{HttpClient, NoAddress, RequestError, Resolver, http_client, root_cause};
-use judge_relay_protocol::webhook::address::AddressPolicy;
+use judge_relay_base::visible;
+use judge_relay_http_client::{HttpClient, NoAddress, RequestError, Resolver, http_client, peer_of, root_cause};
+use judge_relay_protocol::webhook::address::{AddressPolicy, is_public};
 use judge_relay_protocol::webhook::delivery::{DeliveryOutcome, retry_after};
 use judge_relay_store::webhooks::WebhookAttempt;
 use standardwebhooks::{HEADER_WEBHOOK_ID, HEADER_WEBHOOK_SIGNATURE, HEADER_WEBHOOK_TIMESTAMP};
 use tokio::time::Instant;
 
-/// The body of an answer is read only to reuse the connection, and only within these limits.
+/// So much of a failed answer is kept.
+const BODY_BYTES_KEPT: usize = 256;
+/// The rest is read only to reuse the connection, and only within these limits.
 const BODY_BYTES_MAX: usize = 64 * 1024;
 const BODY_WAIT: Duration = Duration::from_millis(200);
+/// The body of a failure tells its cause, which is worth a longer wait.
+const FAILURE_BODY_WAIT: Duration = Duration::from_secs(1);
 
 /// A signed event.
 pub struct Request {
@@ -49,29 +55,19 @@ impl Client {
     /// Sends a request once.
     pub async fn send(&self, request: &Request) -> (DeliveryOutcome, WebhookAttempt) {
         let began = Instant::now();
-        let (outcome, status, error) = match self.post(request, began).await {
-            Ok((status, wait)) => {
-                let error = match status {
-                    200..=299 => None,
-                    300..=399 => Some(format!("HTTP {status}; redirects are not followed, so use the final URL")),
-                    _ => Some(format!("HTTP {status}")),
-                };
-                (DeliveryOutcome::Answered(status, wait), Some(status), error)
-            }
-            Err((outcome, error)) => {
-                let shown: String = judge_relay_base::visible::line(&error).chars().take(300).collect();
-                (outcome, None, Some(shown + &advice(&error)))
-            }
-        };
-        (outcome, WebhookAttempt { at: request.at, duration_ms: began.elapsed().as_millis() as u64, status, error })
+        let (outcome, attempt) = self.post(request, began).await.unwrap_or_else(|(outcome, error)| {
+            let shown: String = visible::line(&error).chars().take(300).collect();
+            (outcome, WebhookAttempt { error: Some(shown + &advice(&error)), ..WebhookAttempt::default() })
+        });
+        (outcome, WebhookAttempt { at: request.at, duration_ms: began.elapsed().as_millis() as u64, ..attempt })
     }
 
-    /// Returns the status and `Retry-After`.
+    /// Fails if no answer arrives. The attempt lacks its times.
     async fn post(
         &self,
         request: &Request,
         began: Instant,
-    ) -> Result<(u16, Option<Duration>), (DeliveryOutcome, String)> {
+    ) -> Result<(DeliveryOutcome, WebhookAttempt), (DeliveryOutcome, String)> {
         let post = hyper::Request::post(&request.url)
             .header(CONTENT_TYPE, "application/json")
             .header(USER_AGENT, judge_relay_http_client::USER_AGENT)
@@ -82,12 +78,40 @@ impl Client {
             .map_err(|error| (DeliveryOutcome::NotSent, format!("invalid URL: {error}")))?;
         let too_slow = |_| (DeliveryOutcome::NoAnswer, format!("no answer within {:?}", self.timeout));
         let answer = tokio::time::timeout(self.timeout, self.http.request(post)).await.map_err(too_slow)?;
-        let (head, body) = answer.map_err(|error| failure(&error))?.into_parts();
-        let header = head.headers.get(RETRY_AFTER).and_then(|value| value.to_str().ok());
+        let answer = answer.map_err(|error| failure(&error))?;
+        let (status, peer) = (answer.status().as_u16(), peer_of(&answer));
+        let header = answer.headers().get(RETRY_AFTER).and_then(|value| value.to_str().ok());
         let wait = header.and_then(|value| retry_after(value, request.at + began.elapsed()));
-        drop(tokio::time::timeout(BODY_WAIT, Limited::new(body, BODY_BYTES_MAX).collect()).await);
-        Ok((head.status.as_u16(), wait))
+        let error = match status {
+            200..=299 => None,
+            300..=399 => Some(format!("HTTP {status}; redirects are not followed, so use the final URL")),
+            _ => Some(format!("HTTP {status}")),
+        };
+        let is_failure = error.is_some();
+        let body = beginning(answer.into_body(), if is_failure { FAILURE_BODY_WAIT } else { BODY_WAIT }).await;
+        let attempt = WebhookAttempt {
+            status: Some(status),
+            error,
+            answer: Some(body).filter(|body| is_failure && !body.is_empty()),
+            answer_is_private: is_failure && !peer.is_some_and(is_public),
+            ..WebhookAttempt::default()
+        };
+        Ok((DeliveryOutcome::Answered(status, wait), attempt))
     }
+}
+
+/// The first bytes of a body, as text that PostgreSQL can store and a terminal can show.
+async fn beginning(body: Incoming, wait: Duration) -> String {
+    let (mut body, mut kept) = (Limited::new(body, BODY_BYTES_MAX), Vec::new());
+    let read = async {
+        while let Some(Ok(frame)) = body.frame().await {
+            let room = BODY_BYTES_KEPT - kept.len();
+            kept.extend(frame.into_data().unwrap_or_default().into_iter().take(room));
+        }
+    };
+    tokio::time::timeout(wait, read).await.ok();
+    // The limit may have cut a character in two.
+    visible::lines(String::from_utf8_lossy(&kept).replace("\r\n", "\n").trim_end_matches(char::REPLACEMENT_CHARACTER))
 }
 
 /// What to do about a refused certificate; empty for other errors.

@@ -1,0 +1,192 @@
+//! The deliveries of one webhook endpoint, and one delivery with its requests and payload.
+
+use judge_relay_api::admin::webhooks::find_deliveries;
+use judge_relay_api::auth::Permission;
+use judge_relay_api::error::ApiError;
+use judge_relay_operations::command::Command;
+use judge_relay_protocol::states::DeliveryState;
+use judge_relay_store::webhooks::WebhookAttempt;
+use judge_relay_store::webhooks::deliveries::{DeliveryFilter, STATES, WebhookDelivery};
+use maud::{Markup, html};
+
+use super::json;
+use super::submission_names::{SubmissionNames, search_field};
+use super::webhooks::heading;
+use crate::context::PageContext;
+use crate::csv::{self, Sheet};
+use crate::labels::Label as L;
+use crate::layout::Page;
+use crate::parts::{badge, condition, copyable, empty, maybe_time, pager, tenant_field, time, time_input, verbatim};
+
+/// The list, or with the parameter `position` one delivery.
+pub(super) async fn page(context: &PageContext, name: &str) -> Result<Page, ApiError> {
+    let (rows, names, next) = find(context, name).await?;
+    let body = match rows.first() {
+        Some(row) if !context.given("position").is_empty() => delivery(context, name, row, &names),
+        _ => list(context, name, &rows, &names, next.as_deref()),
+    };
+    Ok(Page::still(context.label(L::WebhookDeliveries), body))
+}
+
+/// The list for its download.
+pub(super) async fn sheet(context: &PageContext, name: &str) -> Result<Sheet, ApiError> {
+    const OWN: [&str; 8] =
+        ["event_id", "event_type", "aggregate_id", "logged_at", "state", "requests", "last_request", "last_answer"];
+    let (rows, names, next) = find(context, name).await?;
+    let cells = |row: &WebhookDelivery| {
+        let last = row.history.first();
+        let own = [
+            row.event_id.to_string(),
+            row.event_type.clone(),
+            row.aggregate_id.clone(),
+            csv::time(context, row.logged_at),
+            row.state.to_string(),
+            row.requests.to_string(),
+            csv::maybe(last.map(WebhookAttempt::summary)),
+            csv::maybe(last.and_then(|last| last.answer.as_ref())),
+        ];
+        own.into_iter().chain(names.cells(row.submission_id())).collect()
+    };
+    let columns = OWN.into_iter().chain(SubmissionNames::COLUMNS).collect();
+    Ok(Sheet { name: "deliveries", columns, rows: rows.iter().map(cells).collect(), next })
+}
+
+async fn find(
+    context: &PageContext,
+    name: &str,
+) -> Result<(Vec<WebhookDelivery>, SubmissionNames, Option<String>), ApiError> {
+    context.caller.must(Permission::ManageTokens)?;
+    let (rows, next) = find_deliveries(&context.api, &context.caller, name, &context.query).await?;
+    let names = SubmissionNames::of(context, rows.iter().filter_map(WebhookDelivery::submission_id)).await?;
+    Ok((rows, names, next))
+}
+
+/// The filter is also the selection of a repeat.
+fn list(
+    context: &PageContext,
+    name: &str,
+    rows: &[WebhookDelivery],
+    names: &SubmissionNames,
+    next: Option<&str>,
+) -> Markup {
+    let given = DeliveryFilter::FIELDS.iter().map(|field| (*field, context.given(field)));
+    let selection: Vec<_> = given.filter(|(_, value)| !value.is_empty()).collect();
+    html! {
+        div.lead {
+            h1 { (endpoint_link(context, name)) " · " (context.label(L::WebhookDeliveries)) }
+            @if !rows.is_empty() { div.bar {
+                (csv::link(context))
+                @if !selection.is_empty() { (repeat(context, name, L::RepeatMatching, &selection)) }
+            } }
+        }
+        form.sheet.bar method="get" role="search" {
+            (search_field(context))
+            // The shared label for `pending` speaks of judging.
+            label { span { (context.label(L::State)) } select name="state" {
+                option value="" { (context.label(L::Any)) }
+                @for (state, label) in STATES.into_iter().zip([L::Waiting, L::Delivered, L::Parked]) {
+                    option value=(state) selected[state == context.given("state")] { (context.label(label)) }
+                }
+            } }
+            (condition(context, "event_id", L::DeliveryEventId))
+            (condition(context, "aggregate_id", L::DeliveryAggregate))
+            (time_input(context, "from", L::PublishedFrom))
+            (time_input(context, "to", L::PublishedBefore))
+            (tenant_field(context))
+            button { (context.label(L::Search)) }
+        }
+        section.sheet.bare {
+            @if rows.is_empty() { (empty(context, L::NoDeliveries)) } @else {
+                div.scroll { table.cards {
+                    (heading(context, &[L::Event, L::Aggregate, L::State, L::LastWebhookRequest, L::NextWebhookRequest]))
+                    tbody { @for row in rows {
+                        tr data-key=(row.position) {
+                            td {
+                                a href=(context.to(&format!("webhooks/{name}/deliveries?position={}", row.position))) { (verbatim(&row.event_type)) }
+                                small.below { (time(context, row.logged_at)) }
+                            }
+                            td { (aggregate(context, row, names)) }
+                            td { (state(context, row)) }
+                            td.wide { @if let Some(last) = row.history.first() { (request(context, last)) } @else { "–" } }
+                            td { (maybe_time(context, row.due_at)) }
+                            td { (repeat_one(context, name, row)) }
+                        }
+                    } }
+                } }
+            }
+            (pager(context, next))
+        }
+    }
+}
+
+fn delivery(context: &PageContext, name: &str, row: &WebhookDelivery, names: &SubmissionNames) -> Markup {
+    let fact = |label, value: Markup| html! { div { dt { (context.label(label)) } dd { (value) } } };
+    html! {
+        div.lead {
+            h1 { (endpoint_link(context, name)) " · " (verbatim(&row.event_type)) " " (state(context, row)) }
+            div.bar {
+                a href=(context.to(&format!("webhooks/{name}/deliveries"))) { (context.label(L::WebhookDeliveries)) }
+                (repeat_one(context, name, row))
+            }
+        }
+        section.sheet { dl.facts {
+            (fact(L::Aggregate, aggregate(context, row, names)))
+            (fact(L::DeliveryEventId, copyable(context, &row.event_id.to_string())))
+            (fact(L::Published, time(context, row.logged_at)))
+            (fact(L::NextWebhookRequest, maybe_time(context, row.due_at)))
+        } }
+        @if !row.history.is_empty() {
+            section.sheet.stack { h2 { (context.label(L::LatestWebhookRequests)) } @for one in &row.history { (request(context, one)) } }
+        }
+        @if let Some(payload) = &row.payload {
+            section.sheet {
+                h2 { (context.label(L::Payload)) }
+                (json::bounded(context, payload.0.get(), &format!("admin/webhooks/{name}/deliveries?position={}", row.position)))
+            }
+        }
+    }
+}
+
+/// One request with its result, and what the receiver answered if it failed.
+pub(super) fn request(context: &PageContext, attempt: &WebhookAttempt) -> Markup {
+    html! { div {
+        span.alarm[attempt.error.is_some()] { (context.message(&attempt.summary())) }
+        " · " (attempt.duration_ms) " ms · " (time(context, attempt.at))
+        @if let Some(answer) = &attempt.answer { pre.code.answer { (answer) } }
+        @else if attempt.answer_is_private && !context.caller.is_environment_admin { small.below { (context.label(L::AnswerIsPrivate)) } }
+    } }
+}
+
+fn endpoint_link(context: &PageContext, name: &str) -> Markup {
+    html! { a href=(context.to(&format!("webhooks/{name}"))) { (verbatim(name)) } }
+}
+
+fn aggregate(context: &PageContext, row: &WebhookDelivery, names: &SubmissionNames) -> Markup {
+    match row.submission_id() {
+        Some(id) => names.show(context, id),
+        None => html! { (copyable(context, &row.aggregate_id)) small.below { (verbatim(&row.aggregate_type)) } },
+    }
+}
+
+fn state(context: &PageContext, row: &WebhookDelivery) -> Markup {
+    html! { @if row.state == DeliveryState::Pending { span.badge { (context.label(L::Waiting)) } } @else { (badge(context, &row.state)) } }
+}
+
+/// A delivery that still waits for its first request has nothing to repeat.
+fn repeat_one(context: &PageContext, name: &str, row: &WebhookDelivery) -> Markup {
+    html! { @if row.state != DeliveryState::Pending || row.requests > 0 {
+        (repeat(context, name, L::RepeatDelivery, &[("event_id", &row.event_id.to_string()), ("position", &row.position.to_string())]))
+    } }
+}
+
+fn repeat(context: &PageContext, name: &str, label: L, selection: &[(&str, &str)]) -> Markup {
+    html! {
+        form.act data-url=(context.api(&format!("admin/webhooks/{name}:repeat"))) data-preview="count"
+            data-confirm=(context.label(L::RepeatDeliveries)) data-ask=(context.label(L::RepeatEffect)) {
+            @for (field, value) in selection {
+                input type="hidden" name={ "selection." (field) } value=(value) data-kind=[(*field == "position").then_some("number")];
+            }
+            button.plain { (context.label(label)) }
+        }
+    }
+}
