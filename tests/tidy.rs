@@ -20,6 +20,8 @@ mod schedule;
 mod sql;
 #[path = "tidy/terms.rs"]
 mod terms;
+#[path = "tidy/translations.rs"]
+mod translations;
 
 use std::fs;
 use std::path::Path;

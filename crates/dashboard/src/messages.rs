@@ -1,7 +1,9 @@
-//! Translates English text that other parts of the service made or stored: errors, causes, states of actors.
+//! Translates text that other parts of the service made or stored: errors, causes, codes, states of actors.
 //!
-//! A catalogue has one line for each text: English, a tab, Chinese. In the English, `{}` stands for a value that is kept,
-//! and `{*}` for one that is translated in turn. The Chinese names them by position: `{1}`, `{2}`. Unknown text stays.
+//! A catalogue has one line for each text, with tabs between the original, the Chinese and, if pages use other words than the
+//! API, their English. In the original, `{}` stands for a value that is kept, and `{*}` for one that is translated in turn.
+//! The translations name them by position: `{1}`, `{2}`. Unknown text stays; `tests/tidy/translations.rs` finds a line whose
+//! original was reworded.
 
 use std::cmp::Reverse;
 use std::collections::BTreeMap;
@@ -16,7 +18,6 @@ const CATALOGUES: &[&str] = &[
     // Values of enums and names of fields.
     include_str!("translations/words.tsv"),
     include_str!("translations/cutover.tsv"),
-    include_str!("translations/history.tsv"),
     include_str!("translations/messages.tsv"),
     include_str!("translations/problems.tsv"),
 ];
@@ -29,7 +30,7 @@ const TEXTS_MAX: usize = 200;
 static ENTRIES: LazyLock<Vec<Entry>> = LazyLock::new(|| {
     let mut lines: Vec<_> =
         CATALOGUES.iter().flat_map(|text| text.lines()).filter_map(|line| line.split_once('\t')).collect();
-    lines.sort_by_key(|(english, _)| Reverse(english.len()));
+    lines.sort_by_key(|(original, _)| Reverse(original.len()));
     lines.into_iter().map(Entry::parse).collect()
 });
 
@@ -38,14 +39,24 @@ struct Entry {
     /// For each value: whether it is translated, and the text that follows it.
     values: Vec<(bool, &'static str)>,
     chinese: &'static str,
+    english: Option<&'static str>,
 }
 
 impl Entry {
-    fn parse((english, chinese): (&'static str, &'static str)) -> Entry {
-        let mut parts = english.split('{');
+    fn parse((original, translations): (&'static str, &'static str)) -> Entry {
+        let (chinese, english) =
+            translations.split_once('\t').map_or((translations, None), |(chinese, english)| (chinese, Some(english)));
+        let mut parts = original.split('{');
         let prefix = parts.next().unwrap_or_default();
         let values = parts.filter_map(|part| part.split_once('}')).map(|(kind, after)| (kind == "*", after)).collect();
-        Entry { prefix, values, chinese }
+        Entry { prefix, values, chinese, english }
+    }
+
+    const fn wording(&self, language: Language) -> Option<&'static str> {
+        match language {
+            Language::English => self.english,
+            Language::Chinese => Some(self.chinese),
+        }
     }
 
     fn captures<'a>(&self, text: &'a str) -> Option<Vec<(bool, &'a str)>> {
@@ -61,35 +72,44 @@ impl Entry {
     }
 }
 
-fn chinese(text: &str, depth: usize) -> Option<String> {
+fn translated(text: &str, language: Language, depth: usize) -> Option<String> {
     let Some((entry, captures)) = ENTRIES.iter().find_map(|entry| Some((entry, entry.captures(text)?))) else {
-        return state_label(text).map(|label| label.text(Language::Chinese).to_owned());
+        return state_label(text)
+            .filter(|_| language == Language::Chinese)
+            .map(|label| label.text(language).to_owned());
     };
-    let mut parts = entry.chinese.split('{');
-    let mut translated = parts.next()?.to_owned();
+    let value = |&(is_nested, value): &(bool, &str)| {
+        let nested = if is_nested && depth < DEPTH_MAX { translated(value, language, depth + 1) } else { None };
+        nested.unwrap_or_else(|| value.to_owned())
+    };
+    let Some(wording) = entry.wording(language) else {
+        let rest: String =
+            captures.iter().zip(&entry.values).map(|(capture, (_, after))| value(capture) + after).collect();
+        return Some(format!("{}{rest}", entry.prefix));
+    };
+    let mut parts = wording.split('{');
+    let mut whole = parts.next()?.to_owned();
     for part in parts {
         let (position, after) = part.split_once('}')?;
-        let (is_nested, value) = *captures.get(position.parse::<usize>().ok()?.checked_sub(1)?)?;
-        let nested = if is_nested && depth < DEPTH_MAX { chinese(value, depth + 1) } else { None };
-        translated.extend([nested.as_deref().unwrap_or(value), after]);
+        whole.push_str(&value(captures.get(position.parse::<usize>().ok()?.checked_sub(1)?)?));
+        whole.push_str(after);
     }
-    Some(translated)
+    Some(whole)
 }
 
 impl Preferences {
     /// A message of the service in the reader's language.
     pub(super) fn message(self, text: &str) -> String {
-        match self.language {
-            Language::English => text.to_owned(),
-            Language::Chinese => chinese(text, 0).unwrap_or_else(|| text.to_owned()),
-        }
+        translated(text, self.language, 0).unwrap_or_else(|| text.to_owned())
     }
 
-    /// The English texts whose translation contains this text, so that a search finds what the reader sees.
+    /// The originals whose translation contains this text, so that a search finds what the reader sees.
     pub(super) fn originals_of(self, text: &str) -> Vec<String> {
-        let is_searched = self.language == Language::Chinese && !text.is_empty();
-        let found =
-            ENTRIES.iter().filter(|entry| is_searched && entry.values.is_empty() && entry.chinese.contains(text));
+        let text = text.to_lowercase();
+        let has_text = |wording: &str| !text.is_empty() && wording.to_lowercase().contains(&text);
+        let found = ENTRIES
+            .iter()
+            .filter(|entry| entry.values.is_empty() && entry.wording(self.language).is_some_and(has_text));
         found.map(|entry| entry.prefix.to_owned()).collect()
     }
 
@@ -105,4 +125,33 @@ pub(super) async fn translate(request: HttpRequest, form: web::Form<Vec<(String,
     let one = |text: &str| if text.contains(' ') { preferences.message(text) } else { preferences.word(text) };
     let texts: BTreeMap<_, _> = form.iter().take(TEXTS_MAX).map(|(_, text)| (text, one(text))).collect();
     HttpResponse::Ok().json(texts)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn english_pages_have_their_own_words_also_inside_a_message() {
+        let english = |text| Preferences::DEFAULT.message(text);
+        assert_eq!(english("3 dead letters"), "3 parked items");
+        assert_eq!(
+            english("There is no such dead letter; there are: a."),
+            "There is no such parked item; there are: a."
+        );
+        for same in ["must have at most 5 bytes", "it is judging, not parked: it is already being processed", "new {1}"]
+        {
+            assert_eq!(english(same), same);
+        }
+    }
+
+    #[test]
+    fn every_translation_names_only_values_that_its_original_has() {
+        for entry in ENTRIES.iter() {
+            for wording in Language::ALL.into_iter().filter_map(|language| entry.wording(language)) {
+                let is_known = |part: &str| (1..=entry.values.len()).any(|at| part.starts_with(&format!("{at}}}")));
+                assert!(wording.split('{').skip(1).all(is_known), "{wording}");
+            }
+        }
+    }
 }

@@ -4,8 +4,10 @@ use std::fmt::Display;
 
 use chrono::{DateTime, SecondsFormat, TimeDelta, Timelike, Utc};
 use judge_relay_api::paging::time_of;
-pub(super) use judge_relay_operations::status::number;
-use judge_relay_operations::status::{Phrase, StatusText};
+pub(super) use judge_relay_operations::phrase::number;
+use judge_relay_operations::phrase::Phrase;
+use judge_relay_operations::status::StatusText;
+use judge_relay_protocol::Verdict;
 use maud::{Markup, html};
 
 use super::context::PageContext;
@@ -65,17 +67,19 @@ pub(super) fn rate(value: f64) -> String {
 pub(super) fn badge(context: &PageContext, word: impl Display) -> Markup {
     let word = &*word.to_string();
     let colour = match word {
-        "judged" | "accepted" | "running" | "done" | "applied" | "active" | "delivered" => "good",
-        "parked" | "failing" | "stopped" | "system_error" | "disabled" => "bad",
+        "judged" | "running" | "done" | "applied" | "active" | "delivered" => "good",
+        "parked" | "failing" | "stopped" | "disabled" => "bad",
         "paused" | "cancelled" | "backing_off" | "draining" | "ambiguous" | "compared" | "conflicting" | "future"
         | "unknown" | "excluded" => "warn",
         _ => "",
     };
     let text = context.preferences.word(word);
-    html! { span.badge.(colour) { (text) } }
+    // The style sheet has a colour for each of these.
+    let is_result = Verdict::ALL.iter().any(|verdict| verdict.as_str() == word) || matches!(word, "system_error" | "not_run");
+    html! { span.badge.(colour) data-result=[is_result.then_some(word)] { (text) } }
 }
 
-/// The badge of a verdict. Only *accepted* is green; the others are neutral, because they are not faults of the service.
+/// The badge of a verdict, or a dash.
 pub(super) fn verdict(context: &PageContext, verdict: Option<impl Display>) -> Markup {
     html! { @if let Some(verdict) = verdict { (badge(context, verdict)) } @else { "–" } }
 }
@@ -91,6 +95,17 @@ pub(super) fn submission_link(context: &PageContext, id: uuid::Uuid) -> Markup {
 /// Text of users, which is never translated and cannot change the direction of the text around it.
 pub(super) fn verbatim(text: &str) -> Markup {
     html! { bdi translate="no" { (text) } }
+}
+
+/// A message, with what it has between backticks as code.
+pub(super) fn with_code(text: &str) -> Markup {
+    let parts: Vec<&str> = text.split('`').collect();
+    let is_paired = parts.len() % 2 == 1;
+    html! {
+        @if is_paired {
+            @for (at, part) in parts.iter().enumerate() { @if at % 2 == 1 { code { (part) } } @else { (part) } }
+        } @else { (text) }
+    }
 }
 
 /// A button that copies a value to the clipboard.
@@ -240,6 +255,12 @@ mod tests {
             ["5 s ago", "119 s ago", "5 min ago", "2 h ago", "2 d ago"]
         );
         assert_eq!(describe(600), "in 10 min");
+    }
+
+    #[test]
+    fn backticks_mark_code_which_stays_text() {
+        assert_eq!(with_code("run `a <b>` now").into_string(), "run <code>a &lt;b&gt;</code> now");
+        assert_eq!(with_code("it`s <b>").into_string(), "it`s &lt;b&gt;");
     }
 
     #[test]

@@ -22,15 +22,31 @@ for (const time of document.querySelectorAll('time')) {
   if (!time.textContent.includes('UTC')) faults.push(`the time ${time.textContent} has no zone`);
 }
 
+const UNWANTED = [
+  [/`/, 'a backtick'],
+  [/\b(NAME|TENANT)\b/, 'a placeholder'],
+  [/(?<![\w/.=-])[a-z]+(_[a-z]+)+\b|^[a-z]+\.[a-z]+$/, 'a raw code'],
+  [/dead.letter|死信/i, 'another word for parked'],
+  [/\b(now|was|were|is|been|not) accepted\b/, 'accepted for something else than a verdict'],
+  [/问题/, 'problem for something else than a task'],
+];
+function checkWords(text, unwanted = UNWANTED) {
+  for (const [pattern, what] of unwanted) if (pattern.test(text)) faults.push(`${what}: ${text}`);
+}
+for (const code of document.querySelectorAll('code')) checkWords(code.textContent, UNWANTED.slice(0, 2));
+for (const { dataset } of document.querySelectorAll('form.act')) checkWords(`${dataset.confirm} ${dataset.ask}`);
+
 // Text of users, code and names are marked. Any other English word on a Chinese page lacks its translation,
 // except for the answer of the fake controller.
 const texts = document.createTreeWalker(document.body, NodeFilter.SHOW_TEXT);
-while (document.documentElement.lang === 'zh' && texts.nextNode()) {
+while (texts.nextNode()) {
   const { data, parentElement } = texts.currentNode;
-  if (parentElement.closest('[translate=no], [lang=en], code, .code, .json, pre, textarea, datalist, kbd, .brand')) continue;
+  if (parentElement.closest('[translate=no], [lang=en]:not(html), code, .code, .json, pre, textarea, datalist, kbd, .brand')) continue;
+  checkWords(data);
+  if (document.documentElement.lang !== 'zh') continue;
   const isChinese = /\p{Script=Han}/u.test(data);
   const english = isChinese ? /\b[a-z]+ [a-z]+ [a-z]+\b/ : /\b[A-Za-z][a-z]{2,}\b/;
-  if (english.test(data.replace(/`.*?`|“.*?”|judge-relay[ -~]*|[0-9a-f-]{36}|400 Bad Request/g, ''))) faults.push(`not translated: ${data}`);
+  if (english.test(data.replace(/“.*?”|judge-relay[ -~]*|[0-9a-f-]{36}|400 Bad Request/g, ''))) faults.push(`not translated: ${data}`);
 }
 
 return axe.run({ resultTypes: ['violations'] }).then(({ violations }) => [

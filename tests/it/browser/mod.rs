@@ -2,9 +2,12 @@
 //!
 //! Pictures of every page are left in `target/dashboard`, for manual review.
 
+mod appeal;
+mod comparison;
 mod cutover;
 mod driver;
 mod jury;
+mod names;
 mod on_call;
 mod overview;
 mod pages;
@@ -168,7 +171,7 @@ fn an_operator_finds_what_is_stuck_follows_it_redrives_a_group_and_rejudges() {
         browser.until_it_says("2 match.").await;
         browser.until(&format!("document.querySelector('dialog').innerText.includes('{}')", refused[0])).await;
         browser.press("dialog button[value=yes]").await;
-        browser.until_it_says("No dead letter matches.").await;
+        browser.until_it_says("Nothing parked matches.").await;
         for id in &refused {
             read_until(&dashboard.client, &dashboard.stack.base_url(), id, "judged").await;
         }

@@ -109,6 +109,22 @@ fn every_page_is_accessible_and_translated_and_a_viewer_has_no_button() {
             browser.until("!document.body.innerText.includes('int main')").await;
         }
 
+        // An administrator without the right for shared controls, beside a token that has it.
+        let on_call = json!({ "name": "on call", "tenant": "default", "role": "operator", "shared_controls": true });
+        dashboard.call("/v1/admin/tokens", &on_call).await;
+        dashboard.go("lanes").await;
+        dashboard.switch_to(&dashboard.token("an admin", "admin").await).await;
+        let refused = "form:is([data-url*='/lanes/'], [data-url*='/actors/'], [data-url$='call:rotate'])";
+        for page in ["", "lanes", "actors", "tokens"] {
+            dashboard.go(page).await;
+            assert_eq!(
+                browser.run(&format!("return document.querySelectorAll({}).length", json!(refused))).await,
+                0,
+                "{page}"
+            );
+            dashboard.check(&format!("without-shared-controls-{page}")).await;
+        }
+
         browser.devtools("Network.clearBrowserCookies", json!({})).await;
         dashboard.check_in_all_views(&[("sign-in", String::new())]).await;
     });

@@ -47,13 +47,13 @@ fn the_palette_opens_pages_searches_and_acts_without_a_mouse() {
         browser.keys(&format!("\u{e004}{ENTER}")).await;
         until(&database, "select name from lanes where paused", "contest").await;
 
-        command(&format!("dead{ENTER}")).await;
+        command(&format!("parked{ENTER}")).await;
         browser.until("location.pathname.endsWith('/dead-letters')").await;
         command(&format!("Ann Lee{ENTER}")).await;
         browser.until("location.href.endsWith('/submissions?q=Ann+Lee')").await;
         command(&format!("pause\u{e015}{ENTER}")).await;
         browser.until("location.href.endsWith('/audit?q=pause')").await;
-        browser.until_it_says("lane.pause").await;
+        browser.until_it_says("Pause a lane").await;
     });
 }
 

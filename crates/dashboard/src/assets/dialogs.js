@@ -8,6 +8,15 @@ function apiText(text) {
   return make("span", { "data-translate": "" }, text);
 }
 
+/**
+ * A message, with what it has between backticks as code.
+ * @param {string} text
+ */
+function withCode(text) {
+  const parts = text.split("`");
+  return parts.length % 2 ? parts.map((part, at) => (at % 2 ? make("code", {}, part) : part)) : [text];
+}
+
 /** @param {HTMLElement} parent */
 async function translateTexts(parent) {
   const spans = all(parent, "span", "[data-translate]");
@@ -16,7 +25,7 @@ async function translateTexts(parent) {
   // If this fails, the English is better than no dialog.
   const response = fetch(`${root}translate`, { method: "POST", body, signal: AbortSignal.timeout(10_000) });
   const texts = new Map(Object.entries(await response.then((answer) => answer.json()).catch(() => ({}))));
-  for (const span of spans) span.textContent = texts.get(span.textContent) ?? span.textContent;
+  for (const span of spans) span.replaceChildren(...withCode(texts.get(span.textContent) ?? span.textContent));
 }
 
 /**

@@ -8,14 +8,14 @@ use maud::{Markup, html};
 use crate::context::PageContext;
 use crate::labels::Label as L;
 use crate::layout::Page;
-use crate::parts::{Button, badge, empty, maybe_time, number, time, verbatim};
+use crate::parts::{Button, badge, empty, maybe_time, number, time, verbatim, with_code};
 
 /// Renders the page.
 pub(super) async fn page(context: &PageContext) -> Result<Page, ApiError> {
     let processes = context.caller.view(context.api.store(store::list(&context.api.pool)).await?);
     let body = html! {
         div.lead { div { h1 { (context.label(L::Actors)) } p.quiet { (context.label(L::ActorsHelp)) } } }
-        @if context.may_operate() && !context.may_control() { p.quiet { (context.label(L::NeedsSharedControls)) } }
+        @if context.may_operate() && !context.may_control() { p.quiet { (with_code(context.label(L::NeedsSharedControls))) } }
         @if processes.is_empty() { section.sheet.bare { (empty(context, L::NoProcess)) } }
         @for process in &processes { (of_process(context, process, processes.len() > 1)) }
     };

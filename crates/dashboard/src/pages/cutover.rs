@@ -3,17 +3,19 @@
 use judge_relay_api::admin::cutover::asked;
 use judge_relay_api::error::ApiError;
 use judge_relay_api::paging::cursor_of;
-use judge_relay_operations::status::{Argument, Phrase, StatusText};
+use judge_relay_operations::phrase::{Argument, Phrase};
+use judge_relay_operations::status::StatusText;
 use judge_relay_store::cutover::comparison::{self, Comparison, SCAN_MAX, ShadowDifference};
 use judge_relay_store::cutover::{self, CutoverRule};
 use judge_relay_store::names::{self, NameKind, Names};
 use maud::{Markup, html};
 
+use crate::chooser;
 use crate::context::PageContext;
 use crate::labels::Label as L;
 use crate::layout::Page;
 use crate::parts::{
-    badge, condition, empty, maybe_time, number, pager, tenant_field, time, time_input, verbatim, verdict,
+    badge, empty, maybe_time, number, pager, tenant_field, time, time_input, verbatim, verdict, with_code,
 };
 
 /// Renders the page.
@@ -30,11 +32,11 @@ pub(super) async fn page(context: &PageContext) -> Result<Page, ApiError> {
     let body = html! {
         div.lead { div { h1 { (context.label(L::Cutover)) } p.quiet { (context.label(L::CutoverHelp)) } } }
         @if let Some(from) = rule.live_from.filter(|_| rule.live_from_is_future) {
-            p.tile.warn { b { (context.preferences.phrase(&Phrase::new(StatusText::WatermarkIsFuture, [Argument::Time(from)]))) } " " (context.preferences.text(StatusText::WatermarkAdvice)) }
+            p.tile.warn { b { (context.phrase(&Phrase::new(StatusText::WatermarkIsFuture, [Argument::Time(from)]))) } " " (with_code(context.preferences.text(StatusText::WatermarkAdvice))) }
         }
         (rule_sheet(context, &rule))
         form.sheet.bar method="get" role="search" {
-            (condition(context, "problem_id", L::Problem))
+            (chooser::field(context, "problem_id", NameKind::Problem))
             (time_input(context, "from", L::SubmittedFrom))
             (time_input(context, "to", L::SubmittedBefore))
             (tenant_field(context))

@@ -8,14 +8,14 @@ use maud::{Markup, html};
 use crate::context::PageContext;
 use crate::labels::Label as L;
 use crate::layout::Page;
-use crate::parts::{Button, number, time, verbatim};
+use crate::parts::{Button, number, time, verbatim, with_code};
 
 /// Renders the page.
 pub(super) async fn page(context: &PageContext) -> Result<Page, ApiError> {
     let lanes = context.api.store(store::report(&context.api.pool)).await?;
     let body = html! {
         div.lead { div { h1 { (context.label(L::Lanes)) } p.quiet { (context.label(L::LanesHelp)) } } }
-        @if context.may_operate() && !context.may_control() { p.quiet { (context.label(L::NeedsSharedControls)) } }
+        @if context.may_operate() && !context.may_control() { p.quiet { (with_code(context.label(L::NeedsSharedControls))) } }
         section.sheet.bare { (table(context, &lanes)) }
         @if context.may_control() { div.three { @for lane in &lanes { (settings(context, lane)) } } }
     };

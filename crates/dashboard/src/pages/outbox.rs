@@ -8,10 +8,11 @@ use judge_relay_store::outbox_reads::{OutboxRow, WAITING};
 use maud::{Markup, html};
 
 use super::json;
+use super::submission_names::SubmissionNames;
 use crate::context::PageContext;
 use crate::labels::Label as L;
 use crate::layout::Page;
-use crate::parts::{badge, choice, empty, maybe_time, one_of, pager, submission_link, tenant_field, time, verbatim};
+use crate::parts::{badge, choice, empty, maybe_time, one_of, pager, tenant_field, time, verbatim};
 
 /// Renders the page.
 pub(super) async fn page(context: &PageContext) -> Result<Page, ApiError> {
@@ -25,6 +26,7 @@ pub(super) async fn page(context: &PageContext) -> Result<Page, ApiError> {
     let text =
         if says_which { context.query_text.clone() } else { format!("{}&destination={first}", context.query_text) };
     let found = asked_for(&context.api, &context.caller, &Query::parse(text.trim_start_matches('&'))).await?;
+    let names = SubmissionNames::of(context, found.rows.iter().map(|row| row.submission_id)).await?;
     let next = found.next.map(cursor_of);
     let body = html! {
         div.lead { h1 { (context.label(L::Outbox)) } }
@@ -35,14 +37,14 @@ pub(super) async fn page(context: &PageContext) -> Result<Page, ApiError> {
             button { (context.label(L::Search)) }
         }
         section.sheet.bare {
-            @if found.rows.is_empty() { (empty(context, L::NothingWaits)) } @else { (table(context, &found.rows)) }
+            @if found.rows.is_empty() { (empty(context, L::NothingWaits)) } @else { (table(context, &found.rows, &names)) }
             (pager(context, next.as_deref()))
         }
     };
     Ok(Page::still(context.label(L::Outbox), body))
 }
 
-fn table(context: &PageContext, rows: &[OutboxRow]) -> Markup {
+fn table(context: &PageContext, rows: &[OutboxRow], names: &SubmissionNames) -> Markup {
     html! {
         div.scroll { table.cards {
             thead { tr {
@@ -53,7 +55,7 @@ fn table(context: &PageContext, rows: &[OutboxRow]) -> Markup {
                 tr data-key=(row.event_id) {
                     td { a href=(context.to(&format!("relay/outbox/{}", row.event_id))) { (verbatim(&row.event_type)) } }
                     td { (badge(context, &row.state)) }
-                    td { (submission_link(context, row.submission_id)) }
+                    td { (names.show(context, row.submission_id)) }
                     td { (context.preferences.word(&row.cause)) }
                     td { (time(context, row.occurred_at)) }
                     td { (time(context, row.available_at)) }

@@ -3,8 +3,10 @@
 use std::ops::RangeInclusive;
 
 use judge_relay_protocol::problem::{Convention, MEMORY_MIB, OUTPUT_MIB, Policy, TIME_MS};
+use judge_relay_store::names::NameKind;
 use maud::{Markup, html};
 
+use crate::chooser;
 use crate::context::PageContext;
 use crate::labels::Label as L;
 
@@ -30,7 +32,7 @@ pub(super) fn upload(context: &PageContext, problem_id: Option<&str>) -> Markup 
             p.quiet { (context.label(L::UploadHelp)) }
             div.grid {
                 @if let Some(id) = problem_id { input type="hidden" name="problem_id" value=(id); } @else {
-                    label { span { (context.label(L::Problem)) } input name="problem_id" required maxlength="128" autocomplete="off"; }
+                    (chooser::new_or_known(context, "problem_id", NameKind::Problem))
                 }
                 label { span { (context.label(L::UploadZip)) } input type="file" name="zip" accept=".zip,.kpp" required; }
                 (limit("time_limit_ms", L::ProblemTimeLimit, TIME_MS))

@@ -3,15 +3,18 @@
 use judge_relay_api::admin::quarantine::{asked, whole};
 use judge_relay_api::error::ApiError;
 use judge_relay_api::paging::next_cursor;
+use judge_relay_store::names::NameKind;
 use judge_relay_store::quarantine as store;
 use judge_relay_store::quarantine::Quarantined;
 use maud::{Markup, html};
 
 use super::json;
+use super::submission_names::SubmissionNames;
+use crate::chooser;
 use crate::context::PageContext;
 use crate::labels::{Label as L, fill};
 use crate::layout::Page;
-use crate::parts::{Button, condition, copyable, empty, number, pager, submission_link, tenant_field, time, verbatim};
+use crate::parts::{Button, copyable, empty, number, pager, tenant_field, time, verbatim};
 
 /// Renders the page.
 pub(super) async fn page(context: &PageContext) -> Result<Page, ApiError> {
@@ -19,18 +22,21 @@ pub(super) async fn page(context: &PageContext) -> Result<Page, ApiError> {
     let found = store::list(&context.api.pool, &context.caller.tenant, problem_id.as_deref(), before, limit + 1);
     let mut rows = context.caller.view(context.api.store(found).await?);
     let next = next_cursor(&mut rows, limit, |row| row.event_id);
+    let names = SubmissionNames::of(context, rows.iter().filter_map(|row| row.submission_id)).await?;
+    // A row that a submission needs for its judging cannot be skipped.
+    let may_skip = context.may_operate() && rows.iter().any(|row| !row.blocks_judging);
     let body = html! {
         div.lead { div { h1 { (context.label(L::Quarantine)) } p.quiet { (context.label(L::QuarantineHelp)) } } }
         form.sheet.bar method="get" role="search" {
-            (condition(context, "problem_id", L::Problem))
+            (chooser::field(context, "problem_id", NameKind::Problem))
             (tenant_field(context))
             button { (context.label(L::Search)) }
         }
         section.sheet.bare {
-            @if rows.is_empty() { (empty(context, L::NoQuarantine)) } @else { (table(context, &rows)) }
+            @if rows.is_empty() { (empty(context, L::NoQuarantine)) } @else { (table(context, &rows, &names, may_skip)) }
             (pager(context, next.as_deref()))
         }
-        @if context.may_operate() && !rows.is_empty() {
+        @if may_skip {
             form.act.sheet.bar data-with-chosen data-url=(context.api("admin/quarantine:skip")) data-preview="skipped"
                 data-confirm=(context.label(L::SkipMany)) data-ask=(context.label(L::SkipAsks)) {
                 label { span { (context.label(L::Reason)) } input name="reason" required maxlength="128"; }
@@ -41,21 +47,21 @@ pub(super) async fn page(context: &PageContext) -> Result<Page, ApiError> {
     Ok(Page::still(context.label(L::Quarantine), body))
 }
 
-fn table(context: &PageContext, rows: &[Quarantined]) -> Markup {
+fn table(context: &PageContext, rows: &[Quarantined], names: &SubmissionNames, may_skip: bool) -> Markup {
     html! {
         div.scroll { table.cards {
             thead { tr {
-                @if context.may_operate() { th.tick { input type="checkbox" data-all aria-label=(context.label(L::ChooseAll)); } }
+                @if may_skip { th.tick { input type="checkbox" data-all aria-label=(context.label(L::ChooseAll)); } }
                 th { (context.label(L::Event)) } th { (context.label(L::Aggregate)) } th { (context.label(L::Reason)) } th { (context.label(L::Blocks)) }
                 th { (context.label(L::Since)) }
             } }
             tbody { @for row in rows {
                 tr data-key=(row.event_id) {
-                    @if context.may_operate() {
-                        td.tick { input type="checkbox" name="ids" data-kind="item" data-chosen value=(row.event_id) aria-label=(row.event_type) translate="no"; }
-                    }
+                    @if may_skip { td.tick { @if !row.blocks_judging {
+                        input type="checkbox" name="ids" data-kind="item" data-chosen value=(row.event_id) aria-label=(row.event_type) translate="no";
+                    } } }
                     td { a href=(context.to(&format!("quarantine/{}", row.event_id))) { (verbatim(&row.event_type)) } small.below { (verbatim(&row.destination)) } }
-                    td { (aggregate(context, row)) }
+                    td { (aggregate(context, row, names)) }
                     td.wide { (context.message(row.reason.as_deref().unwrap_or("–"))) }
                     td { (blocks(context, row)) }
                     td { (time(context, row.quarantined_at)) }
@@ -65,9 +71,9 @@ fn table(context: &PageContext, rows: &[Quarantined]) -> Markup {
     }
 }
 
-fn aggregate(context: &PageContext, row: &Quarantined) -> Markup {
+fn aggregate(context: &PageContext, row: &Quarantined, names: &SubmissionNames) -> Markup {
     match row.submission_id {
-        Some(id) => submission_link(context, id),
+        Some(id) => names.show(context, id),
         None => verbatim(&format!("{} {}", row.aggregate_type, row.aggregate_id)),
     }
 }
@@ -84,6 +90,7 @@ fn blocks(context: &PageContext, row: &Quarantined) -> Markup {
 pub(super) async fn row(context: &PageContext, id: &str) -> Result<Page, ApiError> {
     let found = whole(&context.api, &context.caller, id).await?;
     let row = &found.row;
+    let names = SubmissionNames::of(context, row.submission_id).await?;
     let payload = found.payload.to_string();
     let redrive = row.submission_id.map(|id| {
         Button::plain(
@@ -97,7 +104,7 @@ pub(super) async fn row(context: &PageContext, id: &str) -> Result<Page, ApiErro
         div.lead { div { h1 { (verbatim(&row.event_type)) } p { (context.message(row.reason.as_deref().unwrap_or_default())) } } @if let Some(redrive) = redrive { (redrive.of(context)) } }
         section.sheet { dl.facts {
             div { dt { (context.label(L::DeliveryEventId)) } dd { (copyable(context, &row.event_id.to_string())) } }
-            div { dt { (context.label(L::Aggregate)) } dd { (aggregate(context, row)) } }
+            div { dt { (context.label(L::Aggregate)) } dd { (aggregate(context, row, &names)) } }
             div { dt { (context.label(L::Blocks)) } dd { (blocks(context, row)) } }
             div { dt { (context.label(L::Destination)) } dd { (verbatim(&row.destination)) } }
             @if let Some(generation) = row.generation { div { dt { (context.label(L::Generation)) } dd { (generation) } } }

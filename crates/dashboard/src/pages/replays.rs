@@ -6,8 +6,10 @@ use judge_relay_api::paging::{next_cursor, place_of};
 use judge_relay_protocol::states::ReplayState;
 use judge_relay_store::event_replays as store;
 use judge_relay_store::event_replays::Replay;
+use judge_relay_store::names::NameKind;
 use maud::{Markup, html};
 
+use crate::chooser;
 use crate::context::PageContext;
 use crate::labels::Label as L;
 use crate::layout::Page;
@@ -36,7 +38,7 @@ fn new_replay(context: &PageContext) -> Markup {
     html! {
         form.act.sheet.bar data-url=(context.api("admin/event-replays")) data-preview="events" data-ask=(context.label(L::ReplayAsks))
             data-confirm=(context.label(L::SendAgain)) data-then=(context.to("replays/")) {
-            (field("selection.problem_id", L::Problem))
+            (chooser::field(context, "selection.problem_id", NameKind::Problem))
             (field("selection.aggregate_type", L::AggregateType))
             (field("selection.aggregate_id", L::AggregateId))
             (time_field(context, "selection.from", L::PublishedFrom))

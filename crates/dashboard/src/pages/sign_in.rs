@@ -5,6 +5,7 @@ use maud::{Markup, html};
 
 use crate::context::root;
 use crate::labels::Label as L;
+use crate::parts::with_code;
 use crate::preferences::Preferences;
 
 /// The sign-in form; `to` is the page to return to, relative to the dashboard.
@@ -35,9 +36,9 @@ pub(crate) fn problem(preferences: &Preferences, page: &str, error: &ApiError) -
     html! {
         section.sheet role="alert" data-status=(details.status) {
             h1 { (preferences.message(&details.title)) }
-            p { @if let Some(advice) = advice { (preferences.label(advice)) } @else { (preferences.message(&details.detail)) } }
+            p { @if let Some(advice) = advice { (preferences.label(advice)) } @else { (with_code(&preferences.message(&details.detail))) } }
             @if !details.problems.is_empty() {
-                ul { @for problem in &details.problems { li { span.code { (problem.path) } " " (preferences.message(&problem.rule)) } } }
+                ul { @for problem in &details.problems { li { span.code { (problem.path) } " " (with_code(&preferences.message(&problem.rule))) } } }
             }
             p { a href="" { (preferences.label(L::TryAgain)) } " · " a href=(root(page)) { (preferences.label(L::Overview)) } }
         }

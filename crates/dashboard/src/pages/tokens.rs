@@ -56,13 +56,14 @@ fn table(context: &PageContext, tokens: &[TokenReport]) -> Markup {
     }
 }
 
-/// A token that has a successor can only be revoked; others can also be rotated.
+/// A token that has a successor, has expired, or has a right that the reader lacks can only be revoked.
 fn ways(context: &PageContext, token: &TokenReport, tokens: &[TokenReport]) -> Markup {
     let name = utf8_percent_encode(&token.name, NON_ALPHANUMERIC).to_string();
     let has_two = tokens.iter().filter(|other| other.name == token.name).count() > 1;
     let (which, revoke) = if token.is_replaced { ("?which=older", L::RevokeOlderToken) } else { ("", L::RevokeToken) };
+    let is_expired = token.expires_at.is_some_and(|at| at <= context.now);
     html! {
-        @if !has_two {
+        @if !has_two && !is_expired && (context.may_control() || !token.shared_controls) {
             form.act data-url=(context.api(&format!("admin/tokens/{name}:rotate"))) data-reveal="token"
                 data-confirm=(context.named(L::RotateToken, &token.name)) data-ask=(context.label(L::RotateAsks)) {
                 button.plain { (context.label(L::Rotate)) }
