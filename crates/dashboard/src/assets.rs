@@ -19,6 +19,7 @@ const SCRIPTS: &str = concat!(
     include_str!("assets/previews.js"),
     include_str!("assets/differences.js"),
     include_str!("assets/actions.js"),
+    include_str!("assets/chooser.js"),
     include_str!("assets/copy.js"),
     include_str!("assets/tables.js"),
     include_str!("assets/submissions.js"),
@@ -30,6 +31,7 @@ const STYLES: &str = concat!(
     include_str!("assets/dashboard.css"),
     include_str!("assets/layout.css"),
     include_str!("assets/submissions.css"),
+    include_str!("assets/rejudges.css"),
     include_str!("assets/overview.css"),
     include_str!("assets/charts.css"),
 );

@@ -1,7 +1,6 @@
 //! Languages and labels. The tables are in `translations`; a label that lacks a language does not compile.
 
-pub(super) use judge_relay_operations::status::fill;
-use judge_relay_operations::submissions::history::Happened;
+pub(super) use judge_relay_operations::phrase::fill;
 
 /// A text of the pages, in every language.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -129,35 +128,6 @@ pub(super) fn state_label(word: &str) -> Option<Label> {
         _ => return None,
     };
     Some(label)
-}
-
-/// What happened to a submission, for its timeline. The sentence beside it is the API's.
-pub(super) const fn happened(event: Happened, language: Language) -> &'static str {
-    let (english, chinese) = match event {
-        Happened::Submitted => ("submitted", "已提交"),
-        Happened::DueAgain => ("due again", "再次等待评测"),
-        Happened::Claimed => ("claimed", "已租用"),
-        Happened::Published => ("published", "已进入队列"),
-        Happened::Superseded => ("superseded", "不再需要"),
-        Happened::Quarantined => ("quarantined", "已隔离"),
-        Happened::Dispatched => ("dispatched", "已发送"),
-        Happened::Answered => ("answered", "控制器已应答"),
-        Happened::Progress => ("progress", "评测进度"),
-        Happened::AttemptClosed => ("attempt closed", "尝试已结束"),
-        Happened::Callback => ("callback", "收到回调"),
-        Happened::Applied => ("applied", "已应用"),
-        Happened::Cancelled => ("cancelled", "已取消"),
-        Happened::Excluded => ("excluded", "已排除"),
-        Happened::Included => ("included", "已重新计入"),
-        Happened::EventPublished => ("event published", "事件已发布"),
-        Happened::Parked => ("parked", "已搁置"),
-        Happened::Resolved => ("resolved", "已处理"),
-        Happened::Swept => ("swept", "历史已清理"),
-    };
-    match language {
-        Language::English => english,
-        Language::Chinese => chinese,
-    }
 }
 
 /// The labels that the script uses, as JSON.

@@ -6,7 +6,9 @@
 
 mod assets;
 mod chart;
+mod chooser;
 mod context;
+mod csv;
 mod labels;
 mod layout;
 mod live;
@@ -15,6 +17,7 @@ mod navigation;
 mod pages;
 mod panels;
 mod parts;
+mod phrases;
 mod preferences;
 mod session;
 mod translations;
@@ -76,8 +79,16 @@ async fn show(api: web::Data<Api>, request: HttpRequest, page: web::Path<String>
     if session::lost_its_cookie_on_the_way(&request) {
         return html(HttpResponse::Ok(), layout::reload_page().into_string());
     }
-    match rendered(&api, &request, &page).await {
-        Ok((context, page)) => html(HttpResponse::Ok(), layout::document(&context, &page).into_string()),
+    let response = if csv::is_requested(&request) {
+        csv::download(&api, &request, &page).await
+    } else if *page == "choices" {
+        chooser::choices(&api, &request).await
+    } else {
+        let rendered = rendered(&api, &request, &page).await;
+        rendered.map(|(context, page)| html(HttpResponse::Ok(), layout::document(&context, &page).into_string()))
+    };
+    match response {
+        Ok(response) => response,
         Err(ApiError::Unauthenticated) => session::sign_in_page(&request, &page, None),
         Err(error) => error_page(&request, &page, &error),
     }

@@ -20,6 +20,7 @@ pub mod known_timeline;
 pub mod lanes;
 pub mod outbox;
 pub mod own_events;
+pub mod phrase;
 pub mod problems;
 pub mod quarantine;
 pub mod readers;

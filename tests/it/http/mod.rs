@@ -16,6 +16,7 @@ mod journeys;
 mod lanes;
 mod lists;
 mod many;
+mod names;
 mod openapi;
 mod operation;
 mod operators;

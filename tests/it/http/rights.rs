@@ -204,7 +204,7 @@ impl Route {
             "/v1/submissions" => submission(),
             "/v1/events" => super::own_events::event(),
             "/v1/submissions:batch" => json!({"items": [super::with("/idempotency_key", json!(Uuid::new_v4()))]}),
-            "dead-letters:redrive" => json!({"ids": [id]}),
+            "dead-letters:redrive" | "rejudge-batches/{id}/items:cancel" => json!({"ids": [id]}),
             "dead-letters:dismiss" | "quarantine:skip" => json!({"ids": [id], "reason": "test"}),
             "quarantine/{id}:repair" => json!({"payload": {
                 "tenant": "judge", "submission_id": id, "generation": 2, "sequence": 1, "cause": "c", "message": "m",
@@ -234,9 +234,14 @@ impl Route {
             );
             rows(database, &shadow).await;
         }
+        if self.path.ends_with("items:cancel") {
+            let waiting = format!("update rejudge_items set state = 'waiting', message = null where batch_id = '{id}'");
+            rows(database, &waiting).await;
+        }
         let change = match self.path.trim_start_matches("/v1/admin/") {
             "rejudge-batches/{id}:resume" => "rejudge_batches set state = 'paused'",
             "rejudge-batches/{id}:apply" => "rejudge_batches set state = 'compared', is_shadow = true",
+            "rejudge-batches/{id}/items:cancel" => "rejudge_batches set is_shadow = true",
             "dead-letters:dismiss" => "dead_letters set generation = 1",
             path if path.ends_with(":exclude") => "submissions set state = 'judged', generation = 1",
             path if path.ends_with(":include") => {
@@ -290,6 +295,7 @@ async fn every_read_shows_each_caller_only_what_the_manual_allows() {
             TENANT_ERROR,
             "/v1/admin/outbox/rows /v1/admin/rejudge-batches/{id} /dashboard/submissions/{id}",
         ),
+        ("our-operator", TENANT_ERROR, "/v1/admin/rejudge-batches/{id}/items"),
         (ADMIN, SERVICE_ERROR, "/v1/status /v1/submissions/{id} /v1/admin/actors /dashboard/ /dashboard/actors"),
     ];
     for (token, mark, paths) in expected {

@@ -5,12 +5,24 @@
 /** @typedef {Record<string, any>} ApiObject An object in a response of the API. */
 
 /**
+ * What an empty field stands for, once the main field of its group is filled in.
+ * @param {Field} field
+ */
+function defaultOf(field) {
+  const mainField = /** @type {Field | null | undefined} */ (
+    field.closest("[data-group]")?.querySelector("[data-main]")
+  );
+  return (mainField?.value.trim() && field.dataset.default) || "";
+}
+
+/**
  * The value of a field as JSON text. It is never parsed, which would change a number of twenty digits.
  * @param {Field} field
  */
 function textOf(field) {
-  const value = field.value.trim();
+  const value = field.value.trim() || defaultOf(field);
   if (value === "") return field.dataset.empty;
+  if (field.dataset.kind === "mib") return String(Number(value) * 2 ** 20);
   if (field.dataset.kind === "json") return value;
   if (field.dataset.kind === "list") return JSON.stringify(value.split(/\s*[,，]\s*/).filter(Boolean));
   if (field.dataset.kind === "number" && /^-?\d+$/.test(value)) return value;
