@@ -113,7 +113,8 @@ fn every_page_is_accessible_and_translated_and_a_viewer_has_no_button() {
         let on_call = json!({ "name": "on call", "tenant": "default", "role": "operator", "shared_controls": true });
         dashboard.call("/v1/admin/tokens", &on_call).await;
         dashboard.go("lanes").await;
-        dashboard.switch_to(&dashboard.token("an admin", "admin").await).await;
+        let admin = json!({ "name": "an admin", "tenant": "default", "role": "admin", "shared_controls": false });
+        dashboard.switch_to(dashboard.call("/v1/admin/tokens", &admin).await["token"].as_str().unwrap()).await;
         let refused = "form:is([data-url*='/lanes/'], [data-url*='/actors/'], [data-url$='call:rotate'])";
         for page in ["", "lanes", "actors", "tokens"] {
             dashboard.go(page).await;
