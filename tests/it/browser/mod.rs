@@ -255,14 +255,18 @@ fn an_operator_looks_by_time_and_by_state_and_gives_up_what_was_only_compared() 
         search(browser, &[("from", "2098-01-01T00:00")]).await;
         browser.until(&rows(0)).await;
 
-        let dead_letters = |count: usize| format!("document.querySelectorAll('input[name=ids]').length === {count}");
+        // Only what is still parked can be chosen.
+        let dead_letters = |rows: usize, boxes: usize| {
+            let count = |selector: &str| format!("document.querySelectorAll(`{selector}`).length");
+            format!("{} === {rows} && {} === {boxes}", count("td a[href*='dead-letters/']"), count("input[name=ids]"))
+        };
         dashboard.go("dead-letters").await;
-        browser.until(&dead_letters(2)).await;
+        browser.until(&dead_letters(2, 2)).await;
         dashboard.call(&format!("/v1/admin/submissions/{}:redrive", refused[0]), &Value::Null).await;
         search(browser, &[("state", "resolved")]).await;
-        browser.until(&dead_letters(1)).await;
+        browser.until(&dead_letters(1, 0)).await;
         search(browser, &[("state", "all")]).await;
-        browser.until(&dead_letters(2)).await;
+        browser.until(&dead_letters(2, 1)).await;
 
         let shadow = json!({ "selection": { "ids": [judged] }, "shadow": true });
         let batch = dashboard.call("/v1/admin/rejudge-batches", &shadow).await;
