@@ -4,8 +4,8 @@ use std::fmt::Display;
 
 use chrono::{DateTime, SecondsFormat, TimeDelta, Timelike, Utc};
 use judge_relay_api::paging::time_of;
-pub(super) use judge_relay_operations::phrase::number;
 use judge_relay_operations::phrase::Phrase;
+pub(super) use judge_relay_operations::phrase::number;
 use judge_relay_operations::status::StatusText;
 use judge_relay_protocol::Verdict;
 use maud::{Markup, html};
@@ -75,7 +75,8 @@ pub(super) fn badge(context: &PageContext, word: impl Display) -> Markup {
     };
     let text = context.preferences.word(word);
     // The style sheet has a colour for each of these.
-    let is_result = Verdict::ALL.iter().any(|verdict| verdict.as_str() == word) || matches!(word, "system_error" | "not_run");
+    let is_result =
+        Verdict::ALL.iter().any(|verdict| verdict.as_str() == word) || matches!(word, "system_error" | "not_run");
     html! { span.badge.(colour) data-result=[is_result.then_some(word)] { (text) } }
 }
 

@@ -26,8 +26,8 @@ mod submission_names;
 mod submission_parts;
 mod submissions;
 mod tokens;
-mod webhook_deliveries;
 mod verdict_matrix;
+mod webhook_deliveries;
 mod webhooks;
 
 use judge_relay_api::error::ApiError;
