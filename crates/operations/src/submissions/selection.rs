@@ -53,7 +53,8 @@ command! {
         pub outdated: Option<bool>,
         /// A complete external id, or the first six or more digits of a submission, attempt or event id.
         pub q: Option<String>,
-        /// Instead of `q`: the same, or any part of an external id or of the id or name of a user, problem or contest.
+        /// Instead of `q`: the same, or words that are each part of the external id or of the id or name of the user, problem or
+        /// contest. Double quotes keep a phrase together.
         pub search: Option<String>,
     }
 }

@@ -49,7 +49,7 @@ pub(super) fn section(context: &PageContext, cases: &[ReportedCase], judging: Op
                 tbody { @for (at, case) in cases.iter().enumerate() {
                     @let result = case_result(case.kind.as_deref().unwrap_or_default());
                     tr.failed[!matches!(result, "accepted" | "not_run")] data-result=(result) {
-                        td { (at + 1) @if let Some(name) = &case.name { " " small { (verbatim(name)) } } }
+                        td { (at + 1) @if let Some(name) = case.name.as_ref().filter(|name| **name != (at + 1).to_string()) { " " small { (verbatim(name)) } } }
                         td { (badge(context, result)) @if result == "system_error" { " " code { (case.kind.as_deref().unwrap_or_default()) } } }
                         td.number.exceeded[result == "time_limit_exceeded"] { (milliseconds(whole(&case.time).filter(|_| result != "not_run"))) }
                         td.number.exceeded[result == "memory_limit_exceeded"] { (mebibytes(whole(&case.memory).filter(|_| result != "not_run"))) }
