@@ -2,9 +2,12 @@
 //!
 //! Pictures of every page are left in `target/dashboard`, for manual review.
 
+mod appeal;
+mod comparison;
 mod cutover;
 mod driver;
 mod jury;
+mod names;
 mod on_call;
 mod overview;
 mod pages;
@@ -168,7 +171,7 @@ fn an_operator_finds_what_is_stuck_follows_it_redrives_a_group_and_rejudges() {
         browser.until_it_says("2 match.").await;
         browser.until(&format!("document.querySelector('dialog').innerText.includes('{}')", refused[0])).await;
         browser.press("dialog button[value=yes]").await;
-        browser.until_it_says("No dead letter matches.").await;
+        browser.until_it_says("Nothing parked matches.").await;
         for id in &refused {
             read_until(&dashboard.client, &dashboard.stack.base_url(), id, "judged").await;
         }
@@ -252,14 +255,18 @@ fn an_operator_looks_by_time_and_by_state_and_gives_up_what_was_only_compared() 
         search(browser, &[("from", "2098-01-01T00:00")]).await;
         browser.until(&rows(0)).await;
 
-        let dead_letters = |count: usize| format!("document.querySelectorAll('input[name=ids]').length === {count}");
+        // Only what is still parked can be chosen.
+        let dead_letters = |rows: usize, boxes: usize| {
+            let count = |selector: &str| format!("document.querySelectorAll(`{selector}`).length");
+            format!("{} === {rows} && {} === {boxes}", count("td a[href*='dead-letters/']"), count("input[name=ids]"))
+        };
         dashboard.go("dead-letters").await;
-        browser.until(&dead_letters(2)).await;
+        browser.until(&dead_letters(2, 2)).await;
         dashboard.call(&format!("/v1/admin/submissions/{}:redrive", refused[0]), &Value::Null).await;
         search(browser, &[("state", "resolved")]).await;
-        browser.until(&dead_letters(1)).await;
+        browser.until(&dead_letters(1, 0)).await;
         search(browser, &[("state", "all")]).await;
-        browser.until(&dead_letters(2)).await;
+        browser.until(&dead_letters(2, 1)).await;
 
         let shadow = json!({ "selection": { "ids": [judged] }, "shadow": true });
         let batch = dashboard.call("/v1/admin/rejudge-batches", &shadow).await;
