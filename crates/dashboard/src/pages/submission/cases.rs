@@ -7,7 +7,7 @@ use maud::{Markup, html};
 use crate::context::PageContext;
 use crate::labels::Label as L;
 use crate::pages::submission_parts::result_strip;
-use crate::parts::{badge, number, verbatim};
+use crate::parts::{number, verbatim};
 
 const MEBIBYTE: u64 = 1 << 20;
 
@@ -48,11 +48,12 @@ pub(super) fn section(context: &PageContext, cases: &[ReportedCase], judging: Op
                 } }
                 tbody { @for (at, case) in cases.iter().enumerate() {
                     @let result = case_result(case.kind.as_deref().unwrap_or_default());
-                    tr.failed[!matches!(result, "accepted" | "not_run")] data-result=(result) {
+                    // There can be a thousand rows, so the style sheet finds the cells by their place.
+                    tr data-result=(result) {
                         td { (at + 1) @if let Some(name) = case.name.as_ref().filter(|name| **name != (at + 1).to_string()) { " " small { (verbatim(name)) } } }
-                        td { (badge(context, result)) @if result == "system_error" { " " code { (case.kind.as_deref().unwrap_or_default()) } } }
-                        td.number.exceeded[result == "time_limit_exceeded"] { (milliseconds(whole(&case.time).filter(|_| result != "not_run"))) }
-                        td.number.exceeded[result == "memory_limit_exceeded"] { (mebibytes(whole(&case.memory).filter(|_| result != "not_run"))) }
+                        td { span.badge { (context.preferences.word(result)) } @if result == "system_error" { " " code { (case.kind.as_deref().unwrap_or_default()) } } }
+                        td { (milliseconds(whole(&case.time).filter(|_| result != "not_run"))) }
+                        td { (mebibytes(whole(&case.memory).filter(|_| result != "not_run"))) }
                         @if has_messages { td.code { (case.extra_message.as_deref().unwrap_or_default()) } }
                     }
                 } }
