@@ -21,11 +21,12 @@ const MISDATED: &str = "
         union all select received_at from results union all select heartbeat_at from instances) times
     where abs(extract(epoch from clock_timestamp() - at)) > 3600";
 
-async fn metric(http: &awc::Client, world: &World, name: &str) -> f64 {
+/// A gauge of the stores is missing until the replica has first read them.
+async fn metric(http: &awc::Client, world: &World, name: &str) -> Option<f64> {
     let mut answer = http.get(format!("{}/metrics", world.base)).send().await.unwrap();
     let text = String::from_utf8(answer.body().limit(1 << 22).await.unwrap().to_vec()).unwrap();
     let line = text.lines().find_map(|line| line.strip_prefix(name)?.strip_prefix(' '));
-    line.unwrap_or_else(|| panic!("{name} is not in {text}")).parse().unwrap()
+    line.map(|value| value.parse().unwrap())
 }
 
 #[test]
@@ -51,13 +52,13 @@ fn a_clock_that_is_hours_off_changes_nothing_but_the_log() {
             // The gauge is set with the next look at the lanes.
             let started = Instant::now();
             loop {
-                let shown = metric(&http, &world, "judge_relay_controller_clock_offset_seconds").await;
+                let shown = metric(&http, &world, "judge_relay_controller_clock_offset_seconds").await.unwrap();
                 if (shown + hours as f64 * 3600.0).abs() < 60.0 {
                     break;
                 }
                 assert!(started.elapsed() < PATIENCE, "the controller's clock is {shown} s ahead of ours");
             }
-            let delays = metric(&http, &world, "judge_relay_stream_delay_seconds_sum").await;
+            let delays = metric(&http, &world, "judge_relay_stream_delay_seconds_sum").await.unwrap();
             assert!((0.0..f64::from(3600)).contains(&delays), "{delays}");
         });
     }
@@ -68,10 +69,10 @@ async fn above_zero(http: &awc::Client, world: &World, name: &str) -> f64 {
     let started = Instant::now();
     loop {
         let shown = metric(http, world, name).await;
-        if shown > 0.0 {
+        if let Some(shown) = shown.filter(|shown| *shown > 0.0) {
             return shown;
         }
-        assert!(started.elapsed() < PATIENCE, "{name} stays {shown}");
+        assert!(started.elapsed() < PATIENCE, "{name} stays {shown:?}");
         tokio::time::sleep(Duration::from_millis(50)).await;
     }
 }
