@@ -255,10 +255,14 @@ fn an_operator_looks_by_time_and_by_state_and_gives_up_what_was_only_compared() 
         search(browser, &[("from", "2098-01-01T00:00")]).await;
         browser.until(&rows(0)).await;
 
-        // Only what is still parked can be chosen.
+        // Only what is still parked can be chosen. The key of a group's row has a space.
         let dead_letters = |rows: usize, boxes: usize| {
             let count = |selector: &str| format!("document.querySelectorAll(`{selector}`).length");
-            format!("{} === {rows} && {} === {boxes}", count("td a[href*='dead-letters/']"), count("input[name=ids]"))
+            format!(
+                "{} === {rows} && {} === {boxes}",
+                count("tr[data-key]:not([data-key*=' '])"),
+                count("input[name=ids]")
+            )
         };
         dashboard.go("dead-letters").await;
         browser.until(&dead_letters(2, 2)).await;
