@@ -9,7 +9,7 @@ use judge_relay_base::visible;
 use judge_relay_cli::out;
 use judge_relay_cli::output::fail;
 
-use crate::installation_drill::{self, Report, Settings};
+use crate::installation_drill::{self, InstallationReport, Settings};
 
 pub(super) const HELP: &str =
     "Needs the service's JUDGE_RELAY_ADMIN_TOKEN in the environment. It submits with a token of its own, \
@@ -44,8 +44,8 @@ pub(super) fn drill(options: &InstallationOptions) -> ExitCode {
     if report.ok { ExitCode::SUCCESS } else { ExitCode::FAILURE }
 }
 
-fn print(report: &Report) {
-    let Report { submissions, verdicts, events, client_errors, restarts, crashes, .. } = report;
+fn print(report: &InstallationReport) {
+    let InstallationReport { submissions, verdicts, events, client_errors, restarts, crashes, .. } = report;
     let mut row = [submissions, verdicts, events, client_errors, restarts, crashes].map(ToString::to_string).to_vec();
     row.push(format!("{:.1} s", report.slowest_verdict_seconds));
     out!(

@@ -61,9 +61,9 @@ impl Drop for ServiceThread {
     }
 }
 
-type Report = mpsc::Sender<anyhow::Result<(SocketAddr, Registry)>>;
+type StartSender = mpsc::Sender<anyhow::Result<(SocketAddr, Registry)>>;
 
-async fn serve(variables: &[(String, String)], report: Report, stopped: oneshot::Receiver<()>) {
+async fn serve(variables: &[(String, String)], report: StartSender, stopped: oneshot::Receiver<()>) {
     let get = |name: &str| variables.iter().find(|(variable, _)| variable == name).map(|(_, value)| value.clone());
     let built = Config::read(&get).map_err(|problems| anyhow!(problems.join("; "))).and_then(App::build);
     let (app, address) = match built.and_then(|app| app.address().map(|at| (app, at)).map_err(anyhow::Error::from)) {

@@ -28,7 +28,7 @@ use self::actors::FailedActors;
 use self::client::{Client, Failure, Page, Request};
 use self::load::Load;
 use self::programs::Language;
-pub(crate) use self::report::Report;
+pub(crate) use self::report::InstallationReport;
 
 /// The user of all submissions, and the beginning of the names of the tokens.
 const NAME: &str = "installation-drill";
@@ -86,7 +86,7 @@ struct Drill<'a> {
 }
 
 /// Runs the drill. Whatever goes wrong with the installation is in the report. Errors: the CA file cannot be used.
-pub(crate) async fn run(settings: &Settings, admin_token: &str) -> anyhow::Result<Report> {
+pub(crate) async fn run(settings: &Settings, admin_token: &str) -> anyhow::Result<InstallationReport> {
     let began = Instant::now();
     let name = format!("{NAME}-{}", Uuid::now_v7().simple());
     let admin = Client::new(settings, admin_token)?;
@@ -100,7 +100,7 @@ pub(crate) async fn run(settings: &Settings, admin_token: &str) -> anyhow::Resul
             problems.extend(drill.clean_up().await.err());
         }
     }
-    Ok(Report::of(&drill.load, &drill.failed_actors, &problems, began.elapsed()))
+    Ok(InstallationReport::of(&drill.load, &drill.failed_actors, &problems, began.elapsed()))
 }
 
 impl Drill<'_> {

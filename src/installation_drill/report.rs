@@ -14,7 +14,7 @@ const NAMED_MAX: usize = 10;
 
 /// The result of a drill.
 #[derive(Serialize)]
-pub(crate) struct Report {
+pub(crate) struct InstallationReport {
     pub(crate) ok: bool,
     pub(crate) seconds: f64,
     pub(crate) submissions: usize,
@@ -33,9 +33,14 @@ pub(crate) struct Report {
     pub(crate) problems: Vec<String>,
 }
 
-impl Report {
+impl InstallationReport {
     /// `failures` are those of the drill's own steps.
-    pub(super) fn of(load: &Load<'_>, actors: &FailedActors, failures: &[anyhow::Error], took: Duration) -> Report {
+    pub(super) fn of(
+        load: &Load<'_>,
+        actors: &FailedActors,
+        failures: &[anyhow::Error],
+        took: Duration,
+    ) -> InstallationReport {
         let (submissions, errors) = (load.submissions.borrow(), load.errors.borrow().clone());
         let mut problems: Vec<String> = failures.iter().map(|failure| format!("{failure:#}")).collect();
         let (mut verdicts, mut events, mut wrong) = (0, 0, Vec::new());
@@ -54,7 +59,7 @@ impl Report {
         problems.extend((unnamed > 0).then(|| format!("{unnamed} more submissions have a problem")));
         let slowest = submissions.values().filter_map(|submission| Some(submission.ended? - submission.began)).max();
         let seconds = |time: Duration| (time.as_secs_f64() * 10.0).round() / 10.0;
-        Report {
+        InstallationReport {
             ok: problems.is_empty(),
             seconds: seconds(took),
             submissions: submissions.len(),

@@ -20,7 +20,7 @@ use super::error::{ApiError, ProblemDetails};
 use super::error_responses::{WithToken, WithWait};
 use super::paging::Parameters;
 use super::query::{Query, problem};
-use super::waits::{Outcome, Place, SECONDS_MAX, Seen};
+use super::waits::{Outcome, SECONDS_MAX, Seen, WaitPermit};
 
 /// A page is shortened so that its details cannot exceed this.
 const PAGE_DETAILS_BYTES: usize = 2_000_000;
@@ -104,8 +104,8 @@ pub async fn list_events(api: web::Data<Api>, http: HttpRequest) -> Result<HttpR
         }
         request.after = After::Cursor(cursor);
         if !page.has_more {
-            let place = Place::take(&api, &http, &reader.tenant, None)?;
-            let outcome = place.wait(Seen::Log { tenant: reader.tenant, cursor }, deadline).await;
+            let permit = WaitPermit::take(&api, &http, &reader.tenant, None)?;
+            let outcome = permit.wait(Seen::Log { tenant: reader.tenant, cursor }, deadline).await;
             if matches!(outcome, Outcome::ClientLeft | Outcome::Shutdown) {
                 return Ok(HttpResponse::Ok().json(page));
             }

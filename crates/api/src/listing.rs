@@ -107,7 +107,7 @@ struct Conditions {
 #[derive(Debug, IntoParams)]
 #[into_params(parameter_in = Query)]
 #[expect(dead_code, reason = "used only for the OpenAPI document")]
-struct Place {
+struct PagingParameters {
     /// Page size, 1 to 200; default 50.
     limit: Option<i64>,
     /// `next` of the previous page.
@@ -130,7 +130,7 @@ pub struct Asked {
 /// Lists submissions of the tenant, newest first. All given conditions must match.
 #[utoipa::path(
     get, path = "/v1/submissions", tag = "submissions", security(("bearer" = [])),
-    params(Conditions, Place),
+    params(Conditions, PagingParameters),
     responses(
         (status = 200, description = "A page", body = SubmissionList),
         (status = 403, description = "Another tenant was named", body = ProblemDetails, content_type = "application/problem+json"),

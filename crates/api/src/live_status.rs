@@ -24,7 +24,7 @@ use super::error::{ApiError, ProblemDetails};
 use super::error_responses::WithToken;
 use super::limits::connections;
 use super::query::Query;
-use super::waits::{Outcome, Place, Seen};
+use super::waits::{Outcome, Seen, WaitPermit};
 
 /// How long a signed URL is valid, by the database's clock.
 const URL_LIFETIME: Duration = Duration::from_secs(600);
@@ -50,7 +50,7 @@ pub(super) async fn wait_for_change(
     let deadline = Instant::now() + Duration::from_secs(seconds.into());
     let status = api.waits.status_reads.run(api, own_status(api, caller, id)).await?;
     if version.map_or(!status.is_final(), |version| version == status.version()) {
-        Place::take(api, request, &caller.tenant, None)?.wait(Seen::Status(status), deadline).await;
+        WaitPermit::take(api, request, &caller.tenant, None)?.wait(Seen::Status(status), deadline).await;
     }
     Ok(())
 }
@@ -137,11 +137,11 @@ async fn open_stream(api: &web::Data<Api>, request: &HttpRequest, id: &str) -> R
     if status.is_final() && request.headers().get("last-event-id").is_some_and(|last| *last == status.version()) {
         return Ok(HttpResponse::NoContent().finish());
     }
-    let place = Place::take(api, request, &tenant, Some(id))?;
+    let permit = WaitPermit::take(api, request, &tenant, Some(id))?;
     // From here the place limits the connection, which is therefore closed with the stream.
     connections::authenticated(request);
     let first = format!("retry: 1000\n{}", message(&status));
-    let follower = Follower { place, status, until: Instant::now() + Duration::from_secs(seconds_left) };
+    let follower = Follower { permit, status, until: Instant::now() + Duration::from_secs(seconds_left) };
     let messages = stream::iter([first]).chain(stream::unfold(follower, Follower::next_message));
     Ok(HttpResponse::Ok()
         .content_type("text/event-stream")
@@ -152,7 +152,7 @@ async fn open_stream(api: &web::Data<Api>, request: &HttpRequest, id: &str) -> R
 }
 
 struct Follower {
-    place: Place,
+    permit: WaitPermit,
     status: LiveStatus,
     until: Instant,
 }
@@ -163,7 +163,7 @@ impl Follower {
             return None;
         }
         let deadline = self.until.min(Instant::now() + KEEP_ALIVE);
-        match self.place.wait(Seen::Status(self.status.clone()), deadline).await {
+        match self.permit.wait(Seen::Status(self.status.clone()), deadline).await {
             Outcome::Status(Some(status)) => Some((message(&status), Follower { status, ..self })),
             Outcome::TimedOut | Outcome::Events => Some((":\n\n".to_owned(), self)),
             Outcome::Status(None) | Outcome::ClientLeft | Outcome::Shutdown => None,

@@ -137,20 +137,20 @@ struct Waiter {
 }
 
 /// The right to wait, until it is dropped.
-pub(super) struct Place {
+pub(super) struct WaitPermit {
     api: web::Data<Api>,
     connection: Option<ConnectionId>,
     quotas: Vec<Quota>,
 }
 
-impl Place {
+impl WaitPermit {
     /// A place for a long poll, or for a stream of this submission.
     pub(super) fn take(
         api: &web::Data<Api>,
         request: &HttpRequest,
         tenant: &str,
         stream: Option<Uuid>,
-    ) -> Result<Place, ApiError> {
+    ) -> Result<WaitPermit, ApiError> {
         let mut quotas = vec![Quota::Replica, Quota::Tenant(tenant.to_owned())];
         if let Some(submission) = stream {
             quotas.extend([Quota::TenantStreams(tenant.to_owned()), Quota::SubmissionStreams(submission)]);
@@ -167,7 +167,7 @@ impl Place {
             *state.places.entry(quota.clone()).or_default() += 1;
         }
         METRICS.http_waits_open.inc();
-        Ok(Place { api: api.clone(), connection: ConnectionId::of(request), quotas })
+        Ok(WaitPermit { api: api.clone(), connection: ConnectionId::of(request), quotas })
     }
 
     /// Waits until the database differs from what was seen.
@@ -194,7 +194,7 @@ impl Place {
     }
 }
 
-impl Drop for Place {
+impl Drop for WaitPermit {
     fn drop(&mut self) {
         let mut state = self.api.waits.state();
         for quota in self.quotas.drain(..) {

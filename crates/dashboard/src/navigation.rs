@@ -7,9 +7,9 @@ use super::context::PageContext;
 use super::labels::Label as L;
 
 /// The path and name of a page, and who may see it.
-type Place = (&'static str, L, Permission);
+type MenuLink = (&'static str, L, Permission);
 
-const PLACES: &[(L, &[Place])] = &[
+const MENU: &[(L, &[MenuLink])] = &[
     (
         L::GroupContest,
         &[
@@ -45,9 +45,9 @@ const PLACES: &[(L, &[Place])] = &[
 pub(super) fn links(context: &PageContext) -> Markup {
     let here = context.page.split('/').next().unwrap_or_default();
     html! {
-        nav aria-label=(context.label(L::Pages)) { @for (group, places) in PLACES {
+        nav aria-label=(context.label(L::Pages)) { @for (group, links) in MENU {
             p { (context.label(*group)) }
-            @for (place, label, _) in places.iter().filter(|(_, _, permission)| context.caller.may(*permission)) {
+            @for (place, label, _) in links.iter().filter(|(_, _, permission)| context.caller.may(*permission)) {
                 a href=(context.to(place)) data-command=(context.label(*group)) aria-current=[(here == *place).then_some("page")] {
                     (icon(place)) (context.label(*label))
                 }

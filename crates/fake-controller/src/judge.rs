@@ -35,11 +35,11 @@ pub(super) enum Kind {
 
 #[derive(Serialize)]
 struct Finish<'a> {
-    result: Report<'a>,
+    result: FakeResult<'a>,
 }
 
 #[derive(Serialize)]
-struct Report<'a> {
+struct FakeResult<'a> {
     cases: Vec<Case<'a>>,
     #[serde(skip_serializing_if = "Option::is_none")]
     extra: Option<Extra<'a>>,
@@ -104,10 +104,10 @@ impl Judge<'_> {
     pub(super) fn finish(&self, task: &Task, ruling: Ruling, random: &mut Random) -> Arc<str> {
         let count = task.cases.max(1);
         let report = match ruling {
-            Ruling::Unjudged => Report { cases: vec![UNJUDGED; count], extra: None },
+            Ruling::Unjudged => FakeResult { cases: vec![UNJUDGED; count], extra: None },
             Ruling::SystemError => {
                 let case = Case { kind: "SystemError", time: 0, memory: 0, message: Some(SYSTEM_ERROR) };
-                Report { cases: vec![case; count], extra: None }
+                FakeResult { cases: vec![case; count], extra: None }
             }
             Ruling::SystemCompileError => self.compile_failure(task, "SystemCompileError", false, random),
             Ruling::Verdict(verdict) if !verdict.is_eligible() => {
@@ -119,15 +119,21 @@ impl Judge<'_> {
     }
 
     /// One kind for all cases, and what the compiler said.
-    fn compile_failure(&self, task: &Task, kind: &'static str, is_users: bool, random: &mut Random) -> Report<'static> {
+    fn compile_failure(
+        &self,
+        task: &Task,
+        kind: &'static str,
+        is_users: bool,
+        random: &mut Random,
+    ) -> FakeResult<'static> {
         let case = Case { kind, time: 0, memory: 0, message: None };
         let failed = Compilation { message: Some(COMPILE_ERROR), time: self.compile_time(random) };
         let fine = Compilation { message: None, time: self.compile_time(random) };
         let (user, other) = if is_users { (failed, fine) } else { (fine, failed) };
-        Report { cases: vec![case; task.cases.max(1)], extra: Some(extra(task.kind, user, other)) }
+        FakeResult { cases: vec![case; task.cases.max(1)], extra: Some(extra(task.kind, user, other)) }
     }
 
-    fn judged(&self, task: &Task, verdict: Verdict, random: &mut Random) -> Report<'static> {
+    fn judged(&self, task: &Task, verdict: Verdict, random: &mut Random) -> FakeResult<'static> {
         let count = task.cases.max(1);
         let special = task.directive.case.filter(|number| *number <= count);
         let mut cases = Vec::with_capacity(count);
@@ -139,7 +145,7 @@ impl Judge<'_> {
             }
         }
         cases.resize(count, UNJUDGED);
-        Report { cases, extra: self.warning(task, verdict, random) }
+        FakeResult { cases, extra: self.warning(task, verdict, random) }
     }
 
     fn warning(&self, task: &Task, verdict: Verdict, random: &mut Random) -> Option<Extra<'static>> {
@@ -193,7 +199,7 @@ pub(super) fn another(ruling: Ruling) -> Ruling {
 /// The odd body of a finish; none when this oddity is not about finishes.
 pub(super) fn odd_finish(odd: &OddBody, task: &Task) -> Option<Arc<str>> {
     let case = |kind| Case { kind, time: 15, memory: 1_048_576, message: None };
-    let list = |cases| body_of(&Finish { result: Report { cases, extra: None } });
+    let list = |cases| body_of(&Finish { result: FakeResult { cases, extra: None } });
     let count = task.cases.max(1);
     Some(match odd {
         OddBody::UnknownState => return None,

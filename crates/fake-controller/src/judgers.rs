@@ -18,11 +18,11 @@ struct Judger {
     connected_at: String,
     finished: u64,
     /// The last report; none before the first.
-    report: Option<Report>,
+    report: Option<LoadReport>,
 }
 
 #[derive(Clone, Copy, Default)]
-struct Report {
+struct LoadReport {
     compiling: u64,
     judging: u64,
     finished: u64,
@@ -102,14 +102,14 @@ impl World {
     }
 
     fn collect_reports(&mut self) {
-        let mut reports = [Report::default(); JUDGERS_MAX];
+        let mut reports = [LoadReport::default(); JUDGERS_MAX];
         for held in self.held.values() {
             let report = &mut reports[held.slot % JUDGERS_MAX];
             report.judging += u64::from(held.is_compiled);
             report.compiling += u64::from(!held.is_compiled);
         }
         for (judger, report) in self.judgers.connected.iter_mut().zip(reports) {
-            judger.report = Some(Report { finished: judger.finished, ..report });
+            judger.report = Some(LoadReport { finished: judger.finished, ..report });
         }
     }
 
@@ -131,7 +131,7 @@ impl Judger {
             "ip": "127.0.0.1", "timeRatio": 1, "createTime": self.connected_at,
         });
         let mut listed = json!({"wsId": format!("{name}.{:064x}", self.id), "status": status, "info": info});
-        if let Some(Report { compiling, judging, finished }) = self.report {
+        if let Some(LoadReport { compiling, judging, finished }) = self.report {
             let judge = json!({
                 "pending": 0, "preparing": {"downloading": 0, "readingCache": 0, "compiling": compiling},
                 "judging": judging, "finished": finished, "total": compiling + judging + finished,

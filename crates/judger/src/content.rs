@@ -15,18 +15,18 @@ pub struct Content {
     /// SHA-256 in lower-case hex.
     pub hash: String,
     pub size: u64,
-    place: Place,
+    backing: Backing,
 }
 
 #[derive(Clone)]
-enum Place {
+enum Backing {
     Memory(Bytes),
     Disk(Arc<TempPath>),
 }
 
 impl From<Bytes> for Content {
     fn from(bytes: Bytes) -> Content {
-        Content { hash: hex::encode(Sha256::digest(&bytes)), size: bytes.len() as u64, place: Place::Memory(bytes) }
+        Content { hash: hex::encode(Sha256::digest(&bytes)), size: bytes.len() as u64, backing: Backing::Memory(bytes) }
     }
 }
 
@@ -38,17 +38,17 @@ impl From<String> for Content {
 
 impl Content {
     pub async fn read(&self) -> io::Result<Bytes> {
-        match &self.place {
-            Place::Memory(bytes) => Ok(bytes.clone()),
-            Place::Disk(path) => read_file(path.to_path_buf()).await,
+        match &self.backing {
+            Backing::Memory(bytes) => Ok(bytes.clone()),
+            Backing::Disk(path) => read_file(path.to_path_buf()).await,
         }
     }
 
     /// Makes the bytes available under a new path of the same file system.
     pub fn link(&self, to: &Path) -> io::Result<()> {
-        match &self.place {
-            Place::Memory(bytes) => fs::write(to, bytes),
-            Place::Disk(path) => fs::hard_link(&**path, to),
+        match &self.backing {
+            Backing::Memory(bytes) => fs::write(to, bytes),
+            Backing::Disk(path) => fs::hard_link(&**path, to),
         }
     }
 }
@@ -77,7 +77,7 @@ impl ContentWriter {
     }
 
     pub fn finish(self) -> Content {
-        let place = Place::Disk(Arc::new(self.file.into_temp_path()));
-        Content { hash: hex::encode(self.hasher.finalize()), size: self.size, place }
+        let backing = Backing::Disk(Arc::new(self.file.into_temp_path()));
+        Content { hash: hex::encode(self.hasher.finalize()), size: self.size, backing }
     }
 }

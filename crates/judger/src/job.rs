@@ -19,7 +19,7 @@ pub struct Job {
     pub user: Program,
     /// The checker or interactor.
     pub jury: Option<Program>,
-    pub rules: Rules,
+    pub rules: OutputRules,
     pub data: Option<FileRef>,
     /// The dynamic files, by name.
     pub files: HashMap<String, FileRef>,
@@ -30,7 +30,7 @@ pub struct Job {
 
 /// What rules on the user's output.
 #[derive(Clone)]
-pub enum Rules {
+pub enum OutputRules {
     Comparison,
     Checker,
     Interactor,
@@ -132,18 +132,18 @@ impl Job {
         let mut user = Program::read(request, "user", languages)?;
         let (jury_role, rules) = match kind {
             Some("special") => {
-                (Some("spj"), icpc_arguments(request, "spj")?.map_or(Rules::Checker, Rules::IcpcValidator))
+                (Some("spj"), icpc_arguments(request, "spj")?.map_or(OutputRules::Checker, OutputRules::IcpcValidator))
             }
             Some("interactive") => {
                 let arguments = icpc_arguments(request, "interactor")?;
-                (Some("interactor"), arguments.map_or(Rules::Interactor, Rules::IcpcInteractor))
+                (Some("interactor"), arguments.map_or(OutputRules::Interactor, OutputRules::IcpcInteractor))
             }
             _ => {
                 user.limits.runtime.memory = user.limits.runtime.memory.max(NORMAL_MEMORY_MIN);
                 let comparison = icpc_arguments(request, "user")?.as_deref().map(Comparison::parse).transpose();
                 let comparison =
                     comparison.map_err(|rule| format!("judge.user.environment.options.arguments {rule}"))?;
-                (None, comparison.map_or(Rules::Comparison, Rules::IcpcComparison))
+                (None, comparison.map_or(OutputRules::Comparison, OutputRules::IcpcComparison))
             }
         };
         let jury = jury_role.map(|role| Program::read(request, role, languages)).transpose()?;

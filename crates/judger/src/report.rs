@@ -34,7 +34,7 @@ pub enum Kind {
 }
 
 #[derive(Default, Serialize)]
-pub struct Report {
+pub struct JobReport {
     pub cases: Vec<CaseReport>,
     /// By the role of the program.
     #[serde(skip_serializing_if = "BTreeMap::is_empty")]
@@ -60,10 +60,10 @@ pub struct CompilerReport {
     pub message: String,
 }
 
-impl Report {
+impl JobReport {
     /// Every case is a `SystemError` with this message.
-    pub fn system_error(job: &Job, message: &str) -> Report {
-        let mut report = Report::default();
+    pub fn system_error(job: &Job, message: &str) -> JobReport {
+        let mut report = JobReport::default();
         for _ in 0..job.test.cases.len().max(1) {
             report.add(job, CaseReport { kind: Kind::SystemError, time: 0, memory: 0, message: message.to_owned() });
         }
@@ -76,7 +76,7 @@ impl Report {
     }
 
     /// Gives this kind to the cases that were not run.
-    pub fn filled(mut self, job: &Job, kind: Kind) -> Report {
+    pub fn filled(mut self, job: &Job, kind: Kind) -> JobReport {
         self.cases.resize(job.test.cases.len(), CaseReport { kind, time: 0, memory: 0, message: String::new() });
         self
     }

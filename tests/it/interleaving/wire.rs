@@ -46,7 +46,7 @@ pub async fn awake<F: Future>(work: F) -> F::Output {
 
 /// Where a server listens.
 #[derive(Clone)]
-enum Place {
+enum ServerAddress {
     Tcp(SocketAddr),
     Unix(PathBuf),
 }
@@ -57,15 +57,15 @@ enum Socket {
 }
 
 impl Socket {
-    fn to(place: &Place) -> std::io::Result<Socket> {
+    fn to(place: &ServerAddress) -> std::io::Result<Socket> {
         Ok(match place {
-            Place::Tcp(address) => {
+            ServerAddress::Tcp(address) => {
                 let stream = TcpStream::connect(address)?;
                 stream.set_nodelay(true)?;
                 stream.set_nonblocking(true)?;
                 Socket::Tcp(stream)
             }
-            Place::Unix(path) => {
+            ServerAddress::Unix(path) => {
                 let stream = UnixStream::connect(path)?;
                 stream.set_nonblocking(true)?;
                 Socket::Unix(stream)
@@ -211,7 +211,7 @@ impl Line {
 
 struct Endpoint {
     listener: TcpListener,
-    server: Place,
+    server: ServerAddress,
     language: Language,
 }
 
@@ -236,8 +236,8 @@ impl Wire {
         let host = percent_decode_str(parsed.host_str().expect("a host")).decode_utf8_lossy().into_owned();
         let port = parsed.port().unwrap_or(5432);
         let place = match host.strip_prefix('/') {
-            Some(_) => Place::Unix(PathBuf::from(host).join(format!(".s.PGSQL.{port}"))),
-            None => Place::Tcp(format!("{host}:{port}").parse().expect("an address of this machine")),
+            Some(_) => ServerAddress::Unix(PathBuf::from(host).join(format!(".s.PGSQL.{port}"))),
+            None => ServerAddress::Tcp(format!("{host}:{port}").parse().expect("an address of this machine")),
         };
         let address = self.open(place, Language::Postgresql);
         let secret = parsed.password().map(|password| format!(":{password}")).unwrap_or_default();
@@ -248,22 +248,22 @@ impl Wire {
     pub fn before_redis(&mut self, url: &str) -> String {
         let parsed = Url::parse(url).expect("a URL");
         if parsed.scheme() == "redis+unix" {
-            let address = self.open(Place::Unix(PathBuf::from(parsed.path())), Language::Redis);
+            let address = self.open(ServerAddress::Unix(PathBuf::from(parsed.path())), Language::Redis);
             return format!("redis://{address}/0");
         }
         let host = parsed.host_str().expect("a host");
         let place = format!("{host}:{}", parsed.port().unwrap_or(6379)).parse().expect("an address of this machine");
-        let address = self.open(Place::Tcp(place), Language::Redis);
+        let address = self.open(ServerAddress::Tcp(place), Language::Redis);
         let secret = parsed.password().map(|password| format!(":{password}@")).unwrap_or_default();
         format!("redis://{secret}{address}{}", parsed.path())
     }
 
     /// The address that leads to this controller over the wire.
     pub fn before_controller(&mut self, address: SocketAddr) -> SocketAddr {
-        self.open(Place::Tcp(address), Language::Http)
+        self.open(ServerAddress::Tcp(address), Language::Http)
     }
 
-    fn open(&mut self, server: Place, language: Language) -> SocketAddr {
+    fn open(&mut self, server: ServerAddress, language: Language) -> SocketAddr {
         let listener = TcpListener::bind("127.0.0.1:0").expect("a free port");
         listener.set_nonblocking(true).expect("a socket need not block");
         let address = listener.local_addr().expect("an address");

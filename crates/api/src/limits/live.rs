@@ -9,7 +9,7 @@ use crate::Caller;
 const PER_TENANT_MIN: usize = 64;
 
 /// The slots of one replica.
-pub struct Places {
+pub struct LivePageSlots {
     per_token: usize,
     taken: Mutex<Vec<Weak<Caller>>>,
 }
@@ -17,10 +17,10 @@ pub struct Places {
 /// A slot, held until it is dropped.
 pub type LiveSlot = Arc<Caller>;
 
-impl Places {
+impl LivePageSlots {
     /// All slots are free.
-    pub fn new(per_token: usize) -> Places {
-        Places { per_token, taken: Mutex::default() }
+    pub fn new(per_token: usize) -> LivePageSlots {
+        LivePageSlots { per_token, taken: Mutex::default() }
     }
 
     /// A slot, unless the token, its tenant or the replica has none left.

@@ -52,7 +52,7 @@ enum Verb {
     /// Attach the old pipeline's verdicts to shadow submissions, from CSV or JSON Lines.
     Attach(attach::Attach),
     /// Compare shadow submissions with the old pipeline's verdicts, and list every difference.
-    Report(report::Report),
+    Report(report::ReportOptions),
     /// Cancel an idempotency key and its open submission, even if the key has not arrived.
     CancelKey {
         /// The key.

@@ -33,7 +33,7 @@ const CSV_FIELDS: &[&str] = &[
 ];
 
 #[derive(Args)]
-pub(super) struct Report {
+pub(super) struct ReportOptions {
     /// Submitted at or after this time, such as 2030-01-31 or 2030-01-31T20:00:00+08:00.
     #[arg(long, value_name = "TIME", value_parser = |text: &str| parse_time(&with_midnight(text)))]
     from: Option<DateTime<Utc>>,
@@ -48,7 +48,7 @@ pub(super) struct Report {
     csv: Option<PathBuf>,
 }
 
-pub(super) async fn report(pool: &Pool, tenant: &str, asked: &Report) -> StoreResult<CommandOutput> {
+pub(super) async fn report(pool: &Pool, tenant: &str, asked: &ReportOptions) -> StoreResult<CommandOutput> {
     let mut filter =
         ComparisonFilter { from: asked.from, to: asked.to, problem_id: asked.problem.clone(), after: None };
     let (mut agreement, mut differences) = (Agreement::default(), Vec::new());

@@ -24,7 +24,7 @@ use url::Url;
 use crate::http_client;
 use crate::job::CallbackUrls;
 use crate::metrics::Counter;
-use crate::report::Report;
+use crate::report::JobReport;
 use crate::settings::Settings;
 
 const CONCURRENCY: usize = 64;
@@ -47,7 +47,7 @@ impl Callback {
         Callback { job, url: urls.update.clone(), body: json!({"state": state}).to_string().into(), is_finish: false }
     }
 
-    pub fn finish(job: u64, urls: &CallbackUrls, report: &Report) -> Callback {
+    pub fn finish(job: u64, urls: &CallbackUrls, report: &JobReport) -> Callback {
         Callback { job, url: urls.finish.clone(), body: json!({"result": report}).to_string().into(), is_finish: true }
     }
 }

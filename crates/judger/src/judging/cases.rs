@@ -4,7 +4,7 @@ use super::icpc;
 use super::rulings::{self, Ruling};
 use super::runner::{Executable, Runner};
 use crate::content::Content;
-use crate::job::Rules;
+use crate::job::OutputRules;
 use crate::report::CaseReport;
 use crate::sandbox::Descriptor::{Discard, Message, Output, Peer, Read};
 use crate::sandbox::{End, File, Outcome, SandboxError};
@@ -20,15 +20,15 @@ const STAY: [&str; 4] = ["sh", "-c", r#""$@"; cat >/dev/null; exit"#, "sh"];
 /// `jury` is the checker or interactor, if the job has one.
 pub async fn run(
     runner: &Runner,
-    rules: &Rules,
+    rules: &OutputRules,
     user: &Executable<'_>,
     jury: Option<&Executable<'_>>,
     input: &Content,
     expected: &Content,
 ) -> Result<CaseReport, SandboxError> {
     match (rules, jury) {
-        (Rules::Interactor, Some(jury)) => return interactive(runner, user, jury, input, expected).await,
-        (Rules::IcpcInteractor(arguments), Some(jury)) => {
+        (OutputRules::Interactor, Some(jury)) => return interactive(runner, user, jury, input, expected).await,
+        (OutputRules::IcpcInteractor(arguments), Some(jury)) => {
             return icpc::interactive(runner, user, jury, arguments, input, expected).await;
         }
         _ => {}
@@ -43,16 +43,21 @@ pub async fn run(
     let expected = runner.upload(expected).await?;
     let files = [&*input, output, &*expected];
     let ruling = match rules {
-        Rules::IcpcValidator(arguments) => icpc::validate(runner, jury, arguments, files).await,
+        OutputRules::IcpcValidator(arguments) => icpc::validate(runner, jury, arguments, files).await,
         _ => check(runner, jury, files).await,
     };
     Ok(report(&run, ruling?))
 }
 
-async fn compare(runner: &Runner, rules: &Rules, output: &File, expected: &Content) -> Result<Ruling, SandboxError> {
+async fn compare(
+    runner: &Runner,
+    rules: &OutputRules,
+    output: &File,
+    expected: &Content,
+) -> Result<Ruling, SandboxError> {
     let (output, expected, rules) = (runner.sandbox.get(output).await?, expected.read().await?, rules.clone());
     let compare = move || match rules {
-        Rules::IcpcComparison(comparison) => rulings::by_icpc_comparison(comparison, &output, &expected),
+        OutputRules::IcpcComparison(comparison) => rulings::by_icpc_comparison(comparison, &output, &expected),
         _ => rulings::by_comparison(&output, &expected),
     };
     Ok(tokio::task::spawn_blocking(compare).await.map_err(std::io::Error::from)?)

@@ -10,7 +10,7 @@ use runner::Executable;
 pub use runner::Runner;
 
 use crate::job::{Job, Policy};
-use crate::report::{Kind, Report};
+use crate::report::{JobReport, Kind};
 use crate::sandbox::SandboxError;
 use crate::test_data::{TestData, normalised};
 
@@ -40,7 +40,7 @@ pub async fn judge(
     runner: &Runner,
     data: &TestData,
     compiled: impl AsyncFn(),
-) -> Result<Report, SandboxError> {
+) -> Result<JobReport, SandboxError> {
     let mut result = judge_once(job, runner, data, &compiled).await;
     if matches!(result, Err(Stop::Sandbox(SandboxError::FileGone))) {
         runner.forget_files();
@@ -48,12 +48,12 @@ pub async fn judge(
     }
     match result {
         Ok(report) => Ok(report),
-        Err(Stop::Job(error)) => Ok(Report::system_error(job, &format!("{error:#}"))),
+        Err(Stop::Job(error)) => Ok(JobReport::system_error(job, &format!("{error:#}"))),
         Err(Stop::Sandbox(error)) => Err(error),
     }
 }
 
-async fn judge_once(job: &Job, runner: &Runner, data: &TestData, compiled: &impl AsyncFn()) -> Result<Report, Stop> {
+async fn judge_once(job: &Job, runner: &Runner, data: &TestData, compiled: &impl AsyncFn()) -> Result<JobReport, Stop> {
     let service = job.service_files.as_deref();
     let archive = match &job.data {
         Some(file) => Some(data.archive(file, service).await.context("data")?),
@@ -65,7 +65,7 @@ async fn judge_once(job: &Job, runner: &Runner, data: &TestData, compiled: &impl
             .with_context(|| format!("a case names the file {name}, which is neither in data nor in dynamicFiles")),
     };
 
-    let (mut report, mut executables) = (Report::default(), Vec::new());
+    let (mut report, mut executables) = (JobReport::default(), Vec::new());
     for program in job.programs() {
         let source = data.file(&program.source, service).await;
         let source = source.with_context(|| format!("judge.{}.source", program.role))?;

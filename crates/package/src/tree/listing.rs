@@ -25,12 +25,12 @@ pub enum Entry {
 
 #[derive(Clone)]
 pub struct Content {
-    pub place: Place,
+    pub location: FileLocation,
     pub size: u64,
 }
 
 #[derive(Clone)]
-pub enum Place {
+pub enum FileLocation {
     Disk(Rc<Path>),
     Zip { wayfinder: ZipArchiveEntryWayfinder, method: CompressionMethod, is_encrypted: bool },
 }
@@ -103,7 +103,7 @@ fn list_zip(file: File) -> Result<(Option<Zip>, Vec<Raw>), Error> {
         }
         let (wayfinder, method, flags) = (header.wayfinder(), header.compression_method(), header.flags());
         let content = Content {
-            place: Place::Zip { wayfinder, method, is_encrypted: flags.is_encrypted() },
+            location: FileLocation::Zip { wayfinder, method, is_encrypted: flags.is_encrypted() },
             // Much compressed data can unpack to nothing, and any number of entries can share it.
             size: header.uncompressed_size_hint().max(header.compressed_size_hint() / 2),
         };
@@ -133,7 +133,7 @@ fn list_folder(top: &Path) -> Result<Vec<Raw>, Error> {
             } else if metadata.is_symlink() {
                 Entry::Link(name_of(fs::read_link(found.path()).map_err(failed)?.as_os_str().as_bytes()))
             } else if metadata.is_file() {
-                Entry::File(Content { place: Place::Disk(found.path().into()), size: metadata.len() })
+                Entry::File(Content { location: FileLocation::Disk(found.path().into()), size: metadata.len() })
             } else {
                 refuse!("{} is not a regular file; remove it", path.display());
             };

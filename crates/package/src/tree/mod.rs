@@ -16,7 +16,7 @@ use flate2::read::DeflateDecoder;
 use rawzip::{CompressionMethod, FileReader, ZipArchive};
 use unicode_normalization::UnicodeNormalization;
 
-use self::listing::{Content, Entry, Place};
+use self::listing::{Content, Entry, FileLocation};
 use crate::{Error, Input, refuse, some_of, text};
 
 /// The most files and folders, counting those that a link to a folder repeats.
@@ -132,14 +132,14 @@ impl Tree {
     }
 
     fn reader_of(&self, path: &str, content: &Content) -> Result<Box<dyn Read + '_>, Error> {
-        match (&content.place, &self.zip) {
-            (Place::Disk(file), _) => {
+        match (&content.location, &self.zip) {
+            (FileLocation::Disk(file), _) => {
                 Ok(Box::new(File::open(file).map_err(|error| unreadable(path, error))?.take(content.size)))
             }
-            (Place::Zip { is_encrypted: true, .. }, _) => {
+            (FileLocation::Zip { is_encrypted: true, .. }, _) => {
                 refuse!("{path} is encrypted; make the zip without a password")
             }
-            (Place::Zip { wayfinder, method, .. }, Some(zip)) => {
+            (FileLocation::Zip { wayfinder, method, .. }, Some(zip)) => {
                 let entry = zip.get_entry(*wayfinder).map_err(|error| unreadable(path, error))?;
                 // The verifying reader fails on a wrong checksum, and as soon as it passes the stated size.
                 match *method {
@@ -150,7 +150,7 @@ impl Tree {
                     other => refuse!("{path} is compressed with method {other}; make the zip with the method Deflate"),
                 }
             }
-            (Place::Zip { .. }, None) => Err(unreadable(path, "its zip is missing")),
+            (FileLocation::Zip { .. }, None) => Err(unreadable(path, "its zip is missing")),
         }
     }
 }

@@ -107,7 +107,7 @@ impl Capacity {
 
 /// The free slots for jobs.
 #[derive(Clone, Debug)]
-pub(super) struct Places {
+pub(super) struct FreePlaces {
     /// For this replica, all lanes together.
     pub(super) total: usize,
     /// Those that any lane may use.
@@ -116,7 +116,7 @@ pub(super) struct Places {
     lanes: Vec<(usize, usize)>,
 }
 
-impl Places {
+impl FreePlaces {
     pub(super) fn has_one_for(&self, lane: usize) -> bool {
         let (own, kept) = self.lanes[lane];
         self.total > 0 && own > 0 && kept + self.common > 0
@@ -230,7 +230,7 @@ impl DispatcherState {
 
     /// The free slots for these lanes. Finished jobs are not tracked per lane, so a lane with its own cap regains their
     /// slots only at the next count.
-    pub(super) fn places(&self, lanes: &[Lane]) -> Places {
+    pub(super) fn places(&self, lanes: &[Lane]) -> FreePlaces {
         self.catch_up();
         let capacity = self.capacity.borrow();
         let positive = |count: i64| usize::try_from(count).unwrap_or(0);
@@ -252,7 +252,7 @@ impl DispatcherState {
         let lanes: Vec<(usize, usize)> = lanes.iter().map(of_lane).collect();
         // Lane reserves keep the same part of the limit free as of the cap.
         let kept: usize = lanes.iter().map(|(_, kept)| kept).sum();
-        Places {
+        FreePlaces {
             total: under_limit(0).min(under_cap.div_ceil(capacity.replicas.max(1))),
             common: under_cap
                 .saturating_sub(kept)

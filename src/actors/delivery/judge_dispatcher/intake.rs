@@ -8,7 +8,7 @@ use judge_relay_supervision::Progress;
 use tokio::sync::mpsc;
 use tokio::time::Instant;
 
-use super::capacity::Places;
+use super::capacity::FreePlaces;
 use super::{Batch, DispatcherState};
 
 /// The fewest free permits for which a batch is read while others are in flight. A small batch costs as much as a large one.
@@ -68,7 +68,7 @@ impl DispatcherState {
     }
 
     /// Reads new entries. A lane's unused share goes to the others, until every lane has been read.
-    async fn read_by_weight(&self, lanes: &[Lane], mut places: Places) -> anyhow::Result<Vec<Entry>> {
+    async fn read_by_weight(&self, lanes: &[Lane], mut places: FreePlaces) -> anyhow::Result<Vec<Entry>> {
         let weights: Vec<u32> = lanes.iter().map(|lane| lane.weight.unsigned_abs()).collect();
         let mut entries = Vec::new();
         loop {

@@ -25,7 +25,7 @@ use super::callback_sender::{Callback, CallbackSender};
 use crate::job::{CallbackUrls, Job};
 use crate::judging::judge;
 use crate::metrics::Counter;
-use crate::report::{Kind, Report};
+use crate::report::{JobReport, Kind};
 use crate::sandbox::SandboxError;
 use crate::settings::Settings;
 use crate::test_data::TestData;
@@ -102,7 +102,7 @@ impl JobScheduler {
             let update = async |state| sender.send(Callback::update(number, &urls, state)).await.unwrap_or(());
             update("preparing").await;
             let judged = catch_item(judge(&job, &runner, &data, async || update("judging").await)).await;
-            judged.unwrap_or_else(|panic| Ok(Report::system_error(&job, &format!("the judger {panic}"))))
+            judged.unwrap_or_else(|panic| Ok(JobReport::system_error(&job, &format!("the judger {panic}"))))
         };
         let began = Instant::now();
         let judging = wrap_future::<_, Self>(judging).map(move |result, scheduler, ctx| {
@@ -124,7 +124,7 @@ impl JobScheduler {
         number: u64,
         mut queued: Queued,
         sandbox: &str,
-        result: Result<Report, SandboxError>,
+        result: Result<JobReport, SandboxError>,
         ctx: &mut Context<Self>,
     ) {
         let error = match result {
@@ -140,13 +140,13 @@ impl JobScheduler {
             self.queue.insert(number, queued);
         } else {
             let why = format!("a sandbox failed in each of {FAILURES_MAX} tries; the last was {sandbox}: {error}");
-            let report = Report::system_error(&queued.job, &why);
+            let report = JobReport::system_error(&queued.job, &why);
             self.finish(number, queued, &report, ctx);
         }
     }
 
     /// The job counts as running until CallbackSender has its finish, so that no status misses it.
-    fn finish(&mut self, number: u64, queued: Queued, report: &Report, ctx: &mut Context<Self>) {
+    fn finish(&mut self, number: u64, queued: Queued, report: &JobReport, ctx: &mut Context<Self>) {
         Counter::Jobs.count(&format!("{:?}", report.kind()));
         if let Some(case) = report.cases.first().filter(|case| case.kind == Kind::SystemError) {
             log::warn!("a job ends as a system error: {}", case.message);
@@ -176,7 +176,7 @@ impl JobScheduler {
         let hopeless = self.queue.iter().filter_map(|(number, queued)| Some((*number, self.refusal(&queued.job)?)));
         for (number, reason) in hopeless.collect::<Vec<_>>() {
             if let Some(queued) = self.queue.remove(&number) {
-                let report = Report::system_error(&queued.job, &reason);
+                let report = JobReport::system_error(&queued.job, &reason);
                 self.finish(number, queued, &report, ctx);
             }
         }

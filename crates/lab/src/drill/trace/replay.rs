@@ -7,7 +7,7 @@ use std::hash::{DefaultHasher, Hash, Hasher};
 use judge_relay_protocol::model::ModelRules;
 use judge_relay_protocol::submission::State;
 
-use super::steps::{Happened, Place};
+use super::steps::{Happened, TraceState};
 use crate::sql::histories::History;
 
 /// An answer is recorded without the submission's lock: it may belong before a step that is so much older, microseconds.
@@ -25,7 +25,7 @@ struct Item {
 /// Where the longest allowed prefix ends.
 struct Stuck {
     steps: usize,
-    place: Place,
+    place: TraceState,
     reasons: Vec<String>,
 }
 
@@ -38,7 +38,7 @@ pub fn replay(history: &History, rules: &ModelRules) -> Result<usize, String> {
     if history.outbox.first().is_none_or(|row| row.cause != "submit" || row.generation != 1) {
         return Err("it was not submitted together with an intent of generation 1".to_owned());
     }
-    let mut open = vec![(Place::first(history), vec![false; items.len()], 0)];
+    let mut open = vec![(TraceState::first(history), vec![false; items.len()], 0)];
     let (mut seen, mut stuck) = (HashSet::new(), None::<Stuck>);
     while let Some((place, done, steps)) = open.pop() {
         let mut hasher = DefaultHasher::new();
@@ -68,13 +68,13 @@ pub fn replay(history: &History, rules: &ModelRules) -> Result<usize, String> {
 
 /// All successor states, and why other steps are not allowed.
 fn next(
-    place: &Place,
+    place: &TraceState,
     done: &[bool],
     items: &[Item],
     history: &History,
     rules: &ModelRules,
     reasons: &mut Vec<String>,
-) -> Vec<(Place, Vec<bool>)> {
+) -> Vec<(TraceState, Vec<bool>)> {
     let open = || items.iter().zip(done).filter(|(_, done)| !**done).map(|(item, _)| item);
     let outbox_row = history.outbox.get(place.rows.outbox.len()).map(|row| row.occurred);
     let earliest = open().map(|item| item.to).chain(outbox_row).min().unwrap_or(i64::MAX);

@@ -23,15 +23,15 @@ pub(super) enum Happened {
 
 /// The state of a replay.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
-pub(super) struct Place {
+pub(super) struct TraceState {
     pub(super) rows: Rows,
     /// Maps each attempt of the history to one of the model.
     names: Vec<Option<usize>>,
 }
 
-impl Place {
-    pub(super) fn first(history: &History) -> Place {
-        Place { rows: Rows::submitted(), names: vec![None; history.attempts.len()] }
+impl TraceState {
+    pub(super) fn first(history: &History) -> TraceState {
+        TraceState { rows: Rows::submitted(), names: vec![None; history.attempts.len()] }
     }
 
     /// The recorded attempt behind the model's live one.
@@ -41,7 +41,12 @@ impl Place {
     }
 
     /// The state after the step that this row records.
-    pub(super) fn after(&self, happened: Happened, history: &History, rules: &ModelRules) -> Result<Place, String> {
+    pub(super) fn after(
+        &self,
+        happened: Happened,
+        history: &History,
+        rules: &ModelRules,
+    ) -> Result<TraceState, String> {
         let mut place = self.clone();
         match happened {
             Happened::Begun(attempt) => place.begin(attempt, history, rules)?,
@@ -128,11 +133,11 @@ impl Place {
     }
 
     /// The steps that could have written the next outbox row without leaving any other row.
-    pub(super) fn outbox_row(&self, history: &History, rules: &ModelRules) -> Vec<Place> {
+    pub(super) fn outbox_row(&self, history: &History, rules: &ModelRules) -> Vec<TraceState> {
         let written = self.rows.outbox.len();
         let Some(next) = history.outbox.get(written) else { return Vec::new() };
         let mut ways = Vec::new();
-        let mut way = |act: &dyn Fn(&mut Place) -> bool| {
+        let mut way = |act: &dyn Fn(&mut TraceState) -> bool| {
             let mut place = self.clone();
             if act(&mut place) && place.agrees(written, history).is_ok() {
                 ways.push(place);
