@@ -75,7 +75,8 @@ pub(super) fn outbox(arguments: &Arguments) -> ExitCode {
                 return Ok(refused(format!("tenant {tenant} has no outbox row {id}")));
             };
             let host = row.claimed_host.clone().unwrap_or_default();
-            let own = [vec!["state".to_owned(), row.state.clone()], vec!["claimed by the process on".to_owned(), host]];
+            let own =
+                [vec!["state".to_owned(), row.state.to_string()], vec!["claimed by the process on".to_owned(), host]];
             let columns = row.columns.iter().map(|(name, value)| vec![name.clone(), plain(value)]);
             let text = table(&["column", "value"], &own.into_iter().chain(columns).collect::<Vec<_>>());
             Ok(CommandOutput::of(&row, text, true))
@@ -108,7 +109,7 @@ fn summary_table(rows: &[Waiting]) -> String {
 fn page(page: &OutboxPage) -> CommandOutput {
     let row = |row: &OutboxRow| {
         let mut cells =
-            vec![row.event_id.to_string(), row.state.clone(), time(row.occurred_at), row.event_type.clone()];
+            vec![row.event_id.to_string(), row.state.to_string(), time(row.occurred_at), row.event_type.clone()];
         cells.extend([row.cause.clone(), row.submission_id.to_string(), row.generation.to_string()]);
         cells.push(row.last_error.clone().unwrap_or_default());
         cells

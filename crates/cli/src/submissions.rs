@@ -222,7 +222,7 @@ fn judging_row(judging: &Judging) -> Vec<String> {
     let patch = judging.is_patched.then(|| format!("patch {}", judging.patch_parts.join(", ")));
     let cells = [
         Some(judging.generation.to_string()),
-        judging.verdict.clone().or_else(|| judging.state.clone()),
+        judging.verdict.as_ref().map(ToString::to_string).or_else(|| judging.state.as_ref().map(ToString::to_string)),
         (!judging.cases.is_empty()).then(|| format!("{passed}/{}", judging.cases.len())),
         judging.problem_version.map(|number| format!("version {number}")).or(patch),
         judging.ordered_by.clone(),

@@ -1,9 +1,37 @@
-//! The states of rejudge batches, replays, webhooks and actors. Those of submissions and attempts are in
-//! [`crate::submission`].
+//! The states of judgings, outbox rows, rejudge batches, replays, webhooks and actors. Those of submissions and attempts
+//! are in [`crate::submission`].
 
 use utoipa::ToSchema;
 
 use crate::named::named_enum;
+
+named_enum! {
+    /// The state of one generation of a submission.
+    pub enum JudgingState {
+        Pending = "pending",
+        Judging = "judging",
+        Judged = "judged",
+        Parked = "parked",
+        Cancelled = "cancelled",
+        /// A rejudge replaced it before its verdict.
+        Overtaken = "overtaken",
+    }
+}
+
+named_enum! {
+    /// The state of an outbox row. It is derived from the row's times, not stored.
+    pub enum OutboxState {
+        Due = "due",
+        Leased = "leased",
+        /// It waits for the end of a backoff.
+        Later = "later",
+        /// It waits while the judgers fail repeatedly.
+        Held = "held",
+        Quarantined = "quarantined",
+        Published = "published",
+        Superseded = "superseded",
+    }
+}
 
 named_enum! {
     /// The state of a rejudge batch.

@@ -4,6 +4,7 @@ use actix_web::{HttpRequest, HttpResponse, web};
 use judge_relay_operations::rejudge::{self, Rejudge, Rejudged};
 use judge_relay_operations::submissions::single;
 use judge_relay_protocol::SubmissionId;
+use judge_relay_protocol::submission::State;
 use serde::Serialize;
 use utoipa::ToSchema;
 use uuid::Uuid;
@@ -47,8 +48,8 @@ pub struct CancelAnswer {
     /// The generation that will not be judged.
     pub cancelled_generation: i32,
     /// `cancelled`, or `judged` if a rejudge was cancelled and the previous verdict remains.
-    #[schema(example = "cancelled")]
-    pub state: String,
+    #[schema(value_type = String, example = "cancelled")]
+    pub state: State,
     /// The URL of the submission.
     pub status_url: String,
 }
@@ -175,7 +176,7 @@ async fn withdraw(
     Ok(HttpResponse::Ok().json(CancelAnswer {
         id: id.0,
         cancelled_generation: withdrawn.generation.0,
-        state: withdrawn.left.state.as_str().to_owned(),
+        state: withdrawn.left.state,
         status_url: reads::url_of(id),
     }))
 }

@@ -54,7 +54,7 @@ fn table(context: &PageContext, rows: &[OutboxRow], names: &SubmissionNames) -> 
             tbody { @for row in rows {
                 tr data-key=(row.event_id) {
                     td { a href=(context.to(&format!("relay/outbox/{}", row.event_id))) { (verbatim(&row.event_type)) } }
-                    td { (badge(context, &row.state)) }
+                    td { (badge(context, row.state.as_str())) }
                     td { (names.show(context, row.submission_id)) }
                     td { (context.preferences.word(&row.cause)) }
                     td { (time(context, row.occurred_at)) }
@@ -72,7 +72,7 @@ pub(super) async fn row(context: &PageContext, id: &str) -> Result<Page, ApiErro
     let found = whole(&context.api, &context.caller, id).await?;
     let columns = serde_json::to_vec(&found.row.columns).unwrap_or_default();
     let body = html! {
-        div.lead { h1 { (context.label(L::Outbox)) " " (badge(context, &found.row.state)) } }
+        div.lead { h1 { (context.label(L::Outbox)) " " (badge(context, found.row.state.as_str())) } }
         section.sheet { (json::shown(&columns)) }
         @if found.payload_redacted { p.quiet { (context.label(L::NotForViewers)) } }
     };

@@ -6,6 +6,8 @@ use judge_relay_protocol::heng::json;
 use judge_relay_protocol::heng::result::case_verdict;
 use judge_relay_protocol::problem::Definition;
 use judge_relay_protocol::problem::stored::StoredRequest;
+use judge_relay_protocol::states::JudgingState;
+use judge_relay_store::OrUnknown;
 use judge_relay_store::reports::judgings::{self, JudgingRow};
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
@@ -19,9 +21,11 @@ pub struct Judging {
     /// 1 for the first judging; each rejudge has a higher number.
     pub generation: i32,
     /// A state of a submission, or `overtaken` if a rejudge replaced it before its verdict.
-    pub state: Option<String>,
+    #[schema(value_type = Option<String>)]
+    pub state: Option<OrUnknown<JudgingState>>,
     /// Its verdict, if it got one.
-    pub verdict: Option<String>,
+    #[schema(value_type = Option<String>)]
+    pub verdict: Option<OrUnknown<Verdict>>,
     /// Whether its verdict is the submission's current one.
     pub is_current: bool,
     /// When it was queued.

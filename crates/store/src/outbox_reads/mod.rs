@@ -4,6 +4,7 @@
 use chrono::{DateTime, Utc};
 use diesel::sql_types::{BigInt, Nullable, Text, Uuid as SqlUuid};
 use diesel_async::RunQueryDsl;
+use judge_relay_protocol::states::OutboxState;
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 use uuid::Uuid;
@@ -77,8 +78,8 @@ pub struct OutboxRow {
     #[schema(example = "submit")]
     pub cause: String,
     /// `due`, `leased`, `later`, `held`, `quarantined`, `published` or `superseded`.
-    #[schema(example = "due")]
-    pub state: String,
+    #[schema(value_type = String, example = "due")]
+    pub state: OutboxState,
     /// When it was written.
     pub occurred_at: DateTime<Utc>,
     /// When it is due.
@@ -161,8 +162,8 @@ pub async fn of_submission(pool: &Pool, tenant: &str, submission: Uuid) -> Store
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize, ToSchema)]
 pub struct WholeOutboxRow {
     /// Its state.
-    #[schema(example = "leased")]
-    pub state: String,
+    #[schema(value_type = String, example = "leased")]
+    pub state: OutboxState,
     /// The host of the process that leased it last, if that process is known.
     pub claimed_host: Option<String>,
     /// Every column of the table, by its name.

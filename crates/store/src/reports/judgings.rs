@@ -3,19 +3,21 @@
 use chrono::{DateTime, Utc};
 use diesel::sql_types::{Text, Uuid as SqlUuid};
 use diesel_async::RunQueryDsl;
+use judge_relay_protocol::Verdict;
+use judge_relay_protocol::states::JudgingState;
 use serde::Deserialize;
 use uuid::Uuid;
 
 use super::decoded;
 use crate::statement::statement;
-use crate::{Pool, StoreResult};
+use crate::{OrUnknown, Pool, StoreResult};
 
 /// One generation. `judge_relay_operations::submissions::judgings::Judging` describes the fields that it shares.
 #[derive(Clone, Debug, Deserialize)]
 pub struct JudgingRow {
     pub generation: i32,
-    pub state: Option<String>,
-    pub verdict: Option<String>,
+    pub state: Option<OrUnknown<JudgingState>>,
+    pub verdict: Option<OrUnknown<Verdict>>,
     pub is_current: bool,
     pub started_at: Option<DateTime<Utc>>,
     pub judged_at: Option<DateTime<Utc>>,

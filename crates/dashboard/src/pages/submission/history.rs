@@ -53,7 +53,8 @@ pub(super) fn in_full(context: &PageContext, events: &[TimelineEvent]) -> Markup
 /// The verdict that this event has applied.
 fn verdict_of<'a>(event: &TimelineEvent, judgings: &'a [Judging]) -> Option<&'a str> {
     let (Happened::Applied, [_, generation]) = (event.event, &event.detail.values[..]) else { return None };
-    judgings.iter().find(|judging| Argument::verbatim(judging.generation) == *generation)?.verdict.as_deref()
+    let judging = judgings.iter().find(|judging| Argument::verbatim(judging.generation) == *generation)?;
+    Some(judging.verdict.as_ref()?.as_str())
 }
 
 fn reasons(context: &PageContext, attempts: &[&[&TimelineEvent]]) -> Markup {

@@ -1,6 +1,8 @@
 //! The judgings of a submission that was rejudged: the answer to "why did my verdict change?".
 
 use judge_relay_operations::submissions::judgings::Judging;
+use judge_relay_protocol::states::JudgingState;
+use judge_relay_store::OrUnknown;
 use maud::{Markup, html};
 
 use super::cases::{mebibytes, milliseconds};
@@ -33,10 +35,11 @@ pub(super) fn section(context: &PageContext, judgings: &[Judging]) -> Markup {
 }
 
 fn outcome(context: &PageContext, judging: &Judging) -> Markup {
-    html! { @match judging.verdict.as_deref().or(judging.state.as_deref()) {
-        Some("overtaken") => span.badge { (context.label(L::ReplacedByRejudge)) },
-        Some(word) => (badge(context, word)),
-        None => "–",
+    html! { @match (&judging.verdict, &judging.state) {
+        (Some(verdict), _) => (badge(context, verdict.as_str())),
+        (None, Some(OrUnknown::Known(JudgingState::Overtaken))) => span.badge { (context.label(L::ReplacedByRejudge)) },
+        (None, Some(state)) => (badge(context, state.as_str())),
+        (None, None) => "–",
     } }
 }
 
