@@ -136,7 +136,7 @@ labels! {
     Silent "Silent" "无回调"
     JudgersFail "Judgers fail" "评测机故障"
     Unstarted "Sent, not started" "已发送，未开始"
-    Undelivered "Undelivered or lost" "未送达或丢失"
+    Undelivered "Results to deliver" "待送达的结果"
     JudgerLoad "Jobs / capacity" "任务数 / 容量"
     JudgersUnknown "The judgers are listed while a key in HENG_OBSERVER_AK gets the controller's status." "HENG_OBSERVER_AK 中的密钥能获取控制器状态时，这里会列出评测机。"
     // Actors and lanes.
