@@ -13,7 +13,7 @@ use judge_relay_operations::InvalidField;
 use judge_relay_operations::submissions::body as submission_body;
 use judge_relay_operations::submissions::body::{AnyBatchBody, AnySubmissionBody, Checked};
 use judge_relay_operations::submissions::short_form;
-use judge_relay_protocol::heng::request::{Warning, warnings};
+use judge_relay_protocol::heng::request::Warning;
 use judge_relay_protocol::submission::State;
 use judge_relay_protocol::{Generation, SubmissionId};
 use judge_relay_store::OrUnknown;
@@ -50,16 +50,9 @@ pub struct AcceptedSubmission {
 }
 
 impl AcceptedSubmission {
-    fn of(id: SubmissionId, mode: Mode, request: &str) -> Self {
+    fn of(id: SubmissionId, mode: Mode, warnings: Vec<Warning>) -> Self {
         let status_url = reads::url_of(id);
-        Self {
-            id,
-            generation: Generation(1),
-            state: State::Pending.into(),
-            status_url,
-            mode,
-            warnings: warnings(request),
-        }
+        Self { id, generation: Generation(1), state: State::Pending.into(), status_url, mode, warnings }
     }
 }
 
@@ -302,7 +295,7 @@ fn outcome_of(plan: &Planned, stored: &NewSubmission, became: &Submitted, path: 
     }
     let mode = if matches!(became, Submitted::Shadow(_)) { Mode::Shadow } else { Mode::Live };
     Outcome::Committed {
-        submission: AcceptedSubmission::of(owner, mode, &stored.request),
+        submission: AcceptedSubmission::of(owner, mode, stored.warnings.clone()),
         is_replay: !plan.is_first || owner != stored.id,
     }
 }

@@ -8,7 +8,7 @@ use chrono::{DateTime, Utc};
 use diesel::sql_types::{Array, Binary, Integer, Nullable, Text, Uuid as SqlUuid};
 use diesel::{ExpressionMethods, QueryDsl};
 use diesel_async::{AsyncPgConnection, RunQueryDsl};
-use judge_relay_protocol::heng::request::JudgeRequest;
+use judge_relay_protocol::heng::request::{JudgeRequest, Warning};
 use judge_relay_protocol::problem::stored::StoredRequest;
 use judge_relay_protocol::submission::State;
 use judge_relay_protocol::{Generation, SubmissionId};
@@ -51,6 +51,8 @@ pub struct NewSubmission {
     pub compile_time_ms: i32,
     /// What a retry need not repeat.
     pub options: SubmitOptions,
+    /// The flaws of its request, for the answer. They are not stored.
+    pub warnings: Vec<Warning>,
 }
 
 /// The fields of a submission that are not part of its hashes.

@@ -65,6 +65,7 @@ pub fn new_submission(key: &str) -> NewSubmission {
         cpu_time_ms: number(request.facts.cpu_time_ms),
         compile_time_ms: number(request.facts.compile_time_ms),
         options: submissions::SubmitOptions::default(),
+        warnings: request.warnings,
     }
 }
 

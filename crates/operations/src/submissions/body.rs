@@ -5,7 +5,7 @@
 use chrono::{DateTime, Utc};
 use judge_relay_protocol::SubmissionId;
 use judge_relay_protocol::heng::json::{PROBLEMS_MAX, Value, parse};
-use judge_relay_protocol::heng::request::JudgeRequest;
+use judge_relay_protocol::heng::request::{JudgeRequest, Warning};
 use judge_relay_store::submissions::{Mode, NewSubmission, SubmitOptions};
 use serde::{Deserialize, Serialize};
 use serde_json::value::RawValue;
@@ -236,7 +236,8 @@ fn submission(mut fields: Fields<'_>, key: Option<String>, lanes: &[String]) -> 
     let options = options(&mut fields, contest_id.is_some());
     let problems = fields.into_problems();
     match (problems.is_empty(), key, problem_id, user_id, request) {
-        (true, Some(idempotency_key), Some(problem_id), Some(user_id), Some((request, sorted, figures))) => {
+        (true, Some(idempotency_key), Some(problem_id), Some(user_id), Some(request)) => {
+            let CheckedRequest { text, sorted, figures, warnings } = request;
             let [case_count, cpu_time_ms, compile_time_ms] = figures.map(|n| i32::try_from(n).unwrap_or(i32::MAX));
             let mut new = NewSubmission {
                 id: SubmissionId(Uuid::now_v7()),
@@ -249,11 +250,12 @@ fn submission(mut fields: Fields<'_>, key: Option<String>, lanes: &[String]) -> 
                 contest_id,
                 course_id,
                 lane,
-                request,
+                request: text,
                 case_count,
                 cpu_time_ms,
                 compile_time_ms,
                 options,
+                warnings,
             };
             new.body_hash = new.hash_with(&new.request);
             // Many JSON libraries write sorted fields.
@@ -324,8 +326,18 @@ pub fn unknown_lane(lanes: &[String]) -> String {
     format!("must be one of the lanes: {}", lanes.join(", "))
 }
 
-/// The text to store, the same with sorted fields, and its three figures.
-fn request(fields: &mut Fields<'_>) -> Option<(String, String, [u32; 3])> {
+/// A request in the long or the short form.
+struct CheckedRequest {
+    /// What is stored.
+    text: String,
+    /// The same with sorted fields.
+    sorted: String,
+    /// The number of cases, and the time limits of the program and its compiler.
+    figures: [u32; 3],
+    warnings: Vec<Warning>,
+}
+
+fn request(fields: &mut Fields<'_>) -> Option<CheckedRequest> {
     let short = short_form::FIELDS.into_iter().find(|name| fields.raw(name).is_some());
     match (fields.raw("request"), short) {
         (None, None) if fields.is_null("request") => fields.report("request", "must be given"),
@@ -333,11 +345,13 @@ fn request(fields: &mut Fields<'_>) -> Option<(String, String, [u32; 3])> {
         (Some(_), Some(name)) => fields.report(name, "must be left out beside request; send one form or the other"),
         // The store takes the figures from the problem's version.
         (None, Some(_)) => {
-            return short_form::read(fields).map(|sent| sent.text()).map(|text| (text.clone(), text, [0; 3]));
+            let text = short_form::read(fields)?.text();
+            return Some(CheckedRequest { sorted: text.clone(), text, figures: [0; 3], warnings: Vec::new() });
         }
         (Some(raw), None) => match JudgeRequest::parse(raw.get().as_bytes()) {
-            Ok(JudgeRequest { text, sorted, facts }) => {
-                return Some((text, sorted, [facts.cases, facts.cpu_time_ms, facts.compile_time_ms]));
+            Ok(JudgeRequest { text, sorted, facts, warnings }) => {
+                let figures = [facts.cases, facts.cpu_time_ms, facts.compile_time_ms];
+                return Some(CheckedRequest { text, sorted, figures, warnings });
             }
             Err(problems) => {
                 let prefix = fields.path_of("request");
@@ -378,6 +392,7 @@ mod tests {
             cpu_time_ms: 1,
             compile_time_ms: 1,
             options: SubmitOptions::default(),
+            warnings: Vec::new(),
         }
     }
 

@@ -1,7 +1,7 @@
 //! Creates one submission for an operator. The API validates with the same [`body`](super::body), and writes in groups.
 
 use judge_relay_protocol::SubmissionId;
-use judge_relay_protocol::heng::request::{Warning, warnings};
+use judge_relay_protocol::heng::request::Warning;
 use judge_relay_store::submissions::{self, Mode, NewSubmission, Submitted};
 use serde::Serialize;
 
@@ -21,7 +21,7 @@ pub struct Receipt {
 /// Stores a validated submission unless its key is known. A retry with the same value returns the same receipt.
 pub async fn submit(session: Session<'_>, new: &NewSubmission) -> Outcome<Receipt> {
     let stored = session.store(submissions::submit(session.pool, session.tenant, std::slice::from_ref(new))).await?;
-    let receipt = |id, mode| Ok(Receipt { id, replayed: id != new.id, mode, warnings: warnings(&new.request) });
+    let receipt = |id, mode| Ok(Receipt { id, replayed: id != new.id, mode, warnings: new.warnings.clone() });
     let invalid = |problem| Err(OperationError::Invalid(vec![problem]));
     let (key, refuse) = (&new.idempotency_key, |why| Err(OperationError::NotNow(why)));
     match stored.first() {

@@ -5,6 +5,7 @@
 use super::super::json::{Problem, Value, canonical, print_text, stringify};
 use super::super::signing::BODY_BYTES_MAX;
 use super::rules::{Expected, validate};
+use super::warnings::{Warning, warnings_of};
 
 /// Kept free for the callback URLs that are added when a request is sent.
 pub const CALLBACK_URLS_BYTES_MAX: usize = 1_024;
@@ -24,6 +25,7 @@ pub struct JudgeRequest {
     pub sorted: String,
     /// What the scheduling needs to know.
     pub facts: RequestFacts,
+    pub warnings: Vec<Warning>,
 }
 
 impl JudgeRequest {
@@ -40,7 +42,7 @@ impl JudgeRequest {
         }
         value.sort_fields();
         match RequestFacts::of(&value) {
-            Ok(facts) => Ok(JudgeRequest { text, sorted: stringify(&value), facts }),
+            Ok(facts) => Ok(JudgeRequest { text, sorted: stringify(&value), facts, warnings: warnings_of(&value) }),
             Err(problem) => Err(vec![problem]),
         }
     }

@@ -31,12 +31,15 @@ const NOT_SHA_256: &str = "is no SHA-256 of 64 lower-case hex digits, so the dow
 
 /// The warnings for a stored request. The short form has none.
 pub fn warnings(text: &str) -> Vec<Warning> {
-    let Ok(request) = parse(text.as_bytes()) else { return Vec::new() };
+    parse(text.as_bytes()).as_ref().map(warnings_of).unwrap_or_default()
+}
+
+pub(super) fn warnings_of(request: &Value) -> Vec<Warning> {
     let mut found = Found(Vec::new());
     if let Some(judge) = request.get("judge").filter(|judge| judge.get("type").is_some()) {
         found.in_programs(judge);
     }
-    let data = given(&request, "data");
+    let data = given(request, "data");
     if let Some(data) = data {
         if has_type(data, "direct") {
             found.add(DIRECT_ZIP, || "data".to_owned());
