@@ -172,6 +172,28 @@ async fn parked_deliveries_and_disabled_endpoints_are_reported() {
 }
 
 #[actix::test]
+async fn a_delivery_is_found_by_its_user_and_repeated_by_its_position() {
+    let ((service, database), receiver) = (start().await, Receiver::start().await);
+    run(&service, &format!("webhooks create hook --url {}", receiver.url()), 0).await;
+    let mut events = Vec::new();
+    for user in ["ann", "bo"] {
+        let body = json!({"problem_id": "p", "user_id": user, "request": crate::journey::request("")}).to_string();
+        let headers = [("Idempotency-Key", user), ("Content-Type", "application/json")];
+        assert_eq!(service.call("POST", "/v1/submissions", &headers, &body).await.unwrap().status, 202);
+        events.push(receiver.answer(200).await.event);
+    }
+    until(&database, "select count(*) from webhook_deliveries where state = 'delivered'", "2").await;
+
+    let found = run(&service, "webhooks deliveries hook --search ann", 0).await;
+    assert_eq!([&found[0]["event_id"], &found[1]], [&events[0]["id"], &Value::Null]);
+    let position = format!("hook --position {}", found[0]["position"]);
+    assert_eq!(run(&service, &format!("webhooks deliveries {position}"), 0).await[0]["payload"], events[0]);
+    assert_eq!(run(&service, &format!("webhooks repeat {position}"), 0).await["count"], 1);
+    assert_eq!(receiver.answer(200).await.event, events[0]);
+    run(&service, "webhooks repeat hook --position 1000", 1).await;
+}
+
+#[actix::test]
 async fn own_events_arrive_signed_and_in_order() {
     let ((service, database), receiver) = (start().await, Receiver::start().await);
     let endpoint = run(&service, &format!("webhooks create hook --url {}", receiver.url()), 0).await;
