@@ -2,13 +2,14 @@
 
 use std::cell::RefCell;
 use std::collections::HashMap;
-use std::time::{Duration, Instant};
+use std::time::Duration;
 
 use judge_relay_fake_controller::{CallbackOutcome, JobRecord, Journal};
 use judge_relay_protocol::CallbackKind;
 use judge_relay_store::Pool;
 use judge_relay_store::pool::PoolOptions;
 use tokio::sync::watch;
+use tokio::time::Instant;
 
 use super::client::Client;
 use super::environment::{DrillEnvironment, PREFIX};
@@ -56,7 +57,7 @@ impl<'a> Watcher<'a> {
         let options = PoolOptions {
             application_name: oracle::APPLICATION_NAME,
             size: 2,
-            connect_limit: Duration::from_secs(1),
+            connect_limit: Duration::from_secs(10),
             statement_limit: Duration::from_secs(30),
         };
         let now = Instant::now();
@@ -116,11 +117,9 @@ impl<'a> Watcher<'a> {
         }
     }
 
-    /// Repeats the oracle's check while its findings change: the last entries of dead replicas are taken over after
-    /// everything is judged.
+    /// What the oracle finds in the end.
     pub(super) async fn verdict(&self, client: &Client, events_may_be_lost: bool) -> anyhow::Result<Findings> {
-        let (mut before, mut changed_at) = (None, Instant::now());
-        loop {
+        final_findings(async || {
             let evidence = Observations {
                 answered: client.heard().answered,
                 jobs: Some(self.environment.controller.with_journal(jobs_of)),
@@ -128,17 +127,9 @@ impl<'a> Watcher<'a> {
                 consumers_go_after: CONSUMERS_GO_AFTER,
                 events_may_be_lost,
             };
-            let findings =
-                oracle::examine(&self.environment.database_url, (&self.environment.redis_url, PREFIX), &evidence)
-                    .await?;
-            if findings.violations.is_empty() || changed_at.elapsed() > STANDSTILL {
-                return Ok(findings);
-            }
-            if before.as_ref() != Some(&findings.violations) {
-                (before, changed_at) = (Some(findings.violations), Instant::now());
-            }
-            tokio::time::sleep(ASK_EVERY).await;
-        }
+            oracle::examine(&self.environment.database_url, (&self.environment.redis_url, PREFIX), &evidence).await
+        })
+        .await
     }
 
     /// After the run, checks that the protocol allows every recorded step.
@@ -190,6 +181,22 @@ impl<'a> Watcher<'a> {
     }
 }
 
+/// Repeats a check while its violations become fewer: the last entries of dead replicas are taken over after everything is
+/// judged. Only their number counts, because their order differs from check to check.
+async fn final_findings(mut examine: impl AsyncFnMut() -> anyhow::Result<Findings>) -> anyhow::Result<Findings> {
+    let (mut fewest, mut improved_at) = (usize::MAX, Instant::now());
+    loop {
+        let findings = examine().await?;
+        if findings.violations.len() < fewest {
+            (fewest, improved_at) = (findings.violations.len(), Instant::now());
+        }
+        if fewest == 0 || improved_at.elapsed() > STANDSTILL {
+            return Ok(findings);
+        }
+        tokio::time::sleep(ASK_EVERY).await;
+    }
+}
+
 /// What the controller recorded, for the oracle.
 pub fn jobs_of(journal: &Journal) -> Vec<Job> {
     let mut finishes: HashMap<u64, Vec<_>> = HashMap::new();
@@ -203,4 +210,30 @@ pub fn jobs_of(journal: &Journal) -> Vec<Job> {
         Some(Job { submission, judge_id, finishes: finishes.remove(&record.number).unwrap_or_default() })
     };
     journal.jobs().filter_map(job).collect()
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[tokio::test(start_paused = true)]
+    async fn violations_that_only_change_their_order_end_the_drill() {
+        let mut violations = vec!["one".to_owned(), "another".to_owned()];
+        let findings = final_findings(async || {
+            violations.reverse();
+            Ok(Findings { violations: violations.clone(), ..Findings::default() })
+        });
+        let findings = tokio::time::timeout(2 * STANDSTILL, findings).await.expect("it ends");
+        assert_eq!(findings.expect("findings").violations.len(), 2);
+    }
+
+    #[tokio::test(start_paused = true)]
+    async fn violations_that_become_fewer_are_waited_for() {
+        let began = Instant::now();
+        let findings = final_findings(async || {
+            let left = (1..5).filter(|number| began.elapsed() < STANDSTILL / 2 * *number);
+            Ok(Findings { violations: left.map(|number| number.to_string()).collect(), ..Findings::default() })
+        });
+        assert!(findings.await.expect("findings").violations.is_empty());
+    }
 }
