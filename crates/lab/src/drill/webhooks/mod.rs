@@ -80,7 +80,10 @@ fn python() -> anyhow::Result<PathBuf> {
             return Ok(python);
         }
     }
-    bail!("the judge needs python3 with the packages pymysql and standardwebhooks; run scripts/install --tests")
+    bail!(
+        "this drill needs two Python packages: activate a virtual environment, run `pip install pymysql standardwebhooks`, \
+         and start the drill again"
+    )
 }
 
 pub(super) async fn run(course: &Course<'_>) -> anyhow::Result<DrillReport> {
