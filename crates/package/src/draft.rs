@@ -137,7 +137,7 @@ impl Draft {
             Ok::<_, Error>(JuryProgram { convention, program, arguments })
         };
         Ok(match &way {
-            Way::Comparison(Convention::Heng) => Judging::HengComparison,
+            Way::Comparison(Convention::Heng | Convention::Testlib) => Judging::HengComparison,
             Way::Comparison(Convention::Icpc) => match Comparison::parse(&arguments) {
                 Ok(_) => Judging::IcpcComparison { arguments },
                 Err(why) => refuse!("the arguments {why}"),

@@ -108,6 +108,9 @@ pub fn read(input: Input, options: &UploadOptions, bounds: &Bounds) -> Result<Pa
     let data = flat_zip::write(&tree, &draft.cases, keeps_bytes, bounds, &mut spool, &mut warnings)?;
     limits.output_mib = draft.output_for(limits.output_mib, data.largest_answer, options, &mut warnings);
     let definition = Definition {
+        after_interactor: None,
+        named_files: Default::default(),
+        groups: Vec::new(),
         limits,
         time_percent,
         policy: options.policy.unwrap_or(draft.defaults.policy),

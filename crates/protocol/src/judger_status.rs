@@ -1,7 +1,12 @@
 //! What `judge-relay judger` reports of itself. The judger writes these types, and the service reads them.
 
+use std::collections::BTreeMap;
+
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
+use uuid::Uuid;
+
+use crate::job::Features;
 
 /// The route below the prefix. It takes a GET signed with `HENG_AK`; heng-controller answers 404.
 pub const ROUTE: &str = "/judger/status";
@@ -33,6 +38,48 @@ pub struct JudgerStatus {
     pub undelivered: usize,
     /// By name.
     pub sandboxes: Vec<SandboxStatus>,
+    pub features: Features,
+    /// All jobs that it holds.
+    pub jobs: Vec<HeldJob>,
+    /// The number of [blocked](JobState::Blocked) jobs, by the language that they wait for.
+    pub waiting_languages: BTreeMap<String, usize>,
+    /// All languages that it knows, whether they work or not.
+    pub languages: Vec<KnownLanguage>,
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct HeldJob {
+    /// The id of the attempt.
+    pub id: Uuid,
+    pub state: JobState,
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "snake_case")]
+pub enum JobState {
+    /// It waits for its first slot.
+    Queued,
+    /// A sandbox works, but the job's language works in none, or in none that has a free slot while another has one.
+    Blocked,
+    Running,
+    /// It has started, and waits for a slot again.
+    Yielded,
+    /// The service has not confirmed its finish yet.
+    Undelivered,
+    /// A state of a newer judger.
+    #[serde(other)]
+    Unknown,
+}
+
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(default)]
+pub struct KnownLanguage {
+    pub name: String,
+    pub aliases: Vec<String>,
+    /// The distinct versions of its toolchain in the sandboxes where it works now.
+    pub versions: Vec<String>,
+    /// It is built in, the operator has not asked for it, and no sandbox has had it since the judger started.
+    pub is_unused: bool,
 }
 
 /// A sandbox of the judger.
@@ -51,6 +98,8 @@ pub struct SandboxStatus {
     pub languages: Vec<String>,
     /// The languages that failed it.
     pub failed_languages: Vec<FailedLanguage>,
+    /// What the operator should change in its set-up, although it gets jobs.
+    pub warnings: Vec<String>,
 }
 
 /// A language whose known good program failed in a sandbox.

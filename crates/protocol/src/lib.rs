@@ -31,6 +31,7 @@ pub mod heng;
 pub mod connection_string;
 pub mod consumer_lag;
 pub mod health;
+pub mod job;
 pub mod judger_status;
 pub mod named;
 pub mod position;

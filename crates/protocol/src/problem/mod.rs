@@ -1,12 +1,14 @@
 //! Uploaded problems: the definition of a version, and the requests that are made of it.
 //!
-//! A definition is stored as JSON and must open in every later version: add only fields with a default. Unknown fields are
-//! refused, so that an older replica never judges by a part of the rules.
+//! A definition is stored as JSON and must open in every later version: add only fields with a default, and leave them
+//! out of the JSON while they have it. Unknown fields are refused, so that an older replica never judges by a part of the rules.
 
+mod details;
 mod file_hash;
 pub mod icpc;
 mod options;
 pub mod request;
+pub mod scoring;
 pub mod stored;
 
 use std::collections::{BTreeMap, BTreeSet};
@@ -15,6 +17,7 @@ use std::ops::RangeInclusive;
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
+pub use self::details::Details;
 pub use self::file_hash::{FileHash, NotAFileHash};
 pub use self::options::UploadOptions;
 use crate::Verdict;
@@ -45,6 +48,14 @@ pub struct Definition {
     /// The solutions that came with the problem, by path.
     pub solutions: Vec<Solution>,
     pub skipped_solutions: Vec<SkippedSolution>,
+    /// Only with [`Judging::Interactor`].
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub after_interactor: Option<AfterInteractor>,
+    #[serde(default, skip_serializing_if = "NamedFiles::is_empty")]
+    pub named_files: NamedFiles,
+    /// Empty for a pass-fail problem.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub groups: Vec<scoring::Group>,
 }
 
 impl Definition {
@@ -56,7 +67,11 @@ impl Definition {
 
     /// All files that the version needs.
     pub fn files(&self) -> BTreeSet<FileHash> {
-        let jury = self.judging.jury_program().map(|jury| jury.program.source);
+        let checker = match &self.after_interactor {
+            Some(AfterInteractor::Checker(checker)) => Some(checker),
+            Some(AfterInteractor::Comparison) | None => None,
+        };
+        let jury = self.judging.jury_program().into_iter().chain(checker).map(|jury| jury.program.source);
         self.solutions.iter().map(|solution| solution.program.source).chain(jury).chain([self.data]).collect()
     }
 }
@@ -98,7 +113,7 @@ pub struct Limits {
 }
 
 named_enum! {
-    /// Which cases run: `all`, or with `fuse` those up to the first that is not accepted.
+    /// Which cases run: `all`, or with `fuse` those up to the first that is not accepted, and those that can still earn points.
     #[derive(ToSchema)]
     #[schema(as = CasePolicy)]
     pub enum Policy {
@@ -108,11 +123,12 @@ named_enum! {
 }
 
 named_enum! {
-    /// Whose rules hold for a comparison, a checker or an interactor: heng's (and testlib's), or those of ICPC packages.
+    /// Whose rules hold for a comparison, a checker or an interactor: heng's, those of ICPC packages, or testlib's. testlib has no comparison.
     #[derive(ToSchema)]
     pub enum Convention {
         Heng = "heng",
         Icpc = "icpc",
+        Testlib = "testlib",
     }
 }
 
@@ -141,6 +157,45 @@ impl Judging {
             Judging::IcpcComparison { .. } => Convention::Icpc,
             Judging::Checker(jury) | Judging::Interactor(jury) => jury.convention,
         }
+    }
+}
+
+/// How the file that an interactor writes is judged, once the interactor has accepted the dialogue.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "snake_case", deny_unknown_fields)]
+pub enum AfterInteractor {
+    /// Its tokens must be those of the answer, unless either file is empty.
+    Comparison,
+    Checker(JuryProgram),
+}
+
+/// Files in the program's working folder that it may use instead of standard input and output.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(deny_unknown_fields)]
+pub struct NamedFiles {
+    pub input: Option<String>,
+    pub output: Option<String>,
+}
+
+impl NamedFiles {
+    pub fn is_empty(&self) -> bool {
+        self.input.is_none() && self.output.is_none()
+    }
+
+    /// The error is a whole message.
+    pub fn validate(&self) -> Result<(), String> {
+        let is_plain = |name: &str| {
+            name.len() <= 64
+                && name.starts_with(|first: char| first.is_ascii_alphanumeric())
+                && name.chars().all(|character| character.is_ascii_alphanumeric() || "._-+".contains(character))
+        };
+        if let Some(name) = self.input.iter().chain(&self.output).find(|name| !is_plain(name)) {
+            return Err(format!("the file name {name:.64} must have 1 to 64 letters, digits and ._-+, like input.txt"));
+        }
+        if self.input.is_some() && self.input == self.output {
+            return Err("the input file and the output file must have different names".to_owned());
+        }
+        Ok(())
     }
 }
 

@@ -7,11 +7,11 @@ use super::{Convention, Definition, FileHash, Judging, JuryProgram, TIME_MS, cas
 use crate::callback_url::FILE_URL_BYTES_MAX;
 use crate::heng::request::{JudgeRequest, JudgeType, REQUEST_BYTES_MAX, RequestFacts};
 
-const MIB: u64 = 1 << 20;
+pub(crate) const MIB: u64 = 1 << 20;
 /// For each compiler, of the user's program and of the checker or interactor.
-const COMPILE_MS: u32 = 30_000;
+pub(crate) const COMPILE_MS: u32 = 30_000;
 /// For a checker or interactor in one case.
-const JURY_MS: u32 = 20_000;
+pub(crate) const JURY_MS: u32 = 20_000;
 
 /// The canonical text without callback URLs. `url` gives the address of a file. The error is a message for operators.
 pub fn build(
@@ -131,6 +131,9 @@ mod tests {
             judging,
             solutions: Vec::new(),
             skipped_solutions: Vec::new(),
+            after_interactor: None,
+            named_files: Default::default(),
+            groups: Vec::new(),
         }
     }
 

@@ -1,0 +1,75 @@
+//! What a judge can do beyond heng's request.
+
+use serde::{Deserialize, Serialize};
+
+use crate::named::named_enum;
+use crate::problem::{Convention, Definition};
+
+/// The header in which each answer of the judger lists its features, separated by commas.
+pub const FEATURES_HEADER: &str = "x-judger-features";
+
+named_enum! {
+    pub enum Feature {
+        /// The comparison and the validators of ICPC packages.
+        Icpc = "icpc",
+        /// Typed jobs, with lanes, progress, cancelling, explanations and runs.
+        Jobs = "jobs",
+        /// The convention `testlib`, and a check of the file that an interactor writes.
+        Testlib = "testlib",
+        /// Input and output in named files.
+        NamedFiles = "named_files",
+        /// Groups of cases with points.
+        Scores = "scores",
+    }
+}
+
+impl Feature {
+    /// What follows "the problem needs" in a message.
+    pub fn description(self) -> &'static str {
+        match self {
+            Feature::Icpc => "the ICPC rules",
+            Feature::Jobs => "the judger's own job format",
+            Feature::Testlib => "testlib's rules for checkers and interactors",
+            Feature::NamedFiles => "named files for input and output",
+            Feature::Scores => "scores",
+        }
+    }
+
+    pub fn is_needed_by(self, definition: &Definition) -> bool {
+        let convention = definition.judging.convention();
+        match self {
+            Feature::Icpc => convention == Convention::Icpc,
+            Feature::Jobs => false,
+            Feature::Testlib => convention == Convention::Testlib || definition.after_interactor.is_some(),
+            Feature::NamedFiles => !definition.named_files.is_empty(),
+            Feature::Scores => !definition.groups.is_empty(),
+        }
+    }
+}
+
+/// The features of one judge. They are kept as texts, because a newer judger may name some that this version lacks.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Features(pub Vec<String>);
+
+impl Features {
+    pub fn all() -> Features {
+        Features(Feature::ALL.iter().map(Feature::to_string).collect())
+    }
+
+    pub fn from_header(value: &str) -> Features {
+        Features(value.split(',').map(str::trim).filter(|name| !name.is_empty()).map(str::to_owned).collect())
+    }
+
+    pub fn to_header(&self) -> String {
+        self.0.join(",")
+    }
+
+    pub fn has(&self, feature: Feature) -> bool {
+        self.0.iter().any(|name| name == feature.as_str())
+    }
+
+    /// A feature that the problem needs and this judge lacks.
+    pub fn missing_for(&self, definition: &Definition) -> Option<Feature> {
+        Feature::ALL.into_iter().find(|feature| feature.is_needed_by(definition) && !self.has(*feature))
+    }
+}

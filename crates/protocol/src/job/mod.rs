@@ -1,0 +1,168 @@
+//! The job that the service gives to `judge-relay judger`. The judger converts heng's requests into the same type.
+//!
+//! Unknown fields are refused, so that an older judger never judges by a part of the rules. A new field therefore needs
+//! a [`Feature`], and must be left out of the JSON while it has its default.
+
+mod build;
+mod features;
+pub mod result;
+
+use std::collections::BTreeMap;
+
+use serde::{Deserialize, Serialize};
+use uuid::Uuid;
+
+pub use self::build::{Envelope, build, submitted_program};
+pub use self::features::{FEATURES_HEADER, Feature, Features};
+use crate::problem::scoring::Group;
+use crate::problem::stored::LanguageOptions;
+use crate::problem::{Convention, NamedFiles, Policy};
+
+/// The route below the judger's prefix. `POST` takes a [`Job`], signed over its raw bytes, and answers 201.
+/// `DELETE /jobs/{id}` ends a job without a finish, and answers 204, also for an unknown id.
+pub const ROUTE: &str = "/jobs";
+/// The largest job, as JSON.
+pub const JOB_BYTES_MAX: usize = 8 << 20;
+/// The largest source of a submission, in bytes of UTF-8.
+pub const SOURCE_BYTES_MAX: usize = 256 << 10;
+
+#[derive(Clone, Serialize, Deserialize)]
+#[serde(deny_unknown_fields)]
+pub struct Job {
+    /// The id of the attempt. Sending it again starts nothing.
+    pub id: Uuid,
+    pub origin: Origin,
+    pub callbacks: Callbacks,
+    /// The user's program.
+    pub program: Program,
+    pub named_files: NamedFiles,
+    /// Talks to the program. `check` then judges the file that the interactor has written.
+    pub interactor: Option<JuryProgram>,
+    pub check: Check,
+    /// A zip with files of the cases.
+    pub data: Option<File>,
+    /// Further files of the cases, by name. They win over those in `data`.
+    pub files: BTreeMap<String, File>,
+    pub cases: Vec<Case>,
+    pub policy: Policy,
+    /// Empty for a pass-fail problem.
+    pub groups: Vec<Group>,
+    pub explain: Explain,
+}
+
+/// Where a job comes from. With heng's request, these are parameters in the query of `POST /judges`.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(default)]
+pub struct Origin {
+    /// Jobs share cached downloads only within one tenant. Empty if the sender has not named it.
+    pub tenant: String,
+    pub lane: String,
+    /// The weight of the lane.
+    pub weight: u32,
+}
+
+/// The signed URLs for the job's [`Update`](result::Update)s and its [`Finish`](result::Finish).
+#[derive(Clone, Serialize, Deserialize)]
+#[serde(deny_unknown_fields)]
+pub struct Callbacks {
+    pub update: String,
+    pub finish: String,
+}
+
+#[derive(Clone, Serialize, Deserialize)]
+#[serde(deny_unknown_fields)]
+pub struct Program {
+    pub language: String,
+    /// They win over the defaults.
+    pub options: LanguageOptions,
+    pub defaults: Defaults,
+    pub source: File,
+    /// For one case.
+    pub limits: Limits,
+    pub compiler_limits: Limits,
+    /// How much of the compiler's message is kept.
+    pub message_bytes: usize,
+}
+
+/// The compiler flags, stack and heap of a program whose options do not say otherwise.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "snake_case")]
+pub enum Defaults {
+    /// Those of heng's judger, for the long form.
+    Heng,
+    /// Those that contestants know from other judges, for uploaded problems.
+    Contest {
+        /// Whether the macro or property `ONLINE_JUDGE` is defined.
+        online_judge: bool,
+    },
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(deny_unknown_fields)]
+pub struct Limits {
+    pub cpu_ms: u64,
+    pub memory_bytes: u64,
+    pub output_bytes: u64,
+}
+
+#[derive(Clone, Serialize, Deserialize)]
+#[serde(rename_all = "snake_case", deny_unknown_fields)]
+pub enum File {
+    Text(String),
+    /// A file of an uploaded problem. The service vouches that the job may read it.
+    Uploaded {
+        url: String,
+        sha256: String,
+    },
+    /// A URL that the submitter has chosen.
+    Remote {
+        url: String,
+        sha256: Option<String>,
+    },
+}
+
+/// How the output is checked.
+#[derive(Clone, Serialize, Deserialize)]
+#[serde(rename_all = "snake_case", deny_unknown_fields)]
+pub enum Check {
+    /// The interactor alone decides.
+    None,
+    HengComparison,
+    IcpcComparison {
+        arguments: Vec<String>,
+    },
+    Checker(JuryProgram),
+}
+
+/// A checker or an interactor.
+#[derive(Clone, Serialize, Deserialize)]
+#[serde(deny_unknown_fields)]
+pub struct JuryProgram {
+    pub convention: Convention,
+    pub program: Program,
+    pub arguments: Vec<String>,
+}
+
+#[derive(Clone, Serialize, Deserialize)]
+#[serde(deny_unknown_fields)]
+pub struct Case {
+    pub name: String,
+    /// The name of a file in [`Job::files`] or [`Job::data`].
+    pub input: String,
+    /// The name of the file with the expected output. Without one, any output is accepted.
+    pub answer: Option<String>,
+    pub is_sample: bool,
+    /// Whether the submitter may see its data.
+    pub is_public: bool,
+}
+
+/// Which cases get an [`Explanation`](result::Explanation).
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "snake_case")]
+pub enum Explain {
+    Nothing,
+    /// The first failing case, and failing samples.
+    Failures,
+    /// Every case, with longer texts. This is for runs.
+    Every,
+}

@@ -1,0 +1,159 @@
+//! The bodies of the judger's callbacks. They extend heng's, so every version of the service can read them.
+
+use std::collections::BTreeMap;
+
+use serde::{Deserialize, Serialize};
+use utoipa::ToSchema;
+
+use crate::named::named_enum;
+use crate::problem::scoring::Score;
+
+/// The most bytes of each text in the explanation of a submission's case.
+pub const EXCERPT_BYTES: usize = 2 << 10;
+/// The most bytes of the output and of the error output in a run.
+pub const RUN_EXCERPT_BYTES: usize = 64 << 10;
+/// The most bytes of each line in a [`Difference`].
+pub const DIFFERENCE_BYTES: usize = 200;
+/// The most explanations of one job.
+pub const EXPLANATIONS_MAX: usize = 10;
+
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(default)]
+pub struct Update {
+    /// `preparing` or `judging`.
+    pub state: String,
+    /// The cases that have ended or were skipped. Both numbers are left out during a job's first second.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub cases_done: Option<usize>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub cases_total: Option<usize>,
+}
+
+#[derive(Clone, Default, Serialize)]
+pub struct Finish {
+    pub result: JobResult,
+    /// They stand beside `result`, because clients get that, and these may show secret cases.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub explanations: Vec<Explanation>,
+}
+
+#[derive(Clone, Default, Serialize)]
+pub struct JobResult {
+    pub cases: Vec<CaseResult>,
+    /// By the role of the program: `user`, `spj` or `interactor`.
+    #[serde(skip_serializing_if = "BTreeMap::is_empty")]
+    pub extra: BTreeMap<&'static str, CompilerResult>,
+    /// The sandbox in which the job ended.
+    #[serde(skip_serializing_if = "String::is_empty")]
+    pub sandbox: String,
+    /// Only for a job with groups. If the judge fails in any case of such a job, all cases report that failure instead.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub score: Option<Score>,
+}
+
+#[derive(Clone, Default, Serialize)]
+pub struct CaseResult {
+    pub name: String,
+    pub kind: Kind,
+    /// CPU time of the user's program in milliseconds.
+    pub time: u64,
+    /// Its wall time in milliseconds.
+    #[serde(rename = "wallTime")]
+    pub wall_time: u64,
+    /// Its peak memory in bytes.
+    pub memory: u64,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub limit: Option<ExceededLimit>,
+    #[serde(rename = "extraMessage", skip_serializing_if = "String::is_empty")]
+    pub message: String,
+}
+
+#[derive(Clone, Serialize)]
+pub struct CompilerResult {
+    #[serde(rename = "compileTime")]
+    pub time: u64,
+    #[serde(rename = "compileMessage")]
+    pub message: String,
+}
+
+/// The result of a case. The names are heng's, misspellings included.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize)]
+pub enum Kind {
+    Accepted,
+    WrongAnswer,
+    PresentationError,
+    TimeLimitExceeded,
+    MemoryLimitExceeded,
+    OutpuLimitExceeded,
+    RuntimeError,
+    CompileError,
+    CompileTimeLimitExceeded,
+    CompileMemoryLimitExceed,
+    CompileFileLimitExceed,
+    /// The judger failed. The other `System` kinds mean that the checker or interactor did.
+    SystemError,
+    SystemTimeLimitExceed,
+    SystemMemoryLimitExceed,
+    SystemOutpuLimitExceeded,
+    SystemRuntimeError,
+    SystemCompileError,
+    #[default]
+    Unjudged,
+}
+
+named_enum! {
+    /// The limit that ended a program.
+    #[derive(ToSchema)]
+    pub enum ExceededLimit {
+        CpuTime = "cpu_time",
+        WallTime = "wall_time",
+        Memory = "memory",
+        Output = "output",
+    }
+}
+
+/// What a program did in one case.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+#[serde(default)]
+pub struct Explanation {
+    /// The number of the case, from 1.
+    pub case: usize,
+    /// Whether the submitter may see this. Otherwise only operators may.
+    pub public: bool,
+    /// The beginning of the input.
+    pub input: Excerpt,
+    /// The beginning of the expected output, if the case has one.
+    pub expected: Option<Excerpt>,
+    /// The beginning of the output. What a program says to an interactor is not kept.
+    pub output: Option<Excerpt>,
+    /// The end of the error output.
+    pub error_output: Excerpt,
+    /// Null if a signal or a limit ended the program.
+    pub exit_code: Option<i32>,
+    /// The name of the signal that ended the program, such as `SIGSEGV`.
+    pub signal: Option<String>,
+    /// Null unless a comparison rejected the output.
+    pub difference: Option<Difference>,
+}
+
+/// A part of a file. Bytes that are not UTF-8, and zero bytes, appear as U+FFFD.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+#[serde(default)]
+pub struct Excerpt {
+    pub text: String,
+    /// Whether the file has more than this.
+    pub truncated: bool,
+}
+
+/// The first place where the output differs from the expected one. A long line is cut around that place, with `…`.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+#[serde(default)]
+#[schema(as = OutputDifference)]
+pub struct Difference {
+    /// The line of the output, from 1.
+    pub line: usize,
+    /// Null if the expected output has ended.
+    pub expected: Option<String>,
+    /// Null if the output has ended.
+    pub received: Option<String>,
+}
