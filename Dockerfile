@@ -1,4 +1,4 @@
-# The image of the service, the judger and the commands: the binary, its licences and the system's certificate authorities.
+# The image of the service, the judger and the commands: the binary, its licences, testlib.h and the system's certificate authorities.
 # It runs with a read-only root file system. Only /tmp must be writable, for uploads and for the judger, and the optional archive.
 
 FROM rust:1.95-slim-bookworm AS build
@@ -18,6 +18,10 @@ RUN cargo build --profile dist --locked --no-default-features
 COPY scripts/licences scripts/
 RUN cargo fetch --locked && scripts/licences notices > THIRD-PARTY-NOTICES
 
+# testlib 0.9.45 (MIT), for checkers that come without their own copy.
+ADD --checksum=sha256:bb323e3c89285214966076e0d23d5a295c5f6126da7ff198c1276ddb95ecb1a0 --chmod=644 \
+    https://raw.githubusercontent.com/MikeMirzayanov/testlib/1e4e8a24c79c6bad3becbdb5a332ffc352b7d5dd/testlib.h ./
+
 FROM debian:bookworm-slim
 # For verified TLS towards PostgreSQL, Redis and the controller.
 RUN apt-get update \
@@ -26,6 +30,8 @@ RUN apt-get update \
 COPY --from=build /build/target/dist/judge-relay /usr/local/bin/judge-relay
 COPY LICENSE-APACHE LICENSE-MIT /usr/share/doc/judge-relay/
 COPY --from=build /build/THIRD-PARTY-NOTICES /usr/share/doc/judge-relay/
+COPY --from=build /build/testlib.h /usr/local/include/testlib.h
+ENV JUDGER_TESTLIB=/usr/local/include/testlib.h
 
 # Docker gives a fresh volume the owner of the folder that it covers.
 RUN install -d -o 10001 -g 10001 /var/lib/judge-relay/archive

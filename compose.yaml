@@ -54,9 +54,12 @@ services:
     restart: unless-stopped
     # It makes namespaces and cgroups for the programs.
     privileged: true
-    shm_size: 1g
+    cgroup: host
+    # Its file cache, which takes only the memory that it uses. This holds the largest cases in four slots: docs/sandbox.md.
+    shm_size: ${SANDBOX_CACHE:-6g}
     # Its log would show the token. Remove -silent only to find out why it does not start.
-    command: [-http-addr, ":5050", -parallelism, "${SLOTS:-2}", -file-timeout, 30m, -no-fallback, -silent]
+    command: [-http-addr, ":5050", -parallelism, "${SLOTS:-2}", -file-timeout, 30m, -container-cred-start, "40000",
+              -no-fallback, -silent]
     environment:
       ES_AUTH_TOKEN: ${JUDGER_SANDBOX_TOKEN:?set it in .env}
     networks: [sandbox]

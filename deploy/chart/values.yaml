@@ -112,12 +112,12 @@ sandbox:
   slots: 2
   # go-judge's flags as variables. Its log would show its token; turn the log on only to find out why it does not start.
   env: { ES_SILENT: true }
-  # go-judge's file cache, which counts as memory.
-  cacheSize: 1Gi
-  # A core for each slot keeps times comparable. Memory: the cache, and for each slot the largest limit of a request plus 256 MiB.
+  # go-judge's file cache, which counts as memory. By default 512Mi, and 1280Mi for each slot.
+  cacheSize: ""
+  # A core for each slot keeps times comparable. Unless you set a memory limit, the memory follows from the slots:
+  # two request 5632Mi, with a limit of 10496Mi. See docs/sandbox.md.
   resources:
-    requests: { cpu: 2, memory: 4Gi }
-    limits: { memory: 4Gi }
+    requests: { cpu: 2 }
   nodeSelector: {}
   tolerations: []
 

@@ -3,9 +3,15 @@
 
 FROM criyle/go-judge:v1.12.2
 RUN apt-get update \
-    && apt-get install -y --no-install-recommends gcc g++ libc6-dev python3 default-jdk-headless rustc \
+    && apt-get install -y --no-install-recommends \
+        gcc g++ libc6-dev python3 pypy3 default-jdk-headless rustc nodejs golang-go \
     && rm -rf /var/lib/apt/lists/*
-# Programs see only what mount.yaml lists. Java needs the configuration of the version that was installed.
-RUN java=$(ls -d /etc/java-*-openjdk) \
-    && sed -i -E "s|/etc/java-[0-9]+-openjdk|$java|" /opt/mount.yaml \
-    && grep -q "source: $java" /opt/mount.yaml
+# Without this, Go compiles its standard library again for each submission.
+RUN GODEBUG=installgoroot=all CGO_ENABLED=0 go install std && go clean -cache
+
+COPY mount.yaml /opt/mount.yaml
+# Java needs the configuration of the version that was installed.
+RUN grep -F "source: $(ls -d /etc/java-*-openjdk)," /opt/mount.yaml
+
+# Programs run as users from this id on. As root, they could change the cached test data.
+ENV ES_CONTAINER_CRED_START=40000

@@ -2,6 +2,18 @@
 {{- $sandbox := .Values.sandbox }}
 {{- $name := print (include "judge-relay.name" .) "-sandbox" }}
 {{- $this := dict "root" . "name" $name }}
+{{- /* In MiB; docs/sandbox.md explains the numbers. */}}
+{{- $files := mul $sandbox.slots 1280 }}
+{{- $programs := mul $sandbox.slots 2304 }}
+{{- $cacheSize := $sandbox.cacheSize | default (printf "%dMi" (add 512 $files)) }}
+{{- $unit := get (dict "M" 1 "G" 1024 "T" 1048576) (regexFind "[MGT]" $cacheSize) }}
+{{- $cache := regexFind "[0-9.]+" $cacheSize | mulf $unit | ceil | int }}
+{{- $resources := deepCopy ($sandbox.resources | default dict) }}
+{{- if not (dig "limits" "memory" "" $resources) }}
+{{- $request := dict "memory" (printf "%dMi" (add 1024 $programs)) }}
+{{- $limit := dict "memory" (printf "%dMi" (add 256 $cache $files $programs)) }}
+{{- $resources = merge $resources (dict "requests" $request "limits" $limit) }}
+{{- end }}
 apiVersion: apps/v1
 kind: Deployment
 {{ include "judge-relay.metadata" $this }}
@@ -26,7 +38,8 @@ spec:
           imagePullPolicy: {{ .Values.imagePullPolicy }}
           # It makes namespaces and cgroups for the programs.
           securityContext: { privileged: true }
-          args: [-http-addr, ":5050", -parallelism, {{ quote $sandbox.slots }}, -file-timeout, 30m, -no-fallback]
+          args: [-http-addr, ":5050", -parallelism, {{ quote $sandbox.slots }}, -file-timeout, 30m, -no-fallback,
+                 -container-cred-start, "40000"]
           env:
             - name: ES_AUTH_TOKEN
               valueFrom: { secretKeyRef: {{ include "judge-relay.secretKey" (dict "root" . "variable" "JUDGER_SANDBOX_TOKEN") }} }
@@ -34,7 +47,7 @@ spec:
           ports:
             - { name: http, containerPort: 5050 }
           resources:
-            {{- toYaml $sandbox.resources | nindent 12 }}
+            {{- toYaml $resources | nindent 12 }}
           volumeMounts:
             - { name: cache, mountPath: /dev/shm }
           readinessProbe:
@@ -46,7 +59,7 @@ spec:
             timeoutSeconds: 5
             failureThreshold: 6
       volumes:
-        - { name: cache, emptyDir: { medium: Memory, sizeLimit: {{ $sandbox.cacheSize }} } }
+        - { name: cache, emptyDir: { medium: Memory, sizeLimit: {{ $cacheSize }} } }
 ---
 # Headless: the judger finds each sandbox by this name, and keeps a job on one.
 {{ include "judge-relay.innerService" (merge (dict "port" 5050 "portName" "http" "isHeadless" true) $this) }}

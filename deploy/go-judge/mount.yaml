@@ -1,0 +1,25 @@
+# All that a program sees of the sandbox's files. go-judge skips a source that does not exist.
+mount:
+  - { type: bind, readonly: true, source: /usr, target: /usr }
+  - { type: bind, readonly: true, source: /bin, target: /bin }
+  - { type: bind, readonly: true, source: /lib, target: /lib }
+  - { type: bind, readonly: true, source: /lib64, target: /lib64 }
+  - { type: bind, readonly: true, source: /etc/alternatives, target: /etc/alternatives }
+  - { type: bind, readonly: true, source: /etc/ld.so.cache, target: /etc/ld.so.cache }
+  # Debian keeps a part of each JDK here.
+  - { type: bind, readonly: true, source: /etc/java-17-openjdk, target: /etc/java-17-openjdk }
+  - { type: bind, readonly: true, source: /etc/java-21-openjdk, target: /etc/java-21-openjdk }
+  - { type: bind, readonly: true, source: /etc/java-25-openjdk, target: /etc/java-25-openjdk }
+  # For images that add Pascal, C# or Haskell.
+  - { type: bind, readonly: true, source: /etc/fpc.cfg, target: /etc/fpc.cfg }
+  - { type: bind, readonly: true, source: /etc/mono, target: /etc/mono }
+  - { type: bind, readonly: true, source: /var/lib/ghc, target: /var/lib/ghc }
+  - { type: bind, source: /dev/full, target: /dev/full }
+  - { type: bind, source: /dev/null, target: /dev/null }
+  - { type: bind, source: /dev/random, target: /dev/random }
+  - { type: bind, source: /dev/urandom, target: /dev/urandom }
+  - { type: bind, source: /dev/zero, target: /dev/zero }
+  # The largest case (1 GiB), an output and a checker (128 MiB each). Only the files that exist take memory.
+  - { type: tmpfs, target: /w, data: "size=1280m,nr_inodes=4k" }
+  - { type: tmpfs, target: /tmp, data: "size=256m,nr_inodes=4k" }
+proc: true
