@@ -50,8 +50,8 @@ pub async fn start(sandbox: &str) -> anyhow::Result<Stack<PrivateJudger>> {
     if sandbox == "local" {
         judge_relay_judger::check_local_sandbox().map_err(|why| anyhow!("{why}\n{ALTERNATIVES}"))?;
     }
-    let options = ["--sandbox", sandbox, "--download-allow", "loopback"];
-    let mut judger = PrivateJudger::start(std::env::current_exe()?, &options, None)?;
+    let options = ["--sandbox", sandbox];
+    let mut judger = PrivateJudger::start_with(std::env::current_exe()?, &options, judger_variables(), None)?;
     judger.until_listening().await?;
     let (url, stores) = (judger.base_url(), StoreOptions::durable().listen(Listen::Loopback));
     // A broken checker is parked after seconds, not after ten minutes.
@@ -62,6 +62,14 @@ pub async fn start(sandbox: &str) -> anyhow::Result<Stack<PrivateJudger>> {
     ];
     let variables = variables.map(|(name, value)| (name.to_owned(), value.to_owned())).into();
     tokio::task::spawn_blocking(move || Stack::around(judger, &url, &stores, variables)).await?
+}
+
+/// The `JUDGER_` variables of this process, after the demo's default.
+fn judger_variables() -> Vec<(String, String)> {
+    let mut variables = vec![("JUDGER_DOWNLOAD_ALLOW".to_owned(), "loopback".to_owned())];
+    let all = std::env::vars_os().filter_map(|(name, value)| name.into_string().ok().zip(value.into_string().ok()));
+    variables.extend(all.filter(|(name, _)| name.starts_with("JUDGER_")));
+    variables
 }
 
 /// Submits the programs and waits for their verdicts. Errors: no sandbox works, or the service does not answer.

@@ -111,6 +111,8 @@ fn a_judge_that_cannot_be_used_is_named_with_the_cause() {
     let empty = tempfile::tempdir().unwrap();
     let said = failure(demo(&["--judge", "local"]).env("PATH", empty.path()));
     assert!(said.contains("scripts/install") && said.contains("Without --judge"), "{said}");
+    let said = failure(demo(&["--judge", "local"]).env("JUDGER_ONLY_LANGUAGES", "made-up"));
+    assert!(said.contains("made-up is unknown to the judger"), "{said}");
     // It accepts connections and never answers.
     let silent = std::net::TcpListener::bind("127.0.0.1:0").unwrap();
     let address = silent.local_addr().unwrap();

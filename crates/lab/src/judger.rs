@@ -33,19 +33,31 @@ pub struct PrivateJudger {
 impl PrivateJudger {
     /// Starts `program judger` with these further options, and does not wait for it. Without `logs`, its log is deleted with it.
     pub fn start(program: PathBuf, options: &[&str], logs: Option<&Path>) -> anyhow::Result<PrivateJudger> {
+        PrivateJudger::start_with(program, options, Vec::new(), logs)
+    }
+
+    /// Like [`start`](Self::start), with further variables. Its keys and its address are always its own.
+    pub fn start_with(
+        program: PathBuf,
+        options: &[&str],
+        mut variables: Vec<(String, String)>,
+        logs: Option<&Path>,
+    ) -> anyhow::Result<PrivateJudger> {
         let directory = tempfile::Builder::new().prefix("judge-relay-judger-").tempdir()?;
         let address = SocketAddr::from(([127, 0, 0, 1], free_port()?));
-        let variables = [
+        let own = [
             ("HENG_AK", FakeConfig::ACCESS_KEY),
             ("HENG_SK", FakeConfig::SECRET_KEY),
             ("JUDGER_LISTEN", &address.to_string()),
-            ("JUDGER_WORK_DIR", &directory.path().to_string_lossy()),
         ]
         .map(|(name, value)| (name.to_owned(), value.to_owned()));
+        // Of two variables with one name, the later wins.
+        variables.insert(0, ("JUDGER_WORK_DIR".to_owned(), directory.path().to_string_lossy().into_owned()));
+        variables.extend(own);
         let (spawner, log) = (SpawningThread::start("judger")?, logs.unwrap_or(directory.path()).join("judger.log"));
         let (name, arguments) = ("the judger".to_owned(), [&["judger"], options].concat());
         let mut process =
-            Replica::of_command(name, Some(program), &arguments, variables.into(), Arc::new(spawner), log.clone());
+            Replica::of_command(name, Some(program), &arguments, variables, Arc::new(spawner), log.clone());
         process.start()?;
         Ok(PrivateJudger { process, address, log, _directory: directory })
     }
