@@ -13,6 +13,7 @@ mod feed;
 mod idempotency;
 mod in_flight;
 mod intake;
+mod languages;
 pub mod limits;
 pub mod listing;
 mod live_status;
@@ -25,6 +26,7 @@ pub mod paging;
 mod problem_files;
 pub mod query;
 pub mod reads;
+mod recent;
 mod refusals;
 pub mod report;
 pub mod routes;
@@ -35,27 +37,26 @@ mod waits;
 
 use std::fmt;
 use std::future::Future;
-use std::sync::{Arc, Mutex, PoisonError};
-use std::time::{Duration, Instant};
+use std::sync::Arc;
+use std::time::Duration;
 
 pub use auth::{Caller, Permission};
 pub use error::{ApiError, PROBLEM_JSON, ProblemDetails};
 pub use intake::Intake;
 use judge_relay_config::AccessConfig;
 use judge_relay_operations::Session;
+use judge_relay_operations::languages::LanguageNames;
 use judge_relay_store::{Pool, StoreError, StoreResult, lanes};
 use judge_relay_stream::Streams;
 use judge_relay_supervision::Registry;
 pub use limits::connections::{Connections, limit_anonymous};
 pub use openapi::{CALLBACK_PATHS, document};
+use recent::Recent;
 pub use routes::{Endpoint, configure, endpoints};
 pub use waits::EventOptions;
 
 /// The longest wait for one call of the store: a caller gets its 503 within two seconds.
 pub const STORE_LIMIT: Duration = Duration::from_millis(1_800);
-
-/// How old the list of lanes may be that submissions are checked against.
-const LANES_KNOWN_FOR: Duration = Duration::from_secs(1);
 
 /// The dependencies and settings of the API.
 pub struct ApiOptions {
@@ -122,7 +123,8 @@ pub struct Api {
     uploads: limits::uploads::Slots,
     pub live_pages: limits::live::LivePageSlots,
     tokens: auth::TokenCache,
-    lanes: Mutex<Option<KnownLanes>>,
+    lanes: Recent<Arc<[String]>>,
+    languages: Recent<Arc<LanguageNames>>,
     intake: Intake,
     pub health: Arc<judge_relay_operations::health::Health>,
     excerpts: report::Cache,
@@ -130,9 +132,6 @@ pub struct Api {
     waits: waits::Waits,
     in_flight: in_flight::InFlight,
 }
-
-/// The names of the lanes, and when they were read.
-type KnownLanes = (Instant, Arc<[String]>);
 
 impl fmt::Debug for Api {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
@@ -161,7 +160,8 @@ impl Api {
             live_pages: limits::live::LivePageSlots::new(options.access.live_pages_per_token),
             access: options.access,
             tokens: auth::TokenCache::default(),
-            lanes: Mutex::default(),
+            lanes: Recent::empty(),
+            languages: Recent::empty(),
             excerpts: report::Cache::default(),
             events: options.events,
             waits: waits::Waits::default(),
@@ -197,15 +197,15 @@ impl Api {
 
     /// The names of the lanes, at most a second old.
     pub async fn lane_names(&self) -> Result<Arc<[String]>, ApiError> {
-        let known = self.lanes.lock().unwrap_or_else(PoisonError::into_inner).clone();
-        if let Some((since, names)) = known
-            && since.elapsed() < LANES_KNOWN_FOR
-        {
-            return Ok(names);
-        }
-        let lanes = self.store(lanes::list(self.pool.reserved())).await?;
-        let names: Arc<[String]> = lanes.into_iter().map(|lane| lane.name).collect();
-        *self.lanes.lock().unwrap_or_else(PoisonError::into_inner) = Some((Instant::now(), names.clone()));
-        Ok(names)
+        let read = async {
+            let lanes = self.store(lanes::list(self.pool.reserved())).await?;
+            Ok(lanes.into_iter().map(|lane| lane.name).collect())
+        };
+        self.lanes.get(read).await
+    }
+
+    /// The languages that the judger offers, at most a second old.
+    pub async fn language_names(&self) -> Result<Arc<LanguageNames>, ApiError> {
+        self.languages.get(async { self.store(LanguageNames::read(self.pool.reserved())).await.map(Arc::new) }).await
     }
 }

@@ -13,7 +13,8 @@ use utoipa::openapi::HttpMethod;
 
 use super::error::ApiError;
 use super::{
-    Api, admin, cutover, feed, listing, live_status, monitoring, own_events, problem_files, reads, submissions, tokens,
+    Api, admin, cutover, feed, languages, listing, live_status, monitoring, own_events, problem_files, reads,
+    submissions, tokens,
 };
 
 /// Makes [`endpoints`] and [`Documented`] from a list of `module => handler`.
@@ -47,6 +48,7 @@ routes! {
     live_status => follow,
     live_status => preflight,
     feed => list_events,
+    languages => list_languages,
     cutover => cancel_key,
     cutover => attach,
     admin::cutover => read,

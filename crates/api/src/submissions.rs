@@ -14,6 +14,7 @@ use judge_relay_operations::submissions::body as submission_body;
 use judge_relay_operations::submissions::body::{AnyBatchBody, AnySubmissionBody, Checked};
 use judge_relay_operations::submissions::short_form;
 use judge_relay_protocol::heng::request::Warning;
+use judge_relay_protocol::problem::stored::StoredRequest;
 use judge_relay_protocol::submission::State;
 use judge_relay_protocol::{Generation, SubmissionId};
 use judge_relay_store::OrUnknown;
@@ -202,11 +203,14 @@ fn item_answer(outcome: Outcome) -> BatchItemAnswer {
 async fn store(
     api: &Api,
     tenant: &str,
-    checked: Vec<Checked>,
+    mut checked: Vec<Checked>,
     path_of: fn(usize) -> String,
 ) -> Result<Vec<Outcome>, ApiError> {
     if let Some(rule) = tenant_problem(tenant) {
         return Ok(vec![Outcome::Invalid(vec![super::query::problem("tenant", rule)]); checked.len()]);
+    }
+    for new in checked.iter_mut().flatten().filter(|new| StoredRequest::version_of(&new.request).is_some()) {
+        new.warnings.extend(api.language_names().await?.warning(&new.request));
     }
     let mut place_of_key: HashMap<String, usize> = HashMap::new();
     let mut distinct: Vec<Arc<NewSubmission>> = Vec::new();

@@ -17,6 +17,7 @@ mod events;
 mod exclusions;
 mod import;
 mod lanes;
+mod languages;
 mod migrate;
 mod operation;
 mod outbox;
@@ -52,6 +53,8 @@ pub enum OperatorCommand {
     Submissions(submissions::Arguments),
     /// Upload, list, show and verify problems.
     Problems(problems::Arguments),
+    /// List the languages that work now, with their versions.
+    Languages(languages::Arguments),
     /// Send parked submissions again: same generation, fresh budget.
     Redrive(redrive::Arguments),
     /// Rejudge one submission or a batch.
@@ -105,6 +108,7 @@ pub fn execute(command: &OperatorCommand) -> ExitCode {
         OperatorCommand::Status(arguments) => status::status(arguments),
         OperatorCommand::Submissions(arguments) => submissions::submissions(arguments),
         OperatorCommand::Problems(arguments) => problems::problems(arguments),
+        OperatorCommand::Languages(arguments) => languages::languages(arguments),
         OperatorCommand::Redrive(arguments) => redrive::redrive(arguments),
         OperatorCommand::Rejudge(arguments) => rejudge::rejudge(arguments),
         OperatorCommand::Cancel(arguments) => cancel::cancel(arguments),

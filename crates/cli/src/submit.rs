@@ -1,11 +1,13 @@
 //! `submissions submit`: creates a submission from a source file or a JSON body, and can wait for its verdict.
 
+use std::io::{self, Read};
 use std::path::{Path, PathBuf};
 use std::time::{Duration, Instant};
 
 use clap::Args;
 use judge_relay_base::visible;
 use judge_relay_operations::events::{Details, name_cases};
+use judge_relay_operations::languages::decode_source;
 use judge_relay_operations::submissions::body::read_submission;
 use judge_relay_operations::submissions::current_status::current_status;
 use judge_relay_operations::submissions::submit::{self, Receipt};
@@ -75,15 +77,25 @@ fn java_class<'a>(file: &'a Path, source: &str) -> Option<&'a str> {
 }
 
 impl Arguments {
+    /// A file in UTF-8 stays as it is. A source in another encoding is converted, as in an upload.
+    fn text(&self) -> io::Result<String> {
+        let mut bytes = Vec::new();
+        if self.file == Path::new("-") {
+            io::stdin().read_to_end(&mut bytes)?;
+        } else {
+            bytes = std::fs::read(&self.file)?;
+        }
+        match String::from_utf8(bytes) {
+            Ok(text) => Ok(text),
+            Err(error) if self.problem.is_some() => Ok(decode_source(error.as_bytes())),
+            Err(_) => Err(io::Error::other("a body must be UTF-8; for a program, pass --problem and --user")),
+        }
+    }
+
     /// The body that the API would get.
     fn body(&self) -> Result<String, String> {
         let (file, shown) = (&*self.file, self.file.display());
-        let read = if file == Path::new("-") {
-            std::io::read_to_string(std::io::stdin())
-        } else {
-            std::fs::read_to_string(file)
-        };
-        let text = read.map_err(|error| format!("{shown} cannot be read: {error}"))?;
+        let text = self.text().map_err(|error| format!("{shown} cannot be read: {error}"))?;
         if self.problem.is_none() {
             let is_source =
                 language_of(file).is_some() && !text.trim_start_matches('\u{feff}').trim_start().starts_with('{');

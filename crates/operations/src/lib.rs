@@ -18,6 +18,7 @@ mod invalid;
 pub mod json_list;
 pub mod known_timeline;
 pub mod lanes;
+pub mod languages;
 pub mod outbox;
 pub mod own_events;
 pub mod phrase;

@@ -24,6 +24,7 @@ use judge_relay_protocol::problem::{CASES_MAX, Definition, UploadOptions};
 pub use self::options::check_options;
 pub use self::spool::PackageFile;
 use self::spool::Spool;
+pub use self::text::decode as decode_source;
 use self::tree::Tree;
 
 /// Where the problem is.

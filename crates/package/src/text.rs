@@ -12,11 +12,23 @@ pub fn decode(bytes: &[u8]) -> String {
         (None, Err(_)) => {
             let mut detector = chardetng::EncodingDetector::new();
             detector.feed(bytes, true);
-            // A short comment fits many encodings. The hint prefers GBK among them.
-            detector.guess(Some(b"cn"), false).decode(bytes).0
+            // A short comment fits many encodings. The hint prefers Windows-1252 or GBK among them.
+            let country = if looks_western(bytes) { b"fr" } else { b"cn" };
+            detector.guess(Some(country), false).decode(bytes).0
         }
     };
     text.replace("\r\n", "\n")
+}
+
+/// Whether most bytes beyond ASCII stand alone, or as a pair within a word. Chinese has two for each character.
+fn looks_western(bytes: &[u8]) -> bool {
+    let is_letter = u8::is_ascii_alphabetic;
+    let accents = bytes.windows(4).map(|window| match window {
+        [0..0x80, 0x80..=0xff, 0..0x80, _] => 1,
+        [before, 0x80..=0xff, 0x80..=0xff, after] if is_letter(before) && is_letter(after) => 2,
+        _ => 0,
+    });
+    2 * accents.sum::<usize>() > bytes.iter().filter(|byte| !byte.is_ascii()).count()
 }
 
 /// Converts one file of test data, chunk by chunk: CRLF becomes LF, UTF-16 becomes UTF-8, and a byte order mark goes.

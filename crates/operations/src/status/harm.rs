@@ -39,6 +39,7 @@ impl Harm {
             T::BacklogIsOld => Harm::Many,
             T::DeadLettersWait
             | T::QuarantineWaits
+            | T::LanguageIsUnknown
             | T::WebhookHasParked
             | T::WebhookIsPaused
             | T::JudgersAreLost

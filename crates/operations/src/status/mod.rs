@@ -48,6 +48,9 @@ pub struct Facts {
     /// The lanes, with what waits in them.
     pub lanes: Vec<LaneReport>,
     pub dead_letters: Vec<Group>,
+    /// How many of the dead letters are for a language that the judger does not offer.
+    #[serde(skip)]
+    unknown_languages: i64,
     pub quarantined: i64,
     #[serde(skip)]
     webhooks: Vec<WebhookEndpoint>,
@@ -88,6 +91,7 @@ impl Facts {
             older_replicas: older_replicas_beside_problems(pool).await?,
             lanes: lanes::report(pool).await?,
             dead_letters: dead_letters::groups(pool, whose, &open).await?,
+            unknown_languages: dead_letters::count_unknown_languages(pool, whose.tenant).await?,
             quarantined: i64::try_from(quarantined).unwrap_or(i64::MAX),
             controller,
             stores: StoreFacts::read(pool, whose, !processes.is_empty()).await?,
@@ -225,11 +229,16 @@ impl Facts {
 
     fn waiting_for_people(&self, found: &mut Vec<Problem>) {
         let dead_letters: i64 = self.dead_letters.iter().map(|group| group.count).sum();
-        if dead_letters > 0 {
+        if dead_letters > self.unknown_languages {
             let values = [Argument::count(dead_letters)];
             found.push(
                 Problem::urgent("dead_letters", T::DeadLettersWait, values, T::DeadLettersAdvice).on("dead-letters"),
             );
+        }
+        if self.unknown_languages > 0 {
+            let values = [Argument::count(self.unknown_languages)];
+            let problem = Problem::note("language_unknown", T::LanguageIsUnknown, values, T::UnknownLanguageAdvice);
+            found.push(problem.on("dead-letters"));
         }
         if self.quarantined > 0 {
             let more = if self.quarantined >= QUARANTINE_COUNTED { "+" } else { "" };

@@ -5,7 +5,7 @@ use judge_relay_protocol::judger_status::SandboxStatus;
 use super::{Problem, StatusText as T};
 use crate::phrase::Argument;
 
-/// Sandboxes that get no jobs, or none in some language.
+/// Sandboxes that get no jobs, or none in some language, or whose set-up should change.
 pub(super) fn problems(sandboxes: &[SandboxStatus]) -> Vec<Problem> {
     let works_anywhere = |language: &String| sandboxes.iter().any(|sandbox| sandbox.languages.contains(language));
     let problem = |sandbox: &SandboxStatus| {
@@ -22,7 +22,14 @@ pub(super) fn problems(sandboxes: &[SandboxStatus]) -> Vec<Problem> {
         let values = [name, Argument::verbatim(languages.join(", ")), Argument::message(&failed.first()?.reason)];
         Some(Problem::note("language_failing", T::LanguageFails, values, T::LanguageAdvice))
     };
-    sandboxes.iter().filter_map(problem).collect()
+    sandboxes.iter().filter_map(problem).chain(sandboxes.iter().flat_map(warnings)).collect()
+}
+
+fn warnings(sandbox: &SandboxStatus) -> impl Iterator<Item = Problem> {
+    sandbox.warnings.iter().map(|warning| {
+        let values = [Argument::verbatim(&sandbox.name), Argument::message(warning)];
+        Problem::note("sandbox_warning", T::SandboxWarns, values, T::SandboxWarningAdvice)
+    })
 }
 
 #[cfg(test)]
@@ -30,6 +37,14 @@ mod tests {
     use judge_relay_protocol::judger_status::FailedLanguage;
 
     use super::*;
+
+    #[test]
+    fn a_warning_is_not_urgent() {
+        let warnings = vec!["add a flag".to_owned()];
+        let found = problems(&[SandboxStatus { name: "a".to_owned(), warnings, ..SandboxStatus::default() }]);
+        assert_eq!(found[0].text, "Sandbox a needs a change: add a flag");
+        assert!(!found[0].urgent);
+    }
 
     #[test]
     fn a_language_is_a_problem_where_it_is_missed() {

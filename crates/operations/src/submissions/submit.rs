@@ -6,6 +6,7 @@ use judge_relay_store::submissions::{self, Mode, NewSubmission, Submitted};
 use serde::Serialize;
 
 use super::short_form;
+use crate::languages::LanguageNames;
 use crate::{OperationError, Outcome, Session};
 
 #[derive(Clone, Debug, Serialize)]
@@ -20,8 +21,10 @@ pub struct Receipt {
 
 /// Stores a validated submission unless its key is known. A retry with the same value returns the same receipt.
 pub async fn submit(session: Session<'_>, new: &NewSubmission) -> Outcome<Receipt> {
+    let mut warnings = new.warnings.clone();
+    warnings.extend(session.store(LanguageNames::read(session.pool)).await?.warning(&new.request));
     let stored = session.store(submissions::submit(session.pool, session.tenant, std::slice::from_ref(new))).await?;
-    let receipt = |id, mode| Ok(Receipt { id, replayed: id != new.id, mode, warnings: new.warnings.clone() });
+    let receipt = |id, mode| Ok(Receipt { id, replayed: id != new.id, mode, warnings });
     let invalid = |problem| Err(OperationError::Invalid(vec![problem]));
     let (key, refuse) = (&new.idempotency_key, |why| Err(OperationError::NotNow(why)));
     match stored.first() {

@@ -9,7 +9,7 @@ use utoipa::ToSchema;
 use super::lost_judgers::{LostJudgers, REMEMBERED};
 use super::starts::Starts;
 use super::{Time, elapsed, is_recent};
-use crate::judger_status::{JudgerStatus, KIND, SandboxStatus};
+use crate::judger_status::{JudgerStatus, KIND, KnownLanguage, SandboxStatus};
 
 /// An older report decides nothing and is not shown.
 const FRESH: Duration = Duration::from_secs(5);
@@ -48,6 +48,8 @@ pub struct SystemStatus {
     /// When the controller last held no job at all.
     pub empty_at: Option<Time>,
     pile_since: Option<Time>,
+    /// Empty for heng-controller, and for a judger of version 0.2.0.
+    pub languages: Vec<KnownLanguage>,
     /// None for heng-controller.
     pub sandboxes: Option<Vec<SandboxStatus>>,
     /// Empty for heng-controller.
@@ -97,6 +99,7 @@ impl SystemStatus {
             judgers,
             empty_at: if is_empty { Some(at) } else { self.empty_at },
             pile_since: self.pile_with(status.undelivered, at),
+            languages: status.languages,
             sandboxes: Some(status.sandboxes),
             starts,
         }
@@ -145,6 +148,9 @@ pub fn read_judger_status(body: &[u8]) -> Option<JudgerStatus> {
     for sandbox in &mut status.sandboxes {
         let reasons = sandbox.failed_languages.iter_mut().map(|failed| &mut failed.reason);
         reasons.chain(&mut sandbox.fault).for_each(|text| text.retain(|character| character != '\0'));
+    }
+    for version in status.languages.iter_mut().flat_map(|language| &mut language.versions) {
+        version.retain(|character| !character.is_control());
     }
     (status.kind == KIND && !status.start_id.is_empty()).then_some(status)
 }

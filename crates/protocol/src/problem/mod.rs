@@ -61,7 +61,9 @@ pub struct Definition {
 impl Definition {
     /// The time limit for a program in this language, which may have any of its names.
     pub fn time_ms(&self, language: &str) -> u32 {
-        let percent = self.time_percent.get(&canonical_language(language)).copied().unwrap_or(100);
+        // A stored version may have a factor under a name that has since become an alias.
+        let names = [language.to_ascii_lowercase(), canonical_language(language)];
+        let percent = names.iter().find_map(|name| self.time_percent.get(name)).copied().unwrap_or(100);
         (self.limits.time_ms.saturating_mul(percent) / 100).clamp(*TIME_MS.start(), *TIME_MS.end())
     }
 
@@ -86,6 +88,9 @@ pub fn canonical_language(name: &str) -> String {
     match name.to_ascii_lowercase().as_str() {
         "cxx" | "c++" => "cpp",
         "py" | "py3" | "python3" => "python",
+        "pypy3" => "pypy",
+        "js" | "node" | "nodejs" => "javascript",
+        "golang" => "go",
         other => other,
     }
     .to_owned()
@@ -99,6 +104,8 @@ pub fn language_of_extension(extension: &str) -> Option<&'static str> {
         "java" => Some("java"),
         "py" | "py3" => Some("python"),
         "rs" => Some("rust"),
+        "js" => Some("javascript"),
+        "go" => Some("go"),
         _ => None,
     }
 }

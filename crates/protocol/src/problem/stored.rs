@@ -40,6 +40,12 @@ impl StoredRequest {
         text.strip_prefix(PREFIX)?.get(..uuid::fmt::Hyphenated::LENGTH)?.parse().ok()
     }
 
+    /// The language of a stored text, or `None` for a text in the long form. It reads only the start of the text.
+    pub fn language_of(text: &str) -> Option<&str> {
+        let (_, rest) = text.strip_prefix(PREFIX)?.split_once(r#""language":""#)?;
+        rest.split('"').next()
+    }
+
     /// The same text with another version, or `None` for a text in the long form.
     pub fn with_version(text: &str, version: Uuid) -> Option<String> {
         let rest = text.strip_prefix(PREFIX)?.get(uuid::fmt::Hyphenated::LENGTH..)?;

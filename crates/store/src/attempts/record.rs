@@ -8,6 +8,7 @@ use diesel_async::{AsyncConnection, AsyncPgConnection, RunQueryDsl};
 use judge_relay_protocol::controller::answer::SendOutcome;
 use judge_relay_protocol::controller::limit::Start;
 use judge_relay_protocol::controller::{Time, elapsed};
+use judge_relay_protocol::judger_status::{UNKNOWN_LANGUAGE, UNUSED_LANGUAGE};
 use judge_relay_protocol::model::OutboxCause;
 use judge_relay_protocol::retry::{Retry, RetryPlace};
 use judge_relay_protocol::submission::AttemptState;
@@ -15,6 +16,7 @@ use judge_relay_protocol::{Generation, JudgeId, SubmissionId};
 use uuid::Uuid;
 
 use super::begin::{AttemptRules, LOCK};
+use crate::dead_letters::LANGUAGE_NOT_OFFERED;
 use crate::outbox::milliseconds;
 use crate::statement::{command, statement};
 use crate::transitions::{self, BudgetChange, Park, Requeue};
@@ -103,7 +105,10 @@ async fn record_failed(
 }
 
 fn park(sent: &Sent) -> Park {
+    let message = sent.outcome.message().unwrap_or_default();
+    let is_for_language = message.contains(UNKNOWN_LANGUAGE) || message.contains(UNUSED_LANGUAGE);
     let (cause_class, summary) = match sent.http_status {
+        Some(status) if is_for_language => (format!("refused_{status}"), LANGUAGE_NOT_OFFERED),
         Some(status) => (format!("refused_{status}"), "the controller refused the request"),
         None => ("unusable_problem".to_owned(), "no request can be made for its problem"),
     };
@@ -113,7 +118,7 @@ fn park(sent: &Sent) -> Park {
         boundary: "JudgeDispatcher",
         cause_class,
         summary,
-        message: sent.outcome.message().unwrap_or_default().to_owned(),
+        message: message.to_owned(),
         event_id: None,
     }
 }

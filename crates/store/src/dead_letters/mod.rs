@@ -253,6 +253,17 @@ pub async fn groups(pool: &Pool, scope: TenantScope<'_>, filter: &DeadLetterFilt
     rows.iter().map(|text| decoded(text)).collect()
 }
 
+/// The summary of a dead letter whose submission names a language that the judger does not offer.
+pub(crate) const LANGUAGE_NOT_OFFERED: &str = "the judger does not offer the language";
+
+/// Counts the tenant's open dead letters for a language that the judger does not offer.
+pub async fn count_unknown_languages(pool: &Pool, tenant: &str) -> StoreResult<i64> {
+    let sql = "select count(*) from dead_letters d join submissions s on s.id = d.submission_id
+               where d.resolved_at is null and d.summary = $1 and s.tenant = $2";
+    let count = statement::<BigInt>(sql).bind::<Text, _>(LANGUAGE_NOT_OFFERED).bind::<Text, _>(tenant);
+    Ok(count.get_result(&mut pool.get().await?).await?)
+}
+
 /// Reads one dead letter and its payload.
 pub async fn read(pool: &Pool, scope: TenantScope<'_>, id: Uuid) -> StoreResult<Option<(DeadLetter, Option<Vec<u8>>)>> {
     let sql = template!("read.sql", matching = matching("d.id = $10"));

@@ -150,7 +150,7 @@ fn warnings(context: &PageContext, answer: &SubmissionAnswer) -> Markup {
     html! {
         section.sheet #warnings data-key="warnings" {
             h2 { (context.label(L::RequestWarnings)) " " span.badge.warn { (answer.warnings.len()) } }
-            ul { @for warning in &answer.warnings { li { code { (warning.path) } " " (context.message(warning.message)) } } }
+            ul { @for warning in &answer.warnings { li { code { (warning.path) } " " (context.message(&warning.message)) } } }
         }
     }
 }

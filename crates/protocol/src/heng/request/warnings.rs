@@ -17,7 +17,7 @@ pub struct Warning {
     #[schema(example = "$.request.test.cases")]
     pub path: String,
     /// What is wrong, and how to correct it. It quotes nothing of the request.
-    pub message: &'static str,
+    pub message: String,
 }
 
 const NO_CASES: &str = "is empty, so no verdict is possible; add a case";
@@ -71,7 +71,7 @@ struct Found(Vec<Warning>);
 impl Found {
     fn add(&mut self, message: &'static str, path: impl FnOnce() -> String) {
         if self.0.iter().all(|known| known.message != message) {
-            self.0.push(Warning { path: format!("$.request.{}", path()), message });
+            self.0.push(Warning { path: format!("$.request.{}", path()), message: message.to_owned() });
         }
     }
 
@@ -143,7 +143,7 @@ mod tests {
     }
 
     /// The warnings of a sound request with another value at a JSON pointer.
-    fn found(pointer: &str, value: Value) -> Vec<(String, &'static str)> {
+    fn found(pointer: &str, value: Value) -> Vec<(String, String)> {
         let file = json!({"type": "direct", "content": "", "hashsum": "ignored"});
         let mut request = json!({
             "data": null,
@@ -175,11 +175,11 @@ mod tests {
                 NOT_SHA_256,
             ),
         ] {
-            assert_eq!(found(pointer, value), [(format!("$.request.{path}"), message)]);
+            assert_eq!(found(pointer, value), [(format!("$.request.{path}"), message.to_owned())]);
         }
         assert_eq!(
             found("/dynamicFiles/1/name", json!("a"))[0],
-            ("$.request.dynamicFiles[1].name".to_owned(), SAME_NAME)
+            ("$.request.dynamicFiles[1].name".to_owned(), SAME_NAME.to_owned())
         );
     }
 

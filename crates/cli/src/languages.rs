@@ -1,0 +1,31 @@
+//! `languages`: lists the languages that work now.
+
+use std::process::ExitCode;
+
+use clap::Args;
+use judge_relay_operations::languages::{self, Language};
+
+use super::operation::{self, CommandOutput, Operation, table};
+
+const NO_REPORT: &str = "The judge has not reported its languages. That needs a running replica and a current \
+    `judge-relay judger`; see `judge-relay status`.";
+
+/// Only the common options.
+#[derive(Args)]
+#[command(after_help = operation::HELP)]
+pub struct Arguments {
+    #[command(flatten)]
+    operation: Operation,
+}
+
+pub(super) fn languages(arguments: &Arguments) -> ExitCode {
+    arguments.operation.run_for_any_tenant(async |pool| {
+        let list = languages::list(pool).await?;
+        if list.reported_at.is_none() {
+            return Ok(CommandOutput::of(&list, NO_REPORT.to_owned(), false));
+        }
+        let row = |one: &Language| vec![one.name.clone(), one.aliases.join(", "), one.versions.join("; ")];
+        let text = table(&["language", "other names", "version"], &list.items.iter().map(row).collect::<Vec<_>>());
+        Ok(CommandOutput::of(&list, text, true))
+    })
+}
