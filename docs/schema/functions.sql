@@ -1442,6 +1442,25 @@ begin
 end
 $function$;
 
+CREATE OR REPLACE FUNCTION public.record_score()
+ RETURNS trigger
+ LANGUAGE plpgsql
+AS $function$
+begin
+    delete from counted_scores
+    where (tenant, problem_id, user_id, submission_id) = (old.tenant, old.problem_id, old.user_id, old.id);
+    if new.score is not null and new.excluded_at is null then
+        insert into counted_scores (
+            tenant, problem_id, user_id, submission_id, submitted_at, contest_id, course_id, score, max_score
+        ) values (
+            new.tenant, new.problem_id, new.user_id, new.id, new.created_at, new.contest_id, new.course_id,
+            new.score, new.max_score
+        );
+    end if;
+    return null;
+end
+$function$;
+
 CREATE OR REPLACE FUNCTION public.repaired_name(name text)
  RETURNS text
  LANGUAGE sql
@@ -1523,6 +1542,28 @@ begin
     end if;
     if parsed -> 'callbackUrls' is not null then
         return 'request must not have callbackUrls: judge-relay adds them';
+    end if;
+    return null;
+end
+$function$;
+
+CREATE OR REPLACE FUNCTION public.require_scoring_replica()
+ RETURNS trigger
+ LANGUAGE plpgsql
+AS $function$
+declare
+    -- The trigger's argument names the column with the submission's id.
+    submission constant uuid := to_jsonb(new) ->> tg_argv[0];
+begin
+    if exists (
+        select from submissions s
+        where s.id = submission and (s.score is not null or exists (
+            select from problem_versions v
+            where v.tenant = regexp_replace(s.tenant, '^~shadow:', '') and v.problem_id = s.problem_id and v.is_scored
+        ))
+    ) then
+        raise exception using errcode = 'object_not_in_prerequisite_state',
+            message = format('submission %s waits for a replica that knows scores; finish the upgrade', submission);
     end if;
     return null;
 end

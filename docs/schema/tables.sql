@@ -92,6 +92,19 @@ CREATE TABLE controller_state (
     CONSTRAINT controller_state_only_row_check CHECK (only_row)
 ) WITH (fillfactor=25);
 
+CREATE TABLE counted_scores (
+    tenant text COLLATE "C" NOT NULL,
+    problem_id text COLLATE "C" NOT NULL,
+    user_id text COLLATE "C" NOT NULL,
+    submission_id uuid NOT NULL,
+    submitted_at timestamp with time zone NOT NULL,
+    contest_id text COLLATE "C",
+    course_id text COLLATE "C",
+    score numeric NOT NULL,
+    max_score numeric NOT NULL,
+    CONSTRAINT counted_scores_pkey PRIMARY KEY (tenant, problem_id, user_id, submission_id)
+);
+
 CREATE TABLE counter_moves (
     id uuid NOT NULL,
     moved_at timestamp with time zone NOT NULL DEFAULT clock_timestamp(),
@@ -641,6 +654,7 @@ CREATE TABLE problem_versions (
     source_room integer NOT NULL,
     created_by text COLLATE "C" NOT NULL,
     created_at timestamp with time zone NOT NULL DEFAULT clock_timestamp(),
+    is_scored boolean NOT NULL GENERATED ALWAYS AS (definition ? 'groups'::text) STORED,
     CONSTRAINT problem_versions_pkey PRIMARY KEY (id),
     CONSTRAINT problem_versions_tenant_problem_id_number_key UNIQUE (tenant, problem_id, number),
     CONSTRAINT problem_versions_number_check CHECK (number > 0)
@@ -700,6 +714,9 @@ CREATE TABLE rejudge_items (
     updated_at timestamp with time zone NOT NULL DEFAULT clock_timestamp(),
     shadow_id uuid,
     earlier_verdicts text[] COLLATE "C" NOT NULL DEFAULT '{}'::text[],
+    score_before numeric,
+    score_after numeric,
+    earlier_scores numeric[] NOT NULL DEFAULT '{}'::numeric[],
     CONSTRAINT rejudge_items_pkey PRIMARY KEY (batch_id, submission_id),
     CONSTRAINT rejudge_items_batch_id_fkey FOREIGN KEY (batch_id) REFERENCES rejudge_batches(id) ON DELETE CASCADE,
     CONSTRAINT rejudge_items_begun_has_generation CHECK ((state = ANY (ARRAY['waiting'::text, 'failed'::text])) OR generation IS NOT NULL),
@@ -877,6 +894,9 @@ CREATE TABLE submissions (
     content_hash bytea,
     excluded_at timestamp with time zone,
     exclusion_reason text COLLATE "C",
+    score numeric,
+    max_score numeric,
+    group_scores jsonb,
     CONSTRAINT submissions_pkey PRIMARY KEY (id),
     CONSTRAINT submissions_idempotency UNIQUE (tenant, idempotency_key),
     CONSTRAINT submissions_lane_fkey FOREIGN KEY (lane) REFERENCES lanes(name),

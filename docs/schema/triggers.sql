@@ -76,6 +76,11 @@ CREATE TRIGGER rejudge_items_format
     FOR EACH ROW WHEN (current_setting('judge_relay.batch_format'::text, true) IS DISTINCT FROM '2'::text)
     EXECUTE FUNCTION check_batch_format();
 
+CREATE TRIGGER rejudge_items_need_scores
+    AFTER INSERT OR UPDATE ON rejudge_items
+    FOR EACH ROW WHEN (current_setting('judge_relay.knows_scores'::text, true) IS NULL)
+    EXECUTE FUNCTION require_scoring_replica('submission_id');
+
 CREATE TRIGGER rejudge_items_repeated
     BEFORE UPDATE OF state ON rejudge_items
     FOR EACH ROW WHEN (old.state = 'begun'::text AND new.state = 'judged'::text AND new.shadow_id IS NOT NULL)
@@ -115,6 +120,16 @@ CREATE TRIGGER submissions_moved
     AFTER UPDATE ON submissions REFERENCING OLD TABLE AS before NEW TABLE AS after
     FOR EACH STATEMENT
     EXECUTE FUNCTION note_submissions_moved();
+
+CREATE TRIGGER submissions_need_scores
+    AFTER UPDATE OF verdict_judge_id ON submissions
+    FOR EACH ROW WHEN (current_setting('judge_relay.knows_scores'::text, true) IS NULL)
+    EXECUTE FUNCTION require_scoring_replica('id');
+
+CREATE TRIGGER submissions_scored
+    AFTER UPDATE OF score, excluded_at, created_at ON submissions
+    FOR EACH ROW WHEN (COALESCE(old.score, new.score) IS NOT NULL AND new.tenant !~~ '~shadow:%'::text)
+    EXECUTE FUNCTION record_score();
 
 CREATE TRIGGER submissions_search_added
     AFTER INSERT ON submissions REFERENCING NEW TABLE AS changed

@@ -32,6 +32,21 @@ CREATE VIEW balloons_now AS
   GROUP BY accepted_submissions.tenant, scope.scope_kind, scope.scope_id, accepted_submissions.user_id, accepted_submissions.problem_id
  HAVING min(accepted_submissions.accepted_at) FILTER (WHERE NOT accepted_submissions.is_imported) = min(accepted_submissions.accepted_at);
 
+CREATE VIEW best_scores_now AS
+ SELECT DISTINCT ON (counted_scores.tenant, scope.scope_kind, scope.scope_id, counted_scores.problem_id, counted_scores.user_id) counted_scores.tenant,
+    scope.scope_kind,
+    scope.scope_id,
+    counted_scores.problem_id,
+    counted_scores.user_id,
+    counted_scores.score,
+    counted_scores.max_score,
+    counted_scores.submission_id,
+    counted_scores.submitted_at
+   FROM counted_scores
+     CROSS JOIN LATERAL ( VALUES ('all'::text COLLATE "C",''::text), ('contest'::text,counted_scores.contest_id), ('course'::text,counted_scores.course_id)) scope(scope_kind, scope_id)
+  WHERE scope.scope_id IS NOT NULL
+  ORDER BY counted_scores.tenant, scope.scope_kind, scope.scope_id, counted_scores.problem_id, counted_scores.user_id, counted_scores.score DESC, counted_scores.submitted_at, counted_scores.submission_id;
+
 CREATE VIEW counter_moves_each AS
  SELECT m.moved_at,
     one.tenant,

@@ -44,6 +44,8 @@ fn diesel_type(postgres: &str) -> &str {
         "int4" => "Int4",
         "int8" => "Int8",
         "float8" => "Float8",
+        "numeric" => "Numeric",
+        "_numeric" => "Array<Numeric>",
         "bool" => "Bool",
         "uuid" => "Uuid",
         "regrole" => "Oid",
@@ -58,9 +60,12 @@ fn diesel_type(postgres: &str) -> &str {
     }
 }
 
+/// With more columns, diesel takes several times as long to compile. Only raw SQL can use a table's later columns.
+const COLUMNS_MAX: usize = 32;
+
 fn table(name: &str, key: &str, columns: &[String]) -> String {
     let mut text = format!("\ndiesel::table! {{\n    {name} ({}) {{\n", key.replace(',', ", "));
-    for column in columns {
+    for column in columns.iter().take(COLUMNS_MAX) {
         writeln!(text, "        {column}").expect("a string takes everything");
     }
     text + "    }\n}\n"

@@ -23,6 +23,12 @@ class Count(TypedDict):
     is_exact: bool
 
 
+class GroupScore(TypedDict):
+    max_score: float
+    name: str
+    score: float
+
+
 Happened: TypeAlias = Literal[
     "submitted",
     "due_again",
@@ -156,13 +162,16 @@ class SubmissionSummary(TypedDict):
     exclusion_reason: NotRequired[str | None]
     external_id: NotRequired[str | None]
     generation: int
+    groups: NotRequired[list[GroupScore] | None]
     id: str
     judged_at: NotRequired[str | None]
     lane: str
+    max_score: NotRequired[float | None]
     memory_max_bytes: NotRequired[int | None]
     problem_id: str
     problem_name: NotRequired[str | None]
     scope: Scope
+    score: NotRequired[float | None]
     state: str
     time_max_ms: NotRequired[int | None]
     time_total_ms: NotRequired[int | None]

@@ -208,6 +208,13 @@ export interface components {
             items: components["schemas"]["Event"][];
             next: string;
         };
+        GroupScore: {
+            /** Format: double */
+            max_score: number;
+            name: string;
+            /** Format: double */
+            score: number;
+        };
         /** @enum {string} */
         Happened: "submitted" | "due_again" | "claimed" | "published" | "superseded" | "quarantined" | "dispatched" | "answered" | "progress" | "attempt_closed" | "callback" | "applied" | "cancelled" | "excluded" | "included" | "event_published" | "parked" | "resolved" | "swept";
         InvalidMember: {
@@ -407,16 +414,21 @@ export interface components {
             external_id?: string | null;
             /** Format: int32 */
             generation: number;
+            groups?: components["schemas"]["GroupScore"][] | null;
             /** Format: uuid */
             id: string;
             /** Format: date-time */
             judged_at?: string | null;
             lane: string;
+            /** Format: double */
+            max_score?: number | null;
             /** Format: int64 */
             memory_max_bytes?: number | null;
             problem_id: string;
             problem_name?: string | null;
             scope: components["schemas"]["Scope"];
+            /** Format: double */
+            score?: number | null;
             state: string;
             /** Format: int64 */
             time_max_ms?: number | null;

@@ -3,6 +3,7 @@
 //! The store writes the payloads, mostly in SQL. `tests/clients/test_schemas.py` compares real ones with these types.
 #![expect(dead_code, reason = "only for the OpenAPI document")]
 
+use judge_relay_protocol::problem::scoring::GroupScore;
 use judge_relay_protocol::webhook::TEST_EVENT;
 use serde_json::{Value, json};
 use utoipa::{PartialSchema, ToSchema};
@@ -45,6 +46,12 @@ struct JudgedData {
     time_total_ms: Option<i64>,
     /// The peak memory of any case.
     memory_max_bytes: Option<i64>,
+    /// The points. This and the next two fields are left out for a pass-fail problem.
+    score: Option<f64>,
+    /// The points of the problem.
+    max_score: Option<f64>,
+    /// The points in each group of cases.
+    groups: Option<Vec<GroupScore>>,
 }
 
 /// The service has given up on the submission, until an operator redrives it.
@@ -58,6 +65,10 @@ struct ParkedData {
     standing_verdict: Option<String>,
     /// That generation.
     standing_verdict_generation: Option<i32>,
+    /// The points of that verdict, if it has any.
+    standing_score: Option<f64>,
+    /// The points that the problem had for that verdict.
+    standing_max_score: Option<f64>,
 }
 
 /// The submission or its rejudge was cancelled. With `change`, the submission was excluded or included instead.
@@ -69,6 +80,10 @@ struct CancelledData {
     standing_verdict: Option<String>,
     /// That generation.
     standing_verdict_generation: Option<i32>,
+    /// The points of that verdict, if it has any.
+    standing_score: Option<f64>,
+    /// The points that the problem had for that verdict.
+    standing_max_score: Option<f64>,
     /// `excluded` or `included`. The event's `generation` is then a number that is never judged.
     change: Option<String>,
     /// Only with `change`: the verdict does not count from now on.

@@ -9,6 +9,7 @@ use judge_relay_store::reports::SubmissionRow;
 use judge_relay_store::selection::{self, Count, Preview};
 
 use super::operation::{CommandOutput, table, time};
+use super::scores::with_score;
 use super::values::{self, VerdictName};
 
 /// A submission must match all given conditions.
@@ -117,8 +118,7 @@ pub(super) fn named(id: &str, name: Option<&str>) -> String {
 /// Submissions as a table.
 pub(super) fn submissions(rows: &[SubmissionRow]) -> String {
     let row = |row: &SubmissionRow| {
-        let verdict = row.verdict.as_ref().map(ToString::to_string).unwrap_or_default()
-            + row.excluded_at.map_or("", |_| " (excluded)");
+        let verdict = with_score(row.verdict.as_ref(), row.score) + row.excluded_at.map_or("", |_| " (excluded)");
         let mut cells = vec![row.id.to_string(), row.external_id.clone().unwrap_or_default(), time(row.created_at)];
         cells.extend([
             named(&row.user_id, row.user_name.as_deref()),

@@ -28,6 +28,7 @@ mod readers;
 mod redrive;
 mod refusal;
 mod rejudge;
+mod scores;
 mod statistics;
 mod status;
 mod streams;

@@ -23,6 +23,7 @@ use uuid::Uuid;
 use super::conditions::{self, Conditions};
 use super::operation::{self, CommandOutput, Operation, operate_again, table};
 use super::refusal::describe;
+use super::scores::with_score;
 use super::values::{self, VerdictName};
 
 /// The arguments of the command.
@@ -179,7 +180,7 @@ struct BatchArguments {
 
 #[derive(Args, Clone)]
 struct DifferenceConditions {
-    /// The kind of change: loses_accepted, gains_accepted, or unstable (the runs have different verdicts).
+    /// The kind of change: loses_accepted, gains_accepted, loses_points, gains_points, or unstable (the runs differ).
     #[arg(long, value_parser = CHANGES, hide_possible_values = true)]
     change: Option<String>,
     /// With this verdict before the rejudge.
@@ -318,15 +319,16 @@ async fn list_items(
     let row = |row: &Item| {
         vec![
             row.submission_id.to_string(),
-            row.before.as_ref().map(ToString::to_string).unwrap_or_default(),
-            row.after.as_ref().map(ToString::to_string).unwrap_or_default(),
+            with_score(row.before.as_ref(), row.score_before),
+            with_score(row.after.as_ref(), row.score_after),
             row.state.to_string(),
             row.external_id.clone().unwrap_or_default(),
             conditions::named(row.user_id.as_deref().unwrap_or_default(), row.user_name.as_deref()),
             conditions::named(row.problem_id.as_deref().unwrap_or_default(), row.problem_name.as_deref()),
             row.language.clone().unwrap_or_default(),
             if row.unstable {
-                row.runs.iter().map(|run| run.as_str()).collect::<Vec<_>>().join(", ")
+                let run = |(index, verdict): (usize, _)| with_score(Some(verdict), row.run_scores.get(index).copied());
+                row.runs.iter().enumerate().map(run).collect::<Vec<_>>().join(", ")
             } else {
                 String::new()
             },
@@ -360,6 +362,9 @@ fn show(row: BatchRow) -> CommandOutput {
             vec![change.before.clone().unwrap_or_default(), change.after.clone(), change.count.to_string()]
         });
         text += &format!("\n\n{}", table(&["before", "after", "submissions"], &changes.collect::<Vec<_>>()));
+    }
+    if let Some(scores) = row.score_changes.filter(|scores| scores.lower + scores.higher > 0) {
+        text += &format!("\n\nLose points: {}. Gain points: {}.", scores.lower, scores.higher);
     }
     if !row.failures.is_empty() {
         let failures = row.failures.iter().map(|failed| vec![failed.submission_id.to_string(), failed.message.clone()]);

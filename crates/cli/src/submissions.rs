@@ -22,6 +22,7 @@ use uuid::Uuid;
 
 use super::conditions::{self, Conditions, number};
 use super::operation::{self, CommandOutput, Operation, table, time};
+use super::scores;
 
 /// The arguments of the command.
 #[derive(Args)]
@@ -184,6 +185,9 @@ impl Story {
     fn text(&self) -> String {
         let Story { summary, place, timeline, .. } = self;
         let mut verdict = summary.verdict.as_ref().map_or("none", |verdict| verdict.as_str()).to_owned();
+        if let Some(groups) = &summary.groups {
+            verdict += &format!(", score {}", scores::by_group(groups));
+        }
         if summary.excluded_at.is_some() {
             verdict += &format!(", excluded: {}", summary.exclusion_reason.as_deref().unwrap_or("no reason given"));
         }
@@ -220,9 +224,10 @@ impl Story {
 fn judging_row(judging: &Judging) -> Vec<String> {
     let passed = judging.cases.iter().filter(|result| *result == "accepted").count();
     let patch = judging.is_patched.then(|| format!("patch {}", judging.patch_parts.join(", ")));
+    let verdict = judging.verdict.as_ref().map(|verdict| scores::with_score(Some(verdict), judging.score));
     let cells = [
         Some(judging.generation.to_string()),
-        judging.verdict.as_ref().map(ToString::to_string).or_else(|| judging.state.as_ref().map(ToString::to_string)),
+        verdict.or_else(|| judging.state.as_ref().map(ToString::to_string)),
         (!judging.cases.is_empty()).then(|| format!("{passed}/{}", judging.cases.len())),
         judging.problem_version.map(|number| format!("version {number}")).or(patch),
         judging.ordered_by.clone(),

@@ -195,6 +195,12 @@ async fn add_outcome(session: Session<'_>, journey: &Journey, output: &mut Comma
     let mut details = Details::of(&report.unwrap_or_default());
     name_cases(&mut details.cases, journey);
     output.text += &format!("\nverdict: {verdict}");
+    if let Some(groups) = &row.group_scores {
+        output.text += &format!("\nscore: {}", super::scores::by_group(groups));
+        output.json["score"] = json!(row.score);
+        output.json["max_score"] = json!(row.max_score);
+        output.json["groups"] = json!(groups);
+    }
     if let Some(message) = details.compile_message.as_deref().filter(|message| !message.trim().is_empty()) {
         output.text += &format!("\n\n{}", message.trim_end());
     }

@@ -503,6 +503,7 @@ pub const TABLES: &[&str] = &[
     "archive_switch",
     "controller_reports",
     "controller_state",
+    "counted_scores",
     "counter_moves",
     "cutover_rules",
     "data_losses",

@@ -12,7 +12,7 @@ use crate::harness::database::TestDatabase;
 use crate::harness::engine::{Options, on_relay};
 use crate::harness::seed::TENANT;
 
-async fn change(database: &TestDatabase, id: SubmissionId, change: ExclusionChange) -> Answered<()> {
+pub(super) async fn change(database: &TestDatabase, id: SubmissionId, change: ExclusionChange) -> Answered<()> {
     let command = ExclusionOrder { change, tenant: TENANT, by: "ann", reason: None, target: "one" };
     exclusions::change(&database.pool, &[id], &command).await.unwrap().remove(0)
 }

@@ -9,6 +9,7 @@ mod filters;
 mod first_solves;
 mod overlaps;
 mod patches;
+mod scores;
 mod shadows;
 mod unfinished;
 mod versions;

@@ -6,6 +6,7 @@ use judge_relay_operations::creation::Created;
 use judge_relay_operations::rejudge_batches::{self as batches, CreateBatch};
 use judge_relay_protocol::states::BatchState;
 use judge_relay_store::rejudge_batches::arrivals::Arrivals;
+use judge_relay_store::rejudge_batches::differences::ScoreChanges;
 use judge_relay_store::rejudge_batches::replacements::Replacements;
 use judge_relay_store::rejudge_batches::{BatchRow, Control};
 use judge_relay_store::{OrUnknown, rejudge_batches as store};
@@ -38,7 +39,7 @@ pub struct BatchAnswer {
     pub shadow: bool,
     /// How often each submission is judged.
     pub repeat: i32,
-    /// How many submissions got different verdicts in their runs; null in lists.
+    /// How many submissions got different verdicts or scores in their runs; null in lists.
     pub unstable: Option<i64>,
     /// The reason, as free text.
     pub reason: Option<String>,
@@ -69,6 +70,8 @@ pub struct BatchAnswer {
     pub changes: Vec<ChangeAnswer>,
     /// The verdicts that stayed the same; not included in lists.
     pub unchanged: Vec<ChangeAnswer>,
+    /// The scores that it changed; null in lists.
+    pub score_changes: Option<ScoreChanges>,
     /// What it replaces in the requests; null in lists.
     pub replaces: Option<Replacements>,
     /// The first 100 items that could not be started; not included in lists.
@@ -159,6 +162,7 @@ impl From<BatchRow> for BatchAnswer {
             finished_at: row.finished_at,
             changes: row.changes.into_iter().map(change).collect(),
             unchanged: row.unchanged.into_iter().map(change).collect(),
+            score_changes: row.score_changes,
             replaces: row.replaces,
             failures: row.failures.into_iter().map(failure).collect(),
             overtaken: row.overtaken,

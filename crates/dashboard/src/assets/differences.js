@@ -50,7 +50,8 @@ async function allRows(address, filters) {
  */
 async function allDifferences(form, filters) {
   const rows = await allRows(form.dataset.differences ?? "", filters);
-  return rows.filter((row) => row.state === "judged" && row.before !== row.after);
+  const judged = rows.filter((row) => row.state === "judged");
+  return judged.filter((row) => row.before !== row.after || row.score_before !== row.score_after);
 }
 
 /**
@@ -73,8 +74,15 @@ async function chosenDifferences(form, body) {
 
   const changes = rows.filter(isTicked);
   const unchanged = ticks.others ? Number(form.dataset.unchanged) : 0;
-  const accepted = (/** @type {string} */ side) => changes.filter((row) => row[side] === "accepted").length;
-  const listed = changes.map((row) => ({ ...namesOf(row), verdict_before: row.before, verdict_after: row.after }));
+  const newVerdicts = changes.filter((row) => row.before !== row.after);
+  const accepted = (/** @type {string} */ side) => newVerdicts.filter((row) => row[side] === "accepted").length;
+  const listed = changes.map((row) => ({
+    ...namesOf(row),
+    verdict_before: row.before,
+    verdict_after: row.after,
+    score_before: row.score_before,
+    score_after: row.score_after,
+  }));
   const content = [
     make("p", {}, make("b", {}, fill(fill(loseAndGain, accepted("before")), accepted("after")))),
     tableOf(listed, listed.length),

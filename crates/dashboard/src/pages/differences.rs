@@ -17,6 +17,7 @@ use super::submission_parts::{active_filter, external_link, facet, name_and_id, 
 use crate::context::PageContext;
 use crate::csv::{self, Sheet, maybe};
 use crate::labels::{Label as L, fill};
+use crate::pages::scores;
 use crate::parts::{Button, badge, empty, number, pager_with_labels, time, verdict};
 
 /// The address of the batch's submissions that match these filters. Empty ones are dropped.
@@ -38,13 +39,19 @@ async fn requested(context: &PageContext, batch: Uuid) -> Result<(Vec<Item>, Opt
 /// The same rows for their download.
 pub(super) async fn sheet(context: &PageContext, id: &str) -> Result<Sheet, ApiError> {
     let (rows, next) = requested(context, id_in(id, "batch")?).await?;
-    let columns =
-        "submission_id external_id user_id user_name problem_id problem_name language before after runs state message";
+    let columns = "submission_id external_id user_id user_name problem_id problem_name language before after runs \
+                   state message score_before score_after";
     let cells = |row: Item| {
         let names = [row.external_id, row.user_id, row.user_name, row.problem_id, row.problem_name, row.language];
         let runs: Vec<&str> = row.runs.iter().map(|run| run.as_str()).collect();
         let outcome = [maybe(row.before), maybe(row.after), runs.join(" "), row.state.to_string(), maybe(row.message)];
-        [row.submission_id.to_string()].into_iter().chain(names.map(maybe)).chain(outcome).collect::<Vec<_>>()
+        let scores = [row.score_before, row.score_after].map(maybe);
+        [row.submission_id.to_string()]
+            .into_iter()
+            .chain(names.map(maybe))
+            .chain(outcome)
+            .chain(scores)
+            .collect::<Vec<_>>()
     };
     Ok(Sheet {
         name: "rejudge",
@@ -58,7 +65,7 @@ pub(super) async fn sheet(context: &PageContext, id: &str) -> Result<Sheet, ApiE
 pub(super) async fn section(context: &PageContext, batch: &BatchAnswer) -> Result<Markup, ApiError> {
     let (rows, next) = requested(context, batch.id).await?;
     let is_by_state = !context.given("state").is_empty();
-    if !is_by_state && batch.changes.is_empty() && batch.repeat == 1 {
+    if !is_by_state && changed(batch) == 0 && batch.repeat == 1 {
         return Ok(html! {});
     }
     let has_boxes = !is_by_state && can_be_applied(batch) && context.may_operate();
@@ -113,10 +120,20 @@ fn filters(context: &PageContext, batch: &BatchAnswer, row: Option<&Item>) -> Ma
             (kind("", L::EveryRow, None))
             (kind("loses_accepted", L::LosesAccepted, sum(|change| change.before.as_deref() == Some("accepted"))))
             (kind("gains_accepted", L::GainsAccepted, sum(|change| change.after == "accepted")))
+            @if let Some(scores) = batch.score_changes.filter(|scores| scores.lower + scores.higher > 0) {
+                (kind("loses_points", L::LosesPoints, Some(scores.lower)))
+                (kind("gains_points", L::GainsPoints, Some(scores.higher)))
+            }
             @if batch.repeat > 1 { (kind("unstable", L::UnstableVerdict, batch.unstable)) }
         }
         @for (filter, label, value) in others { @if !context.given(filter).is_empty() { (active_filter(context, filter, label, &value)) } }
     } }
+}
+
+/// The number of submissions with another verdict or another score.
+fn changed(batch: &BatchAnswer) -> i64 {
+    let verdicts: i64 = batch.changes.iter().map(|change| change.count).sum();
+    verdicts + batch.score_changes.unwrap_or_default().with_same_verdict
 }
 
 fn name_of(row: &Item) -> String {
@@ -130,7 +147,8 @@ fn judging_of(context: &PageContext, row: &Item) -> String {
 
 fn tick(context: &PageContext, row: &Item) -> Markup {
     // An unstable submission whose last run has the old verdict does not change.
-    html! { td.tick { @if row.before != row.after && row.state == ItemState::Judged {
+    let is_changed = row.before != row.after || row.score_before != row.score_after;
+    html! { td.tick { @if is_changed && row.state == ItemState::Judged {
         input type="checkbox" checked data-applies value=(row.submission_id) aria-label={ (context.label(L::Apply)) " " (name_of(row)) } translate="no";
     } } }
 }
@@ -143,15 +161,18 @@ fn cells(context: &PageContext, row: &Item) -> Markup {
     ];
     let mut runs: Vec<&str> = row.runs.iter().map(|run| run.as_str()).collect();
     runs.sort();
+    let run_scores: Vec<String> = row.run_scores.iter().map(ToString::to_string).collect();
     html! {
         td { (external_link(context, row.submission_id, row.external_id.as_deref())) }
         @for (filter, id, name) in linked { td { @if let Some(id) = id { (name_link(context, filter, id, name.as_deref())) } @else { "–" } } }
-        td { (verdict(context, row.before.as_ref())) }
+        td { (verdict(context, row.before.as_ref())) (scores::points(context, row.score_before, None)) }
         td {
             @if let Some(after) = &row.after { a.new-verdict href=(judging_of(context, row)) { (badge(context, after)) } } @else { "–" }
+            (scores::points(context, row.score_after, None))
             @if row.unstable {
                 " " span.badge.warn { (context.label(L::UnstableVerdict)) }
                 @for same in runs.chunk_by(PartialEq::eq) { small.below { (same.len()) " × " (context.preferences.word(same[0])) } }
+                @if !run_scores.is_empty() { small.below { (run_scores.join(" · ")) } }
             }
         }
     }
@@ -241,7 +262,7 @@ pub(super) fn arrived(context: &PageContext, batch: &BatchAnswer) -> Option<Stri
 /// The apply and discard buttons. The script lists the ticked rows in the confirmation, and sends them along.
 pub(super) fn decision(context: &PageContext, batch: &BatchAnswer, name: &str) -> Markup {
     let call = |rest: &str| context.api(&format!("admin/rejudge-batches/{}{rest}", batch.id));
-    let changed: i64 = batch.changes.iter().map(|change| change.count).sum();
+    let changed = changed(batch);
     let gives_up = fill(context.label(L::DiscardAsks), &[&number(changed)]);
     html! {
         @if context.may_operate() {

@@ -19,6 +19,7 @@ mod rejudges;
 mod relay;
 mod replacements;
 mod replays;
+mod scores;
 mod settings;
 mod sign_in;
 mod submission;

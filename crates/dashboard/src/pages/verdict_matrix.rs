@@ -33,7 +33,9 @@ pub(super) fn section(context: &PageContext, batch: &BatchAnswer) -> Markup {
                 } } }
             } }
         }
-        @if batch.changes.is_empty() { (empty(context, none)) }
+        @if let rescored @ 1.. = batch.score_changes.unwrap_or_default().with_same_verdict {
+            p.table-notice { (context.named(L::OnlyScoresChange, &number(rescored))) }
+        } @else if batch.changes.is_empty() { (empty(context, none)) }
     } }
 }
 

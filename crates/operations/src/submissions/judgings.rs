@@ -5,6 +5,7 @@ use judge_relay_protocol::Verdict;
 use judge_relay_protocol::heng::json;
 use judge_relay_protocol::heng::result::case_verdict;
 use judge_relay_protocol::problem::Definition;
+use judge_relay_protocol::problem::scoring::Points;
 use judge_relay_protocol::problem::stored::StoredRequest;
 use judge_relay_protocol::states::JudgingState;
 use judge_relay_store::OrUnknown;
@@ -26,6 +27,9 @@ pub struct Judging {
     /// Its verdict, if it got one.
     #[schema(value_type = Option<String>)]
     pub verdict: Option<OrUnknown<Verdict>>,
+    /// Its points, if the problem had any.
+    #[schema(value_type = Option<f64>)]
+    pub score: Option<Points>,
     /// Whether its verdict is the submission's current one.
     pub is_current: bool,
     /// When it was queued.
@@ -76,6 +80,7 @@ fn judging(row: JudgingRow) -> Judging {
         generation: row.generation,
         state: row.state,
         verdict: row.verdict,
+        score: row.score,
         is_current: row.is_current,
         started_at: row.started_at,
         judged_at: row.judged_at,

@@ -2,6 +2,7 @@
 
 use chrono::{DateTime, Utc};
 use judge_relay_protocol::Verdict;
+use judge_relay_protocol::problem::scoring::{GroupScore, Points};
 use judge_relay_protocol::submission::State;
 use judge_relay_store::OrUnknown;
 use judge_relay_store::reports::SubmissionRow;
@@ -48,6 +49,14 @@ pub struct SubmissionSummary {
     pub time_total_ms: Option<i64>,
     /// Most memory of a case, bytes.
     pub memory_max_bytes: Option<i64>,
+    /// The points of the current verdict. This and the next two fields are null for a pass-fail problem.
+    #[schema(value_type = Option<f64>)]
+    pub score: Option<Points>,
+    /// The points that the problem had for that verdict.
+    #[schema(value_type = Option<f64>)]
+    pub max_score: Option<Points>,
+    /// The points in each group of cases.
+    pub groups: Option<Vec<GroupScore>>,
     /// When it was submitted.
     pub created_at: DateTime<Utc>,
     /// When its state or generation last changed.
@@ -79,6 +88,9 @@ impl From<SubmissionRow> for SubmissionSummary {
             time_max_ms: row.time_max_ms,
             time_total_ms: row.time_total_ms,
             memory_max_bytes: row.memory_max_bytes,
+            score: row.score,
+            max_score: row.max_score,
+            groups: row.group_scores,
             created_at: row.created_at,
             updated_at: row.updated_at,
             judged_at: row.judged_at,

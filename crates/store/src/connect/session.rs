@@ -124,7 +124,7 @@ impl Login {
 /// No jit: tables of a few rows are never analysed, so statements over the lanes look expensive, and compiling them takes half a second.
 /// One plan for all values: our statements are written to need no other, and planning one of them takes longer than running it.
 /// No sequential scans where an index will do: a plan that was made while a table was empty would read all of it when it is full.
-/// The trigger `rejudge_items_format` reads the batch format.
+/// The triggers that stop older replicas read the settings `judge_relay.*`.
 fn options(target: &Target, purpose: Purpose) -> String {
     let limit = purpose.statement_limit.unwrap_or_default().as_millis();
     let applies = |name: &str| limit > 0 || !name.eq_ignore_ascii_case("statement_timeout");
@@ -132,7 +132,8 @@ fn options(target: &Target, purpose: Purpose) -> String {
     format!(
         "SET statement_timeout = {limit}; SET lock_timeout = {limit}; SET idle_in_transaction_session_timeout = 10000; \
          SET default_transaction_isolation = 'read committed'; SET jit = off; SET enable_seqscan = off; \
-         SET plan_cache_mode = force_generic_plan; SET judge_relay.batch_format = {BATCH_FORMAT}; {from_url}\
+         SET plan_cache_mode = force_generic_plan; SET judge_relay.batch_format = {BATCH_FORMAT}; \
+         SET judge_relay.knows_scores = on; {from_url}\
          SELECT (1000 * extract(epoch FROM current_setting('statement_timeout')::interval))::bigint"
     )
 }

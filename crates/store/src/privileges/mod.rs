@@ -13,6 +13,7 @@ const OTHER_RELATIONS: &[&str] = &[
     "__diesel_schema_migrations",
     "accepted_submissions_scoped",
     "balloons_now",
+    "best_scores_now",
     "counter_moves_each",
     "counter_moves_scoped",
     "counter_moves_solved",

@@ -5,8 +5,11 @@ from submissions s
 join rejudge_batches b on b.id = i.batch_id
 where s.id = i.submission_id
     and s.state <> 'cancelled'
-    -- No verdict changes unless it is among the differences.
-    and (i.verdict_before = i.verdict_after and s.verdict <> i.verdict_after) is not true
+    -- No verdict or score changes unless it is among the differences.
+    and (
+        (i.verdict_before, i.score_before) is distinct from (i.verdict_after, i.score_after)
+        or (s.verdict, s.score) is not distinct from (i.verdict_after, i.score_after)
+    )
     and (
         s.generation = i.generation
         -- Only older batches have rejudged it since the shadow began, and this batch replaces all that they have patched.

@@ -15,7 +15,7 @@
 
 with item as (
     select
-        s.id, s.generation, s.user_id, s.problem_id, s.external_id, s.verdict, shadow_id, event_id,
+        s.id, s.generation, s.user_id, s.problem_id, s.external_id, s.verdict, s.score, shadow_id, event_id,
         coalesce(changed.body, old.body) as body,
         case when changed.body is null then old.case_count else given.case_count end as case_count,
         case when changed.body is null then old.cpu_time_ms else given.cpu_time_ms end as cpu_time_ms,
@@ -57,6 +57,7 @@ set
     state = 'begun',
     generation = item.generation,
     verdict_before = item.verdict,
+    score_before = item.score,
     shadow_id = item.shadow_id,
     updated_at = clock_timestamp()
 from item

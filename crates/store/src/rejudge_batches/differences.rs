@@ -1,6 +1,7 @@
-//! The submissions whose verdict a batch changed, would change, or found to be unstable.
+//! The submissions whose verdict or score a batch changed, would change, or found to be unstable.
 
 use judge_relay_protocol::Verdict;
+use judge_relay_protocol::problem::scoring::Points;
 use judge_relay_protocol::states::ItemState;
 use serde::{Deserialize, Serialize};
 use utoipa::{IntoParams, ToSchema};
@@ -10,11 +11,11 @@ use super::items::{self, ItemFilter};
 use crate::{OrUnknown, Pool, StoreResult};
 
 /// The values of [`DifferenceFilter::change`].
-pub const CHANGES: [&str; 3] = ["loses_accepted", "gains_accepted", "unstable"];
+pub const CHANGES: [&str; 5] = ["loses_accepted", "gains_accepted", "loses_points", "gains_points", "unstable"];
 /// The value of [`DifferenceFilter::old_verdict`] for submissions that had no verdict.
 pub const NO_VERDICT: &str = "none";
 
-/// A submission whose verdict a batch changed, would change, or found to be unstable.
+/// A submission whose verdict or score a batch changed, would change, or found to be unstable.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 pub struct Difference {
     /// The submission.
@@ -34,7 +35,16 @@ pub struct Difference {
     /// The verdict of each run, in order.
     #[schema(value_type = Vec<String>)]
     pub runs: Vec<OrUnknown<Verdict>>,
-    /// Whether the runs have different verdicts.
+    /// The score when the item started; null for a pass-fail problem.
+    #[schema(value_type = Option<f64>)]
+    pub score_before: Option<Points>,
+    /// The score of the new verdict.
+    #[schema(value_type = Option<f64>)]
+    pub score_after: Option<Points>,
+    /// The score of each finished run, in order.
+    #[schema(value_type = Vec<f64>)]
+    pub run_scores: Vec<Points>,
+    /// Whether the runs have different verdicts or scores.
     pub unstable: bool,
     /// The id assigned by the online judge. This and the following fields are null once the submission is deleted.
     pub external_id: Option<String>,
@@ -50,11 +60,22 @@ pub struct Difference {
     pub language: Option<String>,
 }
 
+/// The numbers of submissions whose score a batch changed, or would change.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+pub struct ScoreChanges {
+    /// They lose points.
+    pub lower: i64,
+    /// They gain points.
+    pub higher: i64,
+    /// Only their score changes. They are among the differences, and also count in the batch's `unchanged`.
+    pub with_same_verdict: i64,
+}
+
 /// A difference must match all given conditions.
 #[derive(Clone, Debug, Default, PartialEq, Eq, IntoParams)]
 #[into_params(parameter_in = Query)]
 pub struct DifferenceFilter {
-    /// The kind of change: loses_accepted, gains_accepted, or unstable (the runs have different verdicts).
+    /// The kind of change: loses_accepted, gains_accepted, loses_points, gains_points, or unstable (the runs differ).
     pub change: Option<String>,
     /// With this verdict before the rejudge; `none` for submissions that had none.
     pub old_verdict: Option<String>,

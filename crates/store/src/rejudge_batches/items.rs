@@ -4,6 +4,7 @@ use chrono::{DateTime, Utc};
 use diesel::sql_types::{BigInt, Nullable, Text, Uuid as SqlUuid};
 use diesel_async::RunQueryDsl;
 use judge_relay_protocol::Verdict;
+use judge_relay_protocol::problem::scoring::Points;
 use judge_relay_protocol::states::ItemState;
 use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
@@ -48,7 +49,16 @@ pub struct Item {
     /// The verdict of each finished run, in order.
     #[schema(value_type = Vec<String>)]
     pub runs: Vec<OrUnknown<Verdict>>,
-    /// Whether the runs have different verdicts.
+    /// The score when the item started; null for a pass-fail problem.
+    #[schema(value_type = Option<f64>)]
+    pub score_before: Option<Points>,
+    /// The score of the new verdict.
+    #[schema(value_type = Option<f64>)]
+    pub score_after: Option<Points>,
+    /// The score of each finished run, in order.
+    #[schema(value_type = Vec<f64>)]
+    pub run_scores: Vec<Points>,
+    /// Whether the runs have different verdicts or scores.
     pub unstable: bool,
     /// The id assigned by the online judge. This and the following fields are null once the submission is deleted.
     pub external_id: Option<String>,

@@ -10,7 +10,7 @@
 -- $8: user id
 -- $9: problem id
 -- $10: language
--- $11: state, `unfinished` or `all`; null lists only the changed and the unstable verdicts
+-- $11: state, `unfinished` or `all`; null lists only the changed and the unstable verdicts and scores
 
 select row_to_json(d)::text
 from (
@@ -27,25 +27,30 @@ from (
             else i.state
         end as state,
         array_remove(i.earlier_verdicts || i.verdict_after, null) as runs,
-        (i.verdict_after <> any(i.earlier_verdicts)) is true as unstable,
+        i.score_before, i.score_after, array_remove(i.earlier_scores || i.score_after, null) as run_scores, i.unstable,
         s.external_id, s.user_id, s.problem_id, r.language,
         (select name from display_names n where (n.tenant, n.kind, n.id) = ($2, 'user', s.user_id)) as user_name,
         (select name from display_names n where (n.tenant, n.kind, n.id) = ($2, 'problem', s.problem_id)) as problem_name
     from (
         select *
         from rejudge_items
+        cross join lateral (
+            select (verdict_after <> any(earlier_verdicts) or score_after <> any(earlier_scores)) is true as unstable
+        ) runs
         where batch_id = (select id from rejudge_batches where id = $1 and tenant = $2)
             and submission_id > $3
             and case coalesce($11::text, 'differences')
                 when 'differences' then verdict_after is not null
-                    and (verdict_before is distinct from verdict_after or verdict_after <> any(earlier_verdicts))
+                    and ((verdict_before, score_before) is distinct from (verdict_after, score_after) or unstable)
                 when 'unfinished' then state in ('waiting', 'begun')
                 else $11 in (state, 'all')
             end
             and case $5::text
                 when 'loses_accepted' then verdict_before = 'accepted' and verdict_after <> 'accepted'
                 when 'gains_accepted' then verdict_before is distinct from 'accepted' and verdict_after = 'accepted'
-                when 'unstable' then verdict_after <> any(earlier_verdicts)
+                when 'loses_points' then verdict_after is not null and coalesce(score_after, 0) < score_before
+                when 'gains_points' then score_after > coalesce(score_before, 0)
+                when 'unstable' then unstable
                 else true
             end
             and ($6::text is null or coalesce(verdict_before, 'none') = $6)

@@ -297,6 +297,8 @@ pub struct BatchRow {
     /// The verdicts that stayed the same. Empty in lists.
     #[serde(default)]
     pub unchanged: Vec<VerdictChange>,
+    /// How many scores changed. Not in lists.
+    pub score_changes: Option<differences::ScoreChanges>,
     /// What it replaces in the requests. Not in lists.
     pub replaces: Option<replacements::Replacements>,
     /// How many submissions got different verdicts in their runs. Not in lists.

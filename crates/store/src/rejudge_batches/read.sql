@@ -53,7 +53,17 @@ select json_build_object(
     'unstable', (
         select count(*)
         from rejudge_items i
-        where b.repeat > 1 and i.batch_id = b.id and i.verdict_after <> any(i.earlier_verdicts)
+        where b.repeat > 1 and i.batch_id = b.id
+            and (i.verdict_after <> any(i.earlier_verdicts) or i.score_after <> any(i.earlier_scores))
+    ),
+    'score_changes', (
+        select json_build_object(
+            'lower', count(*) filter (where coalesce(score_after, 0) < score_before),
+            'higher', count(*) filter (where score_after > coalesce(score_before, 0)),
+            'with_same_verdict', count(*) filter (where verdict_before = verdict_after)
+        )
+        from rejudge_items i
+        where i.batch_id = b.id and verdict_after is not null and score_before is distinct from score_after
     ),
     'overtaken', array(
         select submission_id from rejudge_items i where i.batch_id = b.id and i.state = 'overtaken' order by submission_id limit 100

@@ -5,7 +5,7 @@
 -- $3: maximum number of shadows
 
 with judged as (
-    select i.submission_id, s.generation, s.verdict
+    select i.submission_id, s.generation, s.verdict, s.score
     from rejudge_items i
     cross join lateral (select * from submissions where id = i.shadow_id offset 0) s
     where i.batch_id = $1 and i.state = 'begun' and cardinality(i.earlier_verdicts) + 1 < $2 and s.state = 'judged'
@@ -13,7 +13,10 @@ with judged as (
 )
 
 update rejudge_items i
-set earlier_verdicts = i.earlier_verdicts || judged.verdict, updated_at = clock_timestamp()
+set
+    earlier_verdicts = i.earlier_verdicts || judged.verdict,
+    earlier_scores = array_remove(i.earlier_scores || judged.score, null),
+    updated_at = clock_timestamp()
 from judged
 where i.batch_id = $1 and i.submission_id = judged.submission_id
 returning i.shadow_id, judged.generation

@@ -13,7 +13,7 @@ with locked_batch as (
 
 ended as (
     select
-        i.submission_id, s.verdict,
+        i.submission_id, s.verdict, s.score,
         case
             -- A shadow item follows its shadow, whatever happened to the original submission.
             when i.shadow_id is not null then coalesce(s.state, 'cancelled')
@@ -33,6 +33,7 @@ update rejudge_items i
 set
     state = e.state,
     verdict_after = case when e.state = 'judged' then e.verdict end,
+    score_after = case when e.state = 'judged' then e.score end,
     updated_at = clock_timestamp()
 from ended e
 where i.batch_id = $1

@@ -174,7 +174,8 @@ async fn mark_begun(
     started: &HashMap<SubmissionId, Generation>,
 ) -> StoreResult<()> {
     let sql = "update rejudge_items i
-               set state = 'begun', generation = m.generation, verdict_before = s.verdict, updated_at = clock_timestamp()
+               set state = 'begun', generation = m.generation, verdict_before = s.verdict, score_before = s.score,
+                   updated_at = clock_timestamp()
                from unnest($2::uuid[], $3::int[]) as m (id, generation) join submissions s using (id)
                where i.batch_id = $1 and i.submission_id = m.id and i.state = 'waiting'";
     command(sql)

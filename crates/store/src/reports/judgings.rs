@@ -4,6 +4,7 @@ use chrono::{DateTime, Utc};
 use diesel::sql_types::{Text, Uuid as SqlUuid};
 use diesel_async::RunQueryDsl;
 use judge_relay_protocol::Verdict;
+use judge_relay_protocol::problem::scoring::Points;
 use judge_relay_protocol::states::JudgingState;
 use serde::Deserialize;
 use uuid::Uuid;
@@ -18,6 +19,7 @@ pub struct JudgingRow {
     pub generation: i32,
     pub state: Option<OrUnknown<JudgingState>>,
     pub verdict: Option<OrUnknown<Verdict>>,
+    pub score: Option<Points>,
     pub is_current: bool,
     pub started_at: Option<DateTime<Utc>>,
     pub judged_at: Option<DateTime<Utc>>,

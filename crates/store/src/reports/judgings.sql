@@ -29,6 +29,7 @@ with judging as (
         select
             min(occurred_at) filter (where cause = 'rejudge') as queued_at,
             min(payload ->> 'verdict') filter (where event_type = 'SubmissionJudged') as event_verdict,
+            min((payload ->> 'score')::numeric) as event_score,
             bool_or(event_type = 'SubmissionCancelled' and payload ->> 'change' is null) as is_cancelled
         from outbox_events
         where aggregate_id = $1 and generation = g.generation
@@ -67,6 +68,7 @@ select json_build_object(
         when not j.is_cancelled then 'overtaken'
     end,
     'verdict', case when j.generation = s.verdict_generation then s.verdict else coalesce(j.event_verdict, j.noted_verdict) end,
+    'score', case when j.generation = s.verdict_generation then s.score else j.event_score end,
     'is_current', j.generation is not distinct from s.verdict_generation,
     'started_at', case when j.generation = 1 then s.created_at else j.started_at end,
     'judged_at', case when j.generation = s.verdict_generation then s.judged_at else j.applied_at end,

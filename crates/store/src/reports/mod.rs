@@ -7,6 +7,7 @@ use diesel::sql_types::{Text, Uuid as SqlUuid};
 use diesel_async::RunQueryDsl;
 use judge_relay_protocol::Verdict;
 use judge_relay_protocol::heng::request::{Warning, warnings};
+use judge_relay_protocol::problem::scoring::{GroupScore, Points};
 use judge_relay_protocol::submission::{AttemptState, State};
 use serde::de::DeserializeOwned;
 use serde::{Deserialize, Deserializer};
@@ -48,6 +49,10 @@ pub struct SubmissionRow {
     pub time_total_ms: Option<i64>,
     /// Most memory of a case, bytes.
     pub memory_max_bytes: Option<i64>,
+    /// The points of the current verdict, if its problem has any.
+    pub score: Option<Points>,
+    pub max_score: Option<Points>,
+    pub group_scores: Option<Vec<GroupScore>>,
     /// Attempts of the current generation that count.
     pub attempts_used: i32,
     /// When it was submitted.

@@ -241,6 +241,7 @@ async fn write_step_by_step(
 
 fn outcome(incoming: &Incoming, row: Option<&SubmissionForVerdict>) -> FinishOutcome {
     match row {
+        Some(row) if row.is_scored => incoming.report.scored_outcome(&row.verdict_order, row.case_count),
         Some(row) => incoming.report.outcome_by(&row.verdict_order, row.case_count),
         None => incoming.report.outcome(u32::MAX),
     }

@@ -36,6 +36,8 @@ pub struct SubmissionForVerdict {
     pub needs_operator: bool,
     /// Which failing case decides; empty: the first.
     pub verdict_order: Vec<Verdict>,
+    /// Whether the version of its problem has points.
+    pub is_scored: bool,
 }
 
 impl SubmissionForVerdict {
@@ -70,6 +72,7 @@ type SubmissionTypes = (
     Bool,
     Bool,
     Nullable<Array<Text>>,
+    Bool,
 );
 
 #[derive(Queryable)]
@@ -89,6 +92,7 @@ struct SubmissionColumns {
     needs_operator: bool,
     is_excluded: bool,
     verdict_order: Option<Vec<String>>,
+    is_scored: bool,
 }
 
 #[derive(Queryable)]
@@ -162,6 +166,7 @@ fn submission_row(columns: SubmissionColumns) -> StoreResult<(Uuid, SubmissionFo
         is_excluded: columns.is_excluded,
         needs_operator: columns.needs_operator,
         verdict_order: cutover::stored_order(columns.verdict_order),
+        is_scored: columns.is_scored,
     };
     Ok((id, row))
 }

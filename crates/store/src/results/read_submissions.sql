@@ -20,7 +20,8 @@ select
         select c.verdict_order
         from cutover_rules c
         where c.tenant = case when s.tenant like '~shadow:%' then substr(s.tenant, 9) else s.tenant end
-    )
+    ),
+    r.problem_version is not null and (select is_scored from problem_versions where id = r.problem_version)
 from submissions s
 left join judge_requests r on r.submission_id = s.id and r.generation = s.generation
 where s.id = any($1)

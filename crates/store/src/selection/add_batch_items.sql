@@ -7,7 +7,7 @@
 -- $23: page size
 
 with found as (
-    select s.id, s.verdict
+    select s.id, s.verdict, s.score
     from (
         {matching}
     ) s
@@ -24,8 +24,8 @@ with found as (
 ),
 
 added as (
-    insert into rejudge_items (batch_id, submission_id, verdict_before)
-    select $22, id, verdict
+    insert into rejudge_items (batch_id, submission_id, verdict_before, score_before)
+    select $22, id, verdict, score
     from found
     on conflict do nothing
 )

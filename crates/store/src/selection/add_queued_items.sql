@@ -5,8 +5,8 @@
 -- $22: batch id
 
 with added as (
-    insert into rejudge_items (batch_id, submission_id, verdict_before)
-    select $22, s.id, s.verdict
+    insert into rejudge_items (batch_id, submission_id, verdict_before, score_before)
+    select $22, s.id, s.verdict, s.score
     from (
         {matching}
     ) s

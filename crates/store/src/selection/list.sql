@@ -10,6 +10,7 @@ from (
     select
         s.id, s.external_id, s.user_id, s.problem_id, s.contest_id, s.course_id, s.lane, s.state, s.generation,
         s.verdict, s.verdict_generation, s.verdict_judge_id, s.time_max_ms, s.time_total_ms, s.memory_max_bytes,
+        s.score, s.max_score, s.group_scores,
         s.attempts_used, s.created_at, s.updated_at, s.judged_at, s.excluded_at, s.exclusion_reason,
         (select name from display_names n where (n.tenant, n.kind, n.id) = ($1, 'user', s.user_id)) as user_name,
         (select name from display_names n where (n.tenant, n.kind, n.id) = ($1, 'problem', s.problem_id)) as problem_name,

@@ -25,7 +25,7 @@ cancelled as (
         and s.state in ('pending', 'judging', 'parked')
     returning
         s.id, s.last_sequence, s.tenant, s.external_id, s.state, s.verdict, s.verdict_generation, a.withdrawn,
-        a.event_id
+        a.event_id, s.score, s.max_score
 )
 
 insert into outbox_events (
@@ -43,5 +43,5 @@ select
         'state', state,
         'standing_verdict', verdict,
         'standing_verdict_generation', verdict_generation
-    )
+    ) || jsonb_strip_nulls(jsonb_build_object('standing_score', score, 'standing_max_score', max_score))
 from cancelled

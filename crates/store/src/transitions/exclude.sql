@@ -43,5 +43,5 @@ select
         'problem_id', problem_id,
         'contest_id', contest_id,
         'course_id', course_id
-    )
+    ) || jsonb_strip_nulls(jsonb_build_object('standing_score', score, 'standing_max_score', max_score))
 from changed

@@ -20,7 +20,7 @@ pub struct Judge<'a> {
 impl Judge<'_> {
     fn payload(&self) -> serde_json::Value {
         let Judge { finish, verdict, row } = self;
-        serde_json::json!({
+        let mut payload = serde_json::json!({
             "tenant": row.tenant,
             "submission_id": finish.submission,
             "external_id": row.external_id,
@@ -35,7 +35,13 @@ impl Judge<'_> {
             "time_max_ms": finish.report.time_max_ms,
             "time_total_ms": finish.report.time_total_ms,
             "memory_max_bytes": finish.report.memory_max_bytes,
-        })
+        });
+        if let Some(score) = finish.report.score.as_ref().filter(|_| row.is_scored) {
+            payload["score"] = serde_json::json!(score.score);
+            payload["max_score"] = serde_json::json!(score.max_score);
+            payload["groups"] = serde_json::json!(score.groups);
+        }
+        payload
     }
 }
 

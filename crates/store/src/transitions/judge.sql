@@ -8,7 +8,7 @@
 -- $6: total times in ms
 -- $7: peak memory in bytes
 -- $8: ids for the events
--- $9: payloads of the events
+-- $9: payloads of the events, which also hold the scores
 
 with verdict as (
     select *
@@ -28,6 +28,9 @@ judged as (
         time_max_ms = v.time_max_ms,
         time_total_ms = v.time_total_ms,
         memory_max_bytes = v.memory_max_bytes,
+        score = trim_scale((v.payload -> 'score')::numeric),
+        max_score = trim_scale((v.payload -> 'max_score')::numeric),
+        group_scores = v.payload -> 'groups',
         judged_at = clock_timestamp(),
         updated_at = clock_timestamp(),
         last_sequence = s.last_sequence + 1

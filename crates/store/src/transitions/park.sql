@@ -32,6 +32,7 @@ parked as (
         and s.state in ('pending', 'judging')
     returning
         s.id, s.generation, s.last_sequence, s.tenant, s.external_id, s.verdict, s.verdict_generation,
+        s.score, s.max_score,
         park.boundary, park.cause_class, park.summary, park.message, park.intent_id, park.letter_id, park.event_id
 ),
 
@@ -68,6 +69,6 @@ select
         'standing_verdict_generation', verdict_generation,
         'cause', cause_class,
         'message', summary
-    )
+    ) || jsonb_strip_nulls(jsonb_build_object('standing_score', score, 'standing_max_score', max_score))
 from parked
 returning aggregate_id, (select problem_id from submissions where id = aggregate_id)

@@ -8,6 +8,7 @@ use maud::{Markup, html};
 use super::cases::{mebibytes, milliseconds};
 use crate::context::PageContext;
 use crate::labels::Label as L;
+use crate::pages::scores;
 use crate::pages::submission_parts::result_strip;
 use crate::parts::{badge, maybe_time, verbatim};
 
@@ -23,7 +24,7 @@ pub(super) fn section(context: &PageContext, judgings: &[Judging]) -> Markup {
                 } }
                 tbody { @for judging in judgings.iter().rev() { tr data-key=(judging.generation) {
                     td.short { (judging.generation) @if judging.is_current { " " b { (context.label(L::CurrentJudging)) } } }
-                    td { (outcome(context, judging)) }
+                    td { (outcome(context, judging)) (scores::points(context, judging.score, None)) }
                     td { (result_strip(context, &judging.cases)) }
                     td { (setup(context, judging)) }
                     td.wide { (origin(context, judging)) }

@@ -23,6 +23,7 @@ use super::submission_parts::{list_of, name_and_id};
 use crate::context::PageContext;
 use crate::labels::Label as L;
 use crate::layout::Page;
+use crate::pages::scores;
 use crate::parts::{Button, badge, copy, copyable, maybe_time, time, verbatim};
 
 /// Renders the page. Its sections have keys, because they come and go during live updates.
@@ -45,6 +46,7 @@ pub(super) async fn page(context: &PageContext, id: &str) -> Result<Page, ApiErr
                     (context.label(L::Submission)) " " (verbatim(&name)) (copy(context, &name)) " "
                     @if summary.state != State::Judged { (badge(context, &summary.state)) " " }
                     @if let Some(verdict) = &summary.verdict { (badge(context, verdict)) }
+                    (scores::points(context, summary.score, summary.max_score))
                     @if summary.excluded_at.is_some() { " " (badge(context, "excluded")) }
                 }
                 @if summary.external_id.is_some() { p.quiet { (copyable(context, &summary.id.to_string())) } }
@@ -61,6 +63,7 @@ pub(super) async fn page(context: &PageContext, id: &str) -> Result<Page, ApiErr
             }
         }
         section.sheet data-key="facts" { (facts(context, &answer, &outline, journey.problem.as_ref())) }
+        @if let Some(groups) = &summary.groups { (scores::groups(context, groups)) }
         (judgings::section(context, &judgings))
         (source)
         @if answer.report_truncated { (super::json::truncation_notice(context, &whole_report(context, &answer))) }

@@ -22,6 +22,7 @@ use crate::context::PageContext;
 use crate::csv::{self, Sheet, maybe};
 use crate::labels::Label as L;
 use crate::layout::Page;
+use crate::pages::scores;
 use crate::parts::{badge, empty, pager, span, time, verbatim};
 
 /// With this parameter, the page holds only the number of matches with a higher id. The script polls it.
@@ -91,8 +92,9 @@ pub(super) async fn sheet(context: &PageContext) -> Result<Sheet, ApiError> {
     let ids: Vec<Uuid> = page.rows.iter().map(|row| row.id).collect();
     let outlines = api.store(programs::outlines(&api.pool, &ids)).await?;
     let columns = "id external_id user_id user_name problem_id problem_name contest_id contest_name course_id language lane state \
-                   verdict time_max_ms memory_max_bytes created_at judged_at excluded_at";
+                   verdict time_max_ms memory_max_bytes created_at judged_at excluded_at score max_score groups";
     let cells = |row: SubmissionRow| {
+        let groups = row.group_scores.iter().flatten().map(|group| format!("{}: {}", group.name, group.score));
         vec![
             row.id.to_string(),
             maybe(row.external_id),
@@ -112,6 +114,9 @@ pub(super) async fn sheet(context: &PageContext) -> Result<Sheet, ApiError> {
             csv::time(context, row.created_at),
             csv::time(context, row.judged_at),
             csv::time(context, row.excluded_at),
+            maybe(row.score),
+            maybe(row.max_score),
+            groups.collect::<Vec<_>>().join("; "),
         ]
     };
     let (next, rows) = (page.next.map(cursor_of), page.rows.into_iter().map(cells).collect());
@@ -161,6 +166,7 @@ fn line(context: &PageContext, row: &SubmissionRow, outline: &Outline) -> Markup
             td {
                 @if row.state != State::Judged { (badge(context, &row.state)) " " }
                 @if let Some(verdict) = &row.verdict { (badge(context, verdict)) " " }
+                (scores::points(context, row.score, row.max_score))
                 @if row.excluded_at.is_some() { (badge(context, "excluded")) }
                 @if row.state.is_any_of(&[State::Pending, State::Judging, State::Parked]) {
                     small.below.alarm[unchanged > SLOW_AFTER] { (context.named(L::InStateFor, &span(context.preferences, unchanged))) " · " (verbatim(&row.lane)) }

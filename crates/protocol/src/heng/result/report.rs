@@ -7,6 +7,7 @@ use super::super::json::{self, Value};
 use super::kinds::{Kind, is_of_checker, kind_of};
 use super::sanitised::sanitise;
 use super::{WORD_CHARACTERS_MAX, storable};
+use crate::problem::scoring::Score;
 
 /// A judger's message is cut to this many characters inside a reason.
 const MESSAGE_CHARACTERS_MAX: usize = 300;
@@ -50,6 +51,8 @@ pub struct JudgeReport {
     pub time_total_ms: Option<i64>,
     /// The most memory that a case used, bytes; none when no case has it.
     pub memory_max_bytes: Option<i64>,
+    /// The points; none when the result has none that can be read.
+    pub score: Option<Score>,
     /// The whole body as JSON text that PostgreSQL's jsonb takes. `null` when the body is not JSON.
     pub sanitised: String,
     /// Whether sanitising changed anything, so that only the raw bytes are complete.
@@ -57,6 +60,17 @@ pub struct JudgeReport {
 }
 
 impl JudgeReport {
+    /// Like [`JudgeReport::outcome_by`], for a problem with points. A failure of the judge in any case could cost some.
+    pub fn scored_outcome(&self, order: &[Verdict], cases_expected: u32) -> FinishOutcome {
+        match (self.outcome_by(order, cases_expected), &self.judge_failure) {
+            (FinishOutcome::Verdict(_), Some(reason)) => FinishOutcome::SystemError(reason.clone()),
+            (FinishOutcome::Verdict(_), None) if self.score.is_none() => {
+                FinishOutcome::SystemError("the problem has points, but the result has no valid score".to_owned())
+            }
+            (outcome, _) => outcome,
+        }
+    }
+
     /// Like [`JudgeReport::outcome`], but the failing case that is highest in `order` decides. The first entry is the highest; among
     /// verdicts that are not listed, the first case decides. Every case matters then, so none may have a failure of the judge.
     pub fn outcome_by(&self, order: &[Verdict], cases_expected: u32) -> FinishOutcome {
@@ -107,9 +121,14 @@ pub fn parse_finish(body: &[u8]) -> JudgeReport {
         time_max_ms: times.clone().max(),
         time_total_ms: times.reduce(i64::saturating_add),
         memory_max_bytes: measured(listed, "memory").max(),
+        score: result.and_then(|result| result.get("score")).and_then(read_score),
         sanitised: sanitised.text,
         sanitised_changed: sanitised.is_changed || std::str::from_utf8(body).is_err(),
     }
+}
+
+fn read_score(value: &Value) -> Option<Score> {
+    serde_json::from_str(&sanitise(value).text).ok().filter(|read: &Score| read.score <= read.max_score)
 }
 
 fn unreadable(error: &json::ParseError) -> JudgeReport {
@@ -122,6 +141,7 @@ fn unreadable(error: &json::ParseError) -> JudgeReport {
         time_max_ms: None,
         time_total_ms: None,
         memory_max_bytes: None,
+        score: None,
         sanitised: "null".to_owned(),
         sanitised_changed: true,
     }
