@@ -426,7 +426,16 @@ async fn never_called_back(relay: &Relay) -> ToSend {
     relay.dispatch().await;
     let row = format!("select judge_id from judge_attempts where submission_id = '{}'", submission.0);
     let judge_id = JudgeId(relay.database.row(&row).await.parse().unwrap());
-    ToSend { judge_id, submission, generation: Generation(1), body: String::new(), definition: None, is_rescue: false }
+    ToSend {
+        judge_id,
+        submission,
+        generation: Generation(1),
+        body: String::new(),
+        definition: None,
+        details: None,
+        tenant: String::new(),
+        is_rescue: false,
+    }
 }
 
 #[test]

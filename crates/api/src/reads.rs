@@ -6,11 +6,11 @@ use actix_web::{HttpRequest, HttpResponse, web};
 use chrono::{DateTime, Utc};
 use judge_relay_operations::events::name_cases;
 use judge_relay_operations::submissions::SubmissionSummary;
-use judge_relay_operations::submissions::current_status::{CurrentStatus, current_status};
+use judge_relay_operations::submissions::current_status::{CurrentStatus, current_status, live_attempt};
 use judge_relay_operations::submissions::history::{TimelineEvent, timeline};
 use judge_relay_protocol::SubmissionId;
 use judge_relay_protocol::heng::request::Warning;
-use judge_relay_store::live_status::LiveStatus;
+use judge_relay_store::live_status::{CaseProgress, LiveStatus};
 use judge_relay_store::reports::{self, Journey};
 use judge_relay_store::submissions::Mode;
 use serde::Serialize;
@@ -40,6 +40,10 @@ pub struct SubmissionAnswer {
     pub summary: SubmissionSummary,
     /// Opaque. Pass it as `version` together with `wait`, so that a change between two requests is not missed.
     pub version: String,
+    /// How far the running job has come. Left out in its first second, and with heng-controller.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schema(nullable = false)]
+    pub progress: Option<CaseProgress>,
     /// Whether its verdict counts.
     pub mode: Mode,
     /// The order, highest first, by which a failing case was chosen for the verdict. Null: the first one decided.
@@ -80,9 +84,11 @@ impl SubmissionAnswer {
             generation: row.generation,
             verdict: row.verdict.clone(),
             excluded: row.excluded_at.is_some(),
+            progress: live_attempt(journey).and_then(|attempt| attempt.cases),
         };
         let mut answer = SubmissionAnswer {
             version: status.version(),
+            progress: status.progress,
             mode: if journey.is_shadow { Mode::Shadow } else { Mode::Live },
             verdict_order: journey.report.as_ref().and_then(|report| report.verdict_order.clone()),
             imported_at: journey.imported_at,

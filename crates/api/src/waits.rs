@@ -115,8 +115,13 @@ impl Quota {
 
 /// What a request has seen, and waits to change.
 pub(super) enum Seen {
+    /// A status, of which only the version matters.
+    Version(LiveStatus),
     Status(LiveStatus),
-    Log { tenant: String, cursor: Cursor },
+    Log {
+        tenant: String,
+        cursor: Cursor,
+    },
 }
 
 /// Why a wait has ended.
@@ -227,7 +232,7 @@ async fn poll_while_needed(api: web::Data<Api>) {
         let (mut ids, mut tenants) = (BTreeSet::new(), BTreeSet::new());
         for waiter in &waiters {
             match &waiter.seen {
-                Seen::Status(status) => ids.insert(status.id),
+                Seen::Version(status) | Seen::Status(status) => ids.insert(status.id),
                 Seen::Log { tenant, .. } => tenants.insert(tenant.as_str()),
             };
         }
@@ -245,6 +250,10 @@ async fn poll_while_needed(api: web::Data<Api>) {
 impl Waiter {
     fn unless_answered(self, polled: &Polled) -> Option<Waiter> {
         let outcome = match &self.seen {
+            Seen::Version(seen) => {
+                let status = polled.statuses.get(&seen.id);
+                (status.map(LiveStatus::version) != Some(seen.version())).then(|| Outcome::Status(status.cloned()))
+            }
             Seen::Status(seen) => {
                 let status = polled.statuses.get(&seen.id);
                 (status != Some(seen)).then(|| Outcome::Status(status.cloned()))

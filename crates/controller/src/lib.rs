@@ -2,7 +2,7 @@
 //!
 //! It never repeats a POST whose outcome is unknown, and it knows no table and no stream.
 
-use std::cell::Cell;
+use std::cell::{Cell, RefCell};
 use std::rc::Rc;
 use std::sync::Arc;
 use std::time::Duration;
@@ -15,10 +15,12 @@ use judge_relay_config::Config;
 use judge_relay_protocol::controller::answer::{Answer, Forbidden, Latency, RequestFault, Response};
 use judge_relay_protocol::controller::report::read_judger_status;
 use judge_relay_protocol::heng::request::with_callback_urls;
-use judge_relay_protocol::heng::signing::{Credentials, sign};
+use judge_relay_protocol::heng::signing::{Credentials, Unsigned};
+use judge_relay_protocol::job::{self, Callbacks, FEATURES_HEADER, Feature, Features, Job, Origin};
 use judge_relay_protocol::judger_status::{self, ICPC_HEADER, JudgerStatus, START_ID_HEADER};
 use judge_relay_protocol::{CallbackKind, Generation, JudgeId, SubmissionId};
 use tokio::time::Instant;
+use url::form_urlencoded;
 
 /// The controller closes idle connections after five seconds; a POST on a connection that it is closing has an unknown outcome.
 const IDLE_MAX: Duration = Duration::from_secs(2);
@@ -28,6 +30,16 @@ const ANSWER_BYTES_MAX: usize = 2 * 1024 * 1024;
 const ANSWER_KEPT_MAX: usize = 2_000;
 /// The controller has no such route. Its 404 names the path that it saw.
 const NO_ROUTE: &str = "/judge-relay-path-check";
+/// The route for heng's request.
+const JUDGES: &str = "/judges";
+
+/// What is sent for one attempt.
+pub enum Request {
+    /// heng's request as canonical text, without callback URLs.
+    Heng { text: String, callbacks: Callbacks, origin: Origin },
+    /// Only for a judge with [`Feature::Jobs`].
+    Job(Box<Job>),
+}
 
 /// A client of the controller; it lives on one thread.
 #[derive(Clone)]
@@ -38,7 +50,7 @@ pub struct Controller {
     clock_offset_ms: Rc<Cell<Option<i64>>>,
     latency: Rc<Cell<Latency>>,
     is_judger: Rc<Cell<bool>>,
-    knows_icpc_rules: Rc<Cell<Option<bool>>>,
+    features: Rc<RefCell<Option<Features>>>,
 }
 
 impl Controller {
@@ -54,8 +66,14 @@ impl Controller {
             .conn_lifetime(Duration::from_secs(300))
             .limit(config.controller.concurrency + 1);
         let client = awc::Client::builder().connector(connector).disable_redirects().no_default_headers().finish();
-        let (clock_offset_ms, latency, is_judger, knows_icpc_rules) = Default::default();
-        Controller { client, config, clock_offset_ms, latency, is_judger, knows_icpc_rules }
+        Controller {
+            client,
+            config,
+            clock_offset_ms: Rc::default(),
+            latency: Rc::default(),
+            is_judger: Rc::default(),
+            features: Rc::default(),
+        }
     }
 
     /// The controller's clock minus ours, as its answers show it.
@@ -68,9 +86,9 @@ impl Controller {
         self.is_judger.get()
     }
 
-    /// Whether the judge knows the ICPC rules; `None` before its first answer.
-    pub fn knows_icpc_rules(&self) -> Option<bool> {
-        self.knows_icpc_rules.get()
+    /// The features that the judge named last; `None` before its first answer.
+    pub fn features(&self) -> Option<Features> {
+        self.features.borrow().clone()
     }
 
     /// How many POSTs may be in progress now.
@@ -78,7 +96,7 @@ impl Controller {
         self.latency.get().concurrency(self.config.controller.concurrency)
     }
 
-    /// Sends one attempt.
+    /// Sends one attempt as heng's request, without an origin.
     pub async fn post(
         &self,
         submission: SubmissionId,
@@ -86,17 +104,56 @@ impl Controller {
         judge_id: JudgeId,
         request: &str,
     ) -> Answer {
+        let callbacks = self.callbacks(submission, generation, judge_id);
+        self.send(&Request::Heng { text: request.to_owned(), callbacks, origin: Origin::default() }).await
+    }
+
+    /// The signed URLs of one attempt.
+    pub fn callbacks(&self, submission: SubmissionId, generation: Generation, judge_id: JudgeId) -> Callbacks {
         let callbacks = &self.config.callbacks;
         let url = |kind| callbacks.keys.url(&callbacks.base_url, kind, submission, generation, judge_id);
-        self.create(&with_callback_urls(request, &url(CallbackKind::Update), &url(CallbackKind::Finish))).await
+        Callbacks { update: url(CallbackKind::Update), finish: url(CallbackKind::Finish) }
+    }
+
+    /// Sends one attempt.
+    pub async fn send(&self, request: &Request) -> Answer {
+        match request {
+            Request::Heng { text, callbacks, origin } => {
+                let body = with_callback_urls(text, &callbacks.update, &callbacks.finish);
+                self.create(&self.heng_target(origin), &body).await
+            }
+            Request::Job(job) => self.create(job::ROUTE, &serde_json::to_string(job).unwrap_or_default()).await,
+        }
+    }
+
+    fn heng_target(&self, origin: &Origin) -> String {
+        if !self.features.borrow().as_ref().is_some_and(|features| features.has(Feature::Jobs)) {
+            return JUDGES.to_owned();
+        }
+        let query = form_urlencoded::Serializer::new(String::new())
+            .append_pair("tenant", &origin.tenant)
+            .append_pair("lane", &origin.lane)
+            .append_pair("weight", &origin.weight.to_string())
+            .finish();
+        format!("{JUDGES}?{query}")
+    }
+
+    /// Ends a job of a judge with [`Feature::Jobs`]. The error is a message for operators.
+    pub async fn withdraw(&self, judge_id: JudgeId) -> Result<(), String> {
+        let route = format!("{}/{}", job::ROUTE, judge_id.0);
+        let answer = self.request(&self.config.controller.credentials, Method::DELETE, &route, "").await;
+        match answer.map_err(|error| error.to_string())?.0.status {
+            204 => Ok(()),
+            status => Err(format!("{status} for DELETE {route}")),
+        }
     }
 
     /// Sends the check request, which creates no job, and says what is wrong with the controller.
     pub async fn check(&self) -> Option<RequestFault> {
-        let mut answer = self.create("{}").await;
+        let mut answer = self.create(JUDGES, "{}").await;
         if matches!(answer, Answer::Unknown { .. }) {
             // A slow controller gets the longer wait, and one broken connection is no outage.
-            answer = self.create("{}").await;
+            answer = self.create(JUDGES, "{}").await;
         }
         if answer.status() != Some(403) {
             return answer.fault_of_check();
@@ -133,9 +190,9 @@ impl Controller {
         read_judger_status(&body).ok_or_else(|| format!("{} without a status for GET {route}", response.status))
     }
 
-    async fn create(&self, body: &str) -> Answer {
+    async fn create(&self, target: &str, body: &str) -> Answer {
         let began = Instant::now();
-        let answer = match self.request(&self.config.controller.credentials, Method::POST, "/judges", body).await {
+        let answer = match self.request(&self.config.controller.credentials, Method::POST, target, body).await {
             Ok((Response { status: 201, .. }, _)) => Answer::Accepted,
             Ok((response, _)) => Answer::Rejected(response),
             Err(error) => by_error(&error),
@@ -169,7 +226,18 @@ impl Controller {
         let timestamp = judge_relay_base::clock::now().timestamp_millis().saturating_add(self.clock_offset_ms()) / 1000;
         // Digits only: a letter's case is not signed, so a nonce with letters could be replayed.
         let nonce = format!("{:020}{:010}", rand::random::<u64>(), rand::random::<u32>());
-        let headers = sign(key, method.as_str(), &format!("{}{route}", config.signed_prefix), body, &nonce, timestamp);
+        let (path, query) = route.split_once('?').unwrap_or((route, ""));
+        let decoded: Vec<_> = form_urlencoded::parse(query.as_bytes()).collect();
+        let parameters: Vec<(&str, &str)> = decoded.iter().map(|(name, value)| (&**name, &**value)).collect();
+        let unsigned = Unsigned {
+            method: method.as_str(),
+            url: &format!("{}{path}", config.signed_prefix),
+            parameters: &parameters,
+            body: Some(body).filter(|body| !body.is_empty()),
+            nonce: &nonce,
+            timestamp: &timestamp.to_string(),
+        };
+        let headers = unsigned.sign(key);
         let timeout = self.latency.get().timeout(config.timeout);
         let mut request = self.client.request(method, format!("{}{route}", config.base_url)).timeout(timeout);
         for header in headers.pairs().into_iter().filter(|(_, value)| !value.is_empty()) {
@@ -178,10 +246,11 @@ impl Controller {
         let mut response = if body.is_empty() { request.send() } else { request.send_body(body.to_owned()) }.await?;
         self.learn_clock(response.headers());
         let (status, retry_after) = (response.status().as_u16(), retry_after(response.headers()));
-        // Other statuses may come from a proxy while the judger is down.
-        if matches!(status, 201 | 400) {
-            self.is_judger.set(response.headers().contains_key(START_ID_HEADER));
-            self.knows_icpc_rules.set(Some(response.headers().contains_key(ICPC_HEADER)));
+        let is_judger = response.headers().contains_key(START_ID_HEADER);
+        // Other answers may come from a proxy while the judger is down.
+        if is_judger || matches!(status, 201 | 400) {
+            self.is_judger.set(is_judger);
+            self.features.replace(Some(features_of(response.headers())));
         }
         let body = match status {
             201 => Bytes::new(),
@@ -210,6 +279,12 @@ fn storable(text: &[u8]) -> String {
         .take(ANSWER_KEPT_MAX)
         .map(|c| if c == '\0' { '\u{fffd}' } else { c })
         .collect()
+}
+
+fn features_of(headers: &HeaderMap) -> Features {
+    // A judger of 0.2.0 has a header for its only feature.
+    let earlier = if headers.contains_key(ICPC_HEADER) { Feature::Icpc.as_str() } else { "" };
+    Features::from_header(headers.get(FEATURES_HEADER).and_then(|value| value.to_str().ok()).unwrap_or(earlier))
 }
 
 fn retry_after(headers: &HeaderMap) -> Option<Duration> {

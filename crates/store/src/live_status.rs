@@ -3,18 +3,40 @@
 use std::collections::HashMap;
 
 use chrono::{DateTime, Utc};
+use diesel::Queryable;
 use diesel::sql_types::{Array, BigInt, Bool, Integer, Nullable, Text, Timestamptz, Uuid as SqlUuid};
-use diesel::{ExpressionMethods, OptionalExtension, QueryDsl, Queryable};
 use diesel_async::RunQueryDsl;
 use judge_relay_protocol::Verdict;
 use judge_relay_protocol::submission::State;
-use serde::Serialize;
+use serde::{Deserialize, Serialize};
+use utoipa::ToSchema;
 use uuid::Uuid;
 
-use super::schema::submissions;
 use super::statement::statement;
 use super::{Pool, StoreResult};
 use crate::OrUnknown;
+
+/// How far the judging of a submission has come.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Queryable, Serialize, Deserialize, ToSchema)]
+pub struct CaseProgress {
+    /// The cases that have ended or were skipped.
+    pub cases_done: i32,
+    /// All cases.
+    pub cases_total: i32,
+}
+
+impl CaseProgress {
+    /// The numbers in the body of an update, if it has possible ones.
+    pub fn of_update(body: &[u8]) -> Option<CaseProgress> {
+        let progress: CaseProgress = serde_json::from_slice(body).ok()?;
+        (progress.cases_total > 0 && (0..=progress.cases_total).contains(&progress.cases_done)).then_some(progress)
+    }
+
+    /// The number of the case that is being judged, from 1.
+    pub fn current_case(self) -> i32 {
+        self.cases_done.saturating_add(1).min(self.cases_total)
+    }
+}
 
 /// The part of a submission whose change ends a wait. Browsers see all of it.
 #[derive(Clone, Debug, PartialEq, Eq, Queryable, Serialize)]
@@ -27,6 +49,9 @@ pub struct LiveStatus {
     pub verdict: Option<OrUnknown<Verdict>>,
     /// Has an operator excluded it?
     pub excluded: bool,
+    /// It is no part of the version, so it ends no long poll.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub progress: Option<CaseProgress>,
 }
 
 impl LiveStatus {
@@ -44,9 +69,7 @@ impl LiveStatus {
 
 /// The tenant and the status of a submission.
 pub async fn read(pool: &Pool, id: Uuid) -> StoreResult<Option<(String, LiveStatus)>> {
-    use submissions::{excluded_at, generation, state, tenant, verdict};
-    let columns = (tenant, (submissions::id, state, generation, verdict, excluded_at.is_not_null()));
-    Ok(submissions::table.find(id).select(columns).get_result(&mut pool.get().await?).await.optional()?)
+    Ok(load(pool, &[id], &[]).await?.pop().and_then(|(tenant, status, _)| Some((tenant, status?))))
 }
 
 /// The result of one [`poll`].
@@ -60,19 +83,24 @@ pub struct Polled {
 
 /// Reads what all open waits of a replica wait for, in one statement.
 pub async fn poll(pool: &Pool, ids: &[Uuid], tenants: &[&str]) -> StoreResult<Polled> {
-    type Types = (Nullable<(SqlUuid, Text, Integer, Nullable<Text>, Bool)>, Nullable<(Text, BigInt, Timestamptz)>);
-    type Row = (Option<LiveStatus>, Option<(String, i64, DateTime<Utc>)>);
-    let rows: Vec<Row> = statement::<Types>(include_str!("live_status.sql"))
-        .bind::<Array<SqlUuid>, _>(ids)
-        .bind::<Array<Text>, _>(tenants)
-        .load(&mut pool.get().await?)
-        .await?;
     let mut polled = Polled::default();
-    for (status, event) in rows {
+    for (tenant, status, event) in load(pool, ids, tenants).await? {
         polled.statuses.extend(status.map(|status| (status.id, status)));
-        polled.newest_events.extend(event.map(|(tenant, position, time)| (tenant, (position, time))));
+        polled.newest_events.extend(event.map(|event| (tenant, event)));
     }
     Ok(polled)
+}
+
+/// A tenant with either a status, or the position and time of its newest event.
+type Row = (String, Option<LiveStatus>, Option<(i64, DateTime<Utc>)>);
+
+async fn load(pool: &Pool, ids: &[Uuid], tenants: &[&str]) -> StoreResult<Vec<Row>> {
+    type StatusTypes = (SqlUuid, Text, Integer, Nullable<Text>, Bool, Nullable<(Integer, Integer)>);
+    let read =
+        statement::<(Text, Nullable<StatusTypes>, Nullable<(BigInt, Timestamptz)>)>(include_str!("live_status.sql"))
+            .bind::<Array<SqlUuid>, _>(ids)
+            .bind::<Array<Text>, _>(tenants);
+    Ok(read.load(&mut pool.get().await?).await?)
 }
 
 /// A tenant's submissions with one of these external ids.

@@ -1,8 +1,15 @@
 -- The status of the submissions $1, then the newest logged event of each tenant in $2.
-select id, state, generation, verdict, excluded_at is not null, null::text, null::bigint, null::timestamptz
-from submissions where id = any($1)
+select
+    tenant, id, state, generation, verdict, excluded_at is not null, live.cases_done, live.cases_total,
+    null::bigint, null::timestamptz
+from submissions s
+left join lateral (
+    select cases_done, cases_total from judge_attempts a
+    where s.state = 'judging' and a.submission_id = s.id and a.purpose = 'live' and a.finished_at is null
+    limit 1) live on true
+where id = any($1)
 union all
-select null, null, null, null, null, newest.*
+select newest.tenant, null, null, null, null, null, null, null, newest.position, newest.logged_at
 from unnest($2::text[]) as wanted (tenant) cross join lateral (
     -- A range, so that the planner cannot follow the primary key through the events of all tenants.
     select e.tenant, e.position, e.logged_at from event_log e

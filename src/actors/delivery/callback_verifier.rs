@@ -21,6 +21,7 @@ use judge_relay_protocol::controller::limit::News;
 use judge_relay_protocol::heng::result::{UpdateState, parse_finish, parse_update};
 use judge_relay_protocol::{CallbackKind, JudgeId};
 use judge_relay_store::attempts;
+use judge_relay_store::live_status::CaseProgress;
 use judge_relay_store::recovery::lost_results::Confirmed;
 use judge_relay_store::results::{Incoming, Via};
 use judge_relay_stream::{BufferedFinish, StreamError};
@@ -162,6 +163,7 @@ impl VerifierState {
         let progress = attempts::AttemptProgress {
             judge_id: callback.judge_id(),
             is_running: matches!(state, UpdateState::Preparing | UpdateState::Judging),
+            cases: CaseProgress::of_update(body).filter(|_| state == UpdateState::Judging),
             // PostgreSQL's text cannot hold U+0000, and one bad update must not fail the batch.
             state: state.as_str().replace('\0', "\u{fffd}"),
         };

@@ -1,10 +1,10 @@
-//! ControllerMonitor: probes the controller with the check request, and reads its status. It sends no job.
+//! ControllerMonitor: probes the controller with the check request, reads its status, and ends obsolete jobs.
 //!
 //! Boundary: the controller's condition → the shared model.
 //! Takes: the start of the process, idle periods, POSTs that timed out, outages whose probe is due, and one poll a
 //! second: of all replicas together with heng-controller, and of each with `judge-relay judger`.
 //! Leaves: `unreachable` or `rejecting` set or cleared, the controller's report, and one log line for each change.
-//! If it dies here: neither request changes anything at the controller; it checks again when it restarts.
+//! If it dies here: each of its requests can be repeated; it checks again when it restarts.
 //! Poison: none; an answer that cannot be read is reported as such.
 
 use std::cell::{Cell, RefCell};
@@ -14,13 +14,18 @@ use std::time::Duration;
 use futures_util::FutureExt;
 use futures_util::future::LocalBoxFuture;
 use judge_relay_controller::Controller;
+use judge_relay_protocol::JudgeId;
 use judge_relay_protocol::controller::answer::RequestFault;
 use judge_relay_protocol::controller::report::SystemStatus;
 use judge_relay_protocol::controller::{CHECKS, JUDGER_CHECKS, Model, Time};
+use judge_relay_protocol::job::{Feature, Features};
+use judge_relay_protocol::judger_status::{HeldJob, JobState};
 use judge_relay_protocol::retry::Backoff;
+use judge_relay_store::controller::listed_jobs;
 use judge_relay_store::{StoreResult, controller as stored};
 use judge_relay_supervision::Progress;
 use tokio::time::{Instant, timeout};
+use uuid::Uuid;
 
 use crate::actors::periodic::{Periodic, Schedule};
 use crate::actors::{ControllerFault, DispatcherStatus, Engine, PostTimedOut, Receives};
@@ -55,6 +60,8 @@ pub struct ControllerMonitor {
     /// When a check last ended, or a new callback was noticed.
     confirmed_at: Instant,
     idle_check: Duration,
+    /// The judge's features, as this replica last stored them.
+    features: Option<Features>,
     logged: Option<RequestFault>,
     logged_poll: Option<String>,
 }
@@ -117,6 +124,7 @@ impl ControllerMonitor {
             waiting_since: None,
             confirmed_at: Instant::now(),
             idle_check: Duration::MAX,
+            features: None,
             logged: None,
             logged_poll: None,
         }
@@ -159,9 +167,20 @@ impl ControllerMonitor {
     /// Stores the result of the check, and reads what the other replicas have found. Returns the database's time.
     async fn sync(&mut self) -> StoreResult<Time> {
         let (engine, backoff) = (&self.engine, self.backoff());
+        let features = self.controller.features();
+        // A replica that does not reach the judge may remember an earlier one.
+        let is_confirmed = matches!(self.checked, Some((None, _)));
+        if let Some(named) = features.as_ref().filter(|_| is_confirmed || features != self.features) {
+            stored::store_features(&engine.pool, named).await?;
+            if self.features.is_some() && features != self.features {
+                // The judge was replaced, and the check records what it is now.
+                self.needs_check.set(true);
+            }
+            self.features.clone_from(&features);
+        }
         if let Some((fault, was_well)) = self.checked.clone() {
             let is_judger = self.own_fault.borrow().is_none().then(|| self.controller.is_judger());
-            let knows_icpc_rules = is_judger.and(self.controller.knows_icpc_rules());
+            let knows_icpc_rules = is_judger.and(features).map(|features| features.has(Feature::Icpc));
             stored::change(&engine.pool, |model, now| {
                 model.is_judger = is_judger.unwrap_or(model.is_judger);
                 model.knows_icpc_rules = knows_icpc_rules.or(model.knows_icpc_rules);
@@ -223,10 +242,13 @@ impl ControllerMonitor {
         match polled {
             Ok(status) => {
                 let start_id = status.start_id.clone();
+                let jobs = status.jobs.clone();
                 if stored::store_judger_status(&self.engine.pool, status, at).await? {
                     log::info!("{NAME}: the judger has the new start id {start_id}; earlier jobs are sent again");
                     self.engine.addresses.reconciler.wake();
                 }
+                self.confirm_waiting(&jobs).await?;
+                self.withdraw_obsolete(&jobs).await?;
             }
             Err(why) => {
                 self.needs_check.set(true);
@@ -239,6 +261,39 @@ impl ControllerMonitor {
         Ok(())
     }
 
+    async fn confirm_waiting(&self, jobs: &[HeldJob]) -> StoreResult<()> {
+        let waiting = ids(jobs, |state| matches!(state, JobState::Queued | JobState::Blocked));
+        if waiting.is_empty() {
+            return Ok(());
+        }
+        listed_jobs::confirm_waiting(&self.engine.pool, &waiting).await
+    }
+
+    /// Ends the jobs whose result can no longer count. Those that remain are in the next status again.
+    async fn withdraw_obsolete(&self, jobs: &[HeldJob]) -> StoreResult<()> {
+        let unfinished = ids(jobs, |state| state != JobState::Undelivered);
+        if unfinished.is_empty() {
+            return Ok(());
+        }
+        let obsolete = listed_jobs::obsolete(&self.engine.pool, &unfinished).await?;
+        let mut ended = Vec::new();
+        let withdraw_all = async {
+            for judge_id in obsolete {
+                self.controller.withdraw(JudgeId(judge_id)).await?;
+                ended.push(judge_id);
+            }
+            Ok(())
+        };
+        if let Err(why) = in_time(withdraw_all).await {
+            log::warn!("{NAME}: the judger still has cancelled or superseded jobs: {why}");
+        }
+        if !ended.is_empty() {
+            listed_jobs::forget(&self.engine.pool, &ended).await?;
+            self.engine.addresses.dispatcher.wake();
+        }
+        Ok(())
+    }
+
     fn log_poll(&mut self, error: Option<&String>) {
         // An outage of the controller has its own line.
         let error = error.filter(|_| self.logged.is_none());
@@ -247,6 +302,10 @@ impl ControllerMonitor {
         }
         self.logged_poll = error.cloned();
     }
+}
+
+fn ids(jobs: &[HeldJob], is_wanted: fn(JobState) -> bool) -> Vec<Uuid> {
+    jobs.iter().filter(|job| is_wanted(job.state)).map(|job| job.id).collect()
 }
 
 async fn in_time<T>(poll: impl Future<Output = Result<T, String>>) -> Result<T, String> {

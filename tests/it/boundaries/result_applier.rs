@@ -37,6 +37,8 @@ async fn at_controller(relay: &Relay) -> ToSend {
         generation: Generation(1),
         body: String::new(),
         definition: None,
+        details: None,
+        tenant: String::new(),
         is_rescue: false,
     }
 }

@@ -262,6 +262,8 @@ pub fn unknown_attempt(submission: SubmissionId, generation: i32) -> ToSend {
         generation: Generation(generation),
         body: String::new(),
         definition: None,
+        details: None,
+        tenant: String::new(),
         is_rescue: false,
     }
 }

@@ -154,7 +154,7 @@ async fn every_step_to_a_verdict_shows_where_the_submission_is() {
     assert_eq!(tracked.place(&format!("attempt {judge_id}"), "The controller answers").await, "being_sent");
     tracked.record(judge_id, SendOutcome::Unknown("connection reset".to_owned()), None).await;
     assert_eq!(tracked.place("connection reset", "sent again").await, "answer_ambiguous");
-    let progress = AttemptProgress { judge_id, state: "judging".to_owned(), is_running: true };
+    let progress = AttemptProgress { judge_id, state: "judging".to_owned(), is_running: true, cases: None };
     attempts::progress(&tracked.scene.pool, &[progress]).await.expect("stored");
     assert_eq!(tracked.place("last heard: judging", "calls back").await, "at_controller");
     assert!(tracked.read().await["where"]["next_at"].is_string());

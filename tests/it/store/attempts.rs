@@ -19,7 +19,7 @@ impl TestDatabase {
 }
 
 fn progress_of(attempt: &judge_relay_store::attempts::ToSend, state: &str) -> AttemptProgress {
-    AttemptProgress { judge_id: attempt.judge_id, state: state.to_owned(), is_running: state == "judging" }
+    AttemptProgress { judge_id: attempt.judge_id, state: state.to_owned(), is_running: state == "judging", cases: None }
 }
 
 #[tokio::test]

@@ -14,6 +14,7 @@ wording! {
     NoAnswer "没有应答"
     AtController "The controller, since {2}{3}" "控制器，自 {2} 起{3}"
     LastHeard "，最新进度：{}"
+    AtCase "第 {} 个测试点，共 {} 个"
     Leased "The service, which is moving it to the front of its lane" "本服务，正在将它移到所在通道的前部"
     InOutbox "The queue, since {}{}{}" "队列，自 {} 起{}{}"
     Because "（{}）"

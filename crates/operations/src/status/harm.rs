@@ -32,6 +32,7 @@ impl Harm {
             | T::ControllerRejects
             | T::ControllerIsSilent
             | T::JudgeFails
+            | T::JudgerIsFrozen
             | T::NoJudger
             | T::NoSandbox
             | T::NothingStarts => Harm::Everyone,
@@ -46,6 +47,7 @@ impl Harm {
             | T::SandboxesAreLost
             | T::SandboxFails
             | T::LanguageFails
+            | T::LanguageIsBusy
             | T::SystemErrors
             | T::UpdatesAreMissing
             | T::ComparisonWaits

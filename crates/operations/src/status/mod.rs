@@ -164,12 +164,12 @@ impl Facts {
                 found.push(Problem::urgent("replica_blocked", T::ReplicaIsBlocked, values, T::ReplicaAdvice));
             }
             if let Some(why) = &controller.observer_error {
-                found.push(Problem::note(
-                    "observer_failing",
-                    T::ObserverFails,
-                    [Argument::message(why)],
-                    T::ObserverAdvice,
-                ));
+                let values = [Argument::message(why)];
+                found.push(if controller.is_judger {
+                    Problem::urgent("judger_frozen", T::JudgerIsFrozen, values, T::FrozenJudgerAdvice)
+                } else {
+                    Problem::note("observer_failing", T::ObserverFails, values, T::ObserverAdvice)
+                });
             }
         }
         if let Some(why) = &self.would_not_arrive {
@@ -201,6 +201,7 @@ impl Facts {
             found.push(Problem::urgent("different_judgers", T::JudgersDiffer, [], T::JudgersDifferAdvice));
         }
         found.extend(sandboxes::problems(controller.sandboxes.as_deref().unwrap_or_default()));
+        found.extend(sandboxes::waiting_languages(controller));
         for checker in &controller.failed_checkers {
             let values = [Argument::verbatim(&checker.problem_id), Argument::span(self.now - checker.at)];
             found.push(Problem::urgent("checker_failing", T::CheckerFails, values, T::CheckerAdvice).on("submissions"));

@@ -1,6 +1,7 @@
 //! Problems of the sandboxes of `judge-relay judger`.
 
 use judge_relay_protocol::judger_status::SandboxStatus;
+use judge_relay_store::controller::status::ControllerStatus;
 
 use super::{Problem, StatusText as T};
 use crate::phrase::Argument;
@@ -29,6 +30,17 @@ fn warnings(sandbox: &SandboxStatus) -> impl Iterator<Item = Problem> {
     sandbox.warnings.iter().map(|warning| {
         let values = [Argument::verbatim(&sandbox.name), Argument::message(warning)];
         Problem::note("sandbox_warning", T::SandboxWarns, values, T::SandboxWarningAdvice)
+    })
+}
+
+/// Languages whose jobs wait while other jobs can start. That is urgent if no working sandbox has the language.
+pub(super) fn waiting_languages(controller: &ControllerStatus) -> impl Iterator<Item = Problem> {
+    controller.waiting_languages.iter().map(|(language, jobs)| {
+        let mut sandboxes = controller.sandboxes.iter().flatten();
+        let is_served = sandboxes.any(|sandbox| sandbox.fault.is_none() && sandbox.languages.contains(language));
+        let text = if is_served { T::LanguageIsBusy } else { T::LanguageHasNoSandbox };
+        let values = [Argument::verbatim(language), Argument::count(*jobs)];
+        Problem::new(!is_served, "language_waiting", text, values, T::WaitingLanguageAdvice)
     })
 }
 

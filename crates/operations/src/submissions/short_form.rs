@@ -3,6 +3,7 @@
 //! `enqueue_source()` has the same rules in SQL: a change here needs a migration.
 
 use judge_relay_protocol::heng::json::canonical;
+use judge_relay_protocol::job::SOURCE_BYTES_MAX;
 use judge_relay_protocol::problem::stored::{
     LANGUAGE_CHARACTERS_MAX, LanguageOptions, OPTIONS_BYTES_MAX, StoredRequest,
 };
@@ -24,7 +25,7 @@ pub struct SourceSubmissionBody {
     /// The program's language, by a name that the judger knows.
     #[schema(min_length = 1, max_length = 64, example = "cpp")]
     pub language: String,
-    /// The program. It shares the 99 KiB of a request with the list of cases; a refusal states the room.
+    /// The program. It may have 256 KiB. With heng-controller it shares 99 KiB with the list of cases.
     pub source: String,
     /// Options of the language, such as Java's `className`: texts, booleans and whole numbers, at most 512 bytes as JSON.
     #[schema(value_type = Option<Object>)]
@@ -47,6 +48,9 @@ pub struct SourceBatchItemBody {
 pub(super) fn read(fields: &mut Fields<'_>) -> Option<StoredRequest> {
     let language = fields.required_raw("language").and_then(|_| fields.parsed("language", language));
     let source = fields.required_raw("source").and_then(|_| fields.text("source"));
+    if source.as_ref().is_some_and(|source| source.len() > SOURCE_BYTES_MAX) {
+        fields.report("source", "must have at most 262144 bytes (256 KiB)");
+    }
     let options = fields.raw("options").map_or_else(|| Ok(LanguageOptions::new()), options);
     let options = options.map_err(|rule| fields.report("options", rule)).ok();
     Some(StoredRequest { version: Uuid::nil(), language: language?, options: options?, source: source? })

@@ -156,6 +156,23 @@ pub struct Unstarted {
     pub answered_at: Option<Time>,
 }
 
+/// Removes the jobs that had left the controller's queue at the time of the report.
+fn keep_queued(unstarted: &mut Vec<Unstarted>, report: &SystemStatus) {
+    let is_covered = |job: &Unstarted| job.answered_at.is_some_and(|at| at < report.at);
+    if let Some(waiting) = &report.waiting {
+        let is_missed = |job: &Unstarted| is_covered(job) || elapsed(job.sent_at, report.at) > STALL_MIN;
+        unstarted.retain(|job| !is_missed(job) || waiting.queued.contains(&job.judge_id));
+        return;
+    }
+    // Of the jobs that it had then, the controller's queue holds at most the newest `queued`.
+    let mut gone = unstarted.iter().filter(|job| is_covered(job)).count().saturating_sub(report.queued);
+    unstarted.retain(|job| {
+        let is_gone = gone > 0 && is_covered(job);
+        gone -= usize::from(is_gone);
+        !is_gone
+    });
+}
+
 /// How many more jobs one replica may send. It begins with PostgreSQL's count, and follows own sends and starts until the next count.
 #[derive(Clone, Debug, Default)]
 pub struct Room {
@@ -184,17 +201,13 @@ impl Room {
         now: Time,
     ) -> Room {
         let report = report.filter(|report| report.is_fresh(now) && !model.callbacks.is_active());
+        let waiting = report.and_then(|report| report.waiting.as_ref());
+        let is_blocked = |job: &mut Unstarted| waiting.is_some_and(|waiting| waiting.blocked.contains(&job.judge_id));
+        let blocked = unstarted.extract_if(.., is_blocked).count();
         if let Some(report) = report {
-            // Of the jobs that it had then, the controller's queue holds at most the newest `queued`.
-            let is_covered = |job: &Unstarted| job.answered_at.is_some_and(|at| at < report.at);
-            let mut gone = unstarted.iter().filter(|job| is_covered(job)).count().saturating_sub(report.queued);
-            unstarted.retain(|job| {
-                let is_gone = gone > 0 && is_covered(job);
-                gone -= usize::from(is_gone);
-                !is_gone
-            });
+            keep_queued(&mut unstarted, report);
         }
-        let running = in_flight.saturating_sub(unstarted.len());
+        let running = in_flight.saturating_sub(unstarted.len() + blocked);
         // A reserve of more than one job already stands for jobs that are being prepared.
         let estimate = || (model.places.to_fill(running, now) + 1).saturating_sub(limit);
         let places = report.and_then(SystemStatus::slots).unwrap_or_else(estimate);
@@ -202,7 +215,7 @@ impl Room {
         let limit = limit.min(unstarted.len()) + limit.saturating_sub(unstarted.len()).div_ceil(replicas.max(1));
         // A longer queue holds jobs of other clients, and says nothing about ours.
         let are_queued = report.is_some_and(|report| (1..=unstarted.len()).contains(&report.queued));
-        let has_probe = !are_queued && model.is_stalled(&unstarted, now);
+        let has_probe = waiting.is_none() && !are_queued && model.is_stalled(&unstarted, now);
         Room {
             limit,
             idle,
@@ -220,6 +233,11 @@ impl Room {
             .saturating_add(self.idle)
             .saturating_sub(self.unstarted.len() + kept)
             .max(usize::from(self.has_probe))
+    }
+
+    /// Whether this job is believed to wait for the next free slot.
+    pub fn is_queued(&self, judge_id: Uuid) -> bool {
+        self.unstarted.contains(&judge_id)
     }
 
     /// This replica sends a job.

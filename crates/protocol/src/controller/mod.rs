@@ -14,6 +14,7 @@ mod simulation;
 pub mod starts;
 #[cfg(test)]
 mod tests;
+pub mod waiting_jobs;
 
 use std::time::Duration;
 
@@ -155,7 +156,7 @@ pub struct Model {
     pub harmless_status: Option<u16>,
     /// The last check request that passed was answered by `judge-relay judger`, not by heng-controller.
     pub is_judger: bool,
-    /// Whether that judge knows the ICPC rules; none before the first such request.
+    /// Whether that judge knows the ICPC rules. Replicas of 0.2.0 read this instead of the judge's features.
     pub knows_icpc_rules: Option<bool>,
     /// When a callback last arrived. Stored in a column of its own, like the next field.
     #[serde(skip)]

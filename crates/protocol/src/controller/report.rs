@@ -1,5 +1,6 @@
 //! What the controller reports of itself: heng-controller to a key of role `observer`, and `judge-relay judger` to any replica.
 
+use std::collections::BTreeMap;
 use std::time::Duration;
 
 use serde::{Deserialize, Serialize};
@@ -8,7 +9,9 @@ use utoipa::ToSchema;
 
 use super::lost_judgers::{LostJudgers, REMEMBERED};
 use super::starts::Starts;
+use super::waiting_jobs::WaitingJobs;
 use super::{Time, elapsed, is_recent};
+use crate::job::Feature;
 use crate::judger_status::{JudgerStatus, KIND, KnownLanguage, SandboxStatus};
 
 /// An older report decides nothing and is not shown.
@@ -54,6 +57,10 @@ pub struct SystemStatus {
     pub sandboxes: Option<Vec<SandboxStatus>>,
     /// Empty for heng-controller.
     pub starts: Starts,
+    /// None unless the judge lists its jobs.
+    pub waiting: Option<WaitingJobs>,
+    /// The number of jobs that wait for a sandbox with their language, by language.
+    pub waiting_languages: BTreeMap<String, usize>,
 }
 
 impl SystemStatus {
@@ -84,6 +91,7 @@ impl SystemStatus {
         starts.hear(&status.start_id, Duration::from_millis(status.uptime_ms), now);
         // While several judgers answer, one that is empty says nothing about the jobs of the others.
         let is_empty = [status.queued, status.running, status.undelivered] == [0; 3] && !starts.are_concurrent(now);
+        let lists_jobs = status.features.has(Feature::Jobs) && !starts.are_concurrent(now);
         let judger = |sandbox: &SandboxStatus| Judger {
             name: sandbox.name.clone(),
             capacity: if sandbox.fault.is_none() { sandbox.slots } else { 0 },
@@ -102,6 +110,8 @@ impl SystemStatus {
             languages: status.languages,
             sandboxes: Some(status.sandboxes),
             starts,
+            waiting: lists_jobs.then(|| WaitingJobs::after(self.waiting.as_ref(), &status.jobs)),
+            waiting_languages: status.waiting_languages,
         }
     }
 

@@ -325,3 +325,20 @@ fn each_free_slot_of_the_judger_gets_one_job_beyond_the_limit() {
         assert_eq!(room.free(0), 0, "the slot is taken now");
     }
 }
+
+#[test]
+fn blocked_jobs_take_no_room() {
+    let jobs = unstarted(&[0.0, 0.1]);
+    let listing = |before: &SystemStatus, states: [&str; 2]| {
+        let listed = [0, 1].map(|index| json!({"id": jobs[index].judge_id, "state": states[index]}));
+        let status = json!({"features": ["jobs"], "queued": 2, "jobs": listed, "sandboxes": [{"slots": 1}]});
+        before.with_judger(serde_json::from_value(status).unwrap(), at(9.0), at(9.0))
+    };
+    let free =
+        |report: &SystemStatus| Room::new(&Model::default(), 1, jobs.clone(), 2, Some(report), 1, at(9.0)).free(0);
+    let queued = listing(&SystemStatus::default(), ["queued", "queued"]);
+    assert_eq!(free(&queued), 0);
+    let blocked = listing(&queued, ["blocked", "blocked"]);
+    assert_eq!(free(&blocked), 2, "the slot and the reserve");
+    assert_eq!(free(&listing(&blocked, ["queued", "running"])), 1, "the reserve");
+}

@@ -26,7 +26,8 @@ pub fn build(
         // A rejudge may move a submission to a version with more cases.
         let (bytes, room) = (submission.source_bytes(), source_room(definition));
         return Err(format!(
-            "the source has {bytes} bytes, but this version of the problem leaves room for {room}; upload it with fewer cases"
+            "the source has {bytes} bytes, but this version of the problem leaves room for {room}; use the current \
+             judge-relay judger, or upload the problem with fewer cases"
         ));
     }
     JudgeRequest::read(&text)

@@ -49,10 +49,14 @@ pub struct ToSend {
     pub judge_id: JudgeId,
     pub submission: SubmissionId,
     pub generation: Generation,
+    /// The tenant as it is stored, which is a hidden one for a shadow.
+    pub tenant: String,
     /// The canonical request text, without callback URLs; or the short form, if there is a definition.
     pub body: String,
     /// The definition of the problem's version as JSON, for the short form.
     pub definition: Option<String>,
+    /// The details of that version as JSON, if it has any.
+    pub details: Option<String>,
     /// Whether it repeats an attempt whose sender died. That does not count against the attempt budget.
     pub is_rescue: bool,
 }
@@ -74,14 +78,21 @@ pub struct AttemptRules {
 /// not, and the rows must not be read before they are locked.
 pub(super) const LOCK: &str = "select s.id from submissions s where s.id = any($1) order by s.id for update";
 
-/// A stored request, and the definition of its problem.
-type Texts = (String, Option<String>);
+/// What a job is built from.
+#[derive(Default, Queryable)]
+struct Texts {
+    tenant: String,
+    body: Option<String>,
+    definition: Option<String>,
+    details: Option<String>,
+}
+
+type TextsTypes = (Text, Nullable<Text>, Nullable<Text>, Nullable<Text>);
 
 type ReadTypes = (
     SqlUuid,
     StandingTypes,
-    Nullable<Text>,
-    Nullable<Text>,
+    TextsTypes,
     Nullable<(Integer, Integer, Integer)>,
     Nullable<(SqlUuid, Text, Nullable<Text>)>,
 );
@@ -90,8 +101,7 @@ type ReadTypes = (
 struct ReadRow {
     id: Uuid,
     standing: StandingRow,
-    body: Option<String>,
-    definition: Option<String>,
+    texts: Texts,
     facts: Option<(i32, i32, i32)>,
     live: Option<(Uuid, OrUnknown<AttemptState>, Option<String>)>,
 }
@@ -99,14 +109,13 @@ struct ReadRow {
 /// A locked submission with its request and live attempt.
 struct Locked {
     standing: Standing,
-    body: Option<String>,
-    definition: Option<String>,
+    texts: Texts,
     /// Cases, CPU limit and compiler's CPU limit in milliseconds, if they were read at intake.
     facts: Option<(u32, u32, u32)>,
     live: Option<(JudgeId, AttemptState, Option<String>)>,
 }
 
-fn locked(ReadRow { id, standing, body, definition, facts, live }: ReadRow) -> StoreResult<(Uuid, Locked)> {
+fn locked(ReadRow { id, standing, texts, facts, live }: ReadRow) -> StoreResult<(Uuid, Locked)> {
     let facts = facts.map(|(cases, cpu, compile)| (cases.unsigned_abs(), cpu.unsigned_abs(), compile.unsigned_abs()));
     let live = match live {
         Some((judge_id, state, entry)) => {
@@ -114,7 +123,7 @@ fn locked(ReadRow { id, standing, body, definition, facts, live }: ReadRow) -> S
         }
         None => None,
     };
-    Ok((id, Locked { standing: standing.of_submission(id)?, body, definition, facts, live }))
+    Ok((id, Locked { standing: standing.of_submission(id)?, texts, facts, live }))
 }
 
 /// A decided attempt, before its row is written.
@@ -180,7 +189,7 @@ async fn begin_fast(
 ) -> StoreResult<Option<Vec<ToSend>>> {
     let judge_ids: Vec<Uuid> = requests.iter().map(|_| Uuid::now_v7()).collect();
     let DeadlinePolicy { factor, queue_allowance, floor, ceiling } = rules.deadlines;
-    let bodies: Vec<(Uuid, Texts)> = statement::<(SqlUuid, (Text, Nullable<Text>))>(include_str!("begin_fast.sql"))
+    let bodies: Vec<(Uuid, Texts)> = statement::<(SqlUuid, TextsTypes)>(include_str!("begin_fast.sql"))
         .bind::<Array<SqlUuid>, _>(&judge_ids)
         .bind::<Array<SqlUuid>, _>(requests.iter().map(|request| request.submission.0).collect::<Vec<_>>())
         .bind::<Array<Integer>, _>(requests.iter().map(|request| request.generation.0).collect::<Vec<_>>())
@@ -195,9 +204,17 @@ async fn begin_fast(
         .await?;
     let mut bodies: HashMap<Uuid, Texts> = bodies.into_iter().collect();
     let to_send = |(request, judge_id): (&JudgingRequest, Uuid)| {
-        let (body, definition) = bodies.remove(&judge_id)?;
-        let (submission, generation) = (request.submission, request.generation);
-        Some(ToSend { judge_id: JudgeId(judge_id), submission, generation, body, definition, is_rescue: false })
+        let Texts { tenant, body, definition, details } = bodies.remove(&judge_id)?;
+        Some(ToSend {
+            judge_id: JudgeId(judge_id),
+            submission: request.submission,
+            generation: request.generation,
+            tenant,
+            body: body?,
+            definition,
+            details,
+            is_rescue: false,
+        })
     };
     Ok(requests.iter().zip(judge_ids).map(to_send).collect())
 }
@@ -285,7 +302,8 @@ fn plan(
 ) -> Result<Planned, String> {
     let missing = || "the request's text is missing".to_owned();
     let row = submission.ok_or_else(missing)?;
-    let mut body = row.body.take().ok_or_else(missing)?;
+    let Texts { tenant, body, definition, details } = std::mem::take(&mut row.texts);
+    let mut body = body.ok_or_else(missing)?;
     let (cases, cpu_time_ms, compile_time_ms) = match row.facts.take() {
         Some(facts) => facts,
         // A request that was written through SQL has not been parsed yet.
@@ -299,8 +317,10 @@ fn plan(
         judge_id: JudgeId(Uuid::now_v7()),
         submission: request.submission,
         generation: request.generation,
+        tenant,
         body,
-        definition: row.definition.take(),
+        definition,
+        details,
         is_rescue,
     };
     Ok(Planned {

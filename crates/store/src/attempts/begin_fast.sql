@@ -1,5 +1,5 @@
 -- The fast path: starts an attempt for every submission of a batch, or for none. Returns each judge id with its
--- request, and for the short form with the problem's definition.
+-- request, and for the short form with the problem's definition and details.
 --
 -- It starts none if any submission is not pending, has a live attempt, has an unparsed request or is locked. The caller
 -- then takes the slow path. The decision equals `protocol::submission::begin` and the deadlines equal
@@ -23,7 +23,7 @@ with requested as materialized (
 ),
 
 pending as materialized (
-    select s.id, s.generation
+    select s.id, s.generation, s.tenant
     from submissions s
     where s.id = any($2)
         and s.state = 'pending'
@@ -45,7 +45,7 @@ pending as materialized (
 
 ready as materialized (
     select
-        requested.*, r.body, r.problem_version,
+        requested.*, pending.tenant, r.body, r.problem_version,
         greatest(r.case_count, 1)::float8 * r.cpu_time_ms * $7 + r.compile_time_ms as running_ms
     from requested
     join pending on pending.id = requested.submission_id and pending.generation = requested.generation
@@ -87,9 +87,6 @@ judging as (
     where s.id = any(array(select submission_id from begun))
 )
 
-select
-    judge_id, body,
-    case when problem_version is not null then (
-        select v.definition::text from problem_versions v where v.id = begun.problem_version
-    ) end
+select judge_id, begun.tenant, body, v.definition::text, v.details::text
 from begun
+left join lateral (select definition, details from problem_versions where id = begun.problem_version offset 0) v on true

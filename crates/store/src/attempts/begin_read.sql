@@ -25,12 +25,11 @@ with live as materialized (
 )
 
 select
-    s.id, s.state, s.generation, s.last_generation, s.attempts_used, s.rescues_used, r.body,
-    case when r.problem_version is not null then (
-        select v.definition::text from problem_versions v where v.id = r.problem_version
-    ) end,
+    s.id, s.state, s.generation, s.last_generation, s.attempts_used, s.rescues_used,
+    s.tenant, r.body, v.definition::text, v.details::text,
     r.case_count, r.cpu_time_ms, r.compile_time_ms, live.judge_id, live.state, live.stream_id
 from submissions s
 left join judge_requests r on r.submission_id = s.id and r.generation = s.generation
+left join lateral (select definition, details from problem_versions where id = r.problem_version offset 0) v on true
 left join live on live.submission_id = s.id
 where s.id = any($1)

@@ -17,6 +17,7 @@ use uuid::Uuid;
 
 use super::begin::{AttemptRules, LOCK};
 use crate::dead_letters::LANGUAGE_NOT_OFFERED;
+use crate::live_status::CaseProgress;
 use crate::outbox::milliseconds;
 use crate::statement::{command, statement};
 use crate::transitions::{self, BudgetChange, Park, Requeue};
@@ -132,6 +133,8 @@ pub struct AttemptProgress {
     pub state: String,
     /// Does a judger work on it? Then the shorter running deadline starts.
     pub is_running: bool,
+    /// How far the job has come, if the judge counts its cases.
+    pub cases: Option<CaseProgress>,
 }
 
 /// The outcome of storing progress updates.
@@ -161,6 +164,8 @@ pub async fn progress(pool: &Pool, progress: &[AttemptProgress]) -> StoreResult<
     .bind::<Array<SqlUuid>, _>(progress.iter().map(|row| row.judge_id.0).collect::<Vec<_>>())
     .bind::<Array<Text>, _>(progress.iter().map(|row| &*row.state).collect::<Vec<_>>())
     .bind::<Array<Bool>, _>(progress.iter().map(|row| row.is_running).collect::<Vec<_>>())
+    .bind::<Array<Nullable<Integer>>, _>(progress.iter().map(|row| Some(row.cases?.cases_done)).collect::<Vec<_>>())
+    .bind::<Array<Nullable<Integer>>, _>(progress.iter().map(|row| Some(row.cases?.cases_total)).collect::<Vec<_>>())
     .load(&mut pool.get().await?)
     .await?;
     let mut progressed = Progressed::default();

@@ -7,6 +7,8 @@
 -- $1: judge ids
 -- $2: reported states
 -- $3: whether each job is running, which starts its shorter deadline
+-- $4: numbers of cases that have ended, or nulls
+-- $5: numbers of all cases, or nulls
 
 with in_flight as materialized (
     select judge_id, started_at, answered_at, progress_at
@@ -23,6 +25,8 @@ stored as (
     set
         progress = ($2::text[])[array_position($1::uuid[], a.judge_id)],
         progress_at = clock_timestamp(),
+        cases_done = ($4::int[])[array_position($1::uuid[], a.judge_id)],
+        cases_total = ($5::int[])[array_position($1::uuid[], a.judge_id)],
         state = case when a.finished_at is null then 'accepted' else a.state end,
         answered_at = coalesce(a.answered_at, case when a.finished_at is null then clock_timestamp() end),
         deadline_at = case

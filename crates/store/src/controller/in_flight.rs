@@ -7,6 +7,7 @@ use diesel_async::RunQueryDsl;
 use judge_relay_protocol::controller::Time;
 use judge_relay_protocol::controller::limit::Unstarted;
 use serde::Deserialize;
+use uuid::Uuid;
 
 use crate::reports::decoded;
 use crate::sql::template;
@@ -25,6 +26,8 @@ pub struct JobsInFlight {
     pub lanes: HashMap<String, i64>,
     /// Those that have not started, oldest first.
     pub unstarted: Vec<Unstarted>,
+    /// The lanes of the unstarted jobs.
+    pub lane_of: HashMap<Uuid, String>,
 }
 
 /// Counts the jobs. The unstarted ones are listed only `with_unstarted`, and without those answered before `started_until`.

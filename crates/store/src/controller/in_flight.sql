@@ -4,10 +4,12 @@
 -- $2: leave out unstarted jobs that were answered before this time, or null
 
 with job as materialized (
-    select judge_id, submission_id, started_at as sent_at, answered_at, progress_at
+    select judge_id, s.lane, started_at as sent_at, answered_at, progress_at
     from (
         {jobs}
     ) a
+    -- `offset 0` forces a lookup per job instead of a scan of all submissions.
+    cross join lateral (select lane from submissions where id = a.submission_id offset 0) s
     where deadline_at > clock_timestamp()
 )
 
@@ -15,13 +17,10 @@ select json_build_object(
     'at', clock_timestamp(),
     'lanes', (
         select coalesce(json_object_agg(lane, jobs), json_build_object())
-        from (
-            select s.lane, count(*) as jobs
-            from job
-            -- `offset 0` forces a lookup per job instead of a scan of all submissions.
-            cross join lateral (select lane from submissions where id = job.submission_id offset 0) s
-            group by 1
-        ) l
+        from (select lane, count(*) as jobs from job group by 1) l
+    ),
+    'lane_of', (
+        select coalesce(json_object_agg(judge_id, lane), json_build_object()) from job where $1 and progress_at is null
     ),
     'unstarted', (
         select coalesce(json_agg(u order by sent_at), '[]')

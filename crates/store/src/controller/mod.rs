@@ -2,13 +2,15 @@
 
 pub mod held;
 pub mod in_flight;
+pub mod listed_jobs;
 pub mod status;
 
 use diesel::QueryDsl;
-use diesel::sql_types::{Jsonb, Nullable, Text, Timestamptz};
+use diesel::sql_types::{Array, Jsonb, Nullable, Text, Timestamptz};
 use diesel_async::{AsyncConnection, AsyncPgConnection, RunQueryDsl};
 use judge_relay_protocol::controller::report::SystemStatus;
 use judge_relay_protocol::controller::{Model, Time};
+use judge_relay_protocol::job::Features;
 use judge_relay_protocol::judger_status::JudgerStatus;
 use serde_json::{Value, json};
 
@@ -40,6 +42,21 @@ pub async fn read(pool: &Pool) -> StoreResult<(Model, Time)> {
 /// Whether the judge knows the ICPC rules; `None` until a replica has reached it.
 pub async fn knows_icpc_rules(pool: &Pool) -> StoreResult<Option<bool>> {
     Ok(read(pool).await?.0.knows_icpc_rules)
+}
+
+/// What the judge can do beyond heng's request; `None` until a replica has reached it.
+pub async fn features(pool: &Pool) -> StoreResult<Option<Features>> {
+    let read = statement::<Nullable<Array<Text>>>("select features from controller_state");
+    let names: Option<Vec<String>> = read.get_result(&mut pool.get().await?).await?;
+    Ok(names.map(Features))
+}
+
+/// Stores the features that the judge has named.
+pub async fn store_features(pool: &Pool, features: &Features) -> StoreResult<()> {
+    let sql = "update controller_state set features = $1
+               where features is distinct from $1 and (select set_config('synchronous_commit', 'off', true)) is not null";
+    command(sql).bind::<Array<Text>, _>(&features.0).execute(&mut pool.get().await?).await?;
+    Ok(())
 }
 
 pub(super) async fn read_in(connection: &AsyncPgConnection) -> StoreResult<(Model, Time)> {

@@ -1,5 +1,6 @@
 //! The controller's status, as `/v1/status`, `judge-relay status`, the dashboard and the metrics show it.
 
+use std::collections::BTreeMap;
 use std::time::Duration;
 
 use chrono::{DateTime, Utc};
@@ -73,13 +74,19 @@ pub struct ControllerStatus {
     pub sandboxes: Option<Vec<SandboxStatus>>,
     /// The replicas reach more than one `judge-relay judger`.
     pub different_judgers: bool,
+    /// The number of jobs that wait for a sandbox with their language, by language.
+    pub waiting_languages: BTreeMap<String, usize>,
+    /// Whether the controller is `judge-relay judger`.
+    #[serde(skip)]
+    pub is_judger: bool,
 }
 
 /// Reads the status.
 pub async fn read(pool: &Pool) -> StoreResult<ControllerStatus> {
     let (model, now) = super::read(pool).await?;
-    let jobs = in_flight::count(pool, true, model.started_until).await?;
     let report = super::report(pool).await?.filter(|report| report.is_fresh(now));
+    let starts_in_order = report.as_ref().is_none_or(|report| report.waiting.is_none());
+    let jobs = in_flight::count(pool, true, model.started_until.filter(|_| starts_in_order)).await?;
     let (held, observer_error) =
         statement::<(BigInt, Nullable<Text>)>(include_str!("status.sql")).get_result(&mut pool.get().await?).await?;
     let since = model.outage().and_then(|outage| outage.changed_at);
@@ -113,6 +120,8 @@ pub async fn read(pool: &Pool) -> StoreResult<ControllerStatus> {
         undelivered_pile_up: report.as_ref().is_some_and(|report| report.has_pile()),
         different_judgers: report.as_ref().is_some_and(|report| report.starts.are_concurrent(now)),
         sandboxes: report.as_ref().and_then(|report| report.sandboxes.clone()),
+        waiting_languages: report.as_ref().map(|report| report.waiting_languages.clone()).unwrap_or_default(),
+        is_judger: model.is_judger,
         judgers: report.map(|report| report.judgers),
         observer_error,
     })

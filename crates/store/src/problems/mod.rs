@@ -12,8 +12,8 @@ use chrono::{DateTime, Utc};
 use diesel::OptionalExtension;
 use diesel::sql_types::{Array, BigInt, Integer, Nullable, Text, Uuid as SqlUuid};
 use diesel_async::{AsyncPgConnection, RunQueryDsl};
-use judge_relay_protocol::problem::Definition;
-use serde::Deserialize;
+use judge_relay_protocol::problem::{Definition, Details};
+use serde::{Deserialize, Deserializer};
 use uuid::Uuid;
 
 use crate::reports::decoded;
@@ -29,8 +29,14 @@ pub struct Version {
     /// From 1. The highest is the current version.
     pub number: i32,
     pub definition: Definition,
+    #[serde(default, deserialize_with = "details_or_default")]
+    pub details: Details,
     pub created_by: String,
     pub created_at: DateTime<Utc>,
+}
+
+fn details_or_default<'de, D: Deserializer<'de>>(stored: D) -> Result<Details, D::Error> {
+    Ok(Option::<Details>::deserialize(stored)?.unwrap_or_default())
 }
 
 /// The version with this id, of whichever tenant.

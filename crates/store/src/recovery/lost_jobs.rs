@@ -8,11 +8,12 @@ use diesel_async::{AsyncConnection, RunQueryDsl};
 use judge_relay_protocol::controller::lost::Lost;
 use judge_relay_protocol::controller::{Model, Time};
 use judge_relay_protocol::model::OutboxCause;
-use judge_relay_protocol::retry::Backoff;
+use judge_relay_protocol::retry::{Backoff, Retry};
 use judge_relay_protocol::submission::Budget;
 use judge_relay_protocol::{Generation, JudgeId, SubmissionId};
 use uuid::Uuid;
 
+use super::crash_suspects;
 use crate::controller::in_flight::JOBS;
 use crate::outbox::milliseconds;
 use crate::sql::template;
@@ -27,17 +28,27 @@ pub struct LostJob {
     pub judge_id: JudgeId,
     pub submission: SubmissionId,
     pub generation: Generation,
-    /// Does the attempt count against the submission?
-    pub is_counted: bool,
+    pub loss: Loss,
+}
+
+/// What a loss costs its submission.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Loss {
+    /// An attempt.
+    Counted,
+    /// Nothing.
+    Uncounted,
+    /// No attempt, but the judger's process has ended, and the job may be the cause.
+    Restart,
 }
 
 impl LostJob {
-    fn new((judge_id, submission, generation): (Uuid, Uuid, i32), is_counted: bool) -> LostJob {
+    fn new((judge_id, submission, generation): (Uuid, Uuid, i32), loss: Loss) -> LostJob {
         LostJob {
             judge_id: JudgeId(judge_id),
             submission: SubmissionId(submission),
             generation: Generation(generation),
-            is_counted,
+            loss,
         }
     }
 }
@@ -71,17 +82,23 @@ pub async fn find(
             .bind::<Nullable<Timestamptz>, _>(lost.sent_before)
             .load(&mut pool.get().await?)
             .await?;
-    Ok(rows
-        .into_iter()
-        .map(|(ids, sent_at, is_proven)| LostJob::new(ids, !is_proven && model.is_available_since(sent_at)))
-        .collect())
+    let loss = |sent_at: Time, is_proven: bool| {
+        if Some(sent_at) < lost.sent_before {
+            Loss::Restart
+        } else if is_proven || !model.is_available_since(sent_at) {
+            Loss::Uncounted
+        } else {
+            Loss::Counted
+        }
+    };
+    Ok(rows.into_iter().map(|(ids, sent_at, is_proven)| LostJob::new(ids, loss(sent_at, is_proven))).collect())
 }
 
 /// The live attempt that has been overdue longest.
 pub async fn most_overdue(pool: &Pool) -> StoreResult<Option<LostJob>> {
     let sql = include_str!("lost_jobs_most_overdue.sql");
     let mut rows = statement::<(SqlUuid, SqlUuid, Integer)>(sql).load(&mut pool.get().await?).await?;
-    Ok(rows.pop().map(|ids| LostJob::new(ids, false)))
+    Ok(rows.pop().map(|ids| LostJob::new(ids, Loss::Uncounted)))
 }
 
 /// Whether a job that was sent after `since` is still within its deadline. Such a job serves as the probe.
@@ -116,29 +133,56 @@ pub async fn give_up(
                 .bind::<Array<SqlUuid>, _>(jobs.iter().map(|job| job.submission.0).collect::<Vec<_>>())
                 .load(connection)
                 .await?;
-            let (mut counted, mut uncounted, mut again, mut parks) = (Vec::new(), Vec::new(), Vec::new(), Vec::new());
+            let is_restart = |id: &Uuid| jobs.iter().any(|job| job.judge_id.0 == *id && job.loss == Loss::Restart);
+            let restarted: Vec<Uuid> = locked.iter().map(|(judge_id, _)| *judge_id).filter(is_restart).collect();
+            let crashes = crash_suspects::count(connection, &restarted).await?;
+            let mut plan = Plan::default();
             for (judge_id, used) in &locked {
                 let Some(job) = jobs.iter().find(|job| job.judge_id.0 == *judge_id) else { continue };
-                let (submission, used) = (job.submission.0, used.unsigned_abs());
-                if !job.is_counted {
-                    uncounted.push(*judge_id);
-                    again.extend(Requeue::at_once(&[submission], OutboxCause::Deadline, BudgetChange::Refund));
-                } else if used < budget.attempts_max {
-                    counted.push(*judge_id);
-                    let retry = backoff.counted_retry(used, budget.attempts_max, random);
-                    again.push(Requeue { submission, cause: OutboxCause::Deadline, budget: BudgetChange::Keep, retry });
-                } else {
-                    parks.push(park(job));
+                let used = used.unsigned_abs();
+                match job.loss {
+                    Loss::Counted if used >= budget.attempts_max => plan.parks.push(park(job)),
+                    Loss::Counted => plan.retry(job, backoff.counted_retry(used, budget.attempts_max, random)),
+                    Loss::Uncounted | Loss::Restart => match crashes.get(&job.submission.0).copied() {
+                        Some(crash_suspects::PARKED_FROM..) => plan.parks.push(park_for_crashes(job)),
+                        Some(crash_suspects::ISOLATED_FROM..) => plan.retry(job, Retry::after(crash_suspects::HOLD)),
+                        _ => plan.retry(job, Retry::after(Duration::ZERO)),
+                    },
                 }
             }
-            transitions::close_attempts(connection, &counted, "deadline").await?;
-            transitions::close_attempts(connection, &uncounted, "probe").await?;
-            transitions::requeue(connection, &again).await?;
-            transitions::park(connection, &parks).await?;
+            transitions::close_attempts(connection, &plan.counted, "deadline").await?;
+            transitions::close_attempts(connection, &plan.uncounted, "probe").await?;
+            transitions::requeue(connection, &plan.again).await?;
+            transitions::park(connection, &plan.parks).await?;
             transitions::forget_withdrawn(connection, &judge_ids).await?;
             Ok(locked.len())
         })
         .await
+}
+
+/// What becomes of the lost jobs of one transaction.
+#[derive(Default)]
+struct Plan {
+    counted: Vec<Uuid>,
+    uncounted: Vec<Uuid>,
+    again: Vec<Requeue>,
+    parks: Vec<Park>,
+}
+
+impl Plan {
+    fn retry(&mut self, job: &LostJob, retry: Retry) {
+        let (closed, budget) = match job.loss {
+            Loss::Counted => (&mut self.counted, BudgetChange::Keep),
+            Loss::Uncounted | Loss::Restart => (&mut self.uncounted, BudgetChange::Refund),
+        };
+        closed.push(job.judge_id.0);
+        self.again.push(Requeue { submission: job.submission.0, cause: OutboxCause::Deadline, budget, retry });
+    }
+}
+
+fn park_for_crashes(job: &LostJob) -> Park {
+    let summary = "the judger's process ended each time that it had this job; check the judger's log and memory limit";
+    Park { cause_class: "judger_crashed".to_owned(), summary, message: summary.to_owned(), ..park(job) }
 }
 
 fn park(job: &LostJob) -> Park {

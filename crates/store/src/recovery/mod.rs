@@ -9,6 +9,7 @@
 //! | a dead replica, or a manual change | the last reference to an open submission | [`orphans`] |
 //! | PostgreSQL | commits, in a failover or restore | [`watermarks`] detects, [`data_losses`] records, [`lost_results`] repairs |
 
+pub mod crash_suspects;
 pub mod data_losses;
 pub mod lost_events;
 pub mod lost_intents;

@@ -73,7 +73,7 @@ select json_build_object(
                     t.judge_id, t.generation, t.purpose, t.state, t.close_reason, t.is_rescue,
                     i.hostname as host,
                     t.http_status, t.answer, t.started_at, t.answered_at, t.answer_ms, t.progress, t.progress_at,
-                    t.finished_at, t.deadline_at, t.duplicate_count, t.conflict_count
+                    t.finished_at, t.deadline_at, t.duplicate_count, t.conflict_count, t.cases_done, t.cases_total
                 from judge_attempts t
                 left join instances i on i.instance_id = t.instance_id
                 where t.submission_id = $1

@@ -16,6 +16,7 @@ use uuid::Uuid;
 use super::statement::statement;
 use super::{Pool, StoreError, StoreResult};
 use crate::OrUnknown;
+use crate::live_status::CaseProgress;
 
 /// A row of `submissions`. States and verdicts are the stored strings.
 #[derive(Clone, Debug, PartialEq, Deserialize)]
@@ -133,6 +134,9 @@ pub struct AttemptRow {
     pub progress: Option<String>,
     /// When it arrived.
     pub progress_at: Option<DateTime<Utc>>,
+    /// The numbers of that update.
+    #[serde(flatten)]
+    pub cases: Option<CaseProgress>,
     /// When it finished or was closed.
     pub finished_at: Option<DateTime<Utc>>,
     /// The deadline for its next callback.

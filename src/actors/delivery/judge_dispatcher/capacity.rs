@@ -6,6 +6,7 @@ use std::time::Duration;
 use judge_relay_base::telemetry::METRICS;
 use judge_relay_protocol::JudgeId;
 use judge_relay_protocol::controller::limit::{News, Room, Start};
+use judge_relay_protocol::controller::waiting_jobs::WaitingJobs;
 use judge_relay_protocol::controller::{Model, Time};
 use judge_relay_store::clock::DatabaseClock;
 use judge_relay_store::controller::{self, in_flight};
@@ -13,8 +14,10 @@ use judge_relay_store::lanes::{self, Lane};
 use judge_relay_store::{StoreResult, instances};
 use judge_relay_supervision::rest_after;
 use tokio::time::Instant;
+use uuid::Uuid;
 
 use super::DispatcherState;
+use super::free_places::{FreePlaces, LanePlaces};
 
 /// Lanes, model and counts are read this often; half as often while only the cap applies, which does not adapt.
 const REFRESH: Duration = Duration::from_millis(250);
@@ -22,6 +25,8 @@ const REFRESH: Duration = Duration::from_millis(250);
 const COUNT_AGE_MAX: Duration = Duration::from_secs(10);
 /// Further starts are dropped while PostgreSQL takes none of them. The next count includes them.
 const STARTS_MAX: usize = 20_000;
+/// A lane stops once jobs that wait for their language take this part of the global cap, so that other lanes go on.
+const BLOCKED_PART: usize = 4;
 
 /// The dispatcher's view of lanes and jobs.
 #[derive(Debug, Default)]
@@ -40,6 +45,10 @@ pub(super) struct Capacity {
     ended: i64,
     /// Under the limit on unstarted jobs; none while only the cap applies.
     room: Option<Room>,
+    /// What waits in the judger; none unless it lists its jobs and chooses among lanes.
+    waiting: Option<WaitingJobs>,
+    /// The stream of each job that had not started at the count, or was sent since.
+    streams: HashMap<Uuid, String>,
     /// Jobs that were sent (true) or rejected since `room` was last brought up to date. They wait here, because a count that is under
     /// way may or may not include them.
     changes: Vec<(JudgeId, bool)>,
@@ -70,6 +79,7 @@ impl Capacity {
             taken.unbegun -= 1;
             taken.begun += i64::from(attempt.is_some());
         }
+        self.streams.extend(attempt.map(|judge_id| (judge_id.0, stream.to_owned())));
         self.changes.extend(attempt.map(|judge_id| (judge_id, true)));
     }
 
@@ -99,40 +109,34 @@ impl Capacity {
         }
     }
 
+    /// `cap` is the global one.
+    fn places_of(&self, lane: &Lane, stream: &str, cap: usize) -> LanePlaces {
+        let taken = self.taken.get(stream).copied().unwrap_or_default();
+        let jobs = self.counted.get(&lane.name).copied().unwrap_or(0) + taken.unbegun + taken.begun;
+        let mut places = LanePlaces {
+            under_cap: lane.in_flight_cap.map_or(cap, |own| positive(i64::from(own) - jobs)),
+            kept: positive(i64::from(lane.reserve) - jobs),
+            own_queue: 0,
+        };
+        if let (Some(room), Some(waiting)) = (&self.room, &self.waiting) {
+            let own_jobs = || self.streams.iter().filter(|(_, key)| *key == stream).map(|(judge_id, _)| *judge_id);
+            let queued = own_jobs().filter(|judge_id| room.is_queued(*judge_id)).count() + positive(taken.unbegun);
+            places.own_queue = self.limit.saturating_sub(queued).div_ceil(self.replicas.max(1));
+            if own_jobs().filter(|judge_id| waiting.blocked.contains(judge_id)).count() > cap / BLOCKED_PART {
+                places.under_cap = 0;
+            }
+        }
+        places
+    }
+
     /// Were jobs of any replica in flight at the last count?
     pub(super) fn has_jobs(&self) -> bool {
         self.counted.values().any(|count| *count > 0)
     }
 }
 
-/// The free slots for jobs.
-#[derive(Clone, Debug)]
-pub(super) struct FreePlaces {
-    /// For this replica, all lanes together.
-    pub(super) total: usize,
-    /// Those that any lane may use.
-    common: usize,
-    /// By lane: what its own cap leaves, and what its reserve keeps for it.
-    lanes: Vec<(usize, usize)>,
-}
-
-impl FreePlaces {
-    pub(super) fn has_one_for(&self, lane: usize) -> bool {
-        let (own, kept) = self.lanes[lane];
-        self.total > 0 && own > 0 && kept + self.common > 0
-    }
-
-    pub(super) fn take(&mut self, lane: usize) {
-        let (own, kept) = &mut self.lanes[lane];
-        for count in [&mut self.total, own, if *kept > 0 { kept } else { &mut self.common }] {
-            *count = count.saturating_sub(1);
-        }
-    }
-
-    /// The lane's stream is empty.
-    pub(super) fn close(&mut self, lane: usize) {
-        self.lanes[lane].0 = 0;
-    }
+fn positive(count: i64) -> usize {
+    usize::try_from(count).unwrap_or(0)
 }
 
 impl DispatcherState {
@@ -147,7 +151,7 @@ impl DispatcherState {
         let limit = model.limit(self.engine.config.pace.in_flight, now);
         self.database_clock.set(Some(clock));
         let had_jobs = self.capacity.borrow().has_jobs();
-        self.count(&model, limit, alive.len()).await?;
+        self.count(&model, limit, alive.len(), now).await?;
         self.faults.borrow_mut().follow(&model);
         self.capacity.borrow_mut().limit = limit;
         self.tell_status();
@@ -184,7 +188,7 @@ impl DispatcherState {
         .await
     }
 
-    async fn count(&self, model: &Model, limit: usize, replicas: usize) -> StoreResult<()> {
+    async fn count(&self, model: &Model, limit: usize, replicas: usize, now: Time) -> StoreResult<()> {
         let engine = &self.engine;
         if self.capacity.borrow().count_at.is_some_and(|at| Instant::now() < at) {
             return Ok(());
@@ -195,11 +199,15 @@ impl DispatcherState {
         } else {
             None
         };
+        let current = report.as_ref().filter(|report| report.is_fresh(now) && !model.callbacks.is_active());
+        let waiting = current.and_then(|report| report.waiting.clone());
+        // Only where jobs start in order does a start show that all earlier ones have left the queue.
+        let started_until = model.started_until.filter(|_| waiting.is_none());
         // The query's result includes all earlier changes. Changes during the query stay counted here.
         self.catch_up();
         let (ended, taken, began) =
             (self.capacity.borrow().ended, self.capacity.borrow().taken.clone(), Instant::now());
-        let jobs = in_flight::count(&engine.pool, is_limited, model.started_until).await?;
+        let jobs = in_flight::count(&engine.pool, is_limited, started_until).await?;
         let mut capacity = self.capacity.borrow_mut();
         capacity.ended -= ended;
         for (stream, taken) in taken {
@@ -209,6 +217,11 @@ impl DispatcherState {
         capacity.room =
             is_limited.then(|| Room::new(model, limit, jobs.unstarted, all, report.as_ref(), replicas, jobs.at));
         capacity.counted = jobs.lanes;
+        capacity.waiting = waiting;
+        let Capacity { streams, changes, .. } = &mut *capacity;
+        streams.retain(|judge_id, _| changes.contains(&(JudgeId(*judge_id), true)));
+        let stream_of = |lane| engine.streams.key(&format!("judge:{lane}"));
+        streams.extend(jobs.lane_of.into_iter().map(|(judge_id, lane)| (judge_id, stream_of(lane))));
         capacity.count_at = Some(Instant::now() + rest_after(began.elapsed()).min(COUNT_AGE_MAX));
         Ok(())
     }
@@ -233,7 +246,6 @@ impl DispatcherState {
     pub(super) fn places(&self, lanes: &[Lane]) -> FreePlaces {
         self.catch_up();
         let capacity = self.capacity.borrow();
-        let positive = |count: i64| usize::try_from(count).unwrap_or(0);
         let cap = self.engine.config.pace.in_flight.cap;
         let unbegun: i64 = capacity.taken.values().map(|taken| taken.unbegun).sum();
         let begun: i64 = capacity.taken.values().map(|taken| taken.begun).sum();
@@ -241,22 +253,17 @@ impl DispatcherState {
             cap.saturating_sub(positive(capacity.counted.values().sum::<i64>() + unbegun + begun - capacity.ended));
         let under_limit =
             |kept| capacity.room.as_ref().map_or(cap, |room| room.free(kept).saturating_sub(positive(unbegun)));
-        let of_lane = |lane: &Lane| {
-            let taken = capacity.taken.get(&self.key_of(lane)).copied().unwrap_or_default();
-            let jobs = capacity.counted.get(&lane.name).copied().unwrap_or(0) + taken.unbegun + taken.begun;
-            (
-                lane.in_flight_cap.map_or(cap, |own| positive(i64::from(own) - jobs)),
-                positive(i64::from(lane.reserve) - jobs),
-            )
-        };
-        let lanes: Vec<(usize, usize)> = lanes.iter().map(of_lane).collect();
-        // Lane reserves keep the same part of the limit free as of the cap.
-        let kept: usize = lanes.iter().map(|(_, kept)| kept).sum();
+        let lanes: Vec<LanePlaces> =
+            lanes.iter().map(|lane| capacity.places_of(lane, &self.key_of(lane), cap)).collect();
+        let kept: usize = lanes.iter().map(|lane| lane.kept).sum();
+        let own_queues: usize = lanes.iter().map(|lane| lane.own_queue).sum();
+        let replicas = capacity.replicas.max(1);
         FreePlaces {
-            total: under_limit(0).min(under_cap.div_ceil(capacity.replicas.max(1))),
-            common: under_cap
-                .saturating_sub(kept)
-                .min(under_limit(kept * capacity.limit / cap / capacity.replicas.max(1))),
+            total: under_limit(0).saturating_add(own_queues).min(under_cap.div_ceil(replicas)),
+            under_limit: under_limit(0),
+            // Lane reserves keep the same part of the limit free as of the cap.
+            common_under_limit: under_limit(kept * capacity.limit / cap / replicas),
+            common_under_cap: under_cap.saturating_sub(kept),
             lanes,
         }
     }

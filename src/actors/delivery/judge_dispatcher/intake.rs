@@ -8,7 +8,7 @@ use judge_relay_supervision::Progress;
 use tokio::sync::mpsc;
 use tokio::time::Instant;
 
-use super::capacity::FreePlaces;
+use super::free_places::FreePlaces;
 use super::{Batch, DispatcherState};
 
 /// The fewest free permits for which a batch is read while others are in flight. A small batch costs as much as a large one.

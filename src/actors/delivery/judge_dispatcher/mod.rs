@@ -6,11 +6,12 @@
 //! If it dies here: the entry stays pending; its next reader closes an attempt that was being sent and sends a new one.
 //! Poison: a request that a healthy controller rejects is parked with the answer; an entry that cannot be read is a dead letter.
 
+mod building;
 mod capacity;
+mod free_places;
 mod intake;
 mod notices;
 mod sending;
-mod short_form;
 
 use std::cell::{Cell, RefCell};
 use std::collections::HashSet;

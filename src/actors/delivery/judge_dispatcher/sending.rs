@@ -9,6 +9,7 @@ use futures_util::stream::FuturesUnordered;
 use judge_relay_base::jitter;
 use judge_relay_base::kill_point::KillPoint;
 use judge_relay_base::telemetry::METRICS;
+use judge_relay_controller::Request;
 use judge_relay_protocol::controller::Model;
 use judge_relay_protocol::controller::answer::{Answer, RequestFault};
 use judge_relay_protocol::retry::Backoff;
@@ -165,22 +166,20 @@ impl DispatcherState {
 
     /// Sends one attempt, and the check request if the answer leaves open whose fault it is. A panic is an unknown outcome.
     async fn send<'a>(&self, entry: &'a Entry, to_send: ToSend, read_at: Instant) -> (&'a Entry, Sent) {
-        let ToSend { judge_id, submission, generation, body, definition, .. } = to_send;
+        let ToSend { judge_id, submission, generation, .. } = to_send;
         let ended = |outcome: SendOutcome, http_status, took| {
             METRICS.dispatch_total.with_label_values(&[outcome_name(&outcome)]).inc();
             (entry, Sent { judge_id, submission, generation, outcome, http_status, took })
         };
-        let built = match definition {
-            Some(definition) => self.build_request(&body, &definition).await,
-            None => Ok(body),
-        };
-        let (body, started) = match built {
-            Ok(body) => (body, Instant::now()),
+        let request = match self.build_request(&to_send, &entry.key).await {
+            Ok(request) => request,
             Err(why) => return ended(SendOutcome::Refused(why), None, Duration::ZERO),
         };
+        let started = Instant::now();
+        let features = self.controller.features();
         let known_fault = self.faults.borrow().blocking().cloned();
         KillPoint::Begun.pass();
-        let answer = catch_item(self.controller.post(submission, generation, judge_id, &body)).await;
+        let answer = catch_item(self.controller.send(&request)).await;
         let answer = answer.unwrap_or_else(|panic| Answer::Unknown { why: panic.to_string(), timed_out: false });
         KillPoint::Posted.pass();
         let (took, http_status) = (started.elapsed(), answer.status());
@@ -194,6 +193,10 @@ impl DispatcherState {
             self.engine.addresses.post_timed_out.tell(PostTimedOut);
         }
         let fault = if answer.needs_check() { self.fault_behind(&answer).await } else { None };
+        if matches!(request, Request::Job(_)) && answer.needs_check() && self.controller.features() != features {
+            let why = "the judge was replaced by one with other features".to_owned();
+            return ended(SendOutcome::Unavailable(why), http_status, took);
+        }
         ended(answer.outcome(fault.as_ref()), http_status, took)
     }
 

@@ -12,7 +12,7 @@ use judge_relay_protocol::controller::{Model, Outage, PROBE_JOBS, Time};
 use judge_relay_store::controller::{self, held};
 use judge_relay_store::dead_letters::DeadEntry;
 use judge_relay_store::recovery::lost_jobs::LostJob;
-use judge_relay_store::recovery::{lost_jobs as jobs, orphans};
+use judge_relay_store::recovery::{crash_suspects, lost_jobs as jobs, orphans};
 use judge_relay_store::{StoreError, StoreResult};
 use tokio::time::Instant;
 use uuid::Uuid;
@@ -87,7 +87,10 @@ pub(super) async fn look(engine: &Engine, memory: &Memory, listening_for: Durati
             "{NAME}: the controller sent no result for {ended} jobs; they are sent again, or parked if their attempts are spent"
         );
     }
-    let released = release_held(engine, &model).await?;
+    let mut released = release_held(engine, &model).await?;
+    if model.is_judger {
+        released += crash_suspects::release_next(pool).await?;
+    }
     let (orphans, next) = orphans::scan_submissions(&engine.pool, memory.scanned_to.get(), UNCHANGED, PAGE).await?;
     let mut back = 0;
     if !orphans.is_empty() {

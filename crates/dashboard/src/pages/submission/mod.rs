@@ -10,8 +10,10 @@ mod source;
 use judge_relay_api::error::ApiError;
 use judge_relay_api::reads::{self, SubmissionAnswer};
 use judge_relay_api::report;
+use judge_relay_operations::submissions::current_status::case_phrase;
 use judge_relay_operations::submissions::judgings::list as list_judgings;
 use judge_relay_protocol::submission::State;
+use judge_relay_store::live_status::CaseProgress;
 use judge_relay_store::programs::{self, Outline};
 use judge_relay_store::reports::ProblemVersion;
 use maud::{Markup, html};
@@ -49,6 +51,7 @@ pub(super) async fn page(context: &PageContext, id: &str) -> Result<Page, ApiErr
                     (scores::points(context, summary.score, summary.max_score))
                     @if summary.excluded_at.is_some() { " " (badge(context, "excluded")) }
                 }
+                @if let Some(progress) = answer.progress { (progress_bar(context, progress)) }
                 @if summary.external_id.is_some() { p.quiet { (copyable(context, &summary.id.to_string())) } }
                 @if journey.is_shadow { p { span.badge.warn { (context.label(L::OnlyCompares)) } " " (context.label(L::IsShadow)) } }
                 @if !outline.has_request { p.quiet { (context.label(L::HasNoRequest)) } }
@@ -81,6 +84,15 @@ pub(super) async fn page(context: &PageContext, id: &str) -> Result<Page, ApiErr
         @if may_act && outline.has_request { section.sheet data-key="rejudge" { (with_changes(context, &answer, &lanes)) } }
     };
     Ok(Page::live(name, body))
+}
+
+fn progress_bar(context: &PageContext, cases: CaseProgress) -> Markup {
+    html! {
+        p #progress data-key="progress" {
+            progress value=(cases.cases_done) max=(cases.cases_total) aria-labelledby="current-case" {}
+            " " span #current-case { (context.phrase(&case_phrase(cases))) }
+        }
+    }
 }
 
 fn buttons(context: &PageContext, answer: &SubmissionAnswer, name: &str, has_request: bool) -> Markup {

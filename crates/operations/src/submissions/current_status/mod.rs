@@ -8,6 +8,7 @@ mod texts;
 
 use chrono::{DateTime, Duration, Utc};
 use judge_relay_protocol::submission::{AttemptState, State};
+use judge_relay_store::live_status::CaseProgress;
 use judge_relay_store::reports::{AttemptRow, IntentRow, Journey};
 use serde::Serialize;
 use utoipa::ToSchema;
@@ -87,7 +88,8 @@ pub fn current_status(journey: &Journey) -> CurrentStatus {
     }
 }
 
-fn live_attempt(journey: &Journey) -> Option<&AttemptRow> {
+/// The attempt whose result is awaited.
+pub fn live_attempt(journey: &Journey) -> Option<&AttemptRow> {
     let is_live =
         |attempt: &&AttemptRow| attempt.purpose == "live" && attempt.state.known().is_some_and(AttemptState::is_live);
     journey.attempts.iter().rfind(is_live)
@@ -144,11 +146,18 @@ fn at_attempt(journey: &Journey, attempt: &AttemptRow) -> CurrentStatus {
             until_deadline(Stage::AnswerAmbiguous, Phrase::new(T::Ambiguous, [name, since, answer]), T::NextAmbiguous)
         }
         _ => {
-            let progress = Argument::optional(T::LastHeard, attempt.progress.as_deref().map(Argument::word));
+            let case = attempt.cases.map(|cases| Argument::Phrase(case_phrase(cases)));
+            let heard = case.or_else(|| attempt.progress.as_deref().map(Argument::word));
+            let progress = Argument::optional(T::LastHeard, heard);
             let holder = Phrase::new(T::AtController, [name, since, progress]);
             until_deadline(Stage::AtController, holder, T::NextAtController)
         }
     }
+}
+
+/// Such as "case 7 of 40".
+pub fn case_phrase(progress: CaseProgress) -> Phrase {
+    Phrase::new(T::AtCase, [progress.current_case(), progress.cases_total].map(Argument::verbatim))
 }
 
 /// Neither published nor superseded.

@@ -13,6 +13,7 @@ crate::phrase::texts! {
     NoAnswer "no answer"
     AtController "the controller, as attempt {} since {}{}"
     LastHeard ", last heard: {}"
+    AtCase "case {} of {}"
     Leased "{}, which leased its intent until {}"
     InOutbox "the outbox in PostgreSQL since {}{}{}"
     Because " ({})"

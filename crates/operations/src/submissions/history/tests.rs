@@ -89,6 +89,7 @@ pub fn attempt(state: &str) -> AttemptRow {
         purpose: "live".to_owned(),
         state: OrUnknown::named(state),
         close_reason: None,
+        cases: None,
         is_rescue: false,
         host: Some("pod-7".to_owned()),
         http_status: None,

@@ -1,0 +1,34 @@
+//! The jobs that wait in `judge-relay judger`. It does not start them in order, so only its own list can tell.
+
+use std::collections::BTreeSet;
+
+use serde::{Deserialize, Serialize};
+use uuid::Uuid;
+
+use crate::judger_status::{HeldJob, JobState};
+
+/// The jobs that had not started at the judger's last status.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(default)]
+pub struct WaitingJobs {
+    /// The next free slot can take these.
+    pub queued: BTreeSet<Uuid>,
+    /// These have waited for their language. A job stays here until it starts, although the judger calls it queued
+    /// whenever all slots are taken: it would keep other jobs from waiting for the next free slot.
+    pub blocked: BTreeSet<Uuid>,
+}
+
+impl WaitingJobs {
+    pub(super) fn after(before: Option<&WaitingJobs>, jobs: &[HeldJob]) -> WaitingJobs {
+        let mut waiting = WaitingJobs::default();
+        for job in jobs {
+            let was_blocked = before.is_some_and(|before| before.blocked.contains(&job.id));
+            match job.state {
+                JobState::Queued if !was_blocked => waiting.queued.insert(job.id),
+                JobState::Queued | JobState::Blocked => waiting.blocked.insert(job.id),
+                _ => continue,
+            };
+        }
+        waiting
+    }
+}

@@ -1,0 +1,50 @@
+//! Finds the job that ends the judger's process.
+//!
+//! A crash makes suspects of all jobs that may have been running. After their second crash, suspects are judged one at
+//! a time, beside ordinary work. The innocent ones then get their verdicts, and only the cause collects more crashes.
+
+use std::collections::HashMap;
+use std::time::Duration;
+
+use diesel::sql_types::{Array, Integer, Uuid as SqlUuid};
+use diesel_async::{AsyncConnection, AsyncPgConnection, RunQueryDsl};
+use uuid::Uuid;
+
+use crate::statement::{command, statement};
+use crate::{Pool, StoreResult, controller};
+
+/// From this many crashes on, a submission waits for its turn.
+pub(super) const ISOLATED_FROM: i32 = 2;
+/// This many park it. A second harmful job can add two to an innocent suspect before it is isolated itself.
+pub(super) const PARKED_FROM: i32 = 5;
+/// A suspect becomes due after this even without its turn.
+pub(super) const HOLD: Duration = Duration::from_secs(3600);
+
+/// Counts a crash against the submissions of these attempts, and returns their totals. Jobs that were known to wait
+/// for a slot are left out.
+pub(super) async fn count(connection: &mut AsyncPgConnection, judge_ids: &[Uuid]) -> StoreResult<HashMap<Uuid, i32>> {
+    if judge_ids.is_empty() {
+        return Ok(HashMap::new());
+    }
+    let count = statement::<(SqlUuid, Integer)>(include_str!("crash_suspects_count.sql"));
+    let totals: Vec<(Uuid, i32)> = count.bind::<Array<SqlUuid>, _>(judge_ids).load(connection).await?;
+    Ok(totals.into_iter().collect())
+}
+
+/// Forgets the suspects that are no longer open, and makes the next one due if none has its turn. Returns 1 if it did.
+pub async fn release_next(pool: &Pool) -> StoreResult<usize> {
+    let mut connection = pool.get().await?;
+    let forget = statement::<Integer>(include_str!("crash_suspects_forget.sql"));
+    let most_crashes: i32 = forget.get_result(&mut connection).await?;
+    if most_crashes < ISOLATED_FROM {
+        return Ok(0);
+    }
+    connection
+        .transaction(async |connection| {
+            // Without the lock, two replicas could each release one.
+            controller::lock(connection).await?;
+            let release = command(include_str!("crash_suspects_release.sql")).bind::<Integer, _>(ISOLATED_FROM);
+            Ok(release.execute(connection).await?)
+        })
+        .await
+}

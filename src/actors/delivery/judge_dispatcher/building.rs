@@ -1,0 +1,75 @@
+//! How the dispatcher builds what it sends for an attempt: a typed job if the judge takes those, else heng's request.
+
+use std::time::Duration;
+
+use judge_relay_controller::Request;
+use judge_relay_protocol::job::{self, Envelope, Feature, Features, Origin};
+use judge_relay_protocol::problem::stored::StoredRequest;
+use judge_relay_protocol::problem::{Definition, Details, request};
+use judge_relay_store::attempts::ToSend;
+use judge_relay_store::rejudge_batches::shadows::tenant_of_shadows;
+
+use super::DispatcherState;
+
+/// How long a file's URL outlasts the longest deadline. Deadlines are extended while the judge is busy or down.
+const URL_MARGIN: Duration = Duration::from_secs(24 * 60 * 60);
+const NEWER_PROBLEM: &str =
+    "a newer version of judge-relay uploaded the problem; update all replicas, then redrive the submission";
+
+impl DispatcherState {
+    /// `stream` is the key of the lane's stream. The error says why the submission must be parked.
+    pub(super) async fn build_request(&self, attempt: &ToSend, stream: &str) -> Result<Request, String> {
+        let build = |features: &Features| self.build_for(features, attempt, self.envelope(attempt, stream));
+        let is_long_form = attempt.definition.is_none();
+        let known = self.controller.features().or_else(|| is_long_form.then(Features::default));
+        if let Some(Ok(request)) = known.as_ref().map(build) {
+            return Ok(request);
+        }
+        // The judge has not answered yet, or may have been replaced since its last answer.
+        let fault = self.controller.check().await;
+        match build(&self.controller.features().unwrap_or_default()) {
+            // An outage parks nothing. The fault shows again in the POST, and no judge can misread a typed job.
+            Err(_) if fault.is_some() => build(&Features::all()),
+            built => built,
+        }
+    }
+
+    fn build_for(&self, features: &Features, attempt: &ToSend, envelope: Envelope) -> Result<Request, String> {
+        let Some(definition) = &attempt.definition else { return Ok(heng_request(attempt.body.clone(), envelope)) };
+        let submission = StoredRequest::read(&attempt.body).ok_or("the stored request is damaged")?;
+        let definition: Definition = serde_json::from_str(definition).map_err(|_| NEWER_PROBLEM)?;
+        if let Some(missing) = features.missing_for(&definition) {
+            return Err(format!(
+                "the problem needs {}, which this judge does not support; use the current judge-relay judger and \
+                 redrive the submission, or upload the problem without that and rejudge it",
+                missing.description()
+            ));
+        }
+        let callbacks = &self.engine.config.callbacks;
+        let expires = (judge_relay_base::clock::now() + self.rules.deadlines.ceiling + URL_MARGIN).timestamp();
+        let url = |hash| callbacks.keys.file_url(&callbacks.base_url, submission.version, hash, expires);
+        if !features.has(Feature::Jobs) {
+            return Ok(heng_request(request::build(&definition, &submission, url)?, envelope));
+        }
+        let details = attempt.details.as_deref().unwrap_or("{}");
+        let details: Details = serde_json::from_str(details).map_err(|_| NEWER_PROBLEM)?;
+        Ok(Request::Job(Box::new(job::build(envelope, &definition, &details, &submission, url))))
+    }
+
+    fn envelope(&self, attempt: &ToSend, stream: &str) -> Envelope {
+        let capacity = self.capacity.borrow();
+        let lane = capacity.lanes.iter().find(|lane| self.key_of(lane) == stream);
+        let origin = Origin {
+            // A shadow shares the cached downloads of its owner.
+            tenant: attempt.tenant.strip_prefix(&tenant_of_shadows("")).unwrap_or(&attempt.tenant).to_owned(),
+            lane: lane.map(|lane| lane.name.clone()).unwrap_or_default(),
+            weight: lane.map_or(1, |lane| lane.weight.unsigned_abs()),
+        };
+        let callbacks = self.controller.callbacks(attempt.submission, attempt.generation, attempt.judge_id);
+        Envelope { id: attempt.judge_id.0, origin, callbacks }
+    }
+}
+
+fn heng_request(text: String, Envelope { origin, callbacks, .. }: Envelope) -> Request {
+    Request::Heng { text, callbacks, origin }
+}

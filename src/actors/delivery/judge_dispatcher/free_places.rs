@@ -1,0 +1,52 @@
+//! The places that the dispatcher may fill in one pass.
+
+/// The free places of this replica.
+#[derive(Clone, Debug)]
+pub(super) struct FreePlaces {
+    /// All lanes together.
+    pub(super) total: usize,
+    /// What the limit on unstarted jobs leaves.
+    pub(super) under_limit: usize,
+    /// The part of that which no lane's reserve keeps.
+    pub(super) common_under_limit: usize,
+    /// What the global cap leaves, without the lanes' reserves.
+    pub(super) common_under_cap: usize,
+    pub(super) lanes: Vec<LanePlaces>,
+}
+
+#[derive(Clone, Copy, Debug)]
+pub(super) struct LanePlaces {
+    /// What the lane's own cap leaves.
+    pub(super) under_cap: usize,
+    /// What its reserve keeps for it.
+    pub(super) kept: usize,
+    /// What it may send although other lanes fill the limit. A judger that chooses among lanes must have a waiting
+    /// job of each; with other judges this is 0.
+    pub(super) own_queue: usize,
+}
+
+impl FreePlaces {
+    pub(super) fn has_one_for(&self, lane: usize) -> bool {
+        let lane = self.lanes[lane];
+        let fits_caps = lane.under_cap > 0 && lane.kept + self.common_under_cap > 0;
+        let fits_limit = self.under_limit > 0 && lane.kept + self.common_under_limit > 0;
+        self.total > 0 && fits_caps && (fits_limit || lane.own_queue > 0)
+    }
+
+    pub(super) fn take(&mut self, lane: usize) {
+        let lane = &mut self.lanes[lane];
+        if lane.kept == 0 {
+            self.common_under_cap = self.common_under_cap.saturating_sub(1);
+            self.common_under_limit = self.common_under_limit.saturating_sub(1);
+        }
+        for count in [&mut self.total, &mut self.under_limit, &mut lane.under_cap, &mut lane.kept, &mut lane.own_queue]
+        {
+            *count = count.saturating_sub(1);
+        }
+    }
+
+    /// The lane's stream is empty.
+    pub(super) fn close(&mut self, lane: usize) {
+        self.lanes[lane].under_cap = 0;
+    }
+}
