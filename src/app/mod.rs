@@ -59,6 +59,7 @@ impl App {
             .with_context(|| format!("JUDGE_RELAY_LISTEN: cannot listen on {}", config.listen))?;
         let registry = Registry::new(exit_process_hook());
         let watchdog = Watchdog::start(STUCK_AFTER, exit_stuck_process).context("the watchdog cannot start")?;
+        watchdog.watch_log().context("the watchdog cannot start")?;
         let pools = Pools::new(&config)?;
         let engine =
             Arc::new(Engine::new(Arc::clone(&config), pools.engine.clone(), streams(&config, 4)?, Uuid::new_v4()));

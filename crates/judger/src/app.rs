@@ -47,6 +47,7 @@ impl Judger {
 
         let registry = Registry::new(exit_process_hook());
         let watchdog = Watchdog::start(STUCK_AFTER, exit_stuck_process).context("the watchdog cannot start")?;
+        watchdog.watch_log().context("the watchdog cannot start")?;
         let arbiter = Arbiter::new();
         watchdog.watch("judger", &arbiter.handle());
         let actors = actors::start(&arbiter.handle(), &registry, &settings)?;

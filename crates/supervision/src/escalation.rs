@@ -2,6 +2,11 @@
 //!
 //! It does not decide when that is: the supervisor counts restarts, the watchdog counts missed beats.
 
+use std::time::Duration;
+
+/// How long the last line of the log may take.
+const LAST_LINE_LIMIT: Duration = Duration::from_secs(2);
+
 /// The exit code after an actor spent its restarts (`EX_SOFTWARE` of sysexits).
 pub const EXIT_RESTARTS_EXHAUSTED: i32 = 70;
 
@@ -32,7 +37,14 @@ pub fn exit_process_hook() -> impl Fn(&str, &str) + Send + Sync + 'static {
 
 /// The watchdog's action in production: exits with [`EXIT_THREAD_STUCK`] without waiting for the stuck thread.
 pub fn exit_stuck_process(thread: &str) {
-    log::error!("thread {thread} is stuck, ending the process with code {EXIT_THREAD_STUCK}");
+    let line = format!("thread {thread} is stuck, ending the process with code {EXIT_THREAD_STUCK}");
+    // The log itself may be what blocks, so another thread writes the line.
+    let (writing, written) = std::sync::mpsc::channel::<()>();
+    let _writer = std::thread::Builder::new().spawn(move || {
+        log::error!("{line}");
+        drop(writing);
+    });
+    written.recv_timeout(LAST_LINE_LIMIT).unwrap_or_default();
     std::process::exit(EXIT_THREAD_STUCK);
 }
 

@@ -43,6 +43,14 @@ struct Pulse {
 /// Tells the watchdog that the beating ended because its runtime did.
 struct Beating(Arc<Pulse>);
 
+impl Beating {
+    /// Returns whether the thread is still watched.
+    fn beat(&self) -> bool {
+        self.0.beats.fetch_add(1, Ordering::Relaxed);
+        !self.0.over.load(Ordering::Relaxed)
+    }
+}
+
 impl Drop for Beating {
     fn drop(&mut self) {
         self.0.over.store(true, Ordering::Relaxed);
@@ -65,11 +73,32 @@ impl Watchdog {
 
     /// Watches one arbiter's thread from now on, until the arbiter stops.
     pub fn watch(&self, name: impl Into<String>, arbiter: &ArbiterHandle) {
-        let pulse = Arc::new(Pulse { name: name.into(), beats: AtomicU64::new(0), over: AtomicBool::new(false) });
-        let period = (self.limit / (2 * LOOKS_PER_LIMIT)).min(Duration::from_secs(1));
-        if arbiter.spawn(beat(Beating(pulse.clone()), period)) {
-            lock(&self.watched).push(Watched { pulse, seen: 0, missed: 0 });
-        }
+        arbiter.spawn(beat(self.register(name.into()), self.beat_period()));
+    }
+
+    /// Watches standard error under the name `log`. If its reader stalls, every thread that logs is stuck, also those
+    /// that are not watched. Errors: no thread can be spawned.
+    pub fn watch_log(&self) -> std::io::Result<()> {
+        let beating = self.register("log".to_owned());
+        let period = self.beat_period();
+        let probe = move || {
+            while beating.beat() {
+                // A blocked write holds this lock.
+                drop(std::io::stderr().lock());
+                std::thread::sleep(period);
+            }
+        };
+        std::thread::Builder::new().name("log probe".to_owned()).spawn(probe).map(drop)
+    }
+
+    fn register(&self, name: String) -> Beating {
+        let pulse = Arc::new(Pulse { name, beats: AtomicU64::new(0), over: AtomicBool::new(false) });
+        lock(&self.watched).push(Watched { pulse: pulse.clone(), seen: 0, missed: 0 });
+        Beating(pulse)
+    }
+
+    fn beat_period(&self) -> Duration {
+        (self.limit / (2 * LOOKS_PER_LIMIT)).min(Duration::from_secs(1))
     }
 }
 
@@ -88,8 +117,7 @@ impl Drop for Watchdog {
 }
 
 async fn beat(beating: Beating, period: Duration) {
-    while !beating.0.over.load(Ordering::Relaxed) {
-        beating.0.beats.fetch_add(1, Ordering::Relaxed);
+    while beating.beat() {
         tokio::time::sleep(period).await;
     }
 }

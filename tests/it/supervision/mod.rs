@@ -9,3 +9,4 @@ mod escalation;
 mod health;
 mod loops;
 mod restarts;
+mod stalled_log;
