@@ -48,7 +48,8 @@ groups:
         annotations:
           summary: PostgreSQL has lost committed data in a failover or restore
           action: >-
-            "judge-relay data-loss show" has the time range. Have clients repeat their requests of that range with the same keys, then
+            "judge-relay data-loss show" has the time range. First repeat its problem uploads.
+            Have clients repeat their requests of that range with the same keys, then
             acknowledge the loss (docs/data-loss.md).
 
       - alert: JudgeRelaySeveralPrimaries

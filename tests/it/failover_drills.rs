@@ -29,6 +29,11 @@ fn nothing_is_lost_when_a_postgresql_standby_is_promoted_for_a_test() {
 }
 
 #[test]
+fn nobody_moves_to_a_forgotten_standby() {
+    short("failover-postgres", "forgotten-standby");
+}
+
+#[test]
 fn nothing_is_lost_when_the_redis_master_is_killed() {
     short("failover-redis", "killed");
 }

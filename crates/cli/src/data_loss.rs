@@ -16,6 +16,7 @@ use uuid::Uuid;
 use super::operation::{self, CommandOutput, Operation, actor, refused, table, time};
 
 const NO_LOSS: &str = "No data loss is recorded.";
+const NO_REDIS: &str = "Set REDIS_URL as the service has it: the replicas learn the decision from Redis.";
 
 /// The arguments of the command.
 #[derive(Args)]
@@ -49,6 +50,17 @@ enum Verb {
         #[arg(long)]
         reason: Option<String>,
     },
+    /// Allow a failover to a host that is barred, because it took writes beside the primary for over a minute.
+    ///
+    /// Stop the primary for good first: what only it has is lost. Needs REDIS_URL and JUDGE_RELAY_REDIS_PREFIX as the
+    /// service has them.
+    AllowHost {
+        /// Host and port, as `judge-relay status` shows them.
+        host: String,
+        /// Why, for the audit log.
+        #[arg(long)]
+        reason: Option<String>,
+    },
 }
 
 /// Runs the subcommand.
@@ -61,6 +73,9 @@ pub(super) fn data_loss(arguments: &Arguments) -> ExitCode {
         Verb::Acknowledge { id } => operation.run(async |pool| acknowledge(pool, id).await),
         Verb::AcceptServer { ref reason } => operation.run_unchecked(async |pool, streams| {
             accept_server(pool, streams, reason.as_deref()).await.or_else(operation::refusal)
+        }),
+        Verb::AllowHost { ref host, ref reason } => operation.run_unchecked(async |pool, streams| {
+            allow_host(pool, streams, host, reason.as_deref()).await.or_else(operation::refusal)
         }),
     }
 }
@@ -113,15 +128,24 @@ async fn acknowledge(pool: &Pool, id: Uuid) -> StoreResult<CommandOutput> {
 }
 
 async fn accept_server(pool: &Pool, streams: Option<&Streams>, reason: Option<&str>) -> Outcome<CommandOutput> {
-    let Some(streams) = streams else {
-        return Ok(refused(
-            "Set REDIS_URL as the service has it: the replicas learn the decision from Redis.".to_owned(),
-        ));
-    };
+    let Some(streams) = streams else { return Ok(refused(NO_REDIS.to_owned())) };
     let server = data_losses::accept_server(pool, streams, &actor(), reason).await?;
     let text = format!(
         "The server with timeline {} is accepted.\n`judge-relay status` will show what was lost.",
         server.number
     );
     Ok(CommandOutput::of(&json!({ "accepted_timeline": server.number }), text, true))
+}
+
+async fn allow_host(
+    pool: &Pool,
+    streams: Option<&Streams>,
+    host: &str,
+    reason: Option<&str>,
+) -> Outcome<CommandOutput> {
+    let Some(streams) = streams else { return Ok(refused(NO_REDIS.to_owned())) };
+    data_losses::allow_host(pool, streams, host, &actor(), reason).await?;
+    let text =
+        format!("{host} is allowed. It is barred again if it takes writes beside the primary for another minute.");
+    Ok(CommandOutput::of(&json!({ "allowed_host": host }), text, true))
 }

@@ -1,4 +1,4 @@
-//! The decision to continue on an outdated PostgreSQL server after a failover or restore.
+//! The decision to continue on an outdated or barred PostgreSQL server after a failover or restore.
 
 use judge_relay_protocol::position::Timeline;
 use judge_relay_store::recovery::data_losses as store;
@@ -29,8 +29,23 @@ pub async fn accept_server(pool: &Pool, streams: &Streams, by: &str, reason: Opt
     }
     announce(streams, server).await.map_err(unavailable)?;
     pool.accept_timeline(server);
-    store::record_acceptance(pool, server.number, by, reason).await?;
+    store::record_acceptance(pool, &format!("timeline {}", server.number), by, reason).await?;
     Ok(server)
+}
+
+/// Lifts the bar of a host, so that the replicas move there when the server in use fails.
+pub async fn allow_host(pool: &Pool, streams: &Streams, host: &str, by: &str, reason: Option<&str>) -> Outcome<()> {
+    let unavailable = |error: StreamError| OperationError::NotNow(error.to_string());
+    let connector = pool.connector();
+    if !connector.merge_rivals(&streams.rivals().await.map_err(unavailable)?).is_barred(host) {
+        let barred = connector.barred_hosts();
+        let barred = if barred.is_empty() { "none".to_owned() } else { barred.join(", ") };
+        return Err(OperationError::NotNow(format!("{host} is not barred. Barred hosts of DATABASE_URL: {barred}")));
+    }
+    connector.clear_rival(host);
+    // First, so that nothing changes if no server takes the audit record.
+    store::record_acceptance(pool, host, by, reason).await?;
+    streams.change_rivals(|stored| connector.merge_rivals(stored)).await.map_err(unavailable)
 }
 
 /// Lowers the timeline in Redis. The watermark stays, so the replicas find the loss.

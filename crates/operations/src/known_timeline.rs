@@ -1,4 +1,4 @@
-//! Keeps a process from writing to a PostgreSQL server that is older than one that was used before.
+//! Keeps a process from writing to a PostgreSQL server that is older than one that was used before, or barred.
 
 use std::time::Duration;
 
@@ -17,6 +17,9 @@ pub async fn require(
     is_new_acceptance: impl FnOnce(Uuid) -> bool,
 ) -> Option<StoredPosition> {
     let stored = tokio::time::timeout(LIMIT, streams.position()).await.ok()?.ok()?;
+    if connector.has_several_hosts() {
+        connector.merge_rivals(&tokio::time::timeout(LIMIT, streams.rivals()).await.ok()?.ok()?);
+    }
     if let Some(position) = stored.position() {
         if position.acceptance.is_some_and(is_new_acceptance) {
             connector.accept_timeline(position.server());

@@ -9,6 +9,7 @@ pub mod webhook;
 pub mod callback_url;
 
 pub mod retry;
+pub mod rivals;
 
 pub mod deadline;
 

@@ -1,7 +1,8 @@
-//! What replicas store in Redis about PostgreSQL: its last known position, and why it refuses submissions.
+//! What replicas store in Redis about PostgreSQL: its last known position, its rivals, and why it refuses submissions.
 
 use judge_relay_protocol::health::HealthReport;
 use judge_relay_protocol::position::{Timeline, Watermark};
+use judge_relay_protocol::rivals::Rivals;
 use redis::AsyncCommands;
 use redis::streams::StreamRangeReply;
 use serde::{Deserialize, Serialize};
@@ -59,10 +60,31 @@ impl Streams {
 
     /// Replaces the position. False: another process changed it since it was read.
     pub async fn replace_position(&self, old: &StoredPosition, new: &Position) -> StreamResult<bool> {
-        let key = self.key("postgres");
+        self.replace_note("postgres", &old.0, serde_json::json!(new)).await
+    }
+
+    /// The servers that were seen to take writes beside the one in use.
+    pub async fn rivals(&self) -> StreamResult<Rivals> {
+        Ok(serde_json::from_slice(&self.note("rivals").await?).unwrap_or_default())
+    }
+
+    /// Changes them. `change` is called again if another process came between.
+    pub async fn change_rivals(&self, change: impl Fn(&Rivals) -> Rivals) -> StreamResult<()> {
+        loop {
+            let stored = self.note("rivals").await?;
+            let old: Rivals = serde_json::from_slice(&stored).unwrap_or_default();
+            let new = change(&old);
+            if new == old || self.replace_note("rivals", &stored, serde_json::json!(new)).await? {
+                return Ok(());
+            }
+        }
+    }
+
+    async fn replace_note(&self, name: &str, old: &[u8], new: serde_json::Value) -> StreamResult<bool> {
+        let key = self.key(name);
         let mut connection = self.connection().await?;
         let mut invocation = scripts::REPLACE.key(&key);
-        invocation.arg(&old.0[..]).arg(serde_json::json!(new).to_string());
+        invocation.arg(old).arg(new.to_string());
         invocation.invoke_async(&mut **connection).await.map_err(|error| classify(error, &key))
     }
 

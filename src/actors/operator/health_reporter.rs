@@ -38,6 +38,12 @@ impl Periodic for HealthReporter {
     async fn pass(&mut self) -> anyhow::Result<Progress> {
         let (progress, connector) = (pass(&self.0).await, self.0.pool.connector());
         connector.look_for_primaries().await;
+        if connector.has_several_hosts() {
+            let shared = timeout(LIMIT, self.0.streams.change_rivals(|stored| connector.merge_rivals(stored))).await;
+            if !matches!(shared, Ok(Ok(()))) {
+                log::debug!("{NAME}: the rivals of the primary are not copied to Redis: {shared:?}");
+            }
+        }
         METRICS.several_primaries.set(i64::from(!connector.rival_primaries().is_empty()));
         Ok(progress)
     }

@@ -1,6 +1,7 @@
 //! A standby is promoted while its primary is healthy.
 
 use judge_relay_lab::stores::{Listen, PrivatePostgres, PrivateRedis, StoreOptions};
+use judge_relay_protocol::rivals::Rivals;
 use judge_relay_store::connect::{ConnectCause, Connector};
 use judge_relay_store::recovery::watermarks;
 use judge_relay_store::{migrations, timeline};
@@ -85,4 +86,68 @@ async fn a_backup_on_a_higher_timeline_leaves_the_redis_of_the_running_original_
     let position = replica(&primary_url, &redis_url).streams.position().await.unwrap().position().unwrap();
     assert_eq!(position.timeline, 1);
     original.submit("one", "// verdict: ac").await;
+}
+
+/// The host has taken writes beside the primary since long ago.
+fn writable_for_long(host: &str) -> Rivals {
+    let mut rivals = Rivals::default();
+    rivals.saw_writable(host, 0);
+    rivals
+}
+
+fn url_of_both(primary: &PrivatePostgres, standby: &PrivatePostgres) -> String {
+    primary.url().replace(&host(primary), &format!("{},{}", host(primary), host(standby))) + "?connect_timeout=60"
+}
+
+#[actix::test]
+async fn a_stale_copy_needs_an_operator() {
+    let mut primary = PrivatePostgres::start(&StoreOptions::disposable().listen(Listen::Loopback)).unwrap();
+    migrations::run(&primary.url()).await.unwrap();
+    watermarks::check_and_advance(&pool(&primary.url(), 1), &[]).await.unwrap();
+    let standby = primary.start_standby().unwrap();
+    let redis = PrivateRedis::start(&StoreOptions::disposable()).unwrap();
+    let both = url_of_both(&primary, &standby);
+    let run = |arguments: &str| command(&[("DATABASE_URL", &both), ("REDIS_URL", &redis.url())], arguments);
+    promote(&standby).await;
+
+    let connector = Connector::new(&both).unwrap();
+    connector.check_requirements().await.unwrap();
+    connector.merge_rivals(&writable_for_long(&host(&standby)));
+    let barred = async || {
+        connector.look_for_primaries().await;
+        connector.barred_hosts().concat()
+    };
+    until_contains(&host(&standby), barred).await;
+    replica(&both, &redis.url()).streams.change_rivals(|stored| connector.merge_rivals(stored)).await.unwrap();
+
+    // A trial installation writes to the copy.
+    let on_copy = pool(&standby.url(), 1);
+    let written = async || format!("{:?}", watermarks::check_and_advance(&on_copy, &[]).await.unwrap().1);
+    until_contains("timeline: 2", written).await;
+    assert!(run("lanes pause default").1);
+    primary.stop().unwrap();
+    let (refusal, is_done) = run("lanes pause contest");
+    assert!(!is_done && refusal.contains("allow-host"), "{refusal}");
+    assert!(run("status --json").0.contains("server_barred"));
+    let (refusal, is_done) = run("data-loss allow-host other");
+    assert!(!is_done && refusal.contains(&host(&standby)), "{refusal}");
+
+    assert!(run(&format!("data-loss allow-host {}", host(&standby))).1);
+    assert!(run("lanes pause rejudge").1);
+    assert_eq!(rows(&connect(&standby.url()).await, "select name from lanes where paused").await, ["rejudge"]);
+}
+
+#[tokio::test]
+async fn the_bar_ends_for_a_standby() {
+    let primary = PrivatePostgres::start(&StoreOptions::disposable().listen(Listen::Loopback)).unwrap();
+    let standby = primary.start_standby().unwrap();
+    let mut rivals = writable_for_long(&host(&standby));
+    rivals.saw_writable(&host(&standby), 61);
+    for option in ["", "&target_session_attrs=read-write"] {
+        let connector = Connector::new(&(url_of_both(&primary, &standby) + option)).unwrap();
+        connector.merge_rivals(&rivals);
+        assert_eq!(connector.barred_hosts(), [host(&standby)]);
+        connector.check_requirements().await.unwrap();
+        assert!(!connector.merge_rivals(&rivals).is_barred(&host(&standby)), "{option}");
+    }
 }

@@ -34,6 +34,8 @@ pub struct StoreFacts {
     losses: Vec<DataLoss>,
     /// The servers that take writes, if there are several.
     primaries: Vec<String>,
+    /// The hosts to which no failover leads.
+    barred: Vec<String>,
     /// The replicas that wait to hear whether the database is a copy.
     undecided: Vec<String>,
     /// Empty for a tenant's token.
@@ -55,6 +57,7 @@ impl StoreFacts {
             found: if has_heartbeat { None } else { health_checks::write_blocker(pool).await?.map(StoreFault::from) },
             losses: data_losses::list(pool, whose, true).await?,
             primaries: pool.connector().rival_primaries(),
+            barred: pool.connector().barred_hosts(),
             undecided: decision::waiting_hosts(pool).await?,
             rights: if whose.include_unowned { wrong_rights(pool).await? } else { Vec::new() },
             storage: if whose.include_unowned { storage::read(pool).await? } else { Storage::default() },
@@ -64,7 +67,11 @@ impl StoreFacts {
 
     /// PostgreSQL could not be read.
     pub fn unreadable(pool: &Pool, error: &StoreError) -> StoreFacts {
-        StoreFacts { found: Some(health::of_postgres(pool, error)), ..StoreFacts::default() }
+        StoreFacts {
+            found: Some(health::of_postgres(pool, error)),
+            barred: pool.connector().barred_hosts(),
+            ..StoreFacts::default()
+        }
     }
 
     /// Adds what a process has left in Redis.
@@ -125,12 +132,16 @@ impl StoreFacts {
     /// What copies, restores and moves of the database leave to an operator.
     fn copies(&self) -> Vec<Problem> {
         let mut found = Vec::new();
+        let servers = |hosts: &[String]| match self.hides_details {
+            true => [Argument::count(hosts.len())],
+            false => [Argument::Verbatim(hosts.join(", "))],
+        };
         if !self.primaries.is_empty() {
-            let servers = match self.hides_details {
-                true => Argument::count(self.primaries.len()),
-                false => Argument::Verbatim(self.primaries.join(", ")),
-            };
-            found.push(Problem::urgent("several_primaries", T::SeveralPrimaries, [servers], T::PrimariesAdvice));
+            let servers = servers(&self.primaries);
+            found.push(Problem::urgent("several_primaries", T::SeveralPrimaries, servers, T::PrimariesAdvice));
+        }
+        if !self.barred.is_empty() {
+            found.push(Problem::note("server_barred", T::ServerIsBarred, servers(&self.barred), T::BarredAdvice));
         }
         if !self.undecided.is_empty() {
             let hosts = Argument::Verbatim(self.undecided.join(", "));

@@ -2,6 +2,7 @@
 //!
 //! All pools of a process share one [`Connector`], so what one connection finds out holds for all.
 
+mod barred;
 mod error;
 mod link;
 mod liveness;
@@ -17,6 +18,7 @@ use std::sync::{Arc, Mutex, MutexGuard, PoisonError, Weak};
 use std::time::Instant;
 
 use judge_relay_protocol::position::Timeline;
+use judge_relay_protocol::rivals::Rivals;
 use tokio_postgres::config::{Host, TargetSessionAttrs};
 
 pub use self::error::{ConnectCause, ConnectError};
@@ -50,6 +52,7 @@ struct Known {
     outdated: Option<Timeline>,
     /// When all hosts were last asked, and those that took writes if there were several.
     survey: Option<(Instant, Vec<String>)>,
+    rivals: Rivals,
     /// The last refusal for a connection limit.
     refusal: Option<(Instant, ConnectError)>,
     /// Why pools hand out no connections yet.
@@ -104,6 +107,7 @@ impl Connector {
                 let deadline = self.deadline();
                 let examined = async {
                     let login = Login::to(target, server, purpose).await?;
+                    self.refuse_barred(&login)?;
                     let usage = if has_choice { self.usage(&login).await? } else { Usage::Used };
                     Ok((login, usage))
                 };

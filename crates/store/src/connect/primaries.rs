@@ -4,15 +4,16 @@ use std::collections::BTreeMap;
 use std::time::{Duration, Instant};
 
 use futures_util::future::join_all;
+use judge_relay_protocol::position::Timeline;
 use tokio_postgres::error::SqlState;
 
 use super::link::Server;
-use super::session::{Login, Purpose, set_all};
+use super::session::{Login, Purpose, REFUSED_STANDBY, set_all};
 use super::{ConnectCause, ConnectError, Connector};
 
 /// A server that has answered a statement within this time is reachable. The heartbeat alone sends one every two seconds.
 const ANSWERS_WITHIN: Duration = Duration::from_secs(3);
-/// A running process asks the other hosts this often, and waits this long for each.
+/// A running process asks the other hosts this often while none takes writes, and waits this long for each.
 const SURVEY_EVERY: Duration = Duration::from_secs(10);
 const SURVEY_LIMIT: Duration = Duration::from_secs(2);
 
@@ -27,6 +28,16 @@ pub(super) enum Usage {
     Unknown,
     /// A replica has written on this timeline.
     Used,
+}
+
+/// A server that takes writes.
+struct Writable {
+    server: Server,
+    /// The time of its start identifies a server behind two hosts.
+    started: String,
+    /// Its clock, in Unix seconds.
+    now: i64,
+    timeline: Option<Timeline>,
 }
 
 impl Connector {
@@ -90,7 +101,7 @@ impl Connector {
 
     /// Renews [`Connector::rival_primaries`] if that is due. It never changes the server in use.
     pub async fn look_for_primaries(&self) {
-        if self.known().survey.as_ref().is_some_and(|(at, _)| at.elapsed() < SURVEY_EVERY) {
+        if self.known().survey.as_ref().is_some_and(|(at, rivals)| rivals.is_empty() && at.elapsed() < SURVEY_EVERY) {
             return;
         }
         // The server in use is spared the extra connection, unless there is another one to compare it with.
@@ -98,6 +109,7 @@ impl Connector {
         let mut writable = self.survey(SURVEY_LIMIT, in_use, false).await;
         if !writable.is_empty() {
             writable = self.survey(SURVEY_LIMIT, None, false).await;
+            self.note_rivals(&writable);
         }
         self.note_writable(writable);
     }
@@ -107,7 +119,28 @@ impl Connector {
         self.known().survey.as_ref().map(|(_, hosts)| hosts.clone()).unwrap_or_default()
     }
 
-    fn note_writable(&self, mut hosts: Vec<String>) {
+    /// Counts the time for which other servers take writes beside the one in use.
+    fn note_rivals(&self, writable: &[Writable]) {
+        let mut known = self.known();
+        let Some(in_use) = writable.iter().find(|one| Some(one.server) == known.preferred) else { return };
+        for other in writable.iter().filter(|other| other.server.endpoint != in_use.server.endpoint) {
+            let host = self.target().endpoints[other.server.endpoint].to_string();
+            // An old primary is refused for its timeline, which has its own command.
+            let timelines = other.timeline.zip(in_use.timeline);
+            let is_outdated =
+                timelines.is_some_and(|(its, ours)| its.system == ours.system && its.number < ours.number);
+            if other.started == in_use.started {
+                known.rivals.clear(&host);
+            } else if !is_outdated {
+                known.rivals.saw_writable(&host, other.now);
+            }
+        }
+    }
+
+    fn note_writable(&self, writable: Vec<Writable>) {
+        let by_start: BTreeMap<String, Server> = writable.into_iter().map(|one| (one.started, one.server)).collect();
+        let host = |server: Server| self.target().endpoints[server.endpoint].to_string();
+        let mut hosts: Vec<String> = by_start.into_values().map(host).collect();
         if hosts.len() < 2 {
             hosts.clear();
         } else if hosts != self.rival_primaries() {
@@ -116,30 +149,35 @@ impl Connector {
         self.known().survey = Some((Instant::now(), hosts));
     }
 
-    /// Asks all hosts at once, and returns one for each writable server. The time of its start identifies a server behind two hosts.
-    async fn survey(&self, limit: Duration, except: Option<Server>, learns: bool) -> Vec<String> {
+    /// Asks all hosts at once.
+    async fn survey(&self, limit: Duration, except: Option<Server>, learns: bool) -> Vec<Writable> {
         let endpoints = &self.target().endpoints;
         if endpoints.len() < 2 {
             return Vec::new();
         }
         let deadline = tokio::time::Instant::now() + limit;
-        let ask = |server: Server| {
-            self.until(deadline, async move {
-                let login = Login::to(self.target(), server, Purpose::SINGLE).await?;
-                if learns {
-                    drop(self.admit(&login.link, self.usage(&login).await?));
-                }
-                let [started] = login.row("SELECT extract(epoch FROM pg_postmaster_start_time())").await?;
-                Ok((!login.is_read_only).then_some((started, server.endpoint)))
-            })
-        };
+        let ask = |server| self.until(deadline, self.examine(server, learns));
         let ask_host = |endpoint| async move {
             let servers = self.until(deadline, self.resolve(endpoint)).await.unwrap_or_default();
             join_all(servers.into_iter().filter(|server| Some(*server) != except).map(ask)).await
         };
         let answers = join_all((0..endpoints.len()).map(ask_host)).await;
-        let by_start: BTreeMap<String, usize> =
-            answers.into_iter().flatten().filter_map(|answer| answer.ok()?).collect();
-        by_start.into_values().map(|endpoint| endpoints[endpoint].to_string()).collect()
+        answers.into_iter().flatten().filter_map(|answer| answer.ok()?).collect()
+    }
+
+    async fn examine(&self, server: Server, learns: bool) -> Result<Option<Writable>, ConnectError> {
+        let login = Login::to(self.target(), server, Purpose::SINGLE).await;
+        if login.as_ref().map_or_else(|error| error.text == REFUSED_STANDBY, |login| login.is_standby) {
+            self.clear_rival(&self.target().endpoints[server.endpoint].to_string());
+        }
+        let login = login?;
+        // A trial installation may have written to a barred copy, which makes it look used.
+        if learns && self.refuse_barred(&login).is_ok() {
+            drop(self.admit(&login.link, self.usage(&login).await?));
+        }
+        let sql = "SELECT extract(epoch FROM pg_postmaster_start_time()), extract(epoch FROM now())::bigint";
+        let [started, now] = login.row(sql).await?;
+        let timeline = login.link.state().timeline;
+        Ok((!login.is_read_only).then(|| Writable { server, started, now: now.parse().unwrap_or_default(), timeline }))
     }
 }

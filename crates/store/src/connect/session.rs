@@ -19,6 +19,9 @@ use super::{ConnectCause, ConnectError, Connector, liveness, socket};
 use crate::rejudge_batches::BATCH_FORMAT;
 use crate::timeline::{self};
 
+/// The error for a standby under `target_session_attrs=read-write`.
+pub(super) const REFUSED_STANDBY: &str = "the database does not allow writes: it is a standby";
+
 /// What a connection is opened for.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct Purpose {
@@ -58,6 +61,9 @@ impl Login {
         let mut login = Login { client, link, tasks, is_read_only: false, is_standby: false };
         login.identify().await?;
         match (target.common.get_target_session_attrs(), login.is_read_only) {
+            (TargetSessionAttrs::ReadWrite, true) if login.is_standby => {
+                Err(ConnectError::new(ConnectCause::ReadOnly, REFUSED_STANDBY))
+            }
             (TargetSessionAttrs::ReadWrite, true) => {
                 Err(ConnectError::new(ConnectCause::ReadOnly, "the database does not allow writes"))
             }

@@ -17,7 +17,8 @@ use crate::statement::{command, statement};
 use crate::{Pool, StoreResult};
 
 /// The note that accompanies every list of losses or missing submissions.
-pub const NOTE: &str = "The list of missing submissions may be incomplete. Clients must repeat all requests of the lost time range \
+pub const NOTE: &str = "The list of missing submissions may be incomplete. First repeat the problem uploads of the lost \
+                        time range. Clients must repeat all requests of that range afterwards, \
                         with the same idempotency keys.";
 
 /// A time range whose commits PostgreSQL has lost.
@@ -175,12 +176,11 @@ pub async fn acknowledge(pool: &Pool, loss: Uuid, actor: &str) -> StoreResult<bo
 }
 
 /// Writes to the audit log that an operator has accepted the server with this timeline.
-pub async fn record_acceptance(pool: &Pool, timeline: u32, actor: &str, reason: Option<&str>) -> StoreResult<()> {
-    let target = format!("timeline {timeline}");
+pub async fn record_acceptance(pool: &Pool, target: &str, actor: &str, reason: Option<&str>) -> StoreResult<()> {
     let action = Action {
         actor,
         action: "server.accept",
-        target: &target,
+        target,
         outcome: DONE,
         details: serde_json::json!({ "reason": reason }),
     };

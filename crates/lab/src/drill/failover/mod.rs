@@ -38,9 +38,11 @@ pub(super) enum Failure {
     RestoredOlderTimeline,
     /// Nothing, but a standby is promoted for a test, and the replicas restart.
     PromotedStandby,
+    /// It restarts beside a standby that was promoted for a test over a minute ago.
+    ForgottenStandby,
 }
 
-const VARIANTS: [(&str, Failure); 9] = [
+const VARIANTS: [(&str, Failure); 10] = [
     ("killed", Failure::Killed),
     ("hanging", Failure::Hanging),
     ("silent", Failure::Silent),
@@ -50,12 +52,16 @@ const VARIANTS: [(&str, Failure); 9] = [
     ("restore", Failure::Restored),
     ("restore-older-timeline", Failure::RestoredOlderTimeline),
     ("promoted-standby", Failure::PromotedStandby),
+    ("forgotten-standby", Failure::ForgottenStandby),
 ];
 
 impl Store {
     pub(super) fn variants(self) -> impl Iterator<Item = (&'static str, Failure)> {
         VARIANTS.into_iter().filter(move |(_, failure)| {
-            !matches!((self, failure), (Store::Redis, Failure::RestoredOlderTimeline | Failure::PromotedStandby))
+            !matches!(
+                (self, failure),
+                (Store::Redis, Failure::RestoredOlderTimeline | Failure::PromotedStandby | Failure::ForgottenStandby)
+            )
         })
     }
 }

@@ -38,7 +38,7 @@ pub(super) async fn run(failure: Failure, course: &Course<'_>) -> anyhow::Result
     let url = |replica| if has_proxy(replica) { through_proxy.clone() } else { direct.clone() };
     let service = Service::start(course, url, &redis.url()).await?;
     let primary = service.under_load(cluster.play(failure, &service, &redis.url())).await?;
-    if is_synchronous || matches!(failure, Failure::Returns | Failure::PromotedStandby) {
+    if is_synchronous || matches!(failure, Failure::Returns | Failure::PromotedStandby | Failure::ForgottenStandby) {
         service.reports_no_loss().await?;
     } else {
         service.repeat_lost_requests().await?;
@@ -88,6 +88,7 @@ impl Cluster {
                 return self.restore(failure, service, redis_url).await;
             }
             Failure::PromotedStandby => return self.try_out_standby(service).await,
+            Failure::ForgottenStandby => return self.restart_beside_copy(service).await,
         }
         sleep(NOTICE_AFTER).await;
         if failure == Failure::Silent {
@@ -142,6 +143,22 @@ impl Cluster {
         service.recovers(&self.servers[0].url()).await?;
         let after = ask(&promoted, CONTENTS).await?;
         ensure!(before == after, "the promoted standby was written to: {before:?} became {after:?}");
+        Ok(0)
+    }
+
+    /// The replicas must wait for the primary, also those that know of the bar only from Redis.
+    async fn restart_beside_copy(&mut self, service: &Service<'_>) -> anyhow::Result<usize> {
+        let promoted = self.servers[self.promote(&[1]).await?].url();
+        let before = ask(&promoted, CONTENTS).await?;
+        service.reports("server_barred").await?;
+        service.restart_replicas().await?;
+        self.servers[0].stop()?;
+        service.reports("postgres_unreachable").await?;
+        sleep(NOTICE_AFTER).await;
+        self.servers[0].start_again()?;
+        let after = ask(&promoted, CONTENTS).await?;
+        ensure!(before == after, "the promoted standby was written to: {before:?} became {after:?}");
+        service.recovers(&self.servers[0].url()).await?;
         Ok(0)
     }
 

@@ -73,7 +73,7 @@ impl Group {
                 self.servers[0].kill()?;
                 order(&self.servers[1..], &format!("CONFIG SET masterauth {}", self.password))?;
             }
-            Failure::PromotedStandby => anyhow::bail!("Redis has no such variant"),
+            Failure::PromotedStandby | Failure::ForgottenStandby => anyhow::bail!("Redis has no such variant"),
             // It is back before the Sentinels act, and the replicas copy its old data.
             Failure::Restored | Failure::RestoredOlderTimeline => {
                 order(&self.servers[..1], "SAVE")?;
