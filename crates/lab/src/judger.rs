@@ -100,6 +100,11 @@ impl PrivateJudger {
         self.process.kill()
     }
 
+    /// Suspends it with SIGSTOP.
+    pub fn freeze(&self) -> std::io::Result<()> {
+        self.process.freeze()
+    }
+
     /// Starts it again at the same address, and does not wait for it.
     pub fn start_again(&mut self) -> anyhow::Result<()> {
         self.process.start_if_dead()

@@ -5,6 +5,7 @@ mod counter_keeper;
 mod gauge_collector;
 mod judge_dispatcher;
 mod judger;
+mod listed_jobs;
 mod notices;
 mod outbox_poller;
 mod pel_reaper;
