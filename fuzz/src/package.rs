@@ -1,10 +1,11 @@
 //! The properties of the reader of problems.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use std::io::Write;
 
-use judge_relay_package::{Bounds, Error, Input, Package, read};
-use judge_relay_protocol::problem::{Definition, FileHash, UploadOptions};
+use judge_relay_package::{Bounds, Error, Input, Package, read, write_zip};
+use judge_relay_protocol::job::Features;
+use judge_relay_protocol::problem::{Definition, Details, FileHash, UploadOptions};
 
 /// The paths and contents of files. A path `link -> target` stands for a symbolic link.
 pub type Files = Vec<(Vec<u8>, Vec<u8>)>;
@@ -40,10 +41,30 @@ pub fn zip(files: &Files) -> Vec<u8> {
     zip.finish().expect("memory")
 }
 
-pub fn uploaded(zip: &[u8], options: &UploadOptions, bounds: &Bounds) -> Result<Package, Error> {
+pub fn file_with(content: &[u8]) -> std::fs::File {
     let mut file = tempfile::tempfile().expect("a temporary file");
-    file.write_all(zip).expect("room for it");
-    read(Input::Uploaded(file), options, bounds)
+    file.write_all(content).expect("room for it");
+    file
+}
+
+pub fn uploaded(zip: &[u8], options: &UploadOptions, bounds: &Bounds) -> Result<Package, Error> {
+    read(Input::Uploaded(file_with(zip)), options, bounds, Some(&Features::all()))
+}
+
+/// The zip that a download of this package gives.
+pub fn downloaded(package: &Package) -> Vec<u8> {
+    let files: BTreeMap<_, _> = package.files.iter().map(|file| (file.hash, content(package, file.hash))).collect();
+    let data = file_with(&files[&package.definition.data]);
+    let mut zip = Vec::new();
+    write_zip(&package.definition, &package.details, data, &files, &mut zip).expect("a zip");
+    zip
+}
+
+/// A download uploads to the same version.
+pub fn check_download(package: &Package) {
+    let again = uploaded(&downloaded(package), &UploadOptions::default(), &Bounds::default()).expect("our own zip");
+    assert_eq!(again.definition, package.definition);
+    assert_eq!(Details { options: package.details.options.clone(), ..again.details }, package.details);
 }
 
 pub fn content(package: &Package, hash: FileHash) -> Vec<u8> {
@@ -64,6 +85,7 @@ pub fn package(data: &[u8]) {
     let json = serde_json::to_string(&package.definition).expect("JSON");
     assert!(!json.replace("\\\\", "").contains("\\u0000") && !package.definition.cases.is_empty(), "{json}");
     assert_eq!(serde_json::from_str::<Definition>(&json).expect("our own JSON"), package.definition);
+    check_download(&package);
     let named = package.definition.files();
     assert_eq!(package.files.len(), named.len());
     assert_eq!(named.iter().map(|hash| FileHash::of(&content(&package, *hash))).collect::<BTreeSet<_>>(), named);

@@ -1,35 +1,51 @@
-//! What the files of either layout say, and how the uploader's options and the defaults complete it.
+//! What the files of any layout say, and how the uploader's options and the defaults complete it.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::ops::RangeInclusive;
 
-use judge_relay_protocol::problem::icpc::Comparison;
+use judge_relay_protocol::problem::scoring::Group;
 use judge_relay_protocol::problem::{
-    Convention, Judging, JuryProgram, Limits, MEMORY_MIB, OUTPUT_MIB, Policy, TIME_MS, UploadOptions,
+    Details, Layout, Limits, MEMORY_MIB, NamedFiles, OUTPUT_MIB, Policy, TIME_MS, TimeRule, UploadOptions,
 };
 
-use crate::spool::Spool;
-use crate::tree::Tree;
-use crate::{Error, options, programs, refuse};
+use crate::judging::Way;
+use crate::solutions::Candidate;
+use crate::{Error, options, refuse};
 
 /// More than a second, which accepted solutions of small problems may well take.
-const DEFAULT_TIME_MS: u32 = 2_000;
+pub const DEFAULT_TIME_MS: u32 = 2_000;
 
+#[derive(Default)]
 pub struct Draft {
+    pub name: Option<String>,
     pub cases: Vec<Case>,
     pub defaults: Defaults,
     /// In seconds.
     pub time: Option<Stated>,
+    pub time_rule: Option<TimeRule>,
+    /// As in the option of this name.
+    pub time_factors: Option<String>,
+    /// In MiB, as is the output.
     pub memory: Option<Stated>,
     pub output: Option<Stated>,
     pub way: Way,
     pub arguments: Vec<String>,
+    pub named_files: NamedFiles,
+    pub groups: Vec<Group>,
+    pub solutions: Vec<Candidate>,
+    pub is_open: bool,
+    pub keeps_bytes: bool,
+    pub omits_online_judge: bool,
+    /// Stored as an option, if the same files with a time limit in the options would be read as pairs.
+    pub pinned_layout: Option<Layout>,
 }
 
 pub struct Case {
     pub name: String,
     pub input: String,
-    pub answer: String,
+    /// `None` stands for an empty file.
+    pub answer: Option<String>,
+    pub is_sample: bool,
 }
 
 pub struct Defaults {
@@ -38,18 +54,37 @@ pub struct Defaults {
     pub output_mib: u32,
 }
 
-/// How the output is judged; with the path of the program's source.
-#[derive(Clone)]
-pub enum Way {
-    Comparison(Convention),
-    Checker(Convention, String),
-    Interactor(Convention, String),
+impl Default for Defaults {
+    fn default() -> Defaults {
+        Defaults { policy: Policy::Fuse, memory_mib: 256, output_mib: 64 }
+    }
 }
 
 /// A limit as a file has it. It is checked only if no option replaces it.
 pub struct Stated {
     pub place: String,
     pub text: String,
+}
+
+impl Stated {
+    /// `None` stands for a text that is no number.
+    pub fn number(place: String, number: Option<f64>) -> Stated {
+        Stated { place, text: number.map(|number| number.to_string()).unwrap_or_default() }
+    }
+}
+
+/// The indexes of the cases that a pattern in an option names. One `*` stands for any text.
+pub fn matching(cases: &[Case], option: &str, pattern: &str) -> Result<Vec<usize>, Error> {
+    let matches = |name: &str| match pattern.split_once('*') {
+        Some((start, end)) => name.strip_prefix(start).is_some_and(|rest| rest.ends_with(end)),
+        None => name == pattern,
+    };
+    let found: Vec<usize> = (0..cases.len()).filter(|index| matches(&cases[*index].name)).collect();
+    if found.is_empty() {
+        let names = crate::some_of(cases.iter().map(|case| &*case.name));
+        refuse!("the option {option} has {pattern:?}, which matches no case; the cases are {names}");
+    }
+    Ok(found)
 }
 
 /// The option, else the stated limit times `scale`, which must be in the range.
@@ -68,6 +103,39 @@ fn limit(
 }
 
 impl Draft {
+    pub fn details(&self, options: &UploadOptions, warnings: &mut Vec<String>) -> Result<Details, Error> {
+        let samples = self.samples(options)?;
+        if options.samples.is_none() && samples.len() == self.cases.len() {
+            warnings
+                .push("all cases are samples, which submitters may see; the option samples changes that".to_owned());
+        }
+        let name = options.name.as_deref().or(self.name.as_deref()).unwrap_or_default();
+        let name: String = name.chars().filter(|c| !c.is_control()).take(options::NAME_CHARACTERS_MAX).collect();
+        Ok(Details {
+            name: Some(name.trim().to_owned()).filter(|name| !name.is_empty()),
+            samples,
+            is_open: options.open.unwrap_or(self.is_open),
+            online_judge: !self.omits_online_judge,
+            is_time_limit_guessed: options.time_limit_ms.is_none() && self.time.is_none(),
+            time_rule: self.time_rule,
+            options: Some(UploadOptions { layout: options.layout.or(self.pinned_layout), ..options.clone() }.given()),
+        })
+    }
+
+    fn samples(&self, options: &UploadOptions) -> Result<BTreeSet<usize>, Error> {
+        let mut samples = BTreeSet::new();
+        match options.samples.as_deref() {
+            None => samples.extend((0..self.cases.len()).filter(|index| self.cases[*index].is_sample)),
+            Some(options::NONE) => {}
+            Some(patterns) => {
+                for pattern in options::items(patterns) {
+                    samples.extend(matching(&self.cases, "samples", pattern)?);
+                }
+            }
+        }
+        Ok(samples)
+    }
+
     /// The time limit, and its factors in percent.
     pub fn time(
         &self,
@@ -77,10 +145,12 @@ impl Draft {
         let time_ms = limit(("time_limit_ms", options.time_limit_ms), self.time.as_ref(), (1e3, "seconds"), TIME_MS)?;
         if time_ms.is_none() {
             warnings.push(format!(
-                "no time limit is given, so it is {DEFAULT_TIME_MS} ms; set it with the option time_limit_ms"
+                "no time limit is given, so it is {DEFAULT_TIME_MS} ms, which is a guess; set it with the option \
+                 time_limit_ms, or derive it from accepted solutions with `problems verify --store-time-limit`"
             ));
         }
-        let (time_ms, factors) = (time_ms.unwrap_or(DEFAULT_TIME_MS), options::time_percent(options)?);
+        let time_ms = time_ms.unwrap_or(DEFAULT_TIME_MS);
+        let factors = options::time_percent(options.time_factors.as_deref().or(self.time_factors.as_deref()))?;
         for (language, percent) in &factors {
             let (scaled, least, most) = (time_ms * percent / 100, TIME_MS.start(), TIME_MS.end());
             if !TIME_MS.contains(&scaled) {
@@ -116,63 +186,5 @@ impl Draft {
                 .push(format!("an answer has {largest_answer} bytes, more than the output limit of {limit_mib} MiB"));
         }
         limit_mib
-    }
-
-    pub fn judging(
-        &self,
-        tree: &Tree,
-        options: &UploadOptions,
-        spool: &mut Spool,
-        warnings: &mut Vec<String>,
-    ) -> Result<Judging, Error> {
-        let (way, own_arguments) = self.way(options, warnings)?;
-        let arguments = options::arguments(options).unwrap_or_else(|| own_arguments.to_vec());
-        options::check_arguments(&arguments)?;
-        let (Way::Comparison(convention) | Way::Checker(convention, _) | Way::Interactor(convention, _)) = way;
-        if convention == Convention::Heng && !arguments.is_empty() {
-            refuse!("only the ICPC rules take the option arguments; add comparison=icpc or convention=icpc");
-        }
-        let mut jury = |path: &str, arguments| {
-            let program = programs::jury_program(tree, path, spool, warnings)?;
-            Ok::<_, Error>(JuryProgram { convention, program, arguments })
-        };
-        Ok(match &way {
-            Way::Comparison(Convention::Heng | Convention::Testlib) => Judging::HengComparison,
-            Way::Comparison(Convention::Icpc) => match Comparison::parse(&arguments) {
-                Ok(_) => Judging::IcpcComparison { arguments },
-                Err(why) => refuse!("the arguments {why}"),
-            },
-            Way::Checker(_, path) => Judging::Checker(jury(path, arguments)?),
-            Way::Interactor(_, path) => Judging::Interactor(jury(path, arguments)?),
-        })
-    }
-
-    /// The way that the options or the files choose, and the files' arguments if they still apply.
-    fn way(&self, options: &UploadOptions, warnings: &mut Vec<String>) -> Result<(Way, &[String]), Error> {
-        let convention = options.convention.unwrap_or(Convention::Heng);
-        let chosen = match (options.comparison, &options.checker, &options.interactor) {
-            (Some(comparison), _, _) => Way::Comparison(comparison),
-            (_, Some(path), _) => Way::Checker(convention, path.clone()),
-            (_, _, Some(path)) => Way::Interactor(convention, path.clone()),
-            (None, None, None) => return Ok((self.way.clone(), &self.arguments)),
-        };
-        match (&self.way, &chosen) {
-            (Way::Interactor(..), Way::Comparison(_) | Way::Checker(..)) => refuse!(
-                "the package is interactive, so a comparison or checker cannot judge it; it needs `judge-relay judger`, or an \
-                 interactor for heng in the option interactor"
-            ),
-            (Way::Comparison(Convention::Icpc), Way::Comparison(Convention::Icpc))
-            | (Way::Checker(..), Way::Checker(Convention::Icpc, _))
-            | (Way::Interactor(..), Way::Interactor(Convention::Icpc, _)) => return Ok((chosen, &self.arguments)),
-            (Way::Checker(_, path) | Way::Interactor(_, path), _) => {
-                warnings.push(format!("the options replace the package's validator {path}"));
-            }
-            (Way::Comparison(_), _) => {}
-        }
-        if !self.arguments.is_empty() {
-            warnings
-                .push(format!("with these options the package's arguments are not used: {}", self.arguments.join(" ")));
-        }
-        Ok((chosen, &[]))
     }
 }

@@ -8,8 +8,8 @@ use judge_relay_protocol::problem::{FileHash, case_files};
 use rawzip::{CompressionMethod, ZipArchiveWriter};
 
 use crate::draft::Case;
-use crate::spool::{Spool, Writer};
-use crate::text::DataConverter;
+use crate::spool::Spool;
+use crate::text::{DataConverter, Utf8Check};
 use crate::tree::{Tree, unreadable};
 use crate::{Bounds, Error, some_of};
 
@@ -31,25 +31,24 @@ pub fn write(
     check_sizes(tree, cases, bounds)?;
     // The default level takes several times as long. It is for data that would not fit otherwise.
     for level in [Compression::fast(), Compression::default()] {
-        let mut packer =
-            Packer { zip: ZipArchiveWriter::new(spool.begin()?), tree, level, keeps_bytes, converted: Vec::new() };
+        let mut packer = Packer::new(spool.begin()?, level, keeps_bytes);
         let mut largest_answer = 0;
         for (index, case) in cases.iter().enumerate() {
             if packer.zip.stream_offset() > bounds.packed_bytes {
                 break;
             }
             let (input, answer) = case_files(index);
-            packer.add(&case.input, &input)?;
-            largest_answer = largest_answer.max(packer.add(&case.answer, &answer)?);
+            packer.add(&case.input, tree.reader(&case.input)?, &input)?;
+            let size = match &case.answer {
+                Some(path) => packer.add(path, tree.reader(path)?, &answer)?,
+                None => packer.add(&answer, io::empty(), &answer)?,
+            };
+            largest_answer = largest_answer.max(size);
         }
-        let file = packer.zip.finish().map_err(io::Error::other)?;
+        let notes = packer.warnings();
+        let file = packer.finish()?;
         if file.size <= bounds.packed_bytes {
-            if !packer.converted.is_empty() {
-                let files = some_of(packer.converted);
-                warnings.push(format!(
-                    "CRLF line ends, byte order marks or UTF-16 were converted in {files}; the option keep_bytes prevents that"
-                ));
-            }
+            warnings.extend(notes);
             return Ok(Data { hash: file.keep(), largest_answer });
         }
     }
@@ -60,7 +59,7 @@ pub fn write(
 /// No file gives more than its stated size, so a zip bomb is refused before it is unpacked.
 fn check_sizes(tree: &Tree, cases: &[Case], bounds: &Bounds) -> Result<(), Error> {
     let mut total = 0;
-    for path in cases.iter().flat_map(|case| [&case.input, &case.answer]) {
+    for path in cases.iter().flat_map(|case| std::iter::once(&case.input).chain(&case.answer)) {
         let size = tree.size(path);
         total = size.saturating_add(total);
         let problem = if size > bounds.packed_bytes {
@@ -75,21 +74,48 @@ fn check_sizes(tree: &Tree, cases: &[Case], bounds: &Bounds) -> Result<(), Error
     Ok(())
 }
 
-struct Packer<'a> {
-    zip: ZipArchiveWriter<Writer<'a>>,
-    tree: &'a Tree,
+/// Writes a zip.
+pub struct Packer<W> {
+    zip: ZipArchiveWriter<W>,
     level: Compression,
     keeps_bytes: bool,
-    converted: Vec<&'a str>,
+    converted: Vec<String>,
+    not_utf_8: Vec<String>,
 }
 
-impl<'a> Packer<'a> {
-    /// Returns the size of the file as the judge will see it.
-    fn add(&mut self, path: &'a str, name: &str) -> Result<u64, Error> {
+impl<W: Write> Packer<W> {
+    pub fn new(out: W, level: Compression, keeps_bytes: bool) -> Packer<W> {
+        Packer { zip: ZipArchiveWriter::new(out), level, keeps_bytes, converted: Vec::new(), not_utf_8: Vec::new() }
+    }
+
+    pub fn finish(self) -> io::Result<W> {
+        self.zip.finish().map_err(io::Error::other)
+    }
+
+    fn warnings(&self) -> Vec<String> {
+        let mut warnings = Vec::new();
+        if !self.converted.is_empty() {
+            let files = some_of(self.converted.iter().map(String::as_str));
+            warnings.push(format!(
+                "CRLF line ends, byte order marks or UTF-16 were converted in {files}; the option keep_bytes \
+                 prevents that"
+            ));
+        }
+        if !self.not_utf_8.is_empty() {
+            let files = some_of(self.not_utf_8.iter().map(String::as_str));
+            warnings.push(format!(
+                "these files are not text in UTF-8, which programs read and print: {files}; convert them, or \
+                 confirm them with the option keep_bytes"
+            ));
+        }
+        warnings
+    }
+
+    /// Adds the file `path` under `name`. Returns its size as the judge will see it.
+    pub fn add(&mut self, path: &str, mut reader: impl Read, name: &str) -> Result<u64, Error> {
         let entry = self.zip.new_file(name).compression_method(CompressionMethod::DEFLATE);
         let (mut entry, config) = entry.start().map_err(io::Error::other)?;
         let mut writer = config.wrap(DeflateEncoder::new(&mut entry, self.level));
-        let mut reader = self.tree.reader(path)?;
         let mut next_chunk = || {
             let mut chunk = Vec::with_capacity(CHUNK_BYTES);
             let read = reader.by_ref().take(CHUNK_BYTES as u64).read_to_end(&mut chunk);
@@ -99,6 +125,7 @@ impl<'a> Packer<'a> {
         let mut converter = DataConverter::for_file(&chunk).filter(|_| !self.keeps_bytes);
         // The compressor's output depends on the sizes of its writes, which must not depend on what was converted.
         let mut pending = Vec::new();
+        let mut utf_8 = Utf8Check::default();
         loop {
             let is_last = chunk.len() < CHUNK_BYTES;
             match &mut converter {
@@ -107,14 +134,18 @@ impl<'a> Packer<'a> {
             }
             let ready = if is_last { pending.len() } else { pending.len() - pending.len() % CHUNK_BYTES };
             pending[..ready].chunks(CHUNK_BYTES).try_for_each(|part| writer.write_all(part))?;
+            utf_8.feed(&pending[..ready]);
             pending.drain(..ready);
             if is_last {
                 break;
             }
             chunk = next_chunk()?;
         }
+        if !self.keeps_bytes && (converter.is_none() || !utf_8.has_passed()) {
+            self.not_utf_8.push(path.to_owned());
+        }
         if converter.is_some_and(|converter| converter.has_changed) {
-            self.converted.push(path);
+            self.converted.push(path.to_owned());
         }
         let (encoder, descriptor) = writer.finish().map_err(io::Error::other)?;
         encoder.finish()?;

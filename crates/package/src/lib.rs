@@ -1,26 +1,30 @@
-//! Reads a problem from a folder or a zip: pairs of files, or an ICPC problem package.
+//! Reads a problem from a folder or a zip: pairs of files, or a package of ICPC, Polygon or Hydro.
 //!
 //! The result is a [`Definition`] and the files that it names. It depends only on the content, not on how that was packed.
 //! Everything here blocks. Test data is streamed, so memory is bounded.
 
 mod draft;
 mod flat_zip;
-mod icpc;
+mod groups;
+mod judging;
+mod layouts;
 mod options;
-mod pairs;
 mod programs;
 mod solutions;
 mod spool;
 mod text;
 mod tree;
+mod xml;
 mod yaml;
 
 use std::fs::File;
 use std::io;
 use std::path::PathBuf;
 
-use judge_relay_protocol::problem::{CASES_MAX, Definition, UploadOptions};
+use judge_relay_protocol::job::{Feature, Features};
+use judge_relay_protocol::problem::{CASES_MAX, Definition, Details, UploadOptions};
 
+pub use self::layouts::download::write_zip;
 pub use self::options::check_options;
 pub use self::spool::PackageFile;
 use self::spool::Spool;
@@ -55,6 +59,7 @@ impl Default for Bounds {
 #[derive(Debug)]
 pub struct Package {
     pub definition: Definition,
+    pub details: Details,
     /// Each file of the definition, once.
     pub files: Vec<PackageFile>,
     /// What the uploader should know: defaults that were taken, data that was converted, files that are not used.
@@ -88,30 +93,57 @@ macro_rules! refuse {
 }
 pub(crate) use refuse;
 
-/// Reads and checks a problem. All that can be refused without the test data is refused before that is read.
-pub fn read(input: Input, options: &UploadOptions, bounds: &Bounds) -> Result<Package, Error> {
-    check_options(options)?;
-    let tree = Tree::open(input)?;
-    let (mut spool, mut warnings) = (Spool::new()?, Vec::new());
-    let draft = if tree.is_icpc_package() {
-        icpc::read(&tree, &mut warnings)?
-    } else {
-        pairs::read(&tree, options, &mut warnings)?
-    };
-    if draft.cases.len() > CASES_MAX {
-        refuse!("there are {} cases, and a problem may have {CASES_MAX}; join some of them", draft.cases.len());
+fn unsupported(place: &str, feature: &str) -> Error {
+    Error::Refused(format!(
+        "{place} asks for {feature}, which judge-relay does not support; remove it if the problem works without"
+    ))
+}
+
+/// The circumstances of one upload.
+#[derive(Clone, Copy)]
+struct Context<'a> {
+    options: &'a UploadOptions,
+    bounds: &'a Bounds,
+    features: Option<&'a Features>,
+}
+
+impl Context<'_> {
+    /// While the judge is unknown, it neither has nor lacks a feature.
+    fn has(self, feature: Feature) -> bool {
+        self.features.is_some_and(|features| features.has(feature))
     }
+
+    fn lacks(self, feature: Feature) -> bool {
+        self.features.is_some_and(|features| !features.has(feature))
+    }
+}
+
+/// Reads and checks a problem. All that can be refused without the test data is refused before that is packed.
+///
+/// `features` are those of the judge, if it is known. They only choose defaults: the caller must check the result.
+pub fn read(
+    input: Input,
+    options: &UploadOptions,
+    bounds: &Bounds,
+    features: Option<&Features>,
+) -> Result<Package, Error> {
+    check_options(options)?;
+    let context = Context { options, bounds, features };
+    let mut spool = Spool::new()?;
+    let mut warnings = Vec::new();
+    let (tree, draft) = layouts::read(&Tree::open(input)?, context, &mut warnings)?;
+    check_case_count(draft.cases.len())?;
+    draft.named_files.validate().map_err(Error::Refused)?;
+    let details = draft.details(options, &mut warnings)?;
+    let groups = groups::choose(&draft, &details.samples, options)?;
     let (time_ms, time_percent) = draft.time(options, &mut warnings)?;
     let mut limits = draft.limits(time_ms, options)?;
-    let judging = draft.judging(&tree, options, &mut spool, &mut warnings)?;
-    let (solutions, skipped_solutions) = solutions::read(&tree, &mut spool)?;
-    let keeps_bytes = options.keep_bytes.unwrap_or(false);
+    let (judging, after_interactor) = judging::read(&tree, &draft, context, &mut spool, &mut warnings)?;
+    let (solutions, skipped_solutions) = solutions::read(&tree, &draft.solutions, !groups.is_empty(), &mut spool)?;
+    let keeps_bytes = options.keep_bytes.unwrap_or(draft.keeps_bytes);
     let data = flat_zip::write(&tree, &draft.cases, keeps_bytes, bounds, &mut spool, &mut warnings)?;
     limits.output_mib = draft.output_for(limits.output_mib, data.largest_answer, options, &mut warnings);
     let definition = Definition {
-        after_interactor: None,
-        named_files: Default::default(),
-        groups: Vec::new(),
         limits,
         time_percent,
         policy: options.policy.unwrap_or(draft.defaults.policy),
@@ -120,9 +152,24 @@ pub fn read(input: Input, options: &UploadOptions, bounds: &Bounds) -> Result<Pa
         judging,
         solutions,
         skipped_solutions,
+        after_interactor,
+        named_files: draft.named_files,
+        groups,
     };
+    // Settings can spell this character, and PostgreSQL cannot store it.
+    if serde_json::json!([definition, details]).to_string().replace(r"\\", "").contains(r"\u0000") {
+        refuse!("a name in the settings or the options has the character U+0000; remove it");
+    }
     let (content, files) = spool.finish();
-    Ok(Package { definition, files, warnings, content })
+    Ok(Package { definition, details, files, warnings, content })
+}
+
+fn check_case_count(count: usize) -> Result<(), Error> {
+    match count {
+        0 => refuse!("there is no case; the settings must list at least one"),
+        1..=CASES_MAX => Ok(()),
+        _ => refuse!("there are {count} cases, and a problem may have {CASES_MAX}; join some of them"),
+    }
 }
 
 /// The first few names for a message, and how many more there are.

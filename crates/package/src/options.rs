@@ -3,10 +3,15 @@
 use std::collections::BTreeMap;
 use std::ops::RangeInclusive;
 
-use judge_relay_protocol::problem::{MEMORY_MIB, OUTPUT_MIB, TIME_MS, UploadOptions, canonical_language};
+use judge_relay_protocol::problem::{Convention, MEMORY_MIB, OUTPUT_MIB, TIME_MS, UploadOptions, canonical_language};
 
-use crate::{Error, refuse};
+use crate::{Error, groups, refuse};
 
+/// The value of a list that asks for no samples, or for no points.
+pub const NONE: &str = "none";
+pub const NAME_CHARACTERS_MAX: usize = 200;
+
+const LIST_BYTES_MAX: usize = 4096;
 const FACTORS_MAX: usize = 32;
 const ARGUMENTS_MAX: usize = 32;
 const ARGUMENTS_BYTES_MAX: usize = 1024;
@@ -22,11 +27,26 @@ pub fn check_options(options: &UploadOptions) -> Result<(), Error> {
     check("time_limit_ms", options.time_limit_ms, TIME_MS)?;
     check("memory_limit_mib", options.memory_limit_mib, MEMORY_MIB)?;
     check("output_limit_mib", options.output_limit_mib, OUTPUT_MIB)?;
-    time_percent(options)?;
+    time_percent(options.time_factors.as_deref())?;
+    if options.name.as_ref().is_some_and(|name| name.chars().count() > NAME_CHARACTERS_MAX) {
+        refuse!("the option name may have {NAME_CHARACTERS_MAX} characters");
+    }
+    for (name, list) in [("samples", &options.samples), ("points", &options.points)] {
+        if list.as_ref().is_some_and(|list| list.len() > LIST_BYTES_MAX) {
+            refuse!("the option {name} may have {LIST_BYTES_MAX} bytes; name several cases at once with *");
+        }
+    }
+    options.points.as_deref().map(groups::PointsOption::parse).transpose()?;
     check_arguments(&arguments(options).unwrap_or_default())?;
     let has_program = options.checker.is_some() || options.interactor.is_some();
-    if (has_program && options.comparison.is_some()) || (options.checker.is_some() && options.interactor.is_some()) {
-        refuse!("give only one of the options comparison, checker and interactor");
+    if has_program && options.comparison.is_some() {
+        refuse!("give only one of the two: the option comparison, or a checker or interactor");
+    }
+    if options.comparison == Some(Convention::Testlib) {
+        refuse!("the option comparison must be heng or icpc; for testlib, give the option checker");
+    }
+    if options.ignore_interactor_file == Some(true) && options.checker.is_some() {
+        refuse!("a checker judges the interactor's file; give only one of checker and ignore_interactor_file");
     }
     if options.convention.is_some() && !has_program {
         refuse!("the option convention needs the option checker or interactor");
@@ -51,10 +71,9 @@ pub fn check_arguments(arguments: &[String]) -> Result<(), Error> {
 }
 
 /// The time factors in percent. A factor of 1 is left out, because it changes nothing.
-pub fn time_percent(options: &UploadOptions) -> Result<BTreeMap<String, u32>, Error> {
+pub fn time_percent(list: Option<&str>) -> Result<BTreeMap<String, u32>, Error> {
     let mut factors = BTreeMap::new();
-    let items = options.time_factors.as_deref().unwrap_or_default().split([',', ';', '，']).map(str::trim);
-    for item in items.filter(|item| !item.is_empty()) {
+    for item in items(list.unwrap_or_default()) {
         let (language, factor) = item.split_once('=').unwrap_or_default();
         let (language, factor) = (canonical_language(language.trim()), factor.trim().parse().unwrap_or(0.0_f64));
         let is_name = (1..=64).contains(&language.len()) && language.bytes().all(|byte| byte.is_ascii_graphic());
@@ -70,4 +89,9 @@ pub fn time_percent(options: &UploadOptions) -> Result<BTreeMap<String, u32>, Er
     }
     factors.retain(|_, percent| *percent != 100);
     Ok(factors)
+}
+
+/// The items of an option that is a list.
+pub fn items(list: &str) -> impl Iterator<Item = &str> {
+    list.split([',', ';', '，']).map(str::trim).filter(|item| !item.is_empty())
 }

@@ -14,15 +14,60 @@ use crate::{Error, refuse, text};
 
 pub const HEADERS: [&str; 6] = ["h", "hh", "hpp", "hxx", "h++", "inc"];
 
+/// Extensions of sources in languages that are not built in.
+const OTHER_SOURCES: [&str; 14] =
+    ["cs", "d", "dpr", "hs", "jar", "kt", "ml", "pas", "php", "pl", "py2", "rb", "scala", "sh"];
+
 /// For a checker with its headers; `testlib.h` has a fifth of it.
 const SOURCE_BYTES_MAX: usize = 1 << 20;
 const HEADERS_MAX: usize = 64;
+/// A source with this has testlib.h pasted in.
+const TESTLIB_GUARD: &str = "#define _TESTLIB_H_";
 
 pub type Options = BTreeMap<String, Value>;
 
 /// The language of a file, if the judger has it built in.
 pub fn language_of(path: &str) -> Option<&'static str> {
     language_of_extension(split_extension(path).1)
+}
+
+pub fn is_source(path: &str) -> bool {
+    language_of(path).is_some() || OTHER_SOURCES.contains(&split_extension(path).1)
+}
+
+/// The file of a program.
+#[derive(Clone)]
+pub struct Source {
+    pub path: String,
+    /// For a downloaded version: the program as it was stored. Its file is then taken as it is.
+    pub stored: Option<Program>,
+}
+
+impl Source {
+    pub fn at(path: impl Into<String>) -> Source {
+        Source { path: path.into(), stored: None }
+    }
+
+    pub fn restore(&self, tree: &Tree, spool: &mut Spool) -> Result<Option<Program>, Error> {
+        let Some(stored) = &self.stored else { return Ok(None) };
+        // Decoding and pasting may have made it longer.
+        let text = tree.exact_text(&self.path, 3 * SOURCE_BYTES_MAX)?;
+        Ok(Some(Program { source: spool.add(&text)?, ..stored.clone() }))
+    }
+}
+
+/// Refuses a checker or interactor that gives points of its own, as far as its source shows that.
+pub fn check_gives_no_points(tree: &Tree, path: &str) -> Result<(), Error> {
+    const SIGNS: [&str; 6] =
+        ["quitp(", "(_pc(", "(_points,", "score.txt", "score_multiplier.txt", "accept_with_score("];
+    let source = tree.text(path, SOURCE_BYTES_MAX)?;
+    let mut code = source.lines().filter(|line| !line.trim_start().starts_with(['/', '*', '#']));
+    match code.find_map(|line| SIGNS.iter().find(|sign| line.contains(**sign))) {
+        Some(sign) if !source.contains(TESTLIB_GUARD) => {
+            Err(crate::unsupported(path, &format!("points from a checker ({})", sign.trim_matches(['(', ',']))))
+        }
+        _ => Ok(()),
+    }
 }
 
 /// The options with which the source runs, or why it cannot. ICPC packages expect newer standards than heng's defaults.
@@ -42,7 +87,17 @@ pub fn options_for(tree: &Tree, path: &str, language: &str, source: &str) -> Res
     Ok(option.into_iter().map(|(name, value)| (name.to_owned(), Value::from(value))).collect())
 }
 
-pub fn jury_program(tree: &Tree, path: &str, spool: &mut Spool, warnings: &mut Vec<String>) -> Result<Program, Error> {
+/// The program, and whether it includes testlib.h.
+pub fn jury_program(
+    tree: &Tree,
+    source: &Source,
+    spool: &mut Spool,
+    warnings: &mut Vec<String>,
+) -> Result<(Program, bool), Error> {
+    if let Some(program) = source.restore(tree, spool)? {
+        return Ok((program, false));
+    }
+    let path = &source.path;
     let is_on_disk = tree.is_local && tree.find(path).is_none();
     let mut paster = Paster { tree, is_on_disk, seen: BTreeSet::new(), bytes: 0, missing: BTreeSet::new() };
     let Some(found) = paster.find(path) else { refuse!("the checker or interactor {path} is not among the files") };
@@ -56,6 +111,8 @@ pub fn jury_program(tree: &Tree, path: &str, spool: &mut Spool, warnings: &mut V
         Ok(options) => options,
         Err(why) => refuse!("the checker or interactor {path} is not supported: {why}"),
     };
+    let mut headers = paster.seen.iter().chain(&paster.missing);
+    let has_testlib = headers.any(|header| split_folder(header).1 == "testlib.h") || source.contains(TESTLIB_GUARD);
     if paster.missing.remove("testlib.h") {
         options.insert("testlib".to_owned(), Value::Bool(true));
         warnings.push(format!("testlib.h is not beside {path}, so the judge must have its own"));
@@ -64,7 +121,7 @@ pub fn jury_program(tree: &Tree, path: &str, spool: &mut Spool, warnings: &mut V
         let missing = crate::some_of(paster.missing.iter().map(String::as_str));
         warnings.push(format!("{path} includes {missing}, which is not among the files; the compiler must have it"));
     }
-    Ok(Program { language: language.to_owned(), options, source: spool.add(&source)? })
+    Ok((Program { language: language.to_owned(), options, source: spool.add(&source)? }, has_testlib))
 }
 
 struct Paster<'a> {

@@ -1,10 +1,11 @@
-//! The labelled solutions in `submissions/`, for `problems verify`. One that cannot be judged is listed with the reason.
+//! The labelled solutions, for `problems verify`. One that cannot be judged is listed with the reason.
 
 use std::collections::BTreeMap;
 
-use judge_relay_protocol::heng::request::REQUEST_BYTES_MAX;
+use judge_relay_protocol::job::SOURCE_BYTES_MAX;
 use judge_relay_protocol::problem::{Label, Program, SkippedSolution, Solution};
 
+use crate::programs::Source;
 use crate::spool::Spool;
 use crate::tree::{Tree, split_extension};
 use crate::{Error, programs, refuse};
@@ -12,11 +13,31 @@ use crate::{Error, programs, refuse};
 pub const FOLDER: &str = "submissions/";
 
 const SOLUTIONS_MAX: usize = 500;
+const NO_VERDICT: &str = "its folder names no verdict";
 
 /// The keys of `submissions.yaml` that change what is expected of a solution, or how it is run.
 const EXPECTATIONS: [&str; 6] = ["permitted", "required", "score", "message", "language", "entrypoint"];
 
-pub fn read(tree: &Tree, spool: &mut Spool) -> Result<(Vec<Solution>, Vec<SkippedSolution>), Error> {
+/// A solution as a layout lists it.
+pub enum Candidate {
+    Labelled {
+        name: String,
+        label: Label,
+        source: Source,
+        /// It replaces the language of the file's extension.
+        language: Option<&'static str>,
+    },
+    Skipped(SkippedSolution),
+}
+
+impl Candidate {
+    pub fn skipped(name: String, reason: &str) -> Candidate {
+        Candidate::Skipped(SkippedSolution { path: name, reason: reason.to_owned() })
+    }
+}
+
+/// The solutions below `submissions/`.
+pub fn in_folders(tree: &Tree) -> Result<Vec<Candidate>, Error> {
     // A solution is a file or a folder in the folder of its label.
     let mut found: BTreeMap<(&str, &str), Vec<&str>> = BTreeMap::new();
     for path in tree.below(FOLDER) {
@@ -24,44 +45,74 @@ pub fn read(tree: &Tree, spool: &mut Spool) -> Result<(Vec<Solution>, Vec<Skippe
             found.entry((label, name)).or_default().push(path);
         }
     }
-    if found.len() > SOLUTIONS_MAX {
-        refuse!("{FOLDER} has {} solutions, and may have {SOLUTIONS_MAX}; remove some", found.len());
-    }
-    let (mut solutions, mut skipped) = (Vec::new(), Vec::new());
+    let mut candidates = Vec::new();
     for ((label, name), files) in found {
-        let path = format!("{label}/{name}");
-        let judged = match (label.parse::<Label>(), &files[..]) {
-            (Err(_), _) => Err("its folder names no verdict"),
-            (Ok(label), [file]) => program(tree, file, spool)?.map(|program| (label, program)),
-            (Ok(_), _) => Err("it has several files"),
-        };
-        match judged {
-            Ok((label, program)) => solutions.push(Solution { path, label, program }),
-            Err(reason) => skipped.push(SkippedSolution { path, reason: reason.to_owned() }),
-        }
+        let name = format!("{label}/{name}");
+        candidates.push(match (label.parse::<Label>(), &files[..]) {
+            (Err(_), _) => Candidate::skipped(name, NO_VERDICT),
+            (Ok(label), [file]) => Candidate::Labelled { name, label, source: Source::at(*file), language: None },
+            (Ok(_), _) => Candidate::skipped(name, "it has several files"),
+        });
     }
     let settings = format!("{FOLDER}submissions.yaml");
     if tree.has(&settings) {
         let text = tree.text(&settings, 1 << 20)?;
         if EXPECTATIONS.iter().any(|key| text.contains(&format!("{key}:"))) {
-            let reason = "its expectations are not checked; only the folders count".to_owned();
-            skipped.push(SkippedSolution { path: "submissions.yaml".to_owned(), reason });
+            let reason = "its expectations are not checked; only the folders count";
+            candidates.push(Candidate::skipped("submissions.yaml".to_owned(), reason));
+        }
+    }
+    Ok(candidates)
+}
+
+pub fn read(
+    tree: &Tree,
+    candidates: &[Candidate],
+    is_scored: bool,
+    spool: &mut Spool,
+) -> Result<(Vec<Solution>, Vec<SkippedSolution>), Error> {
+    if candidates.len() > SOLUTIONS_MAX {
+        refuse!("there are {} solutions, and a problem may have {SOLUTIONS_MAX}; remove some", candidates.len());
+    }
+    let mut solutions = Vec::new();
+    let mut skipped = Vec::new();
+    for candidate in candidates {
+        match candidate {
+            Candidate::Skipped(solution) => skipped.push(solution.clone()),
+            // This also keeps the label from replicas of 0.2.0, which cannot read it.
+            Candidate::Labelled { name, label: Label::PartiallyAccepted, .. } if !is_scored => {
+                skipped.push(SkippedSolution { path: name.clone(), reason: NO_VERDICT.to_owned() });
+            }
+            Candidate::Labelled { name, label, source, language } => match program(tree, source, *language, spool)? {
+                Ok(program) => solutions.push(Solution { path: name.clone(), label: *label, program }),
+                Err(reason) => skipped.push(SkippedSolution { path: name.clone(), reason: reason.to_owned() }),
+            },
         }
     }
     Ok((solutions, skipped))
 }
 
 /// The inner error is the reason to skip the file.
-fn program(tree: &Tree, path: &str, spool: &mut Spool) -> Result<Result<Program, &'static str>, Error> {
-    let language = match programs::language_of(path) {
+fn program(
+    tree: &Tree,
+    source: &Source,
+    language: Option<&str>,
+    spool: &mut Spool,
+) -> Result<Result<Program, &'static str>, Error> {
+    if let Some(program) = source.restore(tree, spool)? {
+        return Ok(Ok(program));
+    }
+    let path = &source.path;
+    let language = match language.or(programs::language_of(path)) {
+        _ if tree.broken_link(path).is_some() => return Ok(Err("its link leads to no file of the problem")),
         _ if split_extension(path).1 == "py2" => return Ok(Err("it is Python 2")),
         None => return Ok(Err("its language is not supported")),
-        Some(_) if tree.size(path) > REQUEST_BYTES_MAX as u64 => return Ok(Err("it is too large for a request")),
+        Some(_) if tree.size(path) > SOURCE_BYTES_MAX as u64 => return Ok(Err("it is too large for a request")),
         Some(language) => language,
     };
-    let source = tree.text(path, REQUEST_BYTES_MAX)?;
-    Ok(match programs::options_for(tree, path, language, &source) {
-        Ok(options) => Ok(Program { language: language.to_owned(), options, source: spool.add(&source)? }),
+    let text = tree.text(path, SOURCE_BYTES_MAX)?;
+    Ok(match programs::options_for(tree, path, language, &text) {
+        Ok(options) => Ok(Program { language: language.to_owned(), options, source: spool.add(&text)? }),
         Err(reason) => Err(reason),
     })
 }

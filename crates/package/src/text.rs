@@ -31,37 +31,69 @@ fn looks_western(bytes: &[u8]) -> bool {
     2 * accents.sum::<usize>() > bytes.iter().filter(|byte| !byte.is_ascii()).count()
 }
 
-/// Converts one file of test data, chunk by chunk: CRLF becomes LF, UTF-16 becomes UTF-8, and a byte order mark goes.
+/// Converts one file of test data, chunk by chunk: CRLF becomes LF, and text with a byte order mark becomes plain UTF-8.
 pub struct DataConverter {
-    /// The length of a UTF-8 byte order mark that is still to be dropped.
+    /// The length of a byte order mark that is still to be dropped.
     mark: usize,
-    utf_16: Option<Decoder>,
+    form: Form,
     /// The last chunk ended with CR.
     holds_return: bool,
     pub has_changed: bool,
 }
 
+enum Form {
+    Bytes,
+    Utf16(Decoder),
+    /// With the function that reads one character. No chunk ends within one.
+    Utf32(fn([u8; 4]) -> u32),
+}
+
+/// Whether the start of a file is text in UTF-16. Binary data may begin like a byte order mark by chance.
+fn is_utf_16(bytes: &[u8], unit: fn([u8; 2]) -> u16) -> bool {
+    let (units, rest) = bytes.as_chunks();
+    let mut characters = char::decode_utf16(units.iter().copied().map(unit)).take(4096);
+    let begins_with_latin = units.first().is_some_and(|first| (1..=0xff).contains(&unit(*first)));
+    begins_with_latin || (rest.is_empty() && characters.all(|character| character.is_ok_and(|c| c != '\0')))
+}
+
 impl DataConverter {
     /// `None` for a binary file: one with a zero byte in its first chunk.
     pub fn for_file(first_chunk: &[u8]) -> Option<DataConverter> {
-        let (mark, utf_16) = match first_chunk {
-            [0xff, 0xfe, 1..=0xff, 0, ..] => (0, Some(encoding_rs::UTF_16LE.new_decoder())),
-            [0xfe, 0xff, 0, 1..=0xff, ..] => (0, Some(encoding_rs::UTF_16BE.new_decoder())),
+        let (mark, form) = match first_chunk {
+            [0xff, 0xfe, 0, 0, _, _, 0..=0x10, 0, ..] if first_chunk.len().is_multiple_of(4) => {
+                (4, Form::Utf32(u32::from_le_bytes))
+            }
+            [0, 0, 0xfe, 0xff, 0, 0..=0x10, ..] if first_chunk.len().is_multiple_of(4) => {
+                (4, Form::Utf32(u32::from_be_bytes))
+            }
+            [0xff, 0xfe, rest @ ..] if is_utf_16(rest, u16::from_le_bytes) => {
+                (2, Form::Utf16(encoding_rs::UTF_16LE.new_decoder_without_bom_handling()))
+            }
+            [0xfe, 0xff, rest @ ..] if is_utf_16(rest, u16::from_be_bytes) => {
+                (2, Form::Utf16(encoding_rs::UTF_16BE.new_decoder_without_bom_handling()))
+            }
             _ if first_chunk.contains(&0) => return None,
-            [0xef, 0xbb, 0xbf, ..] => (3, None),
-            _ => (0, None),
+            [0xef, 0xbb, 0xbf, ..] => (3, Form::Bytes),
+            _ => (0, Form::Bytes),
         };
-        Some(DataConverter { has_changed: mark > 0 || utf_16.is_some(), mark, utf_16, holds_return: false })
+        Some(DataConverter { has_changed: mark > 0, mark, form, holds_return: false })
     }
 
     pub fn convert<'a>(&mut self, chunk: &'a [u8], is_last: bool) -> Cow<'a, [u8]> {
-        let mut bytes = Cow::Borrowed(&chunk[std::mem::take(&mut self.mark)..]);
-        if let Some(decoder) = &mut self.utf_16 {
-            // With this capacity the decoder takes the whole chunk.
-            let mut text = String::with_capacity(decoder.max_utf8_buffer_length(chunk.len()).unwrap_or_default());
-            let (_is_done, _read, _has_replaced) = decoder.decode_to_string(chunk, &mut text, is_last);
-            bytes = Cow::Owned(text.into_bytes());
-        }
+        let chunk = &chunk[std::mem::take(&mut self.mark)..];
+        let bytes = match &mut self.form {
+            Form::Bytes => Cow::Borrowed(chunk),
+            Form::Utf16(decoder) => {
+                // With this capacity the decoder takes the whole chunk.
+                let mut text = String::with_capacity(decoder.max_utf8_buffer_length(chunk.len()).unwrap_or_default());
+                let (_is_done, _read, _has_replaced) = decoder.decode_to_string(chunk, &mut text, is_last);
+                Cow::Owned(text.into_bytes())
+            }
+            Form::Utf32(number) => {
+                let character = |unit: &[u8; 4]| char::from_u32(number(*unit)).unwrap_or(char::REPLACEMENT_CHARACTER);
+                Cow::Owned(chunk.as_chunks().0.iter().map(character).collect::<String>().into_bytes())
+            }
+        };
         if !self.holds_return && !bytes.contains(&b'\r') {
             return bytes;
         }
@@ -80,5 +112,27 @@ impl DataConverter {
             converted.push(b'\r');
         }
         Cow::Owned(converted)
+    }
+}
+
+/// Finds out, chunk by chunk, whether a file is UTF-8.
+#[derive(Default)]
+pub struct Utf8Check {
+    /// The bytes from the first incomplete or invalid character on.
+    rest: Vec<u8>,
+}
+
+impl Utf8Check {
+    pub fn feed(&mut self, chunk: &[u8]) {
+        // An incomplete character has fewer bytes, so with more the file has failed.
+        if self.rest.len() < 4 {
+            self.rest.extend_from_slice(chunk);
+            let valid = str::from_utf8(&self.rest).map_or_else(|error| error.valid_up_to(), str::len);
+            self.rest.drain(..valid);
+        }
+    }
+
+    pub fn has_passed(&self) -> bool {
+        self.rest.is_empty()
     }
 }

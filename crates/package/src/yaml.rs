@@ -2,10 +2,11 @@
 
 use std::collections::BTreeMap;
 
+use judge_relay_protocol::problem::scoring::Points;
 use saphyr_parser::{Event, Parser, ScalarStyle, StrInput};
 
 use crate::tree::Tree;
-use crate::{Error, refuse};
+use crate::{Error, groups, refuse};
 
 const BYTES_MAX: usize = 64 << 10;
 const DEPTH_MAX: usize = 16;
@@ -59,6 +60,30 @@ impl Settings {
         Ok(Settings { prefix: format!("{}{key}.", self.prefix), fields })
     }
 
+    /// Takes out a list of maps.
+    pub fn list(&mut self, key: &str) -> Result<Vec<Settings>, Error> {
+        let items = match self.fields.remove(key) {
+            Some(Yaml::List(items)) => items,
+            Some(other) if !other.is_off() => refuse!("{}{key} must be a list", self.prefix),
+            _ => Vec::new(),
+        };
+        let settings = |(index, item)| match item {
+            Yaml::Map(fields) => Ok(Settings { prefix: format!("{}{key}[{index}].", self.prefix), fields }),
+            _ => refuse!("{}{key}[{index}] must have keys below it", self.prefix),
+        };
+        items.into_iter().enumerate().map(settings).collect()
+    }
+
+    /// Takes out a number of points.
+    pub fn points(&mut self, key: &str) -> Result<Option<Points>, Error> {
+        self.text(key)?.map(|text| groups::parse_points(&self.place(key), &text)).transpose()
+    }
+
+    /// How messages name a key.
+    pub fn place(&self, key: &str) -> String {
+        format!("{}{key}", self.prefix)
+    }
+
     /// Takes out a text, which is split at spaces, or a list of texts.
     pub fn words(&mut self, key: &str) -> Result<Option<Vec<String>>, Error> {
         let wrong = || Error::Refused(format!("{}{key} must be a text or a list of texts", self.prefix));
@@ -81,13 +106,20 @@ impl Settings {
         let mut unknown = Vec::new();
         for (key, _) in self.fields.iter().filter(|(_, value)| !value.is_off()) {
             if let Some((_, feature)) = unsupported.iter().find(|(name, _)| name == key) {
-                return Err(crate::icpc::unsupported(&format!("{}{key}", self.prefix), feature));
+                return Err(crate::unsupported(&format!("{}{key}", self.prefix), feature));
             }
             if !harmless.split_whitespace().any(|name| name == key) {
                 unknown.push(format!("{}{}", self.prefix, key.chars().take(40).collect::<String>()));
             }
         }
         Ok(unknown)
+    }
+}
+
+/// Warns of the keys that [`Settings::finish`] has returned.
+pub fn warn_of_unknown(keys: &[String], warnings: &mut Vec<String>) {
+    if !keys.is_empty() {
+        warnings.push(format!("these keys have no effect: {}", crate::some_of(keys.iter().map(String::as_str))));
     }
 }
 

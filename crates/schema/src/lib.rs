@@ -167,6 +167,7 @@ diesel::table! {
         troubles -> Jsonb,
         awaits_decision -> Bool,
         supports_problems -> Bool,
+        supports_jobs -> Bool,
     }
 }
 

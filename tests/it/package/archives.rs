@@ -151,3 +151,29 @@ fn too_much_data_is_refused() {
     }
     uploaded(&cases(3, |_| vec![0; 1000]), &UploadOptions::default(), &bounds).unwrap();
 }
+
+#[test]
+fn other_encodings_are_converted_or_named() {
+    let packed = |answer: &[u8]| {
+        let files = vec![(b"1.in".to_vec(), Vec::new()), (b"1.out".to_vec(), answer.to_vec())];
+        read_both(&files, json!({"time_limit_ms": 1000})).unwrap()
+    };
+    let marked = "\u{feff}测😀\r\n";
+    let encoded: [Vec<u8>; 4] = [
+        marked.encode_utf16().flat_map(u16::to_le_bytes).collect(),
+        marked.encode_utf16().flat_map(u16::to_be_bytes).collect(),
+        marked.chars().flat_map(|c| u32::from(c).to_le_bytes()).collect(),
+        marked.chars().flat_map(|c| u32::from(c).to_be_bytes()).collect(),
+    ];
+    for bytes in encoded {
+        assert_eq!(data_text(&packed(&bytes)), "@1.in\n@1.out\n测😀\n");
+    }
+    // A chunk ends within one of these characters.
+    let long = "测".repeat(30_000).into_bytes();
+    assert_eq!(packed(&long).warnings, [""; 0]);
+    for bytes in [[long, gbk("测")].concat(), b"1\0\n\0".to_vec(), b"\xff\xfe\x01\x02\0\0".to_vec()] {
+        let package = packed(&bytes);
+        assert_warns(&package, "not text in UTF-8, which programs read and print: 1.out");
+        assert_eq!(data(&package)[1].1, bytes);
+    }
+}

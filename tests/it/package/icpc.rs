@@ -75,9 +75,8 @@ fn a_validator_is_one_source_with_each_header_once() {
 #[test]
 fn what_we_do_not_support_is_refused_by_name() {
     for (rest, expected) in [
-        ("type: scoring", "type asks for scoring"),
         ("validation: custom score", "validation asks for scoring"),
-        ("scoring: {objective: min}", "scoring asks for scoring"),
+        ("scoring: {objective: min}", "scoring.objective asks for scoring"),
         ("type: [interactive, multi-pass]", "several passes"),
         ("type: submit-answer", "submit-answer"),
         ("type: puzzle", "unknown word \"puzzle\""),
@@ -140,4 +139,32 @@ fn solutions_that_cannot_be_judged_are_listed_with_the_reason() {
     assert_eq!(json!(judged), expected);
     let skipped: Vec<_> = definition.skipped_solutions.iter().map(|one| &one.path).collect();
     assert_eq!(skipped, ["accepted/old.py", "accepted/two", "slow_accepted/a.c", "submissions.yaml"]);
+}
+
+#[test]
+fn stray_files_and_links_that_no_verdict_needs() {
+    let files = package(
+        "validation: custom\n@output_validators/v/v.cc\n#include \"v.h\"\n@output_validators/v.ctd.template\n\
+         @problem.pdf -> ../all.pdf\n@input_validators/v.h -> gone\n@submissions/accepted/a.c -> ../../../a.c",
+    );
+    assert!(read(&files).definition.skipped_solutions[0].reason.contains("link"));
+    for needed in ["output_validators/v/v.h", "data/secret/more", "data/testdata.yaml", "include", ".timelimit"] {
+        assert_refused(&format!("{files}@{needed} -> gone\n"), json!({}), &format!("the link {needed}"));
+    }
+}
+
+#[test]
+fn the_rule_for_a_missing_time_limit() {
+    let current = "problem_format_version: 2025-09\n";
+    for (settings, expected) in [
+        ("", 3000),
+        ("limits: {time_multiplier: 2.5}", 2000),
+        (current, 1000),
+        (&format!("{current}limits: {{time_resolution: 0.1, time_multipliers: {{ac_to_time_limit: 3}}}}"), 1300),
+    ] {
+        let details = read(&package(settings)).details;
+        assert!(details.is_time_limit_guessed);
+        assert_eq!(details.time_rule.unwrap().limit_ms(401), expected, "{settings}");
+    }
+    assert!(!read(&package("@.timelimit\n2")).details.is_time_limit_guessed);
 }

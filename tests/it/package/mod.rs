@@ -1,8 +1,13 @@
 //! Problems as folders and zips: how they are read, and `problems verify`. Files are written as in `properties::files_of`.
 
 mod archives;
+mod download;
+mod hydro;
 mod icpc;
+mod icpc_scoring;
+mod layouts;
 mod pairs;
+mod polygon;
 #[path = "../../../fuzz/src/package.rs"]
 pub mod properties;
 mod verify;
@@ -13,6 +18,7 @@ use std::io::Read;
 use std::os::unix::ffi::OsStrExt;
 
 use judge_relay_package::{Bounds, Error, Input, Package};
+use judge_relay_protocol::job::Features;
 use judge_relay_protocol::problem::UploadOptions;
 use serde_json::{Value, json};
 use tempfile::TempDir;
@@ -37,14 +43,17 @@ fn folder(files: &Files) -> TempDir {
     folder
 }
 
-/// Reads the files as a folder and as a zip, which must agree.
+/// Reads the files as a folder and as a zip, which must agree with each other and with a download.
 fn read_both(files: &Files, fields: Value) -> Result<Package, Error> {
     let (options, bounds, folder) = (options(fields), Bounds::default(), folder(files));
-    let local = judge_relay_package::read(Input::Local(folder.path().into()), &options, &bounds);
+    let local =
+        judge_relay_package::read(Input::Local(folder.path().into()), &options, &bounds, Some(&Features::all()));
     let zipped = uploaded(&zip(files), &options, &bounds);
     match (&local, &zipped) {
         (Ok(local), Ok(zipped)) => {
-            assert_eq!((&local.definition, &local.warnings), (&zipped.definition, &zipped.warnings))
+            assert_eq!((&local.definition, &local.warnings), (&zipped.definition, &zipped.warnings));
+            assert_eq!(local.details, zipped.details);
+            properties::check_download(zipped);
         }
         (Err(local), Err(zipped)) => assert_eq!(local.to_string(), zipped.to_string()),
         _ => panic!("the folder gives {local:?}, and the zip {zipped:?}"),
@@ -90,4 +99,22 @@ fn data_text(package: &Package) -> String {
 
 fn jury_source(package: &Package) -> String {
     String::from_utf8(content(package, package.definition.judging.jury_program().unwrap().program.source)).unwrap()
+}
+
+/// Reads the files for a judge with these features, or for an unknown one.
+fn read_for(features: Option<&str>, notation: &str, fields: Value) -> Package {
+    let input = Input::Uploaded(properties::file_with(&zip(&files_of(notation.as_bytes()))));
+    let features = features.map(Features::from_header);
+    judge_relay_package::read(input, &options(fields), &Bounds::default(), features.as_ref()).unwrap()
+}
+
+/// Cases with these names, each with an input of its own.
+fn cases(names: &str) -> String {
+    names.split(' ').map(|name| format!("@{name}.in\n{name}\n@{name}.ans\n")).collect()
+}
+
+/// The name, points, rule, cases and required groups of each group.
+fn groups(package: &Package) -> Vec<String> {
+    let groups = package.definition.groups.iter();
+    groups.map(|one| format!("{} {} {} {:?} {:?}", one.name, one.points, one.rule, one.cases, one.requires)).collect()
 }

@@ -3,20 +3,23 @@
 use std::fs;
 
 use judge_relay_package::{Bounds, Input};
-use judge_relay_protocol::problem::{Definition, FileHash, Judging};
+use judge_relay_protocol::problem::{AfterInteractor, Convention, Definition, FileHash, Judging};
 use serde_json::json;
 
 use super::properties::{files_of, uploaded, zip};
-use super::{assert_refused, assert_warns, data_text, folder, jury_source, options, read, read_both, read_with};
+use super::{
+    assert_refused, assert_warns, cases, data_text, folder, groups, jury_source, options, read, read_both, read_for,
+    read_with,
+};
 
 const PAIR: &str = "@1.in\n@1.out\n";
 
 #[test]
 fn cases_are_in_natural_order_under_short_names() {
-    let package = read("@t/10.in\nc\n@t/10.ans\nC\n@t/2.in\nb\n@t/2.out\nB\n@t/01.in\n@t/01.out\n@t/3.out\n@spj.cpp\n");
+    let package = read("@t/10.in\nc\n@t/10.ans\nC\n@t/2.in\nb\n@t/2.out\nB\n@t/01.in\n@t/01.out\n@t/3.out\n@std.cpp\n");
     assert_eq!(package.definition.cases, ["01", "2", "10"]);
     assert_eq!(data_text(&package), "@1.in\n@1.out\n@2.in\nb\n@2.out\nB\n@3.in\nc\n@3.out\nC\n");
-    assert_warns(&package, "not used: spj.cpp, t/3.out");
+    assert_warns(&package, "not used: std.cpp, t/3.out");
     assert_warns(&package, "no time limit");
     let names = ["a2/9", "a2/10", "A10/1", "b", "b99999999999999999999999", "b100000000000000000000000"];
     assert_eq!(read(&names.map(|name| format!("@{name}.in\n@{name}.out\n")).concat()).definition.cases, names);
@@ -25,7 +28,7 @@ fn cases_are_in_natural_order_under_short_names() {
 /// Stored definitions must open for ever.
 #[test]
 fn the_definition_keeps_its_json() {
-    let files = "@1.in\n@1.out\n@c.py\npass\n@submissions/accepted/A.java\nclass A {}\n@submissions/accepted/a.go\n";
+    let files = "@1.in\n@1.out\n@c.py\npass\n@submissions/accepted/A.java\nclass A {}\n@submissions/accepted/a.kt\n";
     let fields = json!({
         "time_limit_ms": 500, "memory_limit_mib": 32, "time_factors": "Java=2, py3=3.5, c=1", "policy": "fuse",
         "checker": "c.py", "convention": "icpc", "arguments": " a  b",
@@ -47,7 +50,7 @@ fn the_definition_keeps_its_json() {
             "label": "accepted",
             "program": {"language": "java", "options": {"className": "A"}, "source": FileHash::of(b"class A {}\n")},
         }],
-        "skipped_solutions": [{"path": "accepted/a.go", "reason": "its language is not supported"}],
+        "skipped_solutions": [{"path": "accepted/a.kt", "reason": "its language is not supported"}],
     });
     assert_eq!(json!(package.definition), stored);
     assert_eq!(serde_json::from_value::<Definition>(stored).unwrap(), package.definition);
@@ -59,7 +62,7 @@ fn the_definition_keeps_its_json() {
 fn incomplete_cases_are_refused_by_name() {
     assert_refused("@1.in\n@1.out\n@sub/2.in\n", json!({}), "the answer is missing for sub/2.in");
     assert_refused("@1.in\n@1.out\n@1.ans\n", json!({}), "1.in has two answers");
-    assert_refused("@input1.txt\n@output1.txt\n", json!({}), "found input1.txt, output1.txt");
+    assert_refused("@input1.txt\n@result1.txt\n", json!({}), "found input1.txt, result1.txt");
     assert_refused("", json!({}), "found no file");
     let many: String = (0..=2_000).map(|n| format!("@{n}.in\n@{n}.out\n")).collect();
     assert_refused(&many, json!({}), "there are 2001 cases");
@@ -75,7 +78,14 @@ fn wrong_options_are_refused_by_name() {
         (json!({"time_factors": "java=NaN"}), "time_factors must look like"),
         (json!({"time_factors": "py=2,python=3"}), "names python twice"),
         (json!({"time_factors": "java=40"}), "gives java 80000 ms"),
-        (json!({"checker": "a.py", "interactor": "a.py"}), "only one of"),
+        (json!({"comparison": "testlib"}), "must be heng or icpc"),
+        (json!({"checker": "a.py", "ignore_interactor_file": true}), "only one of"),
+        (json!({"samples": "2"}), "matches no case; the cases are 1"),
+        (json!({"points": "-1"}), "points must be a number"),
+        (json!({"points": "many"}), "points must look like"),
+        (json!({"points": "1=5,1=6"}), "is there twice"),
+        (json!({"name": "a\0"}), "U+0000"),
+        (json!({"layout": "polygon"}), "do not have the layout polygon"),
         (json!({"checker": "a.py", "comparison": "icpc"}), "only one of"),
         (json!({"convention": "icpc"}), "needs the option checker"),
         (json!({"arguments": "case_sensitive"}), "only the ICPC rules"),
@@ -92,7 +102,7 @@ fn a_checker_gets_its_headers_and_else_the_judges_testlib() {
     let checker = "@top/1.in\n@top/1.out\n@top/Check.CPP\n#include <testlib.h>\nmain\n";
     let package = read_with(checker, json!({"checker": "top\\Check.CPP"}));
     let Judging::Checker(jury) = &package.definition.judging else { panic!("{package:?}") };
-    assert_eq!(json!([jury.convention, jury.program.options]), json!(["heng", {"testlib": true}]));
+    assert_eq!(json!([jury.convention, jury.program.options]), json!(["testlib", {"testlib": true}]));
     assert_eq!(jury_source(&package), "#include \"testlib.h\"\nmain\n");
 
     let package = read_with(&format!("{checker}@top/testlib.h\nlibrary\n"), json!({"interactor": "Check.cpp"}));
@@ -106,7 +116,7 @@ fn only_the_command_line_may_name_a_checker_elsewhere() {
     let options = options(json!({"checker": elsewhere.path().join("c.cc")}));
     let path = elsewhere.path().join("problem.zip");
     fs::write(&path, zip(&pair)).unwrap();
-    let local = judge_relay_package::read(Input::Local(path), &options, &Bounds::default()).unwrap();
+    let local = judge_relay_package::read(Input::Local(path), &options, &Bounds::default(), None).unwrap();
     assert_eq!(jury_source(&local), "header\n\n");
     let refusal = uploaded(&zip(&pair), &options, &Bounds::default()).unwrap_err().to_string();
     assert!(refusal.contains("is not among the files"), "{refusal}");
@@ -118,4 +128,76 @@ fn a_default_output_limit_grows_with_the_answers() {
     files[2].1 = vec![b'7'; 5 << 20];
     assert_eq!(read_both(&files, json!({})).unwrap().definition.limits.output_mib, 10);
     assert_warns(&read_both(&files, json!({"output_limit_mib": 4})).unwrap(), "more than the output limit of 4 MiB");
+}
+
+#[test]
+fn testlib_is_the_default_where_the_judge_has_it() {
+    let files = format!("{PAIR}@talk.cpp\n#include \"testlib.h\"\n");
+    let rules = |features, fields| {
+        let definition = read_for(features, &files, fields).definition;
+        (definition.judging.convention(), definition.after_interactor)
+    };
+    let talk = json!({"interactor": "talk.cpp"});
+    assert_eq!(rules(Some("testlib"), talk.clone()), (Convention::Testlib, Some(AfterInteractor::Comparison)));
+    assert_eq!(rules(Some("icpc"), talk.clone()), (Convention::Heng, None));
+    assert_eq!(rules(None, talk.clone()), (Convention::Heng, None));
+    assert_warns(&read_with(&files, talk), "is compared with the answer");
+    let ignoring = json!({"interactor": "talk.cpp", "ignore_interactor_file": true});
+    assert_eq!(rules(Some("testlib"), ignoring), (Convention::Testlib, None));
+    assert_eq!(
+        rules(Some("testlib"), json!({"interactor": "talk.cpp", "convention": "heng"})),
+        (Convention::Heng, None)
+    );
+}
+
+#[test]
+fn a_checker_follows_an_interactor() {
+    let files = format!("{PAIR}@talk.py\ntalk\n@check.py\ncheck\n");
+    let mut fields = json!({"interactor": "talk.py", "checker": "check.py"});
+    let package = read_with(&files, fields.clone());
+    assert_eq!(jury_source(&package), "talk\n");
+    let Some(AfterInteractor::Checker(checker)) = &package.definition.after_interactor else { panic!("{package:?}") };
+    assert_eq!(checker.program.source, FileHash::of(b"check\n"));
+    fields["convention"] = json!("icpc");
+    assert_refused(&files, fields, "writes no file for a checker");
+}
+
+#[test]
+fn samples_by_name_or_option() {
+    let samples = |names, fields| Vec::from_iter(read_with(&cases(names), fields).details.samples);
+    let names = "1 resample Sample1 samples/1";
+    assert_eq!(samples(names, json!({})), [2, 3]);
+    assert_eq!(samples(names, json!({"samples": "1, r*e"})), [0, 1]);
+    assert!(samples(names, json!({"samples": "none"})).is_empty());
+    assert!(samples("sample-sort/1 sample-sort/2", json!({})).is_empty(), "that is the problem's name");
+    assert_eq!(samples("sample/1", json!({})), [0]);
+    assert!(!read(PAIR).details.is_open && read_with(PAIR, json!({"open": true})).details.is_open);
+}
+
+#[test]
+fn points_by_option() {
+    let files = cases("easy/1 easy/2 hard/1 sample");
+    let groups = |points| groups(&read_with(&files, json!({"points": points})));
+    assert_eq!(groups("7.5"), ["sample 0 each [3] []", "tests 7.5 each [0, 1, 2] []"]);
+    assert_eq!(groups("easy/*=30,*=70"), ["easy 30 all [0, 1] []", "* 70 all [0, 1, 2, 3] []"]);
+    assert_refused(&files, json!({"points": "easy/*=30"}), "leaves out the cases hard/1");
+}
+
+#[test]
+fn other_names_of_pairs() {
+    for (input, answer) in [
+        ("input/input#.txt", "output/output#.txt"),
+        ("in/main_#.txt", "out/main_#.txt"),
+        ("input/#.in", "output/#.ans"),
+        ("#/input.txt", "#/output.txt"),
+        ("I.#", "O.#"),
+        ("a.in.#", "a.out.#"),
+        ("tests/#", "tests/#.a"),
+        ("#.in", "#.sol"),
+    ] {
+        let files = ["10", "9"].map(|number| format!("@{input}\n#?\n@{answer}\n#!\n").replace('#', number)).concat();
+        assert_eq!(data_text(&read(&files)), "@1.in\n9?\n@1.out\n9!\n@2.in\n10?\n@2.out\n10!\n", "{input}");
+        assert_refused(&format!("{files}@{}\n", input.replace('#', "11")), json!({}), "the answer is missing");
+    }
+    assert_eq!(read(&format!("{PAIR}@1.sol\n@input2.txt\n@output2.txt\n")).definition.cases, ["1"]);
 }

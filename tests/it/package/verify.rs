@@ -61,3 +61,36 @@ async fn verify_compares_verdicts_with_folders_and_counts_nothing() {
         assert_eq!(rows(&database, &format!("select exists ({sql})")).await, ["f"], "{sql}");
     }
 }
+
+#[actix::test]
+async fn verify_derives_the_limit_and_checks_points() {
+    let options = ["--sandbox", "local", "--only-languages", "python"];
+    let mut judger = PrivateJudger::start(env!("CARGO_BIN_EXE_judge-relay").into(), &options, None).unwrap();
+    judger.until_ready().await.unwrap();
+    let service = Service::start(&[("HENG_BASE_URL", &judger.base_url())], "info").await;
+    let files = "@problem.yaml\nproblem_format_version: 2025-09\ntype: scoring\nlimits: {time_resolution: 20}\n\
+                 @data/secret/1.in\n1\n@data/secret/1.ans\n1\n@data/secret/2.in\n2\n@data/secret/2.ans\n2\n\
+                 @submissions/accepted/slow.py\nimport time\nn = input()\n\
+                 while n == '1' and time.process_time() < 2.2: sum(range(9999))\nprint(n)\n\
+                 @submissions/partially_accepted/half.py\nprint(2)\n@submissions/partially_accepted/none.py\nprint(0)\n";
+    let folder = folder(&files_of(files.as_bytes()));
+    let uploaded = problems(&service, &["upload", "p", folder.path().to_str().unwrap()]).await;
+    assert_eq!(uploaded["time_limit_guessed"], true, "{uploaded:#}");
+
+    let report = problems(&service, &["verify", "p", "--store-time-limit"]).await;
+    let solutions = report["solutions"].as_array().unwrap().iter();
+    let outcomes: Value = solutions.map(|one| json!([one["score"], one["agrees"]])).collect();
+    assert_eq!(outcomes, json!([[100.0, true], [50.0, true], [0.0, false]]), "{report:#}");
+    let shown = problems(&service, &["show", "p"]).await;
+    let facts = ["version", "time_limit_ms", "time_limit_guessed"].map(|name| &shown[name]);
+    assert_eq!(json!(facts), json!([2, 20_000, false]));
+}
+
+/// The JSON of a subcommand of `problems`.
+async fn problems(service: &Service, arguments: &[&str]) -> Value {
+    let url = service.stores.database_url.clone();
+    let words: Vec<String> = [&["problems"], arguments, &["--json"]].concat().into_iter().map(str::to_owned).collect();
+    let run = move || run_on(&url, &words.iter().map(String::as_str).collect::<Vec<_>>());
+    let output = tokio::task::spawn_blocking(run).await.unwrap();
+    serde_json::from_slice(&output.stdout).unwrap_or_else(|_| panic!("{output:?}"))
+}

@@ -1,7 +1,7 @@
 //! Retention of versions and files.
 
 use judge_relay_protocol::problem::UploadOptions;
-use judge_relay_store::problems::files;
+use judge_relay_store::problems::{self, files};
 use judge_relay_store::retention::{self, Keep};
 
 use super::{STORED, submit};
@@ -104,4 +104,17 @@ async fn an_upload_does_not_reuse_a_file_that_is_being_deleted() {
     assert_eq!(database.row(STORED).await, "0 1 1");
     let (again, missing) = files::reserve(pool, TENANT, "hash", bytes).await.unwrap();
     assert_eq!((again.id == file.id, missing), (false, vec![0, 1]));
+}
+
+#[tokio::test]
+async fn the_variants_of_verify_expire() {
+    let database = TestDatabase::fresh().await;
+    let id = upload_pairs(&database.pool, TENANT, "p", &[("1", "1")]).await.current.id;
+    let version = problems::version(&mut database.pool.get().await.unwrap(), id).await.unwrap().unwrap();
+    problems::trials::add_variant(&database.pool, &version, &version.definition, "the test").await.unwrap();
+    sweep(&database).await;
+    assert_eq!(database.row(STORED).await, "2 1 1");
+    let_pass(&database, "25 hours").await;
+    sweep(&database).await;
+    assert_eq!(database.rows("select tenant from problem_versions").await, [TENANT]);
 }

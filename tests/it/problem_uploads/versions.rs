@@ -77,7 +77,14 @@ async fn no_version_is_added_whose_file_lacks_a_chunk() {
         upload_zip(&database.pool, TENANT, "p", &large_zip(MIB), UploadOptions::default()).await.unwrap().current.id;
     let version = problems::version(&mut database.pool.get().await.unwrap(), id).await.unwrap().unwrap();
     database.execute("delete from problem_file_chunks where number = 1").await;
-    let new = NewVersion { tenant: TENANT, problem_id: "q", definition: &version.definition, by: "the test" };
+    let new = NewVersion {
+        tenant: TENANT,
+        problem_id: "q",
+        definition: &version.definition,
+        details: &version.details,
+        based_on: None,
+        by: "the test",
+    };
     assert!(add_version(&database.pool, new).await.unwrap_err().message().contains("upload again"));
     assert_eq!(database.rows("select problem_id from problem_versions").await, ["p"]);
 }
@@ -107,7 +114,14 @@ async fn an_older_replica_stops_uploads_and_is_reported_once_there_are_problems(
     // One that starts during the transfer.
     let version = problems::version(&mut pool.get().await.unwrap(), id).await.unwrap().unwrap();
     start_older_replica(&database).await;
-    let new = NewVersion { tenant: TENANT, problem_id: "q", definition: &version.definition, by: "the test" };
+    let new = NewVersion {
+        tenant: TENANT,
+        problem_id: "q",
+        definition: &version.definition,
+        details: &version.details,
+        based_on: None,
+        by: "the test",
+    };
     add_version(pool, new).await.unwrap();
     assert_eq!(database.rows("select problem_id from problem_versions").await, ["p"]);
 }
@@ -122,4 +136,52 @@ async fn a_forgotten_checker_and_an_unknown_judge_get_warnings() {
     assert!(!checked.contains("has none") && !checked.contains("reached the judge"), "{checked}");
     let compared = warnings(UploadOptions { comparison: Some(Convention::Icpc), ..UploadOptions::default() }).await;
     assert!(compared.contains("version 1 had a checker") && compared.contains("reached the judge"), "{compared}");
+}
+
+#[tokio::test]
+async fn points_need_the_judge_and_every_replica() {
+    let database = TestDatabase::fresh().await;
+    let zip = zip_of(&[("1.in", "1"), ("1.out", "1"), ("c.cpp", "#include \"testlib.h\"")]);
+    let upload = async |points: &str| {
+        let options = serde_json::from_value(serde_json::json!({"checker": "c.cpp", "points": points})).unwrap();
+        let uploaded = upload_zip(&database.pool, TENANT, "p", &zip, options).await;
+        uploaded.map(|uploaded| uploaded.current.convention).map_err(|error| format!("{error:?}"))
+    };
+    database.execute("update controller_state set features = '{icpc}'").await;
+    assert!(upload("10").await.unwrap_err().contains("needs scores"));
+    assert_eq!(upload("none").await, Ok(Convention::Heng));
+
+    database.execute("update controller_state set features = '{icpc,jobs,testlib,scores}'").await;
+    instances::heartbeat(&database.pool, Uuid::new_v4(), "new-pod").await.unwrap();
+    assert_eq!(upload("10").await, Ok(Convention::Testlib));
+
+    start_older_replica(&database).await;
+    database.execute("update instances set supports_problems = true").await;
+    assert!(upload("10").await.unwrap_err().contains("older replica on old-pod"));
+    assert_eq!(upload("none").await, Ok(Convention::Heng));
+}
+
+#[tokio::test]
+async fn details_make_a_version_only_if_they_change() {
+    let database = TestDatabase::fresh().await;
+    let pool = &database.pool;
+    let first = upload_pairs(pool, TENANT, "p", &[("1", "1")]).await.current.id;
+    database.execute("update problem_versions set details = null").await;
+    for (options, changed) in
+        [("{}", false), (r#"{"open": true}"#, true), ("{}", true), (r#"{"policy": "all"}"#, false)]
+    {
+        let zip = zip_of_pairs(&[("1", "1")]);
+        let uploaded = upload_zip(pool, TENANT, "p", &zip, serde_json::from_str(options).unwrap()).await.unwrap();
+        assert_eq!(uploaded.changed, changed, "{options}");
+    }
+    let old = problems::version(&mut pool.get().await.unwrap(), first).await.unwrap().unwrap();
+    let new = NewVersion {
+        tenant: TENANT,
+        problem_id: "p",
+        definition: &old.definition,
+        details: &old.details,
+        based_on: Some(first),
+        by: "the test",
+    };
+    assert_eq!(add_version(pool, new).await.unwrap(), problems::upload::Addition::Overtaken);
 }

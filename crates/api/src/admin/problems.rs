@@ -15,7 +15,7 @@ use crate::paging::Parameters;
 use crate::query::Query;
 use crate::{Api, spooled_body};
 
-/// A zip of an ICPC problem package, or of pairs such as `1.in` and `1.out`.
+/// A zip of an ICPC, Polygon or Hydro package, or of pairs such as `1.in` and `1.out`.
 #[derive(ToSchema)]
 #[schema(value_type = String, format = Binary)]
 #[expect(dead_code, reason = "describes a body that is read as a stream")]
@@ -124,6 +124,9 @@ fn options_of(query: &Query) -> Result<UploadOptions, Vec<InvalidField>> {
     let mut text = |name| parameters.parsed(name, "", |text| Some(text.to_owned()));
     let [time_factors, checker, interactor, arguments] =
         ["time_factors", "checker", "interactor", "arguments"].map(&mut text);
+    let [name, samples, points] = ["name", "samples", "points"].map(&mut text);
+    let mut flag = |name| parameters.parsed(name, "must be true or false", |text| text.parse::<bool>().ok());
+    let [keep_bytes, ignore_interactor_file, open] = ["keep_bytes", "ignore_interactor_file", "open"].map(&mut flag);
     let options = UploadOptions {
         time_limit_ms,
         memory_limit_mib,
@@ -133,9 +136,15 @@ fn options_of(query: &Query) -> Result<UploadOptions, Vec<InvalidField>> {
         comparison: parameters.parsed("comparison", "must be heng or icpc", |text| text.parse().ok()),
         checker,
         interactor,
-        convention: parameters.parsed("convention", "must be heng or icpc", |text| text.parse().ok()),
+        convention: parameters.parsed("convention", "must be heng, icpc or testlib", |text| text.parse().ok()),
         arguments,
-        keep_bytes: parameters.parsed("keep_bytes", "must be true or false", |text| text.parse().ok()),
+        keep_bytes,
+        ignore_interactor_file,
+        layout: parameters.parsed("layout", "must be pairs, icpc, polygon or hydro", |text| text.parse().ok()),
+        name,
+        samples,
+        open,
+        points,
     };
     parameters.checked(options)
 }

@@ -24,7 +24,7 @@ pub struct Arguments {
 enum Verb {
     /// Store a folder or zip as the next version of a problem. The same content and options again change nothing.
     ///
-    /// It takes an ICPC problem package, or pairs such as 1.in with 1.out or 1.ans. Options win over the package, and are not
+    /// It takes an ICPC, Polygon or Hydro package, or pairs such as 1.in with 1.out or 1.ans. Options win over the package, and are not
     /// inherited from the previous version.
     Upload(Box<upload::Arguments>),
     /// List the problems with their current versions.
@@ -37,7 +37,7 @@ enum Verb {
         #[arg(long, value_name = "NUMBER")]
         number: Option<i32>,
     },
-    /// Judge the solutions that came with a problem, and compare each verdict with its folder.
+    /// Judge the solutions that came with a problem, and compare each verdict with its label. Derive a missing time limit.
     ///
     /// It needs a running replica and a judge. Nothing is counted, and there are no events. It exits with 1 if a verdict differs
     /// or is missing, or if there is no solution to judge.

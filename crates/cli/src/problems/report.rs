@@ -1,7 +1,7 @@
 //! `problems list` and `problems show`, and the texts that an upload shares with them.
 
 use judge_relay_base::visible;
-use judge_relay_operations::problems::report::{self, ProblemVersion};
+use judge_relay_operations::problems::report::{self, ProblemGroup, ProblemVersion};
 use judge_relay_operations::{Outcome, Session};
 use judge_relay_store::selection::Count;
 
@@ -32,22 +32,26 @@ pub(super) async fn show(session: Session<'_>, id: &str, number: Option<i32>) ->
         None => format!("there is no problem {id}; `judge-relay problems list` shows the problems"),
     };
     let report = report::show(session, id, number).await.map_err(|error| error.if_missing(missing))?;
-    let mut names = report.cases.iter().take(CASES_SHOWN).map(String::as_str).collect::<Vec<_>>().join(", ");
-    if report.cases.len() > CASES_SHOWN {
-        names.push_str(", …");
-    }
     let mut lines = vec![
         format!("Problem {}, version {}", visible::line(id), report.shown.version),
         describe(&report.shown),
-        format!("case names:   {}\n", visible::line(&names)),
+        format!("case names:   {}\n", case_names(&report.cases)),
         versions_table(&report.versions),
     ];
     lines.extend(offer_comparison(session.tenant, id, report.outdated_verdicts));
     Ok(CommandOutput::of(&report, lines.join("\n"), true))
 }
 
+fn case_names(names: &[String]) -> String {
+    let more = if names.len() > CASES_SHOWN { ", …" } else { "" };
+    format!("{}{more}", visible::line(&names[..names.len().min(CASES_SHOWN)].join(", ")))
+}
+
 fn judging(version: &ProblemVersion) -> String {
-    format!("{} ({}) {}", version.judging, version.convention, version.arguments.join(" ")).trim_end().to_owned()
+    let mut text = format!("{} ({})", version.judging, version.convention);
+    text.extend(version.arguments.iter().map(|argument| format!(" {argument}")));
+    text.extend(version.after_interactor.map(|after| format!(", then a {after} of its file")));
+    text
 }
 
 fn versions_table(versions: &[ProblemVersion]) -> String {
@@ -70,11 +74,24 @@ fn versions_table(versions: &[ProblemVersion]) -> String {
 /// The rules of a version, one on each line.
 pub(super) fn describe(version: &ProblemVersion) -> String {
     let ProblemVersion { case_count, policy, time_limit_ms, memory_limit_mib, output_limit_mib, .. } = version;
+    let time = format!("{time_limit_ms} ms{}", if version.time_limit_guessed { " (a guess)" } else { "" });
     let mut lines = vec![
         format!("cases:        {case_count}, policy {policy}"),
-        format!("limits:       {time_limit_ms} ms, {memory_limit_mib} MiB of memory, {output_limit_mib} MiB of output"),
+        format!("limits:       {time}, {memory_limit_mib} MiB of memory, {output_limit_mib} MiB of output"),
         format!("judged by:    {}", judging(version)),
     ];
+    if let Some(name) = &version.name {
+        lines.insert(0, format!("name:         {}", visible::line(name)));
+    }
+    let samples = if version.samples.is_empty() { "none".to_owned() } else { case_names(&version.samples) };
+    lines.push(format!("samples:      {samples}{}", if version.open { "; submitters may see all cases" } else { "" }));
+    lines.extend(version.input_file.as_ref().map(|name| format!("input file:   {name}")));
+    lines.extend(version.output_file.as_ref().map(|name| format!("output file:  {name}")));
+    lines.extend(version.max_score.map(|points| format!("points:       {points}")));
+    for ProblemGroup { name, points, rule, case_count, requires } in &version.groups {
+        let requires = if requires.is_empty() { String::new() } else { format!(", requires {}", case_names(requires)) };
+        lines.push(format!("  {}: {points}, rule {rule}, cases: {case_count}{requires}", visible::line(name)));
+    }
     if !version.time_factors.is_empty() {
         lines.push(format!("time factors: {}", version.time_factors_text()));
     }

@@ -1,13 +1,14 @@
 //! `problems upload`.
 
 use std::path::PathBuf;
+use std::str::FromStr;
 
 use clap::Args;
 use clap::builder::{PossibleValuesParser, TypedValueParser};
 use judge_relay_base::visible;
 use judge_relay_operations::problems::upload::{Input, Upload, UploadedProblem, WHOLE_UPLOAD};
 use judge_relay_operations::{OperationError, Outcome, Session};
-use judge_relay_protocol::problem::{Convention, Policy, UploadOptions};
+use judge_relay_protocol::problem::{Convention, Layout, Policy, UploadOptions};
 
 use super::report::{describe, offer_comparison};
 use crate::operation::{CommandOutput, refused};
@@ -25,26 +26,26 @@ pub(super) struct Arguments {
     /// From 4 to 2048. Default: the package's, else 2048 for an ICPC package and 256 for pairs.
     #[arg(long, value_name = "MIB")]
     memory_limit_mib: Option<u32>,
-    /// From 4 to 128. Default: the package's, else 8 for an ICPC package and 64 for pairs, or twice the largest answer.
+    /// From 4 to 128. Default: the package's, else 8 for an ICPC package and 64 otherwise, or twice the largest answer.
     #[arg(long, value_name = "MIB")]
     output_limit_mib: Option<u32>,
     /// Factors of the time limit by language, such as java=2,python=3.5.
     #[arg(long, value_name = "FACTORS")]
     time_factors: Option<String>,
-    /// Run all cases, or with fuse those up to the first that fails. Default: fuse for an ICPC package, all for pairs.
-    #[arg(long, value_parser = policy())]
+    /// Run all cases, or with fuse those up to the first that fails. Default: fuse for a package, all for pairs.
+    #[arg(long, value_parser = one_of::<Policy>(&Policy::ALL.map(Policy::as_str)))]
     policy: Option<Policy>,
     /// Compare the output by these rules. Default: the package's way, and heng for pairs.
-    #[arg(long, value_parser = convention())]
+    #[arg(long, value_parser = one_of::<Convention>(&["heng", "icpc"]))]
     comparison: Option<Convention>,
     /// A checker's source: a path among the uploaded files, or a file of this machine.
     #[arg(long, value_name = "FILE")]
     checker: Option<String>,
-    /// An interactor's source, likewise.
+    /// An interactor's source, likewise. With --checker, that judges the file which the interactor writes.
     #[arg(long, value_name = "FILE")]
     interactor: Option<String>,
-    /// How that checker or interactor is called. Default: heng, which testlib follows too.
-    #[arg(long, value_parser = convention())]
+    /// How that checker or interactor is called. Default: testlib if it includes testlib.h, else heng.
+    #[arg(long, value_parser = one_of::<Convention>(&Convention::ALL.map(Convention::as_str)))]
     convention: Option<Convention>,
     /// Arguments of the ICPC comparison or validator, such as 'float_tolerance 1e-6'.
     #[arg(long, value_name = "WORDS", allow_hyphen_values = true)]
@@ -52,19 +53,37 @@ pub(super) struct Arguments {
     /// Keep the test data byte for byte. Default: text files lose a byte order mark, and CRLF becomes LF.
     #[arg(long)]
     keep_bytes: bool,
+    /// Do not compare the file that a testlib interactor writes with the answer.
+    #[arg(long)]
+    ignore_interactor_file: bool,
+    /// How the files are arranged; pairs ignores all files of settings. Default: what the files show.
+    #[arg(long, value_parser = one_of::<Layout>(&Layout::ALL.map(Layout::as_str)))]
+    layout: Option<Layout>,
+    /// The problem's title. Default: the package's.
+    #[arg(long, value_name = "TEXT")]
+    name: Option<String>,
+    /// The cases whose data submitters may see, such as '1,2,small/*', or none. Default: the package's, or those whose
+    /// name or folder begins with "sample".
+    #[arg(long, value_name = "CASES")]
+    samples: Option<String>,
+    /// Submitters may see the data of all cases.
+    #[arg(long)]
+    open: bool,
+    /// 100 gives each case a share, 'easy/*=30,hard/*=70' makes groups that count only as a whole, and none makes the
+    /// problem pass-fail. Default: the package's.
+    #[arg(long)]
+    points: Option<String>,
     /// The largest size of the test data as a zip; unpacked it may have four times as much.
     #[arg(long, value_name = "BYTES", env = "JUDGE_RELAY_UPLOAD_BYTES", default_value_t = 256 << 20,
           value_parser = clap::value_parser!(u64).range(1 << 20..=2 << 30))]
     upload_bytes: u64,
 }
 
-fn policy() -> impl TypedValueParser<Value = Policy> {
-    PossibleValuesParser::new(Policy::ALL.map(Policy::as_str)).try_map(|name| name.parse::<Policy>().or(Err("unknown")))
-}
-
-fn convention() -> impl TypedValueParser<Value = Convention> {
-    let names = PossibleValuesParser::new(Convention::ALL.map(Convention::as_str));
-    names.try_map(|name| name.parse::<Convention>().or(Err("unknown")))
+fn one_of<T>(names: &[&'static str]) -> impl TypedValueParser<Value = T> + use<T>
+where
+    T: FromStr + Clone + Send + Sync + 'static,
+{
+    PossibleValuesParser::new(names.iter().copied()).try_map(|name| name.parse::<T>().or(Err("unknown")))
 }
 
 impl Arguments {
@@ -81,6 +100,12 @@ impl Arguments {
             convention: self.convention,
             arguments: self.arguments.clone(),
             keep_bytes: self.keep_bytes.then_some(true),
+            ignore_interactor_file: self.ignore_interactor_file.then_some(true),
+            layout: self.layout,
+            name: self.name.clone(),
+            samples: self.samples.clone(),
+            open: self.open.then_some(true),
+            points: self.points.clone(),
         }
     }
 }

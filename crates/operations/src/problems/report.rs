@@ -3,7 +3,8 @@
 use std::collections::BTreeMap;
 
 use chrono::{DateTime, Utc};
-use judge_relay_protocol::problem::{Convention, Judging, Policy};
+use judge_relay_protocol::problem::scoring::{self, Group, GroupRule};
+use judge_relay_protocol::problem::{AfterInteractor, Convention, Judging, Policy};
 use judge_relay_store::problems::{self, Version};
 use judge_relay_store::rejudge::count_outdated;
 use judge_relay_store::selection::Count;
@@ -49,6 +50,35 @@ pub struct ProblemVersion {
     pub solution_count: usize,
     /// Of the stored test data. Versions with the same hash have the same data.
     pub data_sha256: String,
+    /// The problem's title, if it has one.
+    pub name: Option<String>,
+    /// Neither files nor options state the time limit. `judge-relay problems verify` can derive one.
+    pub time_limit_guessed: bool,
+    /// The names of the cases whose data submitters may see.
+    pub samples: Vec<String>,
+    /// Whether submitters may see the data of all cases.
+    pub open: bool,
+    /// What judges the file that the interactor writes: `comparison`, `checker`, or null.
+    pub after_interactor: Option<&'static str>,
+    /// The file that a program may read instead of standard input.
+    pub input_file: Option<String>,
+    /// The file that a program may write instead of standard output.
+    pub output_file: Option<String>,
+    /// Null for a pass-fail problem.
+    pub max_score: Option<f64>,
+    /// Empty for a pass-fail problem.
+    pub groups: Vec<ProblemGroup>,
+}
+
+/// Cases that earn points together.
+#[derive(Clone, Debug, PartialEq, Serialize, ToSchema)]
+pub struct ProblemGroup {
+    pub name: String,
+    pub points: f64,
+    pub rule: GroupRule,
+    pub case_count: usize,
+    /// The groups that must be wholly accepted for this one to earn anything.
+    pub requires: Vec<String>,
 }
 
 impl From<&Version> for ProblemVersion {
@@ -61,6 +91,15 @@ impl From<&Version> for ProblemVersion {
             Judging::Interactor(jury) => ("interactor", jury.arguments.clone()),
         };
         let factor = |(language, percent): (&String, &u32)| (language.clone(), f64::from(*percent) / 100.0);
+        let details = &stored.details;
+        let groups = &definition.groups;
+        let group = |group: &Group| ProblemGroup {
+            name: group.name.clone(),
+            points: group.points.into(),
+            rule: group.rule,
+            case_count: group.cases.len(),
+            requires: group.requires.iter().filter_map(|index| Some(groups.get(*index)?.name.clone())).collect(),
+        };
         ProblemVersion {
             id: stored.id,
             problem_id: stored.problem_id.clone(),
@@ -78,6 +117,18 @@ impl From<&Version> for ProblemVersion {
             arguments,
             solution_count: definition.solutions.len(),
             data_sha256: definition.data.to_string(),
+            name: details.name.clone(),
+            time_limit_guessed: details.is_time_limit_guessed,
+            samples: details.samples.iter().filter_map(|index| definition.cases.get(*index).cloned()).collect(),
+            open: details.is_open,
+            after_interactor: definition.after_interactor.as_ref().map(|after| match after {
+                AfterInteractor::Comparison => "comparison",
+                AfterInteractor::Checker(_) => "checker",
+            }),
+            input_file: definition.named_files.input.clone(),
+            output_file: definition.named_files.output.clone(),
+            max_score: (!groups.is_empty()).then(|| scoring::max_score(groups).into()),
+            groups: groups.iter().map(group).collect(),
         }
     }
 }

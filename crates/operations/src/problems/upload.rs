@@ -8,16 +8,19 @@ use std::time::Duration;
 
 pub use judge_relay_package::Input;
 use judge_relay_package::{Bounds, Error as PackageError, Package, PackageFile};
-use judge_relay_protocol::problem::{Convention, Definition, UploadOptions, request};
+use judge_relay_protocol::job::Feature;
+use judge_relay_protocol::problem::{Definition, UploadOptions};
+use judge_relay_store::problems::Version;
 use judge_relay_store::problems::files::{self, CHUNK_BYTES, StoredFile};
 use judge_relay_store::problems::upload::{self, Addition, NewVersion};
 use judge_relay_store::rejudge::count_outdated;
 use judge_relay_store::selection::Count;
-use judge_relay_store::{StoreError, controller, problems, submissions};
+use judge_relay_store::{StoreError, problems, submissions};
 use serde::Serialize;
 use utoipa::ToSchema;
 
 use super::report::ProblemVersion;
+use super::support::Support;
 use crate::fields::id_problem;
 use crate::{InvalidField, OperationError, Outcome, Session};
 
@@ -25,8 +28,6 @@ use crate::{InvalidField, OperationError, Outcome, Session};
 pub const WHOLE_UPLOAD: &str = "$";
 /// Unpacked, the files may be this many times as large as their zip may be.
 const UNPACKED_FACTOR: u64 = 4;
-/// A problem must leave at least this much of a request for the source.
-const SOURCE_ROOM_MIN: usize = 16 * 1024;
 /// A chunk is tried this often, so that one slow commit does not cost the whole transfer.
 const CHUNK_TRIES: u32 = 4;
 const CHUNK_PAUSE: Duration = Duration::from_millis(500);
@@ -61,9 +62,10 @@ impl Upload {
             return Err(vec![InvalidField::new("tenant", rule)].into());
         }
         judge_relay_package::check_options(&options).map_err(unreadable)?;
-        let hosts = session.store(async { upload::older_replicas(&mut *session.pool.get().await?).await }).await?;
+        let hosts =
+            session.store(async { upload::older_replicas(&mut *session.pool.get().await?, false).await }).await?;
         if !hosts.is_empty() {
-            return Err(older_replicas(&hosts));
+            return Err(older_replicas(&hosts, None));
         }
         Ok(Upload { problem_id: problem_id.to_owned(), options })
     }
@@ -80,48 +82,42 @@ impl Upload {
     ) -> Outcome<UploadedProblem> {
         let Upload { problem_id, options } = self;
         let bounds = Bounds { packed_bytes: bytes_max, unpacked_bytes: bytes_max.saturating_mul(UNPACKED_FACTOR) };
+        let support = Support::read(session).await?;
+        let features = support.features();
         let (package, _slot) =
-            on_thread(move || Ok((judge_relay_package::read(input, &options, &bounds), slot))).await?;
+            on_thread(move || Ok((judge_relay_package::read(input, &options, &bounds, features.as_ref()), slot)))
+                .await?;
         let package = Arc::new(package.map_err(unreadable)?);
         let definition = &package.definition;
         let mut warnings = package.warnings.clone();
-        warnings.extend(check_judge(session, definition).await?);
+        warnings.extend(support.check(definition)?);
         warnings.extend(lost_jury_program(session, &problem_id, definition).await?);
         for file in &package.files {
             store_file(session, &package, file).await?;
         }
-        let new = NewVersion { tenant: session.tenant, problem_id: &problem_id, definition, by: session.by };
-        let (version, changed) = match session.store(upload::add_version(session.pool, new)).await? {
-            Addition::Added(version) => (version, true),
-            Addition::Unchanged(version) => (version, false),
-            Addition::OlderReplicas(hosts) => return Err(older_replicas(&hosts)),
+        let new = NewVersion {
+            tenant: session.tenant,
+            problem_id: &problem_id,
+            definition,
+            details: &package.details,
+            based_on: None,
+            by: session.by,
         };
+        let (version, changed) = add_version(session, new).await?;
         let outdated_verdicts = session.store(count_outdated(session.pool, session.tenant, &problem_id)).await.ok();
         Ok(UploadedProblem { current: ProblemVersion::from(&version), changed, warnings, outdated_verdicts })
     }
 }
 
-/// Refuses a problem that the judge cannot judge by its rules. Returns a warning if that is not known yet.
-async fn check_judge(session: Session<'_>, definition: &Definition) -> Outcome<Option<String>> {
-    let room = request::source_room(definition);
-    if room < SOURCE_ROOM_MIN {
-        return Err(invalid(format!(
-            "its {} cases leave only {room} bytes of a request for the source; merge or remove cases",
-            definition.cases.len()
-        )));
-    }
-    if definition.judging.convention() != Convention::Icpc {
-        return Ok(None);
-    }
-    match session.store(controller::knows_icpc_rules(session.pool)).await? {
-        Some(true) => Ok(None),
-        Some(false) => Err(invalid(
-            "the problem needs the ICPC rules, which heng-controller and older judgers would ignore; use a current \
-             `judge-relay judger`, or choose heng's stricter comparison with the option comparison=heng",
-        )),
-        None => Ok(Some(
-            "no replica has reached the judge yet; the ICPC rules of this problem need `judge-relay judger`".to_owned(),
-        )),
+/// Makes this the current version. Also returns whether that changed anything.
+pub async fn add_version(session: Session<'_>, new: NewVersion<'_>) -> Outcome<(Version, bool)> {
+    match session.store(upload::add_version(session.pool, new)).await? {
+        Addition::Added(version) => Ok((version, true)),
+        Addition::Unchanged(version) => Ok((version, false)),
+        Addition::OlderReplicas(hosts) => Err(older_replicas(&hosts, upload::feature_of_jobs(new.definition))),
+        Addition::Overtaken => {
+            Err(OperationError::NotNow("the problem was changed in the meantime; look at it and try again".to_owned()))
+        }
     }
 }
 
@@ -187,11 +183,18 @@ fn unreadable(error: PackageError) -> OperationError {
     }
 }
 
-fn invalid(why: impl Into<String>) -> OperationError {
+pub(super) fn invalid(why: impl Into<String>) -> OperationError {
     vec![InvalidField::new(WHOLE_UPLOAD, why)].into()
 }
 
-fn older_replicas(hosts: &[String]) -> OperationError {
+pub(super) fn older_replicas(hosts: &[String], needed: Option<Feature>) -> OperationError {
+    if let Some(feature) = needed {
+        return OperationError::NotNow(format!(
+            "the problem needs {}, which the older replica on {} lacks; upload again after the update",
+            feature.description(),
+            hosts.join(", ")
+        ));
+    }
     OperationError::NotNow(format!(
         "a replica on {} has an older version, which cannot judge uploaded problems; upload again after the update",
         hosts.join(", ")

@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use super::listing::Content;
+use super::listing::{Content, FileLocation};
 use super::{ENTRIES_MAX, PATH_BYTES_MAX, below};
 use crate::{Error, refuse};
 
@@ -11,26 +11,37 @@ const HOPS_MAX: usize = 16;
 
 type Files = BTreeMap<String, Content>;
 
-/// `links` has the target of each link.
+/// `links` has the target of each link. A link that cannot be followed becomes a file that cannot be read.
 pub fn resolve(mut files: Files, links: &BTreeMap<String, String>) -> Result<Files, Error> {
     // Each link that is still to be followed: the path under which it appears, and its own.
     let mut open: Vec<(String, &String)> = links.keys().map(|link| (link.clone(), link)).collect();
     let (mut copies, mut count) = (Vec::new(), files.len() + links.len());
     while let Some((shown, link)) = open.pop() {
-        let target = follow(link, links)?;
+        let target = match follow(link, links) {
+            Ok(target) => target,
+            Err(error) => {
+                copies.push((shown, broken(error.to_string())));
+                continue;
+            }
+        };
         if let Some(content) = files.get(&target) {
             copies.push((shown, content.clone()));
             continue;
         }
         let (folder, before) = (format!("{target}/"), copies.len() + open.len());
         if target.is_empty() || link.starts_with(&folder) || shown.len() > PATH_BYTES_MAX {
-            refuse!("the link {link} is part of a loop; remove it");
+            copies.push((shown, broken(format!("the link {link} is part of a loop; remove it"))));
+            continue;
         }
         let moved = |path: &str| format!("{shown}/{}", &path[folder.len()..]);
         copies.extend(below(&files, &folder).map(|(path, content)| (moved(path), content.clone())));
         open.extend(below(links, &folder).map(|(path, _)| (moved(path), path)));
         match copies.len() + open.len() - before {
-            0 => refuse!("the link {link} leads to {target}, which is missing; add that, or remove the link"),
+            0 => {
+                let message =
+                    format!("the link {link} leads to {target}, which is missing; add that, or remove the link");
+                copies.push((shown, broken(message)));
+            }
             added => count += added,
         }
         if count > ENTRIES_MAX {
@@ -39,6 +50,10 @@ pub fn resolve(mut files: Files, links: &BTreeMap<String, String>) -> Result<Fil
     }
     files.extend(copies);
     Ok(files)
+}
+
+fn broken(message: String) -> Content {
+    Content { location: FileLocation::BrokenLink(message.into()), size: 0, id: usize::MAX }
 }
 
 /// The path without links at which `link` ends.

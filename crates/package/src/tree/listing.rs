@@ -27,12 +27,20 @@ pub enum Entry {
 pub struct Content {
     pub location: FileLocation,
     pub size: u64,
+    /// The number of the entry, which links to it share.
+    pub id: usize,
 }
 
 #[derive(Clone)]
 pub enum FileLocation {
+    /// A link that cannot be followed, with the message for whoever needs it.
+    BrokenLink(Rc<str>),
     Disk(Rc<Path>),
-    Zip { wayfinder: ZipArchiveEntryWayfinder, method: CompressionMethod, is_encrypted: bool },
+    Zip {
+        wayfinder: ZipArchiveEntryWayfinder,
+        method: CompressionMethod,
+        is_encrypted: bool,
+    },
 }
 
 /// An entry whose name is not yet decoded.
@@ -82,15 +90,18 @@ fn check_limits(count: usize, name: &[u8]) -> Result<(), Error> {
 }
 
 fn list_zip(file: File) -> Result<(Option<Zip>, Vec<Raw>), Error> {
-    let mut start = [0; 8];
-    if file.read_exact_at(&mut start, 0).is_ok()
-        && let Some((_, kind)) = OTHER_ARCHIVES.iter().find(|(magic, _)| start.starts_with(magic))
-    {
+    let mut start = vec![0; 4096];
+    let length = file.read_at(&mut start, 0).unwrap_or(0);
+    start.truncate(length);
+    if let Some((_, kind)) = OTHER_ARCHIVES.iter().find(|(magic, _)| start.starts_with(magic)) {
         refuse!("the file is packed with {kind}; unpack it, and make a zip");
     }
     // One header with the longest name, extra field and comment fits.
     let mut buffer = vec![0; 256 << 10];
     let Ok(zip) = ZipArchive::from_file(file, &mut buffer) else {
+        if String::from_utf8_lossy(&start).contains("<fps") {
+            refuse!("the file is in the format FPS, which is not supported; upload each problem's tests as pairs");
+        }
         refuse!("the file is not a zip, or it was cut short")
     };
     let (mut entries, mut raw) = (zip.entries(&mut buffer), Vec::new());
@@ -106,6 +117,7 @@ fn list_zip(file: File) -> Result<(Option<Zip>, Vec<Raw>), Error> {
             location: FileLocation::Zip { wayfinder, method, is_encrypted: flags.is_encrypted() },
             // Much compressed data can unpack to nothing, and any number of entries can share it.
             size: header.uncompressed_size_hint().max(header.compressed_size_hint() / 2),
+            id: raw.len(),
         };
         let entry = if header.mode().is_symlink() { Entry::ZippedLink(content) } else { Entry::File(content) };
         raw.push(Raw { name, is_marked_utf_8: flags.is_utf8(), entry });
@@ -133,7 +145,11 @@ fn list_folder(top: &Path) -> Result<Vec<Raw>, Error> {
             } else if metadata.is_symlink() {
                 Entry::Link(name_of(fs::read_link(found.path()).map_err(failed)?.as_os_str().as_bytes()))
             } else if metadata.is_file() {
-                Entry::File(Content { location: FileLocation::Disk(found.path().into()), size: metadata.len() })
+                Entry::File(Content {
+                    location: FileLocation::Disk(found.path().into()),
+                    size: metadata.len(),
+                    id: raw.len(),
+                })
             } else {
                 refuse!("{} is not a regular file; remove it", path.display());
             };

@@ -1,6 +1,6 @@
 //! The files of a folder or zip by path, without the traces of how they were packed.
 //!
-//! Paths have `/`, are in Unicode's composed form and have extensions in lower case. Hidden files and folders on top are
+//! Paths have `/`, are in Unicode's composed form and have extensions in lower case. Hidden files are
 //! gone, and links are resolved. A path is only a key: nothing is ever written to it.
 
 mod links;
@@ -11,26 +11,28 @@ use std::fmt::Display;
 use std::fs::File;
 use std::io::Read;
 use std::ops::Bound;
+use std::rc::Rc;
 
 use flate2::read::DeflateDecoder;
 use rawzip::{CompressionMethod, FileReader, ZipArchive};
 use unicode_normalization::UnicodeNormalization;
 
 use self::listing::{Content, Entry, FileLocation};
-use crate::{Error, Input, refuse, some_of, text};
+use crate::{Error, Input, refuse, text};
 
 /// The most files and folders, counting those that a link to a folder repeats.
 const ENTRIES_MAX: usize = 20_000;
 const PATH_BYTES_MAX: usize = 400;
+const HEAD_BYTES: u64 = 16 << 10;
 
 /// A folder with one of these is an ICPC package.
-const PACKAGE_FILES: [&str; 2] = ["problem.yaml", "domjudge-problem.ini"];
+pub const PACKAGE_FILES: [&str; 2] = ["problem.yaml", "domjudge-problem.ini"];
 
 pub struct Tree {
-    zip: Option<ZipArchive<FileReader>>,
+    zip: Option<Rc<ZipArchive<FileReader>>>,
     files: BTreeMap<String, Content>,
     /// The folders above the problem, each with its `/`.
-    top: String,
+    pub top: String,
     /// Whether options may name other files of this machine.
     pub is_local: bool,
 }
@@ -39,7 +41,7 @@ impl Tree {
     pub fn open(input: Input) -> Result<Tree, Error> {
         let is_local = matches!(input, Input::Local(_));
         let (zip, listed) = listing::list(input)?;
-        let mut tree = Tree { zip, files: BTreeMap::new(), top: String::new(), is_local };
+        let mut tree = Tree { zip: zip.map(Rc::new), files: BTreeMap::new(), top: String::new(), is_local };
         let (mut files, mut links) = (BTreeMap::new(), BTreeMap::new());
         for (name, entry) in listed {
             let Some(path) = clean(&name)? else { continue };
@@ -56,15 +58,55 @@ impl Tree {
             };
             links.insert(path, target.nfc().collect());
         }
-        let files = links::resolve(files, &links)?;
-        tree.top = top_of(&files)?;
-        for (path, content) in files {
-            let Some(path) = path.strip_prefix(&tree.top) else { continue };
-            if tree.files.insert(with_plain_extension(path), content).is_some() {
+        for (path, content) in links::resolve(files, &links)? {
+            if tree.files.insert(with_plain_extension(&path), content).is_some() {
                 refuse!("{path} is there twice, with the extension in upper and in lower case; keep one");
             }
         }
         Ok(tree)
+    }
+
+    /// The files below `folder`, by their paths from there.
+    pub fn within(&self, folder: &str) -> Tree {
+        let files =
+            below(&self.files, folder).map(|(path, content)| (path[folder.len()..].to_owned(), content.clone()));
+        let top = format!("{}{folder}", self.top);
+        Tree { zip: self.zip.clone(), files: files.collect(), top, is_local: self.is_local }
+    }
+
+    /// Refuses the broken links among the paths that matter. Such a link may stand for a whole folder.
+    pub fn check_links(&self, matters: impl Fn(&str) -> bool) -> Result<(), Error> {
+        match self.below("").filter(|path| matters(path)).find_map(|path| self.broken_link(path)) {
+            Some(message) => refuse!("{message}"),
+            None => Ok(()),
+        }
+    }
+
+    /// The message for a link that cannot be followed.
+    pub fn broken_link(&self, path: &str) -> Option<&str> {
+        match &self.files.get(path)?.location {
+            FileLocation::BrokenLink(message) => Some(message),
+            _ => None,
+        }
+    }
+
+    /// A number that a file shares with the links to it.
+    pub fn id(&self, path: &str) -> Result<usize, Error> {
+        Ok(self.content(path)?.id)
+    }
+
+    /// The start of a file, to tell its format. It is empty if the file cannot be read.
+    pub fn head(&self, path: &str) -> String {
+        let mut bytes = Vec::new();
+        match self.reader(path).map(|reader| reader.take(HEAD_BYTES).read_to_end(&mut bytes)) {
+            Ok(Ok(_)) => encoding_rs::UTF_8.decode(&bytes).0.into_owned(),
+            _ => String::new(),
+        }
+    }
+
+    /// The whole of a small file in UTF-8, unconverted.
+    pub fn exact_text(&self, path: &str, bytes_max: usize) -> Result<String, Error> {
+        String::from_utf8(self.bytes(path, self.content(path)?, bytes_max)?).map_err(|error| unreadable(path, error))
     }
 
     pub fn is_icpc_package(&self) -> bool {
@@ -133,6 +175,7 @@ impl Tree {
 
     fn reader_of(&self, path: &str, content: &Content) -> Result<Box<dyn Read + '_>, Error> {
         match (&content.location, &self.zip) {
+            (FileLocation::BrokenLink(message), _) => refuse!("{message}"),
             (FileLocation::Disk(file), _) => {
                 Ok(Box::new(File::open(file).map_err(|error| unreadable(path, error))?.take(content.size)))
             }
@@ -211,19 +254,5 @@ fn with_plain_extension(path: &str) -> String {
     match split_extension(path) {
         (_, "" | "C") => path.to_owned(),
         (stem, extension) => format!("{stem}.{}", extension.to_ascii_lowercase()),
-    }
-}
-
-/// The folder of the one ICPC package, else the folder that holds everything.
-fn top_of(files: &BTreeMap<String, Content>) -> Result<String, Error> {
-    let paths = || files.keys().map(String::as_str);
-    let is_of_package = |(_, name): &(&str, &str)| PACKAGE_FILES.contains(&with_plain_extension(name).as_str());
-    let mut packages: Vec<&str> = paths().map(split_folder).filter(is_of_package).map(|(folder, _)| folder).collect();
-    packages.sort_unstable();
-    packages.dedup();
-    match packages.first() {
-        None => Ok(common_folder(paths()).to_owned()),
-        Some(first) if packages.iter().all(|folder| folder.starts_with(*first)) => Ok((*first).to_owned()),
-        Some(_) => refuse!("there are several problems, in {}; upload each by itself", some_of(packages)),
     }
 }

@@ -19,6 +19,27 @@ pub struct Details {
     pub online_judge: bool,
     /// Neither the files nor the options state a time limit.
     pub is_time_limit_guessed: bool,
+    /// How the package's format derives a time limit, if it does.
+    pub time_rule: Option<TimeRule>,
     /// The [`UploadOptions`](super::UploadOptions) that were given, by name. `None` if they are not known.
     pub options: Option<serde_json::Map<String, serde_json::Value>>,
+}
+
+/// How a time limit follows from the slowest accepted solution.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct TimeRule {
+    /// The limit is at least this share of the solution's time.
+    pub percent: u32,
+    /// The limit is a multiple of this.
+    pub resolution_ms: u32,
+}
+
+impl TimeRule {
+    /// The default of the legacy ICPC format.
+    pub const LEGACY: TimeRule = TimeRule { percent: 500, resolution_ms: 1_000 };
+
+    pub fn limit_ms(self, slowest_ms: u32) -> u64 {
+        let least = (u64::from(slowest_ms) * u64::from(self.percent)).div_ceil(100);
+        least.max(u64::from(*super::TIME_MS.start())).next_multiple_of(self.resolution_ms.max(1).into())
+    }
 }

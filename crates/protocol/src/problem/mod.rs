@@ -17,9 +17,9 @@ use std::ops::RangeInclusive;
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
-pub use self::details::Details;
+pub use self::details::{Details, TimeRule};
 pub use self::file_hash::{FileHash, NotAFileHash};
-pub use self::options::UploadOptions;
+pub use self::options::{Layout, UploadOptions};
 use crate::Verdict;
 use crate::named::named_enum;
 
@@ -256,6 +256,7 @@ named_enum! {
         RunTimeError = "run_time_error",
         Rejected = "rejected",
         BruteForce = "brute_force",
+        PartiallyAccepted = "partially_accepted",
     }
 }
 
@@ -269,7 +270,7 @@ impl Label {
             Label::WrongAnswer => matches!(verdict, Verdict::WrongAnswer | Verdict::PresentationError),
             Label::TimeLimitExceeded => verdict == Verdict::TimeLimitExceeded,
             Label::RunTimeError => is_crash,
-            Label::Rejected => verdict.is_eligible() && verdict != Verdict::Accepted,
+            Label::Rejected | Label::PartiallyAccepted => verdict.is_eligible() && verdict != Verdict::Accepted,
             Label::BruteForce => is_crash || verdict == Verdict::TimeLimitExceeded,
         }
     }

@@ -6,8 +6,8 @@
 -- $3: version
 -- $4: longest gap in seconds that does not break the series
 
-insert into instances (instance_id, hostname, version, supports_problems)
-values ($1, $2, $3, true)
+insert into instances (instance_id, hostname, version, supports_problems, supports_jobs)
+values ($1, $2, $3, true, true)
 on conflict (instance_id) do update
 set
     heartbeat_at = clock_timestamp(),

@@ -1,7 +1,7 @@
 -- Links a new version to those of its files that are complete.
 --
 -- $1: the version's id
--- $2: its tenant
+-- $2: the tenant of its files
 -- $3: the hashes of its files
 
 -- Retention cannot see the links before the commit, but it sees the lock and then the new time.

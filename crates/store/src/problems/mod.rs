@@ -35,6 +35,20 @@ pub struct Version {
     pub created_at: DateTime<Utc>,
 }
 
+impl Version {
+    /// Whether a version with this content would change nothing. It does not matter which options led to it.
+    pub fn has_content(&self, definition: &Definition, details: &Details) -> bool {
+        let own = &self.details;
+        let is_named = details.options.as_ref().is_some_and(|options| options.contains_key("name"));
+        let has_details = match &own.options {
+            // The upload of this version knew none of the other details.
+            None => own.samples == details.samples && own.is_open == details.is_open && !is_named,
+            Some(_) => *own == Details { options: own.options.clone(), ..details.clone() },
+        };
+        has_details && self.definition == *definition
+    }
+}
+
 fn details_or_default<'de, D: Deserializer<'de>>(stored: D) -> Result<Details, D::Error> {
     Ok(Option::<Details>::deserialize(stored)?.unwrap_or_default())
 }

@@ -1,12 +1,14 @@
 //! Submits a problem's own solutions as shadows: they are judged as usual, but are in no list, counter or event.
 
 use diesel::sql_types::{Text, Uuid as SqlUuid};
-use diesel_async::RunQueryDsl;
+use diesel_async::{AsyncConnection, RunQueryDsl};
 use judge_relay_protocol::SubmissionId;
+use judge_relay_protocol::problem::Definition;
 use judge_relay_protocol::problem::stored::StoredRequest;
 use uuid::Uuid;
 
 use super::Version;
+use super::upload::{self, NewVersion};
 use crate::rejudge_batches::shadows::tenant_of_shadows;
 use crate::statement::statement;
 use crate::{Pool, StoreError, StoreResult};
@@ -23,4 +25,21 @@ pub async fn submit(pool: &Pool, version: &Version, lane: &str, request: &Stored
         .await?;
     let missing = || StoreError::Refused(format!("lane {lane} was deleted just now"));
     added.into_iter().next().map(SubmissionId).ok_or_else(missing)
+}
+
+/// Stores a version with other rules for trials, and returns its id. Its tenant is hidden, and is not that of the
+/// shadows either, so no submission takes it as its problem's current version.
+pub async fn add_variant(pool: &Pool, of: &Version, definition: &Definition, by: &str) -> StoreResult<Uuid> {
+    let tenant = &format!("~verify:{}", of.tenant);
+    let new = NewVersion { tenant, problem_id: &of.problem_id, definition, details: &of.details, based_on: None, by };
+    let mut connection = pool.get().await?;
+    connection
+        .transaction(async |connection| {
+            upload::lock(connection, tenant).await?;
+            let last = super::numbered(connection, tenant, new.problem_id, None).await?;
+            let variant = upload::insert(connection, new, last.map_or(1, |last| last.number + 1)).await?;
+            upload::link_files(connection, &variant, &of.tenant).await?;
+            Ok(variant.id)
+        })
+        .await
 }

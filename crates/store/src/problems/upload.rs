@@ -2,7 +2,8 @@
 
 use diesel::sql_types::{Array, BigInt, Bool, Integer, Jsonb, Text, Uuid as SqlUuid};
 use diesel_async::{AsyncConnection, AsyncPgConnection, RunQueryDsl};
-use judge_relay_protocol::problem::{Definition, FileHash, request};
+use judge_relay_protocol::job::Feature;
+use judge_relay_protocol::problem::{Definition, Details, FileHash, request};
 use serde_json::json;
 use uuid::Uuid;
 
@@ -19,6 +20,9 @@ pub struct NewVersion<'a> {
     pub tenant: &'a str,
     pub problem_id: &'a str,
     pub definition: &'a Definition,
+    pub details: &'a Details,
+    /// The version that this one modifies, which must still be the current one.
+    pub based_on: Option<Uuid>,
     /// The name for the audit log.
     pub by: &'a str,
 }
@@ -31,6 +35,8 @@ pub enum Addition {
     Unchanged(Version),
     /// Nothing was added, because replicas on these hosts could not judge the problem.
     OlderReplicas(Vec<String>),
+    /// Nothing was added, because the version that it is based on is no longer current.
+    Overtaken,
 }
 
 /// Adds the next version of a problem, unless the current one is the same. Fails if one of its files is incomplete.
@@ -38,19 +44,23 @@ pub async fn add_version(pool: &Pool, new: NewVersion<'_>) -> StoreResult<Additi
     let mut connection = pool.get().await?;
     connection
         .transaction(async |connection| {
-            let one_at_a_time = "select pg_advisory_xact_lock(hashtextextended('judge-relay problems ' || $1, 0))";
-            command(one_at_a_time).bind::<Text, _>(new.tenant).execute(connection).await?;
-            let hosts = older_replicas(connection).await?;
+            lock(connection, new.tenant).await?;
+            let hosts = older_replicas(connection, feature_of_jobs(new.definition).is_some()).await?;
             if !hosts.is_empty() {
                 return Ok(Addition::OlderReplicas(hosts));
             }
             let number = match super::numbered(connection, new.tenant, new.problem_id, None).await? {
-                Some(current) if current.definition == *new.definition => return Ok(Addition::Unchanged(current)),
+                current if new.based_on.is_some() && current.as_ref().map(|one| one.id) != new.based_on => {
+                    return Ok(Addition::Overtaken);
+                }
+                Some(current) if current.has_content(new.definition, new.details) => {
+                    return Ok(Addition::Unchanged(current));
+                }
                 Some(current) => current.number + 1,
                 None => 1,
             };
             let version = insert(connection, new, number).await?;
-            link_files(connection, &version).await?;
+            link_files(connection, &version, new.tenant).await?;
             let details = json!({"tenant": new.tenant, "version": number, "cases": new.definition.cases.len()});
             let action =
                 Action { actor: new.by, action: "problem.upload", target: new.problem_id, outcome: DONE, details };
@@ -60,10 +70,21 @@ pub async fn add_version(pool: &Pool, new: NewVersion<'_>) -> StoreResult<Additi
         .await
 }
 
-async fn insert(connection: &mut AsyncPgConnection, new: NewVersion<'_>, number: i32) -> StoreResult<Version> {
+/// Lets one transaction at a time number the versions of a tenant.
+pub(super) async fn lock(connection: &mut AsyncPgConnection, tenant: &str) -> StoreResult<()> {
+    let sql = "select pg_advisory_xact_lock(hashtextextended('judge-relay problems ' || $1, 0))";
+    command(sql).bind::<Text, _>(tenant).execute(connection).await?;
+    Ok(())
+}
+
+pub(super) async fn insert(
+    connection: &mut AsyncPgConnection,
+    new: NewVersion<'_>,
+    number: i32,
+) -> StoreResult<Version> {
     let sql = "insert into problem_versions as v (id, tenant, problem_id, number, definition, created_by,
-                                                  case_count, cpu_time_ms, compile_time_ms, source_room)
-               values ($1, $2, $3, $4, $5, $6, $7, $8, $9, $10)
+                                                  case_count, cpu_time_ms, compile_time_ms, source_room, details)
+               values ($1, $2, $3, $4, $5, $6, $7, $8, $9, $10, $11)
                returning row_to_json(v)::text";
     let facts = request::facts(new.definition);
     let row: String = statement::<Text>(sql)
@@ -77,16 +98,17 @@ async fn insert(connection: &mut AsyncPgConnection, new: NewVersion<'_>, number:
         .bind::<BigInt, _>(i64::from(facts.cpu_time_ms))
         .bind::<BigInt, _>(i64::from(facts.compile_time_ms))
         .bind::<Integer, _>(i32::try_from(request::source_room(new.definition)).unwrap_or(i32::MAX))
+        .bind::<Jsonb, _>(json!(new.details))
         .get_result(connection)
         .await?;
     decoded(&row)
 }
 
-async fn link_files(connection: &mut AsyncPgConnection, version: &Version) -> StoreResult<()> {
+pub(super) async fn link_files(connection: &mut AsyncPgConnection, version: &Version, owner: &str) -> StoreResult<()> {
     let hashes: Vec<String> = version.definition.files().iter().map(FileHash::to_string).collect();
     let linked = command(include_str!("link_files.sql"))
         .bind::<SqlUuid, _>(version.id)
-        .bind::<Text, _>(&version.tenant)
+        .bind::<Text, _>(owner)
         .bind::<Array<Text>, _>(&hashes)
         .execute(connection)
         .await?;
@@ -97,18 +119,28 @@ async fn link_files(connection: &mut AsyncPgConnection, version: &Version) -> St
     Ok(())
 }
 
-/// The hosts of the live replicas whose version knows no uploaded problems.
-pub async fn older_replicas(connection: &mut AsyncPgConnection) -> StoreResult<Vec<String>> {
+/// A feature of the problem that only replicas with typed jobs can read.
+pub fn feature_of_jobs(definition: &Definition) -> Option<Feature> {
+    Feature::ALL.into_iter().find(|feature| *feature != Feature::Icpc && feature.is_needed_by(definition))
+}
+
+/// The hosts of the live replicas whose version knows no uploaded problems, or no typed jobs if those are needed.
+pub async fn older_replicas(connection: &mut AsyncPgConnection, needs_jobs: bool) -> StoreResult<Vec<String>> {
     let sql = "select distinct hostname from instances
-               where not supports_problems and abs(extract(epoch from clock_timestamp() - heartbeat_at)) < $1
+               where (not supports_problems or $2 and not supports_jobs)
+                   and abs(extract(epoch from clock_timestamp() - heartbeat_at)) < $1
                order by hostname";
-    Ok(statement::<Text>(sql).bind::<Integer, _>(DEAD_AFTER_SECONDS).load(connection).await?)
+    Ok(statement::<Text>(sql)
+        .bind::<Integer, _>(DEAD_AFTER_SECONDS)
+        .bind::<Bool, _>(needs_jobs)
+        .load(connection)
+        .await?)
 }
 
 /// The same, but none while no tenant has a problem. Such a replica started after an upload.
 pub async fn older_replicas_beside_problems(pool: &Pool) -> StoreResult<Vec<String>> {
     let mut connection = pool.get().await?;
-    let hosts = older_replicas(&mut connection).await?;
+    let hosts = older_replicas(&mut connection, false).await?;
     let any = statement::<Bool>("select exists (select from problem_versions)");
     Ok(if !hosts.is_empty() && any.get_result::<bool>(&mut connection).await? { hosts } else { Vec::new() })
 }

@@ -2,21 +2,19 @@
 
 use std::collections::BTreeMap;
 
-use super::unsupported;
 use crate::draft::Case;
 use crate::tree::Tree;
 use crate::yaml::Settings;
-use crate::{Error, options, refuse, some_of};
+use crate::{Error, options, refuse, some_of, unsupported};
 
 /// Keys of a group or a case, with the feature that they ask for.
-const UNSUPPORTED_KEYS: [(&str, &str); 6] = [
+const UNSUPPORTED_KEYS: [(&str, &str); 3] = [
     ("args", "arguments for the submission"),
-    ("max_score", "scoring"),
-    ("require_pass", "scoring"),
-    ("score_aggregation", "scoring"),
     ("static_validation_score", "static validation"),
     ("static_validator_args", "static validation"),
 ];
+
+const SCORING_KEYS: [&str; 3] = ["max_score", "require_pass", "score_aggregation"];
 
 /// No verdict of a pass-fail problem depends on these.
 const HARMLESS_KEYS: &str = "accept_score description full_feedback hint input_validator_args input_validator_flags \
@@ -25,7 +23,7 @@ const HARMLESS_KEYS: &str = "accept_score description full_feedback hint input_v
 /// These flags of the default grader accept a submission although a case has failed.
 const LENIENT_FLAGS: [&str; 3] = ["accept_if_any_accepted", "always_accept", "ignore_sample"];
 
-pub fn read(tree: &Tree, warnings: &mut Vec<String>) -> Result<Vec<Case>, Error> {
+pub fn read(tree: &Tree, is_interactive: bool, warnings: &mut Vec<String>) -> Result<Vec<Case>, Error> {
     let paths = || tree.below("data/sample/").chain(tree.below("data/secret/"));
     if let Some(path) = paths().find(|path| path.contains(".files/")) {
         return Err(unsupported(path, "files beside the submission (.files)"));
@@ -35,10 +33,14 @@ pub fn read(tree: &Tree, warnings: &mut Vec<String>) -> Result<Vec<Case>, Error>
     let case = |stem: &&str| Case {
         name: stem["data/".len()..].to_owned(),
         input: format!("{stem}.in"),
-        answer: format!("{stem}.ans"),
+        answer: Some(format!("{stem}.ans")).filter(|path| tree.has(path)),
+        is_sample: stem.starts_with("data/sample/"),
     };
     let cases: Vec<Case> = stems.iter().map(case).collect();
-    let unanswered = some_of(cases.iter().filter(|case| !tree.has(&case.answer)).map(|case| &*case.input));
+    // An interactor may need no answers. But if some secret cases have one, the others have lost theirs.
+    let needs_answers = !is_interactive || cases.iter().any(|case| !case.is_sample && case.answer.is_some());
+    let unanswered =
+        some_of(cases.iter().filter(|case| needs_answers && case.answer.is_none()).map(|case| &*case.input));
     if !unanswered.is_empty() {
         refuse!(
             "the answer is missing for {unanswered}; in an ICPC package it has the same name with .ans, and may be empty"
@@ -46,8 +48,8 @@ pub fn read(tree: &Tree, warnings: &mut Vec<String>) -> Result<Vec<Case>, Error>
     }
     if cases.is_empty() {
         refuse!(
-            "there is no case: an ICPC package has its .in and .ans files below data/sample and data/secret; to upload plain \
-             pairs, leave out problem.yaml"
+            "there is no case: an ICPC package has its .in and .ans files below data/sample and data/secret, and \
+             generators are not run; to upload plain pairs, give the option layout=pairs"
         );
     }
     let lacks_input = |path: &&str| path.strip_suffix(".ans").is_some_and(|stem| !tree.has(&format!("{stem}.in")));
@@ -59,14 +61,19 @@ pub fn read(tree: &Tree, warnings: &mut Vec<String>) -> Result<Vec<Case>, Error>
 }
 
 /// The validator's arguments, which must be the same for all cases. Adds keys without effect to `unknown`.
-pub fn arguments(tree: &Tree, cases: &[Case], unknown: &mut Vec<String>) -> Result<Vec<String>, Error> {
+pub fn arguments(
+    tree: &Tree,
+    cases: &[Case],
+    is_scored: bool,
+    unknown: &mut Vec<String>,
+) -> Result<Vec<String>, Error> {
     let mut by_file: BTreeMap<String, Option<Vec<String>>> = BTreeMap::new();
     let mut first: Option<(&str, Vec<String>)> = None;
     for case in cases {
         let mut nearest = None;
         for path in settings_of(case).filter(|path| tree.has(path)) {
             if !by_file.contains_key(&path) {
-                by_file.insert(path.clone(), read_settings(tree, &path, unknown)?);
+                by_file.insert(path.clone(), read_settings(tree, &path, is_scored, unknown)?);
             }
             nearest = nearest.or_else(|| by_file.get(&path).cloned().flatten());
         }
@@ -91,15 +98,26 @@ fn settings_of(case: &Case) -> impl Iterator<Item = String> {
 }
 
 /// Checks one such file, and returns its arguments for the validator.
-fn read_settings(tree: &Tree, path: &str, unknown: &mut Vec<String>) -> Result<Option<Vec<String>>, Error> {
+fn read_settings(
+    tree: &Tree,
+    path: &str,
+    is_scored: bool,
+    unknown: &mut Vec<String>,
+) -> Result<Option<Vec<String>>, Error> {
     let mut settings = Settings::read(tree, path)?;
     if settings.text("grading")?.is_some_and(|grading| grading != "default") {
         return Err(unsupported(&format!("{path}: grading"), "graders"));
     }
     let flags = settings.words("grader_flags")?.unwrap_or_default();
-    if let Some(flag) = flags.iter().find(|flag| LENIENT_FLAGS.contains(&flag.as_str())) {
+    if let Some(flag) = flags.iter().find(|flag| !is_scored && LENIENT_FLAGS.contains(&flag.as_str())) {
         return Err(unsupported(&format!("{path}: grader_flags"), &format!("graders ({flag})")));
     }
+    for key in SCORING_KEYS {
+        if settings.fields.remove(key).is_some_and(|value| !value.is_off()) && !is_scored {
+            refuse!("{path}: {key} asks for scoring; add `type: scoring` to problem.yaml, or remove the key");
+        }
+    }
+    settings.fields.retain(|key, _| !is_scored || key != "scoring");
     let arguments = settings.words("output_validator_args")?.or(settings.words("output_validator_flags")?);
     options::check_arguments(arguments.as_deref().unwrap_or_default())?;
     let keys = settings.finish(&UNSUPPORTED_KEYS, HARMLESS_KEYS)?;

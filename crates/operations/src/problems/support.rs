@@ -1,0 +1,81 @@
+//! What the judge and the running replicas can do with a problem.
+
+use judge_relay_protocol::job::{Feature, Features};
+use judge_relay_protocol::problem::{Definition, request};
+use judge_relay_store::controller;
+use judge_relay_store::problems::upload;
+
+use super::upload::{invalid, older_replicas};
+use crate::{Outcome, Session};
+
+/// A problem must leave at least this much of heng's request for the source.
+const SOURCE_ROOM_MIN: usize = 16 * 1024;
+
+#[derive(Clone, Debug)]
+pub struct Support {
+    /// `None` until a replica has reached the judge.
+    judge: Option<Features>,
+    /// The hosts of the replicas that send only heng's request.
+    older_replicas: Vec<String>,
+}
+
+impl Support {
+    pub async fn read(session: Session<'_>) -> Outcome<Support> {
+        let pool = session.pool;
+        let judge = match session.store(controller::features(pool)).await? {
+            Some(features) => Some(features),
+            // Older replicas record only this.
+            None => session.store(controller::knows_icpc_rules(pool)).await?.map(without_jobs),
+        };
+        let older_replicas =
+            session.store(async { upload::older_replicas(&mut *pool.get().await?, true).await }).await?;
+        Ok(Support { judge, older_replicas })
+    }
+
+    /// The features that the judge and all replicas have, if that is known.
+    pub fn features(&self) -> Option<Features> {
+        if self.older_replicas.is_empty() {
+            return self.judge.clone();
+        }
+        Some(without_jobs(self.judge.as_ref().is_none_or(|judge| judge.has(Feature::Icpc))))
+    }
+
+    pub fn has_jobs(&self) -> bool {
+        self.features().is_some_and(|features| features.has(Feature::Jobs))
+    }
+
+    /// Refuses a problem that cannot be judged by its rules. Returns a warning if that is not known yet.
+    pub fn check(&self, definition: &Definition) -> Outcome<Option<String>> {
+        if !self.older_replicas.is_empty() && upload::feature_of_jobs(definition).is_some() {
+            return Err(older_replicas(&self.older_replicas, upload::feature_of_jobs(definition)));
+        }
+        let room = request::source_room(definition);
+        if !self.has_jobs() && room < SOURCE_ROOM_MIN {
+            return Err(invalid(format!(
+                "its {} cases leave only {room} bytes of a request for the source; merge or remove cases",
+                definition.cases.len()
+            )));
+        }
+        let Some(feature) = self.judge.clone().unwrap_or_default().missing_for(definition) else { return Ok(None) };
+        let needed = feature.description();
+        if self.judge.is_none() {
+            return Ok(Some(format!(
+                "no replica has reached the judge yet; this problem needs `judge-relay judger` for {needed}"
+            )));
+        }
+        let alternative = match feature {
+            Feature::Icpc => "choose heng's stricter comparison with the option comparison=heng",
+            Feature::Testlib => "give either the option checker or the option interactor, with convention=heng",
+            Feature::Scores => "drop the points with the option points=none",
+            Feature::Jobs | Feature::NamedFiles => "remove the names of files from the settings",
+        };
+        Err(invalid(format!(
+            "the problem needs {needed}, which heng-controller and older judgers would ignore; use a current \
+             `judge-relay judger`, or {alternative}"
+        )))
+    }
+}
+
+fn without_jobs(has_icpc: bool) -> Features {
+    Features(has_icpc.then(|| Feature::Icpc.to_string()).into_iter().collect())
+}

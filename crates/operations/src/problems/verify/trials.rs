@@ -1,0 +1,137 @@
+//! Judges programs as shadows, by a problem's version or by a variant of it.
+
+use std::time::{Duration, Instant};
+
+use judge_relay_protocol::heng::result::{CasesDecision, parse_finish};
+use judge_relay_protocol::problem::scoring::{Points, Score};
+use judge_relay_protocol::problem::stored::StoredRequest;
+use judge_relay_protocol::problem::{Definition, Label};
+use judge_relay_protocol::submission::State;
+use judge_relay_protocol::{SubmissionId, Verdict};
+use judge_relay_store::problems::{Version, trials};
+use judge_relay_store::rejudge_batches::shadows::tenant_of_shadows;
+use judge_relay_store::{cancel, reports, submissions};
+use serde::Serialize;
+use uuid::Uuid;
+
+use super::VerifyOptions;
+use crate::events::Details;
+use crate::submissions::current_status::current_status;
+use crate::{OperationError, Outcome, Session};
+
+const POLL: Duration = Duration::from_millis(200);
+
+/// The trials of one verification.
+pub struct Trials<'a> {
+    pub session: Session<'a>,
+    pub version: &'a Version,
+    pub options: VerifyOptions<'a>,
+    pub start: Instant,
+}
+
+/// A program to judge.
+pub struct Entry {
+    pub path: String,
+    pub label: Label,
+    pub request: StoredRequest,
+}
+
+/// What became of one solution.
+#[derive(Clone, Debug, Serialize)]
+pub struct Trial {
+    pub path: String,
+    pub language: String,
+    pub expected: Label,
+    /// That of the first failing case, whatever order of verdicts the tenant has. Null if the judge gave none.
+    pub verdict: Option<Verdict>,
+    /// Null for a pass-fail problem, as is the maximum.
+    pub score: Option<Points>,
+    pub max_score: Option<Points>,
+    pub agrees: bool,
+    pub failing_case: Option<String>,
+    /// The longest time of a case.
+    pub time_ms: Option<i64>,
+    /// For the solution's language.
+    pub time_limit_ms: u32,
+    /// The message of the compiler or of the failing case, or why there is no verdict.
+    pub message: Option<String>,
+    /// The shadow, for `submissions show`.
+    pub submission_id: SubmissionId,
+}
+
+impl Trials<'_> {
+    /// Waits for the verdicts. Programs without one are cancelled, so that they leave no dead letters.
+    pub async fn judge(&self, definition: &Definition, entries: &[Entry]) -> Outcome<Vec<Trial>> {
+        let Trials { session, version, options, start } = *self;
+        let judged_by = if entries.is_empty() || *definition == version.definition {
+            version.id
+        } else {
+            session.store(trials::add_variant(session.pool, version, definition, session.by)).await?
+        };
+        let mut ids: Vec<Uuid> = Vec::new();
+        for entry in entries {
+            let request = StoredRequest { version: judged_by, ..entry.request.clone() };
+            ids.push(session.store(trials::submit(session.pool, version, options.lane, &request)).await?.0);
+        }
+        while start.elapsed() < options.timeout {
+            let states = session.store(submissions::states(session.pool, &ids)).await?;
+            if !states.values().any(|(_, state)| matches!(state.known(), Some(State::Pending | State::Judging))) {
+                break;
+            }
+            tokio::time::sleep(POLL).await;
+        }
+        let mut solutions = Vec::new();
+        for (entry, id) in entries.iter().zip(ids) {
+            solutions.push(self.trial(definition, entry, SubmissionId(id)).await?);
+        }
+        let unjudged: Vec<_> =
+            solutions.iter().filter(|one| one.verdict.is_none()).map(|one| one.submission_id).collect();
+        let shadows = tenant_of_shadows(&version.tenant);
+        let target = format!("solutions of problem {}", version.problem_id);
+        for some in unjudged.chunks(cancel::TOGETHER_MAX) {
+            session.store(cancel::cancel_many(session.pool, &shadows, some, session.by, &target)).await?;
+        }
+        Ok(solutions)
+    }
+
+    async fn trial(&self, definition: &Definition, entry: &Entry, id: SubmissionId) -> Outcome<Trial> {
+        let session = self.session;
+        let Session { pool, tenant, .. } = session;
+        let journey = session.store(reports::journey(pool, tenant, id.0)).await?;
+        let journey = journey.ok_or(OperationError::NotFound("submission"))?;
+        let report = session.store(reports::report_text(pool, tenant, id.0)).await?.unwrap_or_default();
+        let verdict = match (journey.submission.verdict.as_ref(), parse_finish(report.as_bytes()).decision) {
+            (Some(_), CasesDecision::Failed(first)) => Some(first),
+            (stored, _) => stored.and_then(|verdict| verdict.known()),
+        };
+        let Details { cases, compile_message } = Details::of(&serde_json::from_str(&report).unwrap_or_default());
+        let mut named_cases = definition.cases.iter().zip(cases);
+        let failing = named_cases.find(|(_, case)| case.kind.as_deref() != Some("Accepted"));
+        let (failing_case, message) = match (verdict, failing) {
+            (None, _) => (None, Some(format!("it was held by {}", current_status(&journey).holder))),
+            (Some(verdict), _) if !verdict.is_eligible() => (None, compile_message),
+            (Some(_), Some((name, case))) => (Some(name.clone()), case.extra_message),
+            (Some(_), None) => (None, None),
+        };
+        let mut report: serde_json::Value = serde_json::from_str(&report).unwrap_or_default();
+        let score =
+            report.pointer_mut("/result/score").and_then(|score| serde_json::from_value::<Score>(score.take()).ok());
+        let is_partial =
+            score.as_ref().is_some_and(|score| score.score.millionths > 0 && score.score < score.max_score);
+        let has_its_points = is_partial || entry.label != Label::PartiallyAccepted;
+        Ok(Trial {
+            path: entry.path.clone(),
+            language: entry.request.language.clone(),
+            expected: entry.label,
+            verdict,
+            score: score.as_ref().map(|score| score.score),
+            max_score: score.as_ref().map(|score| score.max_score),
+            agrees: has_its_points && verdict.is_some_and(|verdict| entry.label.agrees_with(verdict)),
+            failing_case,
+            time_ms: journey.submission.time_max_ms,
+            time_limit_ms: definition.time_ms(&entry.request.language),
+            message: message.filter(|text| !text.trim().is_empty()),
+            submission_id: id,
+        })
+    }
+}

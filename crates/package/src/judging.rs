@@ -1,0 +1,182 @@
+//! How the output is judged: what the files say, and what the options make of that.
+
+use judge_relay_protocol::job::Feature;
+use judge_relay_protocol::problem::icpc::Comparison;
+use judge_relay_protocol::problem::{AfterInteractor, Convention, Judging, JuryProgram, UploadOptions};
+
+use crate::draft::Draft;
+use crate::programs::{self, Source};
+use crate::spool::Spool;
+use crate::tree::Tree;
+use crate::{Context, Error, options, refuse};
+
+#[derive(Clone, Default)]
+pub enum Way {
+    #[default]
+    HengComparison,
+    IcpcComparison,
+    Checker(Jury),
+    Interactor(Jury, After),
+}
+
+/// What judges the file that an interactor writes.
+#[derive(Clone)]
+pub enum After {
+    Nothing,
+    /// A comparison with the answer, if the interactor follows testlib.
+    Default,
+    Checker(Jury),
+}
+
+/// A checker or an interactor.
+#[derive(Clone)]
+pub struct Jury {
+    pub source: Source,
+    /// `None` if it follows from the source.
+    pub convention: Option<Convention>,
+}
+
+impl Jury {
+    pub fn at(path: String, convention: Convention) -> Jury {
+        Jury { source: Source::at(path), convention: Some(convention) }
+    }
+
+    fn is_icpc(&self) -> bool {
+        self.convention == Some(Convention::Icpc)
+    }
+
+    fn read(
+        &self,
+        tree: &Tree,
+        arguments: Vec<String>,
+        context: Context<'_>,
+        spool: &mut Spool,
+        warnings: &mut Vec<String>,
+    ) -> Result<JuryProgram, Error> {
+        let (program, has_testlib) = programs::jury_program(tree, &self.source, spool, warnings)?;
+        let convention = match self.convention {
+            Some(convention) => convention,
+            None if !has_testlib => Convention::Heng,
+            None if context.has(Feature::Testlib) => Convention::Testlib,
+            None => {
+                warnings.push(format!(
+                    "{} includes testlib.h, but the judge and all replicas are not known to have the convention \
+                     testlib; it gets heng's, which ignores the file that an interactor writes",
+                    self.source.path
+                ));
+                Convention::Heng
+            }
+        };
+        Ok(JuryProgram { convention, program, arguments })
+    }
+}
+
+impl Way {
+    pub fn programs(&self) -> Vec<&Jury> {
+        match self {
+            Way::HengComparison | Way::IcpcComparison => Vec::new(),
+            Way::Interactor(interactor, After::Checker(checker)) => vec![interactor, checker],
+            Way::Checker(jury) | Way::Interactor(jury, _) => vec![jury],
+        }
+    }
+
+    /// For a package with points, unless the options replace its programs.
+    pub fn check_gives_no_points(&self, tree: &Tree, options: &UploadOptions) -> Result<(), Error> {
+        let mut used = self.programs().into_iter().filter(|_| !options.states_judging());
+        used.try_for_each(|jury| programs::check_gives_no_points(tree, &jury.source.path))
+    }
+}
+
+pub fn read(
+    tree: &Tree,
+    draft: &Draft,
+    context: Context<'_>,
+    spool: &mut Spool,
+    warnings: &mut Vec<String>,
+) -> Result<(Judging, Option<AfterInteractor>), Error> {
+    let way = choose(&draft.way, context.options)?;
+    let arguments = arguments(draft, &way, context.options, warnings)?;
+    let judging = match &way {
+        Way::HengComparison => Judging::HengComparison,
+        Way::IcpcComparison => match Comparison::parse(&arguments) {
+            Ok(_) => Judging::IcpcComparison { arguments },
+            Err(why) => refuse!("the arguments {why}"),
+        },
+        Way::Checker(jury) => Judging::Checker(jury.read(tree, arguments, context, spool, warnings)?),
+        Way::Interactor(jury, _) => Judging::Interactor(jury.read(tree, arguments, context, spool, warnings)?),
+    };
+    let Way::Interactor(_, after) = &way else { return Ok((judging, None)) };
+    if !draft.named_files.is_empty() {
+        refuse!("an interactive problem uses standard input and output; remove the names of files from its settings");
+    }
+    let after = match (after, judging.convention()) {
+        (After::Checker(_), Convention::Icpc) => {
+            refuse!("an interactor with the convention icpc writes no file for a checker; leave out the checker")
+        }
+        (After::Checker(jury), _) => {
+            Some(AfterInteractor::Checker(jury.read(tree, Vec::new(), context, spool, warnings)?))
+        }
+        (After::Default, Convention::Testlib) if context.options.ignore_interactor_file != Some(true) => {
+            let warning = "no checker follows the interactor, so the file that it writes is compared with the answer, \
+                           unless either is empty; the option ignore_interactor_file turns that off";
+            warnings.push(warning.to_owned());
+            Some(AfterInteractor::Comparison)
+        }
+        (After::Default | After::Nothing, _) => None,
+    };
+    Ok((judging, after))
+}
+
+/// The options replace the parts of the package's way that they name.
+fn choose(own: &Way, options: &UploadOptions) -> Result<Way, Error> {
+    let jury = |path: &String| Jury { source: Source::at(path), convention: options.convention };
+    let checker = options.checker.as_ref().map(jury);
+    let interactor = options.interactor.as_ref().map(jury);
+    Ok(match (own, interactor, checker) {
+        _ if !options.states_judging() => own.clone(),
+        (_, Some(interactor), Some(checker)) => Way::Interactor(interactor, After::Checker(checker)),
+        (Way::Interactor(_, after @ After::Checker(_)), Some(interactor), None) => {
+            Way::Interactor(interactor, after.clone())
+        }
+        (_, Some(interactor), None) => Way::Interactor(interactor, After::Default),
+        (Way::Interactor(interactor, _), None, Some(checker)) if !interactor.is_icpc() => {
+            Way::Interactor(interactor.clone(), After::Checker(checker))
+        }
+        (Way::Interactor(..), None, _) => refuse!(
+            "the package is interactive, so a comparison or checker cannot judge it; it needs `judge-relay judger`, \
+             or an interactor for heng in the option interactor"
+        ),
+        (_, None, Some(checker)) => Way::Checker(checker),
+        (_, None, None) if options.comparison == Some(Convention::Icpc) => Way::IcpcComparison,
+        (_, None, None) => Way::HengComparison,
+    })
+}
+
+/// The arguments of the options, else the package's if they still apply.
+fn arguments(
+    draft: &Draft,
+    chosen: &Way,
+    options: &UploadOptions,
+    warnings: &mut Vec<String>,
+) -> Result<Vec<String>, Error> {
+    let is_icpc = matches!(chosen, Way::IcpcComparison) || chosen.programs().iter().any(|jury| jury.is_icpc());
+    let mut arguments = draft.arguments.clone();
+    let is_same_kind = is_icpc && std::mem::discriminant(&draft.way) == std::mem::discriminant(chosen);
+    if options.states_judging() && !is_same_kind {
+        for own in draft.way.programs() {
+            if chosen.programs().iter().all(|jury| jury.source.path != own.source.path) {
+                warnings.push(format!("the options replace the package's validator {}", own.source.path));
+            }
+        }
+        if !arguments.is_empty() {
+            warnings.push(format!("with these options the package's arguments are not used: {}", arguments.join(" ")));
+            arguments.clear();
+        }
+    }
+    let arguments = options::arguments(options).unwrap_or(arguments);
+    options::check_arguments(&arguments)?;
+    if !is_icpc && !arguments.is_empty() {
+        refuse!("only the ICPC rules take the option arguments; add comparison=icpc or convention=icpc");
+    }
+    Ok(arguments)
+}

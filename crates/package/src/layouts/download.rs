@@ -1,0 +1,166 @@
+//! Writes a stored version as a zip, and reads that zip again. No other layout can say all that a definition says.
+//!
+//! The zip has `judge-relay.json`, the cases as `cases/1.in` and so on, and the programs. The hashes in the settings
+//! are not used, so files may be edited. Such zips must open in every later version.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::fs::File;
+use std::io::Write;
+
+use flate2::Compression;
+use judge_relay_protocol::problem::stored::{LANGUAGE_CHARACTERS_MAX, OPTIONS_BYTES_MAX};
+use judge_relay_protocol::problem::{
+    AfterInteractor, Definition, Details, FileHash, Judging, JuryProgram, Program, Solution, case_files,
+};
+use serde::{Deserialize, Serialize};
+
+use crate::draft::{Case, DEFAULT_TIME_MS, Defaults, Draft, Stated};
+use crate::flat_zip::Packer;
+use crate::judging::{After, Jury, Way};
+use crate::programs::Source;
+use crate::solutions::Candidate;
+use crate::tree::{Tree, unreadable};
+use crate::{Error, Input, check_case_count, refuse, some_of};
+
+pub const SETTINGS: &str = "judge-relay.json";
+const SETTINGS_BYTES_MAX: usize = 4 << 20;
+const NAME_BYTES_MAX: usize = 1024;
+
+#[derive(Serialize, Deserialize)]
+#[serde(deny_unknown_fields)]
+struct Settings {
+    definition: Definition,
+    details: Details,
+}
+
+/// Writes the zip. `data` is the version's flat zip, and `sources` has its other files.
+pub fn write_zip(
+    definition: &Definition,
+    details: &Details,
+    data: File,
+    sources: &BTreeMap<FileHash, Vec<u8>>,
+    out: impl Write,
+) -> Result<(), Error> {
+    let mut packer = Packer::new(out, Compression::default(), true);
+    let settings = Settings { definition: definition.clone(), details: Details { options: None, ..details.clone() } };
+    packer.add(SETTINGS, format!("{:#}\n", serde_json::json!(settings)).as_bytes(), SETTINGS)?;
+    let data = Tree::open(Input::Uploaded(data))?;
+    for name in (0..definition.cases.len()).flat_map(|index| <[String; 2]>::from(case_files(index))) {
+        packer.add(&name, data.reader(&name)?, &format!("cases/{name}"))?;
+    }
+    for (path, program) in programs(definition) {
+        let source = sources.get(&program.source).ok_or_else(|| unreadable(&path, "it is not stored"))?;
+        packer.add(&path, source.as_slice(), &path)?;
+    }
+    Ok(packer.finish()?.flush()?)
+}
+
+pub fn read(tree: &Tree) -> Result<Draft, Error> {
+    let Settings { definition, details } = match serde_json::from_str(&tree.text(SETTINGS, SETTINGS_BYTES_MAX)?) {
+        Ok(settings) => settings,
+        Err(error) => refuse!("{SETTINGS} cannot be read: {:.300}", error.to_string()),
+    };
+    check(&definition)?;
+    let case = |(index, name): (usize, &String)| {
+        let (input, answer) = case_files(index);
+        let is_sample = details.samples.contains(&index);
+        Case { name: name.clone(), input: format!("cases/{input}"), answer: Some(format!("cases/{answer}")), is_sample }
+    };
+    let cases: Vec<Case> = definition.cases.iter().enumerate().map(case).collect();
+    let listed: BTreeSet<&str> = cases.iter().map(|case| &*case.input).collect();
+    let unlisted = some_of(tree.below("").filter(|path| path.ends_with(".in") && !listed.contains(path)));
+    if !unlisted.is_empty() {
+        refuse!("{SETTINGS} lacks {unlisted}; number new files on in cases/, and add names to definition.cases");
+    }
+    let labelled = definition.solutions.iter().enumerate().map(|(index, solution)| Candidate::Labelled {
+        name: solution.path.clone(),
+        label: solution.label,
+        source: solution_source(index, solution),
+        language: None,
+    });
+    let limits = definition.limits;
+    let limit = |key: &str, number: f64| Some(Stated::number(format!("{SETTINGS}: {key}"), Some(number)));
+    let is_guess = details.is_time_limit_guessed && limits.time_ms == DEFAULT_TIME_MS;
+    let factor = |(language, percent): (&String, &u32)| format!("{language}={},", f64::from(*percent) / 100.0);
+    Ok(Draft {
+        name: details.name,
+        cases,
+        defaults: Defaults { policy: definition.policy, ..Defaults::default() },
+        time: limit("time_ms, once converted,", f64::from(limits.time_ms) / 1e3).filter(|_| !is_guess),
+        time_rule: details.time_rule,
+        time_factors: Some(definition.time_percent.iter().map(factor).collect()),
+        memory: limit("memory_mib", limits.memory_mib.into()),
+        output: limit("output_mib", limits.output_mib.into()),
+        way: way(&definition),
+        arguments: match &definition.judging {
+            Judging::IcpcComparison { arguments } => arguments.clone(),
+            other => other.jury_program().map(|jury| jury.arguments.clone()).unwrap_or_default(),
+        },
+        solutions: labelled.chain(definition.skipped_solutions.iter().cloned().map(Candidate::Skipped)).collect(),
+        named_files: definition.named_files,
+        groups: definition.groups,
+        is_open: details.is_open,
+        keeps_bytes: true,
+        omits_online_judge: !details.online_judge,
+        pinned_layout: None,
+    })
+}
+
+/// Checks what the other layouts cannot get wrong.
+fn check(definition: &Definition) -> Result<(), Error> {
+    check_case_count(definition.cases.len())?;
+    if definition.cases.iter().any(|name| name.len() > NAME_BYTES_MAX || name.contains(char::is_control)) {
+        refuse!("{SETTINGS}: the name of a case may have {NAME_BYTES_MAX} bytes, and no control character");
+    }
+    let grouped: BTreeSet<&usize> = definition.groups.iter().flat_map(|group| &group.cases).collect();
+    if let Some(index) = (0..definition.cases.len()).find(|index| !grouped.is_empty() && !grouped.contains(index)) {
+        refuse!("{SETTINGS}: the case {} is in no group; add its index {index} to one", definition.cases[index]);
+    }
+    for (path, Program { language, options, .. }) in programs(definition) {
+        let is_name = (1..=LANGUAGE_CHARACTERS_MAX).contains(&language.len()) && language.is_ascii();
+        let is_plain = options.values().all(|value| value.is_string() || value.is_boolean());
+        if !is_name || !is_plain || serde_json::json!(options).to_string().len() > OPTIONS_BYTES_MAX {
+            refuse!("{SETTINGS}: {path} needs a language, and at most {OPTIONS_BYTES_MAX} bytes of plain options");
+        }
+    }
+    Ok(())
+}
+
+fn way(definition: &Definition) -> Way {
+    let jury =
+        |role, jury: &JuryProgram| Jury { source: source(role, &jury.program), convention: Some(jury.convention) };
+    let after = match &definition.after_interactor {
+        None => After::Nothing,
+        Some(AfterInteractor::Comparison) => After::Default,
+        Some(AfterInteractor::Checker(checker)) => After::Checker(jury("checker", checker)),
+    };
+    match &definition.judging {
+        Judging::HengComparison => Way::HengComparison,
+        Judging::IcpcComparison { .. } => Way::IcpcComparison,
+        Judging::Checker(checker) => Way::Checker(jury("checker", checker)),
+        Judging::Interactor(interactor) => Way::Interactor(jury("interactor", interactor), after),
+    }
+}
+
+/// All programs, with their paths in the zip.
+fn programs(definition: &Definition) -> Vec<(String, Program)> {
+    let way = way(definition);
+    let jury = way.programs().into_iter().map(|jury| jury.source.clone());
+    let solutions = definition.solutions.iter().enumerate().map(|(index, solution)| solution_source(index, solution));
+    jury.chain(solutions).filter_map(|source| Some((source.path, source.stored?))).collect()
+}
+
+fn solution_source(index: usize, solution: &Solution) -> Source {
+    source(&format!("submissions/{}/{}", solution.label, index + 1), &solution.program)
+}
+
+fn source(stem: &str, program: &Program) -> Source {
+    let extension = match program.language.as_str() {
+        language @ ("c" | "cpp" | "go" | "java") => language,
+        "python" | "pypy" => "py",
+        "javascript" => "js",
+        "rust" => "rs",
+        _ => "txt",
+    };
+    Source { path: format!("{stem}.{extension}"), stored: Some(program.clone()) }
+}

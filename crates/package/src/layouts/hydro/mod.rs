@@ -1,0 +1,176 @@
+//! Problems of Hydro: a `config.yaml` beside the test data. An export keeps both in `testdata/`.
+
+mod subtasks;
+
+use judge_relay_protocol::job::Feature;
+use judge_relay_protocol::problem::{Convention, NamedFiles};
+
+use self::subtasks::Subtasks;
+use crate::draft::{Draft, Stated};
+use crate::judging::{After, Jury, Way};
+use crate::tree::{Tree, split_folder};
+use crate::yaml::{self, Settings, Yaml};
+use crate::{Context, Error, groups, refuse, solutions, unsupported};
+
+const SETTINGS: [&str; 2] = ["config.yaml", "config.yml"];
+/// One of these tells Hydro's settings from other files of the same name.
+const MARKER_KEYS: [&str; 7] = ["time", "memory", "type", "subtasks", "cases", "checker_type", "filename"];
+
+const UNSUPPORTED_KEYS: [(&str, &str); 7] = [
+    ("manager", "graders"),
+    ("memory_limit_rate", "memory limits by language"),
+    ("multi_pass", "several passes"),
+    ("redirect", "the data of another problem"),
+    ("template", "code that is added to submissions"),
+    ("time_limit_rate", "factors by Hydro's languages in place of the option time_factors"),
+    ("user_extra_files", "graders or files beside the submission"),
+];
+const HARMLESS_KEYS: &str = "checker checker_type detail judge_extra_files validator";
+
+/// The standard checkers of testlib that the ICPC comparison can stand for, with its arguments.
+const STANDARD_CHECKERS: [(&str, &str); 8] = [
+    ("wcmp", "case_sensitive"),
+    ("ncmp", "case_sensitive"),
+    ("hcmp", "case_sensitive"),
+    ("yesno", ""),
+    ("nyesno", ""),
+    ("rcmp4", "float_tolerance 1e-4"),
+    ("rcmp6", "float_tolerance 1e-6"),
+    ("rcmp9", "float_tolerance 1e-9"),
+];
+
+/// Each unit in seconds.
+const TIME_UNITS: &[(&str, f64)] = &[("s", 1.0), ("", 1e-3), ("ms", 1e-3), ("m", 1e-3)];
+/// Each unit in MiB.
+const MEMORY_UNITS: &[(&str, f64)] = &[("", 1.0), ("m", 1.0), ("k", 1.0 / 1024.0), ("g", 1024.0)];
+
+/// Whether this file shows that its folder has Hydro's test data. An export may lack the settings.
+pub fn is_marker(all: &Tree, name: &str, path: &str) -> bool {
+    let has_key = |line: &str| line.split_once(':').is_some_and(|(key, _)| MARKER_KEYS.contains(&key.trim_end()));
+    export_settings(all, split_folder(path).0).is_some()
+        || (SETTINGS.contains(&name) && all.head(path).lines().any(has_key))
+}
+
+fn export_settings(all: &Tree, folder: &str) -> Option<String> {
+    Some(format!("{}problem.yaml", folder.strip_suffix("testdata/")?)).filter(|path| all.has(path))
+}
+
+/// The title in an export whose test data is in `folder`.
+pub fn title(all: &Tree, folder: &str) -> Option<String> {
+    Settings::read(all, &export_settings(all, folder)?).ok()?.text("title").ok()?
+}
+
+pub fn read(tree: &Tree, context: Context<'_>, warnings: &mut Vec<String>) -> Result<Draft, Error> {
+    let options = context.options;
+    let path = SETTINGS.into_iter().find(|path| tree.has(path));
+    if path.is_none() && tree.below("").any(|path| path.eq_ignore_ascii_case("config.ini")) {
+        refuse!("config.ini has settings of Vijos, which are not read; write them as config.yaml");
+    }
+    let mut settings = Settings::read(tree, path.unwrap_or(SETTINGS[0]))?;
+    let (way, arguments) = way(tree, &mut settings, context)?;
+    let stem = settings.text("filename")?;
+    let file = |extension| stem.as_ref().map(|stem| format!("{stem}.{extension}"));
+    let subtasks = Subtasks::read(tree, &mut settings, warnings)?;
+    let times = subtasks.limits.iter().map(|limits| quantity(&limits.time, TIME_UNITS));
+    let time = one_limit(times, settings.place("time"), ("time_limit_ms", options.time_limit_ms))?;
+    let memories = subtasks.limits.iter().map(|limits| quantity(&limits.memory, MEMORY_UNITS));
+    let memory = one_limit(memories, settings.place("memory"), ("memory_limit_mib", options.memory_limit_mib))?;
+    if options.time_factors.is_some() {
+        settings.fields.remove("time_limit_rate");
+    }
+    yaml::warn_of_unknown(&settings.finish(&UNSUPPORTED_KEYS, HARMLESS_KEYS)?, warnings);
+    let mut groups = groups::flatten(subtasks.groups, &subtasks.cases)?;
+    if !subtasks.are_stated && context.lacks(Feature::Scores) {
+        warnings.push("the judge or a replica lacks scores, so Hydro's default of 100 points is not used".to_owned());
+        groups.clear();
+    }
+    way.check_gives_no_points(tree, options)?;
+    Ok(Draft {
+        cases: subtasks.cases,
+        time: Some(time),
+        memory: Some(memory),
+        way,
+        arguments,
+        named_files: NamedFiles { input: file("in"), output: file("out") },
+        groups,
+        solutions: solutions::in_folders(tree)?,
+        ..Draft::default()
+    })
+}
+
+/// The file that a key names. Authors keep such files in `data/`.
+fn find(tree: &Tree, place: &str, name: &str) -> Result<String, Error> {
+    match ["", "data/", "testdata/"].iter().find_map(|folder| tree.find(&format!("{folder}{name:.400}"))) {
+        Some(path) => Ok(path),
+        None => refuse!("{place} names {name:.400}, which is not among the files; add it"),
+    }
+}
+
+/// The way, and its arguments.
+fn way(tree: &Tree, settings: &mut Settings, context: Context<'_>) -> Result<(Way, Vec<String>), Error> {
+    // Hydro rules by a testlib program's message, as heng does, so that convention serves as well.
+    let testlib = if context.lacks(Feature::Testlib) { Convention::Heng } else { Convention::Testlib };
+    match settings.text("type")?.as_deref() {
+        None | Some("default") => {}
+        Some("interactive") => {
+            let path = find(tree, &settings.place("interactor"), &program_name(settings, "interactor")?)?;
+            // Hydro ignores the interactor's file, and any checker.
+            return Ok((Way::Interactor(Jury::at(path, testlib), After::Nothing), Vec::new()));
+        }
+        Some("submit_answer") => {
+            return Err(unsupported(&settings.place("type"), "an output-only task (submit_answer)"));
+        }
+        Some(other) => return Err(unsupported(&settings.place("type"), &format!("{other:.40}"))),
+    }
+    let convention = match settings.text("checker_type")?.as_deref() {
+        _ if context.options.states_judging() => return Ok((Way::default(), Vec::new())),
+        None if settings.fields.get("checker").is_some_and(|checker| !checker.is_off()) => {
+            refuse!("{} needs a checker_type; add testlib, or default to ignore the checker", settings.place("checker"))
+        }
+        None | Some("default") => return Ok((Way::HengComparison, Vec::new())),
+        Some("testlib") => testlib,
+        Some("kattis") => Convention::Icpc,
+        Some(other) => {
+            return Err(unsupported(&settings.place("checker_type"), &format!("the checker type {other:.40}")));
+        }
+    };
+    let name = program_name(settings, "checker")?;
+    if let Some((_, arguments)) = STANDARD_CHECKERS.iter().find(|(standard, _)| *standard == name) {
+        return Ok((Way::IcpcComparison, arguments.split_whitespace().map(str::to_owned).collect()));
+    }
+    let name = if name.contains('.') { name } else { format!("{name}.cpp") };
+    Ok((Way::Checker(Jury::at(find(tree, &settings.place("checker"), &name)?, convention)), Vec::new()))
+}
+
+fn program_name(settings: &mut Settings, key: &str) -> Result<String, Error> {
+    let name = match settings.fields.get(key) {
+        Some(Yaml::Map(_)) => settings.inner(key)?.text("file")?,
+        _ => settings.text(key)?,
+    };
+    name.ok_or_else(|| Error::Refused(format!("{} is missing; name its source", settings.place(key))))
+}
+
+/// Reads a text such as `1500ms` or `256MB`.
+fn quantity(text: &str, units: &[(&str, f64)]) -> Option<f64> {
+    let text = text.to_ascii_lowercase();
+    let number = text.trim_end_matches(|c: char| c.is_ascii_alphabetic());
+    let unit = text[number.len()..].trim_end_matches(['i', 'b']);
+    let scale = units.iter().find(|(name, _)| *name == unit)?.1;
+    Some((number.trim().parse::<f64>().ok()? * scale * 1e3).round() / 1e3)
+}
+
+/// The limit that all cases have. They may differ if the option replaces them.
+fn one_limit(
+    mut of_cases: impl Iterator<Item = Option<f64>>,
+    place: String,
+    (option, value): (&str, Option<u32>),
+) -> Result<Stated, Error> {
+    let first = of_cases.next().flatten();
+    if value.is_none() && of_cases.any(|limit| limit != first) {
+        refuse!(
+            "{place} is not the same for all cases, which is not supported; give one limit with the options \
+             layout=hydro and {option}"
+        );
+    }
+    Ok(Stated::number(format!("{place}, once converted,"), first))
+}

@@ -1,0 +1,225 @@
+//! ICPC problem packages, in the legacy format and in that of 2025-09. What could change a verdict is either read or refused.
+
+mod cases;
+mod repeats;
+mod scoring;
+
+use std::collections::BTreeMap;
+
+use judge_relay_protocol::problem::{Convention, Policy, TimeRule};
+
+use crate::draft::{Defaults, Draft, Stated};
+use crate::judging::{After, Jury, Way};
+use crate::tree::{Tree, split_extension, split_folder};
+use crate::yaml::{self, Settings, Yaml};
+use crate::{Context, Error, groups, programs, refuse, solutions, some_of, unsupported};
+
+const DEFAULTS: Defaults = Defaults { policy: Policy::Fuse, memory_mib: 2048, output_mib: 8 };
+
+const INI: &str = "domjudge-problem.ini";
+
+const UNSUPPORTED_FOLDERS: [(&str, &str); 3] = [
+    ("graders/", "graders"),
+    ("include/", "code that is added to submissions"),
+    ("static_validator/", "static validation"),
+];
+
+/// Keys of `problem.yaml`, with the feature that they ask for.
+const UNSUPPORTED_KEYS: [(&str, &str); 3] =
+    [("allow_file_writing", "writing files"), ("constants", "constants"), ("libraries", "libraries")];
+
+/// No verdict depends on these.
+const HARMLESS_KEYS: &str = "author credits embargo_until keywords license rights_owner source source_url uuid version";
+/// These only bound the solutions that are too slow, or belong to a type that is refused.
+const HARMLESS_LIMITS: &str = "time_safety_margin validation_passes";
+
+/// What `problem.yaml` says about the kind of problem.
+#[derive(Clone, Copy, Default)]
+struct Kind {
+    is_legacy: bool,
+    is_custom: bool,
+    is_interactive: bool,
+    is_scored: bool,
+}
+
+pub fn read(tree: &Tree, context: Context<'_>, warnings: &mut Vec<String>) -> Result<Draft, Error> {
+    tree.check_links(may_hide_rules)?;
+    let mut settings = Settings::read(tree, "problem.yaml")?;
+    let kind = kind(&mut settings)?;
+    let way = way(tree, kind, warnings)?;
+    if let Some((folder, feature)) = UNSUPPORTED_FOLDERS.iter().find(|(folder, _)| tree.has_below(folder)) {
+        return Err(unsupported(&format!("the folder {folder}"), feature));
+    }
+    if settings.text("languages")?.is_some_and(|languages| languages != "all") {
+        return Err(unsupported("problem.yaml: languages", "a choice of languages"));
+    }
+    let mut limits = settings.inner("limits")?;
+    let mut stated = |key: &str| {
+        let place = format!("problem.yaml: limits.{key}");
+        Ok::<_, Error>(limits.text(key)?.map(|text| Stated { place, text }))
+    };
+    let time = stated("time_limit")?.or(domjudge_time(tree)?);
+    let memory = stated("memory")?;
+    let output = stated("output")?;
+    let time_rule = Some(time_rule(&mut limits, kind, warnings));
+    let name = name(&mut settings);
+    let mut arguments = settings.words("validator_flags")?.unwrap_or_default();
+    let mut unknown = scoring::check_problem_keys(&mut settings)?;
+    unknown.extend(settings.finish(&UNSUPPORTED_KEYS, HARMLESS_KEYS)?);
+    unknown.extend(limits.finish(&[], HARMLESS_LIMITS)?);
+    let mut cases = cases::read(tree, kind.is_interactive, warnings)?;
+    arguments.extend(cases::arguments(tree, &cases, kind.is_scored, &mut unknown)?);
+    yaml::warn_of_unknown(&unknown, warnings);
+    let mut groups = Vec::new();
+    if kind.is_scored && context.options.points.is_none() {
+        if !kind.is_legacy {
+            way.check_gives_no_points(tree, context.options)?;
+        }
+        groups = groups::flatten(scoring::read(tree, &cases, kind.is_legacy)?, &cases)?;
+        cases = repeats::merge(tree, cases, &mut groups, context.bounds)?;
+    }
+    let solutions = solutions::in_folders(tree)?;
+    let defaults = DEFAULTS;
+    Ok(Draft {
+        name,
+        cases,
+        defaults,
+        time,
+        time_rule,
+        memory,
+        output,
+        way,
+        arguments,
+        groups,
+        solutions,
+        ..Draft::default()
+    })
+}
+
+/// Whether a link at this path could stand for cases or programs that would be lost unnoticed.
+fn may_hide_rules(path: &str) -> bool {
+    let is_skipped = matches!(split_extension(path).1, "desc" | "hint" | "jpg" | "md" | "pdf" | "png" | "svg" | "txt");
+    matches!(path, "data" | "output_validator" | "output_validators" | "graders" | "include" | "static_validator")
+        || (!is_skipped && (path.starts_with("data/sample") || path.starts_with("data/secret")))
+}
+
+/// The name in English, or in any language.
+fn name(settings: &mut Settings) -> Option<String> {
+    let name = match settings.fields.remove("name")? {
+        Yaml::Map(mut names) => names.remove("en").or_else(|| names.into_values().next())?,
+        other => other,
+    };
+    if let Yaml::Text(name) = name { Some(name) } else { None }
+}
+
+/// No verdict depends on these keys yet, so a wrong value only gives a warning.
+fn time_rule(limits: &mut Settings, kind: Kind, warnings: &mut Vec<String>) -> TimeRule {
+    let mut number = |settings: &mut Settings, key: &str, scale: f64| {
+        let text = settings.text(key).ok()??;
+        let number = text.parse().ok().filter(|number: &f64| (0.01..=1000.0).contains(number));
+        if number.is_none() {
+            warnings.push(format!("{} is not used; it must be a number from 0.01 to 1000", settings.place(key)));
+        }
+        Some((number? * scale).round() as u32)
+    };
+    let current = limits.inner("time_multipliers").ok().and_then(|mut all| number(&mut all, "ac_to_time_limit", 100.0));
+    let default = if kind.is_legacy { TimeRule::LEGACY.percent } else { 200 };
+    TimeRule {
+        percent: current.or(number(limits, "time_multiplier", 100.0)).unwrap_or(default),
+        resolution_ms: number(limits, "time_resolution", 1000.0).unwrap_or(TimeRule::LEGACY.resolution_ms),
+    }
+}
+
+/// Packages mix the keys and folders of the two formats, so both are understood in either.
+fn kind(settings: &mut Settings) -> Result<Kind, Error> {
+    let is_legacy = match settings.text("problem_format_version")?.as_deref() {
+        None | Some("legacy" | "legacy-icpc") => true,
+        Some("2023-07" | "2023-07-draft" | "2025-09" | "2025-09-draft") => false,
+        Some(other) => refuse!("problem.yaml: problem_format_version must be legacy or 2025-09, not {other:?}"),
+    };
+    let mut kind = Kind { is_legacy, ..Kind::default() };
+    for key in ["type", "validation"] {
+        let place = format!("problem.yaml: {key}");
+        for word in settings.text(key)?.unwrap_or_default().split_whitespace() {
+            match word {
+                "pass-fail" | "default" => {}
+                "custom" => kind.is_custom = true,
+                "interactive" => kind.is_interactive = true,
+                "scoring" => kind.is_scored = true,
+                "score" => return Err(unsupported(&place, "scoring by the validator (score)")),
+                "multi-pass" => return Err(unsupported(&place, "several passes (multi-pass)")),
+                "submit-answer" => return Err(unsupported(&place, "an output-only task (submit-answer)")),
+                other => refuse!(
+                    "{place} has the unknown word {other:?}; we know pass-fail, scoring, interactive, default and custom"
+                ),
+            }
+        }
+    }
+    Ok(kind)
+}
+
+fn way(tree: &Tree, kind: Kind, warnings: &mut Vec<String>) -> Result<Way, Error> {
+    let Kind { is_legacy, is_custom, is_interactive, .. } = kind;
+    if is_legacy && !is_custom && !is_interactive && !tree.has_below("output_validator/") {
+        if tree.has_below("output_validators/") {
+            warnings.push(
+                "output_validators/ is not used, because problem.yaml does not say `validation: custom`".to_owned(),
+            );
+        }
+        return Ok(Way::IcpcComparison);
+    }
+    match validator(tree)? {
+        Some(path) if is_interactive => Ok(Way::Interactor(Jury::at(path, Convention::Icpc), After::Nothing)),
+        Some(path) => Ok(Way::Checker(Jury::at(path, Convention::Icpc))),
+        None if is_custom || is_interactive => {
+            refuse!(
+                "problem.yaml asks for a validator, but output_validator/ and output_validators/ have no source; add it"
+            )
+        }
+        None => Ok(Way::IcpcComparison),
+    }
+}
+
+/// The path of the validator's one source.
+fn validator(tree: &Tree) -> Result<Option<String>, Error> {
+    let files: Vec<&str> = tree.below("output_validator/").chain(tree.below("output_validators/")).collect();
+    if let Some(script) = files.iter().find(|path| matches!(split_folder(path).1, "build" | "run")) {
+        return Err(unsupported(script, "a build or run script"));
+    }
+    let is_source = |path: &&str| {
+        let extension = split_extension(path).1;
+        !programs::HEADERS.contains(&extension) && !matches!(extension, "md" | "txt") && !path.ends_with('~')
+    };
+    let mut sources: Vec<&str> = files.into_iter().filter(is_source).collect();
+    // Beside a source, other files are compiled copies, templates, a Makefile or a licence.
+    if sources.iter().any(|path| programs::language_of(path).is_some()) {
+        sources.retain(|path| programs::is_source(path) || tree.broken_link(path).is_some());
+    }
+    match sources[..] {
+        [] => Ok(None),
+        [source] => Ok(Some(source.to_owned())),
+        _ => {
+            refuse!("several validators, or several sources in one, are not supported: {}; keep one", some_of(sources))
+        }
+    }
+}
+
+/// The time limit in DOMjudge's files, whose other settings are checked too.
+fn domjudge_time(tree: &Tree) -> Result<Option<Stated>, Error> {
+    let text_of = |path: &str| if tree.has(path) { tree.text(path, 64 << 10) } else { Ok(String::new()) };
+    let ini = text_of(INI)?;
+    let values: BTreeMap<&str, &str> = ini
+        .lines()
+        .filter_map(|line| line.split_once('='))
+        .map(|(key, value)| (key.trim(), value.split(';').next().unwrap_or_default().trim().trim_matches(['"', '\''])))
+        .filter(|(_, value)| !value.is_empty())
+        .collect();
+    if let Some(key) = values.keys().find(|key| key.starts_with("special_")) {
+        return Err(unsupported(&format!("{INI}: {key}"), "a program that is installed in DOMjudge"));
+    }
+    let (place, text) = match values.get("timelimit") {
+        Some(text) => (format!("{INI}: timelimit"), (*text).to_owned()),
+        None => (".timelimit".to_owned(), text_of(".timelimit")?.trim().to_owned()),
+    };
+    Ok((!text.is_empty()).then_some(Stated { place, text }))
+}

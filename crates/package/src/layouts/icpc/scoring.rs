@@ -1,0 +1,213 @@
+//! The groups of an ICPC package with points: `sample`, and `secret` or the folders in it.
+
+use judge_relay_protocol::problem::scoring::{GroupRule, Points};
+
+use crate::draft::Case;
+use crate::groups::{StatedGroup, Worth};
+use crate::tree::{Tree, split_folder};
+use crate::yaml::Settings;
+use crate::{Error, refuse, unsupported};
+
+const ONE_POINT: Points = Points { millionths: 1_000_000 };
+const NO_POINTS: Worth = Worth::Together(GroupRule::Each, Points { millionths: 0 });
+
+/// Checks what `problem.yaml` says about scoring. Returns the keys without effect.
+pub fn check_problem_keys(problem: &mut Settings) -> Result<Vec<String>, Error> {
+    let moved = ["accept_score", "reject_score", "on_reject"].map(|key| (key, "scoring outside of testdata.yaml"));
+    let mut unknown = Vec::new();
+    for key in ["grading", "scoring"] {
+        let mut settings = problem.inner(key)?;
+        if settings.text("objective")?.is_some_and(|objective| objective != "max") {
+            return Err(unsupported(&settings.place("objective"), "scoring where fewer points are better"));
+        }
+        unknown.extend(settings.finish(&moved, "range show_test_data_groups")?);
+    }
+    Ok(unknown)
+}
+
+pub fn read(tree: &Tree, cases: &[Case], is_legacy: bool) -> Result<Vec<StatedGroup>, Error> {
+    // Packages in the drafts of the current format often keep the legacy keys.
+    let has_legacy_keys = |path: &str| path.ends_with("/testdata.yaml") && tree.head(path).contains("grader_flags");
+    let has_current_files = tree.below("data/").any(|path| path.ends_with("/test_group.yaml"));
+    if !has_current_files && (is_legacy || tree.below("data/").any(has_legacy_keys)) {
+        return legacy(tree, by_folder(cases, |_| true)?);
+    }
+    current(tree, by_folder(cases, |folder| tree.has(&current_path(tree, folder)))?)
+}
+
+/// The groups, without points. A case belongs to the deepest folder that is a group.
+fn by_folder(cases: &[Case], is_group: impl Fn(&str) -> bool) -> Result<Vec<StatedGroup>, Error> {
+    let mut groups: Vec<StatedGroup> = Vec::new();
+    for (index, case) in cases.iter().enumerate() {
+        let mut folders = case.name.rmatch_indices('/').map(|(at, _)| &case.name[..at]);
+        let name = folders.find(|folder| !folder.contains('/') || is_group(folder)).unwrap_or_default();
+        if !matches!(split_folder(name).0, "" | "secret/") {
+            return Err(unsupported(&format!("data/{name}"), "scoring with groups within groups"));
+        }
+        match groups.last_mut() {
+            Some(group) if group.name == name => group.cases.push(index),
+            _ => groups.push(StatedGroup {
+                name: name.to_owned(),
+                worth: NO_POINTS,
+                cases: vec![index],
+                requires: Vec::new(),
+            }),
+        }
+    }
+    crate::groups::check_count(&groups)?;
+    if groups.iter().any(|group| group.name == "secret") && groups.iter().any(is_within_secret) {
+        return Err(unsupported("data/secret", "scoring with both cases and groups in one folder"));
+    }
+    Ok(groups)
+}
+
+fn is_within_secret(group: &StatedGroup) -> bool {
+    group.name.starts_with("secret/")
+}
+
+/// The keys of a `testdata.yaml`, with those that it inherits.
+struct Grader {
+    path: String,
+    flags: Vec<String>,
+    accept_score: Points,
+    /// The folder is left at its first failure.
+    breaks: bool,
+}
+
+impl Grader {
+    fn below(&self, tree: &Tree, folder: &str) -> Result<Grader, Error> {
+        let path = format!("{folder}/testdata.yaml");
+        let mut settings = Settings::read(tree, &path)?;
+        if settings.points("reject_score")?.is_some_and(|score| score.millionths > 0) {
+            return Err(unsupported(&settings.place("reject_score"), "scoring of failed cases"));
+        }
+        Ok(Grader {
+            path,
+            flags: settings.words("grader_flags")?.unwrap_or_else(|| self.flags.clone()),
+            accept_score: settings.points("accept_score")?.unwrap_or(self.accept_score),
+            breaks: settings.text("on_reject")?.map_or(self.breaks, |policy| policy != "continue"),
+        })
+    }
+
+    fn has(&self, flag: &str) -> bool {
+        self.flags.iter().any(|own| own == flag)
+    }
+
+    fn aggregation(&self) -> &str {
+        self.flags
+            .iter()
+            .map(String::as_str)
+            .rfind(|flag| matches!(*flag, "sum" | "avg" | "min" | "max"))
+            .unwrap_or("sum")
+    }
+
+    /// For a folder of this many cases.
+    fn worth(&self, cases: usize) -> Result<Worth, Error> {
+        match (self.aggregation(), self.breaks) {
+            ("sum", false) => Ok(Worth::ByCase(vec![self.accept_score; cases])),
+            ("avg", false) => Ok(Worth::Together(GroupRule::Each, self.accept_score)),
+            (aggregation, _) if aggregation == "min" || cases == 1 || self.accept_score.millionths == 0 => {
+                Ok(Worth::Together(GroupRule::All, self.accept_score))
+            }
+            ("max", _) => Err(unsupported(&self.path, "scoring by the best case (max)")),
+            (aggregation, _) => refuse!(
+                "{} asks for scoring by {aggregation} up to the first failure, which is not supported; set \
+                 `on_reject: continue` or `grader_flags: min`",
+                self.path
+            ),
+        }
+    }
+
+    /// For a folder of several groups.
+    fn check_sums(&self) -> Result<(), Error> {
+        match self.aggregation() {
+            "sum" => Ok(()),
+            other => Err(unsupported(&self.path, &format!("scoring by {other} over groups"))),
+        }
+    }
+}
+
+fn legacy(tree: &Tree, mut groups: Vec<StatedGroup>) -> Result<Vec<StatedGroup>, Error> {
+    let defaults = Grader { path: String::new(), flags: Vec::new(), accept_score: ONE_POINT, breaks: true };
+    let data = defaults.below(tree, "data")?;
+    let secret = data.below(tree, "data/secret")?;
+    if groups.iter().filter(|group| is_within_secret(group)).count() > 1 {
+        secret.check_sums()?;
+    }
+    // The last group whose failure ends the judging.
+    let mut required = None;
+    let count = groups.len();
+    for (index, group) in groups.iter_mut().enumerate() {
+        let parent = if is_within_secret(group) { &secret } else { &data };
+        let grader = parent.below(tree, &format!("data/{}", group.name))?;
+        if group.name != "sample" {
+            group.worth = grader.worth(group.cases.len())?;
+        } else if !data.has("ignore_sample") {
+            data.check_sums()?;
+            group.worth = grader.worth(group.cases.len())?;
+        }
+        group.requires.extend(required.clone());
+        if parent.breaks && !grader.has("always_accept") && index + 1 < count {
+            if grader.has("accept_if_any_accepted") {
+                return Err(unsupported(&grader.path, "scoring by accept_if_any_accepted below `on_reject: break`"));
+            }
+            required = Some(group.name.clone());
+        }
+    }
+    Ok(groups)
+}
+
+fn current_path(tree: &Tree, folder: &str) -> String {
+    let path = |name| format!("data/{folder}/{name}.yaml");
+    if tree.has(&path("testdata")) && !tree.has(&path("test_group")) { path("testdata") } else { path("test_group") }
+}
+
+/// The keys of a `test_group.yaml`.
+struct TestGroup {
+    path: String,
+    max_score: Option<Points>,
+    rule: GroupRule,
+    requires: Vec<String>,
+}
+
+impl TestGroup {
+    fn read(tree: &Tree, folder: &str) -> Result<TestGroup, Error> {
+        let path = current_path(tree, folder);
+        let mut settings = Settings::read(tree, &path)?;
+        // The drafts have the keys below `scoring`.
+        let mut draft = settings.inner("scoring")?;
+        let rule = match settings.text("score_aggregation")?.or(draft.text("aggregation")?).as_deref() {
+            None if folder == "secret" => GroupRule::Each,
+            None | Some("pass-fail" | "min") => GroupRule::All,
+            Some("sum") => GroupRule::Each,
+            Some(other) => refuse!("{path}: score_aggregation must be pass-fail, min or sum, not {other:.40}"),
+        };
+        let max_score = settings.points("max_score")?.or(draft.points("score")?);
+        let requires = settings.words("require_pass")?.or(draft.words("require_pass")?).unwrap_or_default();
+        Ok(TestGroup { path, max_score, rule, requires })
+    }
+}
+
+fn current(tree: &Tree, mut groups: Vec<StatedGroup>) -> Result<Vec<StatedGroup>, Error> {
+    let secret = TestGroup::read(tree, "secret")?;
+    let has_samples = groups.iter().any(|group| group.name == "sample");
+    for index in usize::from(has_samples)..groups.len() {
+        let group = &mut groups[index];
+        group.requires.clone_from(&secret.requires);
+        if is_within_secret(group) {
+            if secret.rule != GroupRule::Each {
+                return Err(unsupported(&secret.path, "scoring of groups other than by their sum"));
+            }
+            let own = TestGroup::read(tree, &group.name)?;
+            let Some(points) = own.max_score else { refuse!("{}: max_score is missing; add it", own.path) };
+            group.worth = Worth::Together(own.rule, points);
+            group.requires.extend(own.requires);
+        } else {
+            let points = secret.max_score.unwrap_or(Points { millionths: 100 * ONE_POINT.millionths });
+            group.worth = Worth::Together(secret.rule, points);
+        }
+        group.requires.retain(|name| has_samples || name != "sample");
+        crate::groups::check_count(&groups)?;
+    }
+    Ok(groups)
+}

@@ -1,0 +1,147 @@
+//! The plain layout: inputs such as `1.in`, each with an answer such as `1.out`, at any depth.
+
+use std::collections::BTreeSet;
+
+use judge_relay_protocol::problem::{Policy, UploadOptions};
+
+use super::unread;
+use crate::draft::{Case, Defaults, Draft};
+use crate::tree::{Tree, common_folder, split_extension, split_folder};
+use crate::{Error, programs, refuse, solutions, some_of};
+
+/// Words in the path of an input, and what stands for them in the path of its answer.
+const WORDS: [(&str, &str); 8] = [
+    ("in", "out"),
+    ("In", "Out"),
+    ("IN", "OUT"),
+    ("input", "output"),
+    ("Input", "Output"),
+    ("INPUT", "OUTPUT"),
+    ("inputs", "outputs"),
+    ("I", "O"),
+];
+const ANSWER_EXTENSIONS: [&str; 4] = ["a", "ans", "out", "sol"];
+
+pub fn read(tree: &Tree, options: &UploadOptions, warnings: &mut Vec<String>) -> Result<Draft, Error> {
+    tree.check_links(|_| true)?;
+    let cases = find(tree)?;
+    let used: BTreeSet<&str> =
+        cases.iter().flat_map(|case| case.answer.iter().chain([&case.input])).map(String::as_str).collect();
+    let has_program = options.checker.is_some() || options.interactor.is_some();
+    let is_of_program = |path: &str| {
+        unread::is_in_options(path, options) || (has_program && programs::HEADERS.contains(&split_extension(path).1))
+    };
+    let unused = some_of(paths(tree).filter(|path| !used.contains(path) && !is_of_program(path)));
+    if !unused.is_empty() {
+        warnings.push(format!("these files are not used: {unused}; limits and a checker are given as options"));
+    }
+    let defaults = Defaults { policy: Policy::All, ..Defaults::default() };
+    Ok(Draft { cases, defaults, solutions: solutions::in_folders(tree)?, ..Draft::default() })
+}
+
+pub fn paths(tree: &Tree) -> impl Iterator<Item = &str> {
+    tree.below("").filter(|path| !path.starts_with(solutions::FOLDER))
+}
+
+/// Whether there are `.in` files, and each has either its `.out` or its `.ans`.
+pub fn has_usual_names(tree: &Tree) -> bool {
+    let mut inputs = paths(tree).filter(|path| path.ends_with(".in")).peekable();
+    inputs.peek().is_some() && inputs.all(|input| usual_answers(tree, input).len() == 1)
+}
+
+/// The cases, in natural order. Other names than the usual ones count only if no case has those.
+pub fn find(tree: &Tree) -> Result<Vec<Case>, Error> {
+    let is_usual = paths(tree).any(|path| !usual_answers(tree, path).is_empty());
+    let mut cases = Vec::new();
+    let mut others = Vec::new();
+    for input in paths(tree) {
+        let answers = if is_usual { usual_answers(tree, input) } else { other_answers(tree, input) };
+        let name = input.strip_suffix(".in").or(input.strip_suffix(".txt")).unwrap_or(input).to_owned();
+        match &answers[..] {
+            [] => others.push(input),
+            [answer] => {
+                cases.push(Case { name, input: input.to_owned(), answer: Some(answer.clone()), is_sample: false })
+            }
+            [one, other, ..] => refuse!("{input} has two answers, {one} and {other}; remove one"),
+        }
+    }
+    let shapes: BTreeSet<String> = cases.iter().filter(|_| !is_usual).map(|case| shape(&case.input)).collect();
+    others.retain(|path| path.ends_with(".in") || shapes.contains(&shape(path)));
+    if !others.is_empty() {
+        let inputs = some_of(others);
+        refuse!("the answer is missing for {inputs}; add a file such as 1.out or 1.ans for 1.in, which may be empty");
+    }
+    if cases.is_empty() {
+        let found = if tree.has_below("") { some_of(tree.below("")) } else { "no file".to_owned() };
+        refuse!(
+            "there is no case: a case is a file such as 1.in with its 1.out or 1.ans, and generators are not run; \
+             found {found}"
+        );
+    }
+    cases.sort_by_cached_key(|case| (natural_order(&case.name), case.name.clone()));
+    let folder = common_folder(cases.iter().map(|case| &*case.name)).to_owned();
+    // The folder of all cases may have the problem's name, so `sample-sort` must not reveal them.
+    let whole_folder = format!("/{}{folder}", tree.top).to_lowercase();
+    let has_only_samples = whole_folder.ends_with("/sample/") || whole_folder.ends_with("/samples/");
+    for case in &mut cases {
+        case.name.drain(..folder.len());
+        case.is_sample = has_only_samples || is_sample(&case.name);
+    }
+    Ok(cases)
+}
+
+pub fn is_sample(name: &str) -> bool {
+    name.to_lowercase().split('/').any(|part| part.starts_with("sample"))
+}
+
+fn usual_answers(tree: &Tree, input: &str) -> Vec<String> {
+    let Some(stem) = input.strip_suffix(".in") else { return Vec::new() };
+    [format!("{stem}.out"), format!("{stem}.ans")].into_iter().filter(|path| tree.has(path)).collect()
+}
+
+fn other_answers(tree: &Tree, input: &str) -> Vec<String> {
+    let (folder, name) = split_folder(input);
+    let mut answers = BTreeSet::new();
+    for folder in [folder.to_owned(), with_answer_words(folder)] {
+        let stem = name.strip_suffix(".in").unwrap_or(name);
+        answers.extend([format!("{folder}{name}"), format!("{folder}{}", with_answer_words(name))]);
+        for stem in [stem.to_owned(), with_answer_words(stem)] {
+            answers.extend(ANSWER_EXTENSIONS.map(|extension| format!("{folder}{stem}.{extension}")));
+        }
+    }
+    answers.into_iter().filter(|path| path != input && tree.has(path) && !programs::is_source(input)).collect()
+}
+
+fn with_answer_words(path: &str) -> String {
+    let mut replaced = String::new();
+    for piece in path.split_inclusive(|c: char| !c.is_alphabetic()) {
+        let word = piece.trim_end_matches(|c: char| !c.is_alphabetic());
+        replaced += WORDS.iter().find(|(input, _)| *input == word).map_or(word, |(_, answer)| answer);
+        replaced += &piece[word.len()..];
+    }
+    replaced
+}
+
+/// What the inputs of one series have in common: a folder of inputs and an extension, or all but their numbers.
+fn shape(path: &str) -> String {
+    let folder = split_folder(path).0;
+    if folder.split('/').any(|part| WORDS.iter().any(|(input, _)| *input == part)) {
+        return format!("{folder}*.{}", split_extension(path).1);
+    }
+    path.replace(|c: char| c.is_ascii_digit(), "")
+}
+
+/// A key that sorts numbers by value, however long they are, and letters regardless of case.
+pub fn natural_order(name: &str) -> String {
+    let (mut key, mut rest) = (String::new(), name);
+    while !rest.is_empty() {
+        let (letters, from_digits) = rest.split_at(rest.find(|c: char| c.is_ascii_digit()).unwrap_or(rest.len()));
+        rest = from_digits.trim_start_matches(|c: char| c.is_ascii_digit());
+        key += &letters.to_lowercase();
+        if !from_digits.is_empty() {
+            let number = from_digits[..from_digits.len() - rest.len()].trim_start_matches('0');
+            key += &format!("{:04}{number}", number.len());
+        }
+    }
+    key
+}
