@@ -12,6 +12,7 @@ use judge_relay_operations::{InvalidField, OperationError};
 use judge_relay_protocol::SubmissionId;
 use judge_relay_protocol::cursor::Cursor;
 use judge_relay_store::StoreError;
+use judge_relay_store::problems::deletion::DELETED;
 use judge_relay_stream::StreamError;
 use serde::Serialize;
 use utoipa::ToSchema;
@@ -233,7 +234,7 @@ impl ApiError {
                 "The limit is {limit} bytes. Give large sources and data as files of type \"url\", or send fewer items \
                  at once."
             ),
-            ApiError::TooManyUploads => "Nothing was changed. Upload again when another upload has ended.".to_owned(),
+            ApiError::TooManyUploads => "Nothing was changed. Try again when another upload or download has ended.".to_owned(),
             ApiError::UploadTooLarge(limit) => format!(
                 "The limit is {limit} bytes. Leave out files that judging does not need, or raise JUDGE_RELAY_UPLOAD_BYTES."
             ),
@@ -334,6 +335,8 @@ impl From<StoreError> for ApiError {
                 log::warn!("a request was answered 503: {cause}");
                 ApiError::StoreUnavailable
             }
+            // The problem was deleted while a submission was being stored.
+            StoreError::Refused(cause) if cause.starts_with(DELETED) => ApiError::NotNow(DELETED.to_owned()),
             StoreError::Refused(cause) => {
                 log::error!("a request was answered 500: {cause}");
                 ApiError::Internal

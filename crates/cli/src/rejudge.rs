@@ -4,6 +4,7 @@ use std::process::ExitCode;
 
 use clap::builder::PossibleValuesParser;
 use clap::{Args, Subcommand};
+use judge_relay_base::visible;
 use judge_relay_operations::creation::Created;
 use judge_relay_operations::fields::parse_id;
 use judge_relay_operations::rejudge::{Rejudge, Rejudged, below_patch};
@@ -12,6 +13,7 @@ use judge_relay_operations::rejudge_batches::{
 };
 use judge_relay_operations::submissions::selection::{SelectSubmissions, resolve, resolve_all};
 use judge_relay_operations::{InvalidField, Outcome, Session};
+use judge_relay_protocol::problem::difference::Change;
 use judge_relay_store::rejudge::Priority;
 use judge_relay_store::rejudge_batches::differences::{CHANGES, DifferenceFilter};
 use judge_relay_store::rejudge_batches::items::{self, Item, ItemFilter};
@@ -350,7 +352,12 @@ fn show(row: BatchRow) -> CommandOutput {
             None => format!("\n  {}", part.name),
         });
         let versions = replaces.versions.iter().map(|step| {
-            format!("\n  problem {}: version {} by {}", step.problem_id, step.before.version, step.after.version)
+            let line = |change: &Change| format!("\n    {}", visible::line(&change.to_string()));
+            let changes: String = step.changes.iter().flatten().map(line).collect();
+            format!(
+                "\n  problem {}: version {} by {}{changes}",
+                step.problem_id, step.before.version, step.after.version
+            )
         });
         let lines: String = parts.chain(versions).collect();
         if !lines.is_empty() {

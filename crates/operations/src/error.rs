@@ -2,6 +2,7 @@
 
 use judge_relay_store::StoreError;
 use judge_relay_store::operator::Answered;
+use judge_relay_store::problems::deletion::DELETED;
 use uuid::Uuid;
 
 use crate::InvalidField;
@@ -39,7 +40,11 @@ impl OperationError {
 
 impl From<StoreError> for OperationError {
     fn from(error: StoreError) -> Self {
-        OperationError::Store(error)
+        match error {
+            // A trigger refuses every request for a deleted problem, whichever action adds it.
+            StoreError::Refused(why) if why.starts_with(DELETED) => OperationError::NotNow(DELETED.to_owned()),
+            error => OperationError::Store(error),
+        }
     }
 }
 

@@ -2,6 +2,7 @@
 
 use judge_relay_protocol::heng::request::Patch;
 use judge_relay_store::cancel::TOGETHER_MAX;
+use judge_relay_store::problems::deletion;
 use judge_relay_store::rejudge::Priority;
 use judge_relay_store::rejudge_batches::differences::{Difference, DifferenceFilter};
 use judge_relay_store::rejudge_batches::items::{Item, ItemFilter};
@@ -16,6 +17,7 @@ use uuid::Uuid;
 
 use crate::command::{Input, Validation};
 use crate::creation::{Created, Key, stored_id, validate_key};
+use crate::problems::difference;
 use crate::rejudge::{self, Rejudge, RequestPatch, below_patch};
 use crate::submissions::selection::{self, SelectSubmissions};
 use crate::{OperationError, Outcome, Session, command, done, lanes, rejudge_items};
@@ -160,7 +162,7 @@ fn validate(
     ValidBatch { new, patch, dry_run: dry_run.unwrap_or(false) }
 }
 
-/// Refuses a batch whose selection would be incomplete, or whose patch fits none of the newest matches.
+/// Refuses a batch whose selection would be incomplete, whose problem is deleted, or whose patch fits no newest match.
 async fn check(
     session: Session<'_>,
     batch: &NewBatch,
@@ -169,6 +171,11 @@ async fn check(
 ) -> Outcome<Option<PatchCheck>> {
     let Session { pool, tenant, .. } = session;
     selection::require_index(session, &batch.selection).await?;
+    if let Some(problem_id) = &batch.selection.problem_id
+        && session.store(deletion::prevents_rejudges(pool, tenant, problem_id)).await?
+    {
+        return Err(OperationError::NotNow(deletion::DELETED.to_owned()));
+    }
     let Some(patch) = patch else { return Ok(None) };
     let check = session.store(patch_check::check(pool, tenant, &batch.selection, include_queued, patch)).await?;
     if check.fits_none() {
@@ -179,7 +186,12 @@ async fn check(
 
 /// A batch with its progress, changes and failures.
 pub async fn read(session: Session<'_>, id: Uuid) -> Outcome<BatchRow> {
-    session.store(store::read(session.pool, session.tenant, id)).await?.ok_or(OperationError::NotFound("batch"))
+    let found = session.store(store::read(session.pool, session.tenant, id)).await?;
+    let mut batch = found.ok_or(OperationError::NotFound("batch"))?;
+    if let Some(replaces) = &mut batch.replaces {
+        difference::describe(session, &mut replaces.versions).await?;
+    }
+    Ok(batch)
 }
 
 /// Pauses, resumes or cancels a batch. Returns it as it is now.

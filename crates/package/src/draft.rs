@@ -151,14 +151,7 @@ impl Draft {
         }
         let time_ms = time_ms.unwrap_or(DEFAULT_TIME_MS);
         let factors = options::time_percent(options.time_factors.as_deref().or(self.time_factors.as_deref()))?;
-        for (language, percent) in &factors {
-            let (scaled, least, most) = (time_ms * percent / 100, TIME_MS.start(), TIME_MS.end());
-            if !TIME_MS.contains(&scaled) {
-                refuse!(
-                    "the option time_factors gives {language} {scaled} ms, and a limit must be from {least} to {most}"
-                );
-            }
-        }
+        options::check_scaled_times(time_ms, &factors)?;
         Ok((time_ms, factors))
     }
 

@@ -12,6 +12,7 @@ mod options;
 mod programs;
 mod solutions;
 mod spool;
+pub mod stored_zip;
 mod text;
 mod tree;
 mod xml;
@@ -25,7 +26,7 @@ use judge_relay_protocol::job::{Feature, Features};
 use judge_relay_protocol::problem::{CASES_MAX, Definition, Details, UploadOptions};
 
 pub use self::layouts::download::write_zip;
-pub use self::options::check_options;
+pub use self::options::{check_options, check_scaled_times, time_percent};
 pub use self::spool::PackageFile;
 use self::spool::Spool;
 pub use self::text::decode as decode_source;

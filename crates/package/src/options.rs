@@ -95,3 +95,15 @@ pub fn time_percent(list: Option<&str>) -> Result<BTreeMap<String, u32>, Error> 
 pub fn items(list: &str) -> impl Iterator<Item = &str> {
     list.split([',', ';', '，']).map(str::trim).filter(|item| !item.is_empty())
 }
+
+/// Refuses a factor that takes the time limit out of its range.
+pub fn check_scaled_times(time_ms: u32, factors: &BTreeMap<String, u32>) -> Result<(), Error> {
+    let (least, most) = TIME_MS.into_inner();
+    for (language, percent) in factors {
+        let scaled = time_ms * percent / 100;
+        if !TIME_MS.contains(&scaled) {
+            refuse!("the option time_factors gives {language} {scaled} ms, and a limit must be from {least} to {most}");
+        }
+    }
+    Ok(())
+}

@@ -140,6 +140,9 @@ impl NewSubmission {
 
 /// Why this tenant cannot have new submissions, if it cannot.
 pub fn tenant_problem(tenant: &str) -> Option<&'static str> {
+    if tenant.starts_with(crate::problems::deletion::TENANT_PREFIX) {
+        return Some("must not begin with ~deleted:, which is reserved for deleted problems");
+    }
     tenant.starts_with("~shadow:").then_some("must not begin with ~shadow:, which is reserved for shadow rejudges")
 }
 

@@ -1,4 +1,4 @@
-//! The pages of problems: uploading, mending, and the offer to compare.
+//! The pages of problems: uploading, mending, comparing, changing limits, restoring and deleting.
 
 use super::{ACCEPTED, json, on_dashboard};
 use crate::harness::database::{connect, rows, until};
@@ -13,8 +13,8 @@ fn an_operator_uploads_a_problem_mends_it_and_sees_the_outdated_verdicts() {
             std::fs::write(&path, zip).unwrap();
             browser.write("[name=zip]", path.to_str().unwrap()).await;
             browser.press("form[data-uploading] button").await;
-            browser.press("dialog button[value=yes]").await;
         };
+        let confirm = async || browser.press("dialog button[value=yes]").await;
         dashboard.go("problems").await;
         browser.press("main summary").await;
         browser.write("[name=problem_id]", "spring/<b>A").await;
@@ -23,20 +23,54 @@ fn an_operator_uploads_a_problem_mends_it_and_sees_the_outdated_verdicts() {
         browser.until_it_says("7.in").await;
         browser.press("dialog button").await;
         upload("first.zip", zip_of_pairs(&[("1 2", "3")])).await;
+        confirm().await;
         browser.until_it_says("spring/<b>A · Version 1").await;
         assert_eq!(dashboard.read("/v1/admin/problems").await["items"][0]["time_limit_ms"], json!(1500));
 
         let database = connect(&dashboard.stack.postgres.url()).await;
         rows(&database, &format!("select enqueue_source('spring/<b>A', 'u', 'cpp', '{ACCEPTED}', 'k')")).await;
         until(&database, "select count(verdict) from submissions", "1").await;
-        browser.press("details:has(> form[data-uploading]) > summary").await;
-        browser.write("[name=time_limit_ms]", "1500").await;
-        upload("second.zip", zip_of_pairs(&[("1 2", "3"), ("2 2", "4")])).await;
+        browser.press("#upload > summary").await;
+        upload("second.zip", zip_of_pairs(&[("1 2", "3"), ("<i>2 2", "4")])).await;
+        // The form has kept the time limit.
+        let changes = "document.querySelector('.problem-changes')?.textContent";
+        assert_eq!(browser.until(changes).await, "added Case 2");
+        dashboard.keep_picture("problem-upload").await;
+        confirm().await;
         browser.until_it_says("Verdicts from older versions: 1").await;
 
+        browser.press("button.with-reason").await;
+        browser.write("dialog [name=reason]", "a second case").await;
+        confirm().await;
+        until(&database, "select reason, state from rejudge_batches", "a second case compared").await;
+        browser.until("document.querySelector('#replacements')").await;
+        assert_eq!(browser.until(changes).await, "added Case 2");
+        browser.press("[data-key=discard] button").await;
+        confirm().await;
+        until(&database, "select state from rejudge_batches", "cancelled").await;
+
         let id = rows(&database, "select id from problem_versions where number = 2").await.remove(0);
-        dashboard
-            .check_in_all_views(&[("problems", "problems".to_owned()), ("problem", format!("problems/{id}"))])
-            .await;
+        let page = format!("problems/{id}");
+        let case = format!("{page}/cases/2");
+        dashboard.go(&case).await;
+        browser.until_it_says("<i>2 2").await;
+        dashboard.go(&page).await;
+        browser.press("#limits > summary").await;
+        browser.write("#limits [name=time_limit_ms]", "700").await;
+        browser.press("#limits button").await;
+        confirm().await;
+        browser.until_it_says("1500 → 700").await;
+        dashboard.go(&page).await;
+        browser.press("form[data-url$=restore] button").await;
+        confirm().await;
+        browser.until_it_says("700 → 1500").await;
+
+        let id = rows(&database, "select id from problem_versions where number = 4").await.remove(0);
+        let pages =
+            [("problems", "problems".to_owned()), ("problem-case", case), ("problem", format!("problems/{id}"))];
+        dashboard.check_in_all_views(&pages).await;
+        browser.press("form[data-method=DELETE] button").await;
+        confirm().await;
+        browser.until_it_says("尚未上传题目").await;
     });
 }

@@ -236,7 +236,9 @@ impl Scene {
         let headers = response.headers().iter().map(|(name, value)| (name.to_string(), text(value))).collect();
         let status = response.status().as_u16();
         let body = response.body().limit(16 << 20).await.expect("a body");
-        Answer { status, headers, text: String::from_utf8(body.to_vec()).expect("UTF-8") }
+        let is_zip = body.starts_with(b"PK\x03\x04");
+        let text = if is_zip { hex::encode(body) } else { String::from_utf8(body.to_vec()).expect("UTF-8") };
+        Answer { status, headers, text }
     }
 }
 

@@ -166,12 +166,25 @@ impl Caller {
     }
 }
 
+/// The stored zip of one case, which is as secret as a source.
+fn test_data() -> Vec<u8> {
+    let folder = tempfile::tempdir().unwrap();
+    for name in ["1.in", "1.out"] {
+        std::fs::write(folder.path().join(name), SOURCE).unwrap();
+    }
+    let input = judge_relay_package::Input::Local(folder.path().into());
+    let package = judge_relay_package::read(input, &Default::default(), &Default::default(), None).unwrap();
+    let mut zip = vec![0; package.files[0].size as usize];
+    package.read_at(&package.files[0], 0, &mut zip).unwrap();
+    zip
+}
+
 /// Makes one object of each kind in the tenant `judge`, all with the same id.
 async fn objects(database: &Client) -> Uuid {
     let id = Uuid::now_v7();
     let sql =
         include_str!("rights.sql").replace("$id", &id.to_string()).replace("$request", &super::request().to_string());
-    database.batch_execute(&sql).await.unwrap();
+    database.batch_execute(&sql.replace("$zip", &hex::encode(test_data()))).await.unwrap();
     id
 }
 
@@ -191,6 +204,7 @@ impl Route {
             .replace("{name}", &format!("{DATA}-{id}"))
             .replace("{id}", &id.to_string())
             .replace("{problem_id}", &id.to_string())
+            .replace("{number}", "1")
             .replace("{generation}", "1");
         if path.ends_with("outbox/rows") || path.ends_with("relay/outbox") {
             path.push_str(&format!("?submission_id={id}"));
@@ -211,6 +225,7 @@ impl Route {
             }}),
             "/v1/keys:cancel" => json!({"idempotency_key": Uuid::new_v4()}),
             "/v1/old-verdicts" => json!({"items": [{"idempotency_key": id, "verdict": "accepted"}]}),
+            "problems/{problem_id}" if self.method == "PATCH" => json!({"time_limit_ms": 1234}),
             "cutover" => json!({"percent": 100}),
             "lanes/{name}" => json!({"weight": 2}),
             "webhooks" => json!({"name": Uuid::new_v4(), "url": "https://judge.example/"}),
@@ -237,6 +252,9 @@ impl Route {
         if self.path.ends_with("items:cancel") {
             let waiting = format!("update rejudge_items set state = 'waiting', message = null where batch_id = '{id}'");
             rows(database, &waiting).await;
+        }
+        if self.path.starts_with("/v1/admin/problems/") {
+            rows(database, "update rejudge_batches set state = 'cancelled'").await;
         }
         let change = match self.path.trim_start_matches("/v1/admin/") {
             "rejudge-batches/{id}:resume" => "rejudge_batches set state = 'paused'",
@@ -288,6 +306,7 @@ async fn every_read_shows_each_caller_only_what_the_manual_allows() {
     let expected = [
         ("our-client", DATA, "/v1/submissions /v1/submissions/{id} /v1/events"),
         ("our-viewer", DATA, "/v1/admin/readers /v1/status /v1/admin/problems /dashboard/problems/{id}"),
+        ("our-operator", SOURCE, "/v1/admin/problems/{problem_id}/cases/{number}"),
         ("our-operator", SOURCE, "/v1/admin/submissions/{id}/request /v1/admin/dead-letters/{id}"),
         ("our-operator", TENANT_ERROR, "/v1/submissions/{id} /v1/admin/dead-letters /v1/admin/quarantine"),
         (

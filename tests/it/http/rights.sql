@@ -40,6 +40,13 @@ values ('$id', 'judge', '$id', 1, 'private-data', 1, 1000, 1000, 1000, jsonb_bui
     "limits": {"time_ms": 1000, "memory_mib": 64, "output_mib": 8}, "time_percent": {}, "policy": "all", "cases": ["private-data"],
     "judging": "heng_comparison", "solutions": [], "skipped_solutions": []
 }');
+insert into problem_versions (id, tenant, problem_id, number, created_by, case_count, cpu_time_ms, compile_time_ms, source_room, definition)
+select gen_random_uuid(), tenant, problem_id, 2, created_by, 1, 1000, 1000, 1000, definition || '{"policy": "fuse"}'
+from problem_versions where id = '$id';
+insert into problem_files (id, tenant, sha256, bytes) values ('$id', 'judge', repeat('0', 64), length('$zip') / 2) on conflict do nothing;
+insert into problem_file_chunks select id, 0, decode('$zip', 'hex') from problem_files where id = '$id';
+insert into problem_version_files
+select v.id, f.id from problem_versions v, problem_files f where v.problem_id = '$id' and f.sha256 = repeat('0', 64);
 
 delete from instances;
 insert into instances (instance_id, hostname, version, supports_problems, troubles)

@@ -11,7 +11,7 @@ use crate::harness::seed::TENANT;
 
 const NUMBERS: &str = "select string_agg(number::text, ' ' order by number) from problem_versions";
 
-async fn let_pass(database: &TestDatabase, time: &str) {
+pub(super) async fn let_pass(database: &TestDatabase, time: &str) {
     let sql = format!(
         "update problem_versions set created_at = created_at - interval '{time}';
          update problem_files set used_at = used_at - interval '{time}'"
@@ -20,7 +20,7 @@ async fn let_pass(database: &TestDatabase, time: &str) {
 }
 
 /// Sweeps until nothing is left to do. Everything else is kept for ever.
-async fn sweep(database: &TestDatabase) {
+pub(super) async fn sweep(database: &TestDatabase) {
     loop {
         let keep = Keep { history: 0, reports: 0, submissions: 0, actions: 0 };
         let (swept, ended) = retention::sweep(&database.pool, &keep, 1).await;

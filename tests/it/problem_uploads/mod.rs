@@ -1,13 +1,17 @@
 //! Storing problems: versions, expiry, and the front ends. What is read from a package is tested in `crates/package`.
 
 mod command_line;
+mod deletion;
 mod expiry;
+mod managing;
 mod route;
 mod versions;
 
 use rand::rngs::StdRng;
 use rand::{Rng, SeedableRng};
+use serde_json::Value;
 
+use crate::harness::command::json_of;
 use crate::harness::database::TestDatabase;
 use crate::harness::problems::zip_of;
 use crate::harness::seed::TENANT;
@@ -29,6 +33,11 @@ fn large_zip(bytes: usize) -> Vec<u8> {
 /// The statement that submits to the problem `p` in the short form.
 fn submit(key: &str) -> String {
     format!("select enqueue_source('p', 'u', 'cpp', 'int main() {{}}', '{key}', '{TENANT}')")
+}
+
+/// The JSON of a command whose words have no spaces.
+fn command(database: &TestDatabase, line: &str) -> Value {
+    json_of(database, &line.split_whitespace().chain(["--json"]).collect::<Vec<_>>()).0
 }
 
 /// A live replica that has registered as earlier versions do.

@@ -12,6 +12,8 @@ pub(super) mod exclusions;
 pub(super) mod judgings;
 pub mod lanes;
 pub mod outbox;
+pub(super) mod problem_actions;
+pub(super) mod problem_data;
 pub mod problems;
 pub mod quarantine;
 pub mod readers;

@@ -2,6 +2,7 @@
 
 use actix_web::{HttpRequest, HttpResponse, web};
 use judge_relay_operations::InvalidField;
+use judge_relay_operations::problems::previous_options;
 use judge_relay_operations::problems::report::{self, ProblemList, ProblemReport};
 use judge_relay_operations::problems::upload::{Input, Upload, UploadedProblem};
 use judge_relay_protocol::problem::UploadOptions;
@@ -19,12 +20,13 @@ use crate::{Api, spooled_body};
 #[derive(ToSchema)]
 #[schema(value_type = String, format = Binary)]
 #[expect(dead_code, reason = "describes a body that is read as a stream")]
-struct ProblemZip(Vec<u8>);
+pub(super) struct ProblemZip(Vec<u8>);
 
 /// Lists the problems with their current versions, by id.
 #[utoipa::path(
     get, path = "/v1/admin/problems", tag = "operators", security(("bearer" = [])),
     params(
+        ("q" = Option<String>, Query, description = "Words that must all occur in the id or the name"),
         ("limit" = Option<i64>, Query, description = "The page size, from 1 to 200; default 50"),
         ("after" = Option<String>, Query, description = "`next` of the previous page"),
     ),
@@ -41,10 +43,11 @@ pub async fn list(api: web::Data<Api>, request: HttpRequest) -> Result<HttpRespo
 
 /// The page of problems that a query asks for.
 pub async fn find(api: &Api, caller: &Caller, query: &Query) -> Result<ProblemList, ApiError> {
-    let mut parameters = Parameters::of(query, &["limit", "after", "tenant"]);
+    let mut parameters = Parameters::of(query, &["q", "limit", "after", "tenant"]);
+    let search = parameters.text("q").unwrap_or_default();
     let place = (parameters.id("after"), parameters.limit());
     let (after, limit) = parameters.checked(place).map_err(ApiError::Invalid)?;
-    Ok(report::list(api.session(caller), after.as_deref(), limit).await?)
+    Ok(report::list(api.session(caller), &search, after.as_deref(), limit).await?)
 }
 
 /// Shows a problem: one version with its cases, the other versions, and how many verdicts come from older ones.
@@ -63,21 +66,35 @@ pub async fn find(api: &Api, caller: &Caller, query: &Query) -> Result<ProblemLi
 )]
 pub async fn read(api: web::Data<Api>, request: HttpRequest, id: web::Path<String>) -> Result<HttpResponse, ApiError> {
     let caller = caller(&api, &request, Permission::ReadStatus).await?;
+    Ok(HttpResponse::Ok().json(report::show(api.session(&caller), &id, requested_version(&request)?).await?))
+}
+
+/// The parameter `version` of a route that has no others.
+pub(super) fn requested_version(request: &HttpRequest) -> Result<Option<i32>, ApiError> {
     let query = Query::parse(request.query_string());
     let mut parameters = Parameters::of(&query, &["version", "tenant"]);
     let number = parameters.parsed("version", "must be a whole number", |text| text.parse().ok());
-    let number = parameters.checked(number).map_err(ApiError::Invalid)?;
-    Ok(HttpResponse::Ok().json(report::show(api.session(&caller), &id, number).await?))
+    parameters.checked(number).map_err(ApiError::Invalid)
+}
+
+/// The parameters of an upload that say nothing about the problem.
+#[derive(IntoParams)]
+#[into_params(parameter_in = Query)]
+struct UploadMode {
+    /// Take the options that are not given from the current version.
+    keep_options: Option<bool>,
+    /// Only report the warnings and changes.
+    dry_run: Option<bool>,
 }
 
 /// Uploads a problem as its next version. The same content and options again change nothing, so the request may be repeated.
 #[utoipa::path(
     put, path = "/v1/admin/problems/{problem_id}", tag = "operators", security(("bearer" = [])),
-    params(("problem_id" = String, Path, description = "The id that submissions name"), UploadOptions),
+    params(("problem_id" = String, Path, description = "The id that submissions name"), UploadOptions, UploadMode),
     request_body(content = inline(ProblemZip), content_type = "application/octet-stream"),
     responses(
         (status = 201, description = "A new version is current", body = UploadedProblem),
-        (status = 200, description = "The current version has this content", body = UploadedProblem),
+        (status = 200, description = "A dry run, or the current version has this content", body = UploadedProblem),
         (status = 408, description = "The body paused for too long", body = ProblemDetails, content_type = "application/problem+json"),
         (status = 409, description = "A replica of an older version runs, or this one cannot write temporary files", body = ProblemDetails, content_type = "application/problem+json"),
         (status = 413, description = "The zip is larger than JUDGE_RELAY_UPLOAD_BYTES", body = ProblemDetails, content_type = "application/problem+json"),
@@ -96,9 +113,12 @@ pub async fn upload(
     let caller = caller(&api, &request, Permission::Operate).await?;
     let session = api.session(&caller);
     let receive = async {
-        let options = options_of(&Query::parse(request.query_string())).map_err(ApiError::Invalid)?;
+        let (mut options, mode) = options_of(&Query::parse(request.query_string())).map_err(ApiError::Invalid)?;
         super::known_tenant(&api, &caller).await?;
-        let upload = Upload::begin(session, &id, options).await?;
+        if mode.keep_options == Some(true) {
+            options = previous_options::keep(session, &id, options).await?;
+        }
+        let upload = Upload::begin(session, &id, options).await?.dry_run(mode.dry_run == Some(true));
         let slot = api.uploads.take(&caller.tenant).ok_or(ApiError::TooManyUploads)?;
         Ok::<_, ApiError>((upload, spooled_body::receive(&api, &request, &mut body).await?, slot))
     };
@@ -110,12 +130,18 @@ pub async fn upload(
         }
     };
     let uploaded = upload.finish(session, Input::Uploaded(zip), api.access.upload_bytes, slot).await?;
-    Ok(if uploaded.changed { HttpResponse::Created() } else { HttpResponse::Ok() }.json(uploaded))
+    Ok(stored(&uploaded))
+}
+
+/// The answer to a request that may add a version.
+pub(super) fn stored(uploaded: &UploadedProblem) -> HttpResponse {
+    let mut response = if uploaded.changed && !uploaded.dry_run { HttpResponse::Created() } else { HttpResponse::Ok() };
+    response.json(uploaded)
 }
 
 /// Checks only the types. The rules for values are in the operation.
-fn options_of(query: &Query) -> Result<UploadOptions, Vec<InvalidField>> {
-    let documented = UploadOptions::into_params(|| None);
+fn options_of(query: &Query) -> Result<(UploadOptions, UploadMode), Vec<InvalidField>> {
+    let documented = [UploadOptions::into_params(|| None), UploadMode::into_params(|| None)].concat();
     let known: Vec<&str> = documented.iter().map(|parameter| &*parameter.name).chain(["tenant"]).collect();
     let mut parameters = Parameters::of(query, &known);
     let mut number = |name| parameters.parsed(name, "must be a whole number", |text| text.parse::<u32>().ok());
@@ -127,6 +153,7 @@ fn options_of(query: &Query) -> Result<UploadOptions, Vec<InvalidField>> {
     let [name, samples, points] = ["name", "samples", "points"].map(&mut text);
     let mut flag = |name| parameters.parsed(name, "must be true or false", |text| text.parse::<bool>().ok());
     let [keep_bytes, ignore_interactor_file, open] = ["keep_bytes", "ignore_interactor_file", "open"].map(&mut flag);
+    let mode = UploadMode { keep_options: flag("keep_options"), dry_run: flag("dry_run") };
     let options = UploadOptions {
         time_limit_ms,
         memory_limit_mib,
@@ -146,5 +173,5 @@ fn options_of(query: &Query) -> Result<UploadOptions, Vec<InvalidField>> {
         open,
         points,
     };
-    parameters.checked(options)
+    parameters.checked((options, mode))
 }

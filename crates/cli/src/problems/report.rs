@@ -3,8 +3,10 @@
 use judge_relay_base::visible;
 use judge_relay_operations::problems::report::{self, ProblemGroup, ProblemVersion};
 use judge_relay_operations::{Outcome, Session};
+use judge_relay_protocol::problem::difference::Change;
 use judge_relay_store::selection::Count;
 
+use crate::conditions::named;
 use crate::operation::{CommandOutput, table, time};
 
 /// Problems that are read at once.
@@ -12,14 +14,15 @@ const PAGE: i64 = 200;
 /// Names of cases in the text; the JSON has all.
 const CASES_SHOWN: usize = 20;
 
-pub(super) async fn list(session: Session<'_>) -> Outcome<CommandOutput> {
-    let mut page = report::list(session, None, PAGE).await?;
+pub(super) async fn list(session: Session<'_>, search: &str) -> Outcome<CommandOutput> {
+    let mut page = report::list(session, search, None, PAGE).await?;
     let mut all = page.items;
     while let Some(after) = page.next {
-        page = report::list(session, Some(&after), PAGE).await?;
+        page = report::list(session, search, Some(&after), PAGE).await?;
         all.extend(page.items);
     }
     let text = match all.is_empty() {
+        true if !search.is_empty() => "No problem has these words in its id or name.".to_owned(),
         true => "No problems. Add one with `judge-relay problems upload ID FOLDER_OR_ZIP`.".to_owned(),
         false => versions_table(&all),
     };
@@ -35,9 +38,10 @@ pub(super) async fn show(session: Session<'_>, id: &str, number: Option<i32>) ->
     let mut lines = vec![
         format!("Problem {}, version {}", visible::line(id), report.shown.version),
         describe(&report.shown),
-        format!("case names:   {}\n", case_names(&report.cases)),
-        versions_table(&report.versions),
+        format!("case names:   {}", case_names(&report.cases)),
     ];
+    lines.extend(describe_changes(&report.changes));
+    lines.push(format!("\n{}", versions_table(&report.versions)));
     lines.extend(offer_comparison(session.tenant, id, report.outdated_verdicts));
     Ok(CommandOutput::of(&report, lines.join("\n"), true))
 }
@@ -57,7 +61,7 @@ fn judging(version: &ProblemVersion) -> String {
 fn versions_table(versions: &[ProblemVersion]) -> String {
     let row = |version: &ProblemVersion| {
         vec![
-            version.problem_id.clone(),
+            named(&version.problem_id, version.name.as_deref()),
             version.version.to_string(),
             version.case_count.to_string(),
             format!("{} ms", version.time_limit_ms),
@@ -101,14 +105,20 @@ pub(super) fn describe(version: &ProblemVersion) -> String {
     lines.join("\n")
 }
 
+/// The difference from the version before, one change on each line.
+pub(super) fn describe_changes(changes: &[Change]) -> Option<String> {
+    let lines: Vec<String> = changes.iter().map(|change| visible::line(&change.to_string())).collect();
+    (!lines.is_empty()).then(|| format!("changes:      {}", lines.join("\n              ")))
+}
+
 /// How many verdicts are outdated, and the command that compares them.
 pub(super) fn offer_comparison(tenant: &str, problem_id: &str, outdated: Count) -> Option<String> {
     let (more, problem) = (if outdated.is_exact { "" } else { "+" }, option("problem", problem_id));
     let tenant = if tenant == "default" { String::new() } else { format!(" {}", option("tenant", tenant)) };
     (outdated.count > 0).then(|| {
         format!(
-            "Verdicts from older versions: {}{more}. To see which would change, run:\n  \
-             judge-relay rejudge batch{tenant} {problem} --outdated --shadow",
+            "Verdicts from older versions: {}{more}. To see which would change, fill in the reason and run:\n  \
+             judge-relay rejudge batch{tenant} {problem} --outdated --shadow --reason REASON",
             outdated.count
         )
     })

@@ -6,11 +6,12 @@ use std::str::FromStr;
 use clap::Args;
 use clap::builder::{PossibleValuesParser, TypedValueParser};
 use judge_relay_base::visible;
+use judge_relay_operations::problems::previous_options;
 use judge_relay_operations::problems::upload::{Input, Upload, UploadedProblem, WHOLE_UPLOAD};
 use judge_relay_operations::{OperationError, Outcome, Session};
 use judge_relay_protocol::problem::{Convention, Layout, Policy, UploadOptions};
 
-use super::report::{describe, offer_comparison};
+use super::report::{describe, describe_changes, offer_comparison};
 use crate::operation::{CommandOutput, refused};
 
 #[derive(Args)]
@@ -73,6 +74,12 @@ pub(super) struct Arguments {
     /// problem pass-fail. Default: the package's.
     #[arg(long)]
     points: Option<String>,
+    /// Take the options that are not given from the current version.
+    #[arg(long)]
+    keep_options: bool,
+    /// Only show the warnings and changes.
+    #[arg(long)]
+    dry_run: bool,
     /// The largest size of the test data as a zip; unpacked it may have four times as much.
     #[arg(long, value_name = "BYTES", env = "JUDGE_RELAY_UPLOAD_BYTES", default_value_t = 256 << 20,
           value_parser = clap::value_parser!(u64).range(1 << 20..=2 << 30))]
@@ -112,10 +119,19 @@ impl Arguments {
 
 pub(super) async fn upload(session: Session<'_>, arguments: &Arguments) -> Outcome<CommandOutput> {
     let uploaded = async {
-        let upload = Upload::begin(session, &arguments.id, arguments.options()).await?;
+        let mut options = arguments.options();
+        if arguments.keep_options {
+            options = previous_options::keep(session, &arguments.id, options).await?;
+        }
+        let upload = Upload::begin(session, &arguments.id, options).await?.dry_run(arguments.dry_run);
         upload.finish(session, Input::Local(arguments.path.clone()), arguments.upload_bytes, ()).await
     };
-    match uploaded.await {
+    output(session, uploaded.await)
+}
+
+/// The output of a command that may add a version.
+pub(super) fn output(session: Session<'_>, uploaded: Outcome<UploadedProblem>) -> Outcome<CommandOutput> {
+    match uploaded {
         Ok(uploaded) => Ok(CommandOutput::of(&uploaded, text(session.tenant, &uploaded), true)),
         Err(OperationError::Invalid(problems)) if problems.iter().all(|problem| problem.path == WHOLE_UPLOAD) => {
             Ok(refused(problems.into_iter().map(|problem| problem.rule).collect::<Vec<_>>().join("; ")))
@@ -125,13 +141,15 @@ pub(super) async fn upload(session: Session<'_>, arguments: &Arguments) -> Outco
 }
 
 fn text(tenant: &str, uploaded: &UploadedProblem) -> String {
-    let UploadedProblem { current, changed, warnings, outdated_verdicts } = uploaded;
+    let UploadedProblem { current, changed, dry_run, changes, warnings, outdated_verdicts } = uploaded;
     let (id, number) = (visible::line(&current.problem_id), current.version);
     let mut lines = vec![match changed {
+        true if *dry_run => format!("Dry run: problem {id} would get version {number}."),
         true => format!("Problem {id} now has version {number}."),
         false => format!("Nothing changed: version {number} of problem {id} has this content."),
     }];
     lines.push(describe(current));
+    lines.extend(describe_changes(changes));
     lines.extend(warnings.iter().map(|warning| format!("warning: {}", visible::line(warning))));
     lines.extend(outdated_verdicts.and_then(|count| offer_comparison(tenant, &current.problem_id, count)));
     lines.join("\n")

@@ -36,6 +36,10 @@ async function confirmAction(form, button, body) {
     content.push(...previewOf(response, body));
     document.dispatchEvent(new CustomEvent("previewed", { detail: { form, response, content } }));
   }
+  if (form.dataset.uploading) {
+    toast(form.dataset.uploading);
+    content.push(...uploadPreviewOf(form, await callApi(form, { dry_run: "true" })));
+  }
   const isDestructive = button.matches(".danger");
   const yes = number ? make("button", { value: "yes", class: isDestructive ? "danger" : "" }, action) : "";
   const no = isDestructive && yes ? fill(words.keep, number) : words.back;
@@ -89,11 +93,12 @@ async function act(form, button) {
   const warnings = (done.warnings ?? []).filter((/** @type {unknown} */ warning) => typeof warning === "string");
   if (done.changed === false && form.dataset.unchanged) warnings.unshift(form.dataset.unchanged);
   const paragraphs = warnings.map((text) => make("p", {}, apiText(text)));
-  if (warnings.length) await ask(`${title}: ${words.done}`, paragraphs);
+  // The confirmation of an upload has shown them.
+  if (warnings.length && !form.dataset.uploading) await ask(`${title}: ${words.done}`, paragraphs);
   if (form.dataset.then) {
     // The tenant follows the id, if another one was named.
     const [place, query] = form.dataset.then.split("?");
-    return location.assign(`${place}${done.id}${query ? `?${query}` : ""}`);
+    return location.assign(`${place}${done.id ?? ""}${query ? `?${query}` : ""}`);
   }
   if (refused.length) await ask(words.refused, [tableOf(refused)]);
   else toast(form.dataset.started ?? `${title}: ${words.done}`);

@@ -91,6 +91,7 @@ async function callApi(form, body) {
   const key = crypto.getRandomValues(new Uint32Array(4)).join("-");
   const headers = new Headers({ "X-Judge-Relay-Form": document.body.dataset.form ?? "", "Idempotency-Key": key });
   const upload = form.dataset.uploading ? uploadOf(form) : undefined;
+  if (body.dry_run) upload?.url.searchParams.set("dry_run", "true");
   const hasJson = !upload && Object.keys(body).length > 0;
   if (hasJson) headers.set("Content-Type", "application/json");
   const request = { method: form.dataset.method ?? "POST", headers, body: hasJson ? serialize(body) : upload?.zip };

@@ -117,3 +117,21 @@ function previewOf(response, body) {
   if (response.examples?.length) content.push(make("p", {}, words.newest), tableOf(response.examples.map(inShort)));
   return content;
 }
+
+/**
+ * The warnings and changes of an upload's dry run. `problem_changes.rs` makes the same list for pages.
+ * @param {HTMLFormElement} form
+ * @param {ApiObject} response
+ */
+function uploadPreviewOf(form, response) {
+  const labels = JSON.parse(form.dataset.labels ?? "{}");
+  const lines = response.changes.map((/** @type {ApiObject} */ { kind, subject, name, before, after }) => {
+    const line = make("li", {}, make("span", { class: "badge" }, labels[kind]), " ", labels[subject] ?? subject);
+    if (name) line.append(" ", make("b", {}, shownValue("", name)));
+    if (before || after) line.append(": ", shownValue("", [before, after].filter(Boolean).join(" → ")));
+    return line;
+  });
+  const warnings = response.warnings.map((/** @type {string} */ text) => make("p", { class: "alarm" }, apiText(text)));
+  const changes = response.changed ? make("ul", { class: "problem-changes" }, ...lines) : form.dataset.unchanged;
+  return [...warnings, make("p", {}, changes ?? "")];
+}

@@ -11,7 +11,10 @@ mod lanes;
 mod outbox;
 mod overview;
 mod patch_form;
+mod problem_case;
+mod problem_changes;
 mod problem_form;
+mod problem_version;
 mod problems;
 mod quarantine;
 mod rejudge_form;
@@ -49,7 +52,8 @@ pub(super) async fn page(context: &PageContext) -> Result<Page, ApiError> {
         ["submissions", id, "request"] => json::request(context, id).await,
         ["submissions", id, "report"] => json::report(context, id).await,
         ["problems"] => problems::page(context).await,
-        ["problems", id] => problems::version(context, id).await,
+        ["problems", id] => problem_version::page(context, id).await,
+        ["problems", id, "cases", number] => problem_case::page(context, id, number).await,
         ["dead-letters"] => dead_letters::page(context).await,
         ["dead-letters", id] => dead_letters::dead_letter(context, id).await,
         ["quarantine"] => quarantine::page(context).await,

@@ -1,62 +1,170 @@
-//! The form that uploads a problem. The script sends its file as the body, and its other fields in the URL.
+//! The forms that upload, change and delete a problem.
 
 use std::ops::RangeInclusive;
 
-use judge_relay_protocol::problem::{Convention, MEMORY_MIB, OUTPUT_MIB, Policy, TIME_MS};
+use judge_relay_operations::problems::previous_options::{self, OptionMap};
+use judge_relay_operations::problems::report::ProblemVersion;
+use judge_relay_protocol::problem::{Convention, Layout, MEMORY_MIB, OUTPUT_MIB, Policy, TIME_MS};
 use judge_relay_store::names::NameKind;
 use maud::{Markup, html};
+use percent_encoding::{NON_ALPHANUMERIC, utf8_percent_encode};
 
 use crate::chooser;
 use crate::context::PageContext;
 use crate::labels::Label as L;
+use crate::pages::problem_changes;
 
-/// The form for the next version of this problem, or for any problem. Only operators see it.
-pub(super) fn upload(context: &PageContext, problem_id: Option<&str>) -> Markup {
-    let limit = |name: &str, label, range: RangeInclusive<u32>| {
-        html! { label { span { (context.label(label)) } input type="number" name=(name) min=(range.start()) max=(range.end()); } }
-    };
-    let text = |name: &str, label, example: &str| {
-        html! { label { span { (context.label(label)) } input name=(name) placeholder=(example) autocomplete="off" translate="no"; } }
-    };
-    let convention = |name: &str, label| {
-        html! { label { span { (context.label(label)) } select name=(name) translate="no" {
-            option value="" { "–" }
-            @for convention in Convention::ALL { option value=(convention) { (convention) } }
-        } } }
-    };
-    html! { @if context.may_operate() { details.sheet {
+/// The form for the next version of this problem, or for any problem. Only operators see it. The script sends its file
+/// as the body, and its other fields in the URL.
+pub(super) fn upload(context: &PageContext, problem_id: Option<&str>, values: &OptionMap) -> Markup {
+    let fields = Fields { context, values };
+    let policies = [(Policy::All, L::All), (Policy::Fuse, L::ProblemPolicyFuse)];
+    html! { @if context.may_operate() { details.sheet #upload {
         summary { (context.label(if problem_id.is_some() { L::UploadNextVersion } else { L::UploadProblem })) }
         form.act.stack data-method="PUT" data-url=(context.api("admin/problems/")) data-then=(context.to("problems/"))
             data-confirm=(context.label(L::UploadConfirm)) data-ask=(context.label(L::UploadEffect))
-            data-uploading=(context.label(L::UploadRuns)) data-unchanged=(context.label(L::UploadChangedNothing)) {
+            data-uploading=(context.label(L::UploadRuns)) data-unchanged=(context.label(L::UploadChangedNothing))
+            data-labels=(problem_changes::labels(context)) {
             p.quiet { (context.label(L::UploadHelp)) }
             div.grid {
                 @if let Some(id) = problem_id { input type="hidden" name="problem_id" value=(id); } @else {
                     (chooser::new_or_known(context, "problem_id", NameKind::Problem))
                 }
-                label { span { (context.label(L::UploadZip)) } input type="file" name="zip" accept=".zip,.kpp" required; }
-                (limit("time_limit_ms", L::ProblemTimeLimit, TIME_MS))
-                (limit("memory_limit_mib", L::ProblemMemoryLimit, MEMORY_MIB))
-                (limit("output_limit_mib", L::ProblemOutputLimit, OUTPUT_MIB))
-                (text("time_factors", L::ProblemTimeFactors, "java=2,python=3"))
-            }
-            details {
-                summary { (context.label(L::UploadMoreOptions)) }
-                div.grid {
-                    (convention("comparison", L::ProblemComparison))
-                    (text("arguments", L::ProblemArguments, "float_tolerance 1e-6"))
-                    (text("checker", L::ProblemChecker, context.label(L::ProblemPathInZip)))
-                    (text("interactor", L::ProblemInteractor, context.label(L::ProblemPathInZip)))
-                    (convention("convention", L::ProblemConvention))
-                    label { span { (context.label(L::ProblemPolicy)) } select name="policy" {
-                        option value="" { "–" }
-                        option value=(Policy::All) { (context.label(L::All)) }
-                        option value=(Policy::Fuse) { (context.label(L::ProblemPolicyFuse)) }
-                    } }
+                label {
+                    span { (context.label(L::UploadZip)) }
+                    input type="file" name="zip" accept=".zip,.kpp" required;
                 }
-                label.check { input type="checkbox" name="keep_bytes" value="true"; span { (context.label(L::UploadKeepBytes)) } }
+                (fields.text("name", L::Name, ""))
+                (fields.limits())
+                (fields.text("time_factors", L::ProblemTimeFactors, "java=2,python=3"))
+            }
+            @if problem_id.is_none() { (fields.check("keep_options", L::UploadKeepOptions)) }
+            details open[!values.is_empty()] {
+                summary { (context.label(L::UploadMoreOptions)) }
+                div.stack {
+                    div.grid {
+                        (fields.text("points", L::ScorePoints, "easy/*=30,hard/*=70"))
+                        (fields.text("samples", L::ProblemSamples, "1,2,small/*"))
+                        (fields.choice("comparison", L::ProblemComparison, &["heng", "icpc"]))
+                        (fields.text("arguments", L::ProblemArguments, "float_tolerance 1e-6"))
+                        (fields.text("checker", L::ProblemChecker, context.label(L::ProblemPathInZip)))
+                        (fields.text("interactor", L::ProblemInteractor, context.label(L::ProblemPathInZip)))
+                        (fields.choice("convention", L::ProblemConvention, &Convention::ALL.map(Convention::as_str)))
+                        (fields.choice("layout", L::UploadLayout, &Layout::ALL.map(Layout::as_str)))
+                        label { span { (context.label(L::ProblemPolicy)) } select name="policy" {
+                            option value="" { "–" }
+                            @for (policy, label) in policies {
+                                option value=(policy) selected[fields.value("policy") == policy.as_str()] {
+                                    (context.label(label))
+                                }
+                            }
+                        } }
+                    }
+                    (fields.check("open", L::ProblemIsOpen))
+                    (fields.check("keep_bytes", L::UploadKeepBytes))
+                    (fields.check("ignore_interactor_file", L::UploadIgnoreInteractorFile))
+                }
             }
             div { button { (context.label(L::UploadButton)) } }
         }
     } } }
+}
+
+/// The form that changes the limits. Its numbers start empty, so that only those that are typed become options.
+pub(super) fn limits(context: &PageContext, current: &ProblemVersion) -> Markup {
+    let fields = Fields { context, values: &OptionMap::new() };
+    let has_factors = !current.time_factors.is_empty();
+    html! { details.sheet #limits {
+        summary { (context.label(L::ProblemSetLimits)) }
+        form.act.stack data-method="PATCH" data-url=(route(context, current, "")) data-then=(context.to("problems/"))
+            data-confirm=(context.label(L::ProblemSetLimits)) data-ask=(context.label(L::UploadEffect))
+            data-unchanged=(context.label(L::UploadChangedNothing)) {
+            p.quiet { (context.label(L::ProblemSetLimitsHelp)) }
+            div.grid {
+                (fields.limits())
+                label {
+                    span { (context.label(L::ProblemTimeFactors)) }
+                    input name="time_factors" value=(current.time_factors_text()) placeholder="java=2,python=3"
+                        data-empty=[has_factors.then_some(r#""""#)] autocomplete="off" translate="no";
+                }
+            }
+            div { button { (context.label(L::Save)) } }
+        }
+    } }
+}
+
+pub(super) fn download(context: &PageContext, version: &ProblemVersion) -> Markup {
+    let address = route(context, version, &format!("/zip?version={}", version.version));
+    html! { a href=(address) download { (context.label(L::ProblemDownload)) } }
+}
+
+pub(super) fn restore(context: &PageContext, version: &ProblemVersion) -> Markup {
+    let label = context.named(L::ProblemRestore, &version.version.to_string());
+    html! {
+        form.act data-url=(route(context, version, &format!("/versions/{}:restore", version.version)))
+            data-then=(context.to("problems/")) data-confirm=(label) data-ask=(context.label(L::UploadEffect))
+            data-unchanged=(context.label(L::UploadChangedNothing)) { button.plain { (label) } }
+    }
+}
+
+pub(super) fn delete(context: &PageContext, version: &ProblemVersion) -> Markup {
+    html! {
+        form.act data-method="DELETE" data-url=(route(context, version, "")) data-then=(context.to("problems"))
+            data-confirm=(context.named(L::ProblemDeleteNamed, &version.problem_id))
+            data-ask=(context.label(L::ProblemDeleteEffect)) { button.danger { (context.label(L::ProblemDelete)) } }
+    }
+}
+
+/// The address of a route of the version's problem.
+fn route(context: &PageContext, version: &ProblemVersion, rest: &str) -> String {
+    context.api(&format!("admin/problems/{}{rest}", utf8_percent_encode(&version.problem_id, NON_ALPHANUMERIC)))
+}
+
+/// Fields that start with the values of these options.
+struct Fields<'a> {
+    context: &'a PageContext,
+    values: &'a OptionMap,
+}
+
+impl Fields<'_> {
+    fn value(&self, name: &str) -> String {
+        self.values.get(name).map(previous_options::text).unwrap_or_default()
+    }
+
+    fn limits(&self) -> Markup {
+        html! {
+            (self.number("time_limit_ms", L::ProblemTimeLimit, TIME_MS))
+            (self.number("memory_limit_mib", L::ProblemMemoryLimit, MEMORY_MIB))
+            (self.number("output_limit_mib", L::ProblemOutputLimit, OUTPUT_MIB))
+        }
+    }
+
+    fn number(&self, name: &str, label: L, range: RangeInclusive<u32>) -> Markup {
+        html! { label {
+            span { (self.context.label(label)) }
+            input type="number" name=(name) value=(self.value(name)) min=(range.start()) max=(range.end())
+                data-kind="number";
+        } }
+    }
+
+    fn text(&self, name: &str, label: L, example: &str) -> Markup {
+        html! { label {
+            span { (self.context.label(label)) }
+            input name=(name) value=(self.value(name)) placeholder=(example) autocomplete="off" translate="no";
+        } }
+    }
+
+    fn choice(&self, name: &str, label: L, words: &[&str]) -> Markup {
+        html! { label { span { (self.context.label(label)) } select name=(name) translate="no" {
+            option value="" { "–" }
+            @for word in words { option value=(word) selected[self.value(name) == *word] { (word) } }
+        } } }
+    }
+
+    fn check(&self, name: &str, label: L) -> Markup {
+        html! { label.check {
+            input type="checkbox" name=(name) value="true" checked[self.value(name) == "true"];
+            span { (self.context.label(label)) }
+        } }
+    }
 }

@@ -45,7 +45,7 @@ pub(super) fn compare_outdated(context: &PageContext, problem_id: &str) -> Marku
         input type="hidden" name="selection.problem_id" value=(problem_id);
         input type="hidden" name="selection.outdated" value="true" data-kind="json";
         div hidden { (compare_box(context)) }
-        div { button { (context.label(L::RejudgeAndCompare)) } }
+        div { button.with-reason { (context.label(L::RejudgeAndCompare)) } }
     };
     batch_form(context, false, &fields)
 }

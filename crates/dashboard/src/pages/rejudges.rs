@@ -4,6 +4,7 @@ use judge_relay_api::admin::batches::BatchAnswer;
 use judge_relay_api::admin::id_in;
 use judge_relay_api::error::ApiError;
 use judge_relay_api::paging::{next_cursor, place_of};
+use judge_relay_operations::rejudge_batches;
 use judge_relay_protocol::states::{BatchState, ItemState};
 use judge_relay_store::names::{self, NameKind, Names};
 use judge_relay_store::rejudge_batches as store;
@@ -132,10 +133,8 @@ fn progress(context: &PageContext, batch: &BatchAnswer) -> Markup {
 
 /// The page of one batch.
 pub(super) async fn batch(context: &PageContext, id: &str) -> Result<Page, ApiError> {
-    let found = context
-        .caller
-        .view(context.api.store(store::read(&context.api.pool, &context.caller.tenant, id_in(id, "batch")?)).await?);
-    let batch = BatchAnswer::from(found.ok_or(ApiError::NotFound("batch"))?);
+    let found = rejudge_batches::read(context.api.session(&context.caller), id_in(id, "batch")?).await?;
+    let batch = BatchAnswer::from(context.caller.view(found));
     let differences = differences::section(context, &batch).await?;
     let selection = described(context, &batch, &names_in(context, std::slice::from_ref(&batch)).await?);
     let items = batch.items;

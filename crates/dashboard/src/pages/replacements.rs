@@ -5,6 +5,7 @@ use maud::{Markup, html};
 
 use crate::context::PageContext;
 use crate::labels::{Label as L, fill};
+use crate::pages::problem_changes;
 use crate::parts::{number, verbatim};
 
 const MIB: f64 = 1_048_576.0;
@@ -55,20 +56,13 @@ fn described(context: &PageContext, part: &ReplacedPart) -> String {
     if part.name.contains(".compiler.") { format!("{} · {text}", context.label(L::Compiler)) } else { text }
 }
 
-fn version(context: &PageContext, ReplacedVersion { problem_id, before, after }: &ReplacedVersion) -> Markup {
-    let figures = [
-        (L::Cases, before.case_count, after.case_count),
-        (L::ProblemTimeLimit, before.time_limit_ms, after.time_limit_ms),
-        (L::ProblemMemoryLimit, before.memory_limit_mib, after.memory_limit_mib),
-    ];
+fn version(context: &PageContext, ReplacedVersion { problem_id, before, after, changes }: &ReplacedVersion) -> Markup {
     let [old, new] = [before, after].map(|one| {
         html! { a href=(context.to(&format!("problems/{}", one.id))) { (context.label(L::Version)) " " (one.version) } }
     });
     html! { div {
         dt { (context.label(L::Problem)) " " (verbatim(problem_id)) }
         dd { (old) " → " (new) }
-        @for (label, old, new) in figures { @if old != new {
-            dd { (fill(context.label(L::ConditionAndValue), &[context.label(label), &number(old)])) " → " (number(new)) }
-        } }
+        @if let Some(changes) = changes { dd { (problem_changes::list(context, changes)) } }
     } }
 }

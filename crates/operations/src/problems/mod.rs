@@ -1,5 +1,10 @@
 //! Problems that are uploaded once, so that a submission needs only its source.
 
+pub mod cases;
+pub(crate) mod difference;
+pub mod download;
+pub mod manage;
+pub mod previous_options;
 pub mod report;
 pub mod support;
 pub mod upload;

@@ -3,15 +3,18 @@
 use std::collections::BTreeMap;
 
 use chrono::{DateTime, Utc};
+use judge_relay_protocol::problem::difference::Change;
 use judge_relay_protocol::problem::scoring::{self, Group, GroupRule};
 use judge_relay_protocol::problem::{AfterInteractor, Convention, Judging, Policy};
-use judge_relay_store::problems::{self, Version};
+use judge_relay_store::problems::{self, Version, deletion, listing};
 use judge_relay_store::rejudge::count_outdated;
 use judge_relay_store::selection::Count;
 use serde::Serialize;
 use utoipa::ToSchema;
 use uuid::Uuid;
 
+use super::difference;
+use super::previous_options::{self, OptionMap};
 use crate::fields::id_problem;
 use crate::{OperationError, Outcome, Session};
 
@@ -149,6 +152,13 @@ pub struct ProblemReport {
     pub shown: ProblemVersion,
     /// The names of its cases, in their order.
     pub cases: Vec<String>,
+    /// The options of its upload, by name. For a version of 0.2.0 they are inferred.
+    #[schema(value_type = Object)]
+    pub options: OptionMap,
+    /// The number of the version before it in `versions`, if there is one.
+    pub previous_version: Option<i32>,
+    /// All that differs from that version.
+    pub changes: Vec<Change>,
     /// The problem's newest 50 versions that have not expired. The first is the current one.
     pub versions: Vec<ProblemVersion>,
     /// The problem's submissions that have, or wait for, a verdict from an older version than the current one.
@@ -164,9 +174,9 @@ pub struct ProblemList {
     pub next: Option<String>,
 }
 
-/// Up to `limit` problems whose id follows `after`.
-pub async fn list(session: Session<'_>, after: Option<&str>, limit: i64) -> Outcome<ProblemList> {
-    let read = problems::list(session.pool, session.tenant, after.unwrap_or_default(), limit + 1);
+/// Up to `limit` problems whose id follows `after`, with each word of `search` in their id or name.
+pub async fn list(session: Session<'_>, search: &str, after: Option<&str>, limit: i64) -> Outcome<ProblemList> {
+    let read = listing::list(session.pool, session.tenant, search, after.unwrap_or_default(), limit + 1);
     let mut items: Vec<ProblemVersion> = session.store(read).await?.iter().map(ProblemVersion::from).collect();
     let has_next = items.len() > usize::try_from(limit).unwrap_or(usize::MAX);
     if has_next {
@@ -177,26 +187,57 @@ pub async fn list(session: Session<'_>, after: Option<&str>, limit: i64) -> Outc
 }
 
 /// The version with this number, or the current one.
-pub async fn show(session: Session<'_>, problem_id: &str, number: Option<i32>) -> Outcome<ProblemReport> {
+pub async fn find(session: Session<'_>, problem_id: &str, number: Option<i32>) -> Outcome<Version> {
     let missing = OperationError::NotFound(if number.is_some() { "version of a problem" } else { "problem" });
+    numbered(session, problem_id, number).await?.ok_or(missing)
+}
+
+/// The current version, if the problem exists.
+pub(super) async fn current(session: Session<'_>, problem_id: &str) -> Outcome<Option<Version>> {
+    numbered(session, problem_id, None).await
+}
+
+async fn numbered(session: Session<'_>, problem_id: &str, number: Option<i32>) -> Outcome<Option<Version>> {
     if id_problem(problem_id).is_some() {
-        return Err(missing);
+        return Ok(None);
     }
     let read = async { problems::numbered(&mut *session.pool.get().await?, session.tenant, problem_id, number).await };
-    report(session, session.store(read).await?.ok_or(missing)?).await
+    session.store(read).await
 }
 
 /// The version with this id.
+pub async fn find_by_id(session: Session<'_>, id: Uuid) -> Outcome<Version> {
+    match session.store(async { problems::version(&mut *session.pool.get().await?, id).await }).await? {
+        Some(version) if version.tenant == session.tenant => Ok(version),
+        Some(version) if version.tenant.strip_prefix(deletion::TENANT_PREFIX) == Some(session.tenant) => {
+            Err(OperationError::NotNow(deletion::DELETED.to_owned()))
+        }
+        _ => Err(OperationError::NotFound("version of a problem")),
+    }
+}
+
+/// The report of what [`find`] finds.
+pub async fn show(session: Session<'_>, problem_id: &str, number: Option<i32>) -> Outcome<ProblemReport> {
+    report(session, find(session, problem_id, number).await?).await
+}
+
+/// The report of what [`find_by_id`] finds.
 pub async fn show_version(session: Session<'_>, id: Uuid) -> Outcome<ProblemReport> {
-    let found = session.store(async { problems::version(&mut *session.pool.get().await?, id).await }).await?;
-    let own = found.filter(|version| version.tenant == session.tenant);
-    report(session, own.ok_or(OperationError::NotFound("version of a problem"))?).await
+    report(session, find_by_id(session, id).await?).await
 }
 
 async fn report(session: Session<'_>, version: Version) -> Outcome<ProblemReport> {
     let problem_id = &version.problem_id;
     let versions = session.store(problems::history(session.pool, session.tenant, problem_id, VERSIONS_MAX)).await?;
+    let previous = versions.iter().find(|other| other.number < version.number);
+    let changes = match previous {
+        Some(previous) => difference::between(session, previous, &version).await?,
+        None => Vec::new(),
+    };
     Ok(ProblemReport {
+        options: previous_options::of(&version),
+        previous_version: previous.map(|previous| previous.number),
+        changes,
         shown: ProblemVersion::from(&version),
         versions: versions.iter().map(ProblemVersion::from).collect(),
         outdated_verdicts: session.store(count_outdated(session.pool, session.tenant, problem_id)).await?,

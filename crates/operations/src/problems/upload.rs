@@ -9,18 +9,21 @@ use std::time::Duration;
 pub use judge_relay_package::Input;
 use judge_relay_package::{Bounds, Error as PackageError, Package, PackageFile};
 use judge_relay_protocol::job::Feature;
-use judge_relay_protocol::problem::{Definition, UploadOptions};
-use judge_relay_store::problems::Version;
+use judge_relay_protocol::problem::UploadOptions;
+use judge_relay_protocol::problem::difference::Change;
 use judge_relay_store::problems::files::{self, CHUNK_BYTES, StoredFile};
 use judge_relay_store::problems::upload::{self, Addition, NewVersion};
+use judge_relay_store::problems::{Version, deletion};
 use judge_relay_store::rejudge::count_outdated;
 use judge_relay_store::selection::Count;
-use judge_relay_store::{StoreError, problems, submissions};
+use judge_relay_store::{StoreError, clock, submissions};
 use serde::Serialize;
 use utoipa::ToSchema;
+use uuid::Uuid;
 
-use super::report::ProblemVersion;
+use super::report::{self, ProblemVersion};
 use super::support::Support;
+use super::{difference, previous_options};
 use crate::fields::id_problem;
 use crate::{InvalidField, OperationError, Outcome, Session};
 
@@ -37,6 +40,7 @@ const CHUNK_PAUSE: Duration = Duration::from_millis(500);
 pub struct Upload {
     problem_id: String,
     options: UploadOptions,
+    is_dry_run: bool,
 }
 
 /// The result of an upload.
@@ -46,10 +50,30 @@ pub struct UploadedProblem {
     pub current: ProblemVersion,
     /// False: the current version has this content already.
     pub changed: bool,
+    /// True: nothing was stored. A version that would be added has the nil id.
+    pub dry_run: bool,
+    /// All that differs from the version that was current; empty for a new problem.
+    pub changes: Vec<Change>,
     /// What the uploader should check.
     pub warnings: Vec<String>,
-    /// The problem's submissions that have, or wait for, a verdict from an older version; null if they could not be counted in time.
+    /// The problem's submissions that have, or wait for, a verdict from an older version. Null in a dry run, and if
+    /// they could not be counted in time.
     pub outdated_verdicts: Option<Count>,
+}
+
+impl UploadedProblem {
+    pub(super) async fn of(
+        session: Session<'_>,
+        version: &Version,
+        changed: bool,
+        changes: Vec<Change>,
+        warnings: Vec<String>,
+    ) -> UploadedProblem {
+        let counted = session.store(count_outdated(session.pool, session.tenant, &version.problem_id)).await;
+        let changes = if changed { changes } else { Vec::new() };
+        let current = version.into();
+        UploadedProblem { current, changed, dry_run: false, changes, warnings, outdated_verdicts: counted.ok() }
+    }
 }
 
 impl Upload {
@@ -67,7 +91,12 @@ impl Upload {
         if !hosts.is_empty() {
             return Err(older_replicas(&hosts, None));
         }
-        Ok(Upload { problem_id: problem_id.to_owned(), options })
+        Ok(Upload { problem_id: problem_id.to_owned(), options, is_dry_run: false })
+    }
+
+    /// A dry run makes the same checks and gives the same answer, but stores nothing.
+    pub fn dry_run(self, is_dry_run: bool) -> Upload {
+        Upload { is_dry_run, ..self }
     }
 
     /// Reads and stores the files, whose zip may have `bytes_max`.
@@ -80,7 +109,8 @@ impl Upload {
         bytes_max: u64,
         slot: impl Send + 'static,
     ) -> Outcome<UploadedProblem> {
-        let Upload { problem_id, options } = self;
+        let Upload { problem_id, options, is_dry_run } = self;
+        let given = options.given();
         let bounds = Bounds { packed_bytes: bytes_max, unpacked_bytes: bytes_max.saturating_mul(UNPACKED_FACTOR) };
         let support = Support::read(session).await?;
         let features = support.features();
@@ -91,9 +121,12 @@ impl Upload {
         let definition = &package.definition;
         let mut warnings = package.warnings.clone();
         warnings.extend(support.check(definition)?);
-        warnings.extend(lost_jury_program(session, &problem_id, definition).await?);
-        for file in &package.files {
-            store_file(session, &package, file).await?;
+        let previous = report::current(session, &problem_id).await?;
+        let mut changes = Vec::new();
+        if let Some(previous) = previous.as_ref().filter(|previous| !previous.has_content(definition, &package.details))
+        {
+            changes = difference::of_upload(session, previous, &package).await?;
+            warnings.extend(previous_options::dropped(previous, &given, &changes));
         }
         let new = NewVersion {
             tenant: session.tenant,
@@ -103,9 +136,16 @@ impl Upload {
             based_on: None,
             by: session.by,
         };
+        if is_dry_run {
+            let (version, changed) = preview_version(session, new, previous).await?;
+            let current = ProblemVersion::from(&version);
+            return Ok(UploadedProblem { current, changed, dry_run: true, changes, warnings, outdated_verdicts: None });
+        }
+        for file in &package.files {
+            store_file(session, &package, file).await?;
+        }
         let (version, changed) = add_version(session, new).await?;
-        let outdated_verdicts = session.store(count_outdated(session.pool, session.tenant, &problem_id)).await.ok();
-        Ok(UploadedProblem { current: ProblemVersion::from(&version), changed, warnings, outdated_verdicts })
+        Ok(UploadedProblem::of(session, &version, changed, changes, warnings).await)
     }
 }
 
@@ -121,13 +161,27 @@ pub async fn add_version(session: Session<'_>, new: NewVersion<'_>) -> Outcome<(
     }
 }
 
-/// An upload inherits no option. A forgotten checker would turn right answers into wrong ones.
-async fn lost_jury_program(session: Session<'_>, problem_id: &str, new: &Definition) -> Outcome<Option<String>> {
-    let read = async { problems::numbered(&mut *session.pool.get().await?, session.tenant, problem_id, None).await };
-    let previous = session.store(read).await?.filter(|previous| previous.definition.judging.jury_program().is_some());
-    Ok(previous.filter(|_| new.judging.jury_program().is_none()).map(|previous| {
-        format!("version {} had a checker or an interactor, and this version has none", previous.number)
-    }))
+/// What [`add_version`] would return.
+async fn preview_version(
+    session: Session<'_>,
+    new: NewVersion<'_>,
+    current: Option<Version>,
+) -> Outcome<(Version, bool)> {
+    if let Some(same) = current.filter(|current| current.has_content(new.definition, new.details)) {
+        return Ok((same, false));
+    }
+    let number = async { deletion::next_number(&mut *session.pool.get().await?, new.tenant, new.problem_id).await };
+    let version = Version {
+        id: Uuid::nil(),
+        tenant: new.tenant.to_owned(),
+        problem_id: new.problem_id.to_owned(),
+        number: session.store(number).await?,
+        definition: new.definition.clone(),
+        details: new.details.clone(),
+        created_by: new.by.to_owned(),
+        created_at: session.store(clock::now(session.pool)).await?,
+    };
+    Ok((version, true))
 }
 
 async fn store_file(session: Session<'_>, package: &Arc<Package>, file: &PackageFile) -> Outcome<()> {
@@ -176,7 +230,7 @@ fn no_temporary_file(error: &io::Error) -> OperationError {
     ))
 }
 
-fn unreadable(error: PackageError) -> OperationError {
+pub(super) fn unreadable(error: PackageError) -> OperationError {
     match error {
         PackageError::Refused(why) | PackageError::TooLarge(why) => invalid(why),
         PackageError::Io(error) => no_temporary_file(&error),

@@ -4,6 +4,7 @@
 //! out of the JSON while they have it. Unknown fields are refused, so that an older replica never judges by a part of the rules.
 
 mod details;
+pub mod difference;
 mod file_hash;
 pub mod icpc;
 mod options;

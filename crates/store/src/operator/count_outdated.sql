@@ -7,7 +7,11 @@
 select count(*)
 from (
     select
-    from (select id from problem_versions where tenant = $1 and problem_id = $2 order by number desc offset 1) older
+    from (
+        select id from problem_versions
+        where tenant in ($1, '~deleted:' || $1) and problem_id = $2
+        order by number desc offset 1
+    ) older
     cross join lateral (select submission_id, generation from judge_requests where problem_version = older.id offset 0) r
     cross join lateral (select tenant, generation, state from submissions where id = r.submission_id offset 0) s
     where s.tenant = $1 and s.generation = r.generation and s.state <> 'cancelled'

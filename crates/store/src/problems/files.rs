@@ -3,6 +3,8 @@
 //! The hash decides the content of every chunk. Two uploads of one file may therefore write at once, and an upload continues where
 //! a failed one stopped. Readers find a file only once a version names it.
 
+use std::ops::Range;
+
 use diesel::OptionalExtension;
 use diesel::sql_types::{Array, BigInt, Binary, Integer, Text, Uuid as SqlUuid};
 use diesel_async::RunQueryDsl;
@@ -45,6 +47,21 @@ pub async fn chunk(pool: &Pool, file: &StoredFile, number: i32) -> StoreResult<O
     let found = statement::<Binary>(sql).bind::<SqlUuid, _>(file.id).bind::<Integer, _>(number);
     let content: Option<Vec<u8>> = found.get_result(&mut pool.get().await?).await.optional()?;
     content.map(Some).ok_or_else(|| StoreError::Refused(format!("chunk {number} of the file {} is gone", file.id)))
+}
+
+/// A small part of a file. Chunks are stored uncompressed, so PostgreSQL reads no more than that.
+pub async fn read_range(pool: &Pool, file: &StoredFile, range: Range<u64>) -> StoreResult<Vec<u8>> {
+    // A start before the chunk's first byte shortens the result accordingly.
+    let sql = "select substr(content, ($2 - number * $4 + 1)::int, ($3 - $2)::int) from problem_file_chunks
+               where file_id = $1 and number between $2 / $4 and ($3 - 1) / $4 order by number";
+    let parts: Vec<Vec<u8>> = statement::<Binary>(sql)
+        .bind::<SqlUuid, _>(file.id)
+        .bind::<BigInt, _>(range.start.cast_signed())
+        .bind::<BigInt, _>(range.end.cast_signed())
+        .bind::<BigInt, _>(CHUNK_BYTES as i64)
+        .load(&mut pool.get().await?)
+        .await?;
+    Ok(parts.concat())
 }
 
 /// The whole content of a small file, such as a source.

@@ -3,8 +3,10 @@
 //! An [`upload`] stores its files first, one chunk per statement, and then adds the version in a short transaction. Retention
 //! deletes replaced versions that no request names, and then the files that no version names.
 
+pub mod deletion;
 pub mod downloads;
 pub mod files;
+pub mod listing;
 pub mod trials;
 pub mod upload;
 
@@ -89,22 +91,6 @@ pub async fn numbered(
         .await
         .optional()?;
     row.as_deref().map(decoded).transpose()
-}
-
-/// The current versions of up to `limit` problems whose id follows `after`, in the order of the ids.
-pub async fn list(pool: &Pool, tenant: &str, after: &str, limit: i64) -> StoreResult<Vec<Version>> {
-    let sql = "select row_to_json(v)::text
-               from (select problem_id, max(number) from problem_versions where tenant = $1 and problem_id > $2
-                     group by problem_id order by problem_id limit $3) as newest (problem_id, number)
-               join problem_versions v on (v.tenant, v.problem_id, v.number) = ($1, newest.problem_id, newest.number)
-               order by v.problem_id";
-    let rows: Vec<String> = statement::<Text>(sql)
-        .bind::<Text, _>(tenant)
-        .bind::<Text, _>(after)
-        .bind::<BigInt, _>(limit)
-        .load(&mut pool.get().await?)
-        .await?;
-    rows.iter().map(|text| decoded(text)).collect()
 }
 
 /// Up to `limit` versions of a problem, the newest first.

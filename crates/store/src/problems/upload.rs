@@ -1,6 +1,6 @@
 //! The end of an upload: adds a version whose files are stored.
 
-use diesel::sql_types::{Array, BigInt, Bool, Integer, Jsonb, Text, Uuid as SqlUuid};
+use diesel::sql_types::{Array, BigInt, Bool, Integer, Jsonb, Nullable, Text, Uuid as SqlUuid};
 use diesel_async::{AsyncConnection, AsyncPgConnection, RunQueryDsl};
 use judge_relay_protocol::job::Feature;
 use judge_relay_protocol::problem::{Definition, Details, FileHash, request};
@@ -57,7 +57,7 @@ pub async fn add_version(pool: &Pool, new: NewVersion<'_>) -> StoreResult<Additi
                     return Ok(Addition::Unchanged(current));
                 }
                 Some(current) => current.number + 1,
-                None => 1,
+                None => super::deletion::next_number(connection, new.tenant, new.problem_id).await?,
             };
             let version = insert(connection, new, number).await?;
             link_files(connection, &version, new.tenant).await?;
@@ -137,10 +137,15 @@ pub async fn older_replicas(connection: &mut AsyncPgConnection, needs_jobs: bool
         .await?)
 }
 
-/// The same, but none while no tenant has a problem. Such a replica started after an upload.
+/// The same, but only those that cannot judge some stored problem. Such a replica started after an upload.
 pub async fn older_replicas_beside_problems(pool: &Pool) -> StoreResult<Vec<String>> {
     let mut connection = pool.get().await?;
-    let hosts = older_replicas(&mut connection, false).await?;
-    let any = statement::<Bool>("select exists (select from problem_versions)");
-    Ok(if !hosts.is_empty() && any.get_result::<bool>(&mut connection).await? { hosts } else { Vec::new() })
+    if older_replicas(&mut connection, true).await?.is_empty() {
+        return Ok(Vec::new());
+    }
+    let sql = "select bool_or(is_scored) from problem_versions where tenant not like '~deleted:%'";
+    match statement::<Nullable<Bool>>(sql).get_result::<Option<bool>>(&mut connection).await? {
+        Some(needs_jobs) => older_replicas(&mut connection, needs_jobs).await,
+        None => Ok(Vec::new()),
+    }
 }

@@ -4,6 +4,7 @@ use diesel::QueryDsl;
 use diesel::sql_types::{Text, Uuid as SqlUuid};
 use diesel_async::RunQueryDsl;
 use judge_relay_protocol::heng::request::Patch;
+use judge_relay_protocol::problem::difference::Change;
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 use uuid::Uuid;
@@ -42,6 +43,8 @@ pub struct ReplacedVersion {
     pub before: VersionOutline,
     /// The version that the batch judges them with.
     pub after: VersionOutline,
+    /// All that differs between the two. Null after the first 20 steps of a batch.
+    pub changes: Option<Vec<Change>>,
 }
 
 /// The main figures of a problem's version.

@@ -1,0 +1,89 @@
+//! `problems case`, `download`, `set` and `delete`.
+
+use std::fs::File;
+use std::io;
+use std::path::{Path, PathBuf};
+
+use clap::Args;
+use judge_relay_base::visible;
+use judge_relay_operations::problems::cases::{self, CaseFile};
+use judge_relay_operations::problems::manage::{self, SetLimits};
+use judge_relay_operations::problems::{download, report};
+use judge_relay_operations::{OperationError, Outcome, Session};
+use serde_json::json;
+
+use super::VersionArguments;
+use crate::operation::{CommandOutput, refused};
+
+#[derive(Args)]
+pub(super) struct LimitArguments {
+    /// The problem's id.
+    id: String,
+    /// Processor time for one case, from 200 to 60000.
+    #[arg(long, value_name = "MS")]
+    time_limit_ms: Option<i32>,
+    /// From 4 to 2048.
+    #[arg(long, value_name = "MIB")]
+    memory_limit_mib: Option<i32>,
+    /// From 4 to 128.
+    #[arg(long, value_name = "MIB")]
+    output_limit_mib: Option<i32>,
+    /// All factors of the time limit by language, such as java=2,python=3.5. An empty text removes them.
+    #[arg(long, value_name = "FACTORS")]
+    time_factors: Option<String>,
+}
+
+pub(super) async fn set(session: Session<'_>, arguments: &LimitArguments) -> Outcome<CommandOutput> {
+    let command = SetLimits {
+        time_limit_ms: arguments.time_limit_ms,
+        memory_limit_mib: arguments.memory_limit_mib,
+        output_limit_mib: arguments.output_limit_mib,
+        time_factors: arguments.time_factors.clone(),
+    };
+    super::upload::output(session, manage::set_limits(session, &arguments.id, command.into()).await)
+}
+
+pub(super) async fn case(session: Session<'_>, of: &VersionArguments, case: &str) -> Outcome<CommandOutput> {
+    let version = report::find(session, &of.id, of.number).await?;
+    let named = version.definition.cases.iter().position(|name| name == case).map(|index| index + 1);
+    let number = named.or_else(|| case.parse().ok()).ok_or(OperationError::NotFound("case"))?;
+    let case = cases::read(session, &version, number).await?;
+    let title = format!("Case {number} of version {}: {}", case.version, visible::line(&case.name));
+    let text = [title, file_text("input", &case.input), file_text("answer", &case.answer)].join("\n\n");
+    Ok(CommandOutput::of(&case, text, true))
+}
+
+fn file_text(title: &str, file: &CaseFile) -> String {
+    let rest = if file.truncated { "\n… `judge-relay problems download` gives the rest." } else { "" };
+    format!("{title} ({} bytes):\n{}{rest}", file.bytes, file.text.strip_suffix('\n').unwrap_or(&file.text))
+}
+
+pub(super) async fn download(
+    session: Session<'_>,
+    of: &VersionArguments,
+    path: Option<&Path>,
+) -> Outcome<CommandOutput> {
+    let version = report::find(session, &of.id, of.number).await?;
+    let number = version.number;
+    let path = path.map_or_else(|| download::file_name(&version).into(), PathBuf::from);
+    let shown = path.display().to_string();
+    Ok(match save(download::zip(session, version, ()).await?, &path) {
+        Ok(bytes) => {
+            let text = format!("Wrote version {number} to {}.", visible::line(&shown));
+            CommandOutput::of(&json!({"version": number, "path": shown, "bytes": bytes}), text, true)
+        }
+        Err(error) => refused(format!("{shown} cannot be written: {error}; name another file")),
+    })
+}
+
+/// Overwrites no file, and leaves no part of one.
+fn save(mut zip: File, path: &Path) -> io::Result<u64> {
+    let mut file = File::create_new(path)?;
+    io::copy(&mut zip, &mut file).inspect_err(|_| drop(std::fs::remove_file(path)))
+}
+
+pub(super) async fn delete(session: Session<'_>, id: &str) -> Outcome<CommandOutput> {
+    let deleted = manage::delete(session, id).await?;
+    let text = format!("Problem {} is deleted. Its submissions keep their verdicts and scores.", visible::line(id));
+    Ok(CommandOutput::of(&deleted, text, true))
+}

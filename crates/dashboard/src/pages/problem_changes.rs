@@ -1,0 +1,70 @@
+//! The difference between two versions of a problem.
+
+use judge_relay_protocol::problem::difference::{Change, Kind, Subject};
+use maud::{Markup, html};
+use serde_json::Value;
+
+use crate::context::PageContext;
+use crate::labels::Label as L;
+use crate::parts::verbatim;
+
+/// One line for each change. `previews.js` makes the same list for a dry run.
+pub(super) fn list(context: &PageContext, changes: &[Change]) -> Markup {
+    html! { div.scroll.capped tabindex="0" { ul.problem-changes { @for change in changes {
+        @let values: Vec<&str> = change.before.iter().chain(&change.after).map(String::as_str).collect();
+        li {
+            span.badge { (context.label(kind_label(change.kind))) } " " (context.label(subject_label(change.subject)))
+            @if let Some(name) = &change.name { " " b { (verbatim(name)) } }
+            @if !values.is_empty() { ": " (verbatim(&values.join(" → "))) }
+        }
+    } } } }
+}
+
+/// The labels of kinds and subjects as JSON, for the script.
+pub(super) fn labels(context: &PageContext) -> String {
+    let kinds = Kind::ALL.map(|kind| (kind.as_str(), kind_label(kind)));
+    let subjects = Subject::ALL.map(|subject| (subject.as_str(), subject_label(subject)));
+    kinds.into_iter().chain(subjects).map(|(word, label)| (word, context.label(label))).collect::<Value>().to_string()
+}
+
+const fn kind_label(kind: Kind) -> L {
+    match kind {
+        Kind::Added => L::PartAdded,
+        Kind::Removed => L::PartRemoved,
+        Kind::Changed => L::PartChanged,
+    }
+}
+
+const fn subject_label(subject: Subject) -> L {
+    match subject {
+        Subject::Name => L::Name,
+        Subject::TimeLimit => L::ProblemTimeLimit,
+        Subject::TimeLimitGuessed => L::ProblemTimeIsGuess,
+        Subject::TimeRule => L::ProblemTimeRule,
+        Subject::TimeFactor => L::ProblemTimeFactors,
+        Subject::MemoryLimit => L::ProblemMemoryLimit,
+        Subject::OutputLimit => L::ProblemOutputLimit,
+        Subject::Policy => L::ProblemPolicy,
+        Subject::Comparison => L::ProblemComparison,
+        Subject::Checker => L::ProblemChecker,
+        Subject::Interactor => L::ProblemInteractor,
+        Subject::InteractorFile => L::ProblemInteractorFile,
+        Subject::InputFile => L::ProblemInputFile,
+        Subject::OutputFile => L::ProblemOutputFile,
+        Subject::OnlineJudge => L::ProblemOnlineJudge,
+        Subject::Open => L::ProblemIsOpen,
+        Subject::GroupPoints => L::PointsOfGroup,
+        Subject::GroupRule => L::RuleOfGroup,
+        Subject::GroupCases => L::CasesOfGroup,
+        Subject::GroupRequires => L::RequirementsOfGroup,
+        Subject::GroupOrder => L::OrderOfGroups,
+        Subject::CaseOrder => L::OrderOfCases,
+        Subject::TestData => L::TestData,
+        Subject::Case => L::ProblemCase,
+        Subject::Input => L::ProblemCaseInput,
+        Subject::Answer => L::ProblemCaseAnswer,
+        Subject::Sample => L::ProblemSample,
+        Subject::Solution => L::ProblemSolution,
+        Subject::SkippedSolution => L::ProblemSkippedSolution,
+    }
+}

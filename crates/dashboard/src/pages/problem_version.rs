@@ -1,0 +1,127 @@
+//! One version of a problem, with its changes, its actions and the other versions.
+
+use judge_relay_api::admin::id_in;
+use judge_relay_api::error::ApiError;
+use judge_relay_operations::problems::report::{self, ProblemReport, ProblemVersion};
+use judge_relay_protocol::problem::Policy;
+use judge_relay_protocol::problem::scoring::GroupRule;
+use judge_relay_store::selection::Count;
+use maud::{Markup, html};
+use url::form_urlencoded::Serializer;
+
+use crate::context::PageContext;
+use crate::labels::Label as L;
+use crate::layout::Page;
+use crate::pages::{problem_changes, problem_form, problems, rejudge_form};
+use crate::parts::{number, verbatim, with_code};
+
+/// The address has the version's id, because a problem's may hold a slash.
+pub(super) async fn page(context: &PageContext, id: &str) -> Result<Page, ApiError> {
+    let report = report::show_version(context.api.session(&context.caller), id_in(id, "version of a problem")?).await?;
+    let shown = &report.shown;
+    let is_current = report.versions.first().is_some_and(|current| current.id == shown.id);
+    let body = html! {
+        div.lead {
+            div {
+                h1 {
+                    (verbatim(&shown.problem_id)) " · " (context.label(L::Version)) " " (shown.version) " "
+                    @if is_current { span.badge.good { (context.label(L::ProblemVersionCurrent)) } }
+                    @else { span.badge.warn { (context.label(L::ProblemVersionReplaced)) } }
+                }
+                p.facts {
+                    @if let Some(name) = &shown.name { (verbatim(name)) }
+                    a href=(submissions(context, &shown.problem_id, &[])) { (context.label(L::Submissions)) }
+                    @if context.may_operate() { (problem_form::download(context, shown)) }
+                }
+            }
+            @if context.may_operate() {
+                @if is_current { (problem_form::delete(context, shown)) }
+                @else { (problem_form::restore(context, shown)) }
+            }
+        }
+        (outdated(context, &shown.problem_id, report.outdated_verdicts))
+        section.sheet.stack {
+            (facts(context, shown))
+            @if shown.time_limit_guessed { p { (with_code(context.label(L::ProblemGuessHelp))) } }
+        }
+        @if !shown.groups.is_empty() { (groups(context, shown)) }
+        @if let Some(previous) = report.previous_version.filter(|_| !report.changes.is_empty()) {
+            section.sheet #changes {
+                h2 { (context.named(L::ProblemChangesSince, &previous.to_string())) }
+                (problem_changes::list(context, &report.changes))
+            }
+        }
+        (cases(context, &report))
+        @if is_current && context.may_operate() { (problem_form::limits(context, shown)) }
+        (problem_form::upload(context, Some(&shown.problem_id), &report.options))
+        section.sheet { h2 { (context.label(L::ProblemVersions)) } (problems::table(context, &report.versions)) }
+    };
+    Ok(Page::still(&shown.problem_id, body))
+}
+
+fn facts(context: &PageContext, shown: &ProblemVersion) -> Markup {
+    let fact = |label, value: Markup| html! { div { dt { (context.label(label)) } dd { (value) } } };
+    let text = |label, text: &str| html! { @if !text.is_empty() { (fact(label, verbatim(text))) } };
+    let policy = match shown.policy {
+        Policy::All => L::All,
+        Policy::Fuse if shown.groups.is_empty() => L::ProblemPolicyFuse,
+        Policy::Fuse => L::ProblemPolicyScoring,
+    };
+    html! { dl.facts {
+        (fact(L::ProblemTimeLimit, problems::time_limit(context, shown)))
+        (text(L::ProblemTimeFactors, &shown.time_factors_text()))
+        (fact(L::ProblemMemoryLimit, html! { (shown.memory_limit_mib) }))
+        (fact(L::ProblemOutputLimit, html! { (shown.output_limit_mib) }))
+        (fact(L::ProblemJudgedBy, problems::judging(context, shown)))
+        (text(L::ProblemArguments, &shown.arguments.join(" ")))
+        (text(L::ProblemInputFile, shown.input_file.as_deref().unwrap_or_default()))
+        (text(L::ProblemOutputFile, shown.output_file.as_deref().unwrap_or_default()))
+        (fact(L::ProblemPolicy, html! { (context.label(policy)) }))
+        @if let Some(points) = shown.max_score { (fact(L::ScorePoints, html! { (points) })) }
+        (fact(L::ProblemPublicCases, html! { @if shown.open { (context.label(L::All)) } @else { (shown.samples.len()) } }))
+        (fact(L::ProblemSolutions, html! { (shown.solution_count) }))
+    } }
+}
+
+fn groups(context: &PageContext, shown: &ProblemVersion) -> Markup {
+    let columns = [L::CaseGroup, L::ScorePoints, L::Cases, L::CaseGroupRule, L::CaseGroupRequires];
+    html! { section.sheet.bare #groups { div.scroll { table.cards {
+        thead { tr { @for label in columns { th { (context.label(label)) } } } }
+        tbody { @for group in &shown.groups { tr {
+            td { (verbatim(&group.name)) }
+            td { (group.points) }
+            td { (group.case_count) }
+            td { (context.label(if group.rule == GroupRule::All { L::AllOrNothing } else { L::ShareForEachCase })) }
+            td { @if group.requires.is_empty() { "–" } @else { (verbatim(&group.requires.join(", "))) } }
+        } } }
+    } } } }
+}
+
+fn cases(context: &PageContext, report: &ProblemReport) -> Markup {
+    let shown = &report.shown;
+    html! { details.sheet #cases {
+        summary { (context.label(L::Cases)) " (" (shown.case_count) ")" }
+        ol { @for (number, name) in (1..).zip(&report.cases) { li {
+            @if context.may_operate() {
+                a href=(context.to(&format!("problems/{}/cases/{number}", shown.id))) { (verbatim(name)) }
+            } @else { (verbatim(name)) }
+            @if shown.samples.contains(name) { " " span.badge { (context.label(L::ProblemSample)) } }
+        } } }
+    } }
+}
+
+fn outdated(context: &PageContext, problem_id: &str, outdated: Count) -> Markup {
+    let count = number(outdated.count) + if outdated.is_exact { "" } else { "+" };
+    html! { @if outdated.count > 0 {
+        section.sheet.bar {
+            a href=(submissions(context, problem_id, &[("outdated", "true")])) { (context.named(L::ProblemOutdatedVerdicts, &count)) }
+            @if context.may_operate() { (rejudge_form::compare_outdated(context, problem_id)) }
+        }
+    } }
+}
+
+/// A link to the problem's submissions.
+fn submissions(context: &PageContext, problem_id: &str, filters: &[(&str, &str)]) -> String {
+    let query = Serializer::new(String::new()).append_pair("problem_id", problem_id).extend_pairs(filters).finish();
+    context.to(&format!("submissions?{query}"))
+}

@@ -1,0 +1,90 @@
+//! Reads single cases of a stored version, without fetching all of its test data.
+
+use std::io;
+use std::ops::Range;
+
+use judge_relay_package::stored_zip::{Entry, Part, StoredZip};
+use judge_relay_store::StoreError;
+use judge_relay_store::problems::files::{self, StoredFile};
+use judge_relay_store::problems::{Version, downloads};
+use serde::Serialize;
+use utoipa::ToSchema;
+
+use crate::{OperationError, Outcome, Session};
+
+/// The most bytes that are shown of a file.
+pub const SHOWN_BYTES: u64 = 64 << 10;
+
+/// One test case, as the judge gets it.
+#[derive(Clone, Debug, Serialize, ToSchema)]
+pub struct ProblemCase {
+    /// The number of the problem's version.
+    pub version: i32,
+    /// The number of the case, from 1.
+    pub number: usize,
+    pub name: String,
+    /// Whether it is a sample.
+    pub sample: bool,
+    pub input: CaseFile,
+    pub answer: CaseFile,
+}
+
+/// The input or the answer of a case.
+#[derive(Clone, Debug, Serialize, ToSchema)]
+pub struct CaseFile {
+    /// Its first 64 KiB. Bytes that are not UTF-8 appear as U+FFFD.
+    pub text: String,
+    /// Its whole size.
+    pub bytes: u64,
+    /// Whether it has more than `text`. The version's zip has all of it.
+    pub truncated: bool,
+}
+
+/// The case with this number, from 1.
+pub async fn read(session: Session<'_>, version: &Version, number: usize) -> Outcome<ProblemCase> {
+    let missing = || OperationError::NotFound("case");
+    let index = number.checked_sub(1).ok_or_else(missing)?;
+    let name = version.definition.cases.get(index).ok_or_else(missing)?.clone();
+    let mut data = TestData::open(session, version).await?.ok_or_else(missing)?;
+    let [input, answer] = *data.zip.cases.get(index).ok_or_else(missing)?;
+    Ok(ProblemCase {
+        version: version.number,
+        number,
+        name,
+        sample: version.details.samples.contains(&index),
+        input: data.beginning(session, input).await?,
+        answer: data.beginning(session, answer).await?,
+    })
+}
+
+/// The flat zip of a version.
+pub(super) struct TestData {
+    file: StoredFile,
+    pub zip: StoredZip,
+}
+
+impl TestData {
+    /// `None` if the problem was deleted.
+    pub async fn open(session: Session<'_>, version: &Version) -> Outcome<Option<TestData>> {
+        let found = session.store(downloads::find(session.pool, version.id, version.definition.data)).await?;
+        let Some(file) = found else { return Ok(None) };
+        let range = StoredZip::directory_range(file.bytes.unsigned_abs(), version.definition.cases.len());
+        let zip = StoredZip::open(part(session, &file, range).await?).map_err(damaged)?;
+        Ok(Some(TestData { file, zip }))
+    }
+
+    async fn beginning(&mut self, session: Session<'_>, entry: Entry) -> Outcome<CaseFile> {
+        let part = part(session, &self.file, entry.range(SHOWN_BYTES)).await?;
+        let content = self.zip.beginning(entry, part, SHOWN_BYTES).map_err(damaged)?;
+        let bytes = entry.summary.bytes;
+        Ok(CaseFile { text: String::from_utf8_lossy(&content).into_owned(), bytes, truncated: bytes > SHOWN_BYTES })
+    }
+}
+
+async fn part(session: Session<'_>, file: &StoredFile, range: Range<u64>) -> Outcome<Part> {
+    Ok(Part { offset: range.start, bytes: session.store(files::read_range(session.pool, file, range)).await? })
+}
+
+fn damaged(error: io::Error) -> StoreError {
+    StoreError::Refused(format!("the stored test data is damaged: {error}"))
+}

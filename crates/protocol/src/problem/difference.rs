@@ -1,0 +1,268 @@
+//! Everything that differs between two versions of a problem. It names cases and sizes, but tells nothing of their content.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::fmt;
+
+use serde::{Deserialize, Serialize};
+use utoipa::ToSchema;
+
+use super::{AfterInteractor, Definition, Details, Judging, JuryProgram, Limits, NamedFiles, Program};
+use crate::named::named_enum;
+
+named_enum! {
+    /// The part of a problem that has changed. `test_data` stands for `input` and `answer` if the files were deleted.
+    #[derive(PartialOrd, Ord, ToSchema)]
+    #[schema(as = ProblemChangeSubject)]
+    pub enum Subject {
+        Name = "name",
+        TimeLimit = "time_limit_ms",
+        TimeLimitGuessed = "time_limit_guessed",
+        TimeRule = "time_rule",
+        TimeFactor = "time_factor",
+        MemoryLimit = "memory_limit_mib",
+        OutputLimit = "output_limit_mib",
+        Policy = "policy",
+        Comparison = "comparison",
+        Checker = "checker",
+        Interactor = "interactor",
+        InteractorFile = "interactor_file",
+        InputFile = "input_file",
+        OutputFile = "output_file",
+        OnlineJudge = "online_judge",
+        Open = "open",
+        GroupPoints = "group_points",
+        GroupRule = "group_rule",
+        GroupCases = "group_cases",
+        GroupRequires = "group_requires",
+        GroupOrder = "group_order",
+        CaseOrder = "case_order",
+        TestData = "test_data",
+        Case = "case",
+        Input = "input",
+        Answer = "answer",
+        Sample = "sample",
+        Solution = "solution",
+        SkippedSolution = "skipped_solution",
+    }
+}
+
+named_enum! {
+    /// What has happened to a part of a problem.
+    #[derive(ToSchema)]
+    #[schema(as = ProblemChangeKind)]
+    pub enum Kind {
+        Added = "added",
+        Removed = "removed",
+        Changed = "changed",
+    }
+}
+
+/// One difference between two versions of a problem.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+#[schema(as = ProblemChange)]
+pub struct Change {
+    pub subject: Subject,
+    /// Which case, group, language or solution.
+    pub name: Option<String>,
+    pub kind: Kind,
+    /// A summary of the old value, for people. A changed file or list can have the same summary afterwards.
+    pub before: Option<String>,
+    /// A summary of the new value.
+    pub after: Option<String>,
+}
+
+impl fmt::Display for Change {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(f, "{} {}", self.kind, self.subject)?;
+        if let Some(name) = &self.name {
+            write!(f, " {name}")?;
+        }
+        match (&self.before, &self.after) {
+            (Some(before), Some(after)) => write!(f, ": {before} → {after}"),
+            (Some(value), None) | (None, Some(value)) => write!(f, ": {value}"),
+            (None, None) => Ok(()),
+        }
+    }
+}
+
+/// What the directory of the flat zip says of one file.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct FileSummary {
+    pub bytes: u64,
+    pub crc32: u32,
+}
+
+/// One of the two versions.
+#[derive(Clone, Copy, Debug)]
+pub struct Side<'a> {
+    pub definition: &'a Definition,
+    pub details: &'a Details,
+    /// The input and the answer of each case, unless the files were deleted.
+    pub files: Option<&'a [[FileSummary; 2]]>,
+}
+
+/// The changes from `old` to `new`, in the order of [`Subject`].
+pub fn between(old: Side<'_>, new: Side<'_>) -> Vec<Change> {
+    let old_facts = Facts::of(old, new).0;
+    let new_facts = Facts::of(new, old).0;
+    let keys: BTreeSet<_> = old_facts.keys().chain(new_facts.keys()).collect();
+    let mut changes = Vec::new();
+    for key @ (subject, name) in keys {
+        let before = old_facts.get(key);
+        let after = new_facts.get(key);
+        let kind = match (before, after) {
+            _ if before == after => continue,
+            (None, _) => Kind::Added,
+            (_, None) => Kind::Removed,
+            _ => Kind::Changed,
+        };
+        let summary = |fact: Option<&Fact>| fact.map(|fact| fact.summary.clone()).filter(|text| !text.is_empty());
+        let name = name.map(str::to_owned);
+        changes.push(Change { subject: *subject, name, kind, before: summary(before), after: summary(after) });
+    }
+    changes
+}
+
+#[derive(PartialEq)]
+struct Fact {
+    summary: String,
+    /// What is compared beyond the summary. It is never shown: a short answer could be guessed from its checksum.
+    content: String,
+}
+
+/// All that a version says, by subject and name.
+#[derive(Default)]
+struct Facts<'a>(BTreeMap<(Subject, Option<&'a str>), Fact>);
+
+impl<'a> Facts<'a> {
+    fn of(side: Side<'a>, other: Side<'_>) -> Facts<'a> {
+        // Every field is named, so that a new one cannot be forgotten.
+        let Definition {
+            limits: Limits { time_ms, memory_mib, output_mib },
+            time_percent,
+            policy,
+            judging,
+            after_interactor,
+            named_files: NamedFiles { input, output },
+            solutions,
+            skipped_solutions,
+            cases: _,
+            data: _,
+            groups: _,
+        } = side.definition;
+        let Details { name, is_open, online_judge, is_time_limit_guessed, time_rule, samples: _, options: _ } =
+            side.details;
+        let mut facts = Facts::default();
+        facts.value(Subject::TimeLimit, time_ms);
+        facts.value(Subject::TimeLimitGuessed, is_time_limit_guessed);
+        facts.value(Subject::MemoryLimit, memory_mib);
+        facts.value(Subject::OutputLimit, output_mib);
+        facts.value(Subject::Policy, policy);
+        facts.value(Subject::Open, is_open);
+        facts.value(Subject::OnlineJudge, online_judge);
+        for (subject, text) in [(Subject::Name, name), (Subject::InputFile, input), (Subject::OutputFile, output)] {
+            if let Some(text) = text {
+                facts.value(subject, text);
+            }
+        }
+        if let Some(rule) = time_rule {
+            facts.value(Subject::TimeRule, format!("{} %, {} ms", rule.percent, rule.resolution_ms));
+        }
+        for (language, percent) in time_percent {
+            facts.add(Subject::TimeFactor, Some(language), f64::from(*percent) / 100.0, ());
+        }
+        for solution in solutions {
+            facts.add(Subject::Solution, Some(&solution.path), program_summary(&solution.program), solution);
+        }
+        for skipped in skipped_solutions {
+            facts.add(Subject::SkippedSolution, Some(&skipped.path), "", &skipped.reason);
+        }
+        facts.judging(judging, after_interactor.as_ref());
+        facts.groups(side.definition, other.definition);
+        facts.cases(side, other);
+        facts
+    }
+
+    fn add(&mut self, subject: Subject, name: Option<&'a str>, summary: impl ToString, content: impl fmt::Debug) {
+        self.0.insert((subject, name), Fact { summary: summary.to_string(), content: format!("{content:?}") });
+    }
+
+    fn value(&mut self, subject: Subject, value: impl ToString) {
+        self.add(subject, None, value, ());
+    }
+
+    fn judging(&mut self, judging: &Judging, after_interactor: Option<&AfterInteractor>) {
+        match judging {
+            Judging::HengComparison => self.value(Subject::Comparison, "heng"),
+            Judging::IcpcComparison { arguments } => {
+                self.value(Subject::Comparison, format!("icpc {}", arguments.join(" ")).trim_end());
+            }
+            Judging::Checker(jury) => self.jury(Subject::Checker, jury),
+            Judging::Interactor(jury) => self.jury(Subject::Interactor, jury),
+        }
+        match after_interactor {
+            Some(AfterInteractor::Comparison) => self.value(Subject::InteractorFile, ""),
+            Some(AfterInteractor::Checker(jury)) => self.jury(Subject::Checker, jury),
+            None => {}
+        }
+    }
+
+    fn jury(&mut self, subject: Subject, jury: &JuryProgram) {
+        let summary = format!("{}, {} {}", program_summary(&jury.program), jury.convention, jury.arguments.join(" "));
+        self.add(subject, None, summary.trim_end(), jury);
+    }
+
+    /// A group that only one version has is one change, with its points.
+    fn groups(&mut self, definition: &'a Definition, other: &Definition) {
+        let others: BTreeSet<&String> = other.groups.iter().map(|group| &group.name).collect();
+        let mut shared = Vec::new();
+        for group in &definition.groups {
+            let name = Some(group.name.as_str());
+            self.add(Subject::GroupPoints, name, group.points, ());
+            if !others.contains(&group.name) {
+                continue;
+            }
+            shared.push(name);
+            let cases: BTreeSet<&String> = group.cases.iter().filter_map(|case| definition.cases.get(*case)).collect();
+            let required = group.requires.iter().filter_map(|index| definition.groups.get(*index));
+            let required: Vec<&str> = required.map(|group| group.name.as_str()).collect();
+            self.add(Subject::GroupRule, name, group.rule, ());
+            self.add(Subject::GroupCases, name, group.cases.len(), cases);
+            if !required.is_empty() {
+                self.add(Subject::GroupRequires, name, required.join(", "), ());
+            }
+        }
+        self.add(Subject::GroupOrder, None, "", shared);
+    }
+
+    /// Cases are matched by name, so adding one in the middle changes no other.
+    fn cases(&mut self, side: Side<'a>, other: Side<'_>) {
+        let others: BTreeSet<&String> = other.definition.cases.iter().collect();
+        let files = other.files.and(side.files);
+        let mut shared = Vec::new();
+        for (index, case) in side.definition.cases.iter().enumerate() {
+            self.add(Subject::Case, Some(case), "", ());
+            if side.details.samples.contains(&index) {
+                self.add(Subject::Sample, Some(case), "", ());
+            }
+            if !others.contains(case) {
+                continue;
+            }
+            shared.push(case);
+            if let Some([input, answer]) = files.and_then(|files| files.get(index)) {
+                self.add(Subject::Input, Some(case), format!("{} B", input.bytes), input);
+                self.add(Subject::Answer, Some(case), format!("{} B", answer.bytes), answer);
+            }
+        }
+        self.add(Subject::CaseOrder, None, "", shared);
+        if files.is_none() {
+            self.add(Subject::TestData, None, "", side.definition.data.to_string());
+        }
+    }
+}
+
+/// The language, and the beginning of the source's hash.
+fn program_summary(program: &Program) -> String {
+    let hash = program.source.to_string();
+    format!("{} {hash:.8}", program.language)
+}

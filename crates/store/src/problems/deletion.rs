@@ -1,0 +1,71 @@
+//! Deletes a problem. Its versions move to a hidden tenant and lose their files, which retention then deletes.
+//!
+//! Judged submissions keep the limits and case names of their version, and the newest version keeps its number taken.
+
+use diesel::sql_types::{BigInt, Bool, Integer, Nullable, Text, Uuid as SqlUuid};
+use diesel_async::{AsyncConnection, AsyncPgConnection, RunQueryDsl};
+use serde_json::json;
+use uuid::Uuid;
+
+use crate::operator::Answered;
+use crate::operator::audit::{self, Action, DONE};
+use crate::statement::{command, statement};
+use crate::{Pool, StoreResult};
+
+/// What precedes the tenant in the versions of deleted problems.
+pub const TENANT_PREFIX: &str = "~deleted:";
+/// Why a rejudge is refused. The trigger `judge_requests_linked` raises the same text.
+pub const DELETED: &str = "the problem was deleted; upload it again to judge its submissions";
+
+/// Deletes all versions unless work is open on them, and writes the audit log. Returns their number.
+pub async fn delete(pool: &Pool, tenant: &str, problem_id: &str, by: &str) -> StoreResult<Answered<usize>> {
+    let mut connection = pool.get().await?;
+    connection
+        .transaction(async |connection| {
+            super::upload::lock(connection, tenant).await?;
+            // This waits for the transactions that are adding a request, so the next statement sees their submissions.
+            let lock = command("select from problem_versions where (tenant, problem_id) = ($1, $2) for update");
+            let versions = lock.bind::<Text, _>(tenant).bind::<Text, _>(problem_id).execute(connection).await?;
+            if versions == 0 {
+                return Ok(Answered::Missing);
+            }
+            let refusal = open_work(connection, tenant, problem_id).await?;
+            if refusal.is_none() {
+                let hide = command(include_str!("delete.sql"));
+                hide.bind::<Text, _>(tenant).bind::<Text, _>(problem_id).execute(connection).await?;
+            }
+            let details = json!({"tenant": tenant, "count": versions});
+            let outcome = refusal.as_deref().unwrap_or(DONE);
+            let action = Action { actor: by, action: "problem.delete", target: problem_id, outcome, details };
+            audit::record(connection, &action).await?;
+            Ok(refusal.map_or(Answered::Done(versions), Answered::Refused))
+        })
+        .await
+}
+
+/// Why the problem cannot be deleted now.
+async fn open_work(connection: &mut AsyncPgConnection, tenant: &str, problem_id: &str) -> StoreResult<Option<String>> {
+    let found: (Option<Uuid>, i64) = statement::<(Nullable<SqlUuid>, BigInt)>(include_str!("open_work.sql"))
+        .bind::<Text, _>(tenant)
+        .bind::<Text, _>(problem_id)
+        .get_result(connection)
+        .await?;
+    Ok(match found {
+        (Some(batch), _) => Some(format!("rejudge batch {batch} is unfinished; wait for it, apply it or cancel it")),
+        (None, 0) => None,
+        (None, open) => Some(format!("open or parked submissions need it: {open}; wait for them or cancel them")),
+    })
+}
+
+/// Whether the problem is deleted, and none of its submissions has a request of its own to be judged by.
+pub async fn prevents_rejudges(pool: &Pool, tenant: &str, problem_id: &str) -> StoreResult<bool> {
+    let read = statement::<Bool>(include_str!("prevents_rejudges.sql"));
+    Ok(read.bind::<Text, _>(tenant).bind::<Text, _>(problem_id).get_result(&mut pool.get().await?).await?)
+}
+
+/// The number of the problem's next version, which follows deleted ones too.
+pub async fn next_number(connection: &mut AsyncPgConnection, tenant: &str, problem_id: &str) -> StoreResult<i32> {
+    let sql = "select coalesce(max(number), 0) + 1 from problem_versions
+               where tenant in ($1, '~deleted:' || $1) and problem_id = $2";
+    Ok(statement::<Integer>(sql).bind::<Text, _>(tenant).bind::<Text, _>(problem_id).get_result(connection).await?)
+}

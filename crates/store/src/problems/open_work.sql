@@ -1,0 +1,32 @@
+-- Returns an unfinished batch that has or may yet select a submission of the problem, and the number of open or parked
+-- submissions, of any kind, whose request names one of its versions.
+--
+-- $1: tenant
+-- $2: problem id
+
+select
+    (
+        select b.id
+        from rejudge_batches b
+        where b.tenant = $1
+            and b.state not in ('done', 'cancelled')
+            and (
+                b.selected_at is null and coalesce(b.selection ->> 'problem_id', $2) = $2
+                or exists (
+                    select
+                    from rejudge_items i
+                    where i.batch_id = b.id and (select problem_id from submissions where id = i.submission_id) = $2
+                    offset 0
+                )
+            )
+        limit 1
+    ),
+    (
+        select count(*)
+        from problem_versions v
+        cross join lateral (select * from judge_requests where problem_version = v.id offset 0) r
+        cross join lateral (select * from submissions where id = r.submission_id offset 0) s
+        where (v.tenant, v.problem_id) = ($1, $2)
+            and s.generation = r.generation
+            and s.state in ('pending', 'judging', 'parked')
+    )
