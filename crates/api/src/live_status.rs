@@ -98,7 +98,7 @@ pub async fn sign_url(
         ("ticket" = String, Query, description = "The signature, from GET /v1/submissions/{id}/live-url"),
     ),
     responses(
-        (status = 200, description = "Messages whose data is JSON with id, state, generation, verdict, excluded and, while a long job runs, progress", body = String, content_type = "text/event-stream"),
+        (status = 200, description = "Messages whose data is JSON with id, state, generation, verdict, excluded, any score and max_score and, while a long job runs, progress", body = String, content_type = "text/event-stream"),
         (status = 204, description = "Last-Event-ID names the final status; the browser stops reconnecting"),
         (status = 404, description = "The ticket is missing or wrong, or the submission was deleted", body = ProblemDetails, content_type = "application/problem+json"),
         (status = 410, description = "The URL has expired", body = ProblemDetails, content_type = "application/problem+json"),

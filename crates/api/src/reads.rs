@@ -83,6 +83,8 @@ impl SubmissionAnswer {
             state: row.state.clone(),
             generation: row.generation,
             verdict: row.verdict.clone(),
+            score: row.score.map(f64::from),
+            max_score: row.max_score.map(f64::from),
             excluded: row.excluded_at.is_some(),
             progress: live_attempt(journey).and_then(|attempt| attempt.cases),
         };

@@ -4,7 +4,7 @@ use std::collections::HashMap;
 
 use chrono::{DateTime, Utc};
 use diesel::Queryable;
-use diesel::sql_types::{Array, BigInt, Bool, Integer, Nullable, Text, Timestamptz, Uuid as SqlUuid};
+use diesel::sql_types::{Array, BigInt, Bool, Double, Integer, Nullable, Text, Timestamptz, Uuid as SqlUuid};
 use diesel_async::RunQueryDsl;
 use judge_relay_protocol::Verdict;
 use judge_relay_protocol::submission::State;
@@ -39,7 +39,7 @@ impl CaseProgress {
 }
 
 /// The part of a submission whose change ends a wait. Browsers see all of it.
-#[derive(Clone, Debug, PartialEq, Eq, Queryable, Serialize)]
+#[derive(Clone, Debug, PartialEq, Queryable, Serialize)]
 pub struct LiveStatus {
     /// The submission.
     pub id: Uuid,
@@ -52,6 +52,11 @@ pub struct LiveStatus {
     /// It is no part of the version, so it ends no long poll.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub progress: Option<CaseProgress>,
+    /// The points of the verdict, if it has any. They change only with the version.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub score: Option<f64>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub max_score: Option<f64>,
 }
 
 impl LiveStatus {
@@ -95,7 +100,16 @@ pub async fn poll(pool: &Pool, ids: &[Uuid], tenants: &[&str]) -> StoreResult<Po
 type Row = (String, Option<LiveStatus>, Option<(i64, DateTime<Utc>)>);
 
 async fn load(pool: &Pool, ids: &[Uuid], tenants: &[&str]) -> StoreResult<Vec<Row>> {
-    type StatusTypes = (SqlUuid, Text, Integer, Nullable<Text>, Bool, Nullable<(Integer, Integer)>);
+    type StatusTypes = (
+        SqlUuid,
+        Text,
+        Integer,
+        Nullable<Text>,
+        Bool,
+        Nullable<(Integer, Integer)>,
+        Nullable<Double>,
+        Nullable<Double>,
+    );
     let read =
         statement::<(Text, Nullable<StatusTypes>, Nullable<(BigInt, Timestamptz)>)>(include_str!("live_status.sql"))
             .bind::<Array<SqlUuid>, _>(ids)

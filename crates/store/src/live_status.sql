@@ -1,7 +1,7 @@
 -- The status of the submissions $1, then the newest logged event of each tenant in $2.
 select
     tenant, id, state, generation, verdict, excluded_at is not null, live.cases_done, live.cases_total,
-    null::bigint, null::timestamptz
+    score::float8, max_score::float8, null::bigint, null::timestamptz
 from submissions s
 left join lateral (
     select cases_done, cases_total from judge_attempts a
@@ -9,7 +9,7 @@ left join lateral (
     limit 1) live on true
 where id = any($1)
 union all
-select newest.tenant, null, null, null, null, null, null, null, newest.position, newest.logged_at
+select newest.tenant, null, null, null, null, null, null, null, null, null, newest.position, newest.logged_at
 from unnest($2::text[]) as wanted (tenant) cross join lateral (
     -- A range, so that the planner cannot follow the primary key through the events of all tenants.
     select e.tenant, e.position, e.logged_at from event_log e

@@ -5,6 +5,7 @@ use judge_relay_protocol::SubmissionId;
 use judge_relay_protocol::submission::Applied;
 use judge_relay_store::attempts::ToSend;
 use judge_relay_store::exclusions::ExclusionChange;
+use judge_relay_store::live_status;
 use judge_relay_store::rejudge_batches::{repeats, shadows, work};
 use judge_relay_store::results::Incoming;
 use serde_json::{Value, json};
@@ -88,6 +89,7 @@ async fn a_score_is_written_once() {
         assert_eq!(place["groups"], json!([{"name": "all", "score": 33.333_333, "max_score": 100.0}]));
     }
     assert_eq!(database.row(BEST).await, "33.333333 100");
+    assert_eq!(live_status::read(&database.pool, id.0).await.unwrap().unwrap().1.score, Some(33.333_333));
 }
 
 #[tokio::test]
