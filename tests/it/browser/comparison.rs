@@ -28,8 +28,8 @@ fn corrected_tests_are_uploaded_compared_and_applied_although_one_submission_han
             browser.press("details:has(> form[data-uploading]) > summary").await;
             if version == 1 {
                 browser.write("[name=problem_id]", "sum").await;
+                browser.write("[name=time_limit_ms]", "60000").await;
             }
-            browser.write("[name=time_limit_ms]", "60000").await;
             browser.write("[name=zip]", path.to_str().unwrap()).await;
             browser.press("form[data-uploading] button").await;
             browser.press("dialog button[value=yes]").await;
@@ -63,7 +63,7 @@ fn corrected_tests_are_uploaded_compared_and_applied_although_one_submission_han
         browser.press("form[data-url$=rejudge-batches] button").await;
         browser.press("dialog button[value=yes]").await;
         shows(".progress-counts", "4 / 5 · 1 unfinished").await;
-        shows("#replacements dl", "Problem sum Version 1 → Version 2 Cases: 1 → 2").await;
+        shows("#replacements dl", "Problem sum Version 1 → Version 2 added Case 2").await;
         shows(".matrix tbody", "Accepted 1 1 1 Wrong answer 1 – –").await;
         let batch = format!("rejudges/{}", rows(&database, "select id from rejudge_batches").await[0]);
         browser.press("[data-change=same] a").await;

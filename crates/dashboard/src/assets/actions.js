@@ -39,6 +39,7 @@ async function confirmAction(form, button, body) {
   if (form.dataset.uploading) {
     toast(form.dataset.uploading);
     content.push(...uploadPreviewOf(form, await callApi(form, { dry_run: "true" })));
+    toast("");
   }
   const isDestructive = button.matches(".danger");
   const yes = number ? make("button", { value: "yes", class: isDestructive ? "danger" : "" }, action) : "";

@@ -38,7 +38,7 @@ crate::phrase::texts! {
     NumbersAdvice "PostgreSQL or Redis did not answer the collector. Numbers that are not known are shown as a dash."
     JudgeFails "The judgers have failed on every job for {}; {} submissions wait for them"
     JudgeFailsAdvice "Check the judgers. Nothing is lost and no attempt is counted; judging resumes automatically after the next verdict."
-    OlderReplicaRuns "A replica on {} has a version that cannot judge uploaded problems"
+    OlderReplicaRuns "A replica on {} has a version that cannot judge some uploaded problems"
     OlderReplicaAdvice "It parks their submissions. Upgrade or stop it, then redrive them."
     NobodyRuns "No process of the service runs"
     NobodyRunsAdvice "Submissions are refused and callbacks are not answered; the controller sends these again. Start the service. If it runs, it cannot write to this database: its /v1/status says why."
