@@ -17,7 +17,8 @@ use rustix::process::{Pid, Signal, kill_process};
 const LIMIT: Duration = Duration::from_secs(120);
 
 /// The pages whose examples need real judging. The others choose verdicts and delays with comments, as the fake controller reads them.
-const REALLY_JUDGED: [&str; 4] = ["README.md", "docs/languages.md", "docs/problems.md", "docs/request.md"];
+const REALLY_JUDGED: [&str; 6] =
+    ["README.md", "docs/explanations.md", "docs/runs.md", "docs/languages.md", "docs/problems.md", "docs/request.md"];
 
 /// Makes every failure end the shell: by default, these clients exit with 0 after an error from the server.
 const STRICT: &str = r#"

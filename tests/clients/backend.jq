@@ -3,7 +3,10 @@ def references: [.. | ."$ref"? // empty | split("/")[-1]];
 
 .components.schemas as $all
 | def closure: (. + ([$all[.[]]] | references) | unique) as $more | if $more == . then . else $more | closure end;
-  .paths |= with_entries(select(.key | test("^/v1/(submissions|events)") and (endswith("/live") | not)))
+  "/v1/admin/problems/{problem_id}" as $problem
+| .paths[$problem].put as $upload
+| .paths |= with_entries(select(.key | test("^/v1/(submissions|events|runs|languages)") and (endswith("/live") | not)))
+| .paths[$problem].put = $upload
 | del(.webhooks)
 | .components.schemas = (.paths | references | closure | map({key: ., value: $all[.]}) | from_entries)
 | del(.. | objects | (.description, .summary) | strings)

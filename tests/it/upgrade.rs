@@ -58,6 +58,8 @@ async fn restore_and_migrate(database: &TestDatabase, fixture: &str) {
                         'webhook_endpoints', 'webhook_deliveries', 'imported_submissions', 'submission_keys', 'cutover_rules',
                         'display_names', 'my_cursor', 'my_board') group by table_name";
     let contents = database.rows(contents).await.join(";");
+    // A migration adds this lane.
+    let contents = contents.replace("from lanes", "from lanes where name <> 'run'");
     let before = database.rows(&contents).await;
     migrations::run(url).await.unwrap();
     assert_eq!(database.rows(&contents).await, before);

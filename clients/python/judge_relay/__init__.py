@@ -11,14 +11,19 @@ from urllib.parse import quote
 import httpx
 from standardwebhooks import Webhook, WebhookVerificationError
 
+from ._problem_zip import ProblemFiles, problem_zip
 from .schema import (
     AcceptedSubmission,
     Event,
     EventPage,
+    Language,
     LiveUrl,
+    Run,
+    RunBody,
     SourceSubmissionBody,
     SubmissionAnswer,
     SubmissionBody,
+    UploadedProblem,
     VerdictDetails,
 )
 
@@ -62,6 +67,24 @@ class Relay:
         request = self.http.build_request("POST", "/v1/submissions", json=submission, headers={"Idempotency-Key": key})
         return cast(AcceptedSubmission, self._send(request, self.retry_seconds))
 
+    def run(self, program: RunBody) -> Run:
+        """Runs a program on your inputs or a problem's samples, and returns once it has finished or failed."""
+        request = self.http.build_request("POST", "/v1/runs", json=program, params={"wait": 30}, timeout=45)
+        run: Run = self._send(request, self.retry_seconds)
+        while run["state"] in {"pending", "running"}:
+            run = self._send(self._get(f"/v1/runs/{run['id']}", wait=30), self.retry_seconds)
+        return run
+
+    def languages(self) -> list[Language]:
+        """The languages that work now. It is empty if the judge does not tell."""
+        return cast(list[Language], self._send(self._get("/v1/languages"), self.retry_seconds)["items"])
+
+    def upload_problem(self, problem_id: str, files: ProblemFiles, **options: str | int | bool) -> UploadedProblem:
+        """Uploads a folder, a zip, or pairs of input and output, whose cases are named from 1. Needs an operator."""
+        path = f"/v1/admin/problems/{quote(problem_id, safe='')}"
+        request = self.http.build_request("PUT", path, content=problem_zip(files), params=options, timeout=600)
+        return cast(UploadedProblem, self._send(request, self.retry_seconds))
+
     def submission(self, submission_id: str, *, wait: int = 0, version: str | None = None) -> SubmissionAnswer:
         """Reads a submission; with `wait`, as soon as it changes or no longer has `version`."""
         request = self._get(f"/v1/submissions/{quote(submission_id, safe='')}", wait=wait, version=version)
@@ -73,7 +96,7 @@ class Relay:
         return cast(LiveUrl, self._send(request, self.retry_seconds))
 
     def details(self, event: Event) -> VerdictDetails:
-        """Cases and compiler message of a SubmissionJudged event; fetched unless the event includes them."""
+        """Cases, explanations and compiler message of a SubmissionJudged event; fetched unless the event includes them."""
         if "details" in event:
             return event["details"]
         path = f"/v1/submissions/{quote(event['aggregate_id'], safe='')}/results/{int(event['data']['generation'])}"

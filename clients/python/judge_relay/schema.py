@@ -18,9 +18,31 @@ class CancelAnswer(TypedDict):
     status_url: str
 
 
+CasePolicy: TypeAlias = Literal["all", "fuse"]
+
+
+class CaseProgress(TypedDict):
+    cases_done: int
+    cases_total: int
+
+
+Convention: TypeAlias = Literal["heng", "icpc", "testlib"]
+
+
 class Count(TypedDict):
     count: int
     is_exact: bool
+
+
+ExceededLimit: TypeAlias = Literal["cpu_time", "wall_time", "memory", "output"]
+
+
+class Excerpt(TypedDict):
+    text: str
+    truncated: bool
+
+
+GroupRule: TypeAlias = Literal["all", "each"]
 
 
 class GroupScore(TypedDict):
@@ -94,9 +116,26 @@ class JudgeTest(TypedDict):
     policy: Literal["all", "fuse"]
 
 
+class Language(TypedDict):
+    aliases: list[str]
+    name: str
+    versions: list[str]
+
+
+class LanguageList(TypedDict):
+    items: list[Language]
+    reported_at: NotRequired[str | None]
+
+
 class LiveUrl(TypedDict):
     expires_at: str
     url: str
+
+
+class OutputDifference(TypedDict):
+    expected: NotRequired[str | None]
+    line: int
+    received: NotRequired[str | None]
 
 
 class OwnEventBody(TypedDict):
@@ -118,17 +157,87 @@ class ProblemDetails(TypedDict):
     type: str
 
 
+class ProblemGroup(TypedDict):
+    case_count: int
+    name: str
+    points: float
+    requires: list[str]
+    rule: GroupRule
+
+
+class ProblemVersion(TypedDict):
+    after_interactor: NotRequired[str | None]
+    arguments: list[str]
+    case_count: int
+    convention: Convention
+    created_at: str
+    created_by: str
+    data_sha256: str
+    groups: list[ProblemGroup]
+    id: str
+    input_file: NotRequired[str | None]
+    judging: str
+    max_score: NotRequired[float | None]
+    memory_limit_mib: int
+    name: NotRequired[str | None]
+    open: bool
+    output_file: NotRequired[str | None]
+    output_limit_mib: int
+    policy: CasePolicy
+    problem_id: str
+    samples: list[str]
+    solution_count: int
+    time_factors: dict[str, float]
+    time_limit_guessed: bool
+    time_limit_ms: int
+    version: int
+
+
 class ReportedCase(TypedDict):
     extraMessage: NotRequired[str | None]
     kind: NotRequired[str | None]
+    limit: NotRequired[ExceededLimit]
     memory: NotRequired[float | None]
     name: NotRequired[str]
     time: NotRequired[float | None]
+    verdict: str
+    wallTime: NotRequired[int]
 
 
 class RequestWarning(TypedDict):
     message: str
     path: str
+
+
+class RunCase(TypedDict):
+    difference: NotRequired[OutputDifference | None]
+    error_output: Excerpt
+    exit_code: NotRequired[int | None]
+    expected: NotRequired[Excerpt | None]
+    input: Excerpt
+    limit: NotRequired[ExceededLimit | None]
+    memory_bytes: int
+    message: NotRequired[str | None]
+    name: str
+    output: Excerpt
+    signal: NotRequired[str | None]
+    time_ms: int
+    verdict: str
+    wall_time_ms: int
+
+
+class RunFailure(TypedDict):
+    cause: str
+    detail: NotRequired[str | None]
+    reason: str
+
+
+class RunInput(TypedDict):
+    expected_output: NotRequired[str | None]
+    input: str
+
+
+RunState: TypeAlias = Literal["pending", "running", "finished", "failed"]
 
 
 class Scope(TypedDict):
@@ -188,9 +297,10 @@ class TimelineEvent(TypedDict):
     event: Happened
 
 
-class VerdictDetails(TypedDict):
-    cases: list[ReportedCase]
-    compile_message: NotRequired[str | None]
+class UploadedProblem(ProblemVersion):
+    changed: bool
+    outdated_verdicts: NotRequired[Count | None]
+    warnings: list[str]
 
 
 class Whereabouts(TypedDict):
@@ -216,24 +326,16 @@ class BatchItemAnswer(TypedDict):
     submission: NotRequired[AcceptedSubmission | None]
 
 
-class Event(TypedDict):
-    aggregate_id: str
-    aggregate_type: str
-    data: dict[str, Any]
-    details: NotRequired[VerdictDetails]
-    details_url: NotRequired[str]
-    id: str
-    schema_version: int
-    sequence: int
-    tenant: str
-    timestamp: str
-    type: str
-
-
-class EventPage(TypedDict):
-    has_more: bool
-    items: list[Event]
-    next: str
+class Explanation(TypedDict):
+    case: int
+    difference: NotRequired[OutputDifference | None]
+    error_output: Excerpt
+    exit_code: NotRequired[int | None]
+    expected: NotRequired[Excerpt | None]
+    input: Excerpt
+    output: NotRequired[Excerpt | None]
+    public: bool
+    signal: NotRequired[str | None]
 
 
 class JudgeDynamicFile(TypedDict):
@@ -245,6 +347,26 @@ class JudgeDynamicFile(TypedDict):
 class JudgeLimits(TypedDict):
     compiler: JudgeCompilerLimits
     runtime: JudgeRuntimeLimits
+
+
+class Run(TypedDict):
+    cases: list[RunCase]
+    compile_message: str | None
+    created_at: str
+    failure: RunFailure | None
+    id: str
+    state: RunState
+    verdict: str | None
+
+
+class RunBody(TypedDict):
+    cases: NotRequired[list[RunInput] | None]
+    language: str
+    memory_limit_mib: NotRequired[int | None]
+    options: NotRequired[dict[str, Any] | None]
+    problem_id: NotRequired[str | None]
+    source: str
+    time_limit_ms: NotRequired[int | None]
 
 
 class SourceSubmissionBody(TypedDict):
@@ -268,10 +390,13 @@ class SubmissionAnswer(SubmissionSummary):
     can_be_rejudged: bool
     cases: list[ReportedCase]
     compile_message: NotRequired[str | None]
+    explanations: NotRequired[list[Explanation]]
     imported_at: NotRequired[str | None]
     mode: SubmissionMode
     problem_version: NotRequired[int]
+    progress: NotRequired[CaseProgress]
     report_truncated: bool
+    sandbox: NotRequired[str]
     timeline: list[TimelineEvent]
     verdict_order: NotRequired[list[str] | None]
     version: str
@@ -287,8 +412,34 @@ class SubmissionList(TypedDict):
     search_incomplete: NotRequired[bool]
 
 
+class VerdictDetails(TypedDict):
+    cases: list[ReportedCase]
+    compile_message: NotRequired[str | None]
+    explanations: NotRequired[list[Explanation]]
+
+
 class BatchAnswer(TypedDict):
     items: list[BatchItemAnswer]
+
+
+class Event(TypedDict):
+    aggregate_id: str
+    aggregate_type: str
+    data: dict[str, Any]
+    details: NotRequired[VerdictDetails]
+    details_url: NotRequired[str]
+    id: str
+    schema_version: int
+    sequence: int
+    tenant: str
+    timestamp: str
+    type: str
+
+
+class EventPage(TypedDict):
+    has_more: bool
+    items: list[Event]
+    next: str
 
 
 class JudgeExecutable(TypedDict):

@@ -2,11 +2,14 @@
 import { setTimeout as sleep } from "node:timers/promises";
 import createClient, { type Client } from "openapi-fetch";
 import { Webhook } from "standardwebhooks";
+import { type ProblemFiles, problemZip } from "./problem-zip.js";
 import type { components, paths } from "./schema.js";
 
 export { WebhookVerificationError } from "standardwebhooks";
+export type { ProblemFiles } from "./problem-zip.js";
 export type Schemas = components["schemas"];
 export type Event = Schemas["Event"];
+export type UploadOptions = paths["/v1/admin/problems/{problem_id}"]["put"]["parameters"]["query"];
 
 export interface RelayOptions {
   /** How long a request is repeated after temporary failures; 60 by default. The feed never gives up. */
@@ -24,6 +27,7 @@ export interface FeedOptions {
 }
 
 const TEMPORARY_STATUSES = [408, 429, 500, 502, 503, 504];
+const UPLOAD_SECONDS = 600;
 
 /** An error answer. `problem` is its problem document, unless a proxy answered. */
 export class RelayError extends Error {
@@ -64,6 +68,36 @@ export class Relay {
     return this.send((signal) => this.api.POST("/v1/submissions", { params, body, signal }));
   }
 
+  /** Runs a program on your inputs or a problem's samples, and returns once it has finished or failed. */
+  async run(body: Schemas["RunBody"]): Promise<Schemas["Run"]> {
+    const query = { wait: 30 };
+    let run = await this.send((signal) => this.api.POST("/v1/runs", { params: { query }, body, signal }), query.wait);
+    const params = { path: { id: run.id }, query };
+    while (run.state === "pending" || run.state === "running") {
+      run = await this.send((signal) => this.api.GET("/v1/runs/{id}", { params, signal }), query.wait);
+    }
+    return run;
+  }
+
+  /** The languages that work now. It is empty if the judge does not tell. */
+  async languages(): Promise<Schemas["Language"][]> {
+    return (await this.send((signal) => this.api.GET("/v1/languages", { signal }))).items;
+  }
+
+  /** Uploads a folder, a zip, or pairs of input and output, whose cases are named from 1. Needs an operator. */
+  async uploadProblem(id: string, files: ProblemFiles, options: UploadOptions = {}) {
+    const zip = await problemZip(files);
+    const request = {
+      params: { path: { problem_id: id }, query: options },
+      headers: { "Content-Type": "application/octet-stream" },
+      // The generated type of a binary body is a string, so the serializer supplies the bytes.
+      body: "",
+      bodySerializer: () => zip,
+    };
+    const put = (signal: AbortSignal) => this.api.PUT("/v1/admin/problems/{problem_id}", { ...request, signal });
+    return this.send(put, UPLOAD_SECONDS);
+  }
+
   /** Reads a submission; with `wait`, as soon as it changes or no longer has `version`. */
   submission(id: string, query: { wait?: number; version?: string } = {}) {
     const params = { path: { id }, query };
@@ -75,7 +109,7 @@ export class Relay {
     return this.send((signal) => this.api.GET("/v1/submissions/{id}/live-url", { params: { path: { id } }, signal }));
   }
 
-  /** Cases and compiler message of a SubmissionJudged event; fetched unless the event includes them. */
+  /** Cases, explanations and compiler message of a SubmissionJudged event; fetched unless the event includes them. */
   async details(event: Event): Promise<Schemas["VerdictDetails"]> {
     if (event.details) return event.details;
     const params = { path: { id: event.aggregate_id, generation: Number(event.data.generation) } };

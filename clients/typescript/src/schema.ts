@@ -20,6 +20,54 @@ export interface paths {
         patch?: never;
         trace?: never;
     };
+    "/v1/languages": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        get: operations["list_languages"];
+        put?: never;
+        post?: never;
+        delete?: never;
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
+    "/v1/runs": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        get?: never;
+        put?: never;
+        post: operations["create_run"];
+        delete?: never;
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
+    "/v1/runs/{id}": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        get: operations["get_run"];
+        put?: never;
+        post?: never;
+        delete?: never;
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
     "/v1/submissions": {
         parameters: {
             query?: never;
@@ -132,6 +180,22 @@ export interface paths {
         patch?: never;
         trace?: never;
     };
+    "/v1/admin/problems/{problem_id}": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        get?: never;
+        put: operations["admin_put_problem"];
+        post?: never;
+        delete?: never;
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
 }
 export type webhooks = Record<string, never>;
 export interface components {
@@ -179,6 +243,16 @@ export interface components {
             state: string;
             status_url: string;
         };
+        /** @enum {string} */
+        CasePolicy: "all" | "fuse";
+        CaseProgress: {
+            /** Format: int32 */
+            cases_done: number;
+            /** Format: int32 */
+            cases_total: number;
+        };
+        /** @enum {string} */
+        Convention: "heng" | "icpc" | "testlib";
         Count: {
             /** Format: int64 */
             count: number;
@@ -208,6 +282,26 @@ export interface components {
             items: components["schemas"]["Event"][];
             next: string;
         };
+        /** @enum {string} */
+        ExceededLimit: "cpu_time" | "wall_time" | "memory" | "output";
+        Excerpt: {
+            text: string;
+            truncated: boolean;
+        };
+        Explanation: {
+            case: number;
+            difference?: components["schemas"]["OutputDifference"] | null;
+            error_output: components["schemas"]["Excerpt"];
+            /** Format: int32 */
+            exit_code?: number | null;
+            expected?: components["schemas"]["Excerpt"] | null;
+            input: components["schemas"]["Excerpt"];
+            output?: components["schemas"]["Excerpt"] | null;
+            public: boolean;
+            signal?: string | null;
+        };
+        /** @enum {string} */
+        GroupRule: "all" | "each";
         GroupScore: {
             /** Format: double */
             max_score: number;
@@ -293,6 +387,16 @@ export interface components {
             /** @enum {string} */
             policy: "all" | "fuse";
         };
+        Language: {
+            aliases: string[];
+            name: string;
+            versions: string[];
+        };
+        LanguageList: {
+            items: components["schemas"]["Language"][];
+            /** Format: date-time */
+            reported_at?: string | null;
+        };
         LiveUrl: {
             /** Format: date-time */
             expires_at: string;
@@ -300,6 +404,11 @@ export interface components {
         };
         MixedBatchBody: {
             items: components["schemas"]["AnyBatchItemBody"][];
+        };
+        OutputDifference: {
+            expected?: string | null;
+            line: number;
+            received?: string | null;
         };
         OwnEventBody: {
             aggregate_id: string;
@@ -323,19 +432,122 @@ export interface components {
             title: string;
             type: string;
         };
+        ProblemGroup: {
+            case_count: number;
+            name: string;
+            /** Format: double */
+            points: number;
+            requires: string[];
+            rule: components["schemas"]["GroupRule"];
+        };
+        ProblemVersion: {
+            after_interactor?: string | null;
+            arguments: string[];
+            case_count: number;
+            convention: components["schemas"]["Convention"];
+            /** Format: date-time */
+            created_at: string;
+            created_by: string;
+            data_sha256: string;
+            groups: components["schemas"]["ProblemGroup"][];
+            /** Format: uuid */
+            id: string;
+            input_file?: string | null;
+            judging: string;
+            /** Format: double */
+            max_score?: number | null;
+            /** Format: int32 */
+            memory_limit_mib: number;
+            name?: string | null;
+            open: boolean;
+            output_file?: string | null;
+            /** Format: int32 */
+            output_limit_mib: number;
+            policy: components["schemas"]["CasePolicy"];
+            problem_id: string;
+            samples: string[];
+            solution_count: number;
+            time_factors: {
+                [key: string]: number;
+            };
+            time_limit_guessed: boolean;
+            /** Format: int32 */
+            time_limit_ms: number;
+            /** Format: int32 */
+            version: number;
+        };
         ReportedCase: {
             extraMessage?: string | null;
             kind?: string | null;
+            limit?: components["schemas"]["ExceededLimit"];
             /** Format: double */
             memory?: number | null;
             name?: string;
             /** Format: double */
             time?: number | null;
+            verdict: string;
+            /** Format: int64 */
+            wallTime?: number;
         };
         RequestWarning: {
             message: string;
             path: string;
         };
+        Run: {
+            cases: components["schemas"]["RunCase"][];
+            compile_message: string | null;
+            /** Format: date-time */
+            created_at: string;
+            failure: components["schemas"]["RunFailure"] | null;
+            /** Format: uuid */
+            id: string;
+            state: components["schemas"]["RunState"];
+            verdict: string | null;
+        };
+        RunBody: {
+            cases?: components["schemas"]["RunInput"][] | null;
+            language: string;
+            /** Format: int32 */
+            memory_limit_mib?: number | null;
+            options?: {
+                [key: string]: unknown;
+            } | null;
+            problem_id?: string | null;
+            source: string;
+            /** Format: int32 */
+            time_limit_ms?: number | null;
+        };
+        RunCase: {
+            difference?: components["schemas"]["OutputDifference"] | null;
+            error_output: components["schemas"]["Excerpt"];
+            /** Format: int32 */
+            exit_code?: number | null;
+            expected?: components["schemas"]["Excerpt"] | null;
+            input: components["schemas"]["Excerpt"];
+            limit?: components["schemas"]["ExceededLimit"] | null;
+            /** Format: int64 */
+            memory_bytes: number;
+            message?: string | null;
+            name: string;
+            output: components["schemas"]["Excerpt"];
+            signal?: string | null;
+            /** Format: int64 */
+            time_ms: number;
+            verdict: string;
+            /** Format: int64 */
+            wall_time_ms: number;
+        };
+        RunFailure: {
+            cause: string;
+            detail?: string | null;
+            reason: string;
+        };
+        RunInput: {
+            expected_output?: string | null;
+            input: string;
+        };
+        /** @enum {string} */
+        RunState: "pending" | "running" | "finished" | "failed";
         Scope: {
             contest?: string | null;
             course?: string | null;
@@ -369,12 +581,15 @@ export interface components {
             can_be_rejudged: boolean;
             cases: components["schemas"]["ReportedCase"][];
             compile_message?: string | null;
+            explanations?: components["schemas"]["Explanation"][];
             /** Format: date-time */
             imported_at?: string | null;
             mode: components["schemas"]["SubmissionMode"];
             /** Format: int32 */
             problem_version?: number;
+            progress?: components["schemas"]["CaseProgress"];
             report_truncated: boolean;
+            sandbox?: string;
             timeline: components["schemas"]["TimelineEvent"][];
             verdict_order?: string[] | null;
             version: string;
@@ -448,9 +663,15 @@ export interface components {
             detail: string;
             event: components["schemas"]["Happened"];
         };
+        UploadedProblem: components["schemas"]["ProblemVersion"] & {
+            changed: boolean;
+            outdated_verdicts?: components["schemas"]["Count"] | null;
+            warnings: string[];
+        };
         VerdictDetails: {
             cases: components["schemas"]["ReportedCase"][];
             compile_message?: string | null;
+            explanations?: components["schemas"]["Explanation"][];
         };
         Whereabouts: {
             holder: string;
@@ -610,6 +831,220 @@ export interface operations {
                 };
             };
             415: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["ProblemDetails"];
+                };
+            };
+            422: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["ProblemDetails"];
+                };
+            };
+            503: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["ProblemDetails"];
+                };
+            };
+        };
+    };
+    list_languages: {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        requestBody?: never;
+        responses: {
+            200: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/json": components["schemas"]["LanguageList"];
+                };
+            };
+            401: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["ProblemDetails"];
+                };
+            };
+            503: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["ProblemDetails"];
+                };
+            };
+        };
+    };
+    create_run: {
+        parameters: {
+            query?: {
+                wait?: number;
+                tenant?: string;
+            };
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        requestBody: {
+            content: {
+                "application/json": components["schemas"]["RunBody"];
+            };
+        };
+        responses: {
+            200: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/json": components["schemas"]["Run"];
+                };
+            };
+            202: {
+                headers: {
+                    Location?: string;
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/json": components["schemas"]["Run"];
+                };
+            };
+            400: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["ProblemDetails"];
+                };
+            };
+            401: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["ProblemDetails"];
+                };
+            };
+            403: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["ProblemDetails"];
+                };
+            };
+            408: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["ProblemDetails"];
+                };
+            };
+            409: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["ProblemDetails"];
+                };
+            };
+            413: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["ProblemDetails"];
+                };
+            };
+            415: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["ProblemDetails"];
+                };
+            };
+            422: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["ProblemDetails"];
+                };
+            };
+            429: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["ProblemDetails"];
+                };
+            };
+            503: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["ProblemDetails"];
+                };
+            };
+        };
+    };
+    get_run: {
+        parameters: {
+            query?: {
+                wait?: number;
+                tenant?: string;
+            };
+            header?: never;
+            path: {
+                id: string;
+            };
+            cookie?: never;
+        };
+        requestBody?: never;
+        responses: {
+            200: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/json": components["schemas"]["Run"];
+                };
+            };
+            401: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["ProblemDetails"];
+                };
+            };
+            403: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["ProblemDetails"];
+                };
+            };
+            404: {
                 headers: {
                     [name: string]: unknown;
                 };
@@ -1178,6 +1613,121 @@ export interface operations {
                 };
             };
             403: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["ProblemDetails"];
+                };
+            };
+            422: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["ProblemDetails"];
+                };
+            };
+            503: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["ProblemDetails"];
+                };
+            };
+        };
+    };
+    admin_put_problem: {
+        parameters: {
+            query?: {
+                time_limit_ms?: number;
+                memory_limit_mib?: number;
+                output_limit_mib?: number;
+                time_factors?: string;
+                policy?: "all" | "fuse";
+                comparison?: "heng" | "icpc" | "testlib";
+                checker?: string;
+                interactor?: string;
+                convention?: "heng" | "icpc" | "testlib";
+                arguments?: string;
+                keep_bytes?: boolean;
+                ignore_interactor_file?: boolean;
+                layout?: "pairs" | "icpc" | "polygon" | "hydro";
+                name?: string;
+                samples?: string;
+                open?: boolean;
+                points?: string;
+            };
+            header?: never;
+            path: {
+                problem_id: string;
+            };
+            cookie?: never;
+        };
+        requestBody: {
+            content: {
+                "application/octet-stream": string;
+            };
+        };
+        responses: {
+            200: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/json": components["schemas"]["UploadedProblem"];
+                };
+            };
+            201: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/json": components["schemas"]["UploadedProblem"];
+                };
+            };
+            401: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["ProblemDetails"];
+                };
+            };
+            403: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["ProblemDetails"];
+                };
+            };
+            408: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["ProblemDetails"];
+                };
+            };
+            409: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["ProblemDetails"];
+                };
+            };
+            413: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["ProblemDetails"];
+                };
+            };
+            415: {
                 headers: {
                     [name: string]: unknown;
                 };

@@ -37,6 +37,13 @@ shared! {
         "401" "No valid token"
         "503" "PostgreSQL does not answer"
     }
+    /// For the start of a run.
+    ForRuns {
+        "403" "The role may not submit"
+        "409" "The judge or a replica does not support runs"
+        "422" "The request is invalid; all problems are listed"
+        "429" "The tenant has too many unfinished runs; repeat after Retry-After"
+    }
     /// For routes that viewers may use.
     ForViewers {
         "401" "No valid token"

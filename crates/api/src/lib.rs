@@ -30,6 +30,7 @@ mod recent;
 mod refusals;
 pub mod report;
 pub mod routes;
+mod runs;
 mod spooled_body;
 mod submissions;
 mod tokens;

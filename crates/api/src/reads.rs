@@ -4,12 +4,12 @@
 
 use actix_web::{HttpRequest, HttpResponse, web};
 use chrono::{DateTime, Utc};
-use judge_relay_operations::events::name_cases;
 use judge_relay_operations::submissions::SubmissionSummary;
 use judge_relay_operations::submissions::current_status::{CurrentStatus, current_status, live_attempt};
 use judge_relay_operations::submissions::history::{TimelineEvent, timeline};
 use judge_relay_protocol::SubmissionId;
 use judge_relay_protocol::heng::request::Warning;
+use judge_relay_protocol::job::result::Explanation;
 use judge_relay_store::live_status::{CaseProgress, LiveStatus};
 use judge_relay_store::reports::{self, Journey};
 use judge_relay_store::submissions::Mode;
@@ -63,6 +63,14 @@ pub struct SubmissionAnswer {
     pub warnings: Vec<Warning>,
     /// The cases of the current verdict; without the judger's messages for viewers.
     pub cases: Vec<ReportedCase>,
+    /// What the program did in the first failing case and in failing samples. Operators get all, clients those that
+    /// are `public`, and viewers none.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub explanations: Vec<Explanation>,
+    /// The sandbox that gave the current verdict; for operators only.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schema(nullable = false)]
+    pub sandbox: Option<String>,
     /// The compiler's output for the current verdict. It quotes the program, so it is null for viewers.
     pub compile_message: Option<String>,
     /// Were `cases` or messages cut, because the report exceeds 256 KiB? Read with `report=full` to get everything.
@@ -75,7 +83,7 @@ pub struct SubmissionAnswer {
 }
 
 impl SubmissionAnswer {
-    /// Builds the response for a caller. Callers who may neither submit nor operate see no part of a program.
+    /// Builds the response for a caller.
     pub fn of(caller: &Caller, journey: &Journey, report: Excerpt) -> Self {
         let row = &journey.submission;
         let status = LiveStatus {
@@ -88,7 +96,10 @@ impl SubmissionAnswer {
             excluded: row.excluded_at.is_some(),
             progress: live_attempt(journey).and_then(|attempt| attempt.cases),
         };
-        let mut answer = SubmissionAnswer {
+        let report_truncated = report.is_truncated;
+        let mut details = report.shown_to(caller);
+        details.name_cases(journey);
+        SubmissionAnswer {
             version: status.version(),
             progress: status.progress,
             mode: if journey.is_shadow { Mode::Shadow } else { Mode::Live },
@@ -97,20 +108,16 @@ impl SubmissionAnswer {
             can_be_rejudged: journey.has_request,
             problem_version: journey.problem.as_ref().map(|version| version.number),
             warnings: journey.warnings.clone(),
-            cases: report.cases,
-            compile_message: report.compile_message,
-            report_truncated: report.is_truncated,
+            cases: details.cases,
+            explanations: details.explanations,
+            sandbox: details.sandbox,
+            compile_message: details.compile_message,
+            report_truncated,
             attempts_used: journey.submission.attempts_used,
             summary: journey.submission.clone().into(),
             place: current_status(journey),
             timeline: timeline(journey),
-        };
-        name_cases(&mut answer.cases, journey);
-        if !caller.may(Permission::Submit) {
-            answer.compile_message = None;
-            answer.cases.iter_mut().for_each(|case| case.extra_message = None);
         }
-        answer
     }
 }
 

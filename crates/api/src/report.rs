@@ -3,12 +3,12 @@
 use std::collections::VecDeque;
 use std::sync::{Mutex, MutexGuard, PoisonError};
 
-use judge_relay_operations::events::Details;
-pub use judge_relay_operations::events::ReportedCase;
+use judge_relay_operations::submissions::details::Details;
+pub use judge_relay_operations::submissions::details::ReportedCase;
 use judge_relay_store::reports::{self, Journey, StoredReport};
 use uuid::Uuid;
 
-use super::{Api, ApiError};
+use super::{Api, ApiError, Caller, Permission};
 
 /// Reports up to this size are shown whole.
 pub const WHOLE_BYTES_MAX: usize = 256 * 1024;
@@ -16,30 +16,42 @@ pub const WHOLE_BYTES_MAX: usize = 256 * 1024;
 pub const TEXT_BYTES_MAX: usize = 16 * 1024;
 const CASES_MAX: usize = 1_000;
 const KIND_BYTES_MAX: usize = 64;
+const NAME_BYTES_MAX: usize = 256;
 /// This many excerpts are cached.
 const CACHED_MAX: usize = 64;
 
 /// The parts of a report that are shown.
 #[derive(Clone, Debug, Default)]
 pub struct Excerpt {
-    pub(super) cases: Vec<ReportedCase>,
-    pub(super) compile_message: Option<String>,
+    details: Details,
     pub(super) is_truncated: bool,
 }
 
 impl Excerpt {
     fn of(report: &serde_json::Value) -> Excerpt {
-        let Details { cases, compile_message } = Details::of(report);
-        Excerpt { cases, compile_message, is_truncated: false }
+        Excerpt { details: Details::for_operators(report), is_truncated: false }
+    }
+
+    /// Only operators see secret cases. Callers who may neither submit nor operate see no part of a program.
+    pub(super) fn shown_to(mut self, caller: &Caller) -> Details {
+        if !caller.may(Permission::Operate) {
+            self.details.remove_secrets();
+        }
+        if !caller.may(Permission::Submit) {
+            self.details.remove_messages();
+        }
+        self.details
     }
 
     fn truncate(&mut self) {
-        self.is_truncated = self.cases.len() > CASES_MAX;
-        self.cases.truncate(CASES_MAX);
-        let share = TEXT_BYTES_MAX / self.cases.iter().filter(|case| case.extra_message.is_some()).count().max(1);
-        let texts =
-            self.cases.iter_mut().flat_map(|case| [(&mut case.kind, KIND_BYTES_MAX), (&mut case.extra_message, share)]);
-        for (text, limit) in texts.chain([(&mut self.compile_message, TEXT_BYTES_MAX)]) {
+        let Details { cases, compile_message, .. } = &mut self.details;
+        self.is_truncated = cases.len() > CASES_MAX;
+        cases.truncate(CASES_MAX);
+        let share = TEXT_BYTES_MAX / cases.iter().filter(|case| case.extra_message.is_some()).count().max(1);
+        let texts = cases.iter_mut().flat_map(|case| {
+            [(&mut case.kind, KIND_BYTES_MAX), (&mut case.name, NAME_BYTES_MAX), (&mut case.extra_message, share)]
+        });
+        for (text, limit) in texts.chain([(compile_message, TEXT_BYTES_MAX)]) {
             if let Some(text) = text.as_mut().filter(|text| text.len() > limit) {
                 *text = beginning(text, limit);
                 self.is_truncated = true;

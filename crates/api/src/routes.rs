@@ -13,7 +13,7 @@ use utoipa::openapi::HttpMethod;
 
 use super::error::ApiError;
 use super::{
-    Api, admin, cutover, feed, languages, listing, live_status, monitoring, own_events, problem_files, reads,
+    Api, admin, cutover, feed, languages, listing, live_status, monitoring, own_events, problem_files, reads, runs,
     submissions, tokens,
 };
 
@@ -49,6 +49,8 @@ routes! {
     live_status => preflight,
     feed => list_events,
     languages => list_languages,
+    runs => start_run,
+    runs => read_run,
     cutover => cancel_key,
     cutover => attach,
     admin::cutover => read,

@@ -33,7 +33,7 @@ pub struct EventOptions {
     pub config: EventsConfig,
     /// Sign the URLs for browsers.
     pub keys: CallbackKeys,
-    /// Notified when this replica has logged events.
+    /// Notified when this replica has logged events, or ended a run.
     pub logged: Arc<Notify>,
 }
 

@@ -1,7 +1,7 @@
 //! Makes control characters visible, so that foreign text can neither forge a line of output nor control a terminal.
 
 use icu_properties::CodePointSetData;
-use icu_properties::props::BidiControl;
+use icu_properties::props::{BidiControl, DefaultIgnorableCodePoint};
 
 /// The text on one line, with escapes such as `\n` and `\u{1b}`.
 pub fn line(text: &str) -> String {
@@ -20,6 +20,13 @@ pub fn line(text: &str) -> String {
 /// The same for text whose line feeds are our own.
 pub fn lines(text: &str) -> String {
     text.split('\n').map(line).collect::<Vec<_>>().join("\n")
+}
+
+/// Whether a character leaves no ink: white space, control characters, joiners and the like.
+pub fn is_invisible(character: char) -> bool {
+    character.is_whitespace()
+        || character.is_control()
+        || CodePointSetData::new::<DefaultIgnorableCodePoint>().contains(character)
 }
 
 /// Error messages are truncated to this many characters.

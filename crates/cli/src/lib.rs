@@ -13,6 +13,7 @@ mod cutover;
 mod data_loss;
 mod database;
 mod dead_letters;
+mod details;
 mod events;
 mod exclusions;
 mod import;
@@ -28,7 +29,9 @@ mod readers;
 mod redrive;
 mod refusal;
 mod rejudge;
+mod run;
 mod scores;
+mod source_file;
 mod statistics;
 mod status;
 mod streams;
@@ -54,6 +57,8 @@ pub enum OperatorCommand {
     Submissions(submissions::Arguments),
     /// Upload, list, show and verify problems.
     Problems(problems::Arguments),
+    /// Run a program on your own input or on a problem's samples, and show its output.
+    Run(run::Arguments),
     /// List the languages that work now, with their versions.
     Languages(languages::Arguments),
     /// Send parked submissions again: same generation, fresh budget.
@@ -109,6 +114,7 @@ pub fn execute(command: &OperatorCommand) -> ExitCode {
         OperatorCommand::Status(arguments) => status::status(arguments),
         OperatorCommand::Submissions(arguments) => submissions::submissions(arguments),
         OperatorCommand::Problems(arguments) => problems::problems(arguments),
+        OperatorCommand::Run(arguments) => run::run(arguments),
         OperatorCommand::Languages(arguments) => languages::languages(arguments),
         OperatorCommand::Redrive(arguments) => redrive::redrive(arguments),
         OperatorCommand::Rejudge(arguments) => rejudge::rejudge(arguments),

@@ -183,6 +183,7 @@ pub(super) fn refusal(error: OperationError) -> StoreResult<CommandOutput> {
         OperationError::TokenNameTaken(name) => format!("a live token is called {name}; rotate or revoke it"),
         OperationError::Forbidden(roles) => format!("this needs one of the roles {roles}"),
         OperationError::NeedsSharedControls => "this needs the right shared_controls".to_owned(),
+        OperationError::TooManyRuns(limit) => format!("the tenant has {limit} unfinished runs; try again shortly"),
         OperationError::Store(error) => return Err(error),
     }))
 }

@@ -7,7 +7,7 @@ use clap::{Args, Subcommand};
 use judge_relay_operations::fields::parse_id;
 use judge_relay_operations::submissions::SubmissionSummary;
 use judge_relay_operations::submissions::current_status::{CurrentStatus, current_status};
-use judge_relay_operations::submissions::history::{TimelineEvent, timeline};
+use judge_relay_operations::submissions::history::{Happened, TimelineEvent, timeline};
 use judge_relay_operations::submissions::judgings::{self, Judging};
 use judge_relay_operations::submissions::selection::{filter, resolve, resolve_all};
 use judge_relay_operations::{OperationError, Outcome, Session};
@@ -22,7 +22,7 @@ use uuid::Uuid;
 
 use super::conditions::{self, Conditions, number};
 use super::operation::{self, CommandOutput, Operation, table, time};
-use super::scores;
+use super::{details, scores};
 
 /// The arguments of the command.
 #[derive(Args)]
@@ -72,18 +72,24 @@ enum Verb {
         #[arg(long)]
         dry_run: bool,
     },
-    /// Show a submission: its verdict, current status, next step, judgings and history.
-    Show {
-        /// The submission, by id or external id.
-        #[arg(value_parser = parse_id)]
-        id: String,
-        /// Also the stored request, the program's source included.
-        #[arg(long)]
-        request: bool,
-        /// Also the controller's report for the current verdict.
-        #[arg(long)]
-        report: bool,
-    },
+    /// Show a submission: its verdict, current status, judgings, cases, why they failed, and its history.
+    Show(Show),
+}
+
+#[derive(Args)]
+struct Show {
+    /// The submission, by id or external id.
+    #[arg(value_parser = parse_id)]
+    id: String,
+    /// Also the leases and stream entries in its history. The JSON always has them.
+    #[arg(long)]
+    delivery: bool,
+    /// Also the stored request, the program's source included.
+    #[arg(long)]
+    request: bool,
+    /// Also the controller's report for the current verdict.
+    #[arg(long)]
+    report: bool,
 }
 
 /// Runs the subcommand.
@@ -106,7 +112,7 @@ pub(super) fn submissions(arguments: &Arguments) -> ExitCode {
         Verb::Import(import) => Ok(super::import::import(pool, tenant, import).await?),
         Verb::Imports => Ok(super::import::runs(pool, tenant).await?),
         Verb::UndoImport { run, dry_run } => super::import::undo(session, *run, *dry_run).await,
-        Verb::Show { id, request, report } => show(session, resolve(session, id).await?.0, (*request, *report)).await,
+        Verb::Show(options) => show(session, options).await,
     })
 }
 
@@ -157,22 +163,31 @@ struct Story {
     judgings: Vec<Judging>,
 }
 
-async fn show(session: Session<'_>, id: Uuid, (request, report): (bool, bool)) -> Outcome<CommandOutput> {
+async fn show(session: Session<'_>, options: &Show) -> Outcome<CommandOutput> {
     let Session { pool, tenant, .. } = session;
+    let id = resolve(session, &options.id).await?.0;
     let journey = reports::journey(pool, tenant, id).await?.ok_or(OperationError::NotFound("submission"))?;
-    let (place, timeline) = (current_status(&journey), timeline(&journey));
-    let attempts_used = journey.submission.attempts_used;
-    let (problem_version, warnings) = (journey.problem.map(|version| version.number), journey.warnings);
-    let (summary, judgings) = (journey.submission.into(), judgings::list(session, id).await?);
-    let story = Story { summary, attempts_used, problem_version, warnings, place, timeline, judgings };
+    let story = Story {
+        summary: journey.submission.clone().into(),
+        attempts_used: journey.submission.attempts_used,
+        problem_version: journey.problem.as_ref().map(|version| version.number),
+        warnings: journey.warnings.clone(),
+        place: current_status(&journey),
+        timeline: timeline(&journey),
+        judgings: judgings::list(session, id).await?,
+    };
     let mut said = CommandOutput::of(&story, story.text(), true);
+    details::add(session, &journey, &mut said).await?;
+    said.text += &format!("\n\n{}", history(&story.timeline, options.delivery));
     said.json["imported_at"] = json!(journey.imported_at);
     said.json["can_be_rejudged"] = json!(journey.has_request);
-    if request && let Some((_, Some(text))) = rejudge::request(pool, tenant, SubmissionId(id)).await? {
+    if options.request
+        && let Some((_, Some(text))) = rejudge::request(pool, tenant, SubmissionId(id)).await?
+    {
         said.text.push_str(&format!("\n\nrequest:\n{text}"));
         said.json["request"] = serde_json::from_str(&text).unwrap_or_default();
     }
-    if report {
+    if options.report {
         let stored_report = reports::report_text(pool, tenant, id).await?.unwrap_or_default();
         let stored_report: serde_json::Value = serde_json::from_str(&stored_report).unwrap_or_default();
         said.text.push_str(&format!("\n\nreport:\n{stored_report}"));
@@ -183,7 +198,7 @@ async fn show(session: Session<'_>, id: Uuid, (request, report): (bool, bool)) -
 
 impl Story {
     fn text(&self) -> String {
-        let Story { summary, place, timeline, .. } = self;
+        let Story { summary, place, .. } = self;
         let mut verdict = summary.verdict.as_ref().map_or("none", |verdict| verdict.as_str()).to_owned();
         if let Some(groups) = &summary.groups {
             verdict += &format!(", score {}", scores::by_group(groups));
@@ -206,19 +221,23 @@ impl Story {
         let warnings = self.warnings.iter().map(|warning| ("warning", format!("{} {}", warning.path, warning.message)));
         let facts: Vec<Vec<String>> =
             facts.into_iter().chain(warnings).map(|(name, value)| vec![name.to_owned(), value]).collect();
-        let line = |event: &TimelineEvent| {
-            let word = serde_json::to_value(event.event).unwrap_or_default();
-            vec![time(event.at), word.as_str().unwrap_or_default().to_owned(), event.detail.to_string()]
-        };
-        let events: Vec<Vec<String>> = timeline.iter().map(line).collect();
         let mut tables = vec![table(&["", ""], &facts).trim_start().to_owned()];
         if self.judgings.iter().any(|judging| judging.generation > 1) {
             let heads = ["generation", "verdict", "passed", "judged with", "by", "reason", "batch"];
             tables.push(table(&heads, &self.judgings.iter().map(judging_row).collect::<Vec<_>>()));
         }
-        tables.push(table(&["at", "what happened", ""], &events));
         tables.join("\n\n")
     }
+}
+
+fn history(timeline: &[TimelineEvent], with_delivery: bool) -> String {
+    const DELIVERY: [Happened; 3] = [Happened::Claimed, Happened::Published, Happened::EventPublished];
+    let line = |event: &TimelineEvent| {
+        let word = serde_json::to_value(event.event).unwrap_or_default();
+        vec![time(event.at), word.as_str().unwrap_or_default().to_owned(), event.detail.to_string()]
+    };
+    let events = timeline.iter().filter(|event| with_delivery || !DELIVERY.contains(&event.event));
+    table(&["at", "what happened", ""], &events.map(line).collect::<Vec<_>>())
 }
 
 fn judging_row(judging: &Judging) -> Vec<String> {

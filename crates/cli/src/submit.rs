@@ -1,27 +1,27 @@
 //! `submissions submit`: creates a submission from a source file or a JSON body, and can wait for its verdict.
 
-use std::io::{self, Read};
-use std::path::{Path, PathBuf};
+use std::io;
+use std::path::PathBuf;
 use std::time::{Duration, Instant};
 
 use clap::Args;
 use judge_relay_base::visible;
-use judge_relay_operations::events::{Details, name_cases};
 use judge_relay_operations::languages::decode_source;
 use judge_relay_operations::submissions::body::read_submission;
 use judge_relay_operations::submissions::current_status::current_status;
 use judge_relay_operations::submissions::submit::{self, Receipt};
 use judge_relay_operations::{InvalidField, OperationError, Outcome, Session, lanes};
-use judge_relay_protocol::problem::language_of_extension;
 use judge_relay_protocol::submission::State;
 use judge_relay_store::live_status;
 use judge_relay_store::reports::{self, Journey};
 use judge_relay_store::submissions::{self, Mode};
-use serde_json::{Map, Value, json};
+use serde_json::{Value, json};
 use uuid::Uuid;
 
-use super::operation::{CommandOutput, again, operate_again, refused, table};
+use super::details;
+use super::operation::{CommandOutput, again, operate_again, refused};
 use super::refusal::describe;
+use super::source_file::{self, language_of, parse_option};
 
 const POLL: Duration = Duration::from_millis(100);
 /// After so long, `--wait` says once what the submission waits for.
@@ -52,40 +52,15 @@ pub(super) struct Arguments {
     /// The idempotency key. The same key with the same content always returns the same submission. By default it is random.
     #[arg(long)]
     key: Option<String>,
-    /// Wait for the verdict and print it. Any verdict exits with 0; a parked or cancelled submission with 1.
+    /// Wait for the verdict, and print it with the cases and why they failed. Any verdict exits with 0; a parked or cancelled submission with 1.
     #[arg(long)]
     wait: bool,
-}
-
-/// Booleans and whole numbers keep their type: `o2=false` must not be a text.
-fn parse_option(text: &str) -> Result<(String, Value), &'static str> {
-    let (name, value) = text.split_once('=').ok_or("must be NAME=VALUE")?;
-    let typed = value.parse::<Value>().ok().filter(|value| value.is_boolean() || value.is_i64());
-    Ok((name.to_owned(), typed.unwrap_or_else(|| value.into())))
-}
-
-fn language_of(file: &Path) -> Option<&'static str> {
-    let extension = file.extension()?.to_str()?;
-    language_of_extension(extension).or(extension.eq_ignore_ascii_case("txt").then_some("plaintext"))
-}
-
-/// The name of the file, if the source declares a class of that name.
-fn java_class<'a>(file: &'a Path, source: &str) -> Option<&'a str> {
-    let name = file.file_stem()?.to_str()?;
-    let words: Vec<&str> = source.split(|c: char| !c.is_alphanumeric() && c != '_').filter(|w| !w.is_empty()).collect();
-    words.windows(2).any(|pair| pair == ["class", name]).then_some(name)
 }
 
 impl Arguments {
     /// A file in UTF-8 stays as it is. A source in another encoding is converted, as in an upload.
     fn text(&self) -> io::Result<String> {
-        let mut bytes = Vec::new();
-        if self.file == Path::new("-") {
-            io::stdin().read_to_end(&mut bytes)?;
-        } else {
-            bytes = std::fs::read(&self.file)?;
-        }
-        match String::from_utf8(bytes) {
+        match String::from_utf8(source_file::read(&self.file)?) {
             Ok(text) => Ok(text),
             Err(error) if self.problem.is_some() => Ok(decode_source(error.as_bytes())),
             Err(_) => Err(io::Error::other("a body must be UTF-8; for a program, pass --problem and --user")),
@@ -101,13 +76,8 @@ impl Arguments {
                 language_of(file).is_some() && !text.trim_start_matches('\u{feff}').trim_start().starts_with('{');
             return if is_source { Err(format!("{shown} is a program: pass --problem and --user")) } else { Ok(text) };
         }
-        let language = self.language.as_deref().or_else(|| language_of(file));
-        let language =
-            language.ok_or_else(|| format!("the name {shown} does not tell the language: pass --language"))?;
-        let mut options: Map<String, Value> = self.option.iter().cloned().collect();
-        if let Some(class) = java_class(file, &text).filter(|_| language.eq_ignore_ascii_case("java")) {
-            options.entry("className").or_insert(class.into());
-        }
+        let language = source_file::language(file, self.language.as_deref())?;
+        let options = source_file::options(file, &text, language, &self.option);
         let has_scope = self.contest.is_some() || self.course.is_some();
         let scope = has_scope.then(|| json!({"contest": self.contest, "course": self.course}));
         let body = json!({
@@ -188,12 +158,6 @@ async fn add_outcome(session: Session<'_>, journey: &Journey, output: &mut Comma
         output.is_done = false;
         return Ok(());
     };
-    let report = match &journey.report {
-        Some(stored) => again(async || reports::report(session.pool, stored.id).await).await?,
-        None => None,
-    };
-    let mut details = Details::of(&report.unwrap_or_default());
-    name_cases(&mut details.cases, journey);
     output.text += &format!("\nverdict: {verdict}");
     if let Some(groups) = &row.group_scores {
         output.text += &format!("\nscore: {}", super::scores::by_group(groups));
@@ -201,29 +165,5 @@ async fn add_outcome(session: Session<'_>, journey: &Journey, output: &mut Comma
         output.json["max_score"] = json!(row.max_score);
         output.json["groups"] = json!(groups);
     }
-    if let Some(message) = details.compile_message.as_deref().filter(|message| !message.trim().is_empty()) {
-        output.text += &format!("\n\n{}", message.trim_end());
-    }
-    if !verdict.as_str().starts_with("compile_") {
-        output.text += &format!("\n\n{}", cases(&details));
-    }
-    output.json["cases"] = json!(details.cases);
-    output.json["compile_message"] = json!(details.compile_message);
-    Ok(())
-}
-
-fn cases(details: &Details) -> String {
-    let figure = |number: &Option<serde_json::Number>, unit: f64| {
-        number.as_ref().and_then(|number| number.as_f64()).map(|n| (n / unit).ceil().to_string()).unwrap_or_default()
-    };
-    let rows = details.cases.iter().enumerate().map(|(at, case)| {
-        vec![
-            case.name.clone().unwrap_or_else(|| (at + 1).to_string()),
-            case.kind.clone().unwrap_or_default(),
-            figure(&case.time, 1.0),
-            figure(&case.memory, 1024.0),
-            case.extra_message.clone().unwrap_or_default(),
-        ]
-    });
-    table(&["case", "result", "ms", "KiB", ""], &rows.collect::<Vec<_>>())
+    details::add(session, journey, output).await
 }

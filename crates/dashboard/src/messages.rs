@@ -20,6 +20,7 @@ const CATALOGUES: &[&str] = &[
     include_str!("translations/cutover.tsv"),
     include_str!("translations/messages.tsv"),
     include_str!("translations/problems.tsv"),
+    include_str!("translations/runs.tsv"),
 ];
 /// How deep messages may quote each other.
 const DEPTH_MAX: usize = 4;

@@ -12,7 +12,7 @@ pub struct Program {
     pub what: &'static str,
     pub language: &'static str,
     pub verdict: Verdict,
-    source: &'static str,
+    pub source: &'static str,
     problem: Problem,
 }
 
@@ -41,10 +41,14 @@ pub const TRIVIAL: Program = program(
 int main(void) { long a, b; scanf("%ld %ld", &a, &b); printf("%ld\n", a + b); }"#,
 );
 
+/// A correct program in one line of Python.
+pub const ONE_LINE: Program =
+    program("adds the numbers", "python", Verdict::Accepted, "print(sum(map(int, input().split())))");
+
 /// Programs in C and Python that take at most their time limit.
 pub const QUICK: [Program; 7] = [
     TRIVIAL,
-    program("adds the numbers", "python", Verdict::Accepted, "print(sum(map(int, input().split())))"),
+    ONE_LINE,
     program("subtracts them", "python", Verdict::WrongAnswer, "a, b = map(int, input().split())\nprint(a - b)"),
     program("indents the sum", "python", Verdict::PresentationError, "print(' ', sum(map(int, input().split())))"),
     program("loops for ever", "c", Verdict::TimeLimitExceeded, "int main(void) { for (;;) {} }"),
@@ -114,7 +118,7 @@ pub const FURTHER: [Program; 8] = [
         problem: Problem::Special(CHECKER),
         ..program("prints 3.0 for a checker", "python", Verdict::Accepted, "print(sum(map(float, input().split())))")
     },
-    Program { problem: Problem::Interactive(INTERACTOR), what: "answers an interactor", ..QUICK[1] },
+    Program { problem: Problem::Interactive(INTERACTOR), what: "answers an interactor", ..ONE_LINE },
 ];
 
 impl Program {

@@ -179,6 +179,18 @@ impl<C: Command> FieldValue for C {
     }
 }
 
+/// Reads a list of objects. Of a list above `max`, it reads one item too many, which the validation then refuses.
+pub fn list_of_commands<C: Command>(fields: &mut Fields<'_>, name: &str, max: usize) -> Option<Vec<C>> {
+    let items = serde_json::from_str::<Vec<&RawValue>>(fields.raw(name)?.get());
+    let items = items.map_err(|_| fields.report(name, "must be a list of objects")).ok()?;
+    let read = |(index, item): (usize, &RawValue)| {
+        let Input { command, problems } = C::read_at(item, &format!("{}[{index}]", fields.path_of(name)));
+        fields.report_all(problems);
+        command
+    };
+    Some(items.into_iter().take(max + 1).enumerate().map(read).collect())
+}
+
 impl FieldValue for String {
     fn read_value(fields: &mut Fields<'_>, name: &str) -> Option<String> {
         fields.text(name)

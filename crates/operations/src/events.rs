@@ -3,11 +3,12 @@
 use chrono::{DateTime, Utc};
 use judge_relay_store::event_log::reports::{self, VerdictKey};
 use judge_relay_store::event_log::{LoggedEvent, Payload};
-use judge_relay_store::reports::Journey;
 use judge_relay_store::{Pool, StoreResult};
 use serde::Serialize;
 use utoipa::ToSchema;
 use uuid::Uuid;
+
+pub use crate::submissions::details::Details;
 
 /// A report also holds fields that are no details. It is not even read if it exceeds the limit for details by this factor.
 const REPORT_FACTOR: usize = 4;
@@ -37,7 +38,7 @@ pub struct Event {
     /// The payload. Each built-in type has a schema for it, such as `SubmissionJudgedData`.
     #[schema(value_type = Object)]
     pub data: Payload,
-    /// Cases and compiler message of a verdict, if they were requested and are small enough.
+    /// Cases, explanations and compiler message of a verdict, if they were requested and are small enough.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(nullable = false)]
     pub details: Option<Details>,
@@ -91,93 +92,4 @@ pub async fn render(pool: &Pool, events: Vec<LoggedEvent>, details_bytes: Option
         }
     }
     Ok(events)
-}
-
-/// Cases and compiler message of one verdict.
-#[derive(Clone, Debug, PartialEq, Serialize, ToSchema)]
-#[schema(as = VerdictDetails)]
-pub struct Details {
-    /// The test cases.
-    pub cases: Vec<ReportedCase>,
-    /// The compiler's output for the user's program; null for viewers.
-    pub compile_message: Option<String>,
-}
-
-impl Details {
-    /// Extracts them from a judger's report.
-    pub fn of(report: &serde_json::Value) -> Details {
-        let compile_message = report.pointer("/result/extra/user/compileMessage").and_then(|text| text.as_str());
-        Details { cases: reported_cases(&report["result"]), compile_message: compile_message.map(str::to_owned) }
-    }
-
-    /// Removes the texts that can quote a program.
-    pub fn remove_messages(&mut self) {
-        self.compile_message = None;
-        self.cases.iter_mut().for_each(|case| case.extra_message = None);
-    }
-}
-
-/// A case as the judger reported it. Missing fields and fields of the wrong type are null.
-#[derive(Clone, Debug, PartialEq, Serialize, ToSchema)]
-#[serde(rename_all = "camelCase")]
-pub struct ReportedCase {
-    /// The judger's own name for the result.
-    #[schema(example = "WrongAnswer")]
-    pub kind: Option<String>,
-    /// Milliseconds.
-    #[schema(value_type = Option<f64>)]
-    pub time: Option<serde_json::Number>,
-    /// Bytes.
-    #[schema(value_type = Option<f64>)]
-    pub memory: Option<serde_json::Number>,
-    /// The judger's message.
-    pub extra_message: Option<String>,
-    /// Its name in the uploaded problem. Only a read of the submission has it.
-    #[serde(skip_serializing_if = "Option::is_none")]
-    #[schema(nullable = false)]
-    pub name: Option<String>,
-}
-
-/// Gives the cases of a submission's current verdict the names that they have in the uploaded problem.
-pub fn name_cases(cases: &mut [ReportedCase], journey: &Journey) {
-    for (case, name) in cases.iter_mut().zip(journey.problem.iter().flat_map(|version| &version.cases)) {
-        case.name = Some(name.clone());
-    }
-}
-
-fn reported_cases(result: &serde_json::Value) -> Vec<ReportedCase> {
-    let text = |case: &serde_json::Value, name: &str| Some(case.get(name)?.as_str()?.to_owned());
-    let number = |case: &serde_json::Value, name: &str| case.get(name)?.as_number().cloned();
-    let reported = |case| ReportedCase {
-        kind: text(case, "kind"),
-        time: number(case, "time"),
-        memory: number(case, "memory"),
-        extra_message: text(case, "extraMessage"),
-        name: None,
-    };
-    result
-        .get("cases")
-        .and_then(serde_json::Value::as_array)
-        .map(|cases| cases.iter().map(reported).collect())
-        .unwrap_or_default()
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn cases_are_shown_as_reported_and_nonsense_as_null() {
-        let result = serde_json::json!({"cases": [
-            {"kind": "Accepted", "time": 1.5, "memory": 9007199254740993_u64, "extraMessage": "fine", "more": 1},
-            {"kind": 1, "time": "2", "memory": null},
-            "nonsense",
-        ]});
-        let shown = serde_json::to_value(reported_cases(&result)).expect("serialises");
-        let nothing = serde_json::json!({"kind": null, "time": null, "memory": null, "extraMessage": null});
-        let first = serde_json::json!(
-            {"kind": "Accepted", "time": 1.5, "memory": 9007199254740993_u64, "extraMessage": "fine"});
-        assert_eq!(shown, serde_json::json!([first, nothing, nothing]));
-        assert!(reported_cases(&serde_json::json!({"cases": null})).is_empty());
-    }
 }

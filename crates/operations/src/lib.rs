@@ -30,6 +30,7 @@ pub mod rejudge;
 pub mod rejudge_batches;
 pub mod rejudge_items;
 pub mod replays;
+pub mod runs;
 pub mod self_test;
 mod session;
 pub mod status;

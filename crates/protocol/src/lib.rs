@@ -53,6 +53,17 @@ use uuid::Uuid;
 #[serde(transparent)]
 pub struct SubmissionId(pub Uuid);
 
+impl SubmissionId {
+    /// The id of a run: a version 7 UUID that is marked as version 8. It is recognised even after the run has expired.
+    pub fn of_run(id: Uuid) -> SubmissionId {
+        SubmissionId(uuid::Builder::from_custom_bytes(id.into_bytes()).into_uuid())
+    }
+
+    pub fn is_run(self) -> bool {
+        self.0.get_version() == Some(uuid::Version::Custom)
+    }
+}
+
 impl fmt::Display for SubmissionId {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         self.0.fmt(f)

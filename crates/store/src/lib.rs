@@ -26,6 +26,8 @@ pub mod submissions;
 
 pub mod problems;
 
+pub mod runs;
+
 pub mod transitions;
 
 pub mod outbox;

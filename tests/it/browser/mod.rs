@@ -17,6 +17,7 @@ mod proxy;
 mod reader;
 mod safety;
 mod webhooks;
+mod why_wrong;
 
 use std::path::{Path, PathBuf};
 
@@ -324,11 +325,12 @@ fn an_operator_acts_on_chosen_rows_on_all_that_match_and_on_one() {
 
         dashboard.go("submissions").await;
         browser.press("main > details > summary").await;
+        browser.press("#long-form summary").await;
         for (name, value) in [("problem_id", "by hand"), ("user_id", "somebody"), ("request", &*request_text(1))] {
-            let field = format!("document.querySelector(\"form[data-url$='v1/submissions'] [name={name}]\")");
+            let field = format!("document.querySelector(\"#long-form [name={name}]\")");
             browser.run(&format!("{field}.value = {}", json!(value))).await;
         }
-        browser.press("form[data-url$='v1/submissions'] button").await;
+        browser.press("#long-form button").await;
         browser.until("/submissions\\/[0-9a-f-]{36}$/.test(location.pathname)").await;
         browser.until_it_says("by hand").await;
     });

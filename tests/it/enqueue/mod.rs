@@ -107,7 +107,7 @@ async fn a_mistake_is_refused_at_once_with_every_problem() {
             "problem_id must be given",
             "contest_id must have at most 128 characters",
             "idempotency_key must be 1 to 255 visible ASCII characters",
-            "lane must be one of the lanes: contest, default, rejudge",
+            "lane must be one of the lanes: contest, default, rejudge, run",
         ]
     );
     let large = call("1", &"x".repeat(101_376), "");

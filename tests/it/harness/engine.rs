@@ -30,7 +30,7 @@ use super::settled::settled;
 /// The longest that any condition may take on a loaded machine; nothing is measured with it.
 pub const PATIENCE: Duration = Duration::from_secs(180);
 /// Every stream of a fresh schema.
-pub const STREAMS: [&str; 5] = ["judge:contest", "judge:default", "judge:rejudge", "events", "results"];
+pub const STREAMS: [&str; 6] = ["judge:contest", "judge:default", "judge:rejudge", "judge:run", "events", "results"];
 
 /// Backdates the heartbeats, so that every replica has been alive long enough to declare others dead.
 const LONG_ALIVE: &str = "update instances set started_at = started_at - interval '1 minute'";

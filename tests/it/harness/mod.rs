@@ -10,6 +10,7 @@ pub mod process;
 pub mod proxy;
 pub mod seed;
 pub mod settled;
+pub mod site;
 pub mod socket;
 pub mod stores;
 pub mod sweep;

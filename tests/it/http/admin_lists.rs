@@ -81,7 +81,7 @@ async fn streams_and_processes_are_shown_as_they_are() {
     let scene = scene().await;
     let streams = scene.items("/v1/admin/streams", OPERATOR).await;
     let names: Vec<&Value> = streams.iter().map(|stream| &stream["name"]).collect();
-    assert_eq!(names, ["judge:contest", "judge:default", "judge:rejudge", "results", "events"]);
+    assert_eq!(names, ["judge:contest", "judge:default", "judge:rejudge", "judge:run", "results", "events"]);
     assert!(streams.iter().all(|stream| stream["exists"] == false), "nothing has made them");
     let instance = uuid::Uuid::new_v4();
     judge_relay_store::instances::heartbeat(&scene.pool, instance, "pod-1").await.expect("beaten");

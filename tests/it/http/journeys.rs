@@ -158,12 +158,13 @@ async fn every_step_to_a_verdict_shows_where_the_submission_is() {
     attempts::progress(&tracked.scene.pool, &[progress]).await.expect("stored");
     assert_eq!(tracked.place("last heard: judging", "calls back").await, "at_controller");
     assert!(tracked.read().await["where"]["next_at"].is_string());
-    let case = json!({"kind": "WrongAnswer", "time": 7, "memory": 4096, "extraMessage": "line 1"});
+    let mut case = json!({"kind": "WrongAnswer", "time": 7, "memory": 4096, "extraMessage": "line 1"});
     let extra = json!({"user": {"compileMessage": "a warning"}});
     tracked.finish(judge_id, &json!({"result": {"cases": [case], "extra": extra}})).await;
     assert_eq!(tracked.place("wrong_answer is the verdict", "event").await, "judged");
     let body = tracked.read().await;
     assert_eq!((&body["verdict"], &body["verdict_generation"]), (&json!("wrong_answer"), &json!(1)));
+    case["verdict"] = json!("wrong_answer");
     assert_eq!((&body["cases"], &body["compile_message"]), (&json!([case]), &json!("a warning")));
     assert_eq!((&body["time_max_ms"], &body["memory_max_bytes"]), (&json!(7), &json!(4096)));
     assert_eq!((&body["external_id"], &body["scope"]), (&json!("x1"), &json!({})));
@@ -238,7 +239,10 @@ async fn cases_that_jsonb_could_not_hold_are_still_shown() {
     let case = json!({"kind": "RuntimeError", "time": 1.5, "memory": null, "extraMessage": "a\u{0}b"});
     tracked.finish(judge_id, &json!({"result": {"cases": [case]}})).await;
     let shown = tracked.read().await["cases"][0].clone();
-    assert_eq!(shown, json!({"kind": "RuntimeError", "time": 1.5, "memory": null, "extraMessage": "a\u{fffd}b"}));
+    let expected = json!({
+        "kind": "RuntimeError", "verdict": "runtime_error", "time": 1.5, "memory": null, "extraMessage": "a\u{fffd}b",
+    });
+    assert_eq!(shown, expected);
 }
 
 #[actix::test]

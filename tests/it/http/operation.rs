@@ -125,7 +125,7 @@ async fn the_status_shows_the_lanes_to_those_who_may_see_it() {
     let scene = Scene::set().await;
     let status = scene.get("/v1/status", ADMIN).await.json();
     let names: Vec<&Value> = status["lanes"].as_array().expect("lanes").iter().map(|lane| &lane["name"]).collect();
-    assert_eq!(names, ["contest", "default", "rejudge"]);
+    assert_eq!(names, ["contest", "default", "rejudge", "run"]);
     assert_eq!((&status["store_answers"], &status["draining"]), (&json!(true), &json!(false)));
     let well = json!({
         "state": "available", "since": null, "cause": null, "last_heard_at": null, "failing_since": null, "failing": 0, "held": 0,

@@ -23,12 +23,10 @@ async fn a_large_report_is_truncated_and_can_be_downloaded() {
         assert!(read["report_truncated"] == true && read.to_string().len() < 120_000);
         assert!(read["cases"][0]["extraMessage"].as_str().unwrap().ends_with("错…"));
         let path = format!("/v1/submissions/{id}?report=full");
+        let mut all_cases = report["result"]["cases"].clone();
+        all_cases.as_array_mut().unwrap().iter_mut().for_each(|case| case["verdict"] = json!("wrong_answer"));
         let full = scene.get(&path, CLIENT).await.json();
-        assert!(
-            full["report_truncated"] == false
-                && full["compile_message"] == message
-                && full["cases"] == report["result"]["cases"]
-        );
+        assert!(full["report_truncated"] == false && full["compile_message"] == message && full["cases"] == all_cases);
         token_row(&scene.pool, "viewer", "judge", "viewer").await.unwrap();
         for path in [path, format!("/v1/submissions/{id}")] {
             let answer = scene.get(&path, "viewer").await;

@@ -4,6 +4,7 @@ use std::collections::BTreeSet;
 
 use hmac::{Hmac, KeyInit, Mac};
 use judge_relay_api::endpoints;
+use judge_relay_protocol::SubmissionId;
 use serde_json::{Value, json};
 use tokio_postgres::Client;
 use uuid::Uuid;
@@ -184,6 +185,7 @@ async fn objects(database: &Client) -> Uuid {
     let id = Uuid::now_v7();
     let sql =
         include_str!("rights.sql").replace("$id", &id.to_string()).replace("$request", &super::request().to_string());
+    let sql = sql.replace("$run", &SubmissionId::of_run(id).to_string());
     database.batch_execute(&sql.replace("$zip", &hex::encode(test_data()))).await.unwrap();
     id
 }
@@ -200,6 +202,7 @@ impl Route {
         let path = self.path.replace("lanes/{name}", "lanes/rejudge").replace("actors/{name}", "actors/OutboxPoller");
         // The sign-in page repeats its URL, so this name has no mark.
         let path = path.replace("webhooks/{name}", "webhooks/{id}");
+        let path = path.replace("runs/{id}", &format!("runs/{}", SubmissionId::of_run(id)));
         let mut path = path
             .replace("{name}", &format!("{DATA}-{id}"))
             .replace("{id}", &id.to_string())
@@ -216,6 +219,7 @@ impl Route {
     fn body(self, caller: Caller, id: Uuid) -> Value {
         match self.path.trim_start_matches("/v1/admin/") {
             "/v1/submissions" => submission(),
+            "/v1/runs" => json!({"language": "python", "source": ""}),
             "/v1/events" => super::own_events::event(),
             "/v1/submissions:batch" => json!({"items": [super::with("/idempotency_key", json!(Uuid::new_v4()))]}),
             "dead-letters:redrive" | "rejudge-batches/{id}/items:cancel" => json!({"ids": [id]}),
@@ -242,6 +246,10 @@ impl Route {
     /// Brings the objects into the state in which the route acts.
     async fn prepare(self, database: &Client) -> Uuid {
         let id = objects(database).await;
+        if self.path == "/v1/runs" {
+            rows(database, "update controller_state set features = '{jobs}'").await;
+            rows(database, "update instances set supports_problems = true, supports_jobs = true").await;
+        }
         if self.path == "/v1/old-verdicts" {
             let shadow = format!(
                 "update submissions set tenant = '~shadow:judge' where id = '{id}';
@@ -341,6 +349,7 @@ async fn versions(database: &Client, id: Uuid) -> Vec<String> {
     let rest = format!(
         "select xmin from outbox_events where aggregate_id = '{id}'; select xmin from api_tokens where name = '{DATA}-{id}';
          select count(*) from operator_actions where tenant = 'judge'; select count(*) from submissions where tenant = 'judge';
+         select count(*) from submissions where tenant = '~shadow:~shadow:judge';
          select count(*) from own_events where tenant = 'judge'; select count(old_verdict) from submission_keys"
     );
     rows(database, &(by_id.concat() + &rest)).await

@@ -3,6 +3,10 @@ insert into submissions (id, tenant, idempotency_key, body_hash, external_id, us
                          last_generation, verdict_generation, verdict_judge_id, verdict, counted_verdict, judged_at, last_sequence)
 values ('$id', 'judge', '$id', sha256(''), 'private-data', 'private-data', 'private-data', 'default', 1, 'parked', 2,
         2, 1, '$id', 'accepted', 'accepted', clock_timestamp(), 1);
+insert into submissions (id, tenant, idempotency_key, body_hash, user_id, problem_id, lane, state)
+values ('$run', '~shadow:~shadow:judge', '$run', sha256(''), '(run)', '(run)', 'run', 'cancelled');
+insert into dead_letters (id, boundary, cause_class, message, submission_id, resolved_at, resolved_by, resolution)
+values ('$run', 'JudgeDispatcher', 'refused_400', 'tenant-error', '$run', clock_timestamp(), 'JudgeDispatcher', 'cancelled');
 insert into judge_requests (submission_id, generation, body) values ('$id', 2, '$request');
 insert into judge_attempts (judge_id, submission_id, generation, state, close_reason, answer, answered_at, deadline_at, finished_at)
 select gen_random_uuid(), '$id', 2, 'closed', reason, answer, clock_timestamp(), clock_timestamp(), clock_timestamp()

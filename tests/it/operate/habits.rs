@@ -35,7 +35,7 @@ async fn a_misspelt_lane_is_refused_by_every_command_with_conditions() {
     for command in ["cancel", "redrive", "exclude", "include", "rejudge batch", "submissions list", "submissions count"]
     {
         let why = refusal(&database, &format!("{command} --in-lane contset"));
-        assert_eq!(why, "judge-relay: --in-lane must be one of: contest, default, rejudge\n", "{command}");
+        assert_eq!(why, "judge-relay: --in-lane must be one of: contest, default, rejudge, run\n", "{command}");
     }
 }
 

@@ -104,7 +104,7 @@ async fn the_command_line_lists_pauses_resumes_and_sets_lanes() {
     database.submit(1).await;
     let (lanes, code) = json_of(&database, &["lanes", "--json", "pause", "default", "rejudge"]);
     let paused: Vec<bool> = lanes.as_array().unwrap().iter().map(|lane| lane["paused"] == true).collect();
-    assert_eq!((paused, &lanes[1]["waiting"], code), (vec![false, true, true], &json!(1), 0), "{lanes}");
+    assert_eq!((paused, &lanes[1]["waiting"], code), (vec![false, true, true, false], &json!(1), 0), "{lanes}");
     let (lanes, _) = json_of(&database, &["lanes", "--json", "resume", "rejudge"]);
     assert_eq!((&lanes[1]["paused"], &lanes[2]["paused"]), (&json!(true), &json!(false)));
     let set = ["lanes", "--json", "set", "rejudge", "--weight", "2", "--in-flight-cap", "5", "--reserve", "1"];

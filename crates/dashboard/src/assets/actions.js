@@ -133,7 +133,8 @@ document.addEventListener("submit", async (event) => {
   // Unlike `disabled`, this lets the focus return to the button after a dialog.
   button.ariaDisabled = "true";
   try {
-    await act(form, button).catch(showFailure);
+    const action = button.dataset.run ? runProgram : act;
+    await action(form, button).catch(showFailure);
   } finally {
     busyForms.delete(form);
     button.ariaDisabled = null;

@@ -20,6 +20,7 @@ function defaultOf(field) {
  * @param {Field} field
  */
 function textOf(field) {
+  if (field.dataset.kind === "verbatim") return JSON.stringify(field.value);
   const value = field.value.trim() || defaultOf(field);
   if (value === "") return field.dataset.empty;
   if (field.dataset.kind === "mib") return String(Number(value) * 2 ** 20);
@@ -85,9 +86,10 @@ function uploadOf(form) {
 /**
  * @param {HTMLFormElement} form
  * @param {RequestBody} body
+ * @param {string | undefined} url
  * @returns {Promise<ApiObject>}
  */
-async function callApi(form, body) {
+async function callApi(form, body, url = form.dataset.url) {
   const key = crypto.getRandomValues(new Uint32Array(4)).join("-");
   const headers = new Headers({ "X-Judge-Relay-Form": document.body.dataset.form ?? "", "Idempotency-Key": key });
   const upload = form.dataset.uploading ? uploadOf(form) : undefined;
@@ -95,7 +97,7 @@ async function callApi(form, body) {
   const hasJson = !upload && Object.keys(body).length > 0;
   if (hasJson) headers.set("Content-Type", "application/json");
   const request = { method: form.dataset.method ?? "POST", headers, body: hasJson ? serialize(body) : upload?.zip };
-  const response = await fetch(upload?.url ?? form.dataset.url ?? "", request).catch(() => {
+  const response = await fetch(upload?.url ?? url ?? "", request).catch(() => {
     markOutdated(words.lost);
     throw new ApiError({ title: words.unreachable });
   });

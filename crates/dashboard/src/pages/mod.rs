@@ -51,6 +51,7 @@ pub(super) async fn page(context: &PageContext) -> Result<Page, ApiError> {
         ["submissions", id] => submission::page(context, id).await,
         ["submissions", id, "request"] => json::request(context, id).await,
         ["submissions", id, "report"] => json::report(context, id).await,
+        ["runs", id] => submission::run::page(context, id).await,
         ["problems"] => problems::page(context).await,
         ["problems", id] => problem_version::page(context, id).await,
         ["problems", id, "cases", number] => problem_case::page(context, id, number).await,

@@ -156,7 +156,7 @@ labels! {
     RedriveMatching "Redrive all that match" "重新投递所有匹配项"
     CancelChosen "Cancel selected" "撤回所选"
     CancelMatching "Cancel all that match" "撤回所有匹配项"
-    SubmitOne "Create a submission" "手动创建提交"
+    SubmitOne "Run or submit a program" "试运行或提交程序"
     Submit "Submit" "提交"
     Priority "Priority" "优先级"
     PriorityLow "Low: after new submissions" "低：排在新提交之后"

@@ -1,27 +1,35 @@
-//! Cases per second of real programs: through the service and `judge-relay judger`, and in the same sandbox called directly.
+//! Cases per second of real programs, and the time of one run: through the service and `judge-relay judger`, and in the
+//! same sandbox called directly.
+
+use std::time::{Duration, Instant};
 
 use anyhow::ensure;
 use clap::Parser;
 use judge_relay_judger::{Options, judge_directly};
+use serde_json::json;
 
 use super::end_to_end::just_before;
 use super::installation::{Installation, Plan};
 use super::load::{Clients, Job};
 use super::report::Figure;
 use super::rounds::{Effort, Rounds};
-use super::{BenchSettings, ProgressSink, TENANT};
+use super::{BenchSettings, ProgressSink, TENANT, median};
 use crate::judger::PrivateJudger;
-use crate::programs::TRIVIAL;
+use crate::programs::{ONE_LINE, TRIVIAL};
 use crate::sql::{baseline, totals};
 
 const CASES: usize = 20;
 /// The service is asked rarely, because the questions take processor time from the programs. Its own timestamps count.
-const LOOK_EVERY: std::time::Duration = std::time::Duration::from_millis(500);
+const LOOK_EVERY: Duration = Duration::from_millis(500);
+/// The service is idle for this long before each run.
+const PAUSE_BEFORE_RUN: Duration = Duration::from_millis(200);
+const RUNS_MAX: usize = 51;
 
 /// Both sides compile the program once for each submission, and use as many slots as this machine has cores.
 pub(super) async fn measure(options: &BenchSettings, progress: ProgressSink<'_>) -> anyhow::Result<Vec<Figure>> {
     let (count, slots) = (options.programs, std::thread::available_parallelism()?.to_string());
-    let arguments = ["--sandbox", &options.sandbox, "--slots", &slots, "--only-languages", TRIVIAL.language];
+    let languages = [TRIVIAL.language, ONE_LINE.language].join(",");
+    let arguments = ["--sandbox", &options.sandbox, "--slots", &slots, "--only-languages", &languages];
     let direct = Options::try_parse_from([&["judger"], &arguments[..]].concat())?;
     let mut judger = PrivateJudger::start(std::env::current_exe()?, &arguments, None)?;
     judger.until_ready().await?;
@@ -49,5 +57,32 @@ pub(super) async fn measure(options: &BenchSettings, progress: ProgressSink<'_>)
     ensure!(found == [i64::try_from(wanted).ok(); 2], "{found:?} accepted submissions and attempts, not {wanted}");
     let sandbox = if options.sandbox == "local" { "the local sandbox" } else { "go-judge" };
     let note = format!("{count} submissions in C with {CASES} cases each, {slots} slots of {sandbox}");
-    Ok(vec![rounds.speed().note(note).scale(count)])
+    let mut figures = vec![rounds.speed().note(note).scale(count)];
+    figures.extend(time_of_run(&clients, &direct, count.min(RUNS_MAX)).await?);
+    Ok(figures)
+}
+
+/// Runs and direct calls take turns, so that other load on the machine affects both.
+async fn time_of_run(clients: &Clients, direct: &Options, count: usize) -> anyhow::Result<[Figure; 2]> {
+    let cases = json!([{"input": "1 2\n", "expected_output": "3\n"}]);
+    let body = json!({"language": ONE_LINE.language, "source": ONE_LINE.source, "cases": cases});
+    let request = ONE_LINE.request(1).to_string();
+    let mut runs = Vec::new();
+    let mut alone = Vec::new();
+    for _ in 0..count {
+        alone.push(judge_directly(direct, &request, 1).await?.as_secs_f64() * 1e3);
+        tokio::time::sleep(PAUSE_BEFORE_RUN).await;
+        let began = Instant::now();
+        clients.run(&body).await?;
+        runs.push(began.elapsed().as_secs_f64() * 1e3);
+    }
+    Ok([
+        Figure::beside("judger/run_ms", "a run of one line of Python, median ms", median(&runs), median(&alone)),
+        Figure::alone(
+            "judger/run_added_ms",
+            "  ms more than the sandbox alone",
+            (median(&runs) - median(&alone)).max(0.0),
+        )
+        .scale(count),
+    ])
 }

@@ -95,6 +95,14 @@ impl Clients {
         Ok(())
     }
 
+    /// Starts a run and waits for its end. Errors: its verdict is not `accepted`.
+    pub(super) async fn run(&self, body: &Value) -> anyhow::Result<()> {
+        let url = format!("{}/v1/runs?wait=25", self.urls[0]);
+        let answer = self.post(&url, "", body.to_string(), StatusCode::OK).await?;
+        ensure!(serde_json::from_slice::<Value>(&answer)?["verdict"] == "accepted", "a run: {}", beginning(&answer));
+        Ok(())
+    }
+
     /// Opens a page of the dashboard as its administrator. Errors: it was not shown.
     pub(super) async fn open_page(&self, page: &str) -> anyhow::Result<()> {
         let url = format!("{}/dashboard/{page}", self.urls[0]);

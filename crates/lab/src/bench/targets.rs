@@ -58,6 +58,7 @@ const TARGETS: &[Target] = &[
     least("end_to_end/per_second", 4_000.0),
     most("end_to_end/processor_ms", 0.5, 0),
     ratio("judger/per_second", 0.8, 100),
+    most("judger/run_added_ms", 50.0, 20),
     most("idle_latency/post_p50_ms", 2.0, 0),
     most("idle_latency/post_p99_ms", 8.0, 0),
     most("idle_latency/verdict_p50_ms", 4.0, 0),

@@ -3,6 +3,7 @@
 pub mod body;
 pub mod bulk;
 pub mod current_status;
+pub mod details;
 pub(crate) mod display_name;
 pub mod history;
 pub mod judgings;

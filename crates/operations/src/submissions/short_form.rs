@@ -56,7 +56,7 @@ pub(super) fn read(fields: &mut Fields<'_>) -> Option<StoredRequest> {
     Some(StoredRequest { version: Uuid::nil(), language: language?, options: options?, source: source? })
 }
 
-fn language(text: &str) -> Result<String, &'static str> {
+pub(crate) fn language(text: &str) -> Result<String, &'static str> {
     let is_plain = |byte| matches!(byte, b' '..=b'~') && !matches!(byte, b'"' | b'\\');
     let is_sound = (1..=LANGUAGE_CHARACTERS_MAX).contains(&text.len()) && text.bytes().all(is_plain);
     is_sound
@@ -64,7 +64,7 @@ fn language(text: &str) -> Result<String, &'static str> {
         .ok_or("must be 1 to 64 ASCII characters without quotes or backslashes, such as cpp")
 }
 
-fn options(raw: &RawValue) -> Result<LanguageOptions, &'static str> {
+pub(crate) fn options(raw: &RawValue) -> Result<LanguageOptions, &'static str> {
     const FLAT: &str = "must map names of letters and digits to texts, booleans or whole numbers of up to 15 digits";
     if !raw.get().starts_with('{') {
         return Err("must be an object");

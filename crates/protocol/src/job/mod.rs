@@ -6,6 +6,7 @@
 mod build;
 mod features;
 pub mod result;
+pub mod run;
 
 use std::collections::BTreeMap;
 

@@ -114,7 +114,6 @@ named_enum! {
 
 /// What a program did in one case.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
-#[serde(default)]
 pub struct Explanation {
     /// The number of the case, from 1.
     pub case: usize,
@@ -138,7 +137,6 @@ pub struct Explanation {
 
 /// A part of a file. Bytes that are not UTF-8, and zero bytes, appear as U+FFFD.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
-#[serde(default)]
 pub struct Excerpt {
     pub text: String,
     /// Whether the file has more than this.
@@ -147,7 +145,6 @@ pub struct Excerpt {
 
 /// The first place where the output differs from the expected one. A long line is cut around that place, with `…`.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
-#[serde(default)]
 #[schema(as = OutputDifference)]
 pub struct Difference {
     /// The line of the output, from 1.

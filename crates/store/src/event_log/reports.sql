@@ -1,6 +1,13 @@
 -- One row for each tenant in $1, submission in $2 and generation in $3: its applied report, or null if that is gone or exceeds $4 bytes.
+-- The report gains `case_names` from the uploaded problem, because not every judge reports names.
 select (
-    select r.report from results r
+    select r.report || jsonb_build_object('case_names', (
+        select definition -> 'cases' from problem_versions
+        where id = (
+            select problem_version from judge_requests where (submission_id, generation) = (wanted.id, wanted.generation)
+        )
+    ))
+    from results r
     where r.submission_id = wanted.id and r.generation = wanted.generation and r.disposition = 'applied'
       and octet_length(r.body) <= $4
       and (select s.tenant from submissions s where s.id = wanted.id) = wanted.tenant

@@ -14,7 +14,7 @@ use judge_relay_base::kill_point::KillPoint;
 
 use super::sql::template;
 use super::statement::{command, statement};
-use super::{Pool, StoreResult};
+use super::{Pool, StoreResult, runs};
 
 /// Retention periods in days; 0 means forever.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -147,9 +147,9 @@ async fn delete_expired(pool: &Pool, kind: &Kind, days: i32, limit: i32) -> Stor
     Ok(command(kind.sql).bind::<Integer, _>(limit).bind::<Integer, _>(days).execute(&mut connection).await?)
 }
 
-/// Deletes the expired data of up to `limit` submissions.
+/// Deletes the expired data of up to `limit` runs, and of as many submissions.
 async fn sweep_submissions(pool: &Pool, keep: &Keep, limit: i32) -> StoreResult<Vec<Swept>> {
-    let mut swept = Vec::new();
+    let mut swept = runs::sweep(pool, limit).await?;
     let statements = [
         (template!("delete_submissions.sql", deletable = include_str!("deletable.sql")), keep.submissions),
         (template!("delete_histories.sql", deletable = include_str!("deletable.sql")), keep.history),
@@ -164,7 +164,7 @@ async fn sweep_submissions(pool: &Pool, keep: &Keep, limit: i32) -> StoreResult<
             .bind::<Integer, _>(limit)
             .load(&mut pool.get().await?)
             .await?;
-        swept.extend(rows.into_iter().map(|(table, rows)| Swept { table, rows: usize::try_from(rows).unwrap_or(0) }));
+        swept.extend(rows);
     }
-    Ok(swept)
+    Ok(swept.into_iter().map(|(table, rows)| Swept { table, rows: usize::try_from(rows).unwrap_or(0) }).collect())
 }

@@ -1,11 +1,16 @@
 //! Park: a submission stops with a dead letter and an event, until a person acts or a late verdict arrives.
+//!
+//! A run is cancelled in the same transaction. Its resolved dead letter keeps the reason.
 
 use diesel::sql_types::{Array, Bool, Integer, Nullable, Text, Uuid as SqlUuid};
 use diesel_async::{AsyncPgConnection, RunQueryDsl};
+use judge_relay_protocol::submission::State;
+use judge_relay_protocol::submission::operator::Cancelled;
 use judge_relay_protocol::{Generation, SubmissionId};
 use uuid::Uuid;
 
 use crate::StoreResult;
+use crate::cancel::Withdrawn;
 use crate::statement::statement;
 
 /// A submission to park.
@@ -51,7 +56,13 @@ pub async fn park_with(connection: &mut AsyncPgConnection, parks: &[Park], with_
         .load(connection)
         .await?;
     for (id, problem) in parked {
-        if let Some(Park { boundary, cause_class, summary, .. }) = parks.iter().find(|park| park.submission.0 == id) {
+        let Some(park) = parks.iter().find(|park| park.submission.0 == id) else { continue };
+        let Park { submission, generation, boundary, cause_class, summary, .. } = park;
+        if submission.is_run() {
+            log::warn!("{boundary}: run {id} has failed as {cause_class}: {summary}");
+            let left = Cancelled { state: State::Cancelled, generation: *generation };
+            super::cancel(connection, &[(*submission, Withdrawn { generation: *generation, left })], boundary).await?;
+        } else {
             log::warn!("{boundary}: parking submission {id} of problem {problem:?} as {cause_class}: {summary}");
         }
     }

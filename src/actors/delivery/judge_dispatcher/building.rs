@@ -3,11 +3,13 @@
 use std::time::Duration;
 
 use judge_relay_controller::Request;
+use judge_relay_protocol::job::run::StoredRun;
 use judge_relay_protocol::job::{self, Envelope, Feature, Features, Origin};
 use judge_relay_protocol::problem::stored::StoredRequest;
-use judge_relay_protocol::problem::{Definition, Details, request};
+use judge_relay_protocol::problem::{Definition, Details, FileHash, request};
 use judge_relay_store::attempts::ToSend;
 use judge_relay_store::rejudge_batches::shadows::tenant_of_shadows;
+use uuid::Uuid;
 
 use super::DispatcherState;
 
@@ -20,7 +22,7 @@ impl DispatcherState {
     /// `stream` is the key of the lane's stream. The error says why the submission must be parked.
     pub(super) async fn build_request(&self, attempt: &ToSend, stream: &str) -> Result<Request, String> {
         let build = |features: &Features| self.build_for(features, attempt, self.envelope(attempt, stream));
-        let is_long_form = attempt.definition.is_none();
+        let is_long_form = attempt.definition.is_none() && !attempt.submission.is_run();
         let known = self.controller.features().or_else(|| is_long_form.then(Features::default));
         if let Some(Ok(request)) = known.as_ref().map(build) {
             return Ok(request);
@@ -35,6 +37,9 @@ impl DispatcherState {
     }
 
     fn build_for(&self, features: &Features, attempt: &ToSend, envelope: Envelope) -> Result<Request, String> {
+        if attempt.submission.is_run() {
+            return self.build_run(features, &attempt.body, envelope);
+        }
         let Some(definition) = &attempt.definition else { return Ok(heng_request(attempt.body.clone(), envelope)) };
         let submission = StoredRequest::read(&attempt.body).ok_or("the stored request is damaged")?;
         let definition: Definition = serde_json::from_str(definition).map_err(|_| NEWER_PROBLEM)?;
@@ -45,9 +50,7 @@ impl DispatcherState {
                 missing.description()
             ));
         }
-        let callbacks = &self.engine.config.callbacks;
-        let expires = (judge_relay_base::clock::now() + self.rules.deadlines.ceiling + URL_MARGIN).timestamp();
-        let url = |hash| callbacks.keys.file_url(&callbacks.base_url, submission.version, hash, expires);
+        let url = |hash| self.file_url(submission.version, hash);
         if !features.has(Feature::Jobs) {
             return Ok(heng_request(request::build(&definition, &submission, url)?, envelope));
         }
@@ -56,12 +59,28 @@ impl DispatcherState {
         Ok(Request::Job(Box::new(job::build(envelope, &definition, &details, &submission, url))))
     }
 
+    fn build_run(&self, features: &Features, stored: &str, envelope: Envelope) -> Result<Request, String> {
+        let run: StoredRun =
+            serde_json::from_str(stored).map_err(|_| "a newer version of judge-relay began the run")?;
+        let of_problem = run.problem.as_ref().and_then(|problem| features.missing_for(&problem.definition));
+        if let Some(missing) = of_problem.or((!features.has(Feature::Jobs)).then_some(Feature::Jobs)) {
+            return Err(format!("the run needs {}, which this judge does not support", missing.description()));
+        }
+        Ok(Request::Job(Box::new(run.into_job(envelope, |version, hash| self.file_url(version, hash)))))
+    }
+
+    fn file_url(&self, version: Uuid, hash: FileHash) -> String {
+        let callbacks = &self.engine.config.callbacks;
+        let expires = (judge_relay_base::clock::now() + self.rules.deadlines.ceiling + URL_MARGIN).timestamp();
+        callbacks.keys.file_url(&callbacks.base_url, version, hash, expires)
+    }
+
     fn envelope(&self, attempt: &ToSend, stream: &str) -> Envelope {
         let capacity = self.capacity.borrow();
         let lane = capacity.lanes.iter().find(|lane| self.key_of(lane) == stream);
         let origin = Origin {
-            // A shadow shares the cached downloads of its owner.
-            tenant: attempt.tenant.strip_prefix(&tenant_of_shadows("")).unwrap_or(&attempt.tenant).to_owned(),
+            // A shadow or a run shares the cached downloads of its owner.
+            tenant: attempt.tenant.trim_start_matches(&tenant_of_shadows("")).to_owned(),
             lane: lane.map(|lane| lane.name.clone()).unwrap_or_default(),
             weight: lane.map_or(1, |lane| lane.weight.unsigned_abs()),
         };

@@ -65,7 +65,7 @@ impl ApplyQueue {
         let work = results::apply(pool, incoming, &rules, jitter::fraction());
         let done = isolation::limited(pool, transaction_limit(incoming), work).await?;
         METRICS.apply_seconds.observe(started.elapsed().as_secs_f64());
-        let ended = self.count(&done.applied);
+        let ended = self.count(incoming, &done.applied);
         let unannounced: HashSet<_> = done.starts.iter().map(|start| start.judge_id).collect();
         let is_bare = |(one, applied): (&Incoming, &Applied)| {
             u32::from(
@@ -85,6 +85,10 @@ impl ApplyQueue {
             addresses.event_log.wake();
             addresses.poller.wake();
         }
+        // A run logs no event that would end the wait for it.
+        if incoming.iter().any(|one| one.submission.is_run()) {
+            self.engine.logged.notify_one();
+        }
         METRICS.results_not_kept_total.inc_by(done.not_kept as u64);
         for (one, applied) in incoming.iter().zip(&done.applied) {
             if *applied == Applied::Unknown {
@@ -95,11 +99,11 @@ impl ApplyQueue {
     }
 
     /// Counts what was done, and returns how many attempts it has ended.
-    fn count(&self, applied: &[Applied]) -> usize {
+    fn count(&self, incoming: &[Incoming], applied: &[Applied]) -> usize {
         let ended = applied.iter().filter(|applied| applied.has_effect()).count();
-        for one in applied {
+        for (finish, one) in incoming.iter().zip(applied) {
             METRICS.results_total.with_label_values(&[one.disposition()]).inc();
-            if matches!(one, Applied::Future | Applied::Unknown) {
+            if matches!(one, Applied::Future | Applied::Unknown) && !finish.submission.is_run() {
                 log::error!(
                     "a result for a judging that PostgreSQL does not know was stored as `{}`; see `judge-relay data-loss list`",
                     one.disposition()

@@ -57,8 +57,23 @@ impl Evidence {
     /// A `work_stream` or a `callback` has named a submission that the database does not know.
     pub fn note_unknown(&self, submission: SubmissionId, found_in: &str) {
         let unknown = &mut self.lock().unknown;
-        if unknown.len() < REMEMBERED_MAX {
+        // A run can expire before its stream entry is read, or before its finish arrives.
+        if unknown.len() < REMEMBERED_MAX && !submission.is_run() {
             unknown.push(MissingSubmission::bare(submission.0, found_in));
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn an_expired_run_is_no_loss() {
+        let evidence = Evidence::default();
+        for (id, noted) in [(SubmissionId::of_run(Uuid::now_v7()), 0), (SubmissionId(Uuid::now_v7()), 1)] {
+            evidence.note_unknown(id, "callback");
+            assert_eq!(evidence.lock().unknown.len(), noted);
         }
     }
 }

@@ -1,7 +1,8 @@
 //! The table of the cases behind the current verdict, with their limits.
 
 use judge_relay_api::report::ReportedCase;
-use judge_relay_operations::submissions::judgings::{Judging, case_result};
+use judge_relay_operations::submissions::judgings::Judging;
+use judge_relay_protocol::job::result::ExceededLimit;
 use maud::{Markup, html};
 
 use crate::context::PageContext;
@@ -30,6 +31,7 @@ pub(super) fn section(context: &PageContext, cases: &[ReportedCase], judging: Op
     // Rounded up, like the submission's own figures.
     let whole = |value: &Option<serde_json::Number>| Some(value.as_ref()?.as_f64()?.ceil() as i64);
     let has_messages = cases.iter().any(|case| case.extra_message.as_ref().is_some_and(|text| !text.is_empty()));
+    let has_wall_times = cases.iter().any(|case| case.wall_time.is_some());
     let head = |label, limit: Option<i64>, unit: fn(Option<i64>) -> String| {
         html! { th.number { (context.label(label)) @if limit.is_some() { " " small.below { (context.named(L::LimitOfCase, &unit(limit))) } } } }
     };
@@ -44,21 +46,39 @@ pub(super) fn section(context: &PageContext, cases: &[ReportedCase], judging: Op
                     th { "#" } th { (context.label(L::Verdict)) }
                     (head(L::CaseTime, judging.and_then(|judging| judging.time_limit_ms), milliseconds))
                     (head(L::Memory, judging.and_then(|judging| judging.memory_limit_bytes), mebibytes))
+                    @if has_wall_times { th.number { (context.label(L::CaseWallTime)) } }
                     @if has_messages { th { (context.label(L::Message)) } }
                 } }
                 tbody { @for (at, case) in cases.iter().enumerate() {
-                    @let result = case_result(case.kind.as_deref().unwrap_or_default());
+                    @let result = case.verdict;
                     // There can be a thousand rows, so the style sheet finds the cells by their place.
                     tr data-result=(result) {
                         td { (at + 1) @if let Some(name) = case.name.as_ref().filter(|name| **name != (at + 1).to_string()) { " " small { (verbatim(name)) } } }
-                        td { span.badge { (context.preferences.word(result)) } @if result == "system_error" { " " code { (case.kind.as_deref().unwrap_or_default()) } } }
+                        td {
+                            span.badge { (context.preferences.word(result)) }
+                            @if result == "system_error" { " " code { (case.kind.as_deref().unwrap_or_default()) } }
+                            @if let Some(clock) = exceeded_clock(case) { " " small { (context.label(clock)) } }
+                        }
                         td { (milliseconds(whole(&case.time).filter(|_| result != "not_run"))) }
                         td { (mebibytes(whole(&case.memory).filter(|_| result != "not_run"))) }
+                        @if has_wall_times {
+                            @let wall_time = case.wall_time.filter(|_| result != "not_run");
+                            td.number { (milliseconds(wall_time.map(u64::cast_signed))) }
+                        }
                         @if has_messages { td.code { (case.extra_message.as_deref().unwrap_or_default()) } }
                     }
                 } }
             } }
         }
+    }
+}
+
+/// The verdict already names any other limit.
+fn exceeded_clock(case: &ReportedCase) -> Option<L> {
+    match case.limit? {
+        ExceededLimit::CpuTime => Some(L::EndedByCpuTime),
+        ExceededLimit::WallTime => Some(L::CaseWallTime),
+        ExceededLimit::Memory | ExceededLimit::Output => None,
     }
 }
 

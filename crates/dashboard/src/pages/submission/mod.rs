@@ -1,10 +1,12 @@
-//! One submission: its status, judgings, source code, cases, compiler message and history.
+//! One submission: its status, explanations, judgings, source code, cases, compiler message and history.
 
 mod cases;
+mod explanations;
 mod highlight;
 mod history;
 mod judgings;
 mod records;
+pub(super) mod run;
 mod source;
 
 use judge_relay_api::error::ApiError;
@@ -67,13 +69,12 @@ pub(super) async fn page(context: &PageContext, id: &str) -> Result<Page, ApiErr
         }
         section.sheet data-key="facts" { (facts(context, &answer, &outline, journey.problem.as_ref())) }
         @if let Some(groups) = &summary.groups { (scores::groups(context, groups)) }
+        @for one in &answer.explanations { (explanations::section(context, one, &answer.cases)) }
         (judgings::section(context, &judgings))
         (source)
         @if answer.report_truncated { (super::json::truncation_notice(context, &whole_report(context, &answer))) }
         @if !answer.cases.is_empty() { (cases::section(context, &answer.cases, judgings.iter().find(|judging| Some(judging.generation) == summary.verdict_generation))) }
-        @if let Some(message) = answer.compile_message.as_ref().filter(|message| !message.is_empty()) {
-            section.sheet #compiler data-key="compiler" { h2 { (context.label(L::Compiler)) } div.scroll.capped { pre.code { (message) } } }
-        }
+        (compiler_message(context, answer.compile_message.as_deref()))
         section.sheet #history data-key="history" { h2 { (context.label(L::SubmissionHistory)) } (history::in_short(context, &answer.timeline, &judgings)) }
         details.sheet.records data-key="records" {
             summary { (context.label(L::SubmissionRecords)) }
@@ -91,6 +92,17 @@ fn progress_bar(context: &PageContext, cases: CaseProgress) -> Markup {
         p #progress data-key="progress" {
             progress value=(cases.cases_done) max=(cases.cases_total) aria-labelledby="current-case" {}
             " " span #current-case { (context.phrase(&case_phrase(cases))) }
+        }
+    }
+}
+
+fn compiler_message(context: &PageContext, message: Option<&str>) -> Markup {
+    html! {
+        @if let Some(message) = message.filter(|message| !message.is_empty()) {
+            section.sheet #compiler data-key="compiler" {
+                h2 { (context.label(L::Compiler)) }
+                div.scroll.capped { pre.code { (message) } }
+            }
         }
     }
 }
@@ -199,6 +211,9 @@ fn facts(
             div { dt { (context.label(L::Submitted)) } dd { (time(context, summary.created_at)) } }
             div { dt { (context.label(L::JudgedAt)) } dd { (maybe_time(context, summary.judged_at)) } }
             div { dt { (context.label(L::AttemptsUsed)) } dd { (answer.attempts_used) } }
+            @if let Some(sandbox) = &answer.sandbox {
+                div { dt { (context.label(L::JudgedInSandbox)) } dd { (verbatim(sandbox)) } }
+            }
             @if let Some(at) = summary.excluded_at {
                 div { dt { (context.label(L::Excluded)) } dd { (time(context, at)) " " (verbatim(summary.exclusion_reason.as_deref().unwrap_or_default())) } }
             }

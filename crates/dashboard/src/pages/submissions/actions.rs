@@ -1,11 +1,9 @@
-//! The commands for the selected rows and for all matching submissions, and the form that creates a submission.
+//! The commands for the selected rows and for all matching submissions.
 
 use judge_relay_protocol::submission::State;
-use judge_relay_store::names::NameKind;
 use judge_relay_store::reports::SubmissionRow;
 use maud::{Markup, html};
 
-use crate::chooser;
 use crate::context::PageContext;
 use crate::labels::Label as L;
 use crate::pages::rejudge_form;
@@ -94,29 +92,6 @@ fn sent(given: Given<'_>) -> Markup {
     html! {
         @for (name, value) in given.unwrap_or_default() {
             input type="hidden" name=(name) value=(value) data-kind=[kind(name)];
-        }
-    }
-}
-
-/// The form that creates a submission manually.
-pub(super) fn submit(context: &PageContext, lanes: &[String]) -> Markup {
-    html! {
-        details.sheet {
-            summary { (context.label(L::SubmitOne)) }
-            form.act.stack data-url=(context.api("submissions")) data-then=(context.to("submissions/")) {
-                div.grid {
-                    (chooser::new_or_known(context, "problem_id", NameKind::Problem))
-                    (chooser::new_or_known(context, "user_id", NameKind::User))
-                    label { span { (context.label(L::ExternalId)) } input name="external_id" maxlength="128" autocomplete="off"; }
-                    label { span { (context.label(L::Lane)) } select name="lane" translate="no" {
-                        option value="" { "–" }
-                        @for lane in lanes { option value=(lane) { (lane) } }
-                    } }
-                }
-                label { span { (context.label(L::RequestWithout)) " " code { "callbackUrls" } }
-                    textarea name="request" required data-kind="json" spellcheck="false" {} }
-                div { button { (context.label(L::Submit)) } }
-            }
         }
     }
 }

@@ -2,6 +2,7 @@
 
 mod actions;
 mod filters;
+mod program_form;
 
 use std::collections::HashMap;
 
@@ -72,7 +73,7 @@ pub(super) async fn page(context: &PageContext) -> Result<Page, ApiError> {
             (pager(context, next.as_deref()))
         }
         @if context.may_operate() && !rows.is_empty() { (actions::bulk(context, &lanes, asked.terms.text.as_deref(), &rows, asked.before.is_none() && next.is_none())) }
-        @if context.may_operate() { (actions::submit(context, &lanes)) }
+        @if context.may_operate() { (program_form::section(context, &lanes).await?) }
     };
     Ok(Page::still(title, body))
 }

@@ -104,7 +104,7 @@ impl Trials<'_> {
             (Some(_), CasesDecision::Failed(first)) => Some(first),
             (stored, _) => stored.and_then(|verdict| verdict.known()),
         };
-        let Details { cases, compile_message } = Details::of(&serde_json::from_str(&report).unwrap_or_default());
+        let Details { cases, compile_message, .. } = Details::of(&serde_json::from_str(&report).unwrap_or_default());
         let mut named_cases = definition.cases.iter().zip(cases);
         let failing = named_cases.find(|(_, case)| case.kind.as_deref() != Some("Accepted"));
         let (failing_case, message) = match (verdict, failing) {

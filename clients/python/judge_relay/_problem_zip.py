@@ -1,0 +1,45 @@
+"""Packs a problem for its upload."""
+
+import io
+import os
+import stat
+from collections.abc import Sequence
+from pathlib import Path
+from zipfile import ZIP_DEFLATED, ZipFile, ZipInfo
+
+ProblemFiles = str | os.PathLike[str] | Sequence[tuple[str | bytes, str | bytes]]
+
+
+def problem_zip(files: ProblemFiles) -> bytes:
+    """The zip of a folder, or of inputs and outputs as 1.in, 1.out and so on. A file is taken for a zip already."""
+    buffer = io.BytesIO()
+    with ZipFile(buffer, "w", ZIP_DEFLATED, strict_timestamps=False) as archive:
+        if not isinstance(files, str | os.PathLike):
+            for number, (given, expected) in enumerate(files, 1):
+                archive.writestr(f"{number}.in", given)
+                archive.writestr(f"{number}.out", expected)
+        elif Path(files).is_dir():
+            _add_folder(archive, Path(files), "")
+        else:
+            return Path(files).read_bytes()
+    return buffer.getvalue()
+
+
+def _add_folder(archive: ZipFile, folder: Path, prefix: str) -> None:
+    for path in sorted(folder.iterdir()):
+        name = prefix + path.name
+        # Of the hidden files, the service reads only this one.
+        if path.name.startswith(".") and path.name != ".timelimit":
+            continue
+        if path.is_symlink():
+            # A link stays a link, so that no file from outside the folder is sent.
+            link = ZipInfo(name)
+            link.create_system = 3  # Unix
+            link.external_attr = (stat.S_IFLNK | 0o777) << 16
+            archive.writestr(link, path.readlink().as_posix())
+        elif path.is_dir():
+            _add_folder(archive, path, f"{name}/")
+        elif path.is_file():
+            archive.write(path, name)
+        else:
+            raise ValueError(f"{path} is not a regular file; remove it")

@@ -1,0 +1,37 @@
+// Packs a problem for its upload.
+import { constants, readdir, readFile, readlink, stat } from "node:fs/promises";
+import { join } from "node:path";
+import { type Zippable, zipSync } from "fflate";
+
+/** The path of a folder or zip, or the input and the expected output of each case. */
+export type ProblemFiles = string | readonly (readonly [string | Uint8Array, string | Uint8Array])[];
+
+const UNIX_LINK = { os: 3, attrs: (constants.S_IFLNK | 0o777) << 16 };
+
+/** The zip of a folder, or of inputs and outputs as 1.in, 1.out and so on. A file is taken for a zip already. */
+export async function problemZip(files: ProblemFiles): Promise<Uint8Array> {
+  if (typeof files === "string") {
+    return (await stat(files)).isDirectory() ? zipSync(await entriesOf(files)) : readFile(files);
+  }
+  const entries: Zippable = {};
+  for (const [index, [input, output]] of files.entries()) {
+    entries[`${index + 1}.in`] = Buffer.from(input);
+    entries[`${index + 1}.out`] = Buffer.from(output);
+  }
+  return zipSync(entries);
+}
+
+async function entriesOf(folder: string): Promise<Zippable> {
+  const entries: Zippable = {};
+  for (const entry of await readdir(folder, { withFileTypes: true })) {
+    // Of the hidden files, the service reads only this one.
+    if (entry.name.startsWith(".") && entry.name !== ".timelimit") continue;
+    const path = join(folder, entry.name);
+    // A link stays a link, so that no file from outside the folder is sent.
+    if (entry.isSymbolicLink()) entries[entry.name] = [await readlink(path, "buffer"), UNIX_LINK];
+    else if (entry.isDirectory()) entries[entry.name] = await entriesOf(path);
+    else if (entry.isFile()) entries[entry.name] = await readFile(path);
+    else throw new TypeError(`${path} is not a regular file; remove it`);
+  }
+  return entries;
+}

@@ -1,0 +1,137 @@
+//! `run`: runs a program through the service, and prints what it did.
+
+use std::path::{Path, PathBuf};
+use std::process::ExitCode;
+use std::time::{Duration, Instant};
+
+use clap::Args;
+use judge_relay_operations::languages::{LanguageNames, decode_source};
+use judge_relay_operations::runs::{self, Run, RunInput, StartRun};
+use judge_relay_operations::{InvalidField, OperationError, Outcome, Session};
+use serde_json::Value;
+use uuid::Uuid;
+
+use super::operation::{CommandOutput, Operation, operate_again, refused};
+use super::{details, source_file};
+
+const POLL: Duration = Duration::from_millis(50);
+/// After so long, the command says once that it still waits.
+const EXPLAIN_AFTER: Duration = Duration::from_secs(15);
+const HELP: &str = "Needs a running replica with `judge-relay judger`. A run counts nowhere and has no events.\n\n\
+    Exit codes: 0 any verdict, 1 the run was refused or has failed, 2 invalid command line.";
+
+/// The arguments of the command.
+#[derive(Args)]
+#[command(after_help = HELP)]
+pub struct Arguments {
+    /// The source of the program; - reads standard input.
+    file: PathBuf,
+    /// A file with the input of one case; - reads standard input. May be given up to 10 times.
+    #[arg(long, value_name = "FILE")]
+    input: Vec<PathBuf>,
+    /// A file with the expected output. Give none, or one for each --input.
+    #[arg(long, value_name = "FILE", requires = "input")]
+    expected: Vec<PathBuf>,
+    /// An uploaded problem, for its limits, and without --input for its samples.
+    #[arg(long, value_name = "ID")]
+    problem: Option<String>,
+    /// The program's language. By default it follows from the file's extension.
+    #[arg(long)]
+    language: Option<String>,
+    /// An option of the language, such as version=c++20; may be repeated.
+    #[arg(long, value_name = "NAME=VALUE", value_parser = source_file::parse_option)]
+    option: Vec<(String, Value)>,
+    /// The CPU time for each case, 200 to 10000. By default the problem's, or 2000.
+    #[arg(long, value_name = "MS")]
+    time_limit_ms: Option<i32>,
+    /// The memory, 4 to 1024. By default the problem's, or 256.
+    #[arg(long, value_name = "MIB")]
+    memory_limit_mib: Option<i32>,
+    #[command(flatten)]
+    operation: Operation,
+}
+
+impl Arguments {
+    /// The error is a whole message.
+    fn to_command(&self) -> Result<StartRun, String> {
+        if !self.expected.is_empty() && self.expected.len() != self.input.len() {
+            return Err("give one --expected for each --input, or none".to_owned());
+        }
+        let files = self.input.iter().chain(&self.expected).chain([&self.file]);
+        if files.filter(|file| file.as_os_str() == "-").count() > 1 {
+            return Err("only one file can be standard input; name the others".to_owned());
+        }
+        let language = source_file::language(&self.file, self.language.as_deref())?;
+        let source = text_of(&self.file)?;
+        let options = source_file::options(&self.file, &source, language, &self.option);
+        let mut cases = Vec::new();
+        for (index, file) in self.input.iter().enumerate() {
+            let expected_output = self.expected.get(index).map(|file| text_of(file)).transpose()?;
+            cases.push(RunInput { input: text_of(file)?, expected_output });
+        }
+        Ok(StartRun {
+            language: language.to_owned(),
+            source,
+            options: serde_json::value::to_raw_value(&options).ok(),
+            cases: (!cases.is_empty()).then_some(cases),
+            problem_id: self.problem.clone(),
+            time_limit_ms: self.time_limit_ms,
+            memory_limit_mib: self.memory_limit_mib,
+        })
+    }
+}
+
+fn text_of(file: &Path) -> Result<String, String> {
+    let bytes = source_file::read(file).map_err(|error| format!("{} cannot be read: {error}", file.display()))?;
+    Ok(String::from_utf8(bytes).unwrap_or_else(|error| decode_source(error.as_bytes())))
+}
+
+pub(super) fn run(arguments: &Arguments) -> ExitCode {
+    arguments.operation.operate(async |session| {
+        let command = match arguments.to_command() {
+            Ok(command) => command,
+            Err(why) => return Ok(refused(why)),
+        };
+        let languages = LanguageNames::read(session.pool).await?;
+        match runs::start(session, command.into(), &languages).await {
+            Err(OperationError::Invalid(problems)) => {
+                Err(OperationError::Invalid(problems.into_iter().map(by_option).collect()))
+            }
+            started => Ok(output(&wait(session, started?).await?)),
+        }
+    })
+}
+
+fn by_option(problem: InvalidField) -> InvalidField {
+    let option = match problem.path.as_str() {
+        "$.source" => "the program",
+        "$.cases" => "the inputs",
+        "$.options" => "--option",
+        "$.problem_id" => "--problem",
+        _ => return problem,
+    };
+    InvalidField::new(option, problem.rule)
+}
+
+async fn wait(session: Session<'_>, id: Uuid) -> Outcome<Run> {
+    let mut explain_at = Some(Instant::now() + EXPLAIN_AFTER);
+    loop {
+        let run = operate_again(async || runs::read(session, id).await).await?;
+        if run.state.is_final() {
+            return Ok(run);
+        }
+        if explain_at.take_if(|at| *at <= Instant::now()).is_some() {
+            err!("The run has not ended yet. `judge-relay status` shows whether judging is held up.");
+        }
+        tokio::time::sleep(POLL).await;
+    }
+}
+
+fn output(run: &Run) -> CommandOutput {
+    let mut lines: Vec<String> = run.verdict.iter().map(|verdict| format!("verdict: {verdict}")).collect();
+    if let Some(failure) = &run.failure {
+        lines.push(format!("the run has failed: {}", failure.reason));
+        lines.extend(failure.detail.clone());
+    }
+    CommandOutput::of(run, lines.join("\n") + &details::text(&run.details), run.failure.is_none())
+}

@@ -1,0 +1,40 @@
+// The button Run: starts a run, and shows its result below the form, so that the typed program stays.
+
+const RUN_POLL_MS = 1000;
+
+/**
+ * @param {HTMLFormElement} form
+ * @param {HTMLButtonElement} button
+ */
+async function runProgram(form, button) {
+  if (!all(form, "input", "[name=language]").every((field) => field.reportValidity())) return;
+  const fields = Object.entries(bodyOf(form));
+  const body = Object.fromEntries(fields.filter(([name]) => ["problem_id", "language", "source"].includes(name)));
+  const input = all(form, "textarea", "[data-run-input]")[0].value;
+  if (input) body.cases = JSON.stringify([{ input: input.endsWith("\n") ? input : `${input}\n` }]);
+  const [place] = all(main, "div", "#run-result");
+  place.replaceChildren(make("p", {}, button.dataset.running ?? ""));
+  try {
+    const { id } = await callApi(form, body, button.dataset.run);
+    const page = new URL(button.dataset.page ?? "", location.href);
+    page.pathname += id;
+    place.replaceChildren(await resultOfRun(page));
+  } catch (error) {
+    place.replaceChildren();
+    throw error;
+  }
+  prepareTables(place);
+  place.scrollIntoView({ block: "nearest" });
+}
+
+/** @param {URL} page The run's own page, which has the result once the run has ended. */
+async function resultOfRun(page) {
+  for (;;) {
+    const response = await fetch(page);
+    isSignedOut = response.status === 401;
+    if (!response.ok) throw new ApiError({ title: `${response.status} ${response.statusText}` });
+    const result = parsePage(await response.text()).getElementById("ended-run");
+    if (result) return result;
+    await new Promise((resolve) => setTimeout(resolve, RUN_POLL_MS));
+  }
+}

@@ -1,0 +1,131 @@
+//! Why a case has its result: input, expected and received output side by side, and the first difference.
+
+use judge_relay_api::report::ReportedCase;
+use judge_relay_base::visible::is_invisible;
+use judge_relay_protocol::job::result::{Difference, Excerpt, Explanation};
+use maud::{Markup, html};
+
+use crate::context::PageContext;
+use crate::labels::Label as L;
+use crate::parts::{badge, verbatim};
+
+/// `cases` may lack the explained one, if the report was truncated.
+pub(super) fn section(context: &PageContext, explanation: &Explanation, cases: &[ReportedCase]) -> Markup {
+    let case = explanation.case.checked_sub(1).and_then(|index| cases.get(index));
+    let name = case.and_then(|case| case.name.clone()).unwrap_or_else(|| explanation.case.to_string());
+    let wrong_line = explanation.difference.as_ref().map(|difference| difference.line);
+    let data = |title, excerpt: &Excerpt, wrong_line| {
+        pane(context, title, L::OnlyItsBeginning, excerpt, &lines(&excerpt.text, wrong_line))
+    };
+    let errors = &explanation.error_output;
+    html! {
+        section.sheet.explanation data-key={ "explanation-" (explanation.case) } {
+            h2 {
+                (context.label(L::ExplainedCase)) " " (verbatim(&name)) " "
+                @if let Some(case) = case { (badge(context, case.verdict)) " " }
+                small {
+                    @if let Some(code) = explanation.exit_code { (context.label(L::EndedWithCode)) " " (code) }
+                    @if let Some(name) = &explanation.signal { (context.label(L::EndedBySignal)) " " (verbatim(name)) }
+                }
+                @if !explanation.public { " " span.badge.warn { (context.label(L::SecretCase)) } }
+            }
+            @if let Some(difference) = &explanation.difference { (first_difference(context, difference)) }
+            div.excerpts {
+                (data(L::ExcerptOfInput, &explanation.input, None))
+                @if let Some(expected) = &explanation.expected { (data(L::ExcerptOfExpected, expected, None)) }
+                @if let Some(output) = &explanation.output { (data(L::ExcerptOfReceived, output, wrong_line)) }
+            }
+            @if !errors.text.is_empty() {
+                (pane(context, L::ExcerptOfErrors, L::OnlyItsEnd, errors, &marked(&errors.text, " \t\n")))
+            }
+        }
+    }
+}
+
+fn pane(context: &PageContext, title: L, if_truncated: L, excerpt: &Excerpt, content: &Markup) -> Markup {
+    html! {
+        div {
+            h3 { (context.label(title)) @if excerpt.truncated { " " small { (context.label(if_truncated)) } } }
+            div.scroll.capped {
+                @if excerpt.text.is_empty() {
+                    i.quiet { (context.label(L::ExcerptIsEmpty)) }
+                } @else {
+                    pre.code translate="no" { (content) }
+                }
+            }
+        }
+    }
+}
+
+fn lines(text: &str, wrong_line: Option<usize>) -> Markup {
+    html! {
+        @for (index, line) in text.split_inclusive('\n').enumerate() {
+            @if wrong_line == Some(index + 1) { mark { (marked(line, "")) } } @else { (marked(line, "")) }
+        }
+    }
+}
+
+fn first_difference(context: &PageContext, Difference { line, expected, received }: &Difference) -> Markup {
+    let sides = [(L::ExcerptOfExpected, expected, received), (L::ExcerptOfReceived, received, expected)];
+    html! {
+        h3 { (context.named(L::FirstDifferenceIn, &line.to_string())) }
+        div.scroll.capped { dl.first-difference {
+            @for (title, own, other) in sides {
+                dt { (context.label(title)) }
+                dd {
+                    @if let Some(own) = own {
+                        (compared(own, other.as_deref().unwrap_or_default()))
+                    } @else {
+                        i.quiet { (context.label(L::EndOfOutput)) }
+                    }
+                }
+            }
+        } }
+    }
+}
+
+/// Highlights the part of a line that is between the start and the end which it shares with another.
+fn compared(line: &str, other: &str) -> Markup {
+    let (start, rest) = line.split_at(common_bytes(line.chars(), other.chars()));
+    let common_end = common_bytes(rest.chars().rev(), other[start.len()..].chars().rev());
+    let (middle, end) = rest.split_at(rest.len() - common_end);
+    html! { pre.code translate="no" { (marked(start, "")) mark { (marked(middle, "")) } (marked(end, "")) } }
+}
+
+fn common_bytes(one: impl Iterator<Item = char>, other: impl Iterator<Item = char>) -> usize {
+    one.zip(other).take_while(|(one, other)| one == other).map(|(one, _)| one.len_utf8()).sum()
+}
+
+/// Shows each invisible character, except those in `plain`.
+fn marked(text: &str, plain: &str) -> Markup {
+    html! {
+        @for character in text.chars() {
+            @match character {
+                _ if !is_invisible(character) || plain.contains(character) => { (character) }
+                ' ' => { span data-sign="·" { " " } }
+                '\t' => { span data-sign="→" { "\t" } }
+                '\n' => { span data-sign="↵" { "\n" } }
+                '\r' => { span.code-point { "CR" } }
+                _ => { span.code-point { (format!("U+{:04X}", u32::from(character))) } }
+            }
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn only_the_differing_part_is_marked() {
+        for (line, other, expected) in [
+            ("é1判", "é22判", "é<mark>1</mark>判"),
+            ("aa", "aaa", "aa<mark></mark>"),
+            ("aaa", "aa", "aa<mark>a</mark>"),
+            ("<\u{200b}", "<", "&lt;<mark><span class=\"code-point\">U+200B</span></mark>"),
+        ] {
+            let shown = compared(line, other).into_string();
+            assert!(shown.ends_with(&format!(">{expected}</pre>")), "{shown}");
+        }
+    }
+}

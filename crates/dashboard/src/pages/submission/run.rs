@@ -1,0 +1,39 @@
+//! One run. The form for a program copies the result from this page.
+
+use judge_relay_api::Permission;
+use judge_relay_api::error::ApiError;
+use judge_relay_operations::runs::{self, Run};
+use maud::{Markup, html};
+
+use super::{cases, compiler_message, explanations};
+use crate::context::PageContext;
+use crate::labels::Label as L;
+use crate::layout::Page;
+
+pub(in crate::pages) async fn page(context: &PageContext, id: &str) -> Result<Page, ApiError> {
+    context.caller.must(Permission::Operate)?;
+    let id = id.parse().map_err(|_| ApiError::NotFound("run"))?;
+    let run = runs::read(context.api.session(&context.caller), id).await?;
+    let title = context.label(L::TitleOfRun);
+    let body = html! {
+        h1 { (title) }
+        @if run.state.is_final() { (result(context, &run)) } @else { p { (context.label(L::RunGoesOn)) } }
+    };
+    Ok(Page::live(title, body))
+}
+
+fn result(context: &PageContext, Run { failure, details, .. }: &Run) -> Markup {
+    html! {
+        div #ended-run {
+            @if let Some(failure) = failure {
+                section.sheet {
+                    h2 { (context.label(L::RunHasFailed)) " " (context.message(&failure.reason)) }
+                    @if let Some(detail) = &failure.detail { p.code { (detail) } }
+                }
+            }
+            (compiler_message(context, details.compile_message.as_deref()))
+            @for one in &details.explanations { (explanations::section(context, one, &details.cases)) }
+            @if !details.cases.is_empty() { (cases::section(context, &details.cases, None)) }
+        }
+    }
+}

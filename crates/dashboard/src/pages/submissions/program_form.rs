@@ -1,0 +1,83 @@
+//! The form that runs or submits a program. `runs.js` is the script of its button Run.
+
+use judge_relay_api::error::ApiError;
+use judge_relay_operations::languages::{self, Language};
+use judge_relay_store::names::NameKind;
+use maud::{Markup, html};
+
+use crate::chooser;
+use crate::context::PageContext;
+use crate::labels::Label as L;
+
+pub(super) async fn section(context: &PageContext, lanes: &[String]) -> Result<Markup, ApiError> {
+    let languages = context.api.store(languages::list(&context.api.pool)).await?.items;
+    Ok(html! {
+        details.sheet {
+            summary { (context.label(L::SubmitOne)) }
+            (short_form(context, lanes, &languages))
+            details #long-form { summary { (context.label(L::SubmitLongForm)) } (long_form(context, lanes)) }
+        }
+        div #run-result aria-live="polite" {}
+    })
+}
+
+fn short_form(context: &PageContext, lanes: &[String], languages: &[Language]) -> Markup {
+    html! {
+        form.act.stack #program data-url=(context.api("submissions")) data-then=(context.to("submissions/")) {
+            div.grid {
+                (common_fields(context, lanes))
+                label { span { (context.label(L::ProgramLanguage)) } (language_field(languages)) }
+            }
+            label {
+                span { (context.label(L::SourceCode)) }
+                textarea name="source" required data-kind="verbatim" spellcheck="false" {}
+            }
+            label { span { (context.label(L::InputOfRun)) } textarea data-run-input spellcheck="false" {} }
+            div.bar {
+                // A run needs neither a problem nor a user.
+                button.plain formnovalidate data-run=(context.api("runs?wait=20")) data-page=(context.to("runs/"))
+                    data-running=(context.label(L::RunGoesOn)) { (context.label(L::RunProgram)) }
+                button { (context.label(L::Submit)) }
+            }
+        }
+    }
+}
+
+/// heng-controller does not name its languages, so there the name is typed.
+fn language_field(languages: &[Language]) -> Markup {
+    html! {
+        @if languages.is_empty() {
+            input name="language" required maxlength="64" autocomplete="off";
+        } @else {
+            select name="language" translate="no" { @for language in languages { option { (language.name) } } }
+        }
+    }
+}
+
+fn long_form(context: &PageContext, lanes: &[String]) -> Markup {
+    html! {
+        form.act.stack data-url=(context.api("submissions")) data-then=(context.to("submissions/")) {
+            div.grid { (common_fields(context, lanes)) }
+            label {
+                span { (context.label(L::RequestWithout)) " " code { "callbackUrls" } }
+                textarea name="request" required data-kind="json" spellcheck="false" {}
+            }
+            div { button { (context.label(L::Submit)) } }
+        }
+    }
+}
+
+fn common_fields(context: &PageContext, lanes: &[String]) -> Markup {
+    html! {
+        (chooser::new_or_known(context, "problem_id", NameKind::Problem))
+        (chooser::new_or_known(context, "user_id", NameKind::User))
+        label { span { (context.label(L::ExternalId)) } input name="external_id" maxlength="128" autocomplete="off"; }
+        label {
+            span { (context.label(L::Lane)) }
+            select name="lane" translate="no" {
+                option value="" { "–" }
+                @for lane in lanes { option value=(lane) { (lane) } }
+            }
+        }
+    }
+}

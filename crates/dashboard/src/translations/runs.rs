@@ -1,0 +1,26 @@
+//! Labels of explanations, runs and the form for a program.
+
+labels! {
+    ExplainedCase "Case" "测试点"
+    SecretCase "Secret: only operators see this" "保密：仅操作员可见"
+    EndedWithCode "exit code" "退出码"
+    EndedBySignal "signal" "信号"
+    ExcerptOfInput "Input" "输入"
+    ExcerptOfExpected "Expected" "期望输出"
+    ExcerptOfReceived "Received" "实际输出"
+    ExcerptOfErrors "Error output" "错误输出"
+    ExcerptIsEmpty "empty" "空"
+    OnlyItsBeginning "only its beginning" "仅显示开头"
+    OnlyItsEnd "only its end" "仅显示末尾"
+    FirstDifferenceIn "First difference, in line {}" "第一处差异在第 {} 行"
+    EndOfOutput "the end of the output" "输出已结束"
+    CaseWallTime "Wall time" "实际用时"
+    EndedByCpuTime "CPU time" "CPU 时间"
+    JudgedInSandbox "Sandbox" "沙箱"
+    TitleOfRun "Run" "试运行"
+    RunProgram "Run" "试运行"
+    RunGoesOn "Running…" "正在运行…"
+    RunHasFailed "The run has failed:" "试运行失败："
+    InputOfRun "Input for Run. Without one, it uses the problem's samples." "试运行的输入。留空则使用题目的样例。"
+    SubmitLongForm "Submit a whole judge request instead" "改为提交完整的评测请求"
+}

@@ -1,0 +1,15 @@
+-- Finds the runs that have not ended in time, and those that an older replica has parked.
+--
+-- $1: lifetime in minutes
+-- $2: maximum number of rows
+
+select tenant, id
+from (
+    select tenant, id, state, created_at
+    from submissions
+    where tenant like '~shadow:~shadow:%'
+    offset 0
+) run
+where state = 'parked'
+    or state in ('pending', 'judging') and created_at < clock_timestamp() - $1 * interval '1 minute'
+limit $2

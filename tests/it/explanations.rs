@@ -1,0 +1,110 @@
+//! Who learns why a program failed, with the real judger.
+
+use judge_relay_api::endpoints;
+use judge_relay_lab::variables::ADMIN_TOKEN;
+use serde_json::{Value, json};
+
+use crate::harness::database::rows;
+use crate::harness::site::{SECRET, Site, upload_echo};
+use crate::webhooks::receiver::Receiver;
+
+const COPIES_INPUT: &str = "import sys\ntext = input()\nprint(text)\nprint(text, file=sys.stderr)";
+
+/// Every route that reads, and the pages that can show this submission.
+fn reads_of(id: &str) -> Vec<String> {
+    let routes = endpoints().into_iter().filter(|one| one.method == "GET").map(|one| one.path.to_string());
+    let further = [
+        "/v1/events?details=true",
+        "/v1/submissions/{id}?report=full",
+        "/v1/admin/outbox/rows?submission_id={id}",
+        "/dashboard/submissions",
+        "/dashboard/submissions/{id}",
+        "/dashboard/submissions/{id}/report",
+        "/dashboard/relay/outbox?submission_id={id}",
+    ];
+    let paths = routes.chain(further.map(str::to_owned));
+    let paths = paths.map(|path| path.replace("{id}", id).replace("{generation}", "1").replace("{problem_id}", "echo"));
+    paths.filter(|path| !path.contains('{')).collect()
+}
+
+#[actix::test]
+async fn secret_cases_stay_secret() {
+    let site = Site::start("python").await;
+    let receiver = Receiver::start().await;
+    let endpoint = json!({"name": "site", "url": receiver.url(), "details": true});
+    site.post(ADMIN_TOKEN, "/v1/admin/webhooks", &endpoint, 201).await;
+
+    for (comparison, ending, verdict) in [
+        ("heng", "", "wrong_answer"),
+        ("icpc", "", "wrong_answer"),
+        ("heng", "\nraise ValueError(text)", "runtime_error"),
+    ] {
+        upload_echo(&site.service.stores.database_url, json!({"comparison": comparison, "policy": "all"})).await;
+        let id = site.judge(&format!("{COPIES_INPUT}{ending}")).await;
+        let webhook = receiver.answer(200).await;
+        assert!(!webhook.body.contains(SECRET), "{}", webhook.body);
+        let details = &webhook.event["details"];
+        assert_eq!(details["explanations"][0]["output"]["text"], "hello\n", "{details}");
+        assert_eq!([&details["cases"][1]["name"], &details["cases"][1]["verdict"]], ["secret1", verdict]);
+        let path = format!("/v1/submissions/{id}");
+        assert_eq!(site.read("client", &path).await["explanations"], details["explanations"]);
+        assert_eq!(site.read("viewer", &path).await["explanations"], Value::Null);
+
+        // This one passes the sample, so the secret case is the first that fails.
+        let passing = COPIES_INPUT.replace("print(text)", "print(text, 'hello')\nif text == 'hello': exit()");
+        let id = site.judge(&format!("{passing}{ending}")).await;
+        assert!(!receiver.answer(200).await.body.contains(SECRET));
+        let read = site.read("operator", &format!("/v1/submissions/{id}")).await;
+        for part in ["input", "expected", "output", "error_output"] {
+            assert!(read["explanations"][0][part]["text"].as_str().unwrap().contains(SECRET), "{read}");
+        }
+        assert_eq!(read["sandbox"], "local");
+        assert!(site.get("operator", &format!("/dashboard/submissions/{id}")).await.text.contains(SECRET));
+        for path in reads_of(&id) {
+            for token in ["client", "viewer"] {
+                assert!(!site.get(token, &path).await.text.contains(SECRET), "{path} shows it to a {token}");
+            }
+        }
+    }
+    assert!(!site.get("operator", "/v1/events?details=true").await.text.contains(SECRET));
+    let events =
+        rows(&site.database, "select payload from outbox_events union all select payload from event_log").await;
+    assert!(!events.concat().contains(SECRET) && !site.service.log().contains(SECRET));
+}
+
+#[actix::test]
+async fn open_problems_explain_all_cases() {
+    let site = Site::start("python").await;
+    upload_echo(&site.service.stores.database_url, json!({"open": true})).await;
+    let id = site.judge("print('hello hello')").await;
+    let difference = json!({"line": 1, "expected": format!("{SECRET} {SECRET}"), "received": "hello hello"});
+    for path in [format!("/v1/submissions/{id}"), format!("/v1/submissions/{id}/results/1")] {
+        let read = site.read("client", &path).await;
+        assert_eq!(read["explanations"][0]["difference"], difference, "{read}");
+        assert!(read["cases"][0]["wallTime"].is_u64() && read["sandbox"].is_null(), "{read}");
+    }
+}
+
+#[actix::test]
+async fn the_command_line_explains() {
+    let site = Site::start("python").await;
+    let id = site.judge(r"print('hello\x1b[2J')").await;
+    let shown = site.print(&["submissions", "show", &id]);
+    for part in ["case sample1: wrong_answer", r#"expected "hello hello""#, "output:\n    hello\\u{1b}[2J"] {
+        assert!(shown.contains(part), "{part} in {shown}");
+    }
+    assert!(!shown.contains('\x1b') && !shown.contains("published"), "{shown}");
+    assert!(site.print(&["submissions", "show", &id, "--delivery"]).contains("published"));
+    let json: Value = serde_json::from_str(&site.print(&["submissions", "show", &id, "--json"])).unwrap();
+    assert_eq!(json["explanations"][0]["output"]["text"], "hello\x1b[2J\n");
+    assert!(json["timeline"].to_string().contains("published"));
+
+    let file = tempfile::NamedTempFile::with_suffix(".py").unwrap();
+    std::fs::write(&file, "int(input())").unwrap();
+    let file = file.path().to_str().unwrap();
+    for command in [&["submissions", "submit", "--user", "ann", "--wait"][..], &["run"]] {
+        let shown = site.print(&[command, &[file, "--problem", "echo"]].concat());
+        assert!(shown.contains("runtime_error, exit code 1") && shown.contains("ValueError"), "{shown}");
+    }
+    assert!(site.print(&["run", file, "--input", file]).contains("with base 10: 'int(input())'"));
+}

@@ -1,0 +1,152 @@
+//! Runs: their output with the real judger, their limits, and how they fail and expire.
+
+use futures_util::future::join_all;
+use judge_relay_store::retention::{self, Keep};
+use serde_json::{Value, json};
+
+use crate::faults::service::Service;
+use crate::harness::database::{connect, pool, rows, until};
+use crate::harness::site::{SECRET, Site, upload_echo};
+
+/// The body of a run in Python, with these fields added or replaced.
+fn python(source: &str, fields: Value) -> Value {
+    let mut body = json!({"language": "python", "source": source});
+    body.as_object_mut().unwrap().extend(fields.as_object().unwrap().clone());
+    body
+}
+
+async fn run(site: &Site, body: Value) -> Value {
+    site.post("client", "/v1/runs?wait=60", &body, 200).await
+}
+
+fn path_of(run: &Value) -> String {
+    format!("/v1/runs/{}", run["id"].as_str().unwrap())
+}
+
+/// Lets eleven minutes pass for all submissions, and sweeps.
+async fn age(site: &Site) {
+    let older = "update submissions
+                 set created_at = created_at - interval '11 minutes', updated_at = updated_at - interval '11 minutes'";
+    rows(&site.database, older).await;
+    let for_ever = Keep { history: 0, reports: 0, submissions: 0, actions: 0 };
+    retention::sweep(&pool(&site.service.stores.database_url, 1), &for_ever, 1_000).await.1.unwrap();
+}
+
+#[actix::test]
+async fn one_request_returns_everything() {
+    let site = Site::start("python,c").await;
+    let cases = json!([{"input": "0"}, {"input": "2"}, {"input": "3", "expected_output": "5"}]);
+    let ended = run(&site, python("print(12 // int(input()))", json!({"cases": cases}))).await;
+    assert_eq!([&ended["state"], &ended["verdict"]], ["finished", "runtime_error"], "{ended}");
+    let [crashed, plain, wrong] = [0, 1, 2].map(|index| &ended["cases"][index]);
+    assert_eq!(crashed["exit_code"], 1);
+    assert!(crashed["error_output"]["text"].as_str().unwrap().contains("ZeroDivisionError"));
+    assert_eq!([&plain["verdict"], &plain["output"]["text"]], ["accepted", "6\n"]);
+    assert!(plain["memory_bytes"].as_u64() > Some(0) && plain["wall_time_ms"].as_u64() > Some(0), "{plain}");
+    assert_eq!(wrong["difference"], json!({"line": 1, "expected": "5", "received": "4"}));
+    assert_eq!(site.read("client", &path_of(&ended)).await, ended);
+
+    let broken = run(&site, json!({"language": "c", "source": "int main() { return missing; }"})).await;
+    assert!(broken["verdict"] == "compile_error" && broken["compile_message"].to_string().contains("missing"));
+    let long = run(&site, python(r"import os; os.write(1, b'\0\xff'); print('x' * 99999)", json!({}))).await;
+    let output = &long["cases"][0]["output"];
+    let text = output["text"].as_str().unwrap();
+    assert!(text.starts_with("\u{fffd}\u{fffd}x") && text.len() == 64 << 10 && output["truncated"] == true);
+
+    for list in ["/v1/submissions", "/v1/events?judging=true"] {
+        assert_eq!(site.read("operator", list).await["items"], json!([]), "{list}");
+    }
+    assert_eq!(site.get("operator", &path_of(&ended).replace("runs", "submissions")).await.status, 404);
+    let events = "select count(*) from outbox_events where destination = 'events' and superseded_at is null";
+    assert_eq!(rows(&site.database, events).await, ["0"]);
+}
+
+#[actix::test]
+async fn a_problem_gives_samples_and_limits() {
+    let site = Site::start("python").await;
+    upload_echo(&site.service.stores.database_url, json!({"memory_limit_mib": 64, "points": "100"})).await;
+    let samples = run(&site, python("print(*[input()] * 2)", json!({"problem_id": "echo"}))).await;
+    assert_eq!([&samples["verdict"], &samples["cases"][0]["name"]], ["accepted", "sample1"], "{samples}");
+    assert!(samples["cases"][1].is_null() && !samples.to_string().contains(SECRET), "{samples}");
+
+    let own = json!({"problem_id": "echo", "cases": [{"input": "1"}, {"input": "128"}]});
+    let ended = run(&site, python("table = b'x' * (int(input()) << 20)", own)).await;
+    assert_eq!([0, 1].map(|index| &ended["cases"][index]["verdict"]), ["accepted", "memory_limit_exceeded"]);
+}
+
+#[actix::test]
+async fn bad_runs_are_refused() {
+    let site = Site::start("python").await;
+    upload_echo(&site.service.stores.database_url, json!({"samples": "none"})).await;
+    let half = "x".repeat((128 << 10) + 1);
+    for (path, fields) in [
+        ("$.language", json!({"language": "cobol"})),
+        ("$.source", json!({"source": half.repeat(2)})),
+        ("$.options", json!({"options": []})),
+        ("$.cases", json!({"cases": []})),
+        ("$.cases", json!({"cases": vec![json!({"input": ""}); 11]})),
+        ("$.cases", json!({"cases": [{"input": half, "expected_output": half}]})),
+        ("$.cases[1].input", json!({"cases": [{"input": ""}, {"input": 1}]})),
+        ("$.time_limit_ms", json!({"time_limit_ms": 10_001})),
+        ("$.memory_limit_mib", json!({"memory_limit_mib": -1})),
+        ("$.problem_id", json!({"problem_id": "unknown"})),
+        ("$.problem_id", json!({"problem_id": "echo"})),
+        ("$.stdin", json!({"stdin": ""})),
+    ] {
+        assert_eq!(site.post("client", "/v1/runs", &python("", fields), 422).await["problems"][0]["path"], path);
+    }
+    site.post("client", "/v1/runs?wait=true", &python("", json!({})), 422).await;
+    assert_eq!(rows(&site.database, "select count(*) from submissions").await, ["0"]);
+}
+
+#[actix::test]
+async fn heng_controller_refuses_runs() {
+    let service = Service::start(&[], "info").await;
+    until(&connect(&service.stores.database_url).await, "select features from controller_state", "{}").await;
+    let body = python("", json!({})).to_string();
+    let answer = service.call("POST", "/v1/runs", &[("Content-Type", "application/json")], &body).await.unwrap();
+    assert!(answer.status == 409 && answer.text.contains("heng-controller"), "{answer:?}");
+}
+
+#[actix::test]
+async fn a_run_fails_instead_of_parking() {
+    let site = Site::start("python").await;
+    site.print(&["lanes", "pause", "run"]);
+    let path = path_of(&site.post("client", "/v1/runs?wait=1", &python("", json!({})), 202).await);
+    // As if the judger had lost the language meanwhile.
+    rows(&site.database, "update judge_requests set body = replace(body, 'python', 'cobol')").await;
+    site.print(&["lanes", "resume", "run"]);
+    let failed = site.read("client", &format!("{path}?wait=60")).await;
+    assert!(failed["state"] == "failed" && failed["failure"]["reason"].is_string(), "{failed}");
+    assert!(failed["failure"]["detail"].is_null());
+    assert!(site.read("operator", &path).await["failure"]["detail"].to_string().contains("cobol"));
+    let left = "select state, (select count(*) from dead_letters where resolved_at is null) from submissions";
+    assert_eq!(rows(&site.database, left).await, ["cancelled 0"]);
+    age(&site).await;
+    assert_eq!(rows(&site.database, "select count(*) from dead_letters").await, ["0"]);
+}
+
+#[actix::test]
+async fn waiting_runs_are_bounded_and_expire() {
+    let site = Site::start("python").await;
+    rows(&site.database, "insert into archive_switch default values").await;
+    let body = python("", json!({}));
+    let submission = site.judge("").await;
+    let finished = path_of(&run(&site, body.clone()).await);
+    site.print(&["lanes", "pause", "run"]);
+    let waiting = path_of(&site.post("client", "/v1/runs", &body, 202).await);
+    for _ in 0..33 {
+        join_all([(); 3].map(|()| site.post("client", "/v1/runs", &body, 202))).await;
+    }
+    assert_eq!(site.post("client", "/v1/runs", &body, 429).await["retry_after"], 2);
+
+    age(&site).await;
+    assert_eq!(site.get("client", &finished).await.status, 404);
+    assert_eq!(site.read("client", &waiting).await["failure"]["cause"], "expired");
+    age(&site).await;
+    let left = "select id from submissions union select submission_id from results
+                union select aggregate_id from outbox_events";
+    assert_eq!(rows(&site.database, left).await, [submission]);
+    let traces = "select removed, (select count(*) from archive_queue) from sweeps where kind = 'submissions'";
+    assert_eq!(rows(&site.database, traces).await, ["101 0"]);
+}
