@@ -7,7 +7,7 @@ use super::folder;
 use super::properties::files_of;
 use crate::faults::service::Service;
 use crate::harness::command::run_on;
-use crate::harness::database::{connect, rows};
+use crate::harness::database::{connect, rows, until};
 use crate::harness::seed::TENANT;
 
 const CASES: &str = "@1.in\n1\n@1.out\n1\n@2.in\n2\n@2.out\n2\n";
@@ -17,10 +17,7 @@ const DIFFERING: &str = "@submissions/accepted/one.py\nprint(1)\n@submissions/ac
 
 #[actix::test]
 async fn verify_compares_verdicts_with_folders_and_counts_nothing() {
-    let options = ["--sandbox", "local", "--only-languages", "python"];
-    let mut judger = PrivateJudger::start(env!("CARGO_BIN_EXE_judge-relay").into(), &options, None).unwrap();
-    judger.until_ready().await.unwrap();
-    let service = Service::start(&[("HENG_BASE_URL", &judger.base_url())], "info").await;
+    let (_judger, service) = start().await;
     let (url, database) = (service.stores.database_url.clone(), connect(&service.stores.database_url).await);
     let verify = async |solutions: &str| {
         let (url, folder) = (url.clone(), folder(&files_of(format!("{CASES}{solutions}").as_bytes())));
@@ -64,10 +61,7 @@ async fn verify_compares_verdicts_with_folders_and_counts_nothing() {
 
 #[actix::test]
 async fn verify_derives_the_limit_and_checks_points() {
-    let options = ["--sandbox", "local", "--only-languages", "python"];
-    let mut judger = PrivateJudger::start(env!("CARGO_BIN_EXE_judge-relay").into(), &options, None).unwrap();
-    judger.until_ready().await.unwrap();
-    let service = Service::start(&[("HENG_BASE_URL", &judger.base_url())], "info").await;
+    let (_judger, service) = start().await;
     let files = "@problem.yaml\nproblem_format_version: 2025-09\ntype: scoring\nlimits: {time_resolution: 20}\n\
                  @data/secret/1.in\n1\n@data/secret/1.ans\n1\n@data/secret/2.in\n2\n@data/secret/2.ans\n2\n\
                  @submissions/accepted/slow.py\nimport time\nn = input()\n\
@@ -84,6 +78,42 @@ async fn verify_derives_the_limit_and_checks_points() {
     let shown = problems(&service, &["show", "p"]).await;
     let facts = ["version", "time_limit_ms", "time_limit_guessed"].map(|name| &shown[name]);
     assert_eq!(json!(facts), json!([2, 20_000, false]));
+}
+
+#[actix::test]
+async fn a_strict_checker_and_a_misspelt_language_get_warnings() {
+    let (_judger, service) = start().await;
+    for (expected, warnings) in [("open(sys.argv[3]).read()", 0), ("'yes\\n'", 1)] {
+        let files = format!(
+            "@1.in\n@1.out\n\"é\" \\n\n@submissions/accepted/a.py\nprint('yes')\n\
+             @c.py\nimport sys\nprint('ok' if open(sys.argv[2]).read() in ('yes\\n', {expected}) else 'no')\n"
+        );
+        let folder = folder(&files_of(files.as_bytes()));
+        let path = folder.path().to_str().unwrap();
+        let uploaded =
+            problems(&service, &["upload", "p", path, "--checker=c.py", "--time-factors=pyhton=2,py=2"]).await;
+        let text = uploaded["warnings"].to_string();
+        assert!(text.contains("names pyhton") && !text.contains("names python"), "{text}");
+        let report = problems(&service, &["verify", "p"]).await;
+        assert_eq!(report["passed"], true, "{report:#}");
+        assert_eq!(report["warnings"].as_array().unwrap().len(), warnings, "{report:#}");
+    }
+}
+
+/// A service that has the status of its judger.
+async fn start() -> (PrivateJudger, Service) {
+    let options = ["--sandbox", "local", "--only-languages", "python"];
+    let mut judger = PrivateJudger::start(env!("CARGO_BIN_EXE_judge-relay").into(), &options, None).unwrap();
+    judger.until_ready().await.unwrap();
+    let service = Service::start(&[("HENG_BASE_URL", &judger.base_url())], "info").await;
+    let database = connect(&service.stores.database_url).await;
+    until(
+        &database,
+        "select features is not null and report is not null from controller_state, controller_reports",
+        "t",
+    )
+    .await;
+    (judger, service)
 }
 
 /// The JSON of a subcommand of `problems`.

@@ -6,6 +6,7 @@ use judge_relay_store::controller;
 use judge_relay_store::problems::upload;
 
 use super::upload::{invalid, older_replicas};
+use crate::languages::LanguageNames;
 use crate::{Outcome, Session};
 
 /// A problem must leave at least this much of heng's request for the source.
@@ -74,6 +75,13 @@ impl Support {
              `judge-relay judger`, or {alternative}"
         )))
     }
+}
+
+/// A warning for each time factor whose language the judge does not offer.
+pub async fn unknown_languages(session: Session<'_>, definition: &Definition) -> Outcome<Vec<String>> {
+    let names = session.store(LanguageNames::read(session.pool)).await?;
+    let warning = |name: &String| Some(format!("the option time_factors names {name}, which {}", names.flaw(name)?));
+    Ok(definition.time_percent.keys().filter_map(warning).collect())
 }
 
 fn without_jobs(has_icpc: bool) -> Features {

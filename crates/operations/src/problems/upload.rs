@@ -22,7 +22,7 @@ use utoipa::ToSchema;
 use uuid::Uuid;
 
 use super::report::{self, ProblemVersion};
-use super::support::Support;
+use super::support::{self, Support};
 use super::{difference, previous_options};
 use crate::fields::id_problem;
 use crate::{InvalidField, OperationError, Outcome, Session};
@@ -110,7 +110,6 @@ impl Upload {
         slot: impl Send + 'static,
     ) -> Outcome<UploadedProblem> {
         let Upload { problem_id, options, is_dry_run } = self;
-        let given = options.given();
         let bounds = Bounds { packed_bytes: bytes_max, unpacked_bytes: bytes_max.saturating_mul(UNPACKED_FACTOR) };
         let support = Support::read(session).await?;
         let features = support.features();
@@ -121,11 +120,13 @@ impl Upload {
         let definition = &package.definition;
         let mut warnings = package.warnings.clone();
         warnings.extend(support.check(definition)?);
+        warnings.extend(support::unknown_languages(session, definition).await?);
         let previous = report::current(session, &problem_id).await?;
         let mut changes = Vec::new();
         if let Some(previous) = previous.as_ref().filter(|previous| !previous.has_content(definition, &package.details))
         {
             changes = difference::of_upload(session, previous, &package).await?;
+            let given = package.details.options.clone().unwrap_or_default();
             warnings.extend(previous_options::dropped(previous, &given, &changes));
         }
         let new = NewVersion {

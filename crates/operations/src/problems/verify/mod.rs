@@ -1,6 +1,7 @@
 //! Judges the solutions that came with a problem, compares each verdict with the solution's label, and derives a time
 //! limit that the package leaves open.
 
+mod checker;
 mod trials;
 
 use std::time::{Duration, Instant};
@@ -123,6 +124,7 @@ impl<'a> Verification<'a> {
             Some(rule) => judge_with_derived_limit(&trials, entries, rule, &mut verified).await?,
             None => verified.solutions = trials.judge(&version.definition, &entries).await?,
         }
+        verified.warnings.extend(checker::try_on_answer(&trials).await?);
         let current_ms = version.definition.limits.time_ms;
         match (verified.derived_time_limit_ms, options.stores_time_limit) {
             (Some(time_ms), true) => {

@@ -3,7 +3,7 @@
 use std::time::{Duration, Instant};
 
 use judge_relay_protocol::heng::result::{CasesDecision, parse_finish};
-use judge_relay_protocol::problem::scoring::{Points, Score};
+use judge_relay_protocol::problem::scoring::Points;
 use judge_relay_protocol::problem::stored::StoredRequest;
 use judge_relay_protocol::problem::{Definition, Label};
 use judge_relay_protocol::submission::State;
@@ -113,19 +113,17 @@ impl Trials<'_> {
             (Some(_), Some((name, case))) => (Some(name.clone()), case.extra_message),
             (Some(_), None) => (None, None),
         };
-        let mut report: serde_json::Value = serde_json::from_str(&report).unwrap_or_default();
-        let score =
-            report.pointer_mut("/result/score").and_then(|score| serde_json::from_value::<Score>(score.take()).ok());
-        let is_partial =
-            score.as_ref().is_some_and(|score| score.score.millionths > 0 && score.score < score.max_score);
+        let score = journey.submission.score;
+        let max_score = journey.submission.max_score;
+        let is_partial = score > Some(Points::default()) && score < max_score;
         let has_its_points = is_partial || entry.label != Label::PartiallyAccepted;
         Ok(Trial {
             path: entry.path.clone(),
             language: entry.request.language.clone(),
             expected: entry.label,
             verdict,
-            score: score.as_ref().map(|score| score.score),
-            max_score: score.as_ref().map(|score| score.max_score),
+            score,
+            max_score,
             agrees: has_its_points && verdict.is_some_and(|verdict| entry.label.agrees_with(verdict)),
             failing_case,
             time_ms: journey.submission.time_max_ms,
