@@ -97,7 +97,7 @@ fn corrected_tests_are_uploaded_compared_and_applied_although_one_submission_han
             rows(&database, "select count(*) from submissions where state in ('pending', 'judging')").await,
             ["0"]
         );
-        shows("#replacements dl", "Problem sum Version 1 → Version 2 Cases: 1 → 2").await;
+        shows("#replacements dl", "Problem sum Version 1 → Version 2 added Case 2").await;
     });
 }
 
