@@ -243,11 +243,12 @@ impl ControllerMonitor {
             Ok(status) => {
                 let start_id = status.start_id.clone();
                 let jobs = status.jobs.clone();
+                // First, because the stored status makes the unconfirmed jobs of unanswered POSTs lost.
+                self.confirm_waiting(&jobs).await?;
                 if stored::store_judger_status(&self.engine.pool, status, at).await? {
                     log::info!("{NAME}: the judger has the new start id {start_id}; earlier jobs are sent again");
                     self.engine.addresses.reconciler.wake();
                 }
-                self.confirm_waiting(&jobs).await?;
                 self.withdraw_obsolete(&jobs).await?;
             }
             Err(why) => {

@@ -71,6 +71,18 @@ fn blocked_jobs_leave_room_for_others() {
     });
 }
 
+#[test]
+fn an_unanswered_post_is_settled() {
+    with_held_jobs("1", async |relay| {
+        let id = relay.send("").await;
+        let unanswered = "update judge_attempts set state = 'ambiguous', answered_at = answered_at - interval '3 s'";
+        relay.database.execute(unanswered).await;
+        report(relay, json!({"uptime_ms": 3_600_000, "running": 1})).await;
+        relay.reconcile().await;
+        assert_eq!(relay.standing(id).await, "pending 1 ∅");
+    });
+}
+
 /// The judger starts anew. Returns how many jobs it gets.
 async fn restart(relay: &Relay, number: usize) -> usize {
     report(relay, json!({"start_id": number.to_string()})).await;

@@ -104,7 +104,7 @@ wording! {
     ObserverFails "无法读取控制器的状态：{}"
     ObserverAdvice "Judging continues without it, but lost jobs are found later. With heng-controller, check `HENG_OBSERVER_AK` and `HENG_OBSERVER_SK`." "评测仍会继续，但丢失的任务会更晚被发现。若使用 heng-controller，请检查 `HENG_OBSERVER_AK` 和 `HENG_OBSERVER_SK`。"
     JudgerIsFrozen "评测机已卡死或断开，无法给出状态：{}"
-    FrozenJudgerAdvice "请检查其进程、主机和网络；若已卡死，请重启。提交会等待，不消耗评测次数。"
+    FrozenJudgerAdvice "请检查其进程、主机和网络；若已卡死，请重启。在此期间提交会等待。"
     LanguageIsBusy "支持语言 {} 的沙箱都在忙；等待的任务：{}"
     LanguageHasNoSandbox "没有可用的沙箱支持语言 {}；等待的任务：{}"
     WaitingLanguageAdvice "请修复支持该语言的沙箱，或在更多沙箱中安装该语言。其他语言照常评测。"

@@ -102,7 +102,7 @@ crate::phrase::texts! {
     ObserverFails "The controller's status cannot be read: {}"
     ObserverAdvice "Judging continues without it, but lost jobs are found later. With heng-controller, check HENG_OBSERVER_AK and HENG_OBSERVER_SK."
     JudgerIsFrozen "The judger is frozen or cut off, and gives no status: {}"
-    FrozenJudgerAdvice "Check its process, its host and the network, and restart it if it hangs. Submissions wait and lose no attempt."
+    FrozenJudgerAdvice "Check its process, its host and the network, and restart it if it hangs. Submissions wait meanwhile."
     LanguageIsBusy "All sandboxes with the language {} are busy; jobs waiting: {}"
     LanguageHasNoSandbox "No working sandbox has the language {}; jobs waiting: {}"
     WaitingLanguageAdvice "Repair the sandboxes that have it, or install it in more of them. Other languages are judged meanwhile."

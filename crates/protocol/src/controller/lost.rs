@@ -10,6 +10,8 @@ use super::{Availability, Model, Time, is_recent};
 const CALLBACK_BACKLOG: usize = 100;
 /// A finish that was buffered in Redis is applied within this after PostgreSQL answers again.
 const BUFFERED: Duration = Duration::from_secs(5);
+/// A request that the judger has received is in its list after this.
+const LISTED_WITHIN: Duration = Duration::from_secs(2);
 
 /// The times that separate lost jobs from the others; none: that rule finds nothing now.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
@@ -22,6 +24,8 @@ pub struct Lost {
     pub accepted_before: Option<Time>,
     /// A job is lost if it was sent before this, with or without an answer: `judge-relay judger` started then.
     pub sent_before: Option<Time>,
+    /// A job is lost if its POST ended without an answer before this: the judger would have listed or started it.
+    pub unanswered_before: Option<Time>,
 }
 
 /// The context in which jobs are checked for loss.
@@ -53,6 +57,7 @@ impl Model {
         let is_timely = self.has_caught_up(watch) && !has_backlog && !self.requests.is_active();
         let long_ago = is_timely.then(|| watch.now - watch.lost_after);
         let proof = |at: Option<Time>| at.filter(|at| *at <= watch.now && watch.listening_for >= BUFFERED);
+        let listing = watch.report.filter(|report| report.waiting.is_some());
         Lost {
             overtaken_before: long_ago,
             // Callbacks arrive in order. Once a job sent after the deadline has called back, the finish is not merely queued. It may
@@ -60,6 +65,7 @@ impl Model {
             deadline_before: self.started_until.min(long_ago),
             accepted_before: proof(watch.report.and_then(|report| report.empty_at)),
             sent_before: proof(watch.report.and_then(|report| report.starts.changed_at)),
+            unanswered_before: proof(listing.map(|report| report.at - LISTED_WITHIN)),
         }
     }
 

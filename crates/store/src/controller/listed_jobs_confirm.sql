@@ -7,6 +7,7 @@
 
 update judge_attempts
 set
+    state = 'accepted',
     progress = coalesce(progress, 'pending'),
     deadline_at = greatest(deadline_at, clock_timestamp() + interval '1 minute'),
     overtaken_at = case when overtaken_at is not null then clock_timestamp() + interval '1 minute' end
@@ -17,6 +18,7 @@ where judge_id = any(array(
         and state in ('accepted', 'ambiguous')
         and (
             least(deadline_at, overtaken_at) < clock_timestamp() + interval '30 seconds'
+            or state = 'ambiguous'
             or progress is null and started_at < clock_timestamp() - interval '5 seconds'
         )
     for no key update skip locked

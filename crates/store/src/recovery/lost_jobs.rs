@@ -80,6 +80,7 @@ pub async fn find(
             .bind::<Array<SqlUuid>, _>(skipped.iter().map(|submission| submission.0).collect::<Vec<_>>())
             .bind::<Integer, _>(limit)
             .bind::<Nullable<Timestamptz>, _>(lost.sent_before)
+            .bind::<Nullable<Timestamptz>, _>(lost.unanswered_before)
             .load(&mut pool.get().await?)
             .await?;
     let loss = |sent_at: Time, is_proven: bool| {

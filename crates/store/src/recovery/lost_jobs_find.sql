@@ -8,6 +8,7 @@
 -- $5: submission ids to skip
 -- $6: maximum number of jobs
 -- $7: jobs are proven lost if they were sent before this time, once their POST has ended
+-- $8: jobs are lost if their POST ended without an answer before this time
 
 select judge_id, submission_id, generation, started_at, is_proven
 from (
@@ -21,6 +22,7 @@ from (
 where submission_id <> all($5)
     and (
         is_proven
+        or state = 'ambiguous' and answered_at < $8
         or progress_at is not null and deadline_at < $2
         or progress_at is null
             and overtaken_at < $1

@@ -12,6 +12,7 @@ use judge_relay_base::telemetry::METRICS;
 use judge_relay_controller::Request;
 use judge_relay_protocol::controller::Model;
 use judge_relay_protocol::controller::answer::{Answer, RequestFault};
+use judge_relay_protocol::job::Feature;
 use judge_relay_protocol::retry::Backoff;
 use judge_relay_protocol::submission::NoNeed;
 use judge_relay_store::attempts::{self, Begun, JudgingRequest, SendOutcome, Sent, ToSend};
@@ -197,7 +198,10 @@ impl DispatcherState {
             let why = "the judge was replaced by one with other features".to_owned();
             return ended(SendOutcome::Unavailable(why), http_status, took);
         }
-        ended(answer.outcome(fault.as_ref()), http_status, took)
+        // The job itself may have ended the judger. Its attempt stays live until the next status shows that.
+        let awaits_status =
+            matches!(answer, Answer::Unknown { .. }) && features.is_some_and(|all| all.has(Feature::Jobs));
+        ended(answer.outcome(fault.as_ref().filter(|_| !awaits_status)), http_status, took)
     }
 
     /// A job was accepted in spite of this fault, which ends it for all replicas.
