@@ -31,7 +31,7 @@ fn looks_western(bytes: &[u8]) -> bool {
     2 * accents.sum::<usize>() > bytes.iter().filter(|byte| !byte.is_ascii()).count()
 }
 
-/// Converts one file of test data, chunk by chunk: CRLF becomes LF, and text with a byte order mark becomes plain UTF-8.
+/// Converts one file of test data, chunk by chunk: CRLF becomes LF, and text with a byte order mark becomes UTF-8.
 pub struct DataConverter {
     /// The length of a byte order mark that is still to be dropped.
     mark: usize,

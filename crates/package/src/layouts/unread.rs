@@ -22,10 +22,10 @@ pub fn report(findings: Vec<String>, is_meant: bool, warnings: &mut Vec<String>)
 pub fn beside_pairs(tree: &Tree, options: &UploadOptions) -> Vec<String> {
     let advice = if options.layout.is_some() { "" } else { AS_PAIRS };
     let settings = pairs::paths(tree).filter_map(|path| {
-        Some(format!("{path} has settings of {}, which are not read{advice}", settings_format(tree, path)?))
+        Some(format!("{path} has settings of {}, which are not read", settings_format(tree, path)?))
     });
-    let programs = pairs::paths(tree).filter_map(|path| Some(format!("{}{advice}", unused_program(path, options)?)));
-    settings.chain(programs).take(FINDINGS_MAX).collect()
+    let programs = pairs::paths(tree).filter_map(|path| unused_program(path, options));
+    settings.chain(programs).take(FINDINGS_MAX).map(|finding| finding + advice).collect()
 }
 
 pub fn in_package(tree: &Tree, draft: &Draft, options: &UploadOptions) -> Vec<String> {

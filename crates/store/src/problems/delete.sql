@@ -11,4 +11,9 @@ with hidden as (
 )
 
 delete from problem_version_files
-where version_id = any(array(select id from hidden))
+where version_id = any(array(
+    select id from hidden
+    union all
+    -- The variants of `problems verify` are hidden already.
+    select id from problem_versions where (tenant, problem_id) = ('~verify:' || $1, $2)
+))

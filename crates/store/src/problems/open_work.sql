@@ -26,7 +26,8 @@ select
         from problem_versions v
         cross join lateral (select * from judge_requests where problem_version = v.id offset 0) r
         cross join lateral (select * from submissions where id = r.submission_id offset 0) s
-        where (v.tenant, v.problem_id) = ($1, $2)
+        where v.tenant in ($1, '~verify:' || $1)
+            and v.problem_id = $2
             and s.generation = r.generation
             and s.state in ('pending', 'judging', 'parked')
     )

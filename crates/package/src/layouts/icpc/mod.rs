@@ -150,7 +150,8 @@ fn kind(settings: &mut Settings) -> Result<Kind, Error> {
                 "multi-pass" => return Err(unsupported(&place, "several passes (multi-pass)")),
                 "submit-answer" => return Err(unsupported(&place, "an output-only task (submit-answer)")),
                 other => refuse!(
-                    "{place} has the unknown word {other:?}; we know pass-fail, scoring, interactive, default and custom"
+                    "{place} has the unknown word {other:?}; we know pass-fail, scoring, interactive, default and \
+                     custom"
                 ),
             }
         }
