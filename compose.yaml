@@ -56,7 +56,7 @@ services:
     privileged: true
     cgroup: host
     # Its file cache, which takes only the memory that it uses. This holds the largest cases in four slots: docs/sandbox.md.
-    shm_size: ${SANDBOX_CACHE:-6g}
+    shm_size: ${SANDBOX_CACHE:-4g}
     # Its log would show the token. Remove -silent only to find out why it does not start.
     command: [-http-addr, ":5050", -parallelism, "${SLOTS:-2}", -file-timeout, 30m, -container-cred-start, "40000",
               -no-fallback, -silent]

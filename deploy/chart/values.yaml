@@ -112,10 +112,10 @@ sandbox:
   slots: 2
   # go-judge's flags as variables. Its log would show its token; turn the log on only to find out why it does not start.
   env: { ES_SILENT: true }
-  # go-judge's file cache, which counts as memory. By default 512Mi, and 1280Mi for each slot.
+  # go-judge's file cache, which counts as memory. By default 512Mi, and 768Mi for each slot.
   cacheSize: ""
   # A core for each slot keeps times comparable. Unless you set a memory limit, the memory follows from the slots:
-  # two request 5632Mi, with a limit of 10496Mi. See docs/sandbox.md.
+  # two request 5632Mi, with a limit of 8448Mi. See docs/sandbox.md.
   resources:
     requests: { cpu: 2 }
   nodeSelector: {}

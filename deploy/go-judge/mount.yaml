@@ -19,7 +19,7 @@ mount:
   - { type: bind, source: /dev/random, target: /dev/random }
   - { type: bind, source: /dev/urandom, target: /dev/urandom }
   - { type: bind, source: /dev/zero, target: /dev/zero }
-  # The largest case (1 GiB), an output and a checker (128 MiB each). Only the files that exist take memory.
-  - { type: tmpfs, target: /w, data: "size=1280m,nr_inodes=4k" }
+  # An input and an answer (256 MiB each), an output and a checker (128 MiB each). Only existing files take memory.
+  - { type: tmpfs, target: /w, data: "size=768m,nr_inodes=4k" }
   - { type: tmpfs, target: /tmp, data: "size=256m,nr_inodes=4k" }
 proc: true

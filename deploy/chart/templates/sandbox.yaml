@@ -3,7 +3,7 @@
 {{- $name := print (include "judge-relay.name" .) "-sandbox" }}
 {{- $this := dict "root" . "name" $name }}
 {{- /* In MiB; docs/sandbox.md explains the numbers. */}}
-{{- $files := mul $sandbox.slots 1280 }}
+{{- $files := mul $sandbox.slots 768 }}
 {{- $programs := mul $sandbox.slots 2304 }}
 {{- $cacheSize := $sandbox.cacheSize | default (printf "%dMi" (add 512 $files)) }}
 {{- $unit := get (dict "M" 1 "G" 1024 "T" 1048576) (regexFind "[MGT]" $cacheSize) }}
